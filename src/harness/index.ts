@@ -28,24 +28,24 @@ import type {
   PlanOptions,
   ProbeOptions,
   RunOptions,
-} from './tasks/api-options.ts';
-import { ASSESS_OPTIONS, assessTask } from './tasks/assess.ts';
+} from './tasks/options/api-options.ts';
+import { ASSESS_OPTIONS, assessTask } from './tasks/disk/assess.ts';
 import { callTask } from './tasks/call.ts';
-import { clusterTask, LOCAL_CLUSTER_OPTIONS, type LocalCluster } from './tasks/cluster.ts';
-import { DIAGNOSE_OPTIONS, diagnoseTask } from './tasks/diagnose.ts';
-import { asDiskGrid } from './tasks/disk-grid.ts';
-import { GATE_OPTIONS, gateTask } from './tasks/gate.ts';
-import { assertNoVolumeFault } from './tasks/load-options.ts';
-import { PLAN_OPTIONS } from './tasks/plan-options.ts';
-import { planTask } from './tasks/plan.ts';
-import { PROBE_OPTIONS, probeTask } from './tasks/probe.ts';
-import { RUN_OPTIONS, runTask } from './tasks/run.ts';
+import { clusterTask, LOCAL_CLUSTER_OPTIONS, type LocalCluster } from './tasks/targets/cluster.ts';
+import { DIAGNOSE_OPTIONS, diagnoseTask } from './tasks/diagnosis/diagnose.ts';
+import { asDiskGrid } from './tasks/disk/grid.ts';
+import { GATE_OPTIONS, gateTask } from './tasks/gate/gate.ts';
+import { assertNoVolumeFault } from './tasks/run/load-options.ts';
+import { PLAN_OPTIONS } from './tasks/plan/options.ts';
+import { planTask } from './tasks/plan/plan.ts';
+import { PROBE_OPTIONS, probeTask } from './tasks/disk/probe.ts';
+import { RUN_OPTIONS, runTask } from './tasks/run/run.ts';
 
 export { OperationError, UsageError } from '../common/base/errors.ts';
 export { type RenderOptions, type Format as ReportFormat } from './report/index.ts';
 export type { Verdict } from './results/run/index.ts';
 export { readResult } from './store/read-result.ts';
-export type * from './tasks/api-options.ts';
+export type * from './tasks/options/api-options.ts';
 export type { LocalCluster };
 
 export type ProbeResult = Probe;

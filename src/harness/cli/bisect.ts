@@ -1,7 +1,7 @@
 /** The exit codes of `gate --bisect`. Source: git-bisect(1), "Bisect run". */
 import { failedMetrics } from '../judge/gate/ranking.ts';
 import type { GateDocument } from '../results/gate.ts';
-import { CandidateError } from '../tasks/candidate-error.ts';
+import { CandidateError } from '../tasks/gate/candidate-error.ts';
 import { splitFlag } from './command-line.ts';
 
 const BISECT = { good: 0, bad: 1, skip: 125, abort: 128 } as const;

@@ -10,13 +10,13 @@ import { showProgress, type Progress, type TextOptions } from '../report/index.t
 import type { Verdict } from '../results/run/index.ts';
 import { writeNewFile } from '../store/new-file.ts';
 import { formatCommandLine, type Substitutes, type TaskContext } from '../tasks/context.ts';
-import { isPositional, type OptionTable, type Values, type Option } from '../tasks/options.ts';
+import { isPositional, type OptionTable, type Values, type Option } from '../tasks/options/options.ts';
 import { parseRawValues, parseValues } from './command-line.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import { assertNotAnInput, collectInputs, type Input } from './inputs.ts';
 import { prepareOutputs, withForce } from './outputs.ts';
 import { SETTINGS_FILE } from './settings.ts';
-import { unusedOptionWarnings } from '../tasks/conflicts.ts';
+import { unusedOptionWarnings } from '../tasks/options/conflicts.ts';
 
 /** An `etcdmark` command. Create it with `defineCommand`, and register it in summaries.ts, load-command.ts and help.ts. */
 export interface Command {

@@ -1,5 +1,5 @@
 /** A command with subcommands, such as `fleet probe`. Each has its own options and its own help. */
-import { isPositional, type Option, type OptionTable } from '../tasks/options.ts';
+import { isPositional, type Option, type OptionTable } from '../tasks/options/options.ts';
 import { splitFlag, parseRawValues } from './command-line.ts';
 import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';

@@ -1,6 +1,6 @@
 /** The help of the program and of each command. yargs lays out the latter. */
 import type { Argv } from 'yargs';
-import { isPositional, formatChoices, type Option, type OptionTable } from '../tasks/options.ts';
+import { isPositional, formatChoices, type Option, type OptionTable } from '../tasks/options/options.ts';
 import { newYargs, usage } from './command-line.ts';
 import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';

@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
 import type { CliContext } from '../../common/platform/process.ts';
 import { attempt } from '../host/tree.ts';
-import type { Option } from '../tasks/options.ts';
+import type { Option } from '../tasks/options/options.ts';
 
 export interface Input {
   readonly path: string;

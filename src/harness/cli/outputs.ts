@@ -3,8 +3,8 @@ import { realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
 import { prepareAppending, prepareDirectory, prepareNewFile } from '../store/new-file.ts';
-import { toggle, type Option, type OptionTable, option } from '../tasks/options.ts';
-import { text } from '../tasks/value-kinds.ts';
+import { toggle, type Option, type OptionTable, option } from '../tasks/options/options.ts';
+import { text } from '../tasks/options/value-kinds.ts';
 import { assertNotAnInput, type Input } from './inputs.ts';
 
 /**

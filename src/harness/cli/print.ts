@@ -3,7 +3,7 @@ import { dirname, join, relative } from 'node:path';
 import { printable } from '../report/formats/characters.ts';
 import { withHeadline, render, renderCsv, renderJUnit, type RenderOptions, type Result } from '../report/index.ts';
 import { runDirectoriesIn } from '../store/read-result.ts';
-import { toggle } from '../tasks/options.ts';
+import { toggle } from '../tasks/options/options.ts';
 import { jsonText, type CommandContext } from './command.ts';
 import { formatForFile, misnamedFileWarning, type OutputFormat } from './output-format.ts';
 import { outputFile } from './outputs.ts';

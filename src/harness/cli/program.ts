@@ -10,7 +10,7 @@ import { GLOBAL_OPTIONS } from './global-options.ts';
 import { resolveSubcommand } from './group.ts';
 import { commandHelp, programHelp } from './help.ts';
 import type { Substitutes } from '../tasks/context.ts';
-import { formatChoices } from '../tasks/options.ts';
+import { formatChoices } from '../tasks/options/options.ts';
 import { loadCommands, COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
 import { SETTINGS_FILE, resolveSettings, dropOverridden } from './settings.ts';
 import { parseArgv, splitFlag } from './command-line.ts';

@@ -5,7 +5,7 @@
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { mayBeThousands } from '../../common/base/units.ts';
 import { parseYamlAsText } from '../../common/platform/user-file.ts';
-import { isPositional, type Option, type OptionTable } from '../tasks/options.ts';
+import { isPositional, type Option, type OptionTable } from '../tasks/options/options.ts';
 import { splitFlag } from './command-line.ts';
 import { isRecord } from '../workload/parameters.ts';
 

@@ -8,7 +8,7 @@ import { silentLogger } from '../../common/platform/log.ts';
 import { projectText } from '../../common/platform/process.ts';
 import type { Result } from '../report/index.ts';
 import { trackSteps } from '../results/progress.ts';
-import type { TaskOptions, TaskProgress } from './api-options.ts';
+import type { TaskOptions, TaskProgress } from './options/api-options.ts';
 import type { TaskContext } from './context.ts';
 import {
   expandShorthands,
@@ -17,7 +17,7 @@ import {
   type Option,
   type OptionTable,
   type Values,
-} from './options.ts';
+} from './options/options.ts';
 import { parseResult } from '../store/parse-result.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
 

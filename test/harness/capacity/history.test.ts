@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { observedCluster, computeTrend, withTrend } from '../../../src/harness/capacity/index.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import type { History } from '../../../src/harness/cluster/metrics/history.ts';
-import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
+import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
 
 /** 10 % growth a month and 100 writes a second, with a daily rhythm, a restart, and one hour of six times the writes and the size. */
 function historyOf(days: number): History {

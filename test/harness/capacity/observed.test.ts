@@ -11,7 +11,7 @@ import { observeBackup, observeEtcd, observedCluster, observeProfile } from '../
 import { sampledRateSpread, mergeSmallKinds } from '../../../src/harness/capacity/sources/observed.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
-import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
+import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { fakeWatch, type FakeWrites } from './fake-watch.ts';
 

@@ -5,7 +5,7 @@ import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction
 import { assumed, estimate, measured } from '../../../src/harness/capacity/estimate/estimate.ts';
 import { indexBytes, estimateUsage } from '../../../src/harness/capacity/estimate/needs.ts';
 import { syncsPerS } from '../../../src/harness/judge/disk/writes.ts';
-import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
+import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
 
 const BARE = { nodes: 1, pods: 1, members: 3, compaction: APISERVER_COMPACTION };
 

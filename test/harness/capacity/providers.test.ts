@@ -4,7 +4,7 @@ import { findInstanceTypes, PROVIDERS } from '../../../src/common/disk-models/in
 import { cpusFor, chooseInstance } from '../../../src/harness/judge/plan/instance.ts';
 import { render } from '../../../src/harness/index.ts';
 import { chooseBestDisks } from '../../../src/harness/judge/plan/chosen.ts';
-import { readPrices } from '../../../src/harness/tasks/price-file.ts';
+import { readPrices } from '../../../src/harness/tasks/plan/price-file.ts';
 import { runCli } from '../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
 

@@ -4,8 +4,8 @@ import { type Observed, observedCluster, resolveCompaction } from '../../../src/
 import { mergeSmallKinds } from '../../../src/harness/capacity/sources/observed.ts';
 import { render } from '../../../src/harness/index.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
-import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
-import { bytes, percent } from '../../../src/harness/tasks/value-kinds.ts';
+import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
+import { bytes, percent } from '../../../src/harness/tasks/options/value-kinds.ts';
 import { planned } from './planned.ts';
 
 const GIB = 2 ** 30;

@@ -8,12 +8,12 @@ import { redactLogLine } from '../../../src/harness/cluster/safe-log.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
 import { workloadDifferences } from '../../../src/harness/judge/gate/conditions.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
-import { specForProfile, type LoadArguments } from '../../../src/harness/tasks/load-options.ts';
+import { specForProfile, type LoadArguments } from '../../../src/harness/tasks/run/load-options.ts';
 import type { TaskContext } from '../../../src/harness/tasks/context.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun } from '../../support/run-builder.ts';
-import { resolveMemberArguments } from '../../../src/harness/tasks/started-members.ts';
-import { RUN_OPTIONS } from '../../../src/harness/tasks/run.ts';
+import { resolveMemberArguments } from '../../../src/harness/tasks/targets/started-members.ts';
+import { RUN_OPTIONS } from '../../../src/harness/tasks/run/run.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-members-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { LABEL_OPTION } from '../../../src/harness/tasks/label-option.ts';
+import { LABEL_OPTION } from '../../../src/harness/tasks/options/label-option.ts';
 import { cgroupLimits, throttledSeconds } from '../../../src/harness/host/cgroup-limits.ts';
 import { EnvironmentSchema } from '../../../src/harness/results/run/probe.ts';
 import { collectEnvironment, hostFacts } from '../../../src/harness/host/environment.ts';

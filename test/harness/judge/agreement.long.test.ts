@@ -22,7 +22,7 @@ import {
   serializeRun,
   type Verdict,
 } from '../../../src/harness/results/run/index.ts';
-import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
+import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
 import { GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
 import { checksOf, durations, findCause, timeline } from './diagnosis/support.ts';
 

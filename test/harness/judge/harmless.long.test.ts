@@ -18,7 +18,7 @@ import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/settings
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { type Run, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { writeRunbook } from '../../../src/harness/runbook/runbooks.ts';
-import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
+import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
 import { runCli } from '../../support/cli.ts';
 import { timeline } from './diagnosis/support.ts';
 import { advise, GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';

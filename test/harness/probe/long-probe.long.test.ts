@@ -9,7 +9,7 @@ import { render } from '../../../src/harness/report/index.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
 import { addToHistory, historyWith, partialProbeWriter } from '../../../src/harness/store/probe-history.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
-import { runProbe } from '../../../src/harness/tasks/run-probe.ts';
+import { runProbe } from '../../../src/harness/tasks/disk/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { simulatedRunner } from './support/simulated-runner.ts';
 

@@ -10,7 +10,7 @@ import type { WorkerRunner } from '../../../src/harness/probe/load/worker-runner
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { probeText, probeVerdictLine } from '../../../src/harness/report/describe/probe-line.ts';
 import { schemaWarning, type Probe } from '../../../src/harness/results/run/index.ts';
-import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/run-probe.ts';
+import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/disk/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { simulatedRunner } from './support/simulated-runner.ts';
 

@@ -10,7 +10,7 @@ import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
 import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
 import { probeText, probeVerdictLine } from '../../../src/harness/report/describe/probe-line.ts';
 import { findDiskModel, type DiskModel } from '../../../src/common/disk-models/index.ts';
-import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/run-probe.ts';
+import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/disk/run-probe.ts';
 import { UNREADABLE_ETCD } from '../../support/recorded-etcd.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { modelRunner, simulatedRunner } from './support/simulated-runner.ts';

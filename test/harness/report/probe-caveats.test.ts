@@ -6,7 +6,7 @@ import { findBlockingCheck } from '../../../src/harness/judge/disk/stored.ts';
 import { withHeadline, render, renderJUnit, renderText } from '../../../src/harness/report/index.ts';
 import { volumeHistory } from '../../../src/harness/report/probe-history.ts';
 import { bundleProbes } from '../../../src/harness/store/bundles.ts';
-import { diskComparison } from '../../../src/harness/tasks/disk-grid.ts';
+import { diskComparison } from '../../../src/harness/tasks/disk/grid.ts';
 import { buildRun } from '../../support/run-builder.ts';
 import { judged, observed } from '../judge/disk/observations.ts';
 import { timed } from '../judge/loaded.ts';

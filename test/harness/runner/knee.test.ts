@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
-import { findKnee, type Trial, formatTrial, plannedLoadShare } from '../../../src/harness/tasks/knee.ts';
+import { findKnee, type Trial, formatTrial, plannedLoadShare } from '../../../src/harness/tasks/run/knee.ts';
 import { parseSlo } from '../../../src/harness/runner/objective.ts';
 import { KneeSchema } from '../../../src/harness/results/run/knee.ts';
 import { emptyOperationStats } from '../../support/run-builder.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { loadProfile, loadProfiles } from '../../../src/harness/profiles/load.ts';
-import { fullTrialProfile, shortTrialProfile } from '../../../src/harness/tasks/knee-trials.ts';
+import { fullTrialProfile, shortTrialProfile } from '../../../src/harness/tasks/run/knee-trials.ts';
 import { growingLoad, jobLoadOf } from '../../../src/harness/capacity/index.ts';
 import { sum } from '../../../src/harness/results/stats/index.ts';
-import { clusterWithJobs } from '../../../src/harness/tasks/probed-load.ts';
+import { clusterWithJobs } from '../../../src/harness/tasks/disk/probed-load.ts';
 import { fitProfile, measuredMs, writeChains } from '../../../src/harness/workload/index.ts';
 
 const BASE_PER_S = 100;

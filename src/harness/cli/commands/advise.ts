@@ -9,25 +9,25 @@ import { combineAdvice, buildSnippets, resolveRecommendations, snippetText } fro
 import { SETTING_FORMATS } from '../../report/settings-text.ts';
 import { bundleAssessment, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';
-import { LIVE_ETCD_OPTION, protectLiveEtcd } from '../../tasks/live-etcd.ts';
-import { option, required, toggle } from '../../tasks/options.ts';
-import { oneOf, storedResult, etcdBinary } from '../../tasks/value-kinds.ts';
-import { PEER_OPTIONS, peerFacts } from '../../tasks/target-options.ts';
+import { LIVE_ETCD_OPTION, protectLiveEtcd } from '../../tasks/targets/live-etcd.ts';
+import { option, required, toggle } from '../../tasks/options/options.ts';
+import { oneOf, storedResult, etcdBinary } from '../../tasks/options/value-kinds.ts';
+import { PEER_OPTIONS, peerFacts } from '../../tasks/targets/target-options.ts';
 import {
   verifyTimeouts,
   observedInRuns,
   observedIn,
   withGivenTimeouts,
   type Observation,
-} from '../../tasks/verify-timeouts.ts';
+} from '../../tasks/run/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
 import { UNSHARED_REPORT_OPTION, print, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { RELEASES_OPTION, resolveEtcd } from '../../tasks/released-etcd.ts';
+import { RELEASES_OPTION, resolveEtcd } from '../../tasks/targets/released-etcd.ts';
 import { conclude } from '../../tasks/conclude.ts';
 import { missingSizing } from '../../store/capacity-inputs.ts';
-import { givenTimeouts, TIMEOUT_OPTIONS } from '../../tasks/timeout-options.ts';
+import { givenTimeouts, TIMEOUT_OPTIONS } from '../../tasks/options/timeout-options.ts';
 
 export const adviseCommand = defineCommand({
   name: 'advise',

@@ -6,10 +6,10 @@ import { dashboard } from '../../diagnose/dashboard.ts';
 import { prometheusRuleText, rulesText } from '../../report/formats/prometheus-rules.ts';
 import { withHeadline } from '../../report/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
-import { label } from '../../tasks/label-option.ts';
-import { limitOption } from '../../tasks/limit-option.ts';
-import { listOption, option, type ValueKind } from '../../tasks/options.ts';
-import { oneOf } from '../../tasks/value-kinds.ts';
+import { label } from '../../tasks/options/label-option.ts';
+import { limitOption } from '../../tasks/diagnosis/limit-option.ts';
+import { listOption, option, type ValueKind } from '../../tasks/options/options.ts';
+import { oneOf } from '../../tasks/options/value-kinds.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 /** Validates the pattern, because Prometheus rejects a whole rule file if one expression is invalid. */

@@ -9,11 +9,11 @@ import { type Probe, VOLUME_FAILED } from '../../results/run/index.ts';
 import { runsIn } from '../../store/bundles.ts';
 import { createGridWriter } from '../../store/grid-directory.ts';
 import { createResultDirectory, writeAssessmentDirectory } from '../../store/run-directory.ts';
-import { assessDisks, listComparedDisks } from '../../tasks/assess-disks.ts';
-import { ASSESS_OPTIONS, assessTask } from '../../tasks/assess.ts';
-import { assertNoVolumeFault } from '../../tasks/load-options.ts';
-import { listOption } from '../../tasks/options.ts';
-import { existingDirectory } from '../../tasks/value-kinds.ts';
+import { assessDisks, listComparedDisks } from '../../tasks/disk/assess-disks.ts';
+import { ASSESS_OPTIONS, assessTask } from '../../tasks/disk/assess.ts';
+import { assertNoVolumeFault } from '../../tasks/run/load-options.ts';
+import { listOption } from '../../tasks/options/options.ts';
+import { existingDirectory } from '../../tasks/options/value-kinds.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import {
   DETAILS_OPTION,

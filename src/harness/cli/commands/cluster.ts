@@ -1,7 +1,7 @@
 /** `etcdmark cluster`: runs a local cluster of bundled members until it is interrupted. */
 import { once } from 'node:events';
 import { EXIT } from '../../../common/platform/process.ts';
-import { clusterTask, LOCAL_CLUSTER_OPTIONS } from '../../tasks/cluster.ts';
+import { clusterTask, LOCAL_CLUSTER_OPTIONS } from '../../tasks/targets/cluster.ts';
 import { withHeadline } from '../../report/index.ts';
 import { defineCommand } from '../command.ts';
 import { print } from '../print.ts';

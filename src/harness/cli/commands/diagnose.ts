@@ -1,13 +1,13 @@
 /** `etcdmark diagnose`: finds out why a cluster is slow or changes its leader. Read-only. */
 import { EXIT } from '../../../common/platform/process.ts';
 import { withHeadline, renderText } from '../../report/index.ts';
-import { DIAGNOSE_OPTIONS, diagnoseTask, watchCauses } from '../../tasks/diagnose.ts';
-import { toggle } from '../../tasks/options.ts';
+import { DIAGNOSE_OPTIONS, diagnoseTask, watchCauses } from '../../tasks/diagnosis/diagnose.ts';
+import { toggle } from '../../tasks/options/options.ts';
 import { defineCommand, verdictExitCode, type Command } from '../command.ts';
 import { DETAILS_OPTION, detailOptions, print, REPORT_OPTION, UNSHARED_CI_OPTIONS, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 import { conclude } from '../../tasks/conclude.ts';
-import { resolveConflicts } from '../../tasks/conflicts.ts';
+import { resolveConflicts } from '../../tasks/options/conflicts.ts';
 
 export const diagnoseCommand: Command = defineCommand({
   name: 'diagnose',

@@ -21,13 +21,13 @@ import type { Fleet } from '../../results/fleet.ts';
 import type { Plan } from '../../results/plan.ts';
 import { upgradeHost } from '../../store/upgrade.ts';
 import { formatCommandLine } from '../../tasks/context.ts';
-import { grouped, listOption, option, toggle, type Values, withRules } from '../../tasks/options.ts';
-import { oneOf, milliseconds, measuredSeconds, text, wholeNumber, commaSeparated } from '../../tasks/value-kinds.ts';
-import { ACCEPTANCE_OPTIONS, readPlan } from '../../tasks/plan-file.ts';
-import { STRICT_HOST_OPTION, STRICT_OPTION } from '../../tasks/limit-option.ts';
-import { PROBED_CLUSTER } from '../../tasks/probe.ts';
-import { describedLoad } from '../../tasks/probed-load.ts';
-import { type ClusterArguments, isCount, CLUSTER_FLAGS } from '../../tasks/your-cluster.ts';
+import { grouped, listOption, option, toggle, type Values, withRules } from '../../tasks/options/options.ts';
+import { oneOf, milliseconds, measuredSeconds, text, wholeNumber, commaSeparated } from '../../tasks/options/value-kinds.ts';
+import { ACCEPTANCE_OPTIONS, readPlan } from '../../tasks/disk/plan-file.ts';
+import { STRICT_HOST_OPTION, STRICT_OPTION } from '../../tasks/diagnosis/limit-option.ts';
+import { PROBED_CLUSTER } from '../../tasks/disk/probe.ts';
+import { describedLoad } from '../../tasks/disk/probed-load.ts';
+import { type ClusterArguments, isCount, CLUSTER_FLAGS } from '../../tasks/options/your-cluster.ts';
 import {
   CLASS_OPTIONS,
   EXECUTABLE_OPTION,
@@ -38,7 +38,7 @@ import {
   defaultVolumeBytes,
   DEFAULT_PEER_PORT,
   NEEDS_KUBERNETES,
-} from '../../tasks/remote-hosts.ts';
+} from '../../tasks/targets/remote-hosts.ts';
 import { defineCommand, verdictExitCode, type CommandContext } from '../command.ts';
 import type { GLOBAL_OPTIONS } from '../global-options.ts';
 import { DETAILS_OPTION, print, REPORT_OPTION, UNSHARED_CI_OPTIONS, saveReports } from '../print.ts';
@@ -46,7 +46,7 @@ import { createProbeAutosaver } from '../probe-autosave.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { SUMMARIES } from '../summaries.ts';
 import { conclude } from '../../tasks/conclude.ts';
-import { resolveConflicts } from '../../tasks/conflicts.ts';
+import { resolveConflicts } from '../../tasks/options/conflicts.ts';
 
 const OPTIONS = {
   path: option(

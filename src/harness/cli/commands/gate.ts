@@ -2,10 +2,10 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import type { GateDocument } from '../../results/gate.ts';
 import { addToGateHistory, checkGateHistory } from '../../store/history.ts';
-import { GATE_OPTIONS, gateTask, gateSide } from '../../tasks/gate.ts';
-import { gateCandidates, selfTest } from '../../tasks/gate-series.ts';
-import { listOption, option, toggle } from '../../tasks/options.ts';
-import { text, wholeNumber } from '../../tasks/value-kinds.ts';
+import { GATE_OPTIONS, gateTask, gateSide } from '../../tasks/gate/gate.ts';
+import { gateCandidates, selfTest } from '../../tasks/gate/series.ts';
+import { listOption, option, toggle } from '../../tasks/options/options.ts';
+import { text, wholeNumber } from '../../tasks/options/value-kinds.ts';
 import { bisectExitCode } from '../bisect.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { writes } from '../outputs.ts';

@@ -15,9 +15,9 @@ import { printable } from '../../report/formats/characters.ts';
 import { formatBytes } from '../../results/run/index.ts';
 import { parseProfile } from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
-import { option } from '../../tasks/options.ts';
-import { mibPerSecond, measuredSeconds, text } from '../../tasks/value-kinds.ts';
-import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/target-options.ts';
+import { option } from '../../tasks/options/options.ts';
+import { mibPerSecond, measuredSeconds, text } from '../../tasks/options/value-kinds.ts';
+import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/targets/target-options.ts';
 import { writes } from '../outputs.ts';
 import { SUMMARIES } from '../summaries.ts';
 

@@ -2,10 +2,10 @@
 import { EXIT } from '../../../common/platform/process.ts';
 import { SETTING_FORMATS } from '../../report/settings-text.ts';
 import { planSettingsText, settingsWarning } from '../../report/index.ts';
-import { option } from '../../tasks/options.ts';
-import { oneOf } from '../../tasks/value-kinds.ts';
-import { PLAN_OPTIONS } from '../../tasks/plan-options.ts';
-import { planTask } from '../../tasks/plan.ts';
+import { option } from '../../tasks/options/options.ts';
+import { oneOf } from '../../tasks/options/value-kinds.ts';
+import { PLAN_OPTIONS } from '../../tasks/plan/options.ts';
+import { planTask } from '../../tasks/plan/plan.ts';
 import { defineCommand } from '../command.ts';
 import { outputFile } from '../outputs.ts';
 import {

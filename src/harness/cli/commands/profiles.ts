@@ -11,8 +11,8 @@ import {
   profileNames,
   profileText,
 } from '../../runner/index.ts';
-import { formatChoices, option } from '../../tasks/options.ts';
-import { oneOf, profileName } from '../../tasks/value-kinds.ts';
+import { formatChoices, option } from '../../tasks/options/options.ts';
+import { oneOf, profileName } from '../../tasks/options/value-kinds.ts';
 import {
   dryRun,
   measuredMs,

@@ -10,11 +10,11 @@ import {
   writeComparisonPage,
   writeRunDirectory,
 } from '../../store/run-directory.ts';
-import { compareDisks } from '../../tasks/disk-comparison.ts';
-import { assertNoVolumeFault } from '../../tasks/load-options.ts';
-import { toggle } from '../../tasks/options.ts';
-import { resolveWorkload, RUN_OPTIONS, runTask } from '../../tasks/run.ts';
-import { withSnapshot, resolveMemberArguments } from '../../tasks/started-members.ts';
+import { compareDisks } from '../../tasks/disk/comparison.ts';
+import { assertNoVolumeFault } from '../../tasks/run/load-options.ts';
+import { toggle } from '../../tasks/options/options.ts';
+import { resolveWorkload, RUN_OPTIONS, runTask } from '../../tasks/run/run.ts';
+import { withSnapshot, resolveMemberArguments } from '../../tasks/targets/started-members.ts';
 import { withCompaction } from '../../runner/index.ts';
 import { dryRun } from '../../workload/index.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';

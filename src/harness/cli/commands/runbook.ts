@@ -21,9 +21,9 @@ import {
   type NewMember,
   type Snapshot,
 } from '../../runbook/runbooks.ts';
-import { listOption, option, toggle, type ValueKind, type Values } from '../../tasks/options.ts';
-import { oneOf, text, inputFile } from '../../tasks/value-kinds.ts';
-import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/target-options.ts';
+import { listOption, option, toggle, type ValueKind, type Values } from '../../tasks/options/options.ts';
+import { oneOf, text, inputFile } from '../../tasks/options/value-kinds.ts';
+import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/targets/target-options.ts';
 import { withHeadline } from '../../report/index.ts';
 import { defineCommand, jsonText, type CommandContext } from '../command.ts';
 import type { GLOBAL_OPTIONS } from '../global-options.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { alerts } from '../../../../src/harness/diagnose/alerts.ts';
 import { DEFAULT_THRESHOLDS, LIMIT_NAMES } from '../../../../src/harness/judge/thresholds.ts';
-import { limitOption } from '../../../../src/harness/tasks/limit-option.ts';
+import { limitOption } from '../../../../src/harness/tasks/diagnosis/limit-option.ts';
 import { runCli } from '../../../support/cli.ts';
 import { checksOf, durations, findCause, MIB, recordings, timeline } from './support.ts';
 

@@ -8,7 +8,7 @@ import { collectEnvironment } from '../../../../src/harness/host/environment.ts'
 import { loadProfile } from '../../../../src/harness/profiles/load.ts';
 import { loadRun } from '../../../../src/harness/store/read-result.ts';
 import { partialRunWriter, writeRunDirectory } from '../../../../src/harness/store/run-directory.ts';
-import { measureRun } from '../../../../src/harness/tasks/measure-run.ts';
+import { measureRun } from '../../../../src/harness/tasks/run/measure-run.ts';
 
 it('saves a partial run after one minute, and removes it when the final result is saved', async () => {
   const root = mkdtempSync(join(tmpdir(), 'partial-run-'));

@@ -1,0 +1,66 @@
+/** --plan and --require-mount, shared by the commands that verify a volume. */
+import { errorMessage, UsageError } from '../../../common/base/errors.ts';
+import { readUserText } from '../../../common/platform/user-file.ts';
+import { profileText } from '../../profiles/load.ts';
+import type { Result } from '../../report/index.ts';
+import type { Plan } from '../../results/plan.ts';
+import { parseResult } from '../../store/parse-result.ts';
+import type { TaskContext } from '../context.ts';
+import { option, toggle, withRules, type Rule } from '../options/options.ts';
+import { inputFile } from '../options/value-kinds.ts';
+import { WORKLOAD_FLAGS } from '../options/your-cluster.ts';
+
+export const PLAN_RULE: Rule = {
+  overrides: [...WORKLOAD_FLAGS, '--database-size'],
+  error: (flag) => `--plan already describes the cluster: remove ${flag}`,
+};
+
+export const ACCEPTANCE_OPTIONS = {
+  plan: withRules(
+    option('--plan', inputFile, 'Check size, IOPS, throughput and latency against the output of plan --json'),
+    PLAN_RULE,
+  ),
+  requireMount: toggle('--require-mount', 'Exit with an error unless the path is on a dedicated mount'),
+};
+
+export function readPlan(name: string, { results }: TaskContext): Plan {
+  const result = results?.get(name) ?? readPlanFile(name);
+  if (result.kind !== 'plan') {
+    throw new UsageError(
+      `--plan ${name} contains a result of kind ${result.kind}, not a plan: use the output of etcdmark plan --json`,
+    );
+  }
+  if (!Object.hasOwn(result, 'order')) {
+    throw new UsageError(
+      `--plan ${name} is from an earlier release that did not size for bursts: regenerate it with etcdmark plan --json`,
+    );
+  }
+  if (result.managed !== undefined) {
+    throw new UsageError(
+      `--plan ${name} is for a managed cluster, which has no volume to check: plan again without --provider ${result.managed}`,
+    );
+  }
+  return result;
+}
+
+function readPlanFile(name: string): Result {
+  const json = readUserText(name, '--plan');
+  if (/^\s*\{/.test(json) && /"kind"\s*:/.test(json)) return parseResult(json, name);
+  const what = json.trim() === '' ? 'is empty' : 'is not a JSON plan';
+  throw new UsageError(`--plan ${name} ${what}: use the output of etcdmark plan --json`);
+}
+
+/** The plan's profiles as --profile values. A plan stores only their paths, which may not exist in this directory or on this host. */
+export function profilesFromPlan(plan: Plan): readonly string[] {
+  const profiles = plan.profiles ?? (plan.profile === undefined ? [] : [plan.profile]);
+  for (const profile of profiles) {
+    try {
+      profileText(profile);
+    } catch (error) {
+      throw new UsageError(
+        `--plan refers to the profile ${profile}, which cannot be read: copy it to that path, or override it with --profile FILE (${errorMessage(error)})`,
+      );
+    }
+  }
+  return profiles;
+}

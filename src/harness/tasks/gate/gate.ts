@@ -1,0 +1,381 @@
+/** The gate task: benchmarks a candidate against a baseline on this host, and decides whether it regressed. */
+import { existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { definedOf } from '../../../common/base/defined.ts';
+import { OperationError, UsageError } from '../../../common/base/errors.ts';
+import { seededRandom } from '../../../common/base/random.ts';
+import { withoutSecrets } from '../../../common/base/secrets.ts';
+import { readFreeBytes, type TargetSpec } from '../../cluster/index.ts';
+import { SideFailure } from '../../gate/both-sides.ts';
+import { assertMeasurable, measureGate, type GateOptions } from '../../gate/measure.ts';
+import { narrowGate } from '../../gate/narrower.ts';
+import {
+  DEFAULT_DATABASE_BYTES,
+  isBuiltInScenario,
+  planGate,
+  CLUSTER_PROFILE,
+  CLUSTER_STAGE_MEMBERS,
+  type GatePlan,
+} from '../../gate/scenarios.ts';
+import { changesBetween, parseSide } from '../../gate/side.ts';
+import { collectEnvironment } from '../../host/environment.ts';
+import { pinningLauncher } from '../../host/pinning.ts';
+import { type Difference, type GateDocument, type Side } from '../../results/gate.ts';
+import { METRIC_NAMES } from '../../judge/gate/metrics.ts';
+import { DEFAULT_BUDGET_S } from '../../judge/gate/rounds.ts';
+import { UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
+import { clusterField, formatBytes } from '../../results/run/index.ts';
+import { sum } from '../../results/stats/index.ts';
+import { assertEndpointsSafe, chooseGeneratorCount, preloadedBytes, withQuotaFor } from '../../runner/index.ts';
+import { storeProfiles } from '../../store/profiles.ts';
+import { describeDecision, describeSkipped, withUntested } from '../../assemble/gate.ts';
+import { faultText } from '../../wording/gate.ts';
+import { dryRun, type Profile } from '../../workload/index.ts';
+import { formatCommandLine, type TaskContext } from '../context.ts';
+import { LABEL_OPTION } from '../options/label-option.ts';
+import { LIVE_ETCD_OPTION, protectLiveEtcd } from '../targets/live-etcd.ts';
+import { assertFlagsAccepted, assertOpenFileLimit, memberDiskBytes } from '../run/load-checks.ts';
+import { GENERATORS_OPTION } from '../run/load-options.ts';
+import { option, toggle, type Option, type Values, withRules } from '../options/options.ts';
+import { measuredSeconds, seed, text, inputFile } from '../options/value-kinds.ts';
+import { RELEASES_OPTION } from '../targets/released-etcd.ts';
+import { assertStartable, resolveMemberArguments, withSnapshot, type WithBackup } from '../targets/started-members.ts';
+import { MEMBER_OPTIONS, memberSpec } from '../targets/target-options.ts';
+import { loadSelectedProfiles, statedCluster, withDefaults } from '../options/your-cluster.ts';
+import { admit } from '../../cluster/admission.ts';
+import { PROGRAM } from '../../gate/differences.ts';
+import { loadRules } from './rules.ts';
+import {
+  blameCandidate,
+  compareSides,
+  type LoadedSide,
+  loadSides,
+  resolveSide,
+  type SideComparison,
+  type TriedSide,
+  trySide,
+} from './sides.ts';
+
+const EXPLAIN = toggle('--explain', 'Profile a regression even on a running cluster; --no-explain disables profiling');
+/** Like a toggle, but undefined if the flag is not given. */
+const EXPLAIN_OPTION: Option<boolean | undefined> = {
+  ...EXPLAIN,
+  read: (texts) => (texts.length === 0 ? undefined : EXPLAIN.read(texts)),
+};
+
+export const gateSide = text('SIDE', { reads: 'embedded' });
+
+const startedOnlyText = (flag: string): string =>
+  `${flag} only applies to members that the gate starts: remove it, or use an etcd binary instead of host:port`;
+
+export const GATE_OPTIONS = {
+  baseline: withRules(
+    option(
+      '--baseline',
+      gateSide,
+      "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any config=FILE, flags and VARIABLE=value",
+    ),
+    // A started side can match a running cluster's TLS, but not its data or its network.
+    {
+      overrides: ['--snapshot', '--link-rtt-ms'],
+      when: ({ runningSides }) => runningSides !== 0,
+      error: startedOnlyText,
+    },
+    { overrides: ['--tls'], when: ({ startedSides }) => startedSides === 0, error: startedOnlyText },
+    {
+      overrides: ['--database-size'],
+      without: ['--allow-fill', '--database-size 0'],
+      when: ({ runningSides }) => runningSides !== 0,
+      error: () => '--database-size would prefill a running cluster: add --allow-fill',
+    },
+  ),
+  candidate: option('--candidate', gateSide, 'The etcd under test, in the same format as --baseline'),
+  ...withDefaults({
+    profile: 'the built-in gate scenarios',
+    databaseBytes: `${formatBytes(DEFAULT_DATABASE_BYTES)}; 0 for none`,
+  }),
+  ...MEMBER_OPTIONS,
+  generators: GENERATORS_OPTION,
+  budgetS: option(
+    '--time-budget',
+    measuredSeconds,
+    `Maximum measurement time; the gate stops early once it has a verdict (default: ${DEFAULT_BUDGET_S / 60}m, less with --profile)`,
+  ),
+  rules: option(
+    '--rules',
+    inputFile,
+    `YAML file with per-metric thresholds and actions, or '${UPGRADE_PRESET}' to compare releases`,
+  ),
+  accepted: option(
+    '--accepted',
+    inputFile,
+    'YAML file with accepted regressions or untested differences, and their expiry dates',
+  ),
+  releases: RELEASES_OPTION,
+  explain: EXPLAIN_OPTION,
+  output: option('--output', text('DIRECTORY'), 'Directory for the pprof files of a failed gate', 'reports/runs'),
+  label: LABEL_OPTION,
+  seed: option('--seed', seed, 'Seed for the random order of baseline and candidate', '1'),
+  allowKubernetes: toggle('--allow-kubernetes', 'Allow load on endpoints that hold Kubernetes data'),
+  allowFill: toggle('--allow-fill', 'Allow prefilling a running cluster; its database file does not shrink afterward'),
+  allowCompaction: toggle('--allow-compaction', 'Allow compacting the entire history of a running cluster'),
+  liveEtcdAtRisk: LIVE_ETCD_OPTION,
+};
+
+/** Without `output`, pprof files go to a temporary directory. */
+export type GateArgs = Omit<Values<typeof GATE_OPTIONS>, 'output'> & {
+  readonly output: string | undefined;
+  /** Measures even identical configuration files. */
+  readonly isSelfTest?: boolean;
+};
+
+/** Measures one candidate, whose arguments have been checked. */
+export type PreparedGate = (progress: TaskContext['progress']) => Promise<GateDocument>;
+
+export function gateTask(given: GateArgs, context: TaskContext): Promise<GateDocument> {
+  const candidates = given.candidate === undefined ? [] : [given.candidate];
+  return withPreparedGates(given, candidates, context, ([gate]) => gate!(context.progress));
+}
+
+/** Checks all candidates before any is measured, so that a mistake in the last one costs no time. */
+export async function withPreparedGates<T>(
+  given: Omit<GateArgs, 'candidate'>,
+  candidates: readonly string[],
+  context: TaskContext,
+  use: (gates: readonly PreparedGate[]) => Promise<T>,
+): Promise<T> {
+  const { baseline } = given;
+  if (baseline === undefined)
+    throw new UsageError('--baseline is missing: specify the known-good etcd, such as --baseline 3.6.16');
+  if (candidates.length === 0)
+    throw new UsageError('--candidate is missing: specify the etcd under test, such as --candidate ./bin/etcd');
+  const stored = [baseline, ...candidates].find(
+    (side) => /^\S+\.json$/.test(side) || existsSync(join(side, 'run.json')),
+  );
+  if (stored !== undefined) {
+    throw new OperationError(
+      `${stored} is a stored result, but the gate runs its own measurements: use etcdmark compare BASELINE CANDIDATE, or config=${stored} for etcd's configuration`,
+    );
+  }
+  const typed = [
+    parseSide(baseline, '--baseline', context.env, context.signal),
+    ...candidates.map((candidate) => parseSide(candidate, '--candidate', context.env, context.signal)),
+  ] as const;
+  const started = typed.filter((side) => side.kind !== 'endpoints');
+  if (given.snapshot !== undefined && started.some(({ auth }) => auth !== undefined)) {
+    throw new UsageError(
+      'auth= cannot be combined with --snapshot, because a backup has its own users: remove one of them',
+    );
+  }
+  // The rules of --baseline depend on these counts.
+  const counts = { startedSides: started.length, runningSides: typed.length - started.length };
+  const args = resolveMemberArguments(GATE_OPTIONS, { ...given, ...counts }, context);
+  const loaded = loadSides(
+    typed.map((side) => (side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) })),
+    context,
+  );
+  const specs = loaded.map(({ spec }) => spec);
+  protectLiveEtcd(specs, args, 'add data-root=DIRECTORY on another disk to --baseline and --candidate');
+  return withSnapshot({ ...args, baseline }, started[0]?.dataRoot, context, async (checked) => {
+    const gates: PreparedGate[] = [];
+    const tried = await trySide(loaded[0]!, args, context);
+    for (const [i, candidate] of candidates.entries()) {
+      const sides = { baseline: tried, candidate: await trySide(loaded[i + 1]!, args, context).catch(blameCandidate) };
+      gates.push(await prepareGate(sides, { ...checked, candidate, hasRivals: candidates.length > 1 }, context));
+    }
+    return use(gates);
+  });
+}
+
+/** With `hasRivals`, a regression does not stop the gate, so that all metrics can be compared with those of the other candidates. */
+type CheckedArgs = GateArgs & WithBackup & Record<Side, string> & { readonly hasRivals: boolean };
+
+/** Everything that is known before a gate measures. */
+interface Setup extends Pick<GateOptions, Side | 'plan' | 'generators' | 'rulesFor'> {
+  readonly loads: readonly Profile[];
+  readonly replan: (profiles: readonly string[]) => GatePlan;
+  readonly notes: readonly string[];
+  readonly isUpgrade: boolean;
+  readonly changes: readonly string[] | undefined;
+  readonly differences: readonly Difference[] | undefined;
+}
+
+async function prepareGate(
+  sides: Readonly<Record<Side, TriedSide>>,
+  args: CheckedArgs,
+  context: TaskContext,
+): Promise<PreparedGate> {
+  const parsed = [sides.baseline.spec, sides.candidate.spec];
+  const own = [...new Set(args.profile)].filter((name) => !isBuiltInScenario(name));
+  const loads = loadSelectedProfiles({ ...args, profile: own }, context);
+  const launcher = await pinningLauncher();
+  const replan: Setup['replan'] = (profile) => planGate({ ...args, profile, loads, launcher }, parsed);
+  const plan = replan(args.profile);
+  // A rules file named `upgrade` takes precedence over the preset.
+  const isUpgrade =
+    args.rules === UPGRADE_PRESET && statSync(UPGRADE_PRESET, { throwIfNoEntry: false })?.isFile() !== true;
+  const { rulesFor, notes: ruleNotes, accept } = loadRules(args, plan, isUpgrade, context);
+  assertMeasurable(rulesFor(METRIC_NAMES), parsed);
+  const comparison = accept(await compareSides(sides, args, context));
+  const { differences, refusals } = comparison;
+  if (args.isSelfTest && refusals.baseline)
+    throw new OperationError(`etcd does not start with ${sides.baseline.file!.path}: ${refusals.baseline}`);
+  const maySkip = sides.baseline.file && sides.candidate.file && !args.isSelfTest;
+  if (Object.keys(refusals).length > 0 || (maySkip && differences?.every(({ isTested }) => !isTested)))
+    return () => Promise.resolve(skipGate(comparison, sides, args, context));
+  assertSpace(parsed, plan);
+  const generators = args.generators ?? chooseGeneratorCount(plan.scenarios.map(({ profile }) => profile));
+  assertOpenFileLimit(generators);
+  const ready = async (loaded: LoadedSide): Promise<TargetSpec> => {
+    const side = withFlags(await resolveSide(loaded, args, context), plan);
+    if (side.kind === 'endpoints') await assertEndpointsSafe(side.connection, args.allowKubernetes);
+    else await assertStartable(side, args, 'members=3 on both sides');
+    // The trial start covers a real etcd.
+    if (side.kind === 'bundled' && loaded.file) await assertFlagsAccepted({ ...side, members: 1 }, context);
+    return side;
+  };
+  const baseline = await ready(sides.baseline);
+  const candidate = await ready(sides.candidate).catch(blameCandidate);
+  const notes = [...comparison.notes, ...ruleNotes];
+  const changes = listChanges((sides.baseline.file ?? sides.candidate.file) && differences, args);
+  const setup = { changes, baseline, candidate, plan, generators, rulesFor, loads, notes, isUpgrade, differences };
+  return (progress) => runGate({ ...setup, replan }, args, { ...context, progress });
+}
+
+function skipGate(
+  { differences, refusals, notes }: SideComparison,
+  sides: Readonly<Record<Side, TriedSide>>,
+  args: CheckedArgs,
+  context: TaskContext,
+): GateDocument {
+  const outcome = describeSkipped(differences, refusals, sides.candidate.isEdit);
+  const describeSide = (side: Side): GateDocument[Side] => ({
+    target: withoutSecrets(args[side]),
+    ...definedOf({ version: sides[side].version }),
+  });
+  return {
+    schemaVersion: 1,
+    kind: 'gate',
+    ...outcome,
+    notes: [...outcome.notes, ...notes],
+    baseline: describeSide('baseline'),
+    candidate: describeSide('candidate'),
+    differences: differences ?? [],
+    isSkipped: true,
+    startedAt: new Date(context.clock.wallMs()).toISOString(),
+    durationS: 0,
+    partial: false,
+    pairs: [],
+    command: formatCommandLine(context.argv),
+    environment: collectEnvironment(context.version, args.label),
+  };
+}
+
+/** Undefined unless both sides start the same program. */
+function listChanges(differences: Setup['differences'], { baseline, candidate }: CheckedArgs): string[] | undefined {
+  if (differences === undefined) return changesBetween(baseline, candidate);
+  const names = differences.filter(({ isTested }) => isTested).map(({ name }) => name);
+  return names.includes(PROGRAM) ? undefined : names;
+}
+
+async function runGate(
+  { loads, notes, isUpgrade, differences, changes, replan, ...options }: Setup,
+  args: CheckedArgs,
+  context: TaskContext,
+): Promise<GateDocument> {
+  const { clock, signal, progress } = context;
+  const startedAt = new Date(clock.wallMs()).toISOString();
+  const { versions, snapshots, explained, decision, coverage, warnings, times, ...measured } = await measureGate({
+    ...options,
+    allowKubernetes: args.allowKubernetes,
+    isExhaustive: isUpgrade || args.hasRivals,
+    mayExplain: args.explain !== false,
+    isExplainAsked: args.explain === true,
+    clock,
+    random: seededRandom(args.seed),
+    signal,
+    progress,
+  }).catch((error: unknown) => {
+    throw error instanceof SideFailure ? new OperationError(faultText(error.fault).replace(/^The/, 'the')) : error;
+  });
+  const decisionText = withUntested(describeDecision(decision, measured.pairs.length), differences);
+  const stored = explained && (await storeProfiles(explained, args.output, startedAt));
+  const describeSide = (side: Side): GateDocument[Side] => {
+    const spec = options[side];
+    const { tls, linkRttMs } = spec.kind === 'endpoints' ? {} : spec;
+    const own = definedOf({ tls, linkRttMs, snapshot: snapshots[side] });
+    return { target: withoutSecrets(args[side]), version: versions[side], ...own };
+  };
+  return {
+    schemaVersion: 1,
+    kind: 'gate',
+    ...decisionText,
+    ...measured,
+    ...clusterField(statedCluster(args, loads)),
+    baseline: describeSide('baseline'),
+    candidate: describeSide('candidate'),
+    ...definedOf({ changes, differences, narrower: narrowGate(decision, options.plan, times, replan) }),
+    ...(isUpgrade && { preset: UPGRADE_PRESET }),
+    startedAt,
+    budgetS: options.plan.budgetS,
+    notes: [
+      ...notes,
+      ...coverage,
+      ...decisionText.notes,
+      ...warnings,
+      ...(stored?.notes ?? []),
+      ...unusedThresholds(loads),
+    ],
+    ...(coverage.length > 0 && { coverageNoteIndex: notes.length }),
+    ...(stored && { explanation: stored.explanation }),
+    command: formatCommandLine(context.argv),
+    environment: collectEnvironment(context.version, args.label),
+  };
+}
+
+function unusedThresholds(loads: readonly Profile[]): string[] {
+  return loads
+    .filter(({ thresholds }) => thresholds.length > 0)
+    .map(({ name }) => `The gate ignores the thresholds in ${name}. To check them, use etcdmark run.`);
+}
+
+function contentBytes({ databaseBytes, scenarios }: GatePlan): number {
+  return databaseBytes + preloadedBytes(scenarios.map(({ profile }) => profile));
+}
+
+/** Adds the flags that the plan needs. The side's own flags come last, so that they take precedence. */
+function withFlags(side: TargetSpec, plan: GatePlan): TargetSpec {
+  if (side.kind === 'endpoints') return side;
+  const flags = [...plan.scenarios.flatMap(({ profile }) => profile.memberFlags), ...(side.flags ?? [])];
+  return { ...side, flags: withQuotaFor(contentBytes(plan), flags, plan.backup && 'a smaller backup') };
+}
+
+/** Checks free space. During the pairs, each member needs room for its data and one copy. Both are deleted before the cluster stage. */
+function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
+  const stageWrittenBytes =
+    plan.stage && sum(dryRun({ profile: plan.stage.profile, seed: 1 }).sources, (source) => source.writtenBytes ?? 0);
+  const devices = new Map<number, number>();
+  for (const side of sides.filter((each) => each.kind !== 'endpoints')) {
+    const dir = admit(side).dataRoot;
+    const { dev } = statSync(dir);
+    const stageBytes =
+      stageWrittenBytes === undefined
+        ? 0
+        : Math.max(CLUSTER_STAGE_MEMBERS, side.members) * memberDiskBytes(stageWrittenBytes);
+    const pairsBytes = side.members * memberDiskBytes(2 * contentBytes(plan));
+    const neededBytes = (devices.get(dev) ?? 0) + Math.max(stageBytes, pairsBytes);
+    devices.set(dev, neededBytes);
+    if (neededBytes <= readFreeBytes(dir)) continue;
+    throw new OperationError(
+      `${dir} has ${formatBytes(readFreeBytes(dir))} free, but the gate needs about ${formatBytes(neededBytes)}: ` +
+        `add data-root=DIRECTORY to --baseline and --candidate, or ${stageBytes > pairsBytes ? SHORTER_STAGE_HINT : diskSpaceHint(plan)}`,
+    );
+  }
+}
+
+const SHORTER_STAGE_HINT = `use a shorter --time-budget, which shortens or skips ${CLUSTER_PROFILE}`;
+
+function diskSpaceHint({ backup, databaseBytes }: GatePlan): string {
+  if (backup !== undefined) return 'use a smaller backup';
+  return databaseBytes > 0 ? 'use a smaller --database-size' : 'free some space';
+}

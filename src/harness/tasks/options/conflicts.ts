@@ -1,0 +1,95 @@
+/** Applies the rules that options declare. A task rejects conflicts, and the command line warns about unused options. */
+import { UsageError } from '../../../common/base/errors.ts';
+import { splitList } from '../../../common/base/units.ts';
+import type { TaskContext } from '../context.ts';
+import { givenFlags, isPositional, type Option, type OptionTable, type Rule } from './options.ts';
+
+/** The values of the options that are set, by flag. */
+type Given = ReadonlyMap<string, unknown>;
+type RawValues = ReadonlyMap<Option, readonly string[]>;
+
+const OUTPUT_FLAGS = ['--quiet', '--verbose', '--color', '--debug', '--force'];
+
+function declaredRules(options: readonly Option[]): (Rule & { readonly owner: string })[] {
+  return options.flatMap(({ flag, rules = [] }) => rules.map((rule) => ({ ...rule, owner: flag })));
+}
+
+const exemptions = (rule: Rule): readonly string[] => rule.usedWith ?? rule.requires ?? rule.without ?? [];
+
+/** The given flags that a rule of the option `owner` objects to. */
+function offendingFlags(owner: string, rule: Rule, given: Given): string[] {
+  const isMet = (condition: string): boolean => {
+    const [flag = '', value] = condition.split(' ');
+    return given.has(flag) && (value === undefined || String(given.get(flag)).toLowerCase() === value);
+  };
+  if (!isMet(rule.with ?? owner) || exemptions(rule).some(isMet)) return [];
+  if (rule.withSeveral && splitList(String(given.get(owner))).length < 2) return [];
+  const { ignoresAllBut } = rule;
+  if (ignoresAllBut) return [...given.keys()].filter((flag) => flag !== owner && !ignoresAllBut.includes(flag));
+  return (rule.ignores ?? rule.overrides ?? rule.excludes ?? [owner]).filter((flag) => given.has(flag));
+}
+
+/** Returns the arguments without overridden settings. Throws UsageError for the first conflict. */
+export function resolveConflicts<Arguments extends object>(
+  table: OptionTable,
+  original: Arguments,
+  { presetFlags = [] }: Pick<TaskContext, 'presetFlags'>,
+): Arguments {
+  const rules = declaredRules(Object.values(table));
+  const names = new Map(Object.entries(table).map(([name, { flag }]) => [flag, name]));
+  const resolved = { ...original } as Record<string, unknown>;
+  const overriding = rules.filter((rule) => rule.overrides);
+  for (const { owner, ...rule } of [...overriding, ...rules.filter(({ excludes, requires }) => excludes ?? requires)]) {
+    const args = rule.overrides ? resolved : (original as typeof resolved);
+    if (rule.when?.(args, presetFlags) === false) continue;
+    const given = new Map(givenFlags(table, args, ...names.values()).map((flag) => [flag, args[names.get(flag)!]]));
+    for (const flag of offendingFlags(owner, rule, given)) {
+      const name = names.get(flag)!;
+      if (rule.overrides && presetFlags.includes(flag)) resolved[name] = table[name]!.read([]);
+      else if (rule.error) throw new UsageError(rule.error(flag, args));
+      else if (rule.requires) throw new UsageError(`${flag} requires ${formatConditions(rule.requires)}`);
+      else throw new UsageError(`${owner} and ${flag} cannot be combined: remove one of them`);
+    }
+  }
+  return resolved as Arguments;
+}
+
+/**
+ * One warning for each reason why options on the command line have no effect. The command never uses the `foreign` options.
+ * These are not errors, because earlier releases accepted them.
+ */
+export function unusedOptionWarnings(
+  command: string,
+  texts: RawValues,
+  presetFlags: readonly string[] = [],
+  foreign: readonly Option[] = [],
+): string[] {
+  const enabled = [...texts].filter(
+    ([{ placeholder, read }, typed]) => typed.length > 0 && (placeholder !== undefined || read(typed) !== false),
+  );
+  const given = new Map(enabled.map(([{ flag }, typed]) => [flag, typed[0]]));
+  const rules = declaredRules([...texts.keys()].filter((option) => !foreign.includes(option)));
+  const findReason = (option: Option): string | undefined => {
+    if (foreign.includes(option)) return command.includes(' ') ? `by ${command}` : 'without a subcommand';
+    const broken = rules.filter((rule) =>
+      offendingFlags(rule.owner, rule, given).includes(option.shortFor ?? option.flag),
+    );
+    const ignoring = broken.find((rule) => rule.ignores ?? rule.ignoresAllBut);
+    const usedWith = broken.find((rule) => rule.usedWith)?.usedWith;
+    if (ignoring === undefined) return usedWith && `without ${formatConditions(usedWith)}`;
+    const reason = `with ${ignoring.withSeveral ? 'more than one ' : ''}${formatConditions([ignoring.with ?? ignoring.owner])}`;
+    return ignoring.without ? `${reason} and without ${formatConditions(ignoring.without)}` : reason;
+  };
+  const unused = new Map<string, string[]>();
+  for (const [option, typed] of enabled) {
+    const isOnlyShorthand = enabled.filter(([{ shortFor }]) => shortFor === option.flag).length === typed.length;
+    const reason = isOnlyShorthand ? undefined : findReason(option);
+    if (reason === undefined || presetFlags.includes(option.flag) || OUTPUT_FLAGS.includes(option.flag)) continue;
+    unused.set(reason, [...(unused.get(reason) ?? []), isPositional(option) ? typed.join(' ') : option.flag]);
+  }
+  return [...unused].map(([why, names]) => `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} not used ${why}`);
+}
+
+function formatConditions(conditions: readonly string[]): string {
+  return conditions.map((text) => (text.startsWith('--') ? text : (text.split(' ')[1] ?? `a ${text}`))).join(' or ');
+}

@@ -1,0 +1,227 @@
+/** Command-line and library options of `plan`. */
+import { UsageError } from '../../../common/base/errors.ts';
+import { splitList } from '../../../common/base/units.ts';
+import { PROVIDER_NAMES } from '../../../common/disk-models/index.ts';
+import { DEFAULT_HORIZON, type GivenObjects, type Size } from '../../capacity/index.ts';
+import { MANAGED_PROVIDERS } from '../../results/plan.ts';
+import { label } from '../options/label-option.ts';
+import {
+  grouped,
+  listOption,
+  option,
+  toggle,
+  type ValueKind,
+  type Values,
+  type Option,
+  type Rule,
+  withRules,
+} from '../options/options.ts';
+import {
+  bytes,
+  oneOf,
+  parsePercentage,
+  percent,
+  rate,
+  seconds,
+  text,
+  wholeNumber,
+  inputFile,
+  storedResult,
+} from '../options/value-kinds.ts';
+import { HOST_OPTIONS } from './host.ts';
+import { PROMETHEUS_OPTIONS } from '../diagnosis/prometheus-options.ts';
+import { CONNECTION_OPTIONS, memberCount, connectionOptions } from '../targets/target-options.ts';
+import { TIMEOUT_OPTIONS } from '../options/timeout-options.ts';
+import { objectCount, YOUR_CLUSTER } from '../options/your-cluster.ts';
+
+/** `secrets=2600:2.9kB:10/min` */
+const objects: ValueKind<GivenObjects> = {
+  placeholder: 'KIND=COUNT:SIZE[:WRITES]',
+  pairsOf: 'text',
+  parse: (value, flag) => {
+    const [, name, count = '', valueSize = '', writes] =
+      /^([a-z][a-z0-9./-]*)\s*=([^:]+):([^:]+)(?::(.+))?$/i.exec(value.trim()) ?? [];
+    if (name === undefined) {
+      throw new UsageError(
+        `${flag}: '${value}' is not a resource type with a count and size: write secrets=2600:2.9kB, or secrets=2600:2.9kB:10/min to include a write rate`,
+      );
+    }
+    const valueBytes = bytes.parse(valueSize, flag);
+    return {
+      name: name.toLowerCase(),
+      count: wholeNumber(0, Number.MAX_SAFE_INTEGER).parse(count, flag),
+      valueBytes,
+      ...(writes === undefined ? {} : { updatesPerS: rate.parse(writes, flag) }),
+    };
+  },
+};
+
+/** `nodes=5000,pods=150000` */
+const target: ValueKind<Size> = {
+  placeholder: 'nodes=N,pods=N,jobs=N',
+  pairsOf: 'quantities',
+  isCommaSeparated: true,
+  parse: (value, flag) => {
+    const parts = splitList(value).map((part) => /^(nodes|pods|jobs)\s*=(.+)$/i.exec(part));
+    if (parts.includes(null)) {
+      throw new UsageError(`${flag}: '${value}' is not a cluster size: write nodes=5000,pods=150000 or jobs=500`);
+    }
+    return Object.fromEntries(parts.map((part) => [part![1]!.toLowerCase(), objectCount.parse(part![2]!, flag)]));
+  },
+};
+
+const version: ValueKind<string> = {
+  placeholder: 'VERSION',
+  parse: (value, flag) => {
+    const [, found] = /^v?(3\.\d+(\.\d+\S*)?)$/i.exec(value.trim()) ?? [];
+    if (found === undefined) throw new UsageError(`${flag}: '${value}' is not an etcd version: write 3.5 or 3.6`);
+    return found;
+  },
+};
+
+/** `2%`, `2%/month` or `30%/year` */
+const growth: ValueKind<{ readonly perMonth: number; readonly perYear?: number }> = {
+  placeholder: 'N%[/year]',
+  parse: (value, flag) => {
+    const [share = '', period = 'month', ...rest] = value.split(/\/|\bper\b/i).map((part) => part.trim());
+    if (rest.length === 0 && /^mo(nth)?$/i.test(period)) return { perMonth: percent.parse(share, flag) };
+    const perYear = rest.length === 0 && /^y(r|ear)?$/i.test(period) ? parsePercentage(share, flag) : undefined;
+    if (perYear === undefined)
+      throw new UsageError(`${flag}: '${value}' is not a growth rate: write 2%/month or 30%/year`);
+    return { perMonth: (1 + perYear) ** (1 / 12) - 1, perYear };
+  },
+};
+
+/** `prod-eu` is short for `cluster=prod-eu`. */
+const clusterLabel: typeof label = {
+  placeholder: 'NAME[=VALUE]',
+  pairsOf: 'text',
+  parse: (value, flag) => {
+    if (!value.includes('=')) return ['cluster', value];
+    // A templated settings file can leave a value empty. The plan omits such a label.
+    return /^[^=]+=$/.test(value) ? [value.slice(0, -1), ''] : label.parse(value, flag);
+  },
+};
+
+/** Marks an option that observes a real cluster, which takes precedence over a description of it. */
+function source<T>(base: Option<T>): Option<T> {
+  const error = (flag: string): string => `${base.flag} and ${flag} cannot be combined: remove ${flag}`;
+  const providedText = (flag: string): string =>
+    `${flag} cannot be combined with ${base.flag}, which provides this value: remove ${flag}, or use --what-if to plan for another size`;
+  return withRules(
+    base,
+    { overrides: ['--profile', '--set', '--nodes'], error },
+    { overrides: ['--pods'], error: providedText },
+    { excludes: ['--churn', '--event-ttl'], error: providedText },
+    // A --database-size on the command line is a what-if question, so it is kept.
+    { overrides: ['--database-size'], when: (_, presetFlags) => presetFlags.includes('--database-size') },
+  );
+}
+
+const NEEDS_PROMETHEUS: Rule = { requires: ['--prometheus'], error: (flag) => `${flag} needs --prometheus URL` };
+
+export const PLAN_OPTIONS = {
+  ...YOUR_CLUSTER,
+  jobs: { ...YOUR_CLUSTER.jobs, help: 'Concurrent CI jobs; each lasts 20 s unless you add --set job-duration=6m' },
+  ...HOST_OPTIONS,
+  ...TIMEOUT_OPTIONS,
+  ...grouped('Existing cluster (choose one source)', {
+    apiserver: source(
+      option(
+        '--apiserver',
+        text('URL|KUBECONFIG|FILE', { reads: 'file' }),
+        'Read object counts, sizes and write rates from live or saved kube-apiserver metrics; no objects are read',
+      ),
+    ),
+    snapshot: source(option('--snapshot', inputFile, 'Read objects from an etcd snapshot and show a space breakdown')),
+    run: source(option('--run', storedResult, 'Use the workload of a stored run, and its --find-knee result if any')),
+  }),
+  ...grouped('Running etcd (counts all objects, and samples their sizes)', {
+    ...connectionOptions({ usedWith: ['--endpoints'] }),
+    endpoints: source(CONNECTION_OPTIONS.endpoints),
+    etcdPrefix: withRules(CONNECTION_OPTIONS.etcdPrefix, { usedWith: ['--endpoints', '--snapshot'] }),
+  }),
+  ...PROMETHEUS_OPTIONS,
+  prometheus: source(PROMETHEUS_OPTIONS.prometheus),
+  // A --since configured for `diagnose` is too short to measure growth, so it is not shared.
+  sinceS: { ...PROMETHEUS_OPTIONS.sinceS, isUnshared: true, rules: [NEEDS_PROMETHEUS] },
+  untilMs: withRules(PROMETHEUS_OPTIONS.untilMs, NEEDS_PROMETHEUS),
+  ...grouped('Assumptions for a new cluster', {
+    churn: withRules(option('--churn', rate, 'Pod creation rate, with --nodes (default: each pod lives about a day)'), {
+      excludes: ['--profile', '--set'],
+      error: () => '--churn cannot be combined with a profile, which sets its own pod creation rate: remove --churn',
+    }),
+    eventTtl: option('--event-ttl', seconds, 'kube-apiserver’s --event-ttl (default: 1h)'),
+  }),
+  context: {
+    ...option('--context', text('NAME'), 'kubeconfig context (default: the current context)'),
+    rules: [{ usedWith: ['--apiserver'] }],
+  },
+  object: listOption(
+    '--object',
+    objects,
+    'Object count, size per object and total write rate of a resource type; used alone, plans an etcd without Kubernetes',
+  ),
+  label: listOption('--label', clusterLabel, 'Cluster name for the report, or a label such as team=ci'),
+  whatIf: option('--what-if', target, 'Plan for the same cluster at this size'),
+  quota: option('--quota', bytes, 'Current quota, such as 2GiB or 2147483648; shows when it fills up'),
+  databaseInUse: option(
+    '--database-in-use',
+    bytes,
+    'Part of --database-size that is in use, as etcdctl endpoint status prints it; the rest is free pages',
+  ),
+  growth: option(
+    '--growth',
+    growth,
+    `Growth per month, or per year such as 30%/year (default: measured with --prometheus, otherwise ${100 * DEFAULT_HORIZON.growthPerMonth}%)`,
+  ),
+  months: option('--months', wholeNumber(0, 120), 'Planning horizon in months', `${DEFAULT_HORIZON.months}`),
+  etcdVersion: option(
+    '--etcd-version',
+    version,
+    'Size memory and WAL for this etcd version (default: the running version)',
+  ),
+  members: option('--members', memberCount, 'Number of etcd members (default: the current number, or 3)'),
+  compactionInterval: option(
+    '--compaction-interval',
+    seconds,
+    'kube-apiserver’s --etcd-compaction-interval (default: measured if possible, otherwise 5m)',
+  ),
+  autoCompactionMode: option(
+    '--auto-compaction-mode',
+    oneOf(['periodic', 'revision']),
+    'etcd’s --auto-compaction-mode (default: periodic)',
+  ),
+  autoCompactionRetention: option(
+    '--auto-compaction-retention',
+    text('VALUE'),
+    'etcd’s --auto-compaction-retention: a duration, hours, a number of revisions, or 0 (default: read from a local etcd)',
+  ),
+  provider: withRules(
+    option(
+      '--provider',
+      oneOf([...PROVIDER_NAMES, ...MANAGED_PROVIDERS]),
+      'Provider to choose disks and instances from (eks, gke and aks check the managed quota instead)',
+    ),
+    ...MANAGED_PROVIDERS.map((name) => ({
+      with: `--provider ${name}`,
+      ignores: [
+        '--disk',
+        '--prices',
+        '--strict-commits',
+        '--heartbeat-interval',
+        '--election-timeout',
+        ...Object.values(HOST_OPTIONS).map(({ flag }) => flag),
+      ],
+    })),
+  ),
+  disk: option(
+    '--disk',
+    text('MODEL,...', { reads: 'embedded', isCommaSeparated: true, choices: 'disk-models' }),
+    'Disks to compare: model names, or files from probe --save-model',
+  ),
+  strictCommits: toggle('--strict-commits', 'Size for a backend commit p99 under 25 ms instead of 100 ms'),
+  prices: option('--prices', inputFile, 'YAML file with disk prices to use instead of list prices'),
+};
+
+export type PlanArguments = Values<typeof PLAN_OPTIONS>;

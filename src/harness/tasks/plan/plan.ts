@@ -1,0 +1,270 @@
+/** The `plan` task: sizes etcd for a cluster and evaluates the candidate disks. */
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../../common/api/index.ts';
+import { definedOf } from '../../../common/base/defined.ts';
+import { UsageError } from '../../../common/base/errors.ts';
+import { splitList } from '../../../common/base/units.ts';
+import {
+  DISK_MODELS,
+  parseVolumeName,
+  findProvider,
+  PROVIDERS,
+  type ProviderName,
+} from '../../../common/disk-models/index.ts';
+import { isModelFile } from '../../../common/disk-models/model-file.ts';
+import { modelFromProbe } from '../../assemble/disk-model.ts';
+import {
+  PODS_PER_NODE,
+  DEFAULT_HORIZON,
+  isWorkloadOnly,
+  maxBy,
+  addToTypicalCluster,
+  type Candidate,
+  type Cluster,
+  type Input,
+  type Size,
+} from '../../capacity/index.ts';
+import { readModel } from '../../cluster/index.ts';
+import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
+import { isManagedProvider, MANAGED_SERVICES } from '../../judge/plan/managed.ts';
+import { OPENSHIFT_QUOTA_BYTES } from '../../judge/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import type { ResultOf } from '../../report/index.ts';
+import type { ManagedProvider, Plan } from '../../results/plan.ts';
+import { clusterField, formatBytes, formatMs, type StatedCluster } from '../../results/run/index.ts';
+import { growthText } from '../../wording/sizing.ts';
+import { computePace, type Pace } from '../../workload/index.ts';
+import { commandTarget } from '../../cluster/command-target.ts';
+import { commandLineFor, type TaskContext } from '../context.ts';
+import { makePlan } from './make-plan.ts';
+import {
+  describeCluster,
+  profilesSource,
+  selectPlannedProfiles,
+  withGivenSize,
+  resolveInputSource,
+} from './cluster.ts';
+import type { PlanArguments } from './options.ts';
+import { readPrices, unusedPriceWarnings } from './price-file.ts';
+import { connectionSettings } from '../targets/target-options.ts';
+import { statedCluster } from '../options/your-cluster.ts';
+
+/** These distributions set etcd 3.6's default snapshot count for every version. */
+const LOWER_SNAPSHOT_COUNT = new Set<PlanArguments['distribution']>(['kubeadm', 'k3s', 'rke2']);
+
+export async function planTask(given: PlanArguments, context: TaskContext): Promise<ResultOf<'plan'>> {
+  const args = resolveInputSource(given, context);
+  const managed = isManagedProvider(args.provider) ? args.provider : undefined;
+  const provider = isManagedProvider(args.provider) ? undefined : args.provider;
+  const named = managed ? [] : selectCandidateDisks(args.disk, provider, context);
+  const { instance, cpus, memory, distribution } = args;
+  if (instance && !managed) assertSameProvider(instance, provider, named);
+  const prices = args.prices === undefined || managed ? undefined : readPrices(args.prices);
+  const { loads, warnings } = selectPlannedProfiles(args, context);
+  const profiles = loads.map(({ profile }) => profile);
+  const { disk, apiserverBytes, ...known } = await describeCluster(args, profiles[0], context);
+  const others = await Promise.all(profiles.slice(1).map((profile) => describeCluster(args, profile, context)));
+  const stated = { ...known.stated, ...definedOf(statedCluster(args, profiles)) };
+  const growthPerMonth = args.growth?.perMonth ?? known.growthPerMonth ?? DEFAULT_HORIZON.growthPerMonth;
+  const peerRttMs = args.peerRttMs ?? known.peerRttMs;
+  const growthPerYear = args.growth?.perYear;
+  const version = args.etcdVersion ?? known.version ?? '3.6 (the recommended memory also covers 3.5)';
+  const inputs: Input[] = [
+    {
+      name: `growth of ${growthText({ growthPerMonth, growthPerYear })}`,
+      origin: inputOrigin(args.growth, known.growthPerMonth),
+    },
+    ...(managed ? [] : [{ name: `etcd ${version}`, origin: inputOrigin(args.etcdVersion, known.version) }]),
+  ];
+  const clusters = [known, ...others]
+    .map(({ cluster }) => withNodes(cluster, args))
+    .map((cluster, i): Cluster => ({
+      ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
+      ...(args.quota && { present: { ...cluster.present, quotaBytes: args.quota } }),
+      ...(managed && { present: managedDatabase(cluster, managed, args.quota) }),
+      ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES }),
+      settings: {
+        ...(LOWER_SNAPSHOT_COUNT.has(distribution) && { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value }),
+        ...cluster.settings,
+        ...definedOf({ heartbeatIntervalMs: args.heartbeatInterval, electionTimeoutMs: args.electionTimeout }),
+      },
+      given: {
+        quotaBytes: args.quota || undefined,
+        heartbeatMs: args.heartbeatInterval,
+        electionMs: args.electionTimeout,
+      },
+      workload: loads[i]?.name,
+      inputs: [...(cluster.inputs ?? []), ...inputs],
+      members: args.members ?? cluster.members,
+      ...(args.etcdVersion !== undefined && { version: args.etcdVersion }),
+    }));
+  const connection =
+    args.endpoints === undefined ? undefined : commandTarget(connectionSettings(args, context.env), context);
+  const plan = makePlan({
+    ...known,
+    ...(others.length > 0 && { source: profilesSource(profiles.map(({ name }) => name)) }),
+    cluster: clusters[0]!,
+    otherWorkloads: clusters.slice(1),
+    objects: args.object,
+    disks:
+      named ??
+      (disk === undefined ? (selectCandidateDisks(undefined, instance?.provider, context) ?? DISK_MODELS) : [disk]),
+    host: {
+      given: instance ?? (cpus && memory ? { cpus, memoryBytes: memory } : undefined),
+      isDedicated: args.dedicatedHost,
+      distribution,
+      apiserverBytes,
+    },
+    provider,
+    managed,
+    prices,
+    growthPerMonth,
+    months: args.months,
+    isStrict: args.strictCommits,
+    peerRttMs,
+    nowMs: context.clock.wallMs(),
+    target: resolveWhatIf(clusters, args.whatIf, stated),
+    commandTarget: connection,
+    isJobDurationGiven: stated.parameters?.['job-duration'] !== undefined,
+  });
+  const planned = plannedSize(plan).disks.map(({ name }) => name);
+  const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];
+  return {
+    ...plan,
+    ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
+    ...definedOf({ growthPerYear }),
+    warnings: [
+      ...warnings,
+      ...oversizedObjectWarnings(args),
+      ...(managed ? managedQuotaWarnings(plan, managed, args) : peerRttWarnings(plan)),
+      ...(instance && !managed ? instanceWarnings(instance, named) : []),
+      ...plan.warnings,
+      ...(prices ? unusedPriceWarnings(prices, planned) : []),
+      ...(prices?.warnings ?? []),
+    ],
+    ...clusterField(stated, recommendedDisk(plan)?.syncP50Ms),
+    ...(load && args.whatIf === undefined && { profile: load.name, profiles: loads.map(({ name }) => name) }),
+    ...profiles.reduce<Pace>((pace, profile) => ({ ...computePace(profile), ...pace }), {}),
+    command: commandLineFor(context.argv, connection),
+  };
+}
+
+/** A quota that was given or observed replaces the documented one. */
+function managedDatabase({ present }: Cluster, provider: ManagedProvider, givenBytes = 0): Cluster['present'] {
+  const quotaBytes = givenBytes || (present?.quotaBytes ?? MANAGED_SERVICES[provider].quotaBytes);
+  return { ...present, quotaBytes, managed: provider };
+}
+
+/** The disks selected by --disk or --provider. Returns undefined if neither is set. */
+function selectCandidateDisks(
+  disk: string | undefined,
+  provider: ProviderName | undefined,
+  { results }: TaskContext,
+): Candidate[] | undefined {
+  const names = disk === undefined ? provider && PROVIDERS[provider].disks : splitList(disk);
+  return names?.map((name) => {
+    const result = results?.get(name);
+    if (result?.kind === 'probe') return modelFromProbe(result, name);
+    if (result !== undefined)
+      throw new UsageError(`--disk expects a probe result, but got a result of kind ${result.kind}`);
+    const candidate = parseCandidateDisk(name);
+    const diskProvider = candidate.confidence === 'measured' ? undefined : findProvider([candidate.name]);
+    if (provider !== undefined && diskProvider !== undefined && diskProvider !== provider) {
+      throw new UsageError(
+        `${name} is only available on ${PROVIDERS[diskProvider].title}: remove it from --disk, or remove --provider ${provider}`,
+      );
+    }
+    return candidate;
+  });
+}
+
+function assertSameProvider(
+  instance: NonNullable<PlanArguments['instance']>,
+  provider: ProviderName | undefined,
+  disks: readonly Candidate[] = [],
+): void {
+  const providers = disks.map(({ name, confidence }) => (confidence === 'measured' ? undefined : findProvider([name])));
+  if ([provider, ...providers].every((each) => each === undefined || each === instance.provider)) return;
+  throw new UsageError(
+    `${instance.type} is only available on ${PROVIDERS[instance.provider].title}: change ${provider ? '--provider' : '--disk'}, or describe the host with --cpus and --memory`,
+  );
+}
+
+function instanceWarnings(
+  { type, provider, isBurstable }: NonNullable<PlanArguments['instance']>,
+  disks: readonly Candidate[] = [],
+): string[] {
+  return [
+    isBurstable &&
+      `${type} is burstable. The plan assumes that it never runs out of CPU credits, so ${provider === 'aws' ? 'use unlimited mode' : 'monitor them'}.`,
+    disks.some(({ name }) => name.startsWith('instance-nvme')) &&
+      `${type} does not come with a local NVMe drive. For instance-nvme, choose a type that does, and describe it with --cpus and --memory.`,
+  ].filter((text) => text !== false);
+}
+
+function peerRttWarnings({ network }: Plan): string[] {
+  const rttMs = network?.peerRttMs ?? 0;
+  const limitMs = DEFAULT_THRESHOLDS.peerRttP99.value;
+  const text = `The peer RTT of ${formatMs(rttMs)} is at or above the ${formatMs(limitMs)} limit for etcd, so the EtcdNetworkSlow alert fires.`;
+  return rttMs >= limitMs ? [text] : [];
+}
+
+function managedQuotaWarnings({ file }: Plan, provider: ManagedProvider, { quota }: PlanArguments): string[] {
+  const { title, quotaBytes } = MANAGED_SERVICES[provider];
+  const text = `The database is larger than the quota that ${title} documents. If this cluster has a larger one, set --quota.`;
+  return quota === undefined && (file?.fileBytes ?? 0) > quotaBytes ? [text] : [];
+}
+
+function oversizedObjectWarnings({ object }: PlanArguments): string[] {
+  return object
+    .filter(({ valueBytes }) => valueBytes > DEFAULT_MAX_REQUEST_BYTES)
+    .map(
+      ({ name }) =>
+        `etcd rejects objects larger than ${formatBytes(DEFAULT_MAX_REQUEST_BYTES)} unless --max-request-bytes is raised. Check that the size given for ${name} is per object, not the total.`,
+    );
+}
+
+/** A workload alone has no nodes to scale, so --what-if nodes or pods adds a typical cluster to it. */
+function withNodes(cluster: Cluster, { whatIf }: PlanArguments): Cluster {
+  if (!isWorkloadOnly(cluster) || (whatIf?.nodes ?? whatIf?.pods) === undefined) return cluster;
+  const nodes = cluster.nodes || 1;
+  return addToTypicalCluster(cluster, { nodes, pods: PODS_PER_NODE * nodes });
+}
+
+function inputOrigin(given: unknown, measured: unknown): Input['origin'] {
+  return given !== undefined ? 'given' : measured !== undefined ? 'measured' : 'assumed';
+}
+
+/** Validates --what-if. Scaling is proportional, so each scaled count must start above zero. */
+function resolveWhatIf(
+  clusters: readonly Cluster[],
+  whatIf: Size | undefined,
+  stated: StatedCluster,
+): Size | undefined {
+  if (whatIf === undefined) return undefined;
+  for (const name of ['nodes', 'pods'] as const) {
+    if (whatIf[name] !== undefined && clusters.every((cluster) => cluster[name] === 0)) {
+      throw new UsageError(`--what-if: cannot scale ${name}, because this cluster has no ${name}`);
+    }
+  }
+  if (
+    whatIf.jobs !== undefined &&
+    !clusters.flatMap(({ kinds }) => kinds).some(({ growsWith }) => growsWith === 'jobs')
+  ) {
+    throw new UsageError(
+      '--what-if: this cluster has no CI jobs: describe the current jobs first, such as --nodes 50 --set jobs=200',
+    );
+  }
+  const arePodsAssumed =
+    stated.pods === undefined &&
+    (stated.nodes !== undefined || clusters.some(({ leftOut }) => leftOut === 'operators'));
+  return { pods: arePodsAssumed && whatIf.nodes ? PODS_PER_NODE * whatIf.nodes : undefined, ...whatIf };
+}
+
+export function parseCandidateDisk(typed: string): Candidate {
+  if (isModelFile(typed)) return readModel(typed);
+  return { ...readModel(typed), given: parseVolumeName(typed).given };
+}
+
+function hasValue([, value]: readonly [string, string]): boolean {
+  return value !== '';
+}

@@ -1,0 +1,44 @@
+/** Plans for the workloads of stored runs. */
+import { type Candidate, DEFAULT_HORIZON, hasKnownRates, observedLoad } from '../../capacity/index.ts';
+import { highestTestedQuota } from '../../judge/sizing.ts';
+import { loadProfile, profileNames } from '../../profiles/load.ts';
+import type { Plan } from '../../results/plan.ts';
+import type { Run } from '../../results/run/index.ts';
+import { storedObjects } from '../../store/capacity-inputs.ts';
+import { makePlan } from './make-plan.ts';
+import { clusterFromLoad, profilesSource, unplannedWarning } from './cluster.ts';
+import { DEFAULT_MEMBERS } from '../targets/target-options.ts';
+
+/**
+ * Takes one run per workload. Uses nothing that the runs measured, unless no workload has fixed rates. Returns undefined if no run
+ * recorded its objects.
+ */
+export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): Plan | undefined {
+  const recorded = runs.filter(({ facts }) => facts?.objects?.kinds.some(({ count }) => count > 0));
+  const planned = recorded.some(hasFixedRates) ? recorded.filter(hasFixedRates) : recorded;
+  // A test often starts fewer members than the cluster will have.
+  const members = Math.max(DEFAULT_MEMBERS, ...runs.map(({ target }) => target.members));
+  const testedQuotaBytes = highestTestedQuota(runs);
+  const [cluster, ...otherWorkloads] = planned.map((run) => {
+    const load = observedLoad(storedObjects(run), `the profile ${run.profile.name}`);
+    const databaseBytes = run.target.snapshot?.sizeBytes ?? run.cluster?.databaseBytes;
+    return { ...clusterFromLoad(load, databaseBytes), members, testedQuotaBytes, workload: run.profile.name };
+  });
+  if (cluster === undefined) return undefined;
+  const plan = makePlan({
+    ...DEFAULT_HORIZON,
+    cluster,
+    otherWorkloads,
+    disks,
+    source: profilesSource(planned.map(({ profile }) => profile.name)),
+    peerRttMs: planned[0]!.cluster?.peerRttMs,
+    nowMs: Date.parse(planned[0]!.startedAt),
+  });
+  const skipped = recorded.filter((run) => !planned.includes(run)).map(({ profile }) => unplannedWarning(profile.name));
+  return { ...plan, warnings: [...skipped, ...plan.warnings] };
+}
+
+/** Releases up to 1.4.0 did not store the answer, so it is known only for their shipped profiles. */
+function hasFixedRates({ facts, profile: { name } }: Run): boolean {
+  return facts?.objects?.hasFixedRates ?? (!profileNames().includes(name) || hasKnownRates(loadProfile(name)));
+}

@@ -1,0 +1,49 @@
+/** The progress steps of a workload, with estimated durations. The estimates are assumed, based on runs on two CPUs. */
+import { estimateBackupPassS } from '../../backup/time-estimate.ts';
+import type { TargetSpec } from '../../cluster/index.ts';
+import type { Step } from '../../results/progress.ts';
+import type { Profile } from '../../workload/index.ts';
+import { runDurationS } from './knee.ts';
+import type { WithBackup } from '../targets/started-members.ts';
+
+/** Cluster startup, including the warm-up. */
+const START_S = 7;
+/** Overhead of starting the load generators and running the final consistency check. */
+export const WORKLOAD_OVERHEAD_S = 2;
+const FILL_BYTES_PER_S = 20 * 1024 ** 2;
+
+export interface LoadSteps {
+  readonly name: string;
+  readonly start: Step;
+  readonly fill: Step | undefined;
+  readonly load: Step;
+}
+
+interface LoadSize extends WithBackup {
+  readonly durationS: number | undefined;
+  readonly databaseBytes: number | undefined;
+}
+
+/** Builds a workload's steps. `name` distinguishes it from the command's other workloads. */
+export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size: LoadSize): LoadSteps {
+  const { durationS, databaseBytes = 0, backup } = size;
+  const members = spec.kind === 'endpoints' ? 0 : spec.members;
+  const startS = START_S + (backup === undefined ? 0 : members * estimateBackupPassS(backup.bytes));
+  return {
+    name,
+    start:
+      members === 0
+        ? { phase: `${name}: connecting`, aboutS: 1 }
+        : { phase: `${name}: starting the cluster`, aboutS: startS },
+    fill:
+      databaseBytes > 0 && backup === undefined
+        ? { phase: 'filling the database', aboutS: databaseBytes / FILL_BYTES_PER_S }
+        : undefined,
+    load: { phase: `${name}: sending the load`, aboutS: runDurationS(profile, durationS) + WORKLOAD_OVERHEAD_S },
+  };
+}
+
+/** The steps in execution order. `search` is the optional max throughput search. */
+export function orderSteps({ start, fill, load }: LoadSteps, search?: Step): Step[] {
+  return [start, fill, search, load].filter((step) => step !== undefined);
+}

@@ -1,0 +1,196 @@
+/** Runs one workload against a target. */
+import { OperationError, UsageError } from '../../../common/base/errors.ts';
+import { jobLoadOf } from '../../capacity/index.ts';
+import type { TargetSpec } from '../../cluster/index.ts';
+import { placeGenerators, startGeneratorPods, type StartedAgents } from '../../fleet/index.ts';
+import type { Step } from '../../results/progress.ts';
+import type { Run, Sizing } from '../../results/run/index.ts';
+import { assertActionsAllowed, findLatencySlo, parseSlo, withSlo } from '../../runner/index.ts';
+import { fitProfile, type Profile } from '../../workload/index.ts';
+import type { TaskContext } from '../context.ts';
+import { runDurationS, searchBudgetS, searchKnee } from './knee.ts';
+import { FULL_TRIAL_S } from './knee-trials.ts';
+import { protectLiveEtcd } from '../targets/live-etcd.ts';
+import { runPreflightChecks } from './load-checks.ts';
+import {
+  LOAD_OPTIONS,
+  measureWorkload,
+  publishRequests,
+  withLoadSetup,
+  type LoadArguments,
+  type FindKnee,
+} from './load-options.ts';
+import { WORKLOAD_OVERHEAD_S, orderSteps, loadSteps } from './load-steps.ts';
+import { grouped, listOption, option, toggle, type ValueKind, withRules, type Rule } from '../options/options.ts';
+import { commaSeparated } from '../options/value-kinds.ts';
+import { clusterWithJobs, describedSizing } from '../disk/probed-load.ts';
+import { EXECUTABLE_OPTION, KUBERNETES_OPTIONS, kubernetesOptions, startOnHosts } from '../targets/remote-hosts.ts';
+import { withSnapshot, resolveMemberArguments } from '../targets/started-members.ts';
+import { peerFacts, targetSpec } from '../targets/target-options.ts';
+import { STEADY_PROFILE } from '../../profiles/load.ts';
+import { loadSelectedProfiles, YOUR_CLUSTER } from '../options/your-cluster.ts';
+
+/** The default measured time of a short --find-knee trial. */
+const KNEE_TRIAL_S = 10;
+
+const keyPrefix: ValueKind<string> = {
+  placeholder: 'PREFIX',
+  parse: (value, flag) => {
+    if (value !== '' && !value.endsWith('/')) return value;
+    throw new UsageError(`${flag}: '${value}' is not a key prefix: write it without a trailing slash, such as /bench`);
+  },
+};
+
+const NEEDS_ENDPOINTS: Rule = {
+  requires: ['--endpoints'],
+  error: (flag) => `${flag} needs --endpoints: other hosts cannot reach the local cluster that etcdmark starts`,
+};
+
+export const RUN_OPTIONS = {
+  ...YOUR_CLUSTER,
+  profile: {
+    ...YOUR_CLUSTER.profile,
+    flag: 'profile',
+    help: `${YOUR_CLUSTER.profile.help} (default with --nodes: ${STEADY_PROFILE})`,
+    isList: false,
+    isSettable: true,
+  },
+  prefix: option('--prefix', keyPrefix, 'Key prefix for the workload (default: /etcdmark/registry)'),
+  findKnee: toggle('--find-knee', 'Find the max throughput that meets the SLO'),
+  slo: listOption(
+    '--slo',
+    { placeholder: 'SLO', parse: parseSlo },
+    'Threshold on latency or errors, such as p95<20ms or errors<1% (repeatable)',
+  ),
+  onlyThresholds: toggle(
+    '--only-thresholds',
+    'Base the verdict only on --slo, the profile’s thresholds and the consistency check',
+  ),
+  ...LOAD_OPTIONS,
+  ...grouped('Distributed load generation (with --endpoints)', {
+    hosts: {
+      ...option('--hosts', commaSeparated('HOST'), 'Run load generators on these ssh hosts'),
+      rules: [{ excludes: ['--kubernetes'] }, NEEDS_ENDPOINTS],
+    },
+    executable: EXECUTABLE_OPTION,
+    kubernetes: withRules(
+      toggle('--kubernetes', 'Run load generators in pods (--generators sets how many)'),
+      NEEDS_ENDPOINTS,
+    ),
+    ...KUBERNETES_OPTIONS,
+  }),
+};
+
+export type RunArguments = LoadArguments<typeof RUN_OPTIONS>;
+
+/** Resolves the workload and the target. Throws UsageError if the options conflict. */
+export function resolveWorkload(
+  args: RunArguments,
+  context: TaskContext,
+): { profile: Profile; spec: TargetSpec; isRemote: boolean } {
+  const [loaded, other] = loadSelectedProfiles(args, context);
+  if (loaded === undefined) {
+    throw new UsageError('missing argument: etcdmark run <profile>; see etcdmark profiles, or add --nodes N');
+  }
+  if (other !== undefined)
+    throw new UsageError(`run takes one workload: choose ${loaded.name} or ${other.name}, or use assess`);
+  const profile = withSlo(loaded, ...args.slo);
+  if (args.onlyThresholds && profile.thresholds.length === 0) {
+    throw new UsageError(`--only-thresholds: ${profile.name} has no thresholds: add one, such as --slo 'p95<20ms'`);
+  }
+  const spec = targetSpec(args, context);
+  const isStartedHere = spec.kind !== 'endpoints';
+  const isRemote = args.hosts !== undefined || args.kubernetes;
+  assertActionsAllowed(profile, isStartedHere);
+  return { profile, spec, isRemote };
+}
+
+export function runTask(args: RunArguments, context: TaskContext): Promise<Run> {
+  return withLoadSetup(args, context, runOnTarget);
+}
+
+async function runOnTarget(given: RunArguments, context: TaskContext): Promise<Run> {
+  const args = resolveMemberArguments(RUN_OPTIONS, given, context);
+  const load = resolveWorkload(args, context);
+  protectLiveEtcd([load.spec], args);
+  return withSnapshot(args, args.dataRoot, context, (checked) => runWorkload(load, checked, context));
+}
+
+async function runWorkload(
+  { profile, spec, isRemote }: ReturnType<typeof resolveWorkload>,
+  args: RunArguments,
+  context: TaskContext,
+): Promise<Run> {
+  const { clock, progress } = context;
+  const facts = {
+    ...(await peerFacts(args, context)),
+    ...(args.onlyThresholds && { onlyThresholds: true }),
+  };
+  const described = clusterSizing(profile, args, context);
+  await runPreflightChecks([profile], spec, args);
+  const search = args.findKnee ? kneeSearch(profile, args, context) : undefined;
+  const steps = loadSteps(profile.name, profile, spec, args);
+  progress.plan(orderSteps(steps, search?.step));
+  const agents = isRemote ? await startGeneratorHosts(args, context) : undefined;
+  try {
+    const remote = agents && (await placeGenerators(agents.agents, args.generators ?? agents.agents.length, clock));
+    const load = { profile, spec, steps, facts, described, prefix: args.prefix, remote };
+    return await measureWorkload({ ...load, findKnee: search?.find }, args, context);
+  } finally {
+    await agents?.close();
+  }
+}
+
+function kneeSearch(
+  profile: Profile,
+  { slo, durationS, rateScale }: RunArguments,
+  context: TaskContext,
+): { step: Step; find: FindKnee } {
+  const { progress } = context;
+  const [trialS, fullS] = durationS === undefined ? [KNEE_TRIAL_S, FULL_TRIAL_S] : [durationS];
+  const cluster = clusterWithJobs(fitProfile(profile, { rateScale }));
+  const aboutS = searchBudgetS(runDurationS(profile, trialS) + WORKLOAD_OVERHEAD_S, fullS);
+  const step = { phase: 'searching for the highest rate', aboutS, mayEndEarly: true, isOpenEnded: true };
+  const find: FindKnee = (options) => {
+    progress.begin(step);
+    return searchKnee({
+      ...options,
+      slo: findLatencySlo(profile, slo),
+      trialS,
+      fullS,
+      jobLoad: cluster && jobLoadOf(cluster),
+      onProgress: (reported) =>
+        progress.update({ ...publishRequests(`${profile.name} (trials)`, reported, context), phase: step.phase }),
+      onTrial: (text, leftS) => {
+        progress.update({ phase: step.phase, elapsedS: 0, leftS });
+        progress.note(text);
+      },
+    });
+  };
+  return { step, find };
+}
+
+/**
+ * The sizing of the user's cluster. A profile on the command line is only the test workload; a profile from the
+ * settings describes the cluster.
+ */
+function clusterSizing(profile: Profile, args: RunArguments, { presetFlags = [] }: TaskContext): Sizing | undefined {
+  const databaseBytes = args.backup?.bytes ?? args.databaseBytes;
+  const described = { ...args, databaseBytes, profile: presetFlags.includes('--profile') ? args.profile : [] };
+  return describedSizing(described, [profile]);
+}
+
+/** Starts the remote load generators. Throws OperationError if any host or pod fails. */
+async function startGeneratorHosts(args: RunArguments, context: TaskContext): Promise<StartedAgents> {
+  context.progress.update({ phase: 'starting load generators', elapsedS: 0 });
+  const started = args.kubernetes
+    ? await startGeneratorPods(args.generators ?? 1, kubernetesOptions(args, context))
+    : await startOnHosts(args, context);
+  const { failed, close } = started;
+  if (failed.length === 0) return started;
+  await close();
+  const hosts = failed.map(({ host }) => host).join(', ');
+  throw new OperationError(
+    `cannot start load generators on ${hosts}, so no load was sent: fix those hosts, or use others`,
+  );
+}
