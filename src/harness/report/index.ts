@@ -8,15 +8,15 @@
  */
 export { withHeadline } from './answer.ts';
 export type { Format } from './blocks.ts';
-export { workloadLine } from './describe/run-answer.ts';
-export { probeLine } from './describe/probe-summary.ts';
+export { workloadLine } from './describe/run/answer.ts';
+export { probeLine } from './describe/disk/probe-summary.ts';
 export type { TextOptions } from './formats/text.ts';
 export { renderCsv } from './csv/render.ts';
 export { renderJUnit } from './junit.ts';
 export { showProgress, type Progress } from './progress.ts';
 export { render, renderText, type RenderOptions } from './render.ts';
 export type { Result, ResultOf } from '../results/result.ts';
-export { combineAdvice, buildSnippets, resolveRecommendations } from './describe/settings.ts';
-export { snippetText } from './describe/settings-snippets.ts';
-export { planSettingsText, settingsWarning } from './describe/plan-settings.ts';
-export { rerunLine } from './describe/assessment-summary.ts';
+export { combineAdvice, buildSnippets, resolveRecommendations } from './describe/settings/settings.ts';
+export { snippetText } from './describe/settings/snippets.ts';
+export { planSettingsText, settingsWarning } from './describe/plan/settings.ts';
+export { rerunLine } from './describe/disk/assessment-summary.ts';

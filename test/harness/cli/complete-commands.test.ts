@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { splitShellWords } from '../../../src/common/base/shell.ts';
 import { settingsFromEnvironment } from '../../../src/harness/cluster/control/index.ts';
-import { verifyResultRow } from '../../../src/harness/report/describe/verify-row.ts';
+import { verifyResultRow } from '../../../src/harness/report/describe/settings/verify-row.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
 import { etcdctlCommand, etcdmarkCommand } from '../../../src/harness/results/commands.ts';
 import { commandTarget } from '../../../src/harness/cluster/command-target.ts';

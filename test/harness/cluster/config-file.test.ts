@@ -11,7 +11,7 @@ import { isSetting } from '../../../src/harness/host/config/setting-names.ts';
 import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/settings-text.ts';
 import { ALIASES, FLAGS } from '../../../src/server/config/flags.ts';
 import { CONFIG_FORMATS } from '../../support/config-files.ts';
-import { candidateLabels } from '../../../src/harness/report/describe/gate-differences.ts';
+import { candidateLabels } from '../../../src/harness/report/describe/gate/differences.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-config-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
-import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
+import { acceptedFile } from '../../../src/harness/report/describe/gate/cause.ts';
 
 const TODAY = '2026-03-10';
 const accept = (data: unknown) => acceptRegressions(defaultRules(), data, 'a.yaml', TODAY).rules;

@@ -10,8 +10,8 @@ import { encodeProfile, decodeStacks } from '../../../src/harness/gate/pprof.ts'
 import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
-import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
-import { fullThresholdText } from '../../../src/harness/report/describe/gate-metric.ts';
+import { acceptedFile } from '../../../src/harness/report/describe/gate/cause.ts';
+import { fullThresholdText } from '../../../src/harness/report/describe/gate/metric.ts';
 import { describeDecision } from '../../../src/harness/assemble/gate.ts';
 import { storeProfiles } from '../../../src/harness/store/profiles.ts';
 import { runCli } from '../../support/cli.ts';

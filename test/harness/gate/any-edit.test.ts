@@ -9,7 +9,7 @@ import { describeSkipped } from '../../../src/harness/assemble/gate.ts';
 import { applyConfigFile, loadConfigFile } from '../../../src/harness/cluster/config-file.ts';
 import { listDifferences } from '../../../src/harness/gate/differences.ts';
 import { acceptDifferences } from '../../../src/harness/gate/rules.ts';
-import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
+import { acceptedFile } from '../../../src/harness/report/describe/gate/cause.ts';
 
 const SAMPLES = join(import.meta.dirname, 'samples');
 const IN_OTHER_PROGRAM = /event-ttl=|oidc-|etcd-compaction|kube-scheduler|KubeletConfiguration|cpuManager|maxPods/;

@@ -10,7 +10,7 @@ import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { buildGrid } from '../../../src/harness/judge/disk-grid.ts';
 import { planTable } from '../../../src/harness/report/csv/plan.ts';
 import { probesTable } from '../../../src/harness/report/csv/probes.ts';
-import { probeSummary } from '../../../src/harness/report/describe/probe-summary.ts';
+import { probeSummary } from '../../../src/harness/report/describe/disk/probe-summary.ts';
 import { runProbeWithKnee } from '../../../src/harness/tasks/disk/probe-knee.ts';
 import { describedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
 import { runCli } from '../../support/cli.ts';

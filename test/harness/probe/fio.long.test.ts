@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { fioResults } from '../../../src/harness/assemble/fio.ts';
-import { fioText } from '../../../src/harness/report/describe/probe-recipes.ts';
+import { fioText } from '../../../src/harness/report/describe/disk/probe-recipes.ts';
 import { serializeProbe } from '../../../src/harness/results/run/index.ts';
 import { compareWithFio, parseFioOutput, WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
 import { findRecipe } from '../../../src/harness/probe/recipes/index.ts';

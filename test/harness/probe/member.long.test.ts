@@ -8,7 +8,7 @@ import { fsyncHistogram } from '../../../src/harness/fleet/watch-disk.ts';
 import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
 import type { WorkerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
-import { probeText, probeVerdictLine } from '../../../src/harness/report/describe/probe-line.ts';
+import { probeText, probeVerdictLine } from '../../../src/harness/report/describe/disk/probe-line.ts';
 import { schemaWarning, type Probe } from '../../../src/harness/results/run/index.ts';
 import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/disk/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';

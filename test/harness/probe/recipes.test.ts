@@ -3,7 +3,7 @@ import { UsageError } from '../../../src/common/base/errors.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { parseBudget, parseRecordSizes, RECIPES } from '../../../src/harness/probe/index.ts';
 import { KUBERNETES_RECORD_SIZES, meanBytes, sizeSampler } from '../../../src/harness/probe/load/record-sizes.ts';
-import { recipeText } from '../../../src/harness/report/describe/probe-recipes.ts';
+import { recipeText } from '../../../src/harness/report/describe/disk/probe-recipes.ts';
 
 describe('the I/O patterns that probe --recipe selects', () => {
   it('each have a unique name, a description and a free space requirement', () => {

@@ -8,7 +8,7 @@ import { schemaWarning } from '../../../src/harness/results/run/index.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
 import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
-import { probeText, probeVerdictLine } from '../../../src/harness/report/describe/probe-line.ts';
+import { probeText, probeVerdictLine } from '../../../src/harness/report/describe/disk/probe-line.ts';
 import { findDiskModel, type DiskModel } from '../../../src/common/disk-models/index.ts';
 import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/disk/run-probe.ts';
 import { UNREADABLE_ETCD } from '../../support/recorded-etcd.ts';

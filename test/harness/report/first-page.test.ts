@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { withPeers } from '../../../src/harness/assemble/advice.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { decidingText } from '../../../src/harness/report/describe/probe-summary.ts';
+import { decidingText } from '../../../src/harness/report/describe/disk/probe-summary.ts';
 import { render, rerunLine, type Result } from '../../../src/harness/report/index.ts';
 import type { Check, Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';

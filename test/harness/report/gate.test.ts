@@ -3,7 +3,7 @@ import { parse } from 'yaml';
 import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
 import { bestCandidates } from '../../../src/harness/judge/gate/best.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
-import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
+import { acceptedFile } from '../../../src/harness/report/describe/gate/cause.ts';
 import { flameChart } from '../../../src/harness/report/charts/flame.ts';
 import { diffProfiles, type Stack } from '../../../src/harness/judge/gate/growth.ts';
 import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';

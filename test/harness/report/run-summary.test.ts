@@ -4,7 +4,7 @@ import { runResult } from '../../../src/harness/assemble/run.ts';
 import { isGenericBenchmark } from '../../../src/harness/judge/run/benchmark.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
-import { runChecks } from '../../../src/harness/report/describe/run-checks.ts';
+import { runChecks } from '../../../src/harness/report/describe/run/checks.ts';
 import { buildSnippets, combineAdvice, render } from '../../../src/harness/report/index.ts';
 import { actionDurations } from '../../../src/harness/results/run/actions.ts';
 import { parseSlo, withSlo } from '../../../src/harness/runner/objective.ts';

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
-import { combineAdvice, settingsSummary } from '../../../src/harness/report/describe/settings.ts';
+import { combineAdvice, settingsSummary } from '../../../src/harness/report/describe/settings/settings.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import type { Facts, Run, Settings } from '../../../src/harness/results/run/index.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeTrials } from '../../../src/harness/report/describe/timeout-trials.ts';
+import { describeTrials } from '../../../src/harness/report/describe/settings/timeout-trials.ts';
 
 const trial = (electionMs: number, falseElections: number, failoverMs: number) => ({
   heartbeatMs: 100,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
-import { coverageText, paceText } from '../../../src/harness/report/describe/pace.ts';
+import { coverageText, paceText } from '../../../src/harness/report/describe/run/pace.ts';
 import type { Facts, Run } from '../../../src/harness/results/run/index.ts';
 import { measuredPace, warnIfTooShortForJobs } from '../../../src/harness/runner/measured-pace.ts';
 import { fitProfile, computePace } from '../../../src/harness/workload/index.ts';

@@ -1,6 +1,6 @@
 /**
  * The recipe interface and shared helpers. To add a recipe, create a file here, list it in `index.ts`, and describe it in
- * report/describe/probe-recipes.ts.
+ * report/describe/disk/probe-recipes.ts.
  */
 import { type PlannedNeeds, type Probe, type StatedCluster, isMeasured } from '../../results/run/index.ts';
 import type { Window } from '../../judge/disk/windows.ts';

@@ -2,8 +2,8 @@
 import { metricOf, type Unit } from '../../judge/gate/metrics.ts';
 import { isFaultOrIncomparable } from '../../judge/gate/ranking.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { summaryWithDifferences } from '../describe/gate-differences.ts';
-import { absoluteThreshold, shownInterval, showsDifference } from '../describe/gate-metric.ts';
+import { summaryWithDifferences } from '../describe/gate/differences.ts';
+import { absoluteThreshold, shownInterval, showsDifference } from '../describe/gate/metric.ts';
 import { formatLabels } from '../describe/parts.ts';
 import { shownMetric } from '../metric.ts';
 import { type CsvTable, tabulate, toPercent } from './table.ts';

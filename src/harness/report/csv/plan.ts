@@ -4,8 +4,8 @@ import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
 import type { Plan } from '../../results/plan.ts';
 import { isUnknownToday, type Reach } from '../../results/plan-limits.ts';
 import { type Headroom, worstVerdict } from '../../results/run/index.ts';
-import { monthlyCosts } from '../describe/plan-cost.ts';
-import { stepText } from '../describe/plan-limits.ts';
+import { monthlyCosts } from '../describe/plan/cost.ts';
+import { stepText } from '../describe/plan/limits.ts';
 import { HEADROOM_COLUMNS } from './probes.ts';
 import { columnsOfPart, type CsvTable, tabulate, toPercent } from './table.ts';
 

@@ -5,7 +5,7 @@ import type { DiskResult } from '../../results/documents.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { type OperationStats, type Run, worstFirst } from '../../results/run/index.ts';
 import { percentileMs } from '../../results/run/percentile.ts';
-import { rowMark } from '../describe/disk-choice.ts';
+import { rowMark } from '../describe/disk/choice.ts';
 import { reachAsHeadroom } from './plan.ts';
 import { HEADROOM_COLUMNS, probedFsyncP99Ms } from './probes.ts';
 import { type Columns, columnsOfPart, type CsvTable, tabulate } from './table.ts';

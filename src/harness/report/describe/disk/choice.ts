@@ -1,0 +1,116 @@
+/** The headline of a disk comparison: which disk to use, and why. */
+import { type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../../judge/disk-grid.ts';
+import { isDriveClass } from '../../../judge/plan/gauges.ts';
+import { KUBERNETES_LIMITS } from '../../../judge/plan/limits.ts';
+import type { Plan } from '../../../results/plan.ts';
+import { formatBytes, formatMs, pluralize, type Verdict, worstVerdict } from '../../../results/run/index.ts';
+import { notMeasuredText } from '../../../wording/probe.ts';
+import { reachText } from '../../../wording/plan-limits.ts';
+import type { AnswerBlock, Item } from '../../blocks.ts';
+import { AND, joined, OR, orDash } from '../parts.ts';
+import { slowNetworkText } from '../plan/caveats.ts';
+import { formatMoney } from '../plan/cost.ts';
+import { io2Text } from '../plan/disks.ts';
+import { jobsBasisText, stepText } from '../plan/limits.ts';
+import { speedText } from '../plan/volume.ts';
+
+/** A disk is not shown as passed while the plan has doubts about it. That drives of one class vary is only a note. */
+export function rowMark(row: DiskRow): Verdict {
+  return row.offer && isDriveClass(row.offer) ? row.verdict : worstVerdict([row.verdict, offerVerdict(row)]);
+}
+
+/** When to provision more on the recommended disk, and what io2 would add to gp3. */
+export function growthNotes({ best }: DiskGrid, plan: Plan): Item[] {
+  const chosen = best[0]?.offer;
+  const limit = plan.limits?.find(({ disk }) => disk !== undefined && disk === chosen?.name);
+  const basis = jobsBasisText(plan);
+  const notes = [
+    limit?.next.id === 'upgrade-volume' &&
+      (limit.nodes ?? 0) <= KUBERNETES_LIMITS.nodes &&
+      `Above about ${reachText(limit)}${basis && ` (${basis})`} on ${best[0]!.name}, ${stepText(plan, limit.next)}.`,
+    io2Text(plan),
+  ];
+  return notes.flatMap((text) => (text ? { text } : []));
+}
+
+const namesOf = (rows: readonly DiskRow[]): string[] => rows.map(({ name }) => name);
+
+export function diskChoice(grid: DiskGrid, plan: Plan | undefined): Pick<AnswerBlock, 'verdict' | 'text' | 'detail'> {
+  const { rows, best, isInterrupted } = grid;
+  if (isInterrupted)
+    return { verdict: 'inconclusive', text: notMeasuredText(namesOf(rows.filter(({ runs }) => runs.length === 0))) };
+  if (best.length === 0) {
+    return rows.every((row) => row.verdict === 'fail')
+      ? { verdict: 'fail', text: 'None of these disks meets etcd’s requirements.' }
+      : { verdict: 'inconclusive', text: 'No disk can be recommended from these results.' };
+  }
+  const { text, detail } = plan ? plannedChoice(grid, plan) : measuredChoice(grid);
+  const network = plan && slowNetworkText(plan);
+  // A failure mark beside a recommendation would suggest that no disk passed.
+  const passes = rows.every((row) => rowMark(row) === 'pass') && offerVerdict(best[0]!) === 'pass' && !network;
+  return { verdict: passes ? 'pass' : undefined, text: joined([text, network], ' '), detail };
+}
+
+function plannedChoice(grid: DiskGrid, plan: Plan): Pick<AnswerBlock, 'text' | 'detail'> {
+  const [{ offer, verdict }] = grid.best as [DiskRow];
+  const basis =
+    verdict === 'inconclusive' &&
+    `The choice is based on the disk’s model (fsync p99 ${formatMs(offer!.syncP99Ms)}), not on the inconclusive runs.`;
+  return { text: plannedHeadline(grid), detail: joined([...costSentences(grid, plan), basis], ' ') };
+}
+
+function plannedHeadline({ rows, best }: DiskGrid): string {
+  const [chosen] = best as [DiskRow];
+  const name = OR.format(namesOf(best));
+  const failed = AND.format(
+    chosen.cells.filter(({ verdict }) => verdict === 'fail').map(({ run }) => run.profile.name),
+  );
+  const { neighbour } = rows[0]!.runs[0]!.target;
+  if (offerVerdict(chosen) !== 'pass') return `Probe ${name} first: no model is certain enough for a recommendation.`;
+  if (failed && neighbour)
+    return `Recommended: ${name} on a dedicated volume, because it failed when shared with ${neighbour}.`;
+  if (failed) return `The capacity plan chooses ${name}, but that disk failed ${failed} in the simulation.`;
+  const isOnly = rows.every((row) => row === chosen || offerVerdict(row) === 'fail');
+  const reason = isOnly ? 'only' : chosen.offer!.pricePerMonth === null ? 'fastest' : 'cheapest';
+  return `Recommended: ${name}${neighbour ? ' on a dedicated volume' : ''}, the ${reason} sufficient disk (simulated, not measured).`;
+}
+
+function costSentences({ rows, best }: DiskGrid, plan: Plan): (string | false)[] {
+  const { sizeGiB, iops, mibPerS, pricePerMonth } = best[0]!.offer!;
+  if (pricePerMonth === null) return [];
+  const offered = [...new Set([...best, ...rows])].filter(({ offer }) => offer && offer.verdict !== 'fail');
+  const unpriced = offered.filter(({ offer }) => offer!.pricePerMonth === null);
+  const prices = offered
+    .filter((row) => !unpriced.includes(row))
+    .map(({ name, offer }) => `${name} ${formatMoney(offer!.pricePerMonth, plan)}`);
+  return [
+    iops !== null &&
+      mibPerS !== null &&
+      `Order ${formatBytes(sizeGiB * 2 ** 30)}, ${speedText(plan, { iops, mibPerS })} per member.`,
+    `Monthly storage cost for ${pluralize(plan.members, 'member')}: ${prices.join(', ')}.`,
+    unpriced.length > 0 && `No price is known for ${OR.format(namesOf(unpriced))}.`,
+  ];
+}
+
+function measuredChoice({ rows, best }: DiskGrid): Pick<AnswerBlock, 'text' | 'detail'> {
+  const isHostFailing = best.some(({ verdict }) => verdict === 'fail');
+  const others = rows.filter((row) => !best.includes(row));
+  const open = namesOf(others.filter(({ verdict }) => verdict === 'inconclusive'));
+  const reason =
+    best.length > 1
+      ? 'which are equal within measurement noise'
+      : others.every(({ verdict }) => verdict === 'fail') && best[0]!.verdict === 'pass'
+        ? 'the only disk that passed'
+        : `the fastest disk that passed${best[0]!.verdict === 'pass' ? '' : ' its probe'} (WAL fsync p99 ${orDash(fsyncLatency(best[0]!), 'p99')})`;
+  return {
+    text: `Recommended: ${OR.format(namesOf(best))}, ${reason}.`,
+    detail:
+      joined(
+        [
+          isHostFailing && 'The host failed its checks, so fix that before you install etcd.',
+          open.length > 0 && `Not ruled out: ${AND.format(open)}.`,
+        ],
+        ' ',
+      ) || undefined,
+  };
+}

@@ -1,0 +1,302 @@
+/** The report that compares disks: a row per disk, and a column per workload. */
+import { workloadReasons } from '../../../judge/assessment.ts';
+import { buildGrid, type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../../judge/disk-grid.ts';
+import { isGenericBenchmark } from '../../../judge/run/benchmark.ts';
+import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import type { DiskResult } from '../../../results/documents.ts';
+import type { Plan } from '../../../results/plan.ts';
+import type { ResultOf } from '../../../results/result.ts';
+import {
+  formatBytes,
+  formatClusterAssumptions,
+  formatCount,
+  formatMs,
+  formatNearLimit,
+  formatRate,
+  type Latency,
+  metricAt,
+  RESPONSE_METRIC,
+  type Run,
+  targetText,
+  worstFirst,
+} from '../../../results/run/index.ts';
+import {
+  answer,
+  type Blocks,
+  type Cell,
+  chart,
+  collapsed,
+  type DataTable,
+  type Item,
+  list,
+  note,
+  paragraph,
+  section,
+  table,
+  panelSection,
+  worstMarksFirst,
+} from '../../blocks.ts';
+import { carriedText } from '../../../wording/probe-knee.ts';
+import { reachText } from '../../../wording/plan-limits.ts';
+import { slowSharesChart } from '../../charts/slow-shares.ts';
+import type { ReportOptions } from '../../options.ts';
+import { undersizedWorkloads } from './assessment-summary.ts';
+import { diskChoice, growthNotes, rowMark } from './choice.ts';
+import { byPercentile, hostLabel, joined, midSentence, reproduceSection, roughly } from '../parts.ts';
+import { pricesText } from '../plan/cost.ts';
+import { comparisonTable } from '../plan/disks.ts';
+import { outlookText } from '../plan/outlook.ts';
+import { planSettings, planSettingsPanel, withTestedQuota } from '../plan/settings.ts';
+import { kneeSection } from './probe-knee.ts';
+import { probeOutcome } from './probe-summary.ts';
+import { describeProbe } from './probe.ts';
+import { responseLimitMs, workloadMark } from '../run/answer.ts';
+import { latencyCells, PERCENTILES } from '../run/figures.ts';
+import { combineAdvice, settingsPanel, settingsSection } from '../settings/settings.ts';
+import { waiverNote } from './workload-rows.ts';
+import { roughTimeText } from '../../../results/run/maintenance.ts';
+
+const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
+
+export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { summary }: ReportOptions): Blocks {
+  const tested = result.disks.map(({ run }) => run);
+  const plan = result.plan && withTestedQuota(result.plan, tested);
+  const grid = buildGrid(result);
+  const { rows, best, isSimulated } = grid;
+  const { run: first } = result.disks[0]!;
+  const hasSettings = best.length > 0 && !result.disks.every(({ run }) => isGenericBenchmark(run));
+  const advice = hasSettings && !plan ? combineAdvice(best.flatMap(({ runs }) => runs)) : undefined;
+  const panel = hasSettings && plan ? planSettingsPanel(plan) : advice && settingsPanel(advice);
+  const head = answer({
+    subject: isSimulated ? 'Simulated disks' : joined([hostLabel(first.environment), 'Measured disks']),
+    ...diskChoice(grid, plan),
+    about: formatClusterAssumptions((tested.find(({ cluster }) => cluster?.parameters) ?? first).cluster),
+    isEstimate: isSimulated,
+    partial: grid.isInterrupted,
+    comparison: gridTable(grid),
+    panel,
+    notes: [
+      ...rowNotes(rows),
+      ...pauseNote(rows, plan),
+      ...waiverNote(result.disks.map(({ run }) => run)),
+      ...undersizedWorkloads((best[0] ?? rows[0]!).runs.filter(({ verdict }) => verdict === 'pass')),
+      ...(plan ? growthNotes(grid, plan) : []),
+    ],
+    next: [conditionsText(grid)],
+    startedAt: first.startedAt,
+  });
+  if (summary) return [head, panel && panelSection(panel)];
+  return [
+    head,
+    kneeSection(rows),
+    section(
+      'Latency',
+      grid.workloads.map((name) => walChart(name, result.disks)),
+      first.target.kind !== 'bundled' && grid.workloads.map((name) => requestChart(name, result.disks)),
+      grid.workloads.map((name) => workloadResults(name, result.disks)),
+      first.target.kind === 'bundled' &&
+        note('The request latencies are those of the bundled server, not those of etcd.'),
+    ),
+    plan && costSection(rows, plan),
+    hasSettings && plan ? planSettings(plan) : advice && settingsSection(advice),
+    section(
+      'Disk probes',
+      rows.map(({ name, probe }) => probe && collapsed(name, describeProbe(probe))),
+    ),
+    reproduceSection([...new Set(result.disks.map(({ run }) => run.command))].join('\n'), first.environment),
+  ];
+}
+
+function gridTable({ workloads, rows, best, isSimulated }: DiskGrid): DataTable {
+  const labels = shortenPaths(rows.map(({ name }) => name));
+  const hasProbes = rows.some(({ probe }) => probe !== undefined);
+  const limits = rows.map(({ probe, offer }) =>
+    probe?.knee
+      ? carriedText(probe.knee)
+      : offer?.carries &&
+        `${reachText(offer.carries)}${offer.iops === null ? '' : ` at ${formatCount(offer.iops)} IOPS`}`,
+  );
+  const hasLimits = limits.some(Boolean);
+  const { neighbour } = rows[0]!.runs[0]!.target;
+  const probeCell = (row: DiskRow): Cell =>
+    row.probe ? { mark: row.probe.verdict, text: p99Text(fsyncLatency(row)) } : '–';
+  const workloadCell = ({ cells }: DiskRow, workload: string): Cell => {
+    const [cell] = worstFirst(cellsOf(workload, cells));
+    return cell
+      ? {
+          mark: workloadMark(cell.run, cell.verdict),
+          text: isSimulated
+            ? simulatedText(cell.run.server.walFsyncMs.p99, LIMIT_MS)
+            : p99Text(cell.run.server.walFsyncMs),
+        }
+      : '–';
+  };
+  return {
+    title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
+    columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads, ...(hasLimits ? ['Carries'] : [])],
+    isGrid: true,
+    highlighted: best.map((row) => rows.indexOf(row)),
+    rows: rows.map((row, i) => [
+      { mark: rowMark(row), text: labels[i]! },
+      ...(hasProbes ? [probeCell(row)] : []),
+      ...workloads.map((workload) => workloadCell(row, workload)),
+      ...(hasLimits ? [limits[i] ?? '–'] : []),
+    ]),
+  };
+}
+
+/** Disks with the same fsync latency can still differ in throughput, which sets this pause. */
+function pauseNote(rows: readonly DiskRow[], plan: Plan | undefined): Item[] {
+  const labels = shortenPaths(rows.map(({ name }) => name));
+  const probed = rows.map(({ probe }) => (probe?.maintenance?.disk.isAssumed ? undefined : probe?.maintenance));
+  const pauses = rows.flatMap(({ offer }, i) => {
+    const seconds = offer?.defragmentPauseS ?? probed[i]?.defragmentS.value;
+    return seconds ? `${labels[i]} ${probed[i]?.disk.mayBeBurst ? 'at least ' : ''}${roughTimeText(seconds)}` : [];
+  });
+  const { database } = plan?.maintenance ?? probed.find(Boolean) ?? {};
+  return database && pauses.length > 0
+    ? [{ text: `Estimated defragmentation pause at ${formatBytes(database.fileBytes)}: ${pauses.join(', ')}.` }]
+    : [];
+}
+
+/** The room for a disk's name beside the probe and the default workloads, in 80 columns. */
+const MAX_NAME_CHARS = 18;
+
+/** Drops the leading directories that all paths share, until the paths fit. */
+function shortenPaths(names: readonly string[]): readonly string[] {
+  // A volume's name can end in a throughput, such as 250MiB/s.
+  const paths = names.filter((name) => /\/(?!s\b)/.test(name));
+  const [shared] = /^\/?[^/]+\//.exec(paths[0] ?? '') ?? [];
+  const isShared = shared !== undefined && paths.every((path) => path.startsWith(shared) && path !== shared);
+  if (!isShared || paths.every(({ length }) => length <= MAX_NAME_CHARS)) return names;
+  return shortenPaths(names.map((name) => name.replace(shared, '')));
+}
+
+function cellsOf(workload: string, cells: readonly DiskResult[]): DiskResult[] {
+  return cells.filter(({ run }) => run.profile.name === workload);
+}
+
+/** etcd's histogram says nothing about the values within its first bucket. */
+function p99Text({ p99, buckets }: Latency): string {
+  if (p99 === null) return 'no data';
+  const firstMs = buckets?.[0]?.leMs ?? 0;
+  return p99 < firstMs ? `< ${formatMs(firstMs)}` : formatNearLimit(p99, LIMIT_MS, formatMs);
+}
+
+/** The simulating host adds a millisecond or two, so smaller differences between disks mean nothing. */
+const MIN_SIMULATED_BOUND_MS = 4;
+
+/** Shows a value within its limit only as a bound: the next of etcd's buckets, or the limit. */
+function simulatedText(ms: number | null | undefined, limitMs = Infinity): string {
+  if (ms === null || ms === undefined) return 'no data';
+  const bucketMs = Math.max(MIN_SIMULATED_BOUND_MS, 2 ** (Math.floor(Math.log2(ms)) + 1));
+  return ms < limitMs ? `< ${formatMs(Math.min(bucketMs, limitMs))}` : formatMs(roughly(ms));
+}
+
+function requestCells(run: Run): string[] {
+  if (run.target.diskModel === undefined) return latencyCells(run);
+  return PERCENTILES.map((name) => simulatedText(metricAt(run, RESPONSE_METRIC + name), responseLimitMs(run)));
+}
+
+/** One note for each reason why disks did not pass, or passed with a caveat. */
+function rowNotes(rows: readonly DiskRow[]): Item[] {
+  const all = worstMarksFirst(rows.map((row) => ({ name: row.name, mark: rowMark(row), reason: rowReason(row) })));
+  return all.flatMap((note) => {
+    const { mark, reason } = note;
+    const same = all.filter((other) => other.mark === mark && other.reason === reason);
+    return reason && note === same[0]
+      ? { mark: mark === 'pass' ? undefined : mark, text: `${same.map(({ name }) => name).join(', ')}: ${reason}` }
+      : [];
+  });
+}
+
+function rowReason(row: DiskRow): string | undefined {
+  const { probe, offer, error, cells } = row;
+  const mark = rowMark(row);
+  if (error !== undefined) return error;
+  if (mark === 'pass') return offerVerdict(row) === 'pass' ? undefined : `${offer!.text}.`;
+  if (probe?.verdict === 'fail' && probe.cause) return `${probe.cause}.`;
+  if (probe?.verdict === mark) return `the volume ${probeOutcome(probe)}.`;
+  const reasons = [...new Set(cells.filter(({ verdict }) => verdict === mark).map(cellReason))].join('; ');
+  if (reasons) return mark === 'fail' ? `${reasons}.` : `inconclusive (${reasons}).`;
+  return offer && offerVerdict(row) === mark ? `${offer.text}.` : undefined;
+}
+
+const DOUBT_LABELS: Readonly<Partial<Record<string, string>>> = {
+  cpu: 'CPU contention',
+  'cpu-stall': 'CPU contention',
+  shared: 'shared disk',
+  generator: 'generator lagged',
+  'few-samples': 'too few samples',
+  'near-limit': 'close to a limit',
+  bucket: 'close to a limit',
+};
+
+function cellReason({ run, verdict, note }: DiskResult): string {
+  const [reason] = workloadReasons(run);
+  if (verdict === 'inconclusive' && (note !== undefined || reason?.verdict === 'fail'))
+    return 'this host is too slow to simulate it';
+  if (reason === undefined || reason.metric === 'partial') return `${run.profile.name} stopped early`;
+  if (reason.metric === 'target.diskModelFault') return 'the real disk did not pass its probe';
+  const label =
+    verdict === 'fail'
+      ? reason.row && `${reason.name ?? reason.row.name} missed its limit`
+      : DOUBT_LABELS[reason.doubt ?? ''];
+  return midSentence(label ?? reason.text.replace(/\.$/, ''));
+}
+
+function conditionsText({ rows, isSimulated }: DiskGrid): string {
+  return isSimulated
+    ? 'This comparison measured no real disk. Before you install etcd, test the real volume: etcdmark assess DIRECTORY'
+    : `Server: ${targetText(rows[0]!.runs[0]!)}.`;
+}
+
+function costSection(rows: readonly DiskRow[], plan: Plan): Blocks {
+  const planned = rows.filter(({ offer }) => offer !== undefined);
+  const costs = comparisonTable(
+    plan,
+    planned.map(({ offer }) => offer!),
+  );
+  // The plan spells out a short name, such as nvme.
+  const named = planned.map(({ name, offer }, i) => costs.rows[i]!.with(0, { mark: offer!.verdict, text: name }));
+  const basis =
+    'The recommendation comes from this capacity plan, which includes backend commits and growth. The fsync p99 here is that of the model alone. The grid adds the workload and the scheduling delays of the simulating host.';
+  return section(
+    'Storage cost',
+    table({ ...costs, rows: named }),
+    paragraph(joined([basis, pricesText(plan), outlookText(plan)], ' ')),
+  );
+}
+
+function walChart(workload: string, all: readonly DiskResult[]): Blocks {
+  const lines = cellsOf(workload, all).map(({ model, run }) => ({ label: model, latency: run.server.walFsyncMs }));
+  return chart('compare-wal', () => slowSharesChart(`WAL fsync latency: ${workload}`, lines, LIMIT_MS));
+}
+
+function requestChart(workload: string, all: readonly DiskResult[]): Blocks {
+  const cells = cellsOf(workload, all);
+  const lines = cells.map(({ model, run }) => ({ label: model, latency: run.total.responseMs }));
+  return byPercentile('compare-response', `Request latency: ${workload}`, '', lines, responseLimitMs(cells[0]!.run));
+}
+
+function workloadResults(workload: string, all: readonly DiskResult[]): Blocks {
+  const cells = cellsOf(workload, all);
+  const rows = cells.map(({ model, verdict, run }) => [
+    { mark: workloadMark(run, verdict), text: model },
+    ...requestCells(run),
+    formatRate(run.total.ratePerS),
+    formatCount(run.total.errors),
+  ]);
+  const reasons = cells.flatMap(({ model, verdict, note, run }) => {
+    const text = verdict !== 'pass' && (note ?? workloadReasons(run)[0]?.text);
+    return text ? { mark: verdict, title: `${model}:`, text } : [];
+  });
+  return [
+    table({
+      title: `Request latency: ${workload}`,
+      columns: ['Disk', 'p50', 'p95', 'p99', 'Max', 'Throughput', 'Errors'],
+      rows,
+    }),
+    list(reasons),
+  ];
+}

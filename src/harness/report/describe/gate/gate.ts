@@ -1,0 +1,157 @@
+/** Describes a gate, and the self-test that counts false alarms. */
+import { decidingResult } from '../../../judge/gate/ranking.ts';
+import { isClusterMetric, metricOf } from '../../../judge/gate/metrics.ts';
+import { applyFloor, maxAllowedCost } from '../../../judge/gate/regression-test.ts';
+import type { GateDocument, MetricResult, Round } from '../../../results/gate.ts';
+import { pluralize, formatMs, formatSeconds, formatPercent } from '../../../results/run/index.ts';
+import { logRatios, ratioOf } from '../../../results/stats/index.ts';
+import {
+  answer,
+  chart,
+  reportOnly,
+  collapsed,
+  terminalOnly,
+  line,
+  toItem,
+  list,
+  MARKS,
+  section,
+  table,
+  type Blocks,
+  type Cell,
+} from '../../blocks.ts';
+import { type Change, changesChart } from '../../charts/changes.ts';
+import { memoryChart, maxLatencyChart } from '../../charts/rounds.ts';
+import type { ResultOf } from '../../../results/result.ts';
+import type { ReportOptions } from '../../options.ts';
+import { acceptSection, profileDiffSection } from './cause.ts';
+import {
+  effectText,
+  formatSides,
+  hasValues,
+  intervalText,
+  fullThresholdText,
+  metricChangeText,
+  metricMark,
+  metricLabel,
+  missingSamples,
+  worstMetricsFirst,
+} from './metric.ts';
+import { summaryWithDifferences } from './differences.ts';
+import { ifKnown, joined, formatLabels, reproduceSection } from '../parts.ts';
+import { snapshotTable } from '../run/snapshot.ts';
+
+export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions = {}): Blocks {
+  const { partial, startedAt, environment } = gate;
+  const pairs = 'pairCount' in gate ? gate.pairCount : gate.pairs.length;
+  const { rounds = [] } = gate;
+  // A gate read from a history file has results, but no rounds.
+  const roundCount = gate.results.find(({ metric }) => isClusterMetric(metric))?.pairs ?? 0;
+  const measured = joined(
+    [roundCount > 0 && pluralize(roundCount, 'round'), (pairs > 0 || roundCount === 0) && pluralize(pairs, 'pair')],
+    ' and ',
+  );
+  const effort = gate.isSkipped ? 'not measured' : `${measured} in ${formatSeconds(Math.round(gate.durationS))}`;
+  const about = `${sideText(gate.candidate)} vs. baseline ${sideText(gate.baseline)}: ${effort}`;
+  const summaryBlock = answer({
+    subject: 'Gate',
+    ...summaryWithDifferences(gate),
+    namesVerdict: true,
+    partial,
+    about,
+    startedAt,
+  });
+  const head = [summaryBlock, profileDiffSection(gate), acceptSection(gate)];
+  if (summary) return head;
+  if (gate.isSkipped) return [head, reproduceSection(gate.command, environment)];
+  const results = worstMetricsFirst(gate.results).filter(hasValues);
+  const columns = ['Metric', 'Change', '95% CI', 'Baseline', 'Candidate', 'Threshold', 'Within', 'Min. detectable'];
+  const rows = results.map(tableRow);
+  const note =
+    'Baseline and Candidate are geometric means, or medians if one is below the metric’s noise floor. Within is the bound that a passing metric was shown to meet. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
+  const all = table({ columns, rows, note });
+  const coverage = gate.notes.filter((_, i) => i === gate.coverageNoteIndex);
+  const labels = formatLabels(environment).join(', ');
+  const disk = pairs > 0 && gate.disk.verdict === 'pass' ? gate.disk.text : '';
+  return [
+    head,
+    section(
+      'Cluster latency and memory',
+      rounds.length > 0 && [chart('waits', () => maxLatencyChart(rounds)), chart('memory', () => memoryChart(rounds))],
+    ),
+    section(
+      'Metrics',
+      terminalOnly(all),
+      collapsed(`All ${pluralize(rows.length, 'metric')}`, all),
+      chart('changes', () => {
+        const changes = results.map((result) => toChartChange(result, rounds, result === decidingResult(gate)));
+        const charted = rows.filter((_, i) => changes[i]!.length > 0);
+        return changesChart(changes.flat(), {
+          columns,
+          rows: charted.map((row) => row.map((cell) => toItem(cell).text)),
+        });
+      }),
+      snapshotTable({ Baseline: gate.baseline.snapshot, Candidate: gate.candidate.snapshot }),
+      list([disk, labels && `Labels: ${labels}`].filter(Boolean)),
+      coverage.length > 0 && [terminalOnly(list(coverage)), collapsed('Coverage', list(coverage))],
+    ),
+    reproduceSection(gate.command, environment),
+  ];
+}
+
+export function sideText({ target, version, tls, linkRttMs }: GateDocument['baseline']): string {
+  const links = ifKnown(linkRttMs, (ms) => `peer RTT ${formatMs(ms)}`);
+  const known = joined([version !== target && version, tls && 'TLS', links], ', ');
+  return joined([target, known && `(${known})`], ' ');
+}
+
+export function describeSelfTest(test: ResultOf<'gate-self-test'>): Blocks {
+  const { verdict, gates, fail, pass, inconclusive, documents } = test;
+  const text = `Compared the baseline with itself ${pluralize(gates, 'time')}: ${pluralize(fail, 'false alarm')}, ${pass} passed, ${inconclusive} inconclusive`;
+  return [
+    terminalOnly(line(text)),
+    reportOnly(answer({ subject: 'Gate self-test', verdict, text })),
+    documents.map((gate, i) => collapsed(`Gate ${i + 1}: ${gate.verdict}`, describeGate(gate))),
+  ];
+}
+
+function tableRow(result: MetricResult): Cell[] {
+  const { couldHaveSeen } = result;
+  const seen =
+    ifKnown(couldHaveSeen, (share) => (share > 1 ? 'over 100%' : formatPercent(share))) ??
+    (isClusterMetric(result.metric) ? '–' : 'too few pairs');
+  return [
+    { mark: metricMark(result), text: metricLabel(result) },
+    metricChangeText(result),
+    intervalText(result) ?? '–',
+    ...formatSides(result),
+    fullThresholdText(result) ?? '–',
+    ifKnown(result.ruledOut, (effect) => effectText(result.metric, effect)) ?? '–',
+    seen,
+  ];
+}
+
+/** Skips metrics with too few pairs for an interval, except the one in the headline. */
+export function toChartChange(result: MetricResult, rounds: readonly Round[], isDeciding: boolean): Change[] {
+  const { metric, verdict, baseline = 0, candidate = 0 } = result;
+  if (missingSamples(result) === 'pairs' && verdict === 'inconclusive' && !isDeciding) return [];
+  const known = metricOf(metric);
+  // A gate read from a history file has only the medians of its rounds.
+  const measured =
+    rounds.length > 0
+      ? rounds.map((round) => ({ baseline: round.baseline[metric], candidate: round.candidate[metric] }))
+      : [{ baseline, candidate }];
+  const figures = measured.map((pair) => applyFloor(pair, known));
+  const { ratio, interval } = isClusterMetric(metric) && logRatios(figures).length > 0 ? ratioOf(figures) : result;
+  const base = Math.max(baseline, known.floor ?? 0);
+  if (!ratio || !base || !interval?.every((bound) => bound > 0 && bound < Infinity)) return [];
+  const worse =
+    maxAllowedCost(base, {
+      ...known,
+      acceptedMax: result.acceptedMax,
+      smallestEffect: result.smallestEffect ?? known.smallestEffect,
+    }) / base;
+  const change = known.floor === undefined ? metricChangeText(result) : formatSides(result).join(' → ');
+  const label = `${MARKS[verdict === 'pass' ? metricMark(result) : verdict].sign} ${metricLabel(result)}: ${change}`;
+  return [{ label, verdict, ratio, interval, limit: known.better === 'lower' ? worse : 1 / worse }];
+}

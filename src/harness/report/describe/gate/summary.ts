@@ -1,0 +1,227 @@
+/** The summary of a gate: the verdict, key metrics, regressions, improvements and next steps. */
+import { isClusterMetric, KEY_METRICS, metricOf } from '../../../judge/gate/metrics.ts';
+import { findMissingEvidence } from '../../../judge/gate/missing-evidence.ts';
+import { nextSteps } from '../../../judge/gate/next-step.ts';
+import { findShortStage } from '../../../judge/gate/out-of-time.ts';
+import { decidingResult, isBelowFloor, isFaultOrIncomparable, likelyRegressions } from '../../../judge/gate/ranking.ts';
+import { differInMinorVersion, UPGRADE_PRESET } from '../../../judge/gate/upgrade.ts';
+import type { MetricResult } from '../../../results/gate.ts';
+import type { ResultOf } from '../../../results/result.ts';
+import { pluralize, formatNumber, formatPercent, formatClusterAssumptions } from '../../../results/run/index.ts';
+import { missingEvidenceText, nextStepText } from '../../../wording/gate.ts';
+import type { AnswerBlock, Cell, Item } from '../../blocks.ts';
+import { shownMetric } from '../../metric.ts';
+import {
+  absoluteThreshold,
+  boundsText,
+  effectText,
+  formatSides,
+  hasAbsoluteThreshold,
+  metricChangeText,
+  showsDifference,
+  hasValues,
+  hasOutliers,
+  isOverThreshold,
+  metricMark,
+  metricLabel,
+  roundedChangeText,
+  worstMetricsFirst,
+} from './metric.ts';
+import { joined } from '../parts.ts';
+
+type Gate = ResultOf<'gate'>;
+
+/** The row limit, not counting the key metrics. Further regressions, warnings and improvements are listed below the table. */
+const MAX_NOTABLE_ROWS = 7;
+/** Unless the gate failed, a shorter table is padded with the metrics closest to their thresholds. */
+const MIN_ROWS = 3;
+
+const COLUMNS = ['Metric', 'Baseline', 'Candidate', 'Change (95% CI)', 'Threshold'];
+
+export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 'comparison' | 'notes' | 'next'> {
+  const deciding = leadingResult(gate);
+  const measured = worstMetricsFirst(gate.results).filter(hasValues);
+  const marked = (mark: string): MetricResult[] => measured.filter((result) => metricMark(result) === mark);
+  const [failed, undecided, warnings] = [marked('fail'), marked('inconclusive'), marked('warning')];
+  const improved = marked('pass').filter((result) => result.improved);
+  // A fail stops the gate, so most other metrics are inconclusive only for lack of time.
+  const notable = [...failed, ...(gate.verdict === 'fail' ? [] : undecided), ...warnings, ...improved.toReversed()];
+  const keyMetrics = KEY_METRICS.flatMap((key) => measured.filter(({ metric }) => metric === key));
+  const leading = isTooShort(gate) ? [...likelyRegressions(measured), ...keyMetrics] : [];
+  const rows = new Set([...[...new Set([...leading, ...notable])].slice(0, MAX_NOTABLE_ROWS), ...keyMetrics]);
+  for (const one of measured) if (gate.verdict !== 'fail' && rows.size < MIN_ROWS) rows.add(one);
+  const hidden = (results: readonly MetricResult[]): MetricResult[] => results.filter((result) => !rows.has(result));
+  const named = (title: string, results: readonly MetricResult[]): string | false =>
+    hidden(results).length > 0 && `${title}: ${hidden(results).map(nameWithChange).join('; ')}.`;
+  const problems = gate.results.filter((result) => isFaultOrIncomparable(result) && result !== deciding);
+  const outliers = measured.filter((result) => hasOutliers(result) && (result !== deciding || gate.verdict !== 'fail'));
+  const notes = [
+    ...problems.map((result): Item => ({ mark: result.verdict, text: result.text })),
+    ...toItems([named('Also regressed', failed)], 'fail'),
+    ...toItems(missingEvidenceTexts(undecided.filter((result) => rows.has(result))), 'inconclusive'),
+    ...toItems([named('More warnings', warnings), ...outliers.map(outlierText)], 'warning'),
+    ...toItems([named('Also improved', improved)], 'pass'),
+    ...toItems([
+      otherMetricsText(hidden(marked('pass')).length - hidden(improved).length, hidden(undecided).length, gate),
+      gate.verdict === 'pass' && widestMarginText(gate.results),
+      gate.verdict === 'inconclusive' && deciding && noiseText(deciding),
+      gate.disk.verdict !== 'pass' && gate.disk.text,
+      formatClusterAssumptions(gate.cluster),
+      warnOnlyText([...rows]),
+      [...rows].some(mediansDiffer) &&
+        'Change is computed per pair, so it can differ from the ratio of the two medians.',
+      // The coverage list is long, so it only appears in the details.
+      ...gate.notes.filter((_, i) => i !== gate.coverageNoteIndex),
+    ]),
+  ];
+  const isUpgrade = gate.preset === undefined && differInMinorVersion(gate.baseline.version, gate.candidate.version);
+  // Releases have no commit to bisect.
+  const steps = nextSteps(gate).filter(({ id }) => id !== 'bisect' || gate.preset === undefined);
+  const next = [
+    ...(isUpgrade
+      ? [`The minor versions differ. To fail only on user-visible regressions, use --rules ${UPGRADE_PRESET}`]
+      : []),
+    ...steps.map((step) => nextStepText(step, gate.changes)),
+  ];
+  const comparison = rows.size === 0 ? undefined : { columns: COLUMNS, rows: [...rows].map(summaryRow) };
+  return { verdict: gate.verdict, text: headline(gate, deciding, warnings.length), comparison, notes, next };
+}
+
+function isTooShort({ verdict, results }: Gate): boolean {
+  return verdict === 'inconclusive' && findShortStage(results) !== undefined;
+}
+
+/** The result that the headline names. In a gate that was too short, the largest change is usually noise. */
+function leadingResult(gate: Gate): MetricResult | undefined {
+  const deciding = decidingResult(gate);
+  return deciding && !isFaultOrIncomparable(deciding) && isTooShort(gate)
+    ? likelyRegressions(gate.results)[0]
+    : deciding;
+}
+
+function toItems(texts: readonly (string | false | undefined)[], mark?: Item['mark']): Item[] {
+  return texts.flatMap((text) => (text ? { mark, text } : []));
+}
+
+function headline({ verdict, results }: Gate, deciding: MetricResult | undefined, warnings: number): string {
+  if (verdict === 'pass')
+    return `No regressions beyond the margins${warnings > 0 ? `, ${pluralize(warnings, 'warning')}` : ''}.`;
+  if (deciding === undefined) {
+    const stage = findShortStage(results);
+    return stage
+      ? `Too few ${stage} fit in the time budget to reach a verdict.`
+      : 'No metric that can fail the gate was measured.';
+  }
+  if (isFaultOrIncomparable(deciding)) return deciding.text;
+  const name = metricLabel(deciding);
+  if (verdict === 'fail') return hasOutliers(deciding) ? outlierText(deciding) : regressionText(deciding);
+  // A few pairs or rounds can be far above the threshold even if the mean is within it.
+  return isOverThreshold(deciding) || deciding.worseIn
+    ? `${name} may have regressed.`
+    : `${name} varies too much to rule out a regression.`;
+}
+
+function regressionText(result: MetricResult): string {
+  const { metric, ratio } = result;
+  const [baseline, candidate] = formatSides(result);
+  if (metricOf(metric).unit === 'share')
+    return `${metricLabel(result)} regressed from ${baseline} to ${candidate} of requests.`;
+  return ratio === undefined || metricOf(metric).floor !== undefined
+    ? `${metricLabel(result)} regressed from ${baseline} to ${candidate}.`
+    : `${metricLabel(result)} regressed by ${roundedChangeText(ratio).replace(/^[+-]/, '')}.`;
+}
+
+export function warningText(result: MetricResult): string {
+  return hasOutliers(result) ? outlierText(result) : `${metricLabel(result)} changed by ${metricChangeText(result)}.`;
+}
+
+function outlierText(result: MetricResult): string {
+  const { metric, worstRatio = NaN, worseIn, pairs } = result;
+  if (isBelowFloor(result)) {
+    // The ratio is relative to the noise floor, which the table does not show.
+    const peak = shownMetric(metric).format(worstRatio * metricOf(metric).floor!);
+    return `${metricLabel(result)} spiked in ${worseIn} of ${pluralize(pairs, 'pair')}, peaking at ${peak} or more. The table shows the median pair.`;
+  }
+  return `${metricLabel(result)} was up to ${formatNumber(worstRatio)}× worse in ${worseIn} of ${pluralize(pairs, 'pair')}.`;
+}
+
+function otherMetricsText(passed: number, undecided: number, { verdict, preset }: Gate): string | undefined {
+  if (verdict === 'fail' && preset === undefined && undecided > 0) {
+    return `Stopped at the first confirmed regression; ${pluralize(undecided, 'other metric')} not completed.`;
+  }
+  const counts = joined([passed > 0 && `${passed} passed`, undecided > 0 && `${undecided} inconclusive`], ', ');
+  return counts === '' ? undefined : `Other metrics: ${counts}.`;
+}
+
+/** Names the metric whose margin is furthest from its threshold, because the pass is weakest for that metric. */
+function widestMarginText(results: readonly MetricResult[]): string | undefined {
+  const width = ({ ruledOut = 0, smallestEffect = 1 }: MetricResult): number => ruledOut / smallestEffect;
+  const [widest] = results
+    .filter((result) => result.action === 'fail' && width(result) > 1)
+    .sort((a, b) => width(b) - width(a));
+  return (
+    widest &&
+    `${metricLabel(widest)} is within ${effectText(widest.metric, widest.ruledOut!)}, but a smaller regression is not ruled out.`
+  );
+}
+
+/** Says what is missing if the row's confidence interval looks conclusive. */
+function explainInterval(result: MetricResult): string | undefined {
+  const missing = boundsText(result) === undefined ? undefined : findMissingEvidence(result);
+  return missing && missingEvidenceText(missing);
+}
+
+/** Rows that lack the same evidence share a note. */
+export function missingEvidenceTexts(rows: readonly MetricResult[]): string[] {
+  return [...new Set(rows.flatMap((result) => explainInterval(result) ?? []))].map((text) => {
+    const names = rows.filter((result) => explainInterval(result) === text).map(metricLabel);
+    return `${names.join('; ')}: ${text}`;
+  });
+}
+
+function noiseText(result: MetricResult): string | undefined {
+  const { metric, noise, margin, pairs } = result;
+  if (noise === undefined || margin === undefined || hasOutliers(result) || explainInterval(result)) return undefined;
+  const measured = pluralize(pairs, isClusterMetric(metric) ? 'round' : 'pair');
+  return `${metricLabel(result)} varied by ${formatPercent(noise)} over ${measured}. To pass, it must be shown to be within ${effectText(metric, margin)}.`;
+}
+
+/** Gates up to release 1.3 stored medians. Assumed: a reader who divides the two medians would notice a 5% discrepancy. */
+function mediansDiffer({ metric, baseline = 0, candidate = 0, ratio }: MetricResult): boolean {
+  return (
+    ratio !== undefined && metricOf(metric).floor === undefined && Math.abs(candidate / baseline / ratio - 1) > 0.05
+  );
+}
+
+/** Explains the rows that look like regressions but cannot fail the gate. */
+function warnOnlyText(rows: readonly MetricResult[]): string | false {
+  const names = rows.filter((result) => result.action === 'warn' && metricMark(result) !== 'pass').map(metricLabel);
+  return names.length > 0 && `Warn-only (cannot fail the gate): ${names.join('; ')}.`;
+}
+
+function nameWithChange(result: MetricResult): string {
+  return `${metricLabel(result)} ${metricChangeText(result)}`;
+}
+
+function summaryRow(result: MetricResult): Cell[] {
+  const { metric, pairs, worseIn } = result;
+  const count = pluralize(pairs, isClusterMetric(metric) ? 'round' : 'pair');
+  const range = boundsText(result) ?? (worseIn ? `${worseIn}/${count}` : count);
+  const hasRange = Boolean(worseIn) || !showsDifference(result);
+  const change = joined([metricChangeText(result), hasRange && `(${range})`], ' ');
+  return [
+    { mark: metricMark(result), text: metricLabel(result) },
+    ...formatSides(result),
+    change,
+    thresholdText(result),
+  ];
+}
+
+function thresholdText(result: MetricResult): string {
+  const { metric, smallestEffect, improved } = result;
+  if (improved) return 'improved';
+  if (smallestEffect === undefined) return '–';
+  return hasAbsoluteThreshold(result)
+    ? `max ${shownMetric(metric).format(absoluteThreshold(result))}`
+    : effectText(metric, smallestEffect);
+}

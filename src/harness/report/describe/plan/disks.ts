@@ -1,0 +1,189 @@
+/** The disk comparison of a plan. */
+import { publishedMeasurements, throughputText } from '../../../../common/disk-models/index.ts';
+import { recommendedDisk, plannedSize, currentVolume } from '../../../judge/plan/chosen.ts';
+import { isProbablySlow, isRecommendable } from '../../../judge/plan/fit.ts';
+import type { DiskOption, Plan } from '../../../results/plan.ts';
+import { pluralize, formatCount, formatMs } from '../../../results/run/index.ts';
+import { publishedLatencyText } from '../../../wording/disk-models.ts';
+import {
+  type Blocks,
+  type DataTable,
+  type Fact,
+  collapsed,
+  terminalOnly,
+  type Item,
+  list,
+  paragraph,
+  table,
+} from '../../blocks.ts';
+import { AND, joined } from '../parts.ts';
+import { formatMoney, pricesText } from './cost.ts';
+import { volumeTable, volumeReasons, iopsCostDetails } from './volume.ts';
+import { roughTimeText } from '../../../results/run/maintenance.ts';
+
+/** When all known disks are compared, rows beyond this number are collapsed. */
+const MAX_CATALOG_ROWS = 4;
+/** The size of the smallest catalog that a stored plan chose from. */
+const MIN_CATALOG_DISKS = 20;
+
+/** Whether the plan chose among all known disks, because the user named none. */
+export function comparesAllDisks(plan: Plan): boolean {
+  return plannedSize(plan).disks.length >= MIN_CATALOG_DISKS;
+}
+
+/** The disks to show, best first. If the user named none, these are the recommended disk and the alternatives that have a price. */
+export function shownDisks(plan: Plan): DiskOption[] {
+  const chosen = recommendedDisk(plan);
+  const isAlternative = ({ meetsOrder, pricePerMonth: price }: DiskOption): boolean =>
+    meetsOrder && price !== null && price !== chosen?.pricePerMonth;
+  const others = plannedSize(plan).disks.filter(
+    (disk) => disk !== chosen && (!comparesAllDisks(plan) || isAlternative(disk)),
+  );
+  const price = ({ pricePerMonth }: DiskOption): number => pricePerMonth ?? Number.MAX_VALUE;
+  others.sort((a, b) => Number(b.meetsOrder) - Number(a.meetsOrder) || price(a) - price(b));
+  return [...(chosen ? [chosen] : []), ...others].slice(0, comparesAllDisks(plan) ? MAX_CATALOG_ROWS : undefined);
+}
+
+const LATENCY_SOURCES: Readonly<Record<DiskOption['confidence'], string>> = {
+  measured: 'probed',
+  high: 'modeled',
+  medium: 'modeled',
+  low: 'assumed',
+};
+
+/** Whether the disk has the IOPS and throughput that are recommended for it, or else the first figure that it misses. */
+function speedRating(disk: DiskOption, plan: Plan): string {
+  const { iops, mibPerS } = disk.withCredits ?? disk;
+  const { recommended = plannedSize(plan).order } = disk;
+  // A probe under the plan's workload can pass a disk that has less than the recommended margin.
+  if (disk.verdict === 'pass' || disk.reason === 'beyond-limits') return 'sufficient';
+  if (iops !== null && iops < recommended.iops) return `< ${formatCount(recommended.iops)} IOPS`;
+  if (mibPerS !== null && mibPerS < recommended.mibPerS) return `< ${throughputText(disk.name, recommended.mibPerS)}`;
+  return iops === null || mibPerS === null ? 'unknown' : 'sufficient';
+}
+
+/** A short label for the verdict, so that its symbol never stands alone. */
+function verdictText(disk: DiskOption, plan: Plan): string {
+  const { verdict, reason, confidence, sizeGiB } = disk;
+  const { minVolumeBytes } = plannedSize(plan).order.sizing;
+  if (verdict === 'pass') return disk === recommendedDisk(plan) ? 'recommended' : 'sufficient';
+  if (verdict === 'fail') return sizeGiB * 2 ** 30 < minVolumeBytes ? 'too small' : 'too slow';
+  if (disk.isDurabilityInDoubt) return 'may lose data';
+  if (reason === 'beyond-limits') return 'fast enough';
+  if (isProbablySlow(disk)) return 'likely too slow';
+  if (reason === 'below-recommended') return 'low headroom';
+  return reason === 'objection' && confidence !== 'measured' ? 'varies; probe' : 'probe first';
+}
+
+/** Shows the IOPS that each price is for. A summary has no room for the rating of the speed. */
+export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary = false): DataTable {
+  return {
+    columns: ['Disk', 'IOPS', 'Cost/mo', 'fsync p99', 'Source', ...(isSummary ? [] : ['Defrag', 'Speed']), 'Verdict'],
+    words: true,
+    highlighted: disks.flatMap((disk, i) => (disks.length > 1 && disk === recommendedDisk(plan) ? i : [])),
+    rows: disks.map((disk) => [
+      { mark: disk.verdict, text: disk.name },
+      disk.iops === null ? '–' : formatCount(disk.iops),
+      formatMoney(disk.pricePerMonth, plan),
+      formatMs(disk.syncP99Ms),
+      LATENCY_SOURCES[disk.confidence],
+      ...(isSummary
+        ? []
+        : [disk.defragmentPauseS ? roughTimeText(disk.defragmentPauseS) : '–', speedRating(disk, plan)]),
+      verdictText(disk, plan),
+    ]),
+  };
+}
+
+/** The only disk of a plan, for a summary that has no comparison. */
+export function diskFact(plan: Plan): Fact {
+  const disk = currentVolume(plan) ?? shownDisks(plan)[0];
+  if (disk === undefined) return ['Disk', undefined];
+  const { verdict, reason, title, text, syncP99Ms, confidence } = disk;
+  const isFine = verdict === 'pass' || reason === 'beyond-limits';
+  const hasAlternative = isRecommendable(disk) || recommendedDisk(plan) !== undefined;
+  const latency = `${title}, fsync p99 ${formatMs(syncP99Ms)} (${LATENCY_SOURCES[confidence]})`;
+  const problem = reason === 'assumed' || reason === 'p99' ? `${title}: ${text}` : `${latency}: ${text}`;
+  return ['Disk', isFine ? latency : `${problem}.${hasAlternative ? '' : ' To compare other disks, omit --disk.'}`];
+}
+
+/** Explains why disks that run the same workload need different IOPS. */
+function burstText(plan: Plan): string | undefined {
+  const disks = shownDisks(plan);
+  const [bursting, others] = [disks.filter(({ savedS }) => savedS), disks.filter(({ savedS }) => !savedS)];
+  const [withBurst, without] = [bursting[0]?.recommended?.iops, others[0]?.recommended?.iops];
+  if (withBurst === undefined || without === undefined || withBurst === without) return undefined;
+  return `A disk needs ${formatCount(withBurst)} IOPS with a burst allowance (${AND.format(bursting.map(({ name }) => name))}), and ${formatCount(without)} without one.`;
+}
+
+export function diskDetails(plan: Plan): Blocks {
+  const { disks, order } = plannedSize(plan);
+  const notes = [
+    order.volume?.includes(':') && `The recommended volume is ${order.volume}.`,
+    burstText(plan),
+    pricesText(plan),
+  ];
+  const chosen = recommendedDisk(plan);
+  const shown = shownDisks(plan);
+  const rest = disks.filter((disk) => !shown.includes(disk));
+  const reason = (disk: DiskOption): Item => {
+    const text = joined(
+      [
+        `${disk.text}.`,
+        disk.confidence !== 'measured' && publishedLatencyText(publishedMeasurements(disk.name)),
+        disk.confidence !== 'low' && disk.note,
+        chosen && priceTradeoffText(disk, chosen, plan),
+      ],
+      ' ',
+    );
+    return { mark: disk.verdict, title: `${disk.name}:`, text };
+  };
+  const groups = (['pass', 'inconclusive', 'fail'] as const).flatMap((mark) => {
+    const names = rest.filter(({ verdict }) => verdict === mark).map(({ name }) => name);
+    return names.length === 0 ? [] : { mark, text: names.join(', ') };
+  });
+  return [
+    table(volumeTable(plan)),
+    table(comparisonTable(plan)),
+    list(shown.map(reason)),
+    paragraph(joined(notes, ' ')),
+    collapsed('How the volume was sized', list(volumeReasons(plan))),
+    iopsCostDetails(plan),
+    rest.length > 0 && [
+      terminalOnly(paragraph('Other disks (select with --disk):'), list(groups)),
+      collapsed(`${pluralize(rest.length, 'other disk')} (select with --disk)`, [
+        table(comparisonTable(plan, rest)),
+        list(rest.map(reason)),
+      ]),
+    ],
+  ];
+}
+
+/** Answers whether io2 would help. Undefined unless the plan compares it with gp3. */
+export function io2Text(plan: Plan): string | undefined {
+  const [gp3, io2] = ['gp3', 'io2'].map((product) =>
+    shownDisks(plan).find(({ name, confidence }) => confidence !== 'measured' && name.split(':')[0] === product),
+  );
+  if (!gp3 || !io2) return undefined;
+  if (plan.host?.shortfalls.some(({ resource }) => resource === 'disk'))
+    return 'io2 would not help: the instance limits the speed of any volume.';
+  if (isRecommendable(gp3))
+    return 'io2 would not help: gp3 covers this load, and both are modeled with the same fsync latency.';
+  return isRecommendable(io2)
+    ? 'io2 would help, but only because it is provisioned with more than this gp3 volume.'
+    : 'io2 would not help as provisioned: it also falls short of this load.';
+}
+
+function priceTradeoffText(other: DiskOption, chosen: DiskOption, plan: Plan): string | undefined {
+  const extraCost = (other.pricePerMonth ?? NaN) - (chosen.pricePerMonth ?? NaN);
+  if (!(extraCost > 0) || !other.meetsOrder || other.verdict === 'fail') return undefined;
+  const [chosenDurability, otherDurability] = [chosen.durabilityPercent ?? 100, other.durabilityPercent ?? 0];
+  const isFaster = other.syncP99Ms < chosen.syncP99Ms;
+  const isMoreDurable = otherDurability > chosenDurability;
+  const sentences = [
+    `${other.name}${other.iops && !other.name.includes(':') ? `, sized at ${formatCount(other.iops)} IOPS for this plan,` : ''} costs ${formatMoney(extraCost, plan)} more per month than ${chosen.name}${isFaster || isMoreDurable ? '' : ', with no known benefit'}.`,
+    isFaster && `Consider it if your ${chosen.name} volume fails the probe.`,
+    isMoreDurable && `It offers ${otherDurability}% annual durability instead of ${chosenDurability}%.`,
+  ];
+  return joined(sentences, ' ');
+}

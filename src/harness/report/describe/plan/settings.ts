@@ -1,0 +1,228 @@
+/** The etcd settings that a plan recommends. */
+import { UsageError } from '../../../../common/base/errors.ts';
+import { planDiskVerdict, plannedSize } from '../../../judge/plan/chosen.ts';
+import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
+import type { Timeouts } from '../../../judge/settings.ts';
+import { configuredQuota, highestTestedQuota, isNearQuota, keepTestedQuota, minVolumeFor } from '../../../judge/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import type { Plan } from '../../../results/plan.ts';
+import { formatBytes, formatMonth, formatMs, type Run, type Sizing } from '../../../results/run/index.ts';
+import {
+  CUSTOM_RESOURCES_SOURCE,
+  QUOTA_REASONS,
+  resizeFirstText,
+  walText,
+  uncompactedText,
+} from '../../../wording/sizing.ts';
+import { type Blocks, type Fact, facts, type FigurePanel, section } from '../../blocks.ts';
+import type { SettingFormat } from '../../settings-text.ts';
+import { joined } from '../parts.ts';
+import { slowNetworkText } from './caveats.ts';
+import {
+  compactionRow,
+  quotaRow,
+  roundTripText,
+  SETTINGS_TITLE,
+  snapshotRow,
+  timeoutsRow,
+  verifyRow,
+} from '../settings/setting-rows.ts';
+import { settingFigure } from '../settings/settings.ts';
+import { type Snippets, snippetsSection, snippetText } from '../settings/snippets.ts';
+
+const { electionDefault, quotaDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
+
+/** A summary leaves out the caveats. */
+export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
+  const recommendedValue = (name: string): Plan['settings'][number]['recommended'] | undefined =>
+    plan.settings.find(({ setting }) => setting === name)?.recommended;
+  const { sizing } = plannedSize(plan).order;
+  const retention = recommendedValue('auto-compaction-retention');
+  const isStep = plan.outlook.steps.some(({ id }) => id === 'auto-compact' || id === 'shorter-retention');
+  const { peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
+  const throughFollower =
+    plan.network && leastWriteMs
+      ? `, or ${formatMs(leastWriteMs - peerRttMs + plan.network.followerWriteMs)} through a follower`
+      : '';
+  const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
+  const electionMs = Number(recommendedValue('election-timeout'));
+  // Only the steps that verify a volume write plan.json.
+  const savesPlan = !isSummary || plan.outlook.state === 'fits';
+  const current = knownTimeouts(plan);
+  return [
+    timeoutsRow(
+      {
+        heartbeatMs: Number(recommendedValue('heartbeat-interval')),
+        electionMs,
+      },
+      current,
+      current && plan.current?.heartbeatMs.origin === 'assumed' && 'Assumes the default heartbeat interval.',
+      !isSummary && isRttAssumed && roundTripText(rttAcrossZones.value, true),
+    ),
+    ...(savesPlan && electionMs > (current?.electionMs ?? electionDefault.value) ? [verifyRow('plan.json')] : []),
+    [
+      'Latency',
+      leastWriteMs && plan.network?.verdict !== 'fail'
+        ? `With a peer RTT of ${formatMs(peerRttMs)}, each write takes at least ${formatMs(leastWriteMs)}${throughFollower}.`
+        : undefined,
+    ],
+    quotaFact(plan, isSummary),
+    ...(retention && !isStep ? [compactionRow(String(retention), sizing, true)] : []),
+    ['Compaction', isStep && sizing.autoCompaction?.fillsInS ? `${uncompactedText(sizing)}.` : undefined],
+    ...(sizing.replacedSnapshotCount
+      ? [snapshotRow(sizing.snapshotCount, isSummary ? undefined : walText(sizing))]
+      : []),
+  ];
+}
+
+function knownTimeouts({ current }: Plan): Timeouts | undefined {
+  if (current === undefined || current.electionMs.origin === 'assumed') return undefined;
+  return { heartbeatMs: current.heartbeatMs.value, electionMs: current.electionMs.value };
+}
+
+/** Adds the quota of the runs that a report shows with the plan. */
+export function withTestedQuota(plan: Plan, runs: readonly Run[]): Plan {
+  return { ...plan, presentQuotaBytes: configuredQuota(highestTestedQuota(runs)) ?? plan.presentQuotaBytes };
+}
+
+/** The sizing for a tested quota that exceeds the planned one, because the plan predates the test or is from an earlier release. */
+function sizingAbovePlan(plan: Plan): Sizing | undefined {
+  const { sizing } = plannedSize(plan).order;
+  const kept = keepTestedQuota(sizing, plan.presentQuotaBytes);
+  return kept.quotaBytes > sizing.quotaBytes ? kept : undefined;
+}
+
+function safeSettings(plan: Plan): Plan['settings'] {
+  const kept = sizingAbovePlan(plan);
+  return plan.settings.map((advised) =>
+    kept && advised.setting === 'quota-backend-bytes' ? { ...advised, recommended: kept.quotaBytes } : advised,
+  );
+}
+
+function quotaFact(plan: Plan, isSummary: boolean): Fact {
+  const { outlook } = plan;
+  const {
+    quotaBytes,
+    quotaReason,
+    currentQuotaBytes = configuredQuota(plan.presentQuotaBytes),
+  } = plannedSize(plan).order.sizing;
+  const kept = sizingAbovePlan(plan);
+  if (kept) {
+    const text = `This quota needs a ${formatBytes(kept.volumeBytes)} volume. The rest of the plan assumes a quota of ${formatBytes(quotaBytes)}.`;
+    return quotaRow(kept.quotaBytes, kept.quotaBytes, text);
+  }
+  if (isSummary && outlook.state === 'fits' && quotaReason === 'custom-resources' && !currentQuotaBytes)
+    return ['Quota', `${formatBytes(quotaBytes)}, to leave room for custom resources`];
+  const withSteps =
+    quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the database below its alert threshold';
+  const keep = !currentQuotaBytes && quotaBytes < outlook.quotaBytes && 'If yours is larger, keep it.';
+  const reasons = {
+    fits: QUOTA_REASONS[quotaReason],
+    uncertain: 'The high estimate exceeds it',
+    outgrows: withSteps,
+    full: withSteps,
+  };
+  return quotaRow(quotaBytes, currentQuotaBytes, `${reasons[outlook.state]}.`, keep);
+}
+
+/** Says when the database outgrows etcd's default quota. Undefined if the quota is known, or if a step already raises it. */
+export function defaultQuotaText(plan: Plan): string | undefined {
+  const { currentQuotaBytes, quotaBytes } = plannedSize(plan).order.sizing;
+  const { steps, byMonth = plan.byMonth } = plan.outlook;
+  const due = byMonth.find(({ bytes }) => isNearQuota(bytes, quotaDefault.value));
+  const assumedBytes = Math.max(quotaDefault.value, plan.current?.quotaBytes.value ?? 0);
+  if (!due || currentQuotaBytes || quotaBytes <= assumedBytes || steps.some(({ id }) => id === 'raise-quota'))
+    return undefined;
+  const when = due === byMonth[0] ? 'is too small' : `runs out by ${formatMonth(`${due.month}-01`)}`;
+  return `The plan assumes a quota of ${formatBytes(quotaBytes)}: etcd’s default of ${formatBytes(quotaDefault.value)} ${when}.`;
+}
+
+/** Headline sentences for the settings that the plan depends on. */
+export function requiredSettingsText(plan: Plan): string | undefined {
+  const { autoCompaction, replacedSnapshotCount, snapshotCount, quotaBytes, volumeBytes } =
+    plannedSize(plan).order.sizing;
+  const wouldOverflow = minVolumeFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
+  const sentences = [
+    autoCompaction && 'This requires auto-compaction, so enable it first.',
+    replacedSnapshotCount &&
+      (wouldOverflow || plan.host?.needsSnapshotCount) &&
+      (snapshotCount < DEFAULT_THRESHOLDS.snapshotCount.value
+        ? 'This requires a lower snapshot count, so set that first.'
+        : 'This requires a lower snapshot count before etcd 3.6.'),
+  ];
+  return joined(sentences, ' ') || undefined;
+}
+
+/** A warning for the snippets about a problem that no setting fixes. Undefined if there is none. */
+export function settingsWarning(plan: Plan): string | undefined {
+  const { disks, order } = plannedSize(plan);
+  const { sizing, present } = order;
+  const [disk] = disks;
+  const [alarm] = plan.current?.alarms.value ?? [];
+  if (present?.lacks.some(({ resource, has }) => resource === 'sizeBytes' && has < sizing.minVolumeBytes))
+    return resizeFirstText(sizing);
+  if (disk !== undefined && planDiskVerdict(plan) === 'fail') {
+    // A probed disk's name is a path, and a line break in it would end the snippet's comment.
+    return `${disk.name} fails this plan, and etcd settings cannot compensate: ${disk.text}.`.replace(/\s+/g, ' ');
+  }
+  if (alarm !== undefined)
+    return `These settings do not clear a ${alarm} alarm. Follow the plan’s steps to restore writes.`;
+  const steps = plan.outlook.byMonth && 'These settings assume that you first take the plan’s steps to free space.';
+  return joined([slowNetworkText(plan), steps], ' ') || undefined;
+}
+
+function buildSnippets(plan: Plan): Snippets {
+  const { currentQuotaBytes, isKubernetes, snapshotCount } = plannedSize(plan).order.sizing;
+  return {
+    settings: safeSettings(plan),
+    isNew: currentQuotaBytes === undefined,
+    isKubernetes,
+    snapshotCount,
+    warning: settingsWarning(plan),
+  };
+}
+
+export function planSettingsText(plan: Plan, format: SettingFormat): string {
+  if (plan.managed !== undefined)
+    throw new UsageError(
+      `etcd settings on ${MANAGED_SERVICES[plan.managed].title} cannot be changed: remove --format ${format}`,
+    );
+  return snippetText(buildSnippets(plan), format);
+}
+
+export function planSettings(plan: Plan): Blocks {
+  const { quotaReason } = plannedSize(plan).order.sizing;
+  const sources = [
+    `Sources: ${heartbeatPerRttMin.source}; ${quotaMax.source}.`,
+    quotaReason === 'custom-resources' && CUSTOM_RESOURCES_SOURCE,
+  ];
+  return section(
+    SETTINGS_TITLE,
+    facts(settingsFacts(plan)),
+    snippetsSection(buildSnippets(plan), undefined, joined(sources, ' ')),
+  );
+}
+
+/** The main settings, for a report's first screen. */
+export function planSettingsPanel(plan: Plan): FigurePanel {
+  const figure = (label: string, name: string, format: (value: number) => string): FigurePanel['figures'] =>
+    safeSettings(plan).flatMap(
+      (advised) => (advised.setting === name && settingFigure(label, { ...advised, current: null }, format)) || [],
+    );
+  const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
+  const notes = [
+    isRttAssumed && roundTripText(rttAcrossZones.value, true),
+    plan.outlook.verdict !== 'pass' && 'If this load never pauses, the database may outgrow the quota.',
+    requiredSettingsText(plan),
+    slowNetworkText(plan),
+  ];
+  return {
+    title: SETTINGS_TITLE,
+    figures: [
+      ...figure('Heartbeat interval', 'heartbeat-interval', formatMs),
+      ...figure('Election timeout', 'election-timeout', formatMs),
+      ...figure('Quota', 'quota-backend-bytes', formatBytes),
+    ],
+    note: joined(notes, ' '),
+  };
+}

@@ -1,0 +1,82 @@
+/** The rows of "Recommended etcd settings". Plans, runs and probes word each setting in the same way. */
+import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { formatBytes, formatMs, type Probe, type Sizing } from '../../../results/run/index.ts';
+import { uncompactedText } from '../../../wording/sizing.ts';
+import type { Fact } from '../../blocks.ts';
+import { joined } from '../parts.ts';
+import type { Timeouts } from '../../../judge/settings.ts';
+import { failoverCostText } from '../../../wording/settings.ts';
+import { evictedCompactionS } from '../../../judge/maintenance.ts';
+import { roughTimeText, type MaintenanceBasis } from '../../../results/run/maintenance.ts';
+import { reserveFor } from '../../../judge/memory.ts';
+
+export const SETTINGS_TITLE = 'Recommended etcd settings';
+
+const { heartbeatDefault, electionDefault, quotaMax } = DEFAULT_THRESHOLDS;
+
+type Sentence = string | false | undefined;
+
+/** `current` is undefined if the user's timeouts are unknown. They may already be longer, as on k3s. */
+export function timeoutsRow(
+  advised: Timeouts,
+  current: (Timeouts & { readonly isAssumed?: boolean }) | undefined,
+  ...basis: Sentence[]
+): Fact {
+  const values = `${formatMs(advised.heartbeatMs)} heartbeat, ${formatMs(advised.electionMs)} election timeout`;
+  const { heartbeatMs = heartbeatDefault.value, electionMs = electionDefault.value } = current ?? {};
+  const action =
+    advised.heartbeatMs === heartbeatMs && advised.electionMs === electionMs
+      ? `Keep the ${current ? 'current values' : 'defaults'} (${values}).`
+      : current && !current.isAssumed
+        ? `Set ${values} (now ${formatMs(heartbeatMs)} and ${formatMs(electionMs)}).`
+        : `Set at least ${values}.`;
+  const cost = advised.electionMs > electionMs && failoverCostText(advised.electionMs, electionMs);
+  return ['Timeouts', joined([action, ...basis, cost], ' ')];
+}
+
+/** `result` is a file that another command in the same report writes. */
+export function verifyRow(result: string): Fact {
+  return ['Verify', `To try these timeouts on local members: etcdmark advise ${result} --verify`];
+}
+
+export function roundTripText(rttMs: number, isAssumed: boolean): string {
+  return isAssumed ? `Assumes a peer RTT of up to ${formatMs(rttMs)}.` : `Based on a peer RTT of ${formatMs(rttMs)}.`;
+}
+
+export function quotaRow(quotaBytes: number, currentBytes: number | null | undefined, ...reasons: Sentence[]): Fact {
+  const quota = formatBytes(quotaBytes);
+  const action = !currentBytes
+    ? `${quota}.`
+    : currentBytes < quotaBytes
+      ? `Raise from ${formatBytes(currentBytes)} to ${quota}.`
+      : `Keep ${quota}.`;
+  const excess =
+    quotaBytes > quotaMax.value &&
+    `etcd recommends at most ${formatBytes(quotaMax.value)}, which needs a smaller volume.`;
+  return ['Quota', joined([action, excess, ...reasons], ' ')];
+}
+
+export function compactionRow(retention: string, sizing: Sizing | undefined, hasReason = false): Fact {
+  const condition = sizing?.autoCompaction?.replacedBytes
+    ? ', in periodic mode'
+    : ', unless a client already compacts this cluster';
+  const action = `Set --auto-compaction-retention=${retention}${condition}. Older revisions can then no longer be read.`;
+  return ['Compaction', joined([hasReason && sizing && `${uncompactedText(sizing)}.`, action], ' ')];
+}
+
+export function memoryRow({ database, maintenance }: Partial<Probe> = {}): Fact {
+  if (!database || !maintenance) return ['Memory', undefined];
+  const action = `Reserve ${formatBytes(reserveFor(database))} for etcd with a database of ${formatBytes(database.sizeBytes)}, and set no container limit. That includes room for lists and a defragmentation, and assumes a snapshot count of 10,000 or less.`;
+  return ['Memory', joined([action, evictionText(maintenance)], ' ')];
+}
+
+export function evictionText(basis: MaintenanceBasis | undefined): string | undefined {
+  const seconds = basis && evictedCompactionS(basis);
+  return seconds
+    ? `If the whole database is evicted from memory, the next compaction on this disk takes ${roughTimeText(seconds)} or more, and writes can time out.`
+    : undefined;
+}
+
+export function snapshotRow(count: number, reason: string | undefined): Fact {
+  return ['Snapshots', joined([`Set --snapshot-count=${count} to limit the WAL.`, reason && `${reason}.`], ' ')];
+}
