@@ -1,4 +1,4 @@
-/** The public API, documented in docs/api.md. Every export must keep working in later releases. */
+/** The public API, documented in docs/reference/api.md. Every export must keep working in later releases. */
 /// <reference types="node" preserve="true" />
 import { worstProbe } from './assemble/probe.ts';
 import type { Diagnosis } from './results/diagnosis/schema.ts';

@@ -28,7 +28,7 @@ const TASKS = {
 };
 const call = (name: string, options: unknown): Promise<unknown> => api[name as keyof typeof TASKS](options as never);
 
-describe('docs/api.md', () => {
+describe('docs/reference/api.md', () => {
   const outputs = [
     /^(pass|fail|inconclusive)\n[^]*p99/,
     /^[\w-]+ Recommended: gp3[^]*quota-backend-bytes/,
@@ -37,7 +37,7 @@ describe('docs/api.md', () => {
     /^starting: 0 s\n[^]*TimeoutError$/,
     /^assessment$/,
   ];
-  const examples = [...readFileSync(join(ROOT, 'docs/api.md'), 'utf8').matchAll(/```js\n([^]*?)```/g)].map(
+  const examples = [...readFileSync(join(ROOT, 'docs/reference/api.md'), 'utf8').matchAll(/```js\n([^]*?)```/g)].map(
     ([, code], i) => {
       const file = join(project, `example-${i}.mjs`);
       writeFileSync(file, code!);

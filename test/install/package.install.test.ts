@@ -117,7 +117,7 @@ describe.each([
     const installed = join(home, folder, 'node_modules/etcdmark');
     const readme = readFileSync(join(installed, 'README.md'), 'utf8');
     const links = [...readme.matchAll(/\]\((?!https?:|#)([^)#]+)/g)].map(([, path]) => path!);
-    expect(links).toContain('docs/probe.md');
+    expect(links).toContain('docs/reference/probe.md');
     expect(links.filter((path) => !existsSync(join(installed, path)))).toEqual([]);
   });
 });

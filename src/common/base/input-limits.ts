@@ -2,7 +2,7 @@
 import { UsageError } from './errors.ts';
 
 export interface InputLimit {
-  /** A description of the limited input, as shown in the first column of the table in docs/limits.md. */
+  /** A description of the limited input, as shown in the first column of the table in docs/reference/input-limits.md. */
   readonly what: string;
   readonly max: number;
   /** The unit that `max` is in: `bytes`, `seconds`, or a word for what is counted. */

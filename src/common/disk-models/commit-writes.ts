@@ -1,4 +1,4 @@
-/** The device writes of etcd's periodic backend commits. Source: strace of etcd 3.6.16 under Kubernetes 1.34; see docs/validation.md. */
+/** The device writes of etcd's periodic backend commits. Source: strace of etcd 3.6.16 under Kubernetes 1.34; see docs/internals/validation.md. */
 
 /** The usual page size. bbolt uses that of the host, which is 16 or 64 KiB on some arm64 kernels. */
 export const PAGE_BYTES = 4096;

@@ -9,7 +9,7 @@ import { errorMessage, UsageError } from '../base/errors.ts';
 import { withoutSecrets } from '../base/secrets.ts';
 import { unbundledEntry } from './bundled.ts';
 
-/** Exit codes of every command; docs/results.md explains them. */
+/** Exit codes of every command; docs/reference/results.md explains them. */
 export const EXIT = {
   done: 0,
   operationError: 1,

@@ -10,7 +10,7 @@ const MAX_STEP = 2;
 /** Per stage. Assumed: enough for a headroom of 1,000 or 0.001 times. */
 export const MAX_TRIALS = 14;
 /**
- * Trials without a compaction can be three times too high (docs/validation.md). From this share of their result, four more trials bound
+ * Trials without a compaction can be three times too high (docs/internals/validation.md). From this share of their result, four more trials bound
  * any limit between a tenth of it and all of it.
  */
 const COMPACTED_SHARE = 0.35;

@@ -56,7 +56,7 @@ const TEKTON = {
 
 /**
  * Source: measured with Tekton Pipelines 1.15.0 on Kubernetes 1.34.3, for runs of ten sequential tasks with 1, 3 and 8 steps. The kubelet
- * was imitated, with 5 statuses per pod, and one status and three events per step. See docs/validation.md.
+ * was imitated, with 5 statuses per pod, and one status and three events per step. See docs/internals/validation.md.
  */
 function tektonShape(source: JobsSource): Shape {
   const { tasks = 1, steps = TEKTON.defaultSteps } = source;

@@ -67,8 +67,8 @@ it.each(pages.map((page) => relative(ROOT, page)))('has only links that resolve 
   expect(broken.map(([link]) => link)).toEqual([]);
 });
 
-it('has valid example profiles in docs/profiles.md, which generate requests with every source model', () => {
-  const [app, mine, more] = [...textOf(join(ROOT, 'docs/profiles.md')).matchAll(/```yaml\n([^]*?)```/g)].map(
+it('has valid example profiles in docs/reference/profiles.md, which generate requests with every source model', () => {
+  const [app, mine, more] = [...textOf(join(ROOT, 'docs/reference/profiles.md')).matchAll(/```yaml\n([^]*?)```/g)].map(
     ([, yaml]) => parse(yaml!) as { objects: object; sources: { model: string }[] },
   );
   expect(composeProfile(parseProfile(app, 'app.yaml'), () => undefined).sources).toHaveLength(1);

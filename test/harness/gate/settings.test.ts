@@ -108,9 +108,9 @@ describe('the regression threshold rules of a gate', () => {
   });
 });
 
-describe('docs/gate-metrics.md', () => {
+describe('docs/reference/gate-metrics.md', () => {
   it('lists every metric with its limits and action', () => {
-    const text = readFileSync(new URL('../../../docs/gate-metrics.md', import.meta.url), 'utf8');
+    const text = readFileSync(new URL('../../../docs/reference/gate-metrics.md', import.meta.url), 'utf8');
     const rows = [...text.matchAll(/^\| `(\w+)` .*\| (\d+)% +\| (\d+)%(?:, (warn)-only|, (off) by default)? +\|$/gm)];
     const listed = rows.map(([, metric, percent, margin, warn, off]) => ({
       metric,

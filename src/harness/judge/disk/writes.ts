@@ -2,7 +2,7 @@
  * Models the backend writes of a Kubernetes etcd after compaction has scattered bbolt's free pages across the file. The probe reproduces
  * these writes, and plans size disks for them. A commit is a list of device writes, each given as a number of adjacent pages.
  *
- * Source: strace of etcd 3.6.16 under Kubernetes 1.34 with rollouts and Jobs, on files of 80 MB to 1.2 GB; see docs/validation.md. The
+ * Source: strace of etcd 3.6.16 under Kubernetes 1.34 with rollouts and Jobs, on files of 80 MB to 1.2 GB; see docs/internals/validation.md. The
  * intervals are from etcd's backend/backend.go and mvcc/kvstore_compaction.go.
  */
 import { PAGE_BYTES, type Size } from '../../../common/disk-models/commit-writes.ts';

@@ -20,7 +20,7 @@ const PAIRS_PASS: Level = { first: 0.02, from: MIN_PAIRS.pass, decay: 1.5 };
 /** The strictest level that three rounds can reach. False alarms are rare only because the cluster metrics have wide thresholds. */
 const ALL_ROUNDS: Level = { first: minPValue(MIN_ROUNDS), from: MIN_ROUNDS, decay: 1.5 };
 
-/** Chosen by simulation, for the overall error rates in docs/gate.md. */
+/** Chosen by simulation, for the overall error rates in docs/reference/gate.md. */
 const LEVELS: Readonly<Record<Stage, Record<keyof Alpha, Level>>> = {
   pairs: { pass: PAIRS_PASS, fail: { first: 0.005, from: MIN_PAIRS.fail, decay: 1 }, doubt: PAIRS_PASS },
   // Three rounds all fall within the margin by chance in one of eight gates, so any mean above the threshold also prevents a pass.

@@ -119,7 +119,7 @@ function cost(name: string, smallestEffect: number, rest: Partial<Metric> = {}):
 }
 
 /**
- * The thresholds are above the differences between etcd patch releases (docs/validation.md). They are doubled for workloads of
+ * The thresholds are above the differences between etcd patch releases (docs/internals/validation.md). They are doubled for workloads of
  * only a few hundred requests, because scraping /metrics allocates too.
  */
 function allocations(per: string, smallestEffect = 0.05): Metric {

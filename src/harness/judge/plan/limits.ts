@@ -8,7 +8,7 @@ export const KUBERNETES_LIMITS = {
   source: 'Kubernetes documentation, "Considerations for large clusters"',
 };
 
-/** The largest node count, database size and average write rate that were validated on real systems. Source: docs/validation.md. */
+/** The largest node count, database size and average write rate that were validated on real systems. Source: docs/internals/validation.md. */
 export const VALIDATED_SIZES = { nodes: 1000, databaseBytes: 3 * 2 ** 30, writesPerS: 500 };
 
 /** `measured` is the current value, and `needed` is its limit. */

@@ -16,7 +16,7 @@ export interface DiskNeed extends Resources {
   readonly minimum: Resources;
 }
 
-/** Assumed. The plan's write rates are within a factor of two of published ones; see docs/validation.md. */
+/** Assumed. The plan's write rates are within a factor of two of published ones; see docs/internals/validation.md. */
 export const SAFETY_FACTOR = 2;
 /** The largest known burst allowance, in seconds of unused IOPS. Source: as for `savedS` of gp3. */
 export const MAX_BURST_BUCKET_S = 1;

@@ -2,7 +2,7 @@
 import type { Plan } from '../../results/plan.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
-/** A follower forwards a write, receives its entry, acknowledges that, and learns of the commit. See docs/validation.md. */
+/** A follower forwards a write, receives its entry, acknowledges that, and learns of the commit. See docs/internals/validation.md. */
 const FOLLOWER_ROUND_TRIPS = 2;
 /** A follower's linearizable read takes as many, and can first wait for the read in progress. */
 const MAX_READ_ROUND_TRIPS = 2 * FOLLOWER_ROUND_TRIPS;

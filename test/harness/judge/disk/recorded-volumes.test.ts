@@ -59,7 +59,7 @@ it.each(volumes.filter(({ etcd }) => etcd === 'healthy'))(
   },
 );
 
-it('matches the verdict counts in docs/validation.md', () => {
+it('matches the verdict counts in docs/internals/validation.md', () => {
   const counts: Record<string, number> = {};
   for (const { etcd, verdict } of volumes) counts[`${etcd}: ${verdict}`] = (counts[`${etcd}: ${verdict}`] ?? 0) + 1;
   expect(counts).toEqual({

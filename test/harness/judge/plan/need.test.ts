@@ -91,7 +91,7 @@ it('sets a minimum that covers the load’s burst throughput and fsyncs', () => 
   );
 });
 
-// The real etcd of `npm run bench -- real-cluster`, on volumes that save up a second. See docs/validation.md.
+// The real etcd of `npm run bench -- real-cluster`, on volumes that save up a second. See docs/internals/validation.md.
 it.each([
   { nodes: 200, pods: 3000, missedOnIops: 240, heldOnIops: 1700 },
   { nodes: 50, pods: 300, missedOnIops: 225, heldOnIops: 900 },
