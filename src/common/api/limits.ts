@@ -6,3 +6,9 @@ export const MESSAGE_OVERHEAD_BYTES = 512 * 1024;
 
 /** The size at which etcd starts a new WAL segment. Source: etcd server/storage/wal, SegmentSizeBytes. */
 export const SEGMENT_BYTES = 64_000_000;
+
+/** etcd's default for --max-wals. Source: etcd server/embed/config.go, DefaultMaxWALs. */
+export const KEPT_SEGMENTS = 5;
+
+/** The revisions that a compaction reads per commit. Source: etcd server/storage/mvcc, defaultCompactionBatchLimit. */
+export const COMPACTION_BATCH_REVISIONS = 1000;

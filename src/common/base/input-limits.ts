@@ -1,4 +1,5 @@
 /** The limits of all inputs. They are far above real use, and keep a wrong file or number from exhausting the memory. */
+import { GIB, KIB, MIB } from './byte-units.ts';
 import { UsageError } from './errors.ts';
 
 export interface InputLimit {
@@ -9,9 +10,6 @@ export interface InputLimit {
   readonly unit: string;
 }
 
-const KIB = 2 ** 10;
-const MIB = 2 ** 20;
-const GIB = 2 ** 30;
 const DAY_S = 86_400;
 
 export const INPUT_LIMITS = {

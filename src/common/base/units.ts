@@ -1,4 +1,5 @@
 /** Parses quantities in flags and files: `10 ms`, `1m30s`, `8Gi`, `20k`, `20,000`, `6/min`, `2,5 %`. */
+import { GIB, KIB, MIB } from './byte-units.ts';
 import { UsageError } from './errors.ts';
 
 /** A type of quantity, such as a duration or a size, and the units that it accepts. */
@@ -41,9 +42,9 @@ export const SIZE_BYTES: Dimension = {
     'm mb': 1e6,
     'g gb': 1e9,
     't tb': 1e12,
-    'ki kib': 2 ** 10,
-    'mi mib': 2 ** 20,
-    'gi gib': 2 ** 30,
+    'ki kib': KIB,
+    'mi mib': MIB,
+    'gi gib': GIB,
     'ti tib': 2 ** 40,
   }),
   isWhole: true,

@@ -3,6 +3,7 @@
  * every offset and the order of all keys are checked. So a damaged file leads to an error, never to a wrong answer or an
  * endless loop.
  */
+import { MIB } from '../base/byte-units.ts';
 import { byteStringFrom, compareBytes, type ByteString } from '../base/bytes.ts';
 import type { DiskFile } from '../base/disk.ts';
 import { OperationError } from '../base/errors.ts';
@@ -58,7 +59,7 @@ export interface BoltReader {
 export class BoltDamage extends OperationError {}
 
 /** A page with more bytes than this must be damaged, because etcd's requests are far smaller. */
-const MAX_PAGE_RUN_BYTES = 256 * 2 ** 20;
+const MAX_PAGE_RUN_BYTES = 256 * MIB;
 const MIN_PAGE_BYTES = 1024;
 const MAX_PAGE_BYTES = 64 * 1024;
 /** If a free list page has this element count, the real count is in the first eight bytes after the page header. */

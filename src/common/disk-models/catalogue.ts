@@ -1,4 +1,5 @@
 /** The disk models that ship with etcdmark: cloud volumes, local disks and network storage. */
+import { MIB } from '../base/byte-units.ts';
 import { definedOf } from '../base/defined.ts';
 import { UsageError } from '../base/errors.ts';
 import { DEVICE_WRITES_PER_SYNC, MAX_WRITE_BYTES } from './commit-writes.ts';
@@ -28,7 +29,6 @@ const BURST_BENCHMARK_SOURCE =
 const EBS_BURST_ALLOWANCE_S = 1;
 /** The access date of undated sources. */
 const SOURCES_ACCESSED = '2026-12';
-const MIB = 1 << 20;
 const GP2_MAX_GIB = 16_384;
 const GP2_CREDITS = 5_400_000;
 const UNMEASURED_NOTE = 'No published measurement of appends was found. Probe the disk to verify its latency.';

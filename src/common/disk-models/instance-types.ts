@@ -1,4 +1,5 @@
 /** Common control-plane instance types, with the disk performance that they sustain without burst credits. */
+import { GIB } from '../base/byte-units.ts';
 import { parseVolumeName } from './volume-names.ts';
 import { MIB_PER_MB } from './volume-types.ts';
 
@@ -107,7 +108,7 @@ export function instanceTypesOf(name: string, diskName = ''): InstanceType[] {
     type: pattern.replace('*', String(size)),
     provider,
     cpus,
-    memoryBytes: memoryGiB * 2 ** 30,
+    memoryBytes: memoryGiB * GIB,
     iops,
     mibPerS: throughput * MIB_PER_THROUGHPUT_UNIT[provider],
     isBurstable,

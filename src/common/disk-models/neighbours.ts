@@ -8,10 +8,9 @@
  *
  * Sizes and rates are assumed from the defaults of these programs.
  */
+import { MIB } from '../base/byte-units.ts';
 import { UsageError } from '../base/errors.ts';
 import { type DiskModel, INSTANT_BYTES_PER_S } from './model.ts';
-
-const MIB = 1 << 20;
 
 /**
  * The I/O pattern of each competing process: `stepsPerS` reads or writes per second, of `stepBytes` each, with an fsync

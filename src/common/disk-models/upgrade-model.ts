@@ -1,4 +1,5 @@
 /** Adds the fields that models up to 1.6.0 lack. Those kept their findings only as text. */
+import { GIB } from '../base/byte-units.ts';
 import { definedOf } from '../base/defined.ts';
 import type { DiskModel, MeasuredLimit } from './model.ts';
 import { modelQuantileMs } from './modelled-volume.ts';
@@ -10,7 +11,7 @@ const VOLATILE_CLASS =
 const LOAD_MISS = /^(WAL fsync|Backend commit|Write latency) p99|too close to|too few samples|was interrupted/;
 
 /** Assumed: the search covered etcd's default quota, or 20 minutes of its writes, which is about twice their history. */
-const [MIN_DATABASE_BYTES, DATABASE_WRITES_S] = [2 * 2 ** 30, 1200];
+const [MIN_DATABASE_BYTES, DATABASE_WRITES_S] = [2 * GIB, 1200];
 /** A failing probe could stop after this long, so a longer one says nothing about the trials. */
 const EARLY_STOP_S = 29;
 

@@ -1,4 +1,5 @@
 /** Parses and formats volume names such as `gp3:100GiB:6000iops:250MiB/s`, and validates them against the provider's rules. */
+import { GIB, MIB } from '../base/byte-units.ts';
 import { definedOf } from '../base/defined.ts';
 import { UsageError } from '../base/errors.ts';
 import { BYTES_PER_S, COUNT, parseQuantity, SIZE_BYTES, type Dimension } from '../base/units.ts';
@@ -54,9 +55,9 @@ export function parseVolumeName(text: string): {
     (dimension) => details.flatMap((detail) => parseQuantity(detail, dimension, `disk model ${name}`) ?? [])[0],
   );
   // No volume is smaller than 1 GiB, so the `5k` in `io2:5k` is not a size. Sizes are rounded up to whole GiB.
-  const sizeGiB = bytes < 1e9 ? SIZES_GIB.get(product) : Math.ceil(bytes / 2 ** 30);
+  const sizeGiB = bytes < 1e9 ? SIZES_GIB.get(product) : Math.ceil(bytes / GIB);
   const type = new Map<string, VolumeType>(Object.entries(VOLUME_TYPES)).get(product);
-  const mibPerS = bytesPerS === undefined ? undefined : roundToProvisionedMiBPerS(bytesPerS / 2 ** 20, type);
+  const mibPerS = bytesPerS === undefined ? undefined : roundToProvisionedMiBPerS(bytesPerS / MIB, type);
   return { product, type, given: definedOf({ sizeGiB, iops, mibPerS }) };
 }
 

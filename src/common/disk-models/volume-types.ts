@@ -1,4 +1,5 @@
 /** Limits and list prices of cloud volume types, and the smallest volume that meets a requirement. */
+import { MIB } from '../base/byte-units.ts';
 
 export interface Volume {
   readonly sizeGiB: number;
@@ -30,7 +31,7 @@ const EC2_GUIDE = 'https://github.com/awsdocs/amazon-ec2-user-guide/blob/0147f87
 const PROVISIONED = `AWS, limits of io1 and io2, undated copy, read 2026-12: ${EC2_GUIDE}/provisioned-iops.md`;
 const GOOGLE =
   'Google, undated, read 2026-12: https://github.com/GoogleCloudPlatform/gcpdiag/blob/9f84bc0ab7fd/gcpdiag/runbook/gce/disk_performance_benchmark/limits_per_gb.json';
-export const MIB_PER_MB = 1e6 / 2 ** 20;
+export const MIB_PER_MB = 1e6 / MIB;
 export const MIB_PER_UNIT = { 'MiB/s': 1, 'MB/s': MIB_PER_MB } as const;
 
 /**

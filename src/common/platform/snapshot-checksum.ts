@@ -1,11 +1,12 @@
 /** The checksum at the end of a snapshot. `etcdctl snapshot save` writes it; the database of a stopped etcd has none. */
 import { createHash } from 'node:crypto';
+import { MIB } from '../base/byte-units.ts';
 import type { DiskFile } from '../base/disk.ts';
 
 const CHECKSUM_BYTES = 32;
 /** A database's size is a multiple of this, so the remainder of the file size shows whether a checksum is appended. */
 const SECTOR_BYTES = 512;
-const CHUNK_BYTES = 1024 * 1024;
+const CHUNK_BYTES = MIB;
 
 /**
  * Verifies a snapshot's SHA-256 checksum. Resolves to undefined if the file has none. Calls `turn` after each MiB, so

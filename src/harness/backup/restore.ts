@@ -1,4 +1,5 @@
 /** Restores a backup into a temporary member, and compares every key with the backup. */
+import { GIB, MIB } from '../../common/base/byte-units.ts';
 import { encodeKeyValue } from '../../common/api/key-value.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { crc32c } from '../../common/base/crc32c.ts';
@@ -21,7 +22,7 @@ export interface RestoreOptions {
 }
 
 /** etcd's default quota. */
-const MIN_QUOTA_BYTES = 2 * 1024 ** 3;
+const MIN_QUOTA_BYTES = 2 * GIB;
 
 export async function restoreBackup(path: string, backup: Inspection, options: RestoreOptions): Promise<Restored> {
   const { etcd, dataRoot, clock, signal, onPhase } = options;
@@ -48,7 +49,7 @@ export async function restoreBackup(path: string, backup: Inspection, options: R
 }
 
 /** Target response size, regardless of value size. */
-const PAGE_BYTES = 4 * 1024 * 1024;
+const PAGE_BYTES = 4 * MIB;
 const MAX_PAGE_KEYS = 1000;
 
 /** Reads at the backup's revision, because the member deletes keys as their leases expire. */

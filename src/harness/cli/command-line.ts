@@ -1,7 +1,13 @@
 /** Parses a command line with yargs, driven by the option tables. */
 import yargs, { type Argv } from 'yargs';
 import { nearest, UsageError } from '../../common/base/errors.ts';
-import { expandShorthands, isPositional, type Option, type OptionTable, type Values } from '../tasks/options/options.ts';
+import {
+  expandShorthands,
+  isPositional,
+  type Option,
+  type OptionTable,
+  type Values,
+} from '../tasks/options/options.ts';
 
 /** Flag names from earlier releases. They still work, but are hidden from the help. */
 const FLAG_ALIASES: Readonly<Record<string, string>> = { '--workers': '--generators' };

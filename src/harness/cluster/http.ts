@@ -1,6 +1,7 @@
 /** The plain HTTP endpoints on a member's client port: /health, /version and /metrics. */
 import { type Agent, type ClientRequest, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { MIB } from '../../common/base/byte-units.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { certificateProblem, type TlsOptions, type ControlOptions } from './control/index.ts';
@@ -100,7 +101,7 @@ export function describeHttpError(error: unknown, url: string, timeoutMs: number
 }
 
 /** Larger than any /metrics response of etcd. */
-const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 16 * MIB;
 
 interface HttpResponse<Body = string> {
   readonly status: number;

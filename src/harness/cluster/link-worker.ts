@@ -2,10 +2,11 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
+import { MIB } from '../../common/base/byte-units.ts';
 import type { LinkPlan } from './links.ts';
 
 /** Maximum bytes in flight per direction of a connection. Source: Linux, the default maximum of net.ipv4.tcp_rmem. */
-const WINDOW_BYTES = 6 * 1024 ** 2;
+const WINDOW_BYTES = 6 * MIB;
 const SOCKET = { noDelay: true, allowHalfOpen: true };
 
 const { rttMs, routes } = workerData as LinkPlan;

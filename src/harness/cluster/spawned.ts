@@ -1,6 +1,7 @@
 /** Starts a cluster on the loopback interface. Each member has its own ports and data directory. */
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { GIB } from '../../common/base/byte-units.ts';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { errorCode, errorMessage, OperationError } from '../../common/base/errors.ts';
 import { readVolumeSpace } from '../../common/platform/volume-space.ts';
@@ -371,7 +372,7 @@ export function parseMemberSettings(flags: readonly string[], version: string): 
   return {
     heartbeatIntervalMs: number('heartbeat-interval', 100),
     electionTimeoutMs: number('election-timeout', 1_000),
-    quotaBackendBytes: number('quota-backend-bytes', 2 * 1024 ** 3),
+    quotaBackendBytes: number('quota-backend-bytes', 2 * GIB),
     autoCompactionMode: value('auto-compaction-mode') === 'revision' ? 'revision' : 'periodic',
     autoCompactionRetention: value('auto-compaction-retention') ?? '0',
     // The default is 10,000 since etcd 3.6 and 100,000 before.

@@ -1,5 +1,6 @@
 /** The Job that probes a new volume of one StorageClass. It meets the `restricted` level of Kubernetes' "Pod Security Standards". */
 import { stringify } from 'yaml';
+import { GIB, MIB } from '../../common/base/byte-units.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { START_MS } from './job.ts';
@@ -75,7 +76,7 @@ export function pvcName(pod: string): string {
   return `${pod}-${VOLUME}`;
 }
 
-const SUFFIXES = { Gi: 2 ** 30, G: 1e9, Mi: 2 ** 20, M: 1e6, '': 1 };
+const SUFFIXES = { Gi: GIB, G: 1e9, Mi: MIB, M: 1e6, '': 1 };
 
 /** Formats an exact size as a Kubernetes quantity. */
 export function formatQuantity(sizeBytes: number): string {

@@ -1,4 +1,5 @@
 /** Plans which scenarios a gate runs and which it skips. */
+import { MIB } from '../../common/base/byte-units.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import type { Backup } from '../backup/for-workload.ts';
 import type { TargetSpec } from '../cluster/index.ts';
@@ -78,7 +79,7 @@ interface GateRequest {
  * Enough for ten of etcd's 1,000-revision compaction batches. A larger database takes longer to copy, which leaves time for fewer
  * pairs.
  */
-export const DEFAULT_DATABASE_BYTES = 128 * 1024 ** 2;
+export const DEFAULT_DATABASE_BYTES = 128 * MIB;
 /**
  * These scenarios look for changes of a few percent, so they run on an empty database. Copying a database would cost pairs, and
  * the kernel counts several times as many bytes for a write to a copied WAL.

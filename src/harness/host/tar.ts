@@ -5,6 +5,7 @@
 import { dirname, relative } from 'node:path/posix';
 import { Header, type HeaderData } from 'tar/header';
 import { Pax } from 'tar/pax';
+import { MIB } from '../../common/base/byte-units.ts';
 import { ByteReader } from './byte-reader.ts';
 
 export type TarEntry = { readonly name: string } & (
@@ -23,7 +24,7 @@ export type TarEntry = { readonly name: string } & (
 
 const BLOCK_BYTES = 512;
 /** Source: the limit of the `tar` package. */
-const MAX_METADATA_BYTES = 2 ** 20;
+const MAX_METADATA_BYTES = MIB;
 /** Source: PATH_MAX on Linux. */
 export const MAX_PATH_LENGTH = 4_096;
 /** The flag for a further block of a sparse map. Source: GNU tar manual, "Old GNU Format". */

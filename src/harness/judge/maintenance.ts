@@ -4,6 +4,7 @@
  * Each time is a fixed part, the transfer to or from the disk, and CPU time. Source of the constants without their own:
  * test/bench/maintenance.mjs on etcd 3.6.16.
  */
+import { MIB } from '../../common/base/byte-units.ts';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { Probe } from '../results/run/index.ts';
@@ -11,7 +12,6 @@ import type { DiskSpeed, MaintainedDatabase, Maintenance, MaintenanceBasis } fro
 
 export type Operation = Exclude<keyof Maintenance, keyof MaintenanceBasis>;
 
-const MIB = 2 ** 20;
 /** The speed of an unknown disk. Source: the baseline of AWS gp3. */
 export const ASSUMED_DISK: DiskSpeed = { writeBytesPerS: 125 * MIB, isAssumed: true };
 /** Assumed: the speed of a snapshot transfer, 3 Gbit/s. */

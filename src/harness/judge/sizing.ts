@@ -4,6 +4,7 @@
  * Three quotas appear here: the current quota of an existing etcd, the recommended quota (`Sizing.quotaBytes`), and the maximum quota that
  * etcd recommends (`quotaMax`).
  */
+import { GIB } from '../../common/base/byte-units.ts';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import type { ManagedProvider } from '../results/plan.ts';
 import type { Run, Sizing } from '../results/run/index.ts';
@@ -11,7 +12,6 @@ import { RETENTIONS_S } from './plan/compaction.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from './thresholds.ts';
 import { sizeWal, type WalInput } from './wal.ts';
 
-const GIB = 2 ** 30;
 const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 
 /** The alert threshold of the maximum quota. */
@@ -205,4 +205,4 @@ export function combineSizings(sizings: readonly [Sizing, ...Sizing[]]): Sizing 
 }
 
 /** OpenShift's default. Source: openshift/api operator/v1/types_etcd.go. */
-export const OPENSHIFT_QUOTA_BYTES = 8 * 2 ** 30;
+export const OPENSHIFT_QUOTA_BYTES = 8 * GIB;

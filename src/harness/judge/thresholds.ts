@@ -1,4 +1,5 @@
 /** The limits that several rules share or that reports cite, each with its unit and source. */
+import { GIB, MIB } from '../../common/base/byte-units.ts';
 import { MIN_COMPLETED_SHARE } from '../workload/slo.ts';
 
 export interface Limit {
@@ -11,8 +12,6 @@ const ETCD_TUNING = 'etcd documentation, "Tuning"';
 const ETCD_HARDWARE = 'etcd documentation, "Hardware recommendations" and FAQ';
 export const ETCD_MIXIN = 'etcd’s published Prometheus alerts';
 const OPERATIONAL_BANDS = 'common operational practice (10, 50 and 100 ms bands)';
-
-const GIB = 1_073_741_824;
 
 /** Defaults and rules of etcd and Kubernetes. */
 const UPSTREAM_DEFAULTS = {
@@ -53,13 +52,13 @@ const ADJUSTABLE = {
   compactionAge: { value: 900, unit: 's', source: 'kube-apiserver compacts every five minutes' },
   slowRange: { value: 100, unit: 'ms', source: 'etcd logs a slower request as "took too long"' },
   clientBytesPerS: {
-    value: 20 * 1_048_576,
+    value: 20 * MIB,
     unit: 'bytes/s',
     source: 'assumed: a 1,000-node control plane reads less',
   },
   pendingEvents: { value: 10_000, unit: 'events', source: 'assumed: a watcher that keeps up has no pending events' },
   neighbourBytesPerS: {
-    value: 4 * 1_048_576,
+    value: 4 * MIB,
     unit: 'bytes/s',
     source: 'assumed: lower write rates do not affect any disk',
   },

@@ -4,12 +4,10 @@
  * etcd deletes a WAL segment only if a snapshot covers it, and if `--max-wals` newer ones exist. Sources, the same in etcd 3.5 to 3.7:
  * `ReleaseLockTo` in wal/wal.go, and `purgeFileInterval` and `DefaultSnapshotCount` in etcdserver/server.go.
  */
-import { SEGMENT_BYTES } from '../../common/api/limits.ts';
+import { KEPT_SEGMENTS, SEGMENT_BYTES } from '../../common/api/limits.ts';
 import type { Sizing } from '../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
-/** The default of `--max-wals`. */
-const KEPT_SEGMENTS = 5;
 const PURGE_INTERVAL_S = 30;
 /** etcd ends a segment only after a whole batch. Assumed: a batch has up to this many entries. */
 const BATCH_ENTRIES = 10;

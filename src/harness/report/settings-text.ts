@@ -1,4 +1,5 @@
 /** Formats etcd settings as configuration snippets for each distribution. */
+import { GIB } from '../../common/base/byte-units.ts';
 import { OPENSHIFT_QUOTA_BYTES } from '../judge/sizing.ts';
 import type { Recommendation } from '../results/run/index.ts';
 import { NEVER_LOWERED_DEFAULTS, resolveTimeouts } from '../judge/settings.ts';
@@ -186,7 +187,7 @@ const OPENSHIFT_MAX_QUOTA_GIB = 16;
 function openShiftText(values: Values): string {
   const { heartbeatMs, electionMs } = OPENSHIFT_SLOWER;
   const isRaised = (name: string): boolean => Number(values[name]) > defaultsOf('openshift')[name]!;
-  const quotaGiB = Math.ceil(Number(values[QUOTA]) / 2 ** 30);
+  const quotaGiB = Math.ceil(Number(values[QUOTA]) / GIB);
   const lines = [
     (isRaised(HEARTBEAT) || isRaised(ELECTION)) &&
       `# OpenShift sets the timeouts through a profile. "Slower" uses a ${heartbeatMs} ms heartbeat and a ${electionMs} ms election timeout.

@@ -1,4 +1,5 @@
 /** Chooses the number of generator processes for a workload, within the limits of this host and its cgroup. */
+import { MIB } from '../../common/base/byte-units.ts';
 import { hostFacts } from '../host/environment.ts';
 import { sum } from '../results/stats/index.ts';
 import { dryRun, buildLevels, peakLevel, type Profile } from '../workload/index.ts';
@@ -15,7 +16,7 @@ const MAX_UNPACED_PER_S = 2 * GENERATOR_REQUESTS_PER_S;
  * Memory budget per generator. Assumed: a generator uses a quarter of this. A gate runs one per side, and the targets
  * need the rest.
  */
-const BYTES_PER_GENERATOR = 512 * 2 ** 20;
+const BYTES_PER_GENERATOR = 512 * MIB;
 
 export type HostResources = Pick<
   ReturnType<typeof hostFacts>,

@@ -1,5 +1,6 @@
 /** Plans a run's watches, waits for them to catch up, and verifies that they delivered every event. */
 import { getHeapStatistics } from 'node:v8';
+import { MIB } from '../../common/base/byte-units.ts';
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { UsageError } from '../../common/base/errors.ts';
@@ -31,7 +32,7 @@ export function assertWatchesFit({ name, watches }: Profile, heapBytes = getHeap
   if (neededBytes <= heapBytes) return;
   throw new UsageError(
     `${name} opens ${formatCount(count)} watches, which would exceed the Node.js heap limit: ` +
-      `use fewer watches, or set NODE_OPTIONS=--max-old-space-size=${Math.ceil(neededBytes / 2 ** 20)}`,
+      `use fewer watches, or set NODE_OPTIONS=--max-old-space-size=${Math.ceil(neededBytes / MIB)}`,
   );
 }
 

@@ -3,6 +3,7 @@ import { constants, existsSync } from 'node:fs';
 import { open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
+import { MIB } from '../../common/base/byte-units.ts';
 import { errorCode, OperationError, UsageError } from '../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { decodeText, assertJsonWithinLimits } from '../../common/platform/user-file.ts';
@@ -93,7 +94,7 @@ const HEAP_PER_BYTE = 5;
 function assertFitsInHeap(bytes: number, path: string): void {
   assertWithin(INPUT_LIMITS.storedResult, bytes, path);
   if (bytes * HEAP_PER_BYTE <= getHeapStatistics().heap_size_limit) return;
-  const neededMib = Math.ceil((bytes * HEAP_PER_BYTE) / 2 ** 20);
+  const neededMib = Math.ceil((bytes * HEAP_PER_BYTE) / MIB);
   throw new UsageError(`${path} is too large for the Node.js heap: set NODE_OPTIONS=--max-old-space-size=${neededMib}`);
 }
 

@@ -1,9 +1,10 @@
 /** Delays the new calls of a connection while its client has too many unread responses. */
+import { MIB } from '../../base/byte-units.ts';
 import type { Timer } from '../../base/clock.ts';
 import type { Connection } from '../http2/connection.ts';
 
 /** The unread response bytes that each connection is allowed even when the server-wide limit is exceeded. */
-const FAIR_UNREAD_BYTES = 1_048_576;
+const FAIR_UNREAD_BYTES = MIB;
 /**
  * How often waiting calls are retried. Any connection can free memory, and polling keeps that check off the send path.
  */

@@ -5,6 +5,7 @@
  * A call uses the connection that its options name, or else the ready connections in round-robin order. If no
  * connection is ready or connecting, the call fails at once with UNAVAILABLE. No call is ever sent twice.
  */
+import { MIB } from '../../base/byte-units.ts';
 import { GrpcCode } from '../../api/index.ts';
 import type { Clock, Timer } from '../../base/clock.ts';
 import { UsageError } from '../../base/errors.ts';
@@ -48,7 +49,7 @@ export interface PoolOptions {
 /** Responses can be as large as the stored data. etcd's client has no limit for them; this client has a high limit. */
 const CLIENT_LIMITS: ConnectionLimits = {
   ...DEFAULT_LIMITS,
-  streamWindowBytes: 1_048_576,
+  streamWindowBytes: MIB,
   maxMessageBytes: 268_435_456,
   maxHeaderListBytes: 65_536,
   // grpc-go's server measures the bandwidth with up to one PING per round trip while it sends data.

@@ -1,4 +1,5 @@
 /** Limits on the memory and work that one peer can cost this process. */
+import { MIB } from '../../base/byte-units.ts';
 import type { Clock } from '../../base/clock.ts';
 import { ConnectionError, ErrorCode } from './protocol.ts';
 
@@ -59,7 +60,7 @@ export const DEFAULT_LIMITS: ConnectionLimits = {
   sendHighWaterBytes: 65_536,
   maxUnreadAnswerBytes: 268_435_456,
   maxServerUnreadAnswerBytes: 536_870_912,
-  maxPendingOutputBytes: 1_048_576,
+  maxPendingOutputBytes: MIB,
   settingsRate: { burst: 100, perSecond: 10 },
   // grpc-go measures the bandwidth with one PING per round trip while data flows: thousands per second on a fast network.
   pingRate: { burst: 20_000, perSecond: 10_000 },

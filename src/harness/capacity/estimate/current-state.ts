@@ -1,4 +1,5 @@
 /** The state that a plan starts from. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import { resolveTimeouts } from '../../judge/settings.ts';
 import { isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
@@ -44,6 +45,6 @@ export function assumedQuotaWarnings(cluster: Cluster): string[] {
   return [
     alarms.value.includes('NOSPACE')
       ? 'The current quota is unknown, so the plan assumes that the file has filled it. Add --quota to state it.'
-      : `The database file is at ${formatPercent(fileBytes / quota.value)} of ${cluster.defaultQuotaBytes ? 'the distribution' : 'etcd'}’s default quota of ${formatBytes(quota.value)}. etcd rejects writes at its quota. Pass your quota with --quota, or use --quota ${quota.value / 2 ** 30}GiB if you never set one.`,
+      : `The database file is at ${formatPercent(fileBytes / quota.value)} of ${cluster.defaultQuotaBytes ? 'the distribution' : 'etcd'}’s default quota of ${formatBytes(quota.value)}. etcd rejects writes at its quota. Pass your quota with --quota, or use --quota ${quota.value / GIB}GiB if you never set one.`,
   ];
 }

@@ -4,6 +4,7 @@
  * Live data and retained history grow with the load. History that was never compacted and free pages do not grow, because new data
  * reuses their space. Unexplained space is either: the estimate treats it as live data, and its low end as reusable space.
  */
+import { MIB } from '../../../common/base/byte-units.ts';
 import type { Contents, Needs, FileParts } from '../../results/plan.ts';
 import { formatBytes, formatPercent } from '../../results/run/index.ts';
 import { readValue, measured } from './estimate.ts';
@@ -13,7 +14,7 @@ import type { Cluster } from './cluster.ts';
 /** The history alone changes the size by about this factor between two compactions. */
 const AGREEMENT_FACTOR = 1.25;
 /** This much free space is normal in any file. Source: etcd's alert etcdDatabaseHighFragmentationRatio ignores databases below it. */
-const NORMAL_FREE_BYTES = 100 * 2 ** 20;
+const NORMAL_FREE_BYTES = 100 * MIB;
 
 /** Adjusts the cluster so that its estimate matches the measured file, and warns if its objects and writes do not account for that file. */
 export function withMeasuredFile(cluster: Cluster, overhead: Overhead): Cluster {

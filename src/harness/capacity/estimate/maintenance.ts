@@ -1,4 +1,5 @@
 /** Applies the maintenance formulas to a modeled database and a planned volume. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
@@ -32,12 +33,12 @@ export function modelDatabase(cluster: Cluster, overhead: Overhead): ModeledData
 /** The sustained speed of a volume, within the limits of its instance. */
 export function volumeSpeed({ sized, volume, confidence }: SizedDisk, instance: Partial<Speed> = {}): DiskSpeed {
   if (!Number.isFinite(sized.mibPerS)) return ASSUMED_DISK;
-  const capped = (bytesPerS: number): number => Math.min(bytesPerS, (instance.mibPerS ?? Infinity) * 2 ** 20);
+  const capped = (bytesPerS: number): number => Math.min(bytesPerS, (instance.mibPerS ?? Infinity) * MIB);
   const { readBytesPerS, pagewiseBytesPerS, mayBeBurst } = volume ?? {};
   // A probe's write IOPS say nothing about reads.
   const iops = confidence === 'measured' ? Infinity : Math.min(sized.iops, instance.iops ?? Infinity);
   return {
-    writeBytesPerS: capped(sized.mibPerS * 2 ** 20),
+    writeBytesPerS: capped(sized.mibPerS * MIB),
     ...definedOf({
       readBytesPerS: readBytesPerS && capped(readBytesPerS),
       pagewiseBytesPerS: Number.isFinite(iops) ? iops * PAGE_BYTES : pagewiseBytesPerS,

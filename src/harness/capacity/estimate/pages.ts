@@ -4,6 +4,7 @@
  *
  * The simulation applies bbolt 1.4's rules for leaves (`node.go`: split, rebalance) to a scaled-down number of objects.
  */
+import { COMPACTION_BATCH_REVISIONS } from '../../../common/api/limits.ts';
 import type { Random } from '../../../common/base/random.ts';
 import { BACKEND_COMMITS_PER_S, PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { firstTrue, sum } from '../../results/stats/index.ts';
@@ -196,7 +197,7 @@ class WriteSimulation {
       open = [];
       this.file.release();
     };
-    const batch = Math.max(1, COMPACTION_BATCH * this.scale);
+    const batch = Math.max(1, COMPACTION_BATCH_REVISIONS * this.scale);
     let seen = 0;
     for (const leaf of this.leaves) {
       seen += leaf.revisions.length;
@@ -233,9 +234,6 @@ class WriteSimulation {
     return { used: used / stored, file: Math.max(used, file) / stored };
   }
 }
-
-/** etcd deletes this many revisions per bbolt transaction. */
-const COMPACTION_BATCH = 1_000;
 
 /** Page allocation in the database file. Follows bbolt's `hashmap` freelist, which etcd uses. */
 class PageFile {

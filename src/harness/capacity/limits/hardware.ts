@@ -1,4 +1,5 @@
 /** The hardware that a plan's limits are for: what the user has, or else what the plan recommends. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import { parseVolumeName, type PriceList } from '../../../common/disk-models/index.ts';
 import { currentVolume, recommendedDisk } from '../../judge/plan/chosen.ts';
 import type { ComputedNeeds, JudgedDiskOption } from '../../judge/plan/computed.ts';
@@ -29,7 +30,7 @@ export interface Resource {
 export function volumeBytes(volume: SizedDisk, isCurrent: boolean): number {
   const isProvisioned = !isCurrent && volume.confidence !== 'measured' && parseVolumeName(volume.name).type;
   const hasSize = volume.given?.sizeGiB ?? volume.volume?.sizeBytes ?? isProvisioned;
-  return hasSize ? volume.sized.sizeGiB * 2 ** 30 : Infinity;
+  return hasSize ? volume.sized.sizeGiB * GIB : Infinity;
 }
 
 export function volumeGauge(volume: SizedDisk, isCurrent: boolean): Gauge {

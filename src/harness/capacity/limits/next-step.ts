@@ -1,4 +1,5 @@
 /** What to do when a resource runs out, and what that adds to the monthly cost. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { InstanceResources } from '../../../common/disk-models/index.ts';
 import { recommendedDisk } from '../../judge/plan/chosen.ts';
@@ -16,7 +17,6 @@ import { largerHost, type PlannedHost } from './host.ts';
 
 /** Assumed: an upgrade should carry this many times the load, which lasts about 20 months at the default growth. */
 const UPGRADE_FACTOR = 1.5;
-const GIB = 2 ** 30;
 const UNPRICED = { addedPricePerMonth: null };
 
 export function nextDiskStep(hardware: Hardware, reach: Reach): NextStep {

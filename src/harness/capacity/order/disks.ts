@@ -1,4 +1,5 @@
 /** Sizes, prices and judges each candidate disk. */
+import { GIB, MIB } from '../../../common/base/byte-units.ts';
 import {
   findDiskModel,
   flatLimit,
@@ -24,8 +25,6 @@ export type Candidate = DiskModel & { readonly given?: Partial<Volume> };
 
 /** A candidate disk with a concrete size and limits. */
 export type SizedDisk = Candidate & { readonly sized: Volume };
-
-const GIB = 2 ** 30;
 
 export interface Demand {
   /** The load at the horizon. */
@@ -64,7 +63,7 @@ export function sizeDisk(disk: Candidate, load: DiskLoad, isCurrentVolume: boole
 }
 
 function withVolume(disk: Candidate, sized: Volume): SizedDisk {
-  return { ...disk, sized, limits: [flatLimit('writes', sized.iops), flatLimit('bytes', sized.mibPerS * 2 ** 20)] };
+  return { ...disk, sized, limits: [flatLimit('writes', sized.iops), flatLimit('bytes', sized.mibPerS * MIB)] };
 }
 
 /** The smallest volume of this type that provides `wanted`. Undefined if the disk's limits cannot be provisioned. */

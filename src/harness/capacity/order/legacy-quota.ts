@@ -1,4 +1,5 @@
 /** Fills the quota fields that `order.sizing` and `outlook` have replaced. Programs still read them from a plan's JSON. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import { DATABASE_COPIES, minQuotaFor, alertThresholdBytes } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { ClusterNeeds, Estimate, Plan } from '../../results/plan.ts';
@@ -6,7 +7,6 @@ import { formatPercent, type Sizing } from '../../results/run/index.ts';
 import type { Cluster } from '../estimate/cluster.ts';
 import type { Forecast } from '../limits/forecast.ts';
 
-const GIB = 2 ** 30;
 const { quotaFullShare } = DEFAULT_THRESHOLDS;
 const IDS = { database: 'objects', 'custom-resources': 'operators', maximum: 'maximum', fixed: 'maximum' } as const;
 

@@ -1,4 +1,5 @@
 /** The recommended resources per member, with room for bursts, lists and maintenance at the horizon. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import { findProvider, type PriceList, type ProviderName, type Speed } from '../../../common/disk-models/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { ComputedNeeds } from '../../judge/plan/computed.ts';
@@ -59,7 +60,6 @@ const HARDWARE_GUIDE = [
 /** The request rates at which the hardware guide moves to the next size. */
 const GUIDE_REQUESTS_PER_S = [200, 1000, 10_000];
 
-const GIB = 2 ** 30;
 const YEAR_S = 365.25 * 86_400;
 
 interface OrderOptions {

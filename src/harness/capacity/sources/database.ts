@@ -1,4 +1,5 @@
 /** Reads the objects of a cluster from its running etcd. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import type { KeyValue } from '../../../common/api/index.ts';
 import { prefixEnd } from '../../../common/base/bytes.ts';
 import type { Clock } from '../../../common/base/clock.ts';
@@ -41,7 +42,7 @@ const SAMPLE_POSITIONS = { kubernetes: 5, other: 20 };
 /** Long enough for every kubelet to renew its Lease once. */
 const WATCH_S = 10;
 /** The watch stops early after receiving this much data. */
-const MAX_WATCHED_BYTES = 32 * 2 ** 20;
+const MAX_WATCHED_BYTES = 32 * MIB;
 /** Assumed: a smaller share of unseen revisions may just have fallen outside the watch. */
 const MIN_UNSEEN_SHARE = 0.2;
 

@@ -1,4 +1,5 @@
 /** `etcdmark fleet probe`: probes the disk on each host of a cluster. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { buildStorageClassResult, buildFleetResult, type FleetLimits } from '../../assemble/fleet.ts';
 import {
@@ -22,7 +23,14 @@ import type { Plan } from '../../results/plan.ts';
 import { upgradeHost } from '../../store/upgrade.ts';
 import { formatCommandLine } from '../../tasks/context.ts';
 import { grouped, listOption, option, toggle, type Values, withRules } from '../../tasks/options/options.ts';
-import { oneOf, milliseconds, measuredSeconds, text, wholeNumber, commaSeparated } from '../../tasks/options/value-kinds.ts';
+import {
+  oneOf,
+  milliseconds,
+  measuredSeconds,
+  text,
+  wholeNumber,
+  commaSeparated,
+} from '../../tasks/options/value-kinds.ts';
 import { ACCEPTANCE_OPTIONS, readPlan } from '../../tasks/disk/plan-file.ts';
 import { STRICT_HOST_OPTION, STRICT_OPTION } from '../../tasks/diagnosis/limit-option.ts';
 import { PROBED_CLUSTER } from '../../tasks/disk/probe.ts';
@@ -230,7 +238,7 @@ async function qualifyClasses(args: FleetArguments, context: CommandContext): Pr
 /** Uses the size of the recommended disk, which may be larger than the data requires in order to reach its performance. */
 function plannedVolumeBytes(plan: Plan): number {
   const chosen = recommendedDisk(plan);
-  return chosen === undefined ? plannedSize(plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
+  return chosen === undefined ? plannedSize(plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * GIB;
 }
 
 /** Resolves to the exit code. */

@@ -1,5 +1,6 @@
 /** `etcdmark learn`: watches a running cluster and writes a profile of its workload. */
 import { stringify } from 'yaml';
+import { MIB } from '../../../common/base/byte-units.ts';
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
 import { shellWord } from '../../../common/base/shell.ts';
@@ -102,7 +103,7 @@ export const learnCommand = defineCommand({
         rangesServed: countRangeRequests,
         onCost: (bytesPerS) => {
           const traffic = `${formatBytes(bytesPerS)}/s`;
-          if (bytesPerS > maxRate * 2 ** 20) {
+          if (bytesPerS > maxRate * MIB) {
             throw new OperationError(
               `the watch would transfer about ${traffic} from one member, which exceeds --max-mib-per-s ${maxRate}: raise the limit, or retry when the cluster is less busy`,
             );

@@ -1,4 +1,5 @@
 /** Classifies etcd's log messages. Source: etcd 3.4 to 3.7 (etcdserver, rafthttp, wal, mvcc, embed) and its Raft library. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import { parseGoDurationMs } from '../../../common/base/duration.ts';
 import { describeKey } from '../../cluster/resource-counts.ts';
 import { detectDistribution, type DistributionId } from '../../host/distributions.ts';
@@ -196,7 +197,7 @@ export function classifyExitError(text: string, isAtStart: boolean): LogEvent | 
 }
 
 /** Assumed: a page of 500 Kubernetes objects is smaller. */
-const LARGE_READ_BYTES = 10 * 2 ** 20;
+const LARGE_READ_BYTES = 10 * MIB;
 
 /** A truncated line can end inside a key. */
 const KEY = /\b(key|range_end):"((?:[^"\\]|\\.)*)"?/g;

@@ -1,4 +1,5 @@
 /** Finds the likely cause of a missed disk check, and its remedy. The cause never changes a verdict. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
 import { minSpeed, SAFETY_FACTOR } from '../plan/need.ts';
 import type { Ruling } from '../ruling.ts';
@@ -27,7 +28,6 @@ export type DiskCause = { readonly remedy: DiskRemedy; readonly measured: number
 );
 
 const { dominantShare, throttledSpread, throttledSyncs, slowIdleSync } = DEFAULT_THRESHOLDS;
-const MIB = 2 ** 20;
 
 type MissedCheck = Pick<DiskCheck, 'id' | 'measured' | 'needed'>;
 type Traits = NonNullable<UnjudgedProbe['traits']>;

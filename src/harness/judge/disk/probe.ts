@@ -1,4 +1,5 @@
 /** Applies the disk checks to a measured probe, and selects remedies. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { type Band, type Latency, type Probe, type Verdict, worstFirst } from '../../results/run/index.ts';
 import { minVolumeFor } from '../sizing.ts';
@@ -143,7 +144,7 @@ export function volumeFigures({
   const { roomBytes: sizeBytes, quotaBytes, isGiven } = database ?? {};
   const stated = isGiven && quotaBytes !== undefined ? { sizeBytes: minVolumeFor(quotaBytes) } : undefined;
   return {
-    has: definedOf({ sizeBytes, iops: traits?.iops, mibPerS: traits && traits.bytesPerS / 2 ** 20 }),
+    has: definedOf({ sizeBytes, iops: traits?.iops, mibPerS: traits && traits.bytesPerS / MIB }),
     minimum: plan?.minimum ?? stated,
     recommended: sizing,
   };

@@ -1,4 +1,5 @@
 /** The checks that do not depend on latency: durability, free space, IOPS and throughput. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import type { MeasuredRun, Resources, Sizing } from '../../results/run/index.ts';
 import type { RuleResult, DurabilityProblem } from './types.ts';
 import type { Window } from './windows.ts';
@@ -35,7 +36,7 @@ export function judgeSpeed({ has = {}, minimum = {} }: VolumeFigures, key: 'iops
   const verdict = measured >= needed ? 'pass' : measured < MIN_MEASURED_SHARE * needed ? 'fail' : 'inconclusive';
   // Single-page writes are also throttled by a throughput limit, so a low one hides the volume's real IOPS.
   const { mibPerS = Infinity } = has;
-  const isHidden = key === 'iops' && mibPerS < minimum.mibPerS! && measured * PAGE_BYTES >= (mibPerS * 2 ** 20) / 2;
+  const isHidden = key === 'iops' && mibPerS < minimum.mibPerS! && measured * PAGE_BYTES >= (mibPerS * MIB) / 2;
   const found = {
     measured,
     needed,

@@ -5,6 +5,7 @@
  * Source: strace of etcd 3.6.16 under Kubernetes 1.34 with rollouts and Jobs, on files of 80 MB to 1.2 GB; see docs/internals/validation.md. The
  * intervals are from etcd's backend/backend.go and mvcc/kvstore_compaction.go.
  */
+import { COMPACTION_BATCH_REVISIONS } from '../../../common/api/limits.ts';
 import { PAGE_BYTES, type Size } from '../../../common/disk-models/commit-writes.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
@@ -16,8 +17,7 @@ const STORED_BYTES_PER_BYTE = 1.15;
 /** A write burst, such as a rollout, assumed to last ten seconds per minute. It ends before the compaction starts at mid-cycle. */
 export const BURST = { everyS: 60, fromS: 10, lengthS: 10 };
 
-/** A compaction reads 1,000 revisions, commits, and sleeps. */
-const BATCH_REVISIONS = 1000;
+/** A compaction sleeps after each batch. */
 export const BATCH_SLEEP_MS = 10;
 /** Source: the mix of objects that `plan` assumes. */
 const DATABASE_BYTES_PER_REVISION = 3900;
@@ -45,12 +45,12 @@ export interface CompactionSize {
 }
 
 export function countRecentBatches(writesPerS: number): number {
-  return (RECENT_BATCHES * writesPerS * INTERVAL_S) / BATCH_REVISIONS;
+  return (RECENT_BATCHES * writesPerS * INTERVAL_S) / COMPACTION_BATCH_REVISIONS;
 }
 
 export function estimateCompaction(databaseBytes: number, writesPerS: number): CompactionSize {
   const rewrites = Math.ceil(countRecentBatches(writesPerS));
-  const all = Math.ceil(databaseBytes / DATABASE_BYTES_PER_REVISION / BATCH_REVISIONS);
+  const all = Math.ceil(databaseBytes / DATABASE_BYTES_PER_REVISION / COMPACTION_BATCH_REVISIONS);
   return { batches: Math.max(0, all - rewrites), rewrites };
 }
 
@@ -65,7 +65,7 @@ export function batchPages(size: CompactionSize, i: number, pageBytes = PAGE_BYT
 
 export function countBatchWrites({ rewrites }: CompactionSize, i: number, pageBytes = PAGE_BYTES): number {
   if (i >= rewrites) return OLD_BATCH.length;
-  const maxLeaves = Math.ceil((BATCH_REVISIONS * DATABASE_BYTES_PER_REVISION) / pageBytes);
+  const maxLeaves = Math.ceil((COMPACTION_BATCH_REVISIONS * DATABASE_BYTES_PER_REVISION) / pageBytes);
   return Math.min(maxLeaves, RECENT_BATCH_WRITES[i % RECENT_BATCH_WRITES.length]!);
 }
 

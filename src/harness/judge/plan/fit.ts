@@ -1,4 +1,5 @@
 /** Decides whether a disk model meets a workload's requirements. Every command uses this rule. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { modelQuantileMs, type DiskModel, type Speed } from '../../../common/disk-models/index.ts';
 import { INSTANT_BYTES_PER_S } from '../../../common/disk-models/model.ts';
@@ -23,7 +24,7 @@ export function diskSpeed(
   const limitPerS = (unit: string): number | undefined => limits.find((limit) => limit.unit === unit)?.[rate];
   return {
     iops: Math.min(limitPerS('writes') ?? Infinity, volume?.iops ?? Infinity),
-    mibPerS: (limitPerS('bytes') ?? (bytesPerS < INSTANT_BYTES_PER_S ? bytesPerS : Infinity)) / 2 ** 20,
+    mibPerS: (limitPerS('bytes') ?? (bytesPerS < INSTANT_BYTES_PER_S ? bytesPerS : Infinity)) / MIB,
   };
 }
 

@@ -1,4 +1,5 @@
 /** Sizes the instance of one member: its CPUs, its memory, and the instance types that sustain its volume's performance. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import {
   instancePricePerMonth,
   findInstanceTypes,
@@ -18,7 +19,7 @@ const BUSY_SHARE = 0.5;
 /** Source: etcd's hardware guide. */
 export const MIN_RECOMMENDED_CPUS = 2;
 /** Source: every size in etcd's hardware guide has this ratio. */
-const MEMORY_BYTES_PER_CPU = 4 * 2 ** 30;
+const MEMORY_BYTES_PER_CPU = 4 * GIB;
 
 /** The CPUs that etcd uses in a burst, and the same with the recommended margin. */
 export function cpuUse(burstWritesPerS: number): Record<'usedCpus' | 'targetCpus', number> {
@@ -43,7 +44,7 @@ const PEAK_FACTOR = 2.6;
  */
 const LIST_COPIES = 8;
 /** Assumed: memory for the operating system. */
-export const SYSTEM_BYTES = 2 ** 30;
+export const SYSTEM_BYTES = GIB;
 
 /** Peak memory of a member. `usedBytes` includes the memory-mapped database, which has no peaks. */
 export function peakMemoryBytes(usedBytes: number, databaseBytes: number, listBytes: number): number {
@@ -59,7 +60,7 @@ export function memoryToReserve({
   listBytes = 0,
 }: Readonly<{ usedBytes: number; databaseBytes: number; listBytes?: number }>): number {
   const peakBytes = peakMemoryBytes(usedBytes, databaseBytes, listBytes);
-  const stepBytes = peakBytes < 2 ** 30 ? 2 ** 27 : 2 ** 29;
+  const stepBytes = peakBytes < GIB ? 2 ** 27 : 2 ** 29;
   return stepBytes * Math.ceil(peakBytes / stepBytes);
 }
 

@@ -1,4 +1,5 @@
 /** Cluster size limits: those above which no plan passes, and those above which plans were not validated. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import type { Ruling } from '../ruling.ts';
 import { MAX_DATABASE_BYTES } from '../sizing.ts';
 
@@ -9,7 +10,7 @@ export const KUBERNETES_LIMITS = {
 };
 
 /** The largest node count, database size and average write rate that were validated on real systems. Source: docs/internals/validation.md. */
-export const VALIDATED_SIZES = { nodes: 1000, databaseBytes: 3 * 2 ** 30, writesPerS: 500 };
+export const VALIDATED_SIZES = { nodes: 1000, databaseBytes: 3 * GIB, writesPerS: 500 };
 
 /** `measured` is the current value, and `needed` is its limit. */
 type Limit<Id extends string> = Ruling<Id, { measured: number; needed: number }>;

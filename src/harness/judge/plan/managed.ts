@@ -1,4 +1,5 @@
 /** Managed Kubernetes services, whose users can choose neither etcd's disk nor its settings. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import type { ManagedProvider } from '../../results/plan.ts';
 
 interface ManagedService {
@@ -16,7 +17,7 @@ interface ManagedService {
 export const MANAGED_SERVICES: Readonly<Record<ManagedProvider, ManagedService>> = {
   eks: {
     title: 'EKS',
-    quotaBytes: 8 * 2 ** 30,
+    quotaBytes: 8 * GIB,
     documented: '8 GiB',
     // Source: AWS Containers blog, "Amazon EKS introduces Provisioned Control Plane".
     largestQuotaBytes: 16e9,

@@ -1,4 +1,5 @@
 /** Volume requirements for a workload. At the minimum, the modeled writes just pass the disk checks. The recommendation adds a margin. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
 import type { Resources } from '../../results/run/index.ts';
 import { firstTrue } from '../../results/stats/index.ts';
@@ -21,7 +22,6 @@ export const SAFETY_FACTOR = 2;
 /** The largest known burst allowance, in seconds of unused IOPS. Source: as for `savedS` of gp3. */
 export const MAX_BURST_BUCKET_S = 1;
 
-const MIB = 2 ** 20;
 /**
  * Targets for copying the database. Source: etcd's hardware guide has 10 MB/s for 100 MB and 100 MB/s for 1 GB. The longest time is
  * assumed.

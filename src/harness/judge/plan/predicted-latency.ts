@@ -4,6 +4,7 @@
  * A volume responds at its normal latency while its burst allowance lasts. After that, it serves a single queue at its limit, so a WAL
  * fsync that coincides with a commit waits for all of the commit's writes. Writes that arrive in the meantime share the next fsync.
  */
+import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
 import { emptyLatency, type Latency } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -161,7 +162,7 @@ const ROUNDS = 6;
 const MIN_SPARE_SHARE = 1e-6;
 
 function serviceTimeMs({ iops, mibPerS }: Speed, { writes, pages }: Size): number {
-  return 1000 * Math.max(Math.max(writes, pages / MAX_WRITE_PAGES) / iops, (pages * PAGE_BYTES) / (mibPerS * 2 ** 20));
+  return 1000 * Math.max(Math.max(writes, pages / MAX_WRITE_PAGES) / iops, (pages * PAGE_BYTES) / (mibPerS * MIB));
 }
 
 function simulateCycle(volume: Speed, phase: Phase, batch: Size, isThrottled: boolean): Cycle {

@@ -1,4 +1,5 @@
 /** Published sizes of hosts that etcd shares with the rest of the control plane. They are provisions, not measured use. */
+import { GIB } from '../../../common/base/byte-units.ts';
 
 export interface PublishedSizing {
   readonly name: string;
@@ -52,7 +53,7 @@ export function publishedSizings(nodes: number, distribution?: string): Publishe
   return (own ? [own] : TABLES)
     .map(({ name, source, rows }) => {
       const [maxNodes, cpus, memoryGiB] = rows.reduce((row, next) => (nodes <= row[0] ? row : next));
-      return { name, cpus, memoryBytes: memoryGiB * 2 ** 30, source, isBeyondTable: nodes > maxNodes };
+      return { name, cpus, memoryBytes: memoryGiB * GIB, source, isBeyondTable: nodes > maxNodes };
     })
     .sort((a, b) => a.memoryBytes - b.memoryBytes);
 }

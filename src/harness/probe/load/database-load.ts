@@ -1,4 +1,5 @@
 /** Reproduces the backend writes of a long-running member, as modeled in judge/disk/writes.ts. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import type { DiskFile } from '../../../common/base/disk.ts';
 import type { Random } from '../../../common/base/random.ts';
 import {
@@ -13,7 +14,6 @@ import { COMMITTING, COMPACTING, REVOCATIONS, UNCOMMITTED_BYTES } from './load.t
 import type { CommitsSpec, Compaction, DatabaseSpec, Load, Sample } from './load.ts';
 import { type LoadContext, randomWriter } from './member-load.ts';
 
-const MIB = 1 << 20;
 /** How often the idle backend looks for a revocation. Assumed to be negligible beside the write latency limit. */
 const REVOCATION_POLL_MS = 2;
 

@@ -1,6 +1,7 @@
 /** Runs a load in a worker thread and always prepares the next file for it, like etcd's file pipeline. */
 import { randomFillSync } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
+import { MIB } from '../../../common/base/byte-units.ts';
 import { type Disk, DiskError, type Preallocation } from '../../../common/base/disk.ts';
 import { asError, OperationError } from '../../../common/base/errors.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
@@ -113,7 +114,7 @@ function prepareNeighbour(disk: Disk, { directory, neighbour }: NeighbourSpec): 
   if (neighbour !== 'snapshot-read') return;
   const file = disk.open(neighbourFile(directory, neighbour), 'create');
   try {
-    const chunk = new Uint8Array(1 << 20);
+    const chunk = new Uint8Array(MIB);
     for (let at = 0; at < NEIGHBOUR_FILE_BYTES; at += chunk.length) file.write(randomFillSync(chunk), at);
     file.sync();
   } finally {

@@ -1,10 +1,9 @@
+import { MIB } from '../../../common/base/byte-units.ts';
 import { emptyLatency } from '../../results/run/index.ts';
 import type { PagesSpec } from '../load/load.ts';
 import { BACKEND_COMMITS_PER_S, PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { BACKEND_BUDGET } from './budgets.ts';
 import { loadSpec, type Recipe } from './recipe.ts';
-
-const MIB = 1 << 20;
 
 export const BACKEND_BYTES = 140 * MIB;
 

@@ -1,4 +1,5 @@
 /** Uses up a volume's burst credits, so that a later measurement sees the limits that last. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import type { SlowStep } from '../../results/run/knee.ts';
 import { measure } from '../load/measurement.ts';
 import { PAGES_PER_SCATTERED_STEP } from '../load/database-load.ts';
@@ -6,7 +7,6 @@ import { fixedSize } from '../load/record-sizes.ts';
 import { slowStepLog } from '../load/slow-steps.ts';
 import { loadSpec, measureOptions, type RecipeContext } from './recipe.ts';
 
-const MIB = 1 << 20;
 const LARGE_WRITE_MIB = 4;
 /** Caps the wear on a fast drive. Source: above the burst limits of AWS gp2 and Azure Premium SSD. */
 const [MAX_IOPS, MAX_MIB_PER_S] = [5_000, 260];

@@ -1,9 +1,8 @@
 /** The two well-known fio tests for etcd disks, measured without fio, so that results can be compared with published ones. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import type { AppendSpec } from '../load/load.ts';
 import { fixedSize } from '../load/record-sizes.ts';
 import { appendResult, loadSpec, type Recipe } from './recipe.ts';
-
-const MIB = 1 << 20;
 
 /** One pass over a file of 22 MiB, where fio's --size ends the test. A very slow disk does not finish it in time. */
 export const fio2300: Recipe = {

@@ -2,6 +2,7 @@
  * The recipe interface and shared helpers. To add a recipe, create a file here, list it in `index.ts`, and describe it in
  * report/describe/disk/probe-recipes.ts.
  */
+import { MIB } from '../../../common/base/byte-units.ts';
 import { type PlannedNeeds, type Probe, type StatedCluster, isMeasured } from '../../results/run/index.ts';
 import type { Window } from '../../judge/disk/windows.ts';
 import { SEGMENT_BYTES } from '../../../common/api/limits.ts';
@@ -10,8 +11,6 @@ import type { MeasureContext, Measurement, MeasureOptions } from '../load/measur
 import { KUBERNETES_RECORD_SIZES, meanBytes, type RecordSizes } from '../load/record-sizes.ts';
 import type { Profile } from '../../workload/index.ts';
 import type { Budget } from './budgets.ts';
-
-const MIB = 1 << 20;
 
 /** The free space that a WAL needs: two segments in use, one being removed, and the part of a record beyond a segment. */
 export const WAL_BYTES = 3 * SEGMENT_BYTES + 8 * MIB;

@@ -1,4 +1,5 @@
 /** Microbenchmarks that characterize a disk, identify why it is slow, and feed disk models. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import { DiskError } from '../../../common/base/disk.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Probe } from '../../results/run/index.ts';
@@ -14,7 +15,6 @@ import { sustainedThroughput } from './throughput.ts';
 
 type Traits = NonNullable<Probe['traits']>;
 
-const MIB = 1 << 20;
 const SMALL_BYTES = 2300;
 /** Just over the timeouts after which Linux lets an NVMe drive enter its two sleep states: 100 ms and 2 s (drivers/nvme/host/core.c). */
 const [DEFAULT_IDLE_MS, MAX_IDLE_MS] = [120, 2200];

@@ -1,3 +1,4 @@
+import { GIB, MIB } from '../../../common/base/byte-units.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { alertThresholdBytes } from '../../judge/sizing.ts';
@@ -7,7 +8,6 @@ import { layer, limitEntry, linearTop, scaled } from './axes.ts';
 import { type Chart, COLOR } from './draw.ts';
 import { type TimeMark, withMarks } from './time.ts';
 
-const GIB = 2 ** 30;
 /** How many disk limits the chart marks. The disk table lists all disks. */
 const MAX_DISKS = 5;
 
@@ -185,7 +185,7 @@ function layers(
 ): object[] {
   const maxX = curve.at(-1)!.at;
   const maxBytes = Math.max(quotaBytes, recommendedBytes ?? 0, ...curve.map(({ bytes }) => bytes));
-  const [unit, unitBytes] = maxBytes < GIB ? (['MiB', 2 ** 20] as const) : (['GiB', GIB] as const);
+  const [unit, unitBytes] = maxBytes < GIB ? (['MiB', MIB] as const) : (['GiB', GIB] as const);
   const top = linearTop([maxBytes / unitBytes]);
   const valuesOf = (sizes: readonly Point[]): object[] =>
     sizes.map(({ at, lowBytes, bytes, highBytes }) => ({

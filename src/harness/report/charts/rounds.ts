@@ -1,4 +1,5 @@
 /** Charts the baseline and the candidate during the cluster stage. The rounds are laid end to end on one time axis. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import { SIDES, type Round, type Side } from '../../results/gate.ts';
 import type { Span } from '../../results/merged-series.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
@@ -8,8 +9,6 @@ import { type Chart, COLOR, SERIES } from './draw.ts';
 import { groupSeconds, intervalValues, MAX_POINTS, midpointS, withMarks, type TimeMark } from './time.ts';
 
 type Figure = 'longestMs' | 'rssBytes';
-
-const MIB = 2 ** 20;
 
 export function maxLatencyChart(rounds: readonly Round[]): Chart | undefined {
   const spanS = roundStartS(rounds, rounds.length);

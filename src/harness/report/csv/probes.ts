@@ -1,4 +1,5 @@
 /** The tables of probes: one row per disk. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import { diskFsyncMs } from '../../judge/disk/stored.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { checksOf, type Probe } from '../../results/run/index.ts';
@@ -37,7 +38,7 @@ const PROBE_COLUMNS: Columns<Probe> = {
   'Backend commit p99 (ms)': (probe) => checkedValue(probe, 'backend-commit') ?? probe.backendCommitMs?.p99,
   'Write latency p99 (ms)': (probe) => checkedValue(probe, 'write-wait') ?? probe.writeWaitMs?.p99,
   IOPS: ({ traits }) => traits?.iops,
-  'Throughput (MiB/s)': ({ traits }) => traits && traits.bytesPerS / 2 ** 20,
+  'Throughput (MiB/s)': ({ traits }) => traits && traits.bytesPerS / MIB,
   'Free (bytes)': ({ volume }) => volume.freeBytes,
   Filesystem: ({ volume }) => volume.filesystem,
   Device: ({ volume }) => volume.device,

@@ -1,5 +1,6 @@
 /** Verdicts, and the common schema that stores a verdict with its value, limit and next step. */
 import * as z from 'zod';
+import { MIB } from '../../../common/base/byte-units.ts';
 import { formatBytes, formatCount, formatQuantity } from './figures.ts';
 import { storedObject } from './stored-object.ts';
 
@@ -80,6 +81,6 @@ export const DecisionSchema = ReasonSchema.extend({ load: z.string().optional() 
 export type Decision = z.infer<typeof DecisionSchema>;
 
 export function formatCheck(value: number, unit: Check['unit']): string {
-  if (unit === 'MiB/s') return `${formatBytes(value * 2 ** 20)}/s`;
+  if (unit === 'MiB/s') return `${formatBytes(value * MIB)}/s`;
   return unit === 'IOPS' ? `${formatCount(value)} IOPS` : formatQuantity(value, unit);
 }

@@ -1,6 +1,7 @@
 /** Assesses several volumes or disk models in turn. */
 import { accessSync, constants, realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { GIB } from '../../../common/base/byte-units.ts';
 import { errorCode, errorMessage, OperationError, UsageError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
@@ -55,7 +56,7 @@ function assertDistinct(names: readonly string[], identify: (name: string) => st
 
 const MEMORY_DIRECTORY = '/dev/shm';
 /** Assumed: room for the members and the data of a short workload, several times over. */
-const MIN_SPARE_BYTES = 2 * 1024 ** 3;
+const MIN_SPARE_BYTES = 2 * GIB;
 
 /** A model can only slow a disk down, so the data stays in memory if it is small enough. */
 function chooseSimulationRoot({ databaseBytes, snapshot, durationS = 0 }: AssessArguments): string {

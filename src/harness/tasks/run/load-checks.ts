@@ -1,6 +1,6 @@
 /** Preflight checks that run before a workload starts, while the host is still idle. */
 import { execaSync } from 'execa';
-import { SEGMENT_BYTES } from '../../../common/api/limits.ts';
+import { KEPT_SEGMENTS, SEGMENT_BYTES } from '../../../common/api/limits.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { checkTarget, readFreeBytes, type TargetSpec, startTarget, type StartedSpec } from '../../cluster/index.ts';
@@ -24,8 +24,6 @@ import type { TaskContext } from '../context.ts';
 
 /** The active WAL segment and the preallocated next one. */
 const RESERVED_SEGMENTS = 2;
-/** Old WAL segments that etcd retains. Source: etcd --max-wals. */
-const KEPT_SEGMENTS = 5;
 
 /** Remote load generators, whose memory is unknown here. */
 interface RemoteGenerators {

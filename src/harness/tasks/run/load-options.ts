@@ -1,5 +1,6 @@
 /** Options and steps shared by all commands that run workloads. */
 import { realpathSync } from 'node:fs';
+import { MIB } from '../../../common/base/byte-units.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { capacityFacts, deriveObjects } from '../../capacity/index.ts';
 
@@ -47,7 +48,13 @@ import {
 import { flagValues } from '../../results/run/member-flags.ts';
 import { timeCpuSuite } from '../../runner/cpu-suite.ts';
 import { partialRunWriter } from '../../store/run-directory.ts';
-import { fitProfile, minJobsDurationS, type Profile, idleSourcesWarning, profileWarnings } from '../../workload/index.ts';
+import {
+  fitProfile,
+  minJobsDurationS,
+  type Profile,
+  idleSourcesWarning,
+  profileWarnings,
+} from '../../workload/index.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
 import { LABEL_OPTION } from '../options/label-option.ts';
 import { STRICT_OPTION } from '../diagnosis/limit-option.ts';
@@ -111,7 +118,7 @@ export const LOAD_OPTIONS = {
 };
 
 /** Below this size, a preload and its workload fit in etcd's default 2 GiB quota, even if the preload doubles in size on disk. */
-const LARGE_PRELOAD_BYTES = 512 * 1024 ** 2;
+const LARGE_PRELOAD_BYTES = 512 * MIB;
 
 /** Adds the member flags that the profile needs. Throws UsageError if the flags set too small a quota. */
 export function specForProfile(

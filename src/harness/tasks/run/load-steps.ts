@@ -1,4 +1,5 @@
 /** The progress steps of a workload, with estimated durations. The estimates are assumed, based on runs on two CPUs. */
+import { MIB } from '../../../common/base/byte-units.ts';
 import { estimateBackupPassS } from '../../backup/time-estimate.ts';
 import type { TargetSpec } from '../../cluster/index.ts';
 import type { Step } from '../../results/progress.ts';
@@ -10,7 +11,7 @@ import type { WithBackup } from '../targets/started-members.ts';
 const START_S = 7;
 /** Overhead of starting the load generators and running the final consistency check. */
 export const WORKLOAD_OVERHEAD_S = 2;
-const FILL_BYTES_PER_S = 20 * 1024 ** 2;
+const FILL_BYTES_PER_S = 20 * MIB;
 
 export interface LoadSteps {
   readonly name: string;

@@ -1,4 +1,5 @@
 /** Options and agent startup for the commands that run on remote hosts, over ssh or in Kubernetes. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { startOverSsh, type Agent, type KubernetesOptions, type StartedAgents } from '../../fleet/index.ts';
 import { minVolumeFor, USABLE_SHARE } from '../../judge/sizing.ts';
@@ -120,7 +121,6 @@ function parseHosts(list: string | undefined): string[] {
   return hosts;
 }
 
-const GIB = 2 ** 30;
 /** Source: HyperShift's API, the default volume size for a hosted etcd. */
 const DEFAULT_VOLUME_GIB = 8;
 

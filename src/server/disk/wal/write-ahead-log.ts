@@ -2,7 +2,7 @@
 import { assert } from '../../../common/base/errors.ts';
 import type { Entry, HardState, SnapshotMetadata } from '../../raft/types.ts';
 import { RecordEncoder } from './encoder.ts';
-import { SEGMENT_BYTES } from '../../../common/api/limits.ts';
+import { KEPT_SEGMENTS, SEGMENT_BYTES } from '../../../common/api/limits.ts';
 import { METADATA_RECORD, SNAPSHOT_RECORD, STATE_RECORD, type SegmentName } from './format.ts';
 import type { FatalHandler, LogHost, WriteOutcome, WritePiece } from './segment-writer.ts';
 import { encodeHardState, encodeMetadata, encodeSnapshotRecord } from './messages.ts';
@@ -37,8 +37,6 @@ export interface LogOptions {
   readonly maxSegments?: number;
 }
 
-/** etcd's default for --max-wals. */
-const MAX_SEGMENTS = 5;
 const BUFFER_BYTES = 256 << 10;
 /** A buffer that grew beyond this size for a large write is replaced by a small one. */
 const MAX_KEPT_BUFFER_BYTES = 8 << 20;
@@ -83,7 +81,7 @@ export class WriteAheadLog {
     this.host = host;
     host.watch((error) => this.fail(error, options.onFatal));
     this.segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
-    this.maxSegments = options.maxSegments ?? MAX_SEGMENTS;
+    this.maxSegments = options.maxSegments ?? KEPT_SEGMENTS;
     this.segments = [...recovered.segments];
     this.metadata = encodeMetadata(recovered.metadata);
     this.state = encodeHardState(recovered.hardState);

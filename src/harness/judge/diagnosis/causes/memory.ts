@@ -1,10 +1,11 @@
 /** Detects a database that was evicted from the page cache, so that etcd reads it from disk page by page. */
+import { MIB } from '../../../../common/base/byte-units.ts';
 import { longestMs } from '../../../results/run/buckets.ts';
 import { sum } from '../../../results/stats/index.ts';
 import type { DiagnosisContext, MemberFinding, ObservedMember } from '../context.ts';
 
 /** Assumed: a smaller database is paged back in before anyone notices. */
-const MIN_DATABASE_BYTES = 100 * 2 ** 20;
+const MIN_DATABASE_BYTES = 100 * MIB;
 /** etcd maps its whole database at startup. Assumed: pages written since then and never read are less than half of it. */
 const RESIDENT_SHARE = 0.5;
 /** Assumed: a process whose files are cached has far fewer major page faults. */

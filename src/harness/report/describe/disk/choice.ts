@@ -1,4 +1,5 @@
 /** The headline of a disk comparison: which disk to use, and why. */
+import { GIB } from '../../../../common/base/byte-units.ts';
 import { type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../../judge/disk-grid.ts';
 import { isDriveClass } from '../../../judge/plan/gauges.ts';
 import { KUBERNETES_LIMITS } from '../../../judge/plan/limits.ts';
@@ -86,7 +87,7 @@ function costSentences({ rows, best }: DiskGrid, plan: Plan): (string | false)[]
   return [
     iops !== null &&
       mibPerS !== null &&
-      `Order ${formatBytes(sizeGiB * 2 ** 30)}, ${speedText(plan, { iops, mibPerS })} per member.`,
+      `Order ${formatBytes(sizeGiB * GIB)}, ${speedText(plan, { iops, mibPerS })} per member.`,
     `Monthly storage cost for ${pluralize(plan.members, 'member')}: ${prices.join(', ')}.`,
     unpriced.length > 0 && `No price is known for ${OR.format(namesOf(unpriced))}.`,
   ];

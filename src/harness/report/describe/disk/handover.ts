@@ -1,4 +1,5 @@
 /** The parts of an assessment's report that let it stand alone as the acceptance record of a plan. */
+import { GIB } from '../../../../common/base/byte-units.ts';
 import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { checksOf, formatBytes, formatCheck, formatMs, type Probe, type Run } from '../../../results/run/index.ts';
@@ -29,7 +30,7 @@ export function orderSection(plan: Plan, probe: Probe, host: Run['environment'])
   };
   const instance = order.machine?.instance;
   const rows = [
-    checked('Space', 'size', formatBytes(disk ? disk.sizeGiB * 2 ** 30 : diskSizeBytes)),
+    checked('Space', 'size', formatBytes(disk ? disk.sizeGiB * GIB : diskSizeBytes)),
     checked('IOPS', 'iops', formatCheck(disk?.iops ?? order.iops, 'IOPS')),
     checked('Throughput', 'throughput', formatCheck(disk?.mibPerS ?? order.mibPerS, 'MiB/s')),
     checked('WAL fsync p99', 'wal-fsync', disk && `${formatMs(disk.syncP99Ms)} (expected)`),

@@ -1,4 +1,5 @@
 /** The headline of a plan, and its key figures. */
+import { GIB } from '../../../../common/base/byte-units.ts';
 import { parseVolumeName } from '../../../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import {
@@ -84,11 +85,11 @@ function durabilityText(plan: Plan): string | undefined {
 function volumeFigure(plan: Plan): Figure {
   const { order, diskSizeBytes } = plannedSize(plan);
   const chosen = recommendedDisk(plan);
-  const { sizeGiB = diskSizeBytes / 2 ** 30, iops = null, mibPerS = null } = chosen ?? {};
+  const { sizeGiB = diskSizeBytes / GIB, iops = null, mibPerS = null } = chosen ?? {};
   const product = chosen && chosen.confidence !== 'measured' && parseVolumeName(chosen.name).product;
   return {
     label: 'Volume',
-    value: formatBytes(sizeGiB * 2 ** 30),
+    value: formatBytes(sizeGiB * GIB),
     note: joined(
       [
         product,

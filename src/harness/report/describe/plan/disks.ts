@@ -1,4 +1,5 @@
 /** The disk comparison of a plan. */
+import { GIB } from '../../../../common/base/byte-units.ts';
 import { publishedMeasurements, throughputText } from '../../../../common/disk-models/index.ts';
 import { recommendedDisk, plannedSize, currentVolume } from '../../../judge/plan/chosen.ts';
 import { isProbablySlow, isRecommendable } from '../../../judge/plan/fit.ts';
@@ -67,7 +68,7 @@ function verdictText(disk: DiskOption, plan: Plan): string {
   const { verdict, reason, confidence, sizeGiB } = disk;
   const { minVolumeBytes } = plannedSize(plan).order.sizing;
   if (verdict === 'pass') return disk === recommendedDisk(plan) ? 'recommended' : 'sufficient';
-  if (verdict === 'fail') return sizeGiB * 2 ** 30 < minVolumeBytes ? 'too small' : 'too slow';
+  if (verdict === 'fail') return sizeGiB * GIB < minVolumeBytes ? 'too small' : 'too slow';
   if (disk.isDurabilityInDoubt) return 'may lose data';
   if (reason === 'beyond-limits') return 'fast enough';
   if (isProbablySlow(disk)) return 'likely too slow';

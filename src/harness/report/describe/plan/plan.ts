@@ -33,13 +33,7 @@ import { costFact } from './cost.ts';
 import { decision, managedDecision, managedQuotaFact } from './decision.ts';
 import { comparisonTable, diskFact, io2Text, shownDisks, diskDetails } from './disks.ts';
 import { clusterLine, databaseFact, databaseGrowth, hasKnownNodeCount, nameText, sizeFigures } from './growth.ts';
-import {
-  assumedShortfallText,
-  assumedSizeText,
-  mainAssumptionItem,
-  notIncludedText,
-  testedFact,
-} from './caveats.ts';
+import { assumedShortfallText, assumedSizeText, mainAssumptionItem, notIncludedText, testedFact } from './caveats.ts';
 import { jobsByQuota, jobsFact, pipelineSteps } from './jobs.ts';
 import { controlPlaneFact } from './host.ts';
 import { requirementsTable } from './limits.ts';

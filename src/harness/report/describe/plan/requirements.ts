@@ -5,7 +5,18 @@ import { currentVolume, planDiskVerdict, plannedSize } from '../../../judge/plan
 import { DRIVE_YEARS } from '../../../judge/plan/instance.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../../results/run/index.ts';
-import { type Blocks, type Fact, facts, type Figure, collapsed, line, note, paste, section, table } from '../../blocks.ts';
+import {
+  type Blocks,
+  type Fact,
+  facts,
+  type Figure,
+  collapsed,
+  line,
+  note,
+  paste,
+  section,
+  table,
+} from '../../blocks.ts';
 import { AND, ifKnown, OR, roughly, joined } from '../parts.ts';
 import { controlPlaneFact, givenHostFact, reserveText } from './host.ts';
 import { speedText } from './volume.ts';

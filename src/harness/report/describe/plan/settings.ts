@@ -3,7 +3,13 @@ import { UsageError } from '../../../../common/base/errors.ts';
 import { planDiskVerdict, plannedSize } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { Timeouts } from '../../../judge/settings.ts';
-import { configuredQuota, highestTestedQuota, isNearQuota, keepTestedQuota, minVolumeFor } from '../../../judge/sizing.ts';
+import {
+  configuredQuota,
+  highestTestedQuota,
+  isNearQuota,
+  keepTestedQuota,
+  minVolumeFor,
+} from '../../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatMonth, formatMs, type Run, type Sizing } from '../../../results/run/index.ts';

@@ -1,4 +1,5 @@
 /** The volume in a plan's report: whether the current one is sufficient, what to order, and IOPS vs. cost. */
+import { GIB } from '../../../../common/base/byte-units.ts';
 import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
 import { recommendedDisk, currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
 import { isProbablySlow } from '../../../judge/plan/fit.ts';
@@ -56,7 +57,7 @@ export function currentVolumeText(plan: Plan): string | undefined {
   if (second === undefined && first!.resource === 'sizeBytes' && first!.has < order.sizing.minVolumeBytes)
     return smallVolumeText(first!.has, {
       ...order.sizing,
-      volumeBytes: Math.max(first!.needs, (chosen?.sizeGiB ?? 0) * 2 ** 30),
+      volumeBytes: Math.max(first!.needs, (chosen?.sizeGiB ?? 0) * GIB),
     });
   if (disk.reason === 'measured-limit' && plan.measuredLimit?.resource === undefined)
     return `Move etcd to a faster volume ${when}: the cluster outgrows the measured limit of ${disk.name}.`;
@@ -110,7 +111,7 @@ function dueText({ enoughUntil, horizon, carries, nodes, target }: Plan, growthF
 }
 
 function usableResources({ sizeGiB, iops, mibPerS, withCredits }: DiskOption): Record<keyof Resources, number | null> {
-  return { sizeBytes: sizeGiB * 2 ** 30, iops, mibPerS, ...withCredits };
+  return { sizeBytes: sizeGiB * GIB, iops, mibPerS, ...withCredits };
 }
 
 const ROWS = [
@@ -149,7 +150,7 @@ function volumeCells(plan: Plan, disk: DiskOption, isSizeKnown: boolean): string
     const [baseline, burst = 0] = [formatAvailable(plan, key, disk[key]), disk.withCredits?.[key]];
     return burst > (disk[key] ?? Infinity) ? `${baseline} (burst ${formatCount(burst)})` : baseline;
   });
-  return [isSizeKnown ? formatBytes(disk.sizeGiB * 2 ** 30) : '–', ...speeds];
+  return [isSizeKnown ? formatBytes(disk.sizeGiB * GIB) : '–', ...speeds];
 }
 
 /** How the volume's figures were derived. */
@@ -158,7 +159,7 @@ export function volumeReasons(plan: Plan): Item[] {
   if (order.steps === undefined) return [];
   const [present, chosen] = [currentVolume(plan), recommendedDisk(plan)];
   const { savedS, title = 'the volume' } = chosen ?? present ?? {};
-  const isLarger = chosen !== undefined && present === undefined && chosen.sizeGiB * 2 ** 30 > diskSizeBytes;
+  const isLarger = chosen !== undefined && present === undefined && chosen.sizeGiB * GIB > diskSizeBytes;
   const size = [
     `The minimum holds a full ${formatBytes(order.sizing.quotaBytes)} quota, a second copy during defragmentation, and ${formatBytes(order.sizing.walBytes)} of WAL.`,
     isLarger && 'The volume to order is larger than that, because its performance scales with its size.',

@@ -1,0 +1,5 @@
+/** The number of bytes in each binary unit. */
+
+export const KIB = 2 ** 10;
+export const MIB = 2 ** 20;
+export const GIB = 2 ** 30;
