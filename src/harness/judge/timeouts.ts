@@ -139,49 +139,72 @@ function isLoopback(address: string): boolean {
   return /^(127\.|localhost:|\[::1\]|\[::ffff:127\.)/i.test(address);
 }
 
-function adviseTimeouts(context: TimeoutInput): TimeoutAdvice[] {
-  const { current, settings, rtt, unknown, disk, longest, silences } = context;
-  const { heartbeatIntervalMs = null, electionTimeoutMs = null } = current;
-  const facts = { settings, rttMs: rtt?.measured, syncMs: longest.measured, silences };
-  const heartbeat = { id: 'heartbeat-interval', need: heartbeatNeed(rtt?.measured, settings) } as const;
-  const need = electionNeed(heartbeat.need.needed, facts);
-  const id = need.id === 'stall' && longest.id === 'probed-pause' ? 'pause' : need.id;
-  const minMs = longest.id === 'members-longest' ? 0 : undefined;
-  const election = {
-    id: 'election-timeout',
-    need: { ...need, id, ...(id === 'stall' && definedOf({ minMs })) },
-  } as const;
-  const electionFor = (syncMs: number): number => plannedTimeouts(0, syncMs, settings).electionMs;
-  const isRaisedByDisk = electionFor(longest.measured) > electionFor(0);
-  const faults: TimeoutEvidence[] = isRaisedByDisk || longest.measured > MAX_SILENCE_MS ? [longest] : [];
+function adviseTimeouts(input: TimeoutInput): TimeoutAdvice[] {
+  const { settings, rtt, longest, silences } = input;
+  const heartbeat = heartbeatNeed(rtt?.measured, settings);
+  const election = electionNeed(heartbeat.needed, { settings, rttMs: rtt?.measured, syncMs: longest.measured, silences });
+  const id = election.id === 'stall' && longest.id === 'probed-pause' ? 'pause' : election.id;
+  const bound = id === 'stall' && longest.id === 'members-longest' && { minMs: 0 };
+  const values = rtt === undefined ? valuesByTopology(input) : valuesForRtt(input, rtt);
+  return [
+    { id: 'heartbeat-interval', need: heartbeat, ...values.heartbeat },
+    { id: 'election-timeout', need: { ...election, id, ...bound }, ...values.election },
+  ];
+}
+
+type AdvisedValues = Record<'heartbeat' | 'election', Omit<TimeoutAdvice, 'id' | 'need'>>;
+
+function valuesForRtt(input: TimeoutInput, rtt: NonNullable<TimeoutInput['rtt']>): AdvisedValues {
+  const { current, settings, longest, silences } = input;
+  const { heartbeatMs, electionMs } = plannedTimeouts(rtt.measured, longest.measured, settings, silences);
+  const because = [...listFaults(input), rtt];
+  return {
+    heartbeat: { ...compareValues(current.heartbeatIntervalMs ?? null, heartbeatMs), because },
+    election: {
+      ...compareValues(current.electionTimeoutMs ?? null, electionMs),
+      because: [...because, { id: 'heartbeat', measured: heartbeatMs }],
+    },
+  };
+}
+
+/** Without the RTT, only the minimum that stalls and silences require is known. */
+function valuesByTopology(input: TimeoutInput): AdvisedValues {
+  const { current, settings, unknown, longest, silences } = input;
+  const byTopology = TOPOLOGIES.map((distance) => {
+    const facts = { settings, rttMs: DEFAULT_THRESHOLDS[distance].value, syncMs: longest.measured, silences };
+    const heartbeatMs = Math.max(recommendHeartbeat(facts.rttMs, {}), current.heartbeatIntervalMs ?? 0);
+    return { distance, heartbeatMs, electionMs: recommendElection(heartbeatMs, facts) };
+  });
+  const cases = (key: keyof Timeouts): NonNullable<TimeoutAdvice['cases']> =>
+    byTopology.map((topology) => ({ distance: topology.distance, recommended: topology[key] }));
+  const faults = listFaults(input);
+  const isRaised = isRaisedByDisk(input) || longestSilenceMs(silences) !== undefined;
+  return {
+    heartbeat: {
+      ...compareValues(current.heartbeatIntervalMs ?? null, null),
+      because: [unknown, ...faults],
+      cases: cases('heartbeatMs'),
+    },
+    election: {
+      ...compareValues(current.electionTimeoutMs ?? null, isRaised ? byTopology[0]!.electionMs : null),
+      because: isRaised ? faults : [unknown, ...faults],
+      cases: cases('electionMs'),
+    },
+  };
+}
+
+function listFaults(input: TimeoutInput): TimeoutEvidence[] {
+  const { disk, longest, silences } = input;
+  const faults: TimeoutEvidence[] = isRaisedByDisk(input) || longest.measured > MAX_SILENCE_MS ? [longest] : [];
   if (disk !== undefined && disk.band !== 'healthy' && !disk.isUndecided) faults.push(disk.evidence);
   // Longer timeouts hide a slow disk, so this comes before any advice to raise them.
   if (faults.some((fault) => fault.id !== 'probed-pause')) faults.push({ id: 'fix-disk' });
   const silentMs = longestSilenceMs(silences);
-  if (silentMs !== undefined) faults.push({ id: 'election', measured: silentMs });
-  if (rtt !== undefined) {
-    const { heartbeatMs, electionMs } = plannedTimeouts(rtt.measured, longest.measured, settings, silences);
-    const because: TimeoutEvidence[] = [...faults, rtt, { id: 'heartbeat', measured: heartbeatMs }];
-    return [
-      { ...heartbeat, ...compareValues(heartbeatIntervalMs, heartbeatMs), because: [...faults, rtt] },
-      { ...election, ...compareValues(electionTimeoutMs, electionMs), because },
-    ];
-  }
-  const byTopology = TOPOLOGIES.map((distance) => {
-    const rttMs = DEFAULT_THRESHOLDS[distance].value;
-    const heartbeatMs = Math.max(recommendHeartbeat(rttMs, {}), heartbeatIntervalMs ?? 0);
-    return { distance, heartbeatMs, electionMs: recommendElection(heartbeatMs, { ...facts, rttMs }) };
-  });
-  const cases = (key: keyof Timeouts): NonNullable<TimeoutAdvice['cases']> =>
-    byTopology.map((topology) => ({ distance: topology.distance, recommended: topology[key] }));
-  // The minimum that the silences require is known even without the RTT.
-  const isRaised = isRaisedByDisk || silentMs !== undefined;
-  const [minElectionMs, because] = isRaised ? [byTopology[0]!.electionMs, faults] : [null, [unknown, ...faults]];
-  const open = { ...compareValues(heartbeatIntervalMs, null), because: [unknown, ...faults] };
-  return [
-    { ...heartbeat, ...open, cases: cases('heartbeatMs') },
-    { ...election, ...compareValues(electionTimeoutMs, minElectionMs), because, cases: cases('electionMs') },
-  ];
+  return silentMs === undefined ? faults : [...faults, { id: 'election', measured: silentMs }];
+}
+
+function isRaisedByDisk({ longest, settings }: TimeoutInput): boolean {
+  return plannedTimeouts(0, longest.measured, settings).electionMs > plannedTimeouts(0, 0, settings).electionMs;
 }
 
 /** Computes the timeouts for a measured or planned RTT, the longest fsync, and the silences that caused elections. */

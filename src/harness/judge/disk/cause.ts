@@ -86,29 +86,44 @@ function findSlowTrait(
   missedMs: number,
   activity: DiskActivity | undefined,
 ): DiskCause | undefined {
-  const { traits, load, deviceUse, budgetMs } = probe;
-  const { busySyncMs, idleSyncMs, iops = Infinity } = traits;
-  const [busyMs, idleMs] = [busySyncMs.p50 ?? 0, idleSyncMs.p50 ?? 0];
-  // Each lease revocation has its own commit. They queue up without bound if one takes longer than the gap between two.
-  const gapMs = check.id === 'write-wait' ? 1000 / (load.peakRevocationsPerS ?? 0) : Infinity;
-  const isBacklogged = (probe.backendCommitMs?.p50 ?? 0) >= dominantShare.value * gapMs;
-  const explains = (ms: number): boolean => ms >= (isBacklogged ? gapMs : missedMs) * dominantShare.value;
-  const [syncMs, targetMs] = [Math.min(busyMs, idleMs), slowIdleSync.value * Math.min(budgetMs, gapMs)];
+  const { traits, deviceUse } = probe;
+  const { minCauseMs, targetMs } = causeThresholds(probe, check, missedMs);
+  const syncMs = Math.min(traits.busySyncMs.p50 ?? 0, traits.idleSyncMs.p50 ?? 0);
   const slowSync = { id: 'slow-sync', measured: syncMs, targetMs, remedy: 'faster-syncs' } as const;
-  // Subtract the time that low IOPS alone add to a small fsync.
-  if (explains(syncMs - (1000 * Math.max(DEVICE_WRITES_PER_SYNC, deviceUse?.writesPerSync ?? 0)) / iops))
-    return slowSync;
-  // A sleeping disk delays every fsync after a rest. An idle vCPU that wakes up late delays only some.
-  // Keeping a disk awake helps only if it is then fast enough.
-  if (!explains(busyMs) && explains(Math.min(idleMs - busyMs, (idleSyncMs.min ?? 0) - (busySyncMs.min ?? 0))))
-    return { id: 'wakes-up', measured: idleMs - busyMs, remedy: 'no-power-saving' };
+  // Low IOPS alone add this much to a small fsync.
+  const iopsMs = (1000 * Math.max(DEVICE_WRITES_PER_SYNC, deviceUse?.writesPerSync ?? 0)) / (traits.iops ?? Infinity);
+  if (syncMs - iopsMs >= minCauseMs) return slowSync;
+
+  const wakeUp = findWakeUp(traits, minCauseMs);
+  if (wakeUp) return wakeUp;
 
   const limit = findBindingLimit(probe);
   const isSlow = syncMs >= targetMs;
   // On a disk that is slow but not throttled, the commit's time is part of that slowness.
-  const isOnlySlow = isSlow && limit.cgroup === undefined && !isThrottled(traits);
-  if (!explains(limit.commitMs + (isOnlySlow ? syncMs : 0))) return undefined;
-  return (isOnlySlow ? undefined : limitCause(probe, limit, check, activity)) ?? (isSlow ? slowSync : undefined);
+  if (isSlow && limit.cgroup === undefined && !isThrottled(traits))
+    return limit.commitMs + syncMs >= minCauseMs ? slowSync : undefined;
+  if (limit.commitMs < minCauseMs) return undefined;
+  return limitCause(probe, limit, check, activity) ?? (isSlow ? slowSync : undefined);
+}
+
+/** The delay that a characteristic must add to explain a miss, and the fsync latency that a sufficient disk would have. */
+function causeThresholds({ load, backendCommitMs, budgetMs }: Characterized, { id }: MissedCheck, missedMs: number): { minCauseMs: number; targetMs: number } {
+  // Each lease revocation has its own commit. They queue up without bound if one takes longer than the gap between two.
+  const gapMs = id === 'write-wait' ? 1000 / (load.peakRevocationsPerS ?? 0) : Infinity;
+  const isBacklogged = (backendCommitMs?.p50 ?? 0) >= dominantShare.value * gapMs;
+  return {
+    minCauseMs: dominantShare.value * (isBacklogged ? gapMs : missedMs),
+    targetMs: slowIdleSync.value * Math.min(budgetMs, gapMs),
+  };
+}
+
+/** A sleeping disk delays every fsync after a rest. An idle vCPU that wakes up late delays only some. */
+function findWakeUp({ busySyncMs, idleSyncMs }: Traits, minCauseMs: number): DiskCause | undefined {
+  const addedMs = (key: 'p50' | 'min'): number => (idleSyncMs[key] ?? 0) - (busySyncMs[key] ?? 0);
+  const isFastWhenAwake = (busySyncMs.p50 ?? 0) < minCauseMs;
+  return isFastWhenAwake && Math.min(addedMs('p50'), addedMs('min')) >= minCauseMs
+    ? { id: 'wakes-up', measured: addedMs('p50'), remedy: 'no-power-saving' }
+    : undefined;
 }
 
 interface BindingLimit extends Pick<LimitFigures, 'cgroup'> {

@@ -35,36 +35,65 @@ interface TimingCheck {
  * the host can have added, and passes if it is within the limit without the calls that the host is known to have delayed.
  */
 export function judgeWithoutHost(measured: RuleResult, window: Window, check: TimingCheck): RuleResult {
-  const { timing, limitMs, onlyWarns, judge } = check;
-  const [all, split] = [window[timing], window.hostSplit];
-  const [net, quiet, kept] = [split?.net[timing], split?.quiet[timing], split?.representative?.[timing]];
-  if (!all?.count || split === undefined || net === undefined) return measured;
-  const inDoubt = { ...measured, verdict: 'inconclusive', isSure: false, doubt: 'host-delays' } as const;
-  const isOverLimit = (slow: number): boolean => slow > ALLOWED_SLOW_SHARE * all.count;
+  const calls = splitCalls(window, check.timing);
+  if (calls === undefined) return measured;
+  if (measured.verdict === 'pass') return confirmPass(measured, calls, check);
+  if (isSlowWithoutHost(measured, calls, check)) return measured;
+  if (!mayExcludeCalls(calls, check)) return measured.verdict === 'fail' ? inDoubt(measured) : measured;
+  return passWithoutHost(measured, calls, check) ?? inDoubt(measured);
+}
 
-  if (measured.verdict === 'pass') {
-    // Few calls are made while the host is frozen, so a slow period can be missing from the p99.
-    if (kept && isOverLimit(slowCount(kept, limitMs)[0])) return inDoubt;
-    if (!measured.isTarget || !measured.isWarning) return measured;
-    return { ...measured, isWarning: judge(net).isWarning && quiet && judge(quiet).isWarning };
-  }
+/** The calls of one timing. `net` has them all, minus the host's delays. */
+interface Calls extends Record<'all' | 'net', Latency>, Record<'quiet' | 'representative', Latency | undefined> {
+  readonly host: HostSplit;
+  readonly byIo: CausedByIo;
+}
 
-  const byIo = shareCausedByIo(split.delayOnsets?.[timing]);
-  const ownSlowCount = (latency: Latency): number => countUnexplained(latency, limitMs, split.unseenMs);
-  const [quietSlow, quietCount] = quiet ? [ownSlowCount(quiet), quiet.count] : [0, 0];
-  const whenQuiet = judgeCount([quietSlow, quietSlow], quietCount, undefined, measured.sampleWeight);
-  const blockingCalls = byIo.surely >= dominantShare.value ? byIo.surely * ownSlowCount(all) : 0;
-  if (whenQuiet.verdict === 'fail' || isOverLimit(Math.max(ownSlowCount(net), blockingCalls))) return measured;
+function splitCalls(window: Window, timing: Timing): Calls | undefined {
+  const [all, host] = [window[timing], window.hostSplit];
+  const net = host?.net[timing];
+  if (!all?.count || host === undefined || net === undefined) return undefined;
+  const byIo = shareCausedByIo(host.delayOnsets?.[timing]);
+  return { all, net, quiet: host.quiet[timing], representative: host.representative?.[timing], host, byIo };
+}
 
-  // No call is left out if the host was quiet, or if its delays make no difference.
-  const isHostQuiet = (split.lateShare ?? 1) < probeCpuWait.value && quietCount >= (1 - quietHost.value) * net.count;
-  if ((onlyWarns && isHostQuiet) || judge(net).verdict !== 'pass')
-    return measured.verdict === 'fail' ? inDoubt : measured;
-  const alone = kept && judge(kept);
-  if (alone?.verdict !== 'pass') return inDoubt;
+/** Few calls are made while the host is frozen, so a slow period can be missing from the p99. A missed target may be the host's. */
+function confirmPass(measured: RuleResult, { all, net, quiet, representative }: Calls, { limitMs, judge }: TimingCheck): RuleResult {
+  if (representative && slowCount(representative, limitMs)[0] > ALLOWED_SLOW_SHARE * all.count) return inDoubt(measured);
+  if (!measured.isTarget || !measured.isWarning) return measured;
+  return { ...measured, isWarning: judge(net).isWarning && quiet && judge(quiet).isWarning };
+}
+
+/** Step 1: the miss is the disk's if it remains without the host's delays, among the quiet calls, or if the disk causes the delays. */
+function isSlowWithoutHost({ sampleWeight }: RuleResult, { all, net, quiet, host, byIo }: Calls, { limitMs }: TimingCheck): boolean {
+  const ownSlowCount = (latency: Latency): number => countUnexplained(latency, limitMs, host.unseenMs);
+  const allowedCount = ALLOWED_SLOW_SHARE * all.count;
+  const quietSlow = quiet ? ownSlowCount(quiet) : 0;
+  return (
+    ownSlowCount(net) > allowedCount ||
+    judgeCount([quietSlow, quietSlow], quiet?.count ?? 0, undefined, sampleWeight).verdict === 'fail' ||
+    (byIo.surely >= dominantShare.value && byIo.surely * ownSlowCount(all) > allowedCount)
+  );
+}
+
+/** No call is left out if the host was quiet, or if its delays make no difference. */
+function mayExcludeCalls({ net, quiet, host }: Calls, { onlyWarns, judge }: TimingCheck): boolean {
+  const isHostQuiet = (host.lateShare ?? 1) < probeCpuWait.value && (quiet?.count ?? 0) >= (1 - quietHost.value) * net.count;
+  return !(onlyWarns && isHostQuiet) && judge(net).verdict === 'pass';
+}
+
+/** Step 2: the disk passes if its representative calls do, even with the delays that its own I/O likely caused. */
+function passWithoutHost(measured: RuleResult, { net, representative, byIo }: Calls, { judge }: TimingCheck): RuleResult | undefined {
+  if (representative === undefined) return undefined;
+  const alone = judge(representative);
   const slowShare = alone.slowShare! + byIo.likely * (measured.slowShare! - alone.slowShare!);
-  if (slowShare > ALLOWED_SLOW_SHARE) return inDoubt;
-  return { ...alone, quietShare: Math.min(1, kept!.count / net.count), withHost: measured };
+  if (alone.verdict !== 'pass' || slowShare > ALLOWED_SLOW_SHARE) return undefined;
+  return { ...alone, quietShare: Math.min(1, representative.count / net.count), withHost: measured };
+}
+
+/** Step 3: anything else is inconclusive. */
+function inDoubt(measured: RuleResult): RuleResult {
+  return { ...measured, verdict: 'inconclusive', isSure: false, doubt: 'host-delays' };
 }
 
 /** The rule of three: with 95% confidence, an event that was not observed has a mean of at most three. */
