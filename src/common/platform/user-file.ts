@@ -161,13 +161,15 @@ function assertUniqueKeys(document: Document, lines: LineCounter): void {
       const firstLines = new Map<unknown, number>();
       for (const key of items.map((pair) => pair.key).filter(isScalar)) {
         const { line, col } = lines.linePos(key.range?.[0] ?? 0);
-        const first = firstLines.get(key.value);
+        // Each merge key is a symbol of its own.
+        const name = typeof key.value === 'symbol' ? key.source : key.value;
+        const first = firstLines.get(name);
         if (first !== undefined) {
           throw new Error(
             `the key ${JSON.stringify(key.source)} at line ${line}, column ${col} is already set at line ${first}: merge the two entries, or remove one`,
           );
         }
-        firstLines.set(key.value, line);
+        firstLines.set(name, line);
       }
     },
   });

@@ -2,7 +2,7 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { admit } from '../cluster/admission.ts';
-import type { ConfiguredSpec, LoadedSpec } from '../cluster/config-file.ts';
+import type { ConfiguredSpec } from '../cluster/config-file.ts';
 import { parseMemberSettings, type StartedSpec } from '../cluster/index.ts';
 import { ORDER } from '../host/config/argument-lists.ts';
 import type { Detail } from '../host/config/config.ts';
@@ -59,11 +59,6 @@ export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredS
     ...list('harmless'),
     ...list('outOfScope'),
   ];
-}
-
-/** Any of etcd's own settings can be what a broken baseline got wrong, so only the rest of the file is compared. */
-export function listDifferencesBesideRepair(baseline: LoadedSpec, { spec, file }: LoadedSpec): Difference[] {
-  return listDifferences({ spec, details: baseline.file?.details ?? [] }, { spec, details: file?.details ?? [] });
 }
 
 function classify({ name, before, after }: Change): Kind {
@@ -125,7 +120,7 @@ function groupByField(changes: readonly Change[], ...sides: (readonly Detail[])[
   );
   const hidden = (details: readonly Detail[]): Detail[] => details.map((detail) => ({ ...detail, isPublic: false }));
   return [...groups].flatMap(([name, group]): Change | Change[] =>
-    group.length > MAX_LISTED_VALUES
+    new Set(group.map((change) => firstDetail(change).list ?? change.name)).size > MAX_LISTED_VALUES
       ? { name, before: hidden(group[0]!.before), after: hidden(group[0]!.after) }
       : group.map((change) => ({
           ...change,

@@ -10,22 +10,25 @@ const OPTIONAL = [
   // Labels, descriptions and the records of Kubernetes.
   METADATA.replace(/\S+/g, '*.metadata.$&'),
   'Pod.status StatefulSet.status Deployment.status StatefulSet.spec.selector Deployment.spec.selector Service[*].spec.selector',
-  'Unit.Description Unit.Documentation SyslogIdentifier node-label machine.nodeLabels machine.nodeAnnotations',
+  'Unit.Description Unit.Documentation SyslogIdentifier node-label machine.nodeLabels machine.nodeAnnotations KubeNodeConfig.labels',
   // Health probes.
   'container.livenessProbe container.readinessProbe container.startupProbe ETCDCTL_*',
   // Names and addresses. The number of members and the use of TLS are compared separately.
   'name initial-cluster initial-cluster-state initial-cluster-token initial-advertise-peer-urls advertise-client-urls',
   'listen-client-urls listen-peer-urls listen-metrics-urls container.ports etcd-expose-metrics',
   'clusterName controlPlaneEndpoint InitConfiguration.localAPIEndpoint InitConfiguration.nodeRegistration.name',
+  'JoinConfiguration.nodeRegistration.name JoinConfiguration.controlPlane.localAPIEndpoint KubeClusterConfig.clusterName',
   'node-name node-ip node-external-ip advertise-address write-kubeconfig*',
   'cluster.clusterName cluster.controlPlane.endpoint machine.network.hostname HostnameConfig',
+  'machine.network.nameservers machine.time.servers',
   // Where images come from.
   'image.registry imageRepository etcd.local.imageRepository system-default-registry private-registry machine.registries',
-  '*.imagePullPolicy *.spec.imagePullSecrets',
+  '*.imagePullPolicy *.spec.imagePullSecrets RegistryMirrorConfig RegistryAuthConfig',
   // Privileges that etcd does not use, and the history of a rollout.
-  '*.securityContext.allowPrivilegeEscalation *.spec.revisionHistoryLimit',
+  '*.securityContext.allowPrivilegeEscalation *.spec.revisionHistoryLimit *.terminationMessagePolicy',
   // Where backups are uploaded, and how many are kept. Their schedule, compression and directory affect the disk.
   'etcd-s3-bucket etcd-s3-folder etcd-s3-region etcd-s3-endpoint* etcd-s3-retention etcd-snapshot-retention etcd-snapshot-name',
+  'etcd-s3-timeout etcd-s3-skip-ssl-verify etcd-s3-config-secret',
   // The names in certificates, and tokens.
   'etcd.local.serverCertSANs etcd.local.peerCertSANs apiServer.certSANs tls-san machine.certSANs cluster.apiServer.certSANs',
   'token token-file agent-token agent-token-file machine.token cluster.token InitConfiguration.bootstrapTokens',

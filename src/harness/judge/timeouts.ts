@@ -1,5 +1,4 @@
 /** Recommends the heartbeat interval and election timeout from the peer RTT and the times for which the leader was silent. */
-import { definedOf } from '../../common/base/defined.ts';
 import { isMeasured, type PeerRtt, type Probe, type Settings } from '../results/run/index.ts';
 import {
   currentSettings,

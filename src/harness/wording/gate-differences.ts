@@ -22,8 +22,11 @@ export function repairedBaselineText(message: string): string {
   return `Nothing was measured, because the baseline's configuration is broken: ${message}`;
 }
 
+export const UNREADABLE_BASELINE_TEXT =
+  'Warning: the baseline cannot be read, so no change was compared. Review the whole file.';
+
 export const IMPLIED_VERSION_TEXT =
-  "kubernetesVersion selects etcd's version unless etcd.local.imageTag is set. To test an etcd upgrade, gate the two releases with --rules upgrade.";
+  "A Kubernetes upgrade can change the flags that kubeadm gives etcd, and without etcd.local.imageTag also etcd's version. To test an etcd upgrade, gate the two releases with --rules upgrade.";
 
 export const BOTH_REFUSED_TEXT =
   "etcd does not start with the baseline's configuration either. Check that the gate uses your etcd version.";

@@ -148,8 +148,11 @@ const STEP_MESSAGES: Wording<NextStep, string> = {
   quieter: ({ metrics }) => `Use a quieter host, or set a wider margin for ${ruleKeys(metrics)} in --rules`,
   'more-time': ({ minutes }) => `A verdict needs more time. Rerun with --time-budget ${minutes}m`,
   narrower: ({ command, profiles, leftOut }) =>
-    `To stay within the time budget, test less. This command leaves out ${leftOut.join(', ')}: ${withOptions(command, { '--profile': false })} ${profiles.map((name) => `--profile ${shellWord(name)}`).join(' ')}`,
+    `To stay within the time budget, test less. This command leaves out ${leftOut.join(', ')}: ${withOptions(command, { '--profile': false, ...(WRITES_FILE.test(command) && { '--force': true }) })} ${profiles.map((name) => `--profile ${shellWord(name)}`).join(' ')}`,
 };
+
+/** The first gate has already written these files. */
+const WRITES_FILE = / --(report|junit)\b/;
 
 const MAX_KEYS = 4;
 

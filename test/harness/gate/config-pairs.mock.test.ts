@@ -51,10 +51,12 @@ it.each(REFUSED)('fails %s with the bundled server', async (name, exitCode, mess
 
 it.each([
   ['--max-walls=3', '--max-wals=3', 0, /Like a new file.*did you mean max-wals/],
-  ['max-wals: [3', 'max-wals: 3', 0, /Like a new file.*not valid YAML/],
-  ['max-wals: "3"', 'max-wals: 3\nquota-backend-bytes: 1000000', 0, /not measured: .*quota is lowered/],
+  ['max-wals: [3', 'max-wals: 3', 0, /Like a new file.*not valid YAML.*no change was compared/],
+  ['max-wals: "3"', 'max-wals: 3\nquota-backend-bytes: 1000000', 3, /quota is lowered.*Not tested: quota/],
   ['cluster: { etcd: { extraArgs: { max-walls: 3 } } }', 'machine: { sysctls: { a: 1 } }', 3, /Not tested: machine/],
   ['cluster: { etcd: {} }', 'cluster: { etcd: { extraArgs: { max-wals: 3 } } }', 2, /measures .*max-wals=3/],
+  ['--max-walls=3 --data-dir=/ssd', '--max-wals=3 --data-dir=/nfs', 3, /Not tested: data-dir\./],
+  ['--listen-metrics-urls=http://0.0.0.0:2379', '--listen-metrics-urls=http://0.0.0.0:2381', 0, /Like a new file/],
   ['--max-walls=3', '--max-walls=4', 2, /did you mean max-wals/],
   ['--max-walls=3', 'max-wals: "3"', 99, /must not be quoted/],
   ['max-walls: 3', 'max-wals: 3', 2, /measures .*max-wals=3/],

@@ -138,6 +138,31 @@ it.each([
   expect(compare(K3S, `${K3S}kubelet-arg: kube-reserved=${value}`)[0].candidate).toBe(shown);
 });
 
+it.each([
+  [`${K3S}kube-apiserver-arg: ["watch-cache-sizes+=pods#VALUE"]`, true],
+  [`${K3S}kube-apiserver-arg: [feature-gates+=AllBeta=VALUE]`, true],
+  [`${K3S}kube-apiserver-arg: [event_ttl=VALUEh]`, true],
+  [`${K3S}kube-apiserver-arg: [event-ttl=VALUEh, { a: b }]`, true],
+  [`${K3S}kube-apiserver-arg: [--oidc-client-secret, s3cretVALUE]`, false],
+  [`${KUBEADM}apiServer: { extraArgs: [event-ttl=VALUEh] }`, true],
+  [
+    `${KUBEADM}apiServer:\n  extraArgs: { encryption-provider-config: /a/b }\n  extraVolumes: [{ name: a, mountPath: /a, hostPath: /VALUE }]`,
+    true,
+  ],
+  [`${POD}---\nkind: Service\nmetadata: { name: a, namespace: nVALUE }\nspec: { ports: [{ port: 2380 }] }`, true],
+  [`${POD}---\nkind: Secret\nmetadata: { name: sysctls }\nstringData: { pin: "4821VALUE" }`, true],
+  [`${TALOS}cluster: { inlineManifests: [{ name: a, contents: "cilium:VALUE\\ncommon-etcd-client.key" }] }`, false],
+  [`${TALOS}cluster: { inlineManifests: [{ name: a, contents: "every: VALUE\\netcdctl defrag" }] }`, true],
+])('blocks an edit of %j: %s', (text, isBlocked) => {
+  const differences = compare(text.replace('VALUE', '1'), text.replace('VALUE', '2'));
+  expect([differences.length, blocking(differences).length]).toEqual([1, Number(isBlocked)]);
+  expect(JSON.stringify(differences)).not.toMatch(/s3cret|4821/);
+});
+
+it('refuses two merge keys in one mapping', () => {
+  expect(() => parseDocuments('a: { <<: { b: 1 }, <<: { b: 2 } }')).toThrow('line 1');
+});
+
 describe('an accepted difference', () => {
   const differences = compare(
     K3S,

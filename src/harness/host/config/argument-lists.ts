@@ -5,8 +5,10 @@ import { asList, type Entry } from './config.ts';
 export const ORDER = '[order]';
 
 const RANCHER_LIST = /^[a-z-]+-(arg|extra-env)\+?$|^control-plane-resource-(requests|limits)\+?$/;
-const FEATURE_GATES = /feature-gates(\]|\]\.value)?$/;
-const FLAG = /^(?:--)?([\w.-]{1,100})(?:[= ](.*))?$/s;
+const FEATURE_GATES = /feature-gates[+-]?(\]|\]\.value)?$/;
+/** k3s also has `+=` and `-=`. A word without dashes or a value can be a secret. */
+const FLAG = /^(?:--|(?=[\w.+-]+=[^=]))([\w.-]{1,100}\+?)(?:[= ](.*))?$/s;
+const KERNEL_FLAG = /^([\w.-]{1,100})(?:=(.*))?$/s;
 /** In a container's command, any other word can be a secret value. */
 const DASHED_FLAG = /^--([\w.-]{1,100})=(.*)$/s;
 
@@ -22,5 +24,5 @@ export function splitArguments(value: unknown, name: string): Entry[] | undefine
   if (FEATURE_GATES.test(name)) return split(items.join().split(','), /^(\w{1,100})\s*=\s*(.*)$/s);
   if (RANCHER_LIST.test(name)) return split(items, FLAG);
   if (!/\.(command|args|extraKernelArgs)$/.test(name)) return undefined;
-  return [...split(items, name.endsWith('KernelArgs') ? FLAG : DASHED_FLAG), [name + ORDER, JSON.stringify(value)]];
+  return [...split(items, name.endsWith('KernelArgs') ? KERNEL_FLAG : DASHED_FLAG), [name + ORDER, JSON.stringify(value)]];
 }

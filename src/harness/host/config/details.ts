@@ -8,10 +8,11 @@ const MAX_NAME_CHARS = 253;
 const ORDERED_LIST = /(commands?|args?|patches|partitions|options)\+?$/i;
 /** These values cannot be secrets. */
 const PUBLIC =
-  /^(resources\.(requests|limits)\.[\w-]+|kubernetesVersion|cluster-init)$|\.spec\.(replicas|storageClassName)$|[.[](etcd-compaction-interval|event-ttl|watch-cache)(\]|\]\.value)?$/;
+  /^(resources\.(requests|limits)\.[\w-]+|kubernetesVersion|cluster-init|etcd-snapshot-schedule-cron)$|\.spec\.(replicas|storageClassName)$|[.[](etcd-compaction-interval|event-ttl|watch-cache)(\]|\]\.value)?$/;
 
 /** Neither can sizes, counts, durations and switches in these fields. An acceptance can only be limited to a value that is shown. */
-const NUMERIC_FIELD = /reserved|eviction|resources?[.-](requests|limits)|cache-size|feature-?gates|sysctls/i;
+const NUMERIC_FIELD =
+  /^(?!Secret\b|ConfigMap\b).*\b((kube|system)-?reserved|eviction-?(hard|soft)|resources?[.-](requests|limits)|watch-cache-sizes?|feature-?gates|sysctls)\b/i;
 const NUMERIC_VALUE = /^(([\w./-]{1,40}[=<#])?([\d.]{1,12}(%|[a-z]i?)?|true|false)(,|$))+$/i;
 
 /** Names each value by its path, such as `Pod.spec.volumes[data].hostPath.path`. */

@@ -6,10 +6,10 @@ import { namePattern } from './details.ts';
 const COMPONENT = /etcd|^\.resources\b/i;
 /** Source: kube-apiserver's "Etcd flags", --event-ttl, and the feature gates of its storage layer and watch cache. */
 const API_SERVER =
-  /etcd|^\.resources\b|storage|compact|encryption|kms|event-ttl|lease-reuse|delete-collection|garbage-collector|watch-?(cache|list)|FromCache|Cache(Watch|Inconsistency)|List(Chunking|Cost)|WatchObjectDecode/i;
+  /etcd|^\.resources\b|storage|compact|encryption|kms|event-ttl|lease-reuse|delete-collection|garbage-collector|watch-?(cache|list)|FromCache|Cache(Watch|Inconsistency)|List(Chunking|Cost)|WatchObjectDecode|All(Alpha|Beta)|emulated-version/i;
 /** Source: the kubelet's flags and KubeletConfiguration. It divides the host's CPU and memory, and can run etcd as a static pod. */
 const KUBELET =
-  /etcd|reserved|allocatable|eviction-?(hard|soft)|cpu|memory|swap|topology-?manager|cgroup(?!-?driver)|staticPod|ManifestsDirectory|pod-manifest|root-dir|[.[]config(-dir)?(\]|$)/i;
+  /etcd|reserved|allocatable|eviction-?(hard|soft)|cpu|memory|swap|topology-?manager|cgroup(?!-?driver)|staticPod|ManifestsDirectory|pod-manifest|manifest-url|root-dir|[.[]config(-dir)?(\]|$)/i;
 const ADD_ON = /etcd/i;
 
 /** Sections without an exception may name etcd, as its Service does. */
@@ -32,7 +32,7 @@ const OTHER_PROGRAMS = {
     ],
     [
       `cluster.network cluster.inlineManifests cluster.extraManifests cluster.extraManifestHeaders cluster.externalCloudProvider
-      cluster.adminKubeconfig cluster.aggregatorCA cluster.serviceAccount machine.features.kubePrism machine.features.hostDNS
+      cluster.discovery machine.logging cluster.adminKubeconfig cluster.aggregatorCA cluster.serviceAccount machine.features.kubePrism machine.features.hostDNS
       machine.features.kubernetesTalosAPIAccess KubeNetworkConfig KubeFlannel*Config KubeInlineManifestConfig
       KubeExternalManifestConfig KubePrismConfig KubeTalosAPIAccessConfig KubeCredentialProviderConfig
       KubeAdmissionControlConfig KubeAuditPolicyConfig KubeAuthenticationConfig KubeAuthorizerConfig`,
@@ -47,11 +47,12 @@ const OTHER_PROGRAMS = {
       KubeSchedulerConfiguration`,
       COMPONENT,
     ],
-    ['networking InitConfiguration.skipPhases', ADD_ON],
+    [`networking ${nodeFields('skipPhases')}`, ADD_ON],
     // kubeadm itself. Its binary selects etcd's version, and its schema does not.
     [
       `apiVersion.schema certificateValidityPeriod caCertificateValidityPeriod InitConfiguration.certificateKey
-      JoinConfiguration.discovery ${nodeFields('apiVersion timeouts nodeRegistration.ignorePreflightErrors')}`,
+      JoinConfiguration.discovery JoinConfiguration.controlPlane.certificateKey
+      ${nodeFields('apiVersion timeouts nodeRegistration.ignorePreflightErrors')}`,
     ],
   ],
   rancher: [
@@ -63,7 +64,8 @@ const OTHER_PROGRAMS = {
       kube-controller-arg kube-cloud-controller-arg kube-cloud-controller-manager-arg cloud-provider-name cloud-provider-config
       cni flannel-* cluster-cidr service-cidr service-node-port-range cluster-dns cluster-domain resolv-conf egress-selector-mode
       ingress-controller enable-servicelb servicelb-namespace helm-job-image default-local-storage-path embedded-registry
-      supervisor-metrics audit-policy-file pod-security-admission-config-file`,
+      supervisor-metrics audit-policy-file pod-security-admission-config-file https-listen-port tls-san-security pause-image
+      image-credential-provider-* disable-default-registry-endpoint disable-controller-manager enable-pprof`,
       ADD_ON,
     ],
   ],
@@ -79,16 +81,37 @@ export type Format = keyof typeof OTHER_PROGRAMS;
 
 /** As in a mount of etcd's directory, or an add-on that defragments it. */
 const ETCD_VALUE = /etcd|encryption-?(config|provider)/i;
+/** A whole manifest can mention another etcd, as Cilium's does. */
+const ETCD_IN_MANIFEST = /\/etcd\b|etcd(ctl|utl)|etcd[\s:_-](defrag|snapshot|backup)|:2379|encryption-?(config|provider)/i;
+/** The flags of these lists are in the value, because they could not be split. */
+const UNSPLIT_FLAGS = /(-arg\+?|extraArgs|\[other arguments\])$/i;
 
 export function markOutOfScope(details: readonly Detail[], format: Format): Detail[] {
   const rows = OTHER_PROGRAMS[format].map(([names, exception]: Row) => ({ section: namePattern([names]), exception }));
-  // The members of a StatefulSet find each other through this Service, whatever ports it lists.
-  const peerService = `Service[${details.find(({ name }) => name === 'StatefulSet.spec.serviceName')?.value}].spec.`;
+  const required = [...listPeerServices(details), ...listEtcdVolumes(details)];
   const isOutOfScope = ({ name, value }: Detail): boolean => {
     const row = rows.find(({ section }) => section.test(name));
     if (row === undefined) return false;
-    if (row.exception === undefined) return !name.startsWith(peerService) || name.startsWith(`${peerService}ports`);
-    return !row.exception.test(name.replace(row.section, '')) && !ETCD_VALUE.test(value);
+    if (required.some((field) => name.startsWith(field) && !/^(spec\.ports|metadata\.annotations)/.test(name.slice(field.length)))) return false;
+    // Kubernetes reads an underscore in a flag as a dash.
+    const entry = (name.replace(row.section, '') + (UNSPLIT_FLAGS.test(name) ? value : '')).replaceAll('_', '-');
+    const mention = /manifest/i.test(name) && value.includes('\n') ? ETCD_IN_MANIFEST : ETCD_VALUE;
+    return row.exception === undefined || !(row.exception.test(entry) || mention.test(value));
   };
   return details.map((detail) => (isOutOfScope(detail) ? { ...detail, isOutOfScope: true } : detail));
+}
+
+/** Members find each other through a StatefulSet's own Service, whatever ports it lists, or through a Service on the peer port. */
+function listPeerServices(details: readonly Detail[]): string[] {
+  const own = details.find(({ name }) => name === 'StatefulSet.spec.serviceName');
+  if (own) return [`Service[${own.value}].`];
+  return details.flatMap(({ name, value }) => (value.includes('2380') && /^Service\[[^\]]*\]\./.exec(name)?.[0]) || []);
+}
+
+/** The API server's volumes that hold its encryption configuration or its etcd certificates. */
+function listEtcdVolumes(details: readonly Detail[]): string[] {
+  const paths = details.filter(({ name }) => /encryption-provider-config|etcd-(ca|cert|key)file/.test(name));
+  return details
+    .filter(({ name, value }) => name.endsWith('].mountPath') && paths.some((path) => path.value.startsWith(value)))
+    .map(({ name }) => name.replace(/mountPath$/, ''));
 }

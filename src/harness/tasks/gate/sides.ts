@@ -13,12 +13,13 @@ import {
 import { checkTarget, type StartedSpec, type TargetSpec } from '../../cluster/index.ts';
 import { trialSettings } from '../../cluster/trial-settings.ts';
 import { type Trial, tryConfigFile } from '../../cluster/trial-start.ts';
-import { listDifferences, listDifferencesBesideRepair } from '../../gate/differences.ts';
+import { listDifferences } from '../../gate/differences.ts';
+import { splitRepair } from '../../gate/repair.ts';
 import { FROM_IMAGE } from '../../gate/side.ts';
 import { BrokenFileError } from '../../host/config/config.ts';
 import { parseImage } from '../../host/config/read-file.ts';
 import type { Difference, Side } from '../../results/gate.ts';
-import { BUNDLED_SYNTAX_TEXT, differencesText, notStartedText } from '../../wording/gate-differences.ts';
+import { BUNDLED_SYNTAX_TEXT, differencesText, notStartedText, UNREADABLE_BASELINE_TEXT } from '../../wording/gate-differences.ts';
 import { CandidateError } from './candidate-error.ts';
 import type { TaskContext } from '../context.ts';
 import { releaseVersion, resolveEtcd } from '../targets/released-etcd.ts';
@@ -118,8 +119,7 @@ export async function compareSides(
   if (baseline.unavailable) throw baseline.unavailable;
   if (candidate.unavailable) blameCandidate(candidate.unavailable);
   if (!isStarted(baseline) || !isStarted(candidate) || candidate.refusal) return { refusals, notes: [] };
-  if (baseline.refusal)
-    return { refusals, ...(baseline.file && candidate.isEdit ? compareRepair(baseline, candidate) : { notes: [] }) };
+  if (baseline.refusal) return { refusals, ...(candidate.isEdit ? compareRepair(baseline, candidate, baseline.refusal) : { notes: [] }) };
   const configured = async (side: LoadedSpec): Promise<ConfiguredSpec> => {
     const { spec, details } = await configure(side.file ? await withBinary(side, downloads, context) : side);
     // A release is listed by its version, and not by its path in the cache.
@@ -135,13 +135,11 @@ export async function compareSides(
   return { ...(isListed && { differences }), refusals, notes };
 }
 
-function compareRepair(baseline: LoadedSpec, candidate: LoadedSpec): Omit<SideComparison, 'refusals'> {
-  const differences = listDifferencesBesideRepair(baseline, candidate);
-  const unmeasured = listDifferences(applyConfigFile(baseline), applyConfigFile(candidate)).filter(
-    ({ name, affectsPerformance }) => affectsPerformance && !differences.some((listed) => listed.name === name),
-  );
-  const notes = unmeasured.length === 0 ? [] : [differencesText('Changed by the repair, and not measured', unmeasured)];
-  return { differences, notes: [...notes, ...unmeasured.flatMap(({ warning }) => warning ?? [])] };
+function compareRepair(baseline: LoadedSpec, candidate: LoadedSpec, refusal: string): Omit<SideComparison, 'refusals'> {
+  if (baseline.file === undefined) return { notes: [UNREADABLE_BASELINE_TEXT] };
+  const { repair, others } = splitRepair(baseline, candidate, refusal);
+  const notes = repair.length === 0 ? [] : [differencesText('Changed by the repair, and not measured', repair)];
+  return { differences: others, notes: [...notes, ...repair.flatMap(({ warning }) => warning ?? [])] };
 }
 
 /** Whether an edit cannot have changed how a release starts. A job that cannot download that release still gets its verdict then. */

@@ -23,8 +23,12 @@ export function summaryWithDifferences(gate: ResultOf<'gate'>): ReturnType<typeo
     ? { text: results.at(-1)?.text ?? '', notes: gate.notes.map((text) => ({ text })), next: [] }
     : gateSummary({ ...gate, results, verdict: isUntestedOnly ? 'pass' : verdict });
   const count = pluralize(untestedDifferences(gate.differences).length, 'difference');
+  // A skipped gate has a passing result beside untested differences only after a repair.
+  const skippedText = isRestPassed
+    ? `The candidate repairs a broken file, but also has ${count} that the gate cannot test.`
+    : `The files have ${count} that the gate cannot test, because it applies only etcd's tuning settings.`;
   const untestedText = isSkipped
-    ? `The files have ${count} that the gate cannot test, because it applies only etcd's tuning settings.`
+    ? skippedText
     : `No regression was measured, but the gate cannot test ${count}.`;
   return {
     ...summary,

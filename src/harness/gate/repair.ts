@@ -1,0 +1,24 @@
+/** Compares a repaired file with its broken baseline, against which nothing can be measured. */
+import { applyConfigFile, type LoadedSpec } from '../cluster/config-file.ts';
+import { isSetting, isTuning, stableName } from '../host/config/setting-names.ts';
+import { explicitSettings } from '../host/config/settings.ts';
+import type { Difference } from '../results/gate.ts';
+import { listDifferences } from './differences.ts';
+
+const MISTAKE = /^(shared port|listen address)$|\(overridden\)$/;
+
+/** Removed mistakes, and the settings that the `refusal` names, are the `repair`. Any other difference is not tested. */
+export function splitRepair(baseline: LoadedSpec, candidate: LoadedSpec, refusal: string): Record<'repair' | 'others', Difference[]> {
+  const unknownFlags = [...explicitSettings(baseline.file ?? {}).keys()].filter((name) => !isSetting(name)).map(stableName);
+  const isRemoved = ({ onlyIn, baseline: before, candidate: after }: Difference): boolean =>
+    onlyIn === 'baseline' || (before !== undefined && after === undefined);
+  // etcd also names a setting by its Go field, such as CompactionRetention.
+  const letters = refusal.toLowerCase().replace(/[-_]/g, '');
+  const isNamed = ({ name }: Difference): boolean => letters.includes(name.split('-').slice(-2).join(''));
+  const all = listDifferences(applyConfigFile(baseline), applyConfigFile(candidate));
+  const repair = all.filter(
+    (each) =>
+      (isTuning(each.name) && isNamed(each)) || (isRemoved(each) && (unknownFlags.includes(each.name) || MISTAKE.test(each.name))),
+  );
+  return { repair, others: all.filter((each) => !repair.includes(each)).map((each) => ({ ...each, isTested: false })) };
+}
