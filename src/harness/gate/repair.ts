@@ -8,8 +8,14 @@ import { listDifferences } from './differences.ts';
 const MISTAKE = /^(shared port|listen address)$|\(overridden\)$/;
 
 /** Removed mistakes, and the settings that the `refusal` names, are the `repair`. Any other difference is not tested. */
-export function splitRepair(baseline: LoadedSpec, candidate: LoadedSpec, refusal: string): Record<'repair' | 'others', Difference[]> {
-  const unknownFlags = [...explicitSettings(baseline.file ?? {}).keys()].filter((name) => !isSetting(name)).map(stableName);
+export function splitRepair(
+  baseline: LoadedSpec,
+  candidate: LoadedSpec,
+  refusal: string,
+): Record<'repair' | 'others', Difference[]> {
+  const unknownFlags = [...explicitSettings(baseline.file ?? {}).keys()]
+    .filter((name) => !isSetting(name))
+    .map(stableName);
   const isRemoved = ({ onlyIn, baseline: before, candidate: after }: Difference): boolean =>
     onlyIn === 'baseline' || (before !== undefined && after === undefined);
   // etcd also names a setting by its Go field, such as CompactionRetention.
@@ -18,7 +24,8 @@ export function splitRepair(baseline: LoadedSpec, candidate: LoadedSpec, refusal
   const all = listDifferences(applyConfigFile(baseline), applyConfigFile(candidate));
   const repair = all.filter(
     (each) =>
-      (isTuning(each.name) && isNamed(each)) || (isRemoved(each) && (unknownFlags.includes(each.name) || MISTAKE.test(each.name))),
+      (isTuning(each.name) && isNamed(each)) ||
+      (isRemoved(each) && (unknownFlags.includes(each.name) || MISTAKE.test(each.name))),
   );
   return { repair, others: all.filter((each) => !repair.includes(each)).map((each) => ({ ...each, isTested: false })) };
 }

@@ -141,7 +141,12 @@ function isLoopback(address: string): boolean {
 function adviseTimeouts(input: TimeoutInput): TimeoutAdvice[] {
   const { settings, rtt, longest, silences } = input;
   const heartbeat = heartbeatNeed(rtt?.measured, settings);
-  const election = electionNeed(heartbeat.needed, { settings, rttMs: rtt?.measured, syncMs: longest.measured, silences });
+  const election = electionNeed(heartbeat.needed, {
+    settings,
+    rttMs: rtt?.measured,
+    syncMs: longest.measured,
+    silences,
+  });
   const id = election.id === 'stall' && longest.id === 'probed-pause' ? 'pause' : election.id;
   const bound = id === 'stall' && longest.id === 'members-longest' && { minMs: 0 };
   const values = rtt === undefined ? valuesByTopology(input) : valuesForRtt(input, rtt);

@@ -152,7 +152,7 @@ const STEP_MESSAGES: Wording<NextStep, string> = {
 };
 
 /** The first gate has already written these files. */
-const WRITES_FILE = / --(report|junit)\b/;
+const WRITES_FILE = / --(report|junit|markdown)\b/;
 
 const MAX_KEYS = 4;
 

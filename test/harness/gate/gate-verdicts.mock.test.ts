@@ -1,5 +1,8 @@
 /** Whole gates, from the command line to the report, between simulated sides. */
-import { expect, it, vi } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { splitShellWords } from '../../../src/common/base/shell.ts';
 import { gate } from '../../../src/harness/index.ts';
@@ -239,7 +242,9 @@ it.each([
   ['fail', [FAULTS['slow answers']!]],
 ])('after running out of time, prints a narrower command that reaches a %s in that time', async (verdict, faults) => {
   simulate([], faults);
-  const short = await runCli([...COMMAND, '--rules=upgrade', '--time-budget=21s']);
+  const folder = mkdtempSync(join(tmpdir(), 'etcdmark-narrower-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const short = await runCli([...COMMAND, '--rules=upgrade', '--time-budget=21s', `--report=${folder}/gate.csv`]);
   const text = short.stdout.replace(/\\\n/g, '').replace(/\s+/g, ' ');
   expect(text).toMatch(/^\? INCONCLUSIVE Too few pairs fit in the time budget/);
   const [, command] = /leaves out gate\/many-writers: etcdmark (gate .* --profile \S+)/.exec(text)!;

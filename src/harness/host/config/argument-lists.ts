@@ -24,5 +24,8 @@ export function splitArguments(value: unknown, name: string): Entry[] | undefine
   if (FEATURE_GATES.test(name)) return split(items.join().split(','), /^(\w{1,100})\s*=\s*(.*)$/s);
   if (RANCHER_LIST.test(name)) return split(items, FLAG);
   if (!/\.(command|args|extraKernelArgs)$/.test(name)) return undefined;
-  return [...split(items, name.endsWith('KernelArgs') ? KERNEL_FLAG : DASHED_FLAG), [name + ORDER, JSON.stringify(value)]];
+  return [
+    ...split(items, name.endsWith('KernelArgs') ? KERNEL_FLAG : DASHED_FLAG),
+    [name + ORDER, JSON.stringify(value)],
+  ];
 }

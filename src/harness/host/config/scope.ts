@@ -82,7 +82,8 @@ export type Format = keyof typeof OTHER_PROGRAMS;
 /** As in a mount of etcd's directory, or an add-on that defragments it. */
 const ETCD_VALUE = /etcd|encryption-?(config|provider)/i;
 /** A whole manifest can mention another etcd, as Cilium's does. */
-const ETCD_IN_MANIFEST = /\/etcd\b|etcd(ctl|utl)|etcd[\s:_-](defrag|snapshot|backup)|:2379|encryption-?(config|provider)/i;
+const ETCD_IN_MANIFEST =
+  /\/etcd\b|etcd(ctl|utl)|etcd[\s:_-](defrag|snapshot|backup)|:2379|encryption-?(config|provider)/i;
 /** The flags of these lists are in the value, because they could not be split. */
 const UNSPLIT_FLAGS = /(-arg\+?|extraArgs|\[other arguments\])$/i;
 
@@ -92,7 +93,12 @@ export function markOutOfScope(details: readonly Detail[], format: Format): Deta
   const isOutOfScope = ({ name, value }: Detail): boolean => {
     const row = rows.find(({ section }) => section.test(name));
     if (row === undefined) return false;
-    if (required.some((field) => name.startsWith(field) && !/^(spec\.ports|metadata\.annotations)/.test(name.slice(field.length)))) return false;
+    if (
+      required.some(
+        (field) => name.startsWith(field) && !/^(spec\.ports|metadata\.annotations)/.test(name.slice(field.length)),
+      )
+    )
+      return false;
     // Kubernetes reads an underscore in a flag as a dash.
     const entry = (name.replace(row.section, '') + (UNSPLIT_FLAGS.test(name) ? value : '')).replaceAll('_', '-');
     const mention = /manifest/i.test(name) && value.includes('\n') ? ETCD_IN_MANIFEST : ETCD_VALUE;

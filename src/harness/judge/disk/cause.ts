@@ -107,7 +107,11 @@ function findSlowTrait(
 }
 
 /** The delay that a characteristic must add to explain a miss, and the fsync latency that a sufficient disk would have. */
-function causeThresholds({ load, backendCommitMs, budgetMs }: Characterized, { id }: MissedCheck, missedMs: number): { minCauseMs: number; targetMs: number } {
+function causeThresholds(
+  { load, backendCommitMs, budgetMs }: Characterized,
+  { id }: MissedCheck,
+  missedMs: number,
+): { minCauseMs: number; targetMs: number } {
   // Each lease revocation has its own commit. They queue up without bound if one takes longer than the gap between two.
   const gapMs = id === 'write-wait' ? 1000 / (load.peakRevocationsPerS ?? 0) : Infinity;
   const isBacklogged = (backendCommitMs?.p50 ?? 0) >= dominantShare.value * gapMs;

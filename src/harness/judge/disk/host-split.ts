@@ -58,14 +58,23 @@ function splitCalls(window: Window, timing: Timing): Calls | undefined {
 }
 
 /** Few calls are made while the host is frozen, so a slow period can be missing from the p99. A missed target may be the host's. */
-function confirmPass(measured: RuleResult, { all, net, quiet, representative }: Calls, { limitMs, judge }: TimingCheck): RuleResult {
-  if (representative && slowCount(representative, limitMs)[0] > ALLOWED_SLOW_SHARE * all.count) return inDoubt(measured);
+function confirmPass(
+  measured: RuleResult,
+  { all, net, quiet, representative }: Calls,
+  { limitMs, judge }: TimingCheck,
+): RuleResult {
+  if (representative && slowCount(representative, limitMs)[0] > ALLOWED_SLOW_SHARE * all.count)
+    return inDoubt(measured);
   if (!measured.isTarget || !measured.isWarning) return measured;
   return { ...measured, isWarning: judge(net).isWarning && quiet && judge(quiet).isWarning };
 }
 
 /** Step 1: the miss is the disk's if it remains without the host's delays, among the quiet calls, or if the disk causes the delays. */
-function isSlowWithoutHost({ sampleWeight }: RuleResult, { all, net, quiet, host, byIo }: Calls, { limitMs }: TimingCheck): boolean {
+function isSlowWithoutHost(
+  { sampleWeight }: RuleResult,
+  { all, net, quiet, host, byIo }: Calls,
+  { limitMs }: TimingCheck,
+): boolean {
   const ownSlowCount = (latency: Latency): number => countUnexplained(latency, limitMs, host.unseenMs);
   const allowedCount = ALLOWED_SLOW_SHARE * all.count;
   const quietSlow = quiet ? ownSlowCount(quiet) : 0;
@@ -78,12 +87,17 @@ function isSlowWithoutHost({ sampleWeight }: RuleResult, { all, net, quiet, host
 
 /** No call is left out if the host was quiet, or if its delays make no difference. */
 function mayExcludeCalls({ net, quiet, host }: Calls, { onlyWarns, judge }: TimingCheck): boolean {
-  const isHostQuiet = (host.lateShare ?? 1) < probeCpuWait.value && (quiet?.count ?? 0) >= (1 - quietHost.value) * net.count;
+  const isHostQuiet =
+    (host.lateShare ?? 1) < probeCpuWait.value && (quiet?.count ?? 0) >= (1 - quietHost.value) * net.count;
   return !(onlyWarns && isHostQuiet) && judge(net).verdict === 'pass';
 }
 
 /** Step 2: the disk passes if its representative calls do, even with the delays that its own I/O likely caused. */
-function passWithoutHost(measured: RuleResult, { net, representative, byIo }: Calls, { judge }: TimingCheck): RuleResult | undefined {
+function passWithoutHost(
+  measured: RuleResult,
+  { net, representative, byIo }: Calls,
+  { judge }: TimingCheck,
+): RuleResult | undefined {
   if (representative === undefined) return undefined;
   const alone = judge(representative);
   const slowShare = alone.slowShare! + byIo.likely * (measured.slowShare! - alone.slowShare!);

@@ -24,7 +24,7 @@ const MAX_TRIAL_S = 4;
 const LARGE_WRITES = 11;
 /** Long enough to use up a one-second burst allowance. The size limits the wear on a fast drive. */
 const SUSTAINED = { writeS: 3, readS: 2, maxMib: 2048 };
-/** Assumed: as long as a usual fio test. A plan's minimum throughput must last for this time. */
+/** Assumed: as long as a usual fio test. A disk must take what a plan's minimum throughput writes in this time. */
 const PLANNED_WRITE_S = 30;
 /** Assumed: large enough that latency adds little, and far too short to look like a stall. */
 const LARGE_STEP = { maxMib: 8, maxMs: 200 };

@@ -19,7 +19,12 @@ import { FROM_IMAGE } from '../../gate/side.ts';
 import { BrokenFileError } from '../../host/config/config.ts';
 import { parseImage } from '../../host/config/read-file.ts';
 import type { Difference, Side } from '../../results/gate.ts';
-import { BUNDLED_SYNTAX_TEXT, differencesText, notStartedText, UNREADABLE_BASELINE_TEXT } from '../../wording/gate-differences.ts';
+import {
+  BUNDLED_SYNTAX_TEXT,
+  differencesText,
+  notStartedText,
+  UNREADABLE_BASELINE_TEXT,
+} from '../../wording/gate-differences.ts';
 import { CandidateError } from './candidate-error.ts';
 import type { TaskContext } from '../context.ts';
 import { releaseVersion, resolveEtcd } from '../targets/released-etcd.ts';
@@ -119,7 +124,8 @@ export async function compareSides(
   if (baseline.unavailable) throw baseline.unavailable;
   if (candidate.unavailable) blameCandidate(candidate.unavailable);
   if (!isStarted(baseline) || !isStarted(candidate) || candidate.refusal) return { refusals, notes: [] };
-  if (baseline.refusal) return { refusals, ...(candidate.isEdit ? compareRepair(baseline, candidate, baseline.refusal) : { notes: [] }) };
+  if (baseline.refusal)
+    return { refusals, ...(candidate.isEdit ? compareRepair(baseline, candidate, baseline.refusal) : { notes: [] }) };
   const configured = async (side: LoadedSpec): Promise<ConfiguredSpec> => {
     const { spec, details } = await configure(side.file ? await withBinary(side, downloads, context) : side);
     // A release is listed by its version, and not by its path in the cache.
