@@ -8,9 +8,7 @@ process.chdir(join(import.meta.dirname, '..'));
 /** The files that may use argv, stdout and the exit code of the process. */
 const OWNS_PROCESS = /^src\/(main|server\/serve(-process)?|common\/platform\/process)\.ts$|^src\/harness\/cli\//;
 
-const documents = ['.', 'docs']
-  .flatMap((folder) => readdirSync(folder).map((file) => join(folder, file)))
-  .filter((file) => file.endsWith('.md'));
+const documents = [...readdirSync('.'), ...filesIn('docs')].filter((file) => file.endsWith('.md'));
 const sources = filesIn('src').filter((file) => file.endsWith('.ts'));
 const testCode = [...filesIn('test').filter((file) => /\.(ts|mjs)$/.test(file)), 'vitest.config.ts'];
 const texts = new Map([...documents, ...sources, ...testCode].map((file) => [file, readFileSync(file, 'utf8')]));

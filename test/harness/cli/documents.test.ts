@@ -1,5 +1,5 @@
 /** The manual: every command line in it parses, and every link resolves. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -9,11 +9,11 @@ import { optionsOf, parseOptions, wordsOf } from '../../support/command-lines.ts
 import { COMMANDS } from '../../support/commands.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-const pagesIn = (folder: string): string[] =>
-  readdirSync(join(ROOT, folder))
-    .filter((file) => file.endsWith('.md'))
-    .map((file) => join(ROOT, folder, file));
-const pages = [...pagesIn('.'), ...pagesIn('docs')];
+const filesAt = (path: string): string[] =>
+  statSync(path).isDirectory() ? readdirSync(path).flatMap((entry) => filesAt(join(path, entry))) : [path];
+const isPage = (file: string): boolean => file.endsWith('.md');
+const manual = filesAt(join(ROOT, 'docs')).filter(isPage);
+const pages = [...readdirSync(ROOT).filter(isPage).map((file) => join(ROOT, file)), ...manual];
 const textOf = (page: string): string => readFileSync(page, 'utf8');
 
 const blocks = pages.flatMap((page) => textOf(page).match(/```(?:sh|yaml)\n[^]*?```/g) ?? []);
@@ -58,13 +58,61 @@ function anchorsOf(page: string): string[] {
   );
 }
 
+interface Link {
+  readonly target: string;
+  readonly anchor: string | undefined;
+}
+
+function linksOf(page: string): Link[] {
+  return [...textOf(page).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g)].map(([, path, anchor]) => ({
+    target: path ? join(dirname(page), path) : page,
+    anchor,
+  }));
+}
+
+function isBroken({ target, anchor }: Link): boolean {
+  return !existsSync(target) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
+}
+
 it.each(pages.map((page) => relative(ROOT, page)))('has only links that resolve in %s', (name) => {
-  const page = join(ROOT, name);
-  const broken = [...textOf(page).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g)].filter(([, path, anchor]) => {
-    const target = path ? join(dirname(page), path) : page;
-    return !existsSync(target) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
+  expect(linksOf(join(ROOT, name)).filter(isBroken)).toEqual([]);
+});
+
+it('lists every page of the manual in its index', () => {
+  const index = join(ROOT, 'docs/README.md');
+  const listed = [index, ...linksOf(index).map(({ target }) => target)];
+  expect(manual.filter((page) => !listed.includes(page))).toEqual([]);
+});
+
+it('has every page and heading that the source, the manifests and the CI files name', () => {
+  const files = ['src', 'deploy', 'templates', 'profiles', 'action.yml', '.ci'].flatMap((path) => filesAt(join(ROOT, path)));
+  const named = files.flatMap((file) => {
+    const text = textOf(file).replaceAll(/https?:\/\/(?!\S*\/etcdmark\/)\S+/g, '');
+    return [...text.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)].map(([, path, anchor]) => ({ file, target: join(ROOT, path!), anchor }));
   });
-  expect(broken.map(([link]) => link)).toEqual([]);
+  expect(named).not.toEqual([]);
+  expect(named.filter(isBroken)).toEqual([]);
+});
+
+/** Whether an entry of `files` in package.json covers a path. `npm pack` would tell, but it rebuilds dist/. */
+function covers(entry: string, path: string): boolean {
+  const pattern = entry
+    .replaceAll(/^!?\/?|\/$/g, '')
+    .replaceAll('.', '\\.')
+    .replaceAll(/\*\*\/|\*/g, (stars) => (stars === '*' ? '[^/]*' : '(.*/)?'))
+    .replaceAll(/\{(.*?)\}/g, (_, names: string) => `(${names.replaceAll(',', '|')})`);
+  return new RegExp(`^${pattern}(/|$)`).test(path);
+}
+
+it('ships every page, and every file that a page links to', () => {
+  const { files } = JSON.parse(textOf(join(ROOT, 'package.json'))) as { files: string[] };
+  // npm always includes the last two.
+  const entries = [...files, 'package.json', 'LICENSE'];
+  const isShipped = (path: string): boolean => entries.findLast((entry) => covers(entry, path))?.startsWith('!') === false;
+  expect(['src/main.ts', 'deploy/build/setup.mjs'].filter(isShipped)).toEqual([]);
+
+  const needed = [...pages, ...pages.flatMap(linksOf).map(({ target }) => target)];
+  expect(needed.map((file) => relative(ROOT, file)).filter((path) => !isShipped(path))).toEqual([]);
 });
 
 it('has valid example profiles in docs/reference/profiles.md, which generate requests with every source model', () => {
