@@ -13,7 +13,12 @@ const filesAt = (path: string): string[] =>
   statSync(path).isDirectory() ? readdirSync(path).flatMap((entry) => filesAt(join(path, entry))) : [path];
 const isPage = (file: string): boolean => file.endsWith('.md');
 const manual = filesAt(join(ROOT, 'docs')).filter(isPage);
-const pages = [...readdirSync(ROOT).filter(isPage).map((file) => join(ROOT, file)), ...manual];
+const pages = [
+  ...readdirSync(ROOT)
+    .filter(isPage)
+    .map((file) => join(ROOT, file)),
+  ...manual,
+];
 const textOf = (page: string): string => readFileSync(page, 'utf8');
 
 const blocks = pages.flatMap((page) => textOf(page).match(/```(?:sh|yaml)\n[^]*?```/g) ?? []);
@@ -85,10 +90,16 @@ it('lists every page of the manual in its index', () => {
 });
 
 it('has every page and heading that the source, the manifests and the CI files name', () => {
-  const files = ['src', 'deploy', 'templates', 'profiles', 'action.yml', '.ci'].flatMap((path) => filesAt(join(ROOT, path)));
+  const files = ['src', 'deploy', 'templates', 'profiles', 'action.yml', '.ci'].flatMap((path) =>
+    filesAt(join(ROOT, path)),
+  );
   const named = files.flatMap((file) => {
     const text = textOf(file).replaceAll(/https?:\/\/(?!\S*\/etcdmark\/)\S+/g, '');
-    return [...text.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)].map(([, path, anchor]) => ({ file, target: join(ROOT, path!), anchor }));
+    return [...text.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)].map(([, path, anchor]) => ({
+      file,
+      target: join(ROOT, path!),
+      anchor,
+    }));
   });
   expect(named).not.toEqual([]);
   expect(named.filter(isBroken)).toEqual([]);
@@ -108,7 +119,8 @@ it('ships every page, and every file that a page links to', () => {
   const { files } = JSON.parse(textOf(join(ROOT, 'package.json'))) as { files: string[] };
   // npm always includes the last two.
   const entries = [...files, 'package.json', 'LICENSE'];
-  const isShipped = (path: string): boolean => entries.findLast((entry) => covers(entry, path))?.startsWith('!') === false;
+  const isShipped = (path: string): boolean =>
+    entries.findLast((entry) => covers(entry, path))?.startsWith('!') === false;
   expect(['src/main.ts', 'deploy/build/setup.mjs'].filter(isShipped)).toEqual([]);
 
   const needed = [...pages, ...pages.flatMap(linksOf).map(({ target }) => target)];
