@@ -7,7 +7,10 @@ const SCRIPT = `<script type="module">${projectText('reports/templates/report.js
 
 /** Omits the report's own script, so that any other script is a fault. */
 export async function pageOf(result: Result): Promise<string> {
-  return (await render(result, 'html')).replace(SCRIPT, '').replaceAll(/<span class="whole">([^<]*)<\/span>/g, '$1');
+  return (await render(result, 'html'))
+    .replace(SCRIPT, '')
+    .replaceAll(/<span class="(?:whole|long)">([^<]*)<\/span>/g, '$1')
+    .replaceAll(/<code class="inline">([^<]*)<\/code>/g, '$1');
 }
 
 export async function markdownOf(result: Result): Promise<string> {

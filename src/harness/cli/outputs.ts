@@ -11,7 +11,7 @@ import { assertNotAnInput, type Input } from './inputs.ts';
  * Marks an option as an output. A `file` is written once with `context.save`, `lines` are appended, and a `directory`
  * receives new files.
  */
-export function writes<T extends string | undefined>(
+export function writes<T extends string | readonly string[] | undefined>(
   what: NonNullable<Option['writes']>,
   option: Option<T>,
 ): Option<T> {
@@ -33,8 +33,10 @@ export async function prepareOutputs(
   inputs: readonly Input[],
 ): Promise<void> {
   const flags = new Map<string, string>();
-  for (const [name, { flag, writes: what }] of Object.entries(table)) {
-    const path = args[name];
+  const values = Object.entries(table).flatMap(([name, { flag, writes: what }]) =>
+    [args[name]].flat().map((path) => ({ flag, what, path })),
+  );
+  for (const { flag, what, path } of values) {
     if (what === undefined || typeof path !== 'string') continue;
     assertNotAnInput(flag, path, inputs);
     if (what === 'file') await prepareNewFile(flag, path, args['force'] === true);
@@ -44,6 +46,7 @@ export async function prepareOutputs(
       ? realpathSync.native(path)
       : join(realpathSync.native(dirname(path)), basename(path));
     const other = flags.get(real);
+    if (other === flag) throw new UsageError(`${flag} ${path} is given twice: use different files`);
     if (other !== undefined) throw new UsageError(`${other} and ${flag} both write to ${path}: use different files`);
     flags.set(real, flag);
   }

@@ -3,14 +3,18 @@ import { dirname, join, relative } from 'node:path';
 import { printable } from '../report/formats/characters.ts';
 import { withHeadline, render, renderCsv, renderJUnit, type RenderOptions, type Result } from '../report/index.ts';
 import { runDirectoriesIn } from '../store/read-result.ts';
-import { toggle } from '../tasks/options/options.ts';
+import { listOption, toggle } from '../tasks/options/options.ts';
+import { text } from '../tasks/options/value-kinds.ts';
 import { jsonText, type CommandContext } from './command.ts';
 import { formatForFile, misnamedFileWarning, type OutputFormat } from './output-format.ts';
-import { outputFile } from './outputs.ts';
+import { outputFile, writes } from './outputs.ts';
 
 export const DETAILS_OPTION = toggle('--details', 'Print the full report instead of the summary');
 
-export const REPORT_OPTION = outputFile('--report', 'Write an HTML report, or the main table to FILE.csv');
+export const REPORT_OPTION = writes(
+  'file',
+  listOption('--report', text('FILE'), 'Write an HTML report, or the main table to FILE.csv (repeatable)'),
+);
 
 /**
  * --report for commands that gained it in a later release. These ignore a shared setting, so that they do not write to
@@ -48,12 +52,18 @@ export async function print(
   stdout.write(json ? jsonText(withHeadline(result)) : await render(result, 'text', { ...textOptions, ...options }));
 }
 
+interface ReportPaths {
+  readonly junit?: string | undefined;
+  readonly markdown?: string | undefined;
+  readonly report?: readonly string[];
+}
+
 /**
  * Writes the --junit, --markdown and --report files. An assessment's HTML report links to the runs in `directory`.
  */
 export async function saveReports(
   result: Result,
-  { junit, markdown, report }: Readonly<Partial<Record<'junit' | 'markdown' | 'report', string | undefined>>>,
+  { junit, markdown, report = [] }: ReportPaths,
   context: CommandContext,
   { directory, ...options }: RenderOptions & { readonly directory?: string | undefined } = {},
 ): Promise<void> {
@@ -61,12 +71,13 @@ export async function saveReports(
   if (junit !== undefined) await tryOutput(() => save('--junit', junit, renderJUnit(result)));
   if (markdown !== undefined)
     await tryOutput(async () => save('--markdown', markdown, await render(result, 'markdown', options)));
-  if (report === undefined) return;
-  await tryOutput(async () => {
-    const links = await linksToRuns(result, directory, report);
-    await saveReport(result, { flag: '--report', path: report }, context, { ...options, links });
-    progress.note(`wrote ${report}`);
-  });
+  for (const path of report) {
+    await tryOutput(async () => {
+      const links = await linksToRuns(result, directory, path);
+      await saveReport(result, { flag: '--report', path }, context, { ...options, links });
+      progress.note(`wrote ${path}`);
+    });
+  }
 }
 
 /** Writes one report. Without `format`, the file name selects CSV or HTML. */

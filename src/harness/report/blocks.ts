@@ -246,6 +246,11 @@ export function collapsed(title: string, blocks: Blocks, id?: string): Blocks {
   return reportOnly({ type: 'section', title, blocks: flat(blocks), isFolded: true, id });
 }
 
+/** Collapsed in Markdown and HTML. A terminal cannot expand a section, so it prints the blocks. */
+export function collapsedInReport(title: string, blocks: Blocks): Blocks {
+  return [terminalOnly(blocks), collapsed(title, blocks)];
+}
+
 /** Shown in Markdown and HTML only, to keep terminal output short. */
 export const reportOnly = (...blocks: Blocks[]): Blocks => only(['markdown', 'html'], blocks);
 /** Shown on a terminal only, in place of a `reportOnly`. */

@@ -38,6 +38,9 @@ const CONDITIONS: Readonly<Partial<Record<string, (value: never) => string>>> = 
   duration: formatSeconds,
 };
 
+/** Introduces a check that the baseline missed too. */
+export const NOT_COUNTED = 'Not counted as a regression:';
+
 const HOST_HINT = 'If the host is the change under test, add --machine-changed.';
 
 export const COMPARISON_MESSAGES: Wording<AnyReason | AnyNote, string> = {
@@ -56,7 +59,7 @@ export const COMPARISON_MESSAGES: Wording<AnyReason | AnyNote, string> = {
   },
   'missed-check': ({ verdict, worst: reason, baseline, candidate, wasMs }) =>
     [
-      ...(verdict === 'pass' ? ['Not counted as a regression:'] : []),
+      ...(verdict === 'pass' ? [NOT_COUNTED] : []),
       describeReason(reason, reason.run).text,
       ...(wasMs === undefined ? [] : [`The baseline had ${formatMs(wasMs)}.`]),
       `Runs that did not pass this check: candidate ${candidate.join(' of ')}, baseline ${baseline.join(' of ')}.`,

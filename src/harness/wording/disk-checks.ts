@@ -84,7 +84,7 @@ const FIND_PAUSES =
   'Find what pauses this host, such as VM snapshots, live migration or a frozen container, and exempt etcd’s hosts from it.';
 const DIAGNOSE = 'To check whether this still happens, run etcdmark diagnose.';
 export const MORE_CPUS = 'Stop other processes on this host, or use a host with more CPUs.';
-export const NO_HEADROOM = 'The disk has no headroom for this workload.';
+export const NO_HEADROOM = 'The disk has no spare capacity for this workload.';
 
 /** Why a check is inconclusive, and the next step if the reason is external to the disk. */
 const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: string]>> = {

@@ -21,9 +21,9 @@ const FIT: Wording<FitRuling, string> = {
   'below-recommended': ({ measured, needed, unit }) =>
     `${formatCheck(measured, unit)} is below the recommended ${formatCheck(needed, unit)}`,
   'measured-limit': ({ verdict, limit }) =>
-    `the planned load is ${verdict === 'pass' ? 'within' : 'over'} the measured limit of ${limit.text}${jobDurationSuffix(limit.conditions?.jobDurationS)}`,
+    `the planned load is ${verdict === 'pass' ? 'within' : 'over'} the measured capacity of ${limit.text}${jobDurationSuffix(limit.conditions?.jobDurationS)}`,
   'larger-database': ({ measured }) =>
-    `the measured limit covers a database of only ${formatBytes(measured)}, so repeat the search with --database-size`,
+    `the measured capacity covers a database of only ${formatBytes(measured)}, so repeat the search with --database-size`,
   sleeps: ({ measured }) => `an fsync takes ${formatMs(measured)} after a rest, and this load may let the disk rest`,
   'slow-revocations': ({ measured, needed }) =>
     `fsync latency allows about ${formatCount(measured)} lease revocations/s, but the workload reaches ${formatCount(needed)}/s`,

@@ -40,12 +40,12 @@ const BOTTLENECK_SENTENCES: Readonly<Partial<Record<string, string>>> = {
 };
 
 const UNCONFIRMED = {
-  duration: 'A full compaction can lower this a lot. To confirm the limit with one, omit --duration.',
-  'no-compaction': 'A full compaction can lower this a lot. To confirm the limit with one, add --allow-compaction.',
-  unpaced: 'The limit is not confirmed with a full compaction, because the workload has no fixed rate.',
+  duration: 'A full compaction can lower this a lot. To confirm the capacity with one, omit --duration.',
+  'no-compaction': 'A full compaction can lower this a lot. To confirm the capacity with one, add --allow-compaction.',
+  unpaced: 'The capacity is not confirmed with a full compaction, because the workload has no fixed rate.',
   space:
-    'The limit is not confirmed with a full compaction, because five minutes of history may not fit the quota or the volume.',
-  time: 'No trial with a full compaction confirmed this, so the limit can be much lower.',
+    'The capacity is not confirmed with a full compaction, because five minutes of history may not fit the quota or the volume.',
+  time: 'No trial with a full compaction confirmed this, so the capacity can be much lower.',
 };
 
 export function jobLoadText({ jobs, jobDurationS, burstFactor }: JobLoad): string {
@@ -73,7 +73,7 @@ export function headroomSentences({ knee, target }: Run): string[] {
   if (factor === 0) {
     return [
       isLowerBound
-        ? 'The headroom is unknown, because the trial at the lowest rate was inconclusive.'
+        ? 'The capacity is unknown, because the trial at the lowest rate was inconclusive.'
         : knee.miss
           ? `No tested rate passed: ${knee.miss}.`
           : 'No tested rate passed.',

@@ -50,13 +50,13 @@ export function jobDurationSuffix(jobDurationS: number | undefined): string {
 }
 
 const FAULTS: Readonly<Record<NonNullable<ProbeKnee['fault']>, string>> = {
-  durability: 'The search reports no limit, because the data may not be durable under any load.',
-  sleep: 'The search reports no limit, because this disk is too slow after a rest, so a lighter load can fail.',
-  stall: 'The search reports no limit, because the disk stalls regardless of its load.',
+  durability: 'The capacity search has no result, because the data may not be durable under any load.',
+  sleep: 'The capacity search has no result, because this disk is too slow after a rest, so a lighter load can fail.',
+  stall: 'The capacity search has no result, because the disk stalls regardless of its load.',
 };
 
 export const ONE_OFF_MISS =
-  'No rate limit explains that miss, so the disk may be slow at times under any load. Repeat the search before you rely on this limit.';
+  'No rate limit explains that miss, so the disk may be slow at times under any load. Repeat the search before you rely on this capacity.';
 
 const SEARCH_ENDS: Readonly<Partial<Record<string, string>>> = {
   time: 'The search reached its time limit. For a closer result, raise --search-time.',
@@ -90,10 +90,10 @@ function answerText(knee: ProbeKnee, subject: string, whose: string): string {
     size,
   } = knee;
   if (factor === 0)
-    return isLowerBound ? `${subject} has no confirmed limit.` : `${subject} carries none of the tested loads.`;
+    return isLowerBound ? `${subject} has no confirmed capacity.` : `${subject} sustains none of the tested loads.`;
   const carried = carriedText(knee).replace(' job', ' concurrent CI job');
-  if (size === undefined) return `${subject} carries ${carried}.`;
-  const [shown, answer] = [shownFactor(knee), `${subject} carries ${carried}${jobDurationSuffix(size.jobDurationS)}`];
+  if (size === undefined) return `${subject} sustains ${carried}.`;
+  const [shown, answer] = [shownFactor(knee), `${subject} sustains ${carried}${jobDurationSuffix(size.jobDurationS)}`];
   if (roundDown(shown) === 1) return `${answer}, enough for ${whose} ${formatCount(size.count)}.`;
   const share = shown < 1 ? `${Math.floor(100 * shown + 1e-9)}% of` : `${formatNumber(roundDown(shown))} times`;
   return `${answer}, ${share} ${whose} ${formatCount(size.count)}.`;

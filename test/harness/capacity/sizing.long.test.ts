@@ -116,7 +116,7 @@ describe('the sizing advice of a benchmark run', () => {
   const compaction = { t: 3, kind: 'compaction', member: 'm1', text: 'compacted to revision 9' } as const;
 
   it('says when the quota fills up at the measured rate, and recommends auto-compaction', async () => {
-    const run = runOf(APP);
+    const run = { ...runOf(APP), durationS: 30 };
     expect(words(await render(run, 'text', { summary: true }))).toMatch(
       /--auto-compaction-retention=10m.* 2 GiB quota fills up in about 88 min|88 min.*--auto-compaction-retention=10m/,
     );

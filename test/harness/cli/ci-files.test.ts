@@ -1,5 +1,5 @@
 /** --junit and --markdown. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
@@ -49,4 +49,17 @@ it.each([
 ])('asks for quotes around a YAML comparison operator: %s', async (threshold) => {
   const text = `schemaVersion: 1\nname: a\ndescription: a\nphases: [{ name: a, kind: hold, duration: 1s }]\nthresholds:\n${threshold}\n`;
   expect((await runCli(['run', save('a.yaml', text), '--dry-run'])).stderr).toMatch(/(with|in) quotes/);
+});
+
+it('writes each --report file, but none twice and none over an input', async () => {
+  const input = save('input.json', serializeProbe(buildProbe({ samples: 50 })));
+  const [page, csv] = [`${input}.html`, `${input}.csv`];
+  const report = (...paths: string[]) =>
+    runCli(['report', ...paths.flatMap((path) => ['--report', path]), input, '--force']);
+  expect((await report(page, input)).exitCode).toBe(2);
+  expect((await report(page, page)).stderr).toContain('is given twice');
+  expect(existsSync(page)).toBe(false);
+  expect((await report(page, csv)).exitCode).toBe(0);
+  expect(readFileSync(page, 'utf8')).toMatch(/^<!doctype html>/);
+  expect(readFileSync(csv, 'utf8')).toMatch(/^[^<\n]+,/);
 });

@@ -99,6 +99,7 @@ run:
 
   it('distinguishes the report option from the report command section', () => {
     expect(words('probe', { fileText: 'report: disk.html' })).toEqual(['--report=disk.html']);
+    expect(words('probe', { fileText: 'report: [a.html, a.csv]' })).toEqual(['--report=a.html', '--report=a.csv']);
     expect(words('probe', { fileText: 'report:\n  format: text' })).toEqual([]);
     expect(words('report', { fileText: 'report:\n  format: text' })).toEqual(['--format=text']);
   });

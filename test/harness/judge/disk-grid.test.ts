@@ -35,7 +35,7 @@ describe('a comparison table of simulated disks and workloads', () => {
     const result = compare(MODELS, simulated);
     expect(result).toMatchObject({ verdict: 'pass', recommended: ['gp3'] });
     expect(summary(result)).toMatch(
-      /Simulated WAL fsync p99 \(limit 10 ms\)\n +Disk +kubectl-apply-storm +event-flood +ci-200-jobs +Carries\n/,
+      /Simulated WAL fsync p99 \(limit 10 ms\)\n +Disk +kubectl-apply-storm +event-flood +ci-200-jobs +Capacity\n/,
     );
     expect(summary(result)).toContain('Heartbeat interval 100 ms · Election timeout 1 s · Quota 8 GiB');
     expect((await render(result, 'html')).match(/<figure/g)).toHaveLength(3);
@@ -50,11 +50,21 @@ describe('a comparison table of simulated disks and workloads', () => {
     expect(await render(result, 'html')).toMatch(/class="highlighted">\s*<th.*gp3[^]*WAL fsync latency/);
   });
 
+  it('gives each disk one mark, and collapses the request latencies', async () => {
+    const result = compare(MODELS, (disk, name) =>
+      simulated(disk, name, disk === 'ssd' && name === 'event-flood' ? SLOW : {}),
+    );
+    const markdown = await render(result, 'markdown');
+    for (const disk of MODELS) expect(new Set(markdown.match(new RegExp(`[✓✗?!] ${disk}`, 'g'))).size, disk).toBe(1);
+    expect(markdown).toContain('p95');
+    expect(markdown.replaceAll(/<details[^]*?<\/details>/g, '')).not.toContain('p95');
+  });
+
   it('shows request latencies only as bounds', () => {
     const result = compare(['gp3', 'io2'], (disk, name) =>
       simulated(disk, name, { total: { responseMs: latencyFromDurations(Array(1_000).fill(13.7)) } }),
     );
-    expect(renderText(result, {}).replaceAll(/\s+/g, ' ')).toMatch(/✓ gp3 (< 16 ms ){4}/);
+    expect(renderText(result, {}).replaceAll(/\s+/g, ' ')).toMatch(/gp3 pass (< 16 ms ){4}/);
   });
 
   it('has no pass mark if the peer RTT breaks the latency limit, and says so in the headline', () => {

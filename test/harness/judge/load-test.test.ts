@@ -129,7 +129,7 @@ describe('a search for the maximum rate', () => {
       'The target sustains at least 6.3× the request rate. The load generator could not send a higher rate.',
     ],
     [byDisk(0.25), 'The target sustains only 0.25× the request rate. The bottleneck is the disk.'],
-    [{ ...byGenerator, factor: 0 }, 'The headroom is unknown, because the trial at the lowest rate was inconclusive.'],
+    [{ ...byGenerator, factor: 0 }, 'The capacity is unknown, because the trial at the lowest rate was inconclusive.'],
   ])('states in the headline how many times the request rate the cluster sustains: %j', async (headroom, text) => {
     const objects = { kinds: [], burstFactor: 1, jobs: { atOnce: 200, parts: [] } };
     expect(await shown({ ...searched(headroom), facts: { objects } })).toContain(`PASS ${text}`);

@@ -86,7 +86,7 @@ describe('volumes that are limited by IOPS', () => {
     for (const [i, iops] of [900, 1500].entries())
       writeFileSync(files[i], serializeProbe({ ...probes[iops], path: `/${iops}` }));
     const { stdout } = await runCli(['report', ...files, '--format=markdown']);
-    expect(stdout).toMatch(/Carries[^]*\/1500 .* jobs[^]*\/900 .* jobs/);
+    expect(stdout).toMatch(/Capacity[^]*\/1500 .* jobs[^]*\/900 .* jobs/);
   });
 
   it('give a plan their limit instead of its estimate, even after a failed probe', async () => {

@@ -113,7 +113,7 @@ describe('disk stalls of 100 to 400 ms', () => {
     const result = await probe(disk, {}, { onProgress: ({ notice }) => notice && notices.push(notice) });
     expect(result).toMatchObject({ verdict: 'inconclusive', durationS: about(300), isProlonged: true });
     expect(notices).toEqual([expect.stringContaining('Extending the probe')]);
-    expect(result.next).toMatch(/^The disk has no headroom for this workload\. Look for other I\/O on this disk/);
+    expect(result.next).toMatch(/^The disk has no spare capacity for this workload\. Look for other I\/O on this disk/);
     expect(await probe(disk, { durationS: 60 })).toMatchObject({ verdict: 'inconclusive', durationS: about(60) });
   });
 });

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
+import { SUMMARIES } from '../../../src/harness/cli/summaries.ts';
 import * as blocks from '../../../src/harness/report/blocks.ts';
 import { toMarkdown } from '../../../src/harness/report/formats/markdown.ts';
 import { toPage } from '../../../src/harness/report/formats/page.ts';
@@ -110,4 +111,22 @@ describe('hostile text', () => {
   ])('%j starts no block in Markdown', async (text, escaped) => {
     expect((await rendered(blocks.paragraph(text))).markdown).toBe(`${escaped}\n`);
   });
+});
+
+it.each([
+  'To measure it, add [--peer HOST:2380]. Then use [--json] or [--details].',
+  'Set [--auto-compaction-retention=1h], unless a client compacts.',
+  'To check: [etcdmark probe DIRECTORY --recipe sustained --json > a.json]',
+  'Use [etcdmark run] with [--slo] (or [--rate 5]).',
+  'Use [--rules upgrade]',
+  'Check [talosctl service etcd] and the log.',
+  'etcdmark runs kubectl-apply-storm on a--b -- twice.',
+  'Changed: [--name=<img/src=x>]',
+  Object.keys(SUMMARIES)
+    .map((name) => `Run [etcdmark ${name}] again.`)
+    .join(' '),
+])('styles the commands and flags as code: %s', async (marked) => {
+  const { html } = await rendered(blocks.paragraph(marked.replaceAll(/[[\]]/g, '')));
+  const shown = html.replaceAll(/<\/?span[^>]*>/g, '').replaceAll(/<code class="inline">(.*?)<\/code>/g, '[$1]');
+  expect(/<p class="lead">(.*)<\/p>/.exec(shown)![1]).toBe(marked.replaceAll('<', '&lt;').replaceAll('>', '&gt;'));
 });

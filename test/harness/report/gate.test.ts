@@ -376,3 +376,13 @@ it.each([
   const { series } = buildHistory(gates);
   expect(Object.fromEntries(series.map(({ name, entries }) => [name, entries.length]))).toEqual(lengths);
 });
+
+it('explains the inconclusive rows of a failed gate', async () => {
+  const pairs = pairsOf(12, 3).map(({ baseline, candidate }, i) => ({
+    baseline: { ...baseline, ...(i < 2 && { writeP50Ms: 1 }) },
+    candidate: { ...candidate, ...(i < 2 && { writeP50Ms: 1.06 }) },
+  }));
+  expect(await render(documentOf(pairs), 'text', { summary: true })).toMatch(
+    /FAIL[^]*\? Write latency p50 [^]*\? Not completed.*: Write latency p50\./,
+  );
+});

@@ -199,7 +199,7 @@ describe('probeVerdictLine', () => {
       /^INCONCLUSIVE .*too few samples for an upper bound.*For a conclusive result, run etcdmark probe with --duration 5m\.$/,
     );
     expect(probeVerdictLine(probe('/a', 9, { ...inconclusive, secondsToDecide: null }))).toContain(
-      'The disk has no headroom',
+      'The disk has no spare capacity',
     );
   });
 

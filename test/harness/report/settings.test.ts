@@ -116,7 +116,7 @@ it('shows only the settings that need to change in the summary of a run', async 
   for (const run of [runWith(OWN), started()]) expect(await summaryOf(run)).not.toMatch(/Timeouts|Quota|Compaction/);
   const far = await summaryOf(runWith({ ...OWN, ...timeouts(100, 1000) }, apart(300)));
   expect([far.includes('Timeouts Set 300 ms'), far.includes('Quota')]).toEqual([true, false]);
-  expect(await summaryOf(started({ expectedDbBytes: 3 * GIB }))).toContain('Quota 8 GiB');
+  expect(await summaryOf(started({ expectedDbBytes: 3 * GIB }, { durationS: 30 }))).toContain('Quota 8 GiB');
 });
 
 /** The text of each folded part of a page, by its title. */
@@ -147,4 +147,23 @@ it('offers no snippet that lowers a running cluster’s settings, and none if th
   const raised = await render(runWith({ ...timeouts(100, 4000), quotaBackendBytes: 16 * GIB }, apart(300)), 'markdown');
   expect(raised.match(/^--.*/gm)).toEqual(['--heartbeat-interval=300', '--election-timeout=4200']);
   for (const settings of [OWN, {}]) expect(await render(runWith(settings), 'markdown')).not.toMatch(/^--/m);
+});
+
+it.each([
+  [10_000, 10_000, false],
+  [100_000, 10_000, true],
+  [10_000, 1_000, true],
+])('with a snapshot count of %i, advises %i: %s', async (current, snapshotCount, isAdvised) => {
+  const sizing = { ...sizingOf({}), snapshotCount, replacedSnapshotCount: { count: 100_000, walBytes: GIB } };
+  const run = started({ sizing }, { target: { ...bundled.target, settings: { snapshotCount: current } } });
+  expect(inShort(run).includes('--snapshot-count')).toBe(isAdvised);
+  expect(await render(run, 'markdown')).toContain(`--snapshot-count=${snapshotCount}`);
+});
+
+it('leaves the quota to the details after a short trial, unless the database is almost full', async () => {
+  const trial = started({ expectedDbBytes: 3 * GIB }, { durationS: 10 });
+  const full = { ...trial, server: { ...trial.server, dbSizeBytes: 1.9 * GIB } };
+  expect(await render(trial, 'text', { summary: true })).not.toContain('Quota');
+  expect(await render(trial, 'text')).toContain('Quota');
+  expect(await render(full, 'text', { summary: true })).toContain('Quota');
 });

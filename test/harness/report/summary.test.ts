@@ -168,3 +168,24 @@ it('keeps a warning visible when many passing checks are collapsed', async () =>
     /! Longest stall[^]*✓ \d+ more checks/,
   );
 });
+
+it.each([
+  ['bundled', false],
+  ['etcd', true],
+] as const)('has request latencies in the assess summary of %s: %s', async (kind, isShown) => {
+  const assessment = bundleAssessment([upgradeResult(buildRun({ durationS: 2, kind }))]);
+  expect((await summaryOf(assessment)).includes('p95')).toBe(isShown);
+  expect(await render(assessment, 'text', { details: true })).toContain('p95');
+});
+
+it('says once that the CPUs were busy during a probe', async () => {
+  const warnings = [
+    { code: 'cpu-saturated', text: 'Busy: saturated.' },
+    { code: 'cpu-wait', text: 'Busy: waited.', rulesOutVerdict: true as const },
+  ];
+  const probe = buildProbe({ medianMs: 30, changes: { verdict: 'inconclusive', warnings } });
+  const notes = (text: string) => text.match(/Busy: \w+/g);
+  expect(notes(await summaryOf(probe))).toEqual(['Busy: saturated']);
+  expect(notes(await summaryOf({ ...probe, causeCode: 'host-busy', cause: 'Busy: cause' }))).toEqual(['Busy: cause']);
+  expect(notes(await render(probe, 'markdown'))).toEqual(['Busy: saturated', 'Busy: waited']);
+});

@@ -60,6 +60,12 @@ it('names the slow member, even if it was also slow in the baseline', () => {
   expect(inPairs(slow, slow).reasons[0]!.text).toMatch(/^Not counted as a regression: .*of m2/);
 });
 
+it('prints a check that both sides missed only with --details', async () => {
+  const comparison = inPairs(member(70), member(70));
+  expect(await render(comparison, 'text')).not.toContain('Not counted');
+  expect(await render(comparison, 'text', { details: true })).toContain('Not counted');
+});
+
 it('says which earlier runs formed the baseline, and by how much the newest run differs', () => {
   const history = [...NIGHTS.map((_, i) => night(i + 1, 100)), night(21, 100, { partial: true })];
   const { baseline, notes, reasons } = historyComparison(compareWithHistory(history, night(22, 150)));

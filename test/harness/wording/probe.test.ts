@@ -44,7 +44,11 @@ it.each<[string, RegExp, Partial<Probe>]>([
   ],
   ['slow syncs', /^Use storage that completes a small fsync in under 2 ms/, { ...slow(100), ...traitsOf(6) }],
   ['a borderline p99 after 1 min', /^For a conclusive result, probe for longer: --duration 5m$/, slow(11)],
-  ['a borderline p99 after 5 min', /^The disk has no headroom .* Use a faster disk/, { ...slow(11), durationS: 300 }],
+  [
+    'a borderline p99 after 5 min',
+    /^The disk has no spare capacity .* Use a faster disk/,
+    { ...slow(11), durationS: 300 },
+  ],
   ['slow commits', /^For faster commits, provision at least [\d,]+ IOPS/, fewIops],
   [
     'slow commits on a small volume',

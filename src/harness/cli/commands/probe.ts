@@ -29,7 +29,7 @@ export const probeCommand = defineCommand({
   summary: SUMMARIES.probe,
   examples: [
     ['probe /var/lib/etcd', 'Qualify one disk (exit code 0: pass, 99: fail, 3: inconclusive)'],
-    ['probe /var/lib/etcd --find-knee', 'Find how many CI jobs this disk can carry'],
+    ['probe /var/lib/etcd --find-knee', 'Find how many CI jobs this disk sustains'],
     ['probe --nodes 300 --database-size 4GB .', 'Check latency and free space for a given cluster size'],
     ['probe /mnt/etcd --plan plan.json --require-mount', 'Verify a new volume against the output of plan --json'],
     ['probe /mnt/a /mnt/b', 'Compare and rank two disks'],

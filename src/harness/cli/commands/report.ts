@@ -77,7 +77,8 @@ export const reportCommand = defineCommand({
     const { result, shown } = await loadResults(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
     // `details` in the settings applies to all commands, and must not switch `report RUN > page.html` to text.
     const details = args.details && !context.presetFlags?.includes('--details');
-    const prefersText = context.stdout.isTTY || details || (args.report ?? args.junit ?? args.markdown) !== undefined;
+    const prefersText =
+      context.stdout.isTTY || details || (args.report[0] ?? args.junit ?? args.markdown) !== undefined;
     const format = args.format ?? formatForFile(output, output === undefined && prefersText ? 'text' : 'html');
     const links = await linksToRuns(result, paths[0], output ?? '.');
     // A pipe cannot be read again.

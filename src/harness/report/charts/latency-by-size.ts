@@ -34,7 +34,10 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
     { x: lines[0]!.knee.size?.count ?? 1, label: 'given load' },
     ...lines
       .filter(({ knee }) => knee.headroom.factor > 0)
-      .map(({ knee }) => ({ x: knee.headroom.factor * (knee.size?.count ?? 1), label: `limit: ${carriedText(knee)}` })),
+      .map(({ knee }) => ({
+        x: knee.headroom.factor * (knee.size?.count ?? 1),
+        label: `capacity: ${carriedText(knee)}`,
+      })),
   ];
   const spec = (width: WidthName): object => {
     const top = linearTop(trials.map(({ x }) => x));
@@ -68,7 +71,7 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
   return {
     title: `${name} by ${AXES[unit]}`,
     caption:
-      'Each mark is one trial: a circle passed all checks, and a red cross missed one, which the data table names. The line joins the full trials that decide the limit.',
+      'Each mark is one trial: a circle passed all checks, and a red cross missed one, which the data table names. The line joins the full trials that decide the capacity.',
     legend: linesLegend(labels, limitMs),
     description: lines.map(({ label, knee }) => `${label}: ${carriedText(knee)}.`).join(' '),
     height: 240,

@@ -1,13 +1,30 @@
 /** Text, signs and list items in an HTML page. */
 import { type Item, type Mark, MARKS } from '../blocks.ts';
 import { html, type HtmlValue } from '../html.ts';
-import { splitWords } from './characters.ts';
+import { printable, splitWords } from './characters.ts';
+import { splitAtCode } from './inline-code.ts';
 
 /** Longer words may wrap, so that a headline fits on a phone. */
 const MAX_UNBROKEN_CHARACTERS = 24;
 
-/** Browsers break lines at spaces, hyphens and slashes: `2 MB/s` and `ci-200-jobs` stay whole. */
+/** Escapes a sentence, and styles its commands and flags as code. */
 export function prose(text: string): HtmlValue {
+  return splitAtCode(printable(text)).map((part, i) => (i % 2 === 0 ? wordsHtml(part) : codeHtml(part)));
+}
+
+/** A long flag moves to the next line in one piece, and breaks only if it is wider than that line. */
+function codeHtml(code: string): HtmlValue {
+  const words = code
+    .split(' ')
+    .map((word, i) => [
+      i > 0 && ' ',
+      word.length > MAX_UNBROKEN_CHARACTERS ? html`<span class="long">${word}</span>` : wordsHtml(word),
+    ]);
+  return html`<code class="inline">${words}</code>`;
+}
+
+/** Browsers break lines at spaces, hyphens and slashes: `2 MB/s` and `ci-200-jobs` stay whole. */
+function wordsHtml(text: string): HtmlValue {
   return splitWords(text).map((word, i) => [
     i > 0 && ' ',
     /[ /-]/.test(word) && word.length <= MAX_UNBROKEN_CHARACTERS ? html`<span class="whole">${word}</span>` : word,

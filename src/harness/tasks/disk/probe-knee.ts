@@ -22,7 +22,7 @@ const DEFAULT_BUDGET_S = 600;
 export const KNEE_OPTIONS = {
   // A shared setting is meant for `run`, which had this flag first.
   findKnee: {
-    ...toggle('--find-knee', 'Find how many CI jobs, or nodes with --nodes, the disk can carry'),
+    ...toggle('--find-knee', 'Measure the disk’s capacity in CI jobs, or in nodes with --nodes'),
     isUnshared: true,
   },
   searchS: withRules(

@@ -277,7 +277,7 @@ export async function runTrial(
   const fault = volumeFaultText(run);
   if (fault !== undefined) throw new OperationError(fault);
   if (warnings.some(({ code }) => code === GENERATOR_LOST))
-    throw new LostGeneratorError('a load generator was lost during the max throughput search');
+    throw new LostGeneratorError('a load generator was lost during the capacity search');
   const ratePerS = run.schedule?.plannedPerS ?? total.scheduled / durationS;
   await withControl(target.connection, async (control) => {
     if (partial) {
@@ -286,13 +286,13 @@ export async function runTrial(
         !mayCompact && (await isNearlyFull(run, control))
           ? `${cause}: add --allow-compaction to compact after each trial, and first free space with ${etcdmarkCommand('runbook recover-space', target.connection.commandTarget)}`
           : cause;
-      throw new OperationError(`the max throughput search stopped early: ${why}`);
+      throw new OperationError(`the capacity search stopped early: ${why}`);
     }
     // After a NOSPACE alarm, etcd would reject the writes of all later trials. External endpoints are monitored during
     // the trial instead.
     if (isStartedHere && (await control.alarm({})).alarms.some(({ alarm }) => alarm === AlarmType.NOSPACE)) {
       throw new OperationError(
-        `the max throughput search stopped because the database reached its quota at ${formatRate(ratePerS)}: ` +
+        `the capacity search stopped because the database reached its quota at ${formatRate(ratePerS)}: ` +
           'use a shorter --duration, or a larger quota with --etcd-flag=--quota-backend-bytes=BYTES',
       );
     }

@@ -56,7 +56,7 @@ export const RUN_OPTIONS = {
     isSettable: true,
   },
   prefix: option('--prefix', keyPrefix, 'Key prefix for the workload (default: /etcdmark/registry)'),
-  findKnee: toggle('--find-knee', 'Find the max throughput that meets the SLO'),
+  findKnee: toggle('--find-knee', 'Measure the capacity: the max throughput that meets the SLO'),
   slo: listOption(
     '--slo',
     { placeholder: 'SLO', parse: parseSlo },

@@ -76,7 +76,7 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
     const { factor, miss } = knee!.finding!;
     if (verdict === 'fail')
       return {
-        note: `The workload is over the measured limit. A trial at ${formatNumber(factor)}× its request rate failed: ${miss}.`,
+        note: `The workload is over the measured capacity. A trial at ${formatNumber(factor)}× its request rate failed: ${miss}.`,
       };
     return {
       note: `A trial at ${formatNumber(factor)}× the request rate stalled, although a similar load passed: ${miss}.`,

@@ -1,12 +1,14 @@
 /** The assess report on paper and on a phone. */
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { flat, paragraph, table } from '../../../../src/harness/report/blocks.ts';
+import { toPage } from '../../../../src/harness/report/formats/page.ts';
 import { render } from '../../../../src/harness/report/index.ts';
 import { upgradeResult } from '../../../../src/harness/store/upgrade.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { sustained } from '../../../support/probes.ts';
 import { buildProbe, buildRun } from '../../../support/run-builder.ts';
-import { columnEdges } from './in-page.ts';
+import { columnEdges, contentWidth } from './in-page.ts';
 
 const WORKLOADS = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
 const PHONE = { width: 390, height: 800 };
@@ -22,6 +24,18 @@ describeWithPeers(['chromium'], 'the assess report', () => {
   });
 
   afterAll(() => browser.close());
+
+  it('keeps flags and bounds on one line on a phone, and wraps a flag that is wider than the screen', async () => {
+    const [flag, bound] = ['--auto-compaction-retention=10m', { mark: 'pass', text: '< 16 ms' } as const];
+    const blocks = flat([
+      paragraph(`To limit the history, set ${flag} and --data-dir=/${'x'.repeat(100)}.`),
+      table({ columns: ['Disk', 'Probe', ...WORKLOADS], rows: [['gp3', bound, bound, bound, bound]], isGrid: true }),
+    ]);
+    await page.setContent(await toPage(blocks));
+    for (const text of [flag, bound.text])
+      expect((await page.getByText(text, { exact: true }).first().boundingBox())!.height, text).toBeLessThan(25);
+    expect(await page.evaluate(contentWidth)).toBe(PHONE.width);
+  });
 
   describe.each([
     ['pass', 1],
@@ -46,6 +60,8 @@ describeWithPeers(['chromium'], 'the assess report', () => {
 
     it('shows the errors, WAL fsync p99 and all percentiles of each workload on a phone', async () => {
       await page.emulateMedia({ media: 'screen' });
+      const toggle = page.getByText('Bundled server details');
+      await toggle.click();
       for (const columns of [
         ['WAL fsync p99', 'Errors'],
         ['p50', 'p95', 'p99', 'Max'],
@@ -54,6 +70,7 @@ describeWithPeers(['chromium'], 'the assess report', () => {
         expect(edges).toHaveLength(columns.length);
         expect(Math.max(...edges)).toBeLessThanOrEqual(PHONE.width);
       }
+      await toggle.click();
     });
 
     it.each(['A4', 'Letter'])(

@@ -19,12 +19,11 @@ import {
 import {
   answer,
   type Blocks,
-  type Cell,
   chart,
-  MARKS,
   type DataTable,
   flat,
   collapsed,
+  collapsedInReport,
   type Item,
   note,
   htmlOnly,
@@ -60,14 +59,22 @@ import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { kneeSection } from './probe-knee.ts';
 import { failureChart } from './probe-failure.ts';
-import { markedReason, workloadMark } from '../run/answer.ts';
+import { markCell, markedReason, workloadMark } from '../run/answer.ts';
 import { latencyCells } from '../run/figures.ts';
-import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from '../settings/settings.ts';
+import {
+  combineAdvice,
+  settingsPanel,
+  settingsSummary,
+  settingsSection,
+  withoutTrialSizing,
+} from '../settings/settings.ts';
 import { snapshotTable } from '../run/snapshot.ts';
 import { verifyResultRow } from '../settings/verify-row.ts';
 import { maintenanceSection } from '../maintenance.ts';
 import { estimateMaintenance } from '../../../assemble/maintenance.ts';
 import { ASSUMED_DISK } from '../../../judge/maintenance.ts';
+
+const LATENCY_COLUMNS = ['p50', 'p95', 'p99', 'Max'];
 
 export function describeAssessment(result: ResultOf<'assessment'>, options: ReportOptions): Blocks {
   const { links = [], summary } = options;
@@ -78,9 +85,10 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
   const findings = commonFindings(runs);
   const advice = { ...combineAdvice(runs), verify: verifyResultRow(options) };
   const machine = hostLabel(first.environment);
+  const isBundled = runs.every(({ target }) => target.kind === 'bundled');
   const head = {
     subject: joined([machine, probe ? 'Disk assessment' : 'Cluster assessment']),
-    ...assessmentSummary(result, advice),
+    ...assessmentSummary(result, summary ? withoutTrialSizing(advice) : advice),
     panel: settingsPanel(advice),
     partial: runs.some((run) => run.partial),
   };
@@ -102,7 +110,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
           : actions.slice(0, 1).map(({ title, text }) => joined([title, text], ' '))),
       ],
     });
-    return [summaryBlock, section('Request latency', table(latencyTable(runs)))];
+    return [summaryBlock, !isBundled && section('Request latency', table(latencyTable(runs)))];
   }
   const { sizing } = advice;
   const unprobed = sizing && estimateMaintenance({ database: { fileBytes: sizing.databaseBytes }, disk: ASSUMED_DISK });
@@ -110,7 +118,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
   const rows = runs.map((run, i) => [
     { text: run.profile.name, href: plan ? `#${runAnchor(i)}` : links[i] },
     markCell(workloadMark(run)),
-    ...latencyCells(run),
+    ...(isBundled ? [] : latencyCells(run)),
     formatRate(run.total.ratePerS),
     formatCount(run.total.errors),
     orDash(run.server.walFsyncMs, 'p99'),
@@ -139,13 +147,15 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
       'workloads',
       'Workloads',
       table({
-        columns: ['Workload', 'Result', 'p50', 'p95', 'p99', 'Max', 'Throughput', 'Errors', 'WAL fsync p99'],
+        columns: ['Workload', 'Result', ...(isBundled ? [] : LATENCY_COLUMNS), 'Throughput', 'Errors', 'WAL fsync p99'],
         rows,
       }),
       note(probe && fsyncComparisonText(probe, runs)),
       !plan && links.length > 0 && htmlOnly(note('Each workload links to its own report with more charts.')),
       !probe && slowestFsyncChart(runs),
       workloadCharts(runs),
+      isBundled &&
+        collapsedInReport('Bundled server details', table({ title: 'Request latency', ...latencyTable(runs) })),
       runs.map((run) => paragraph(paceText(run))),
       reasonList(open),
       reasonList(
@@ -163,13 +173,9 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
   ];
 }
 
-function markCell(mark: Verdict | 'warning'): Cell {
-  return mark === 'warning' ? { mark, text: MARKS[mark].word } : { verdict: mark };
-}
-
 function latencyTable(runs: readonly Run[]): DataTable {
   const rows = runs.map((run) => [run.profile.name, ...latencyCells(run)]);
-  return { columns: ['Workload', 'p50', 'p95', 'p99', 'Max'], rows };
+  return { columns: ['Workload', ...LATENCY_COLUMNS], rows };
 }
 
 function slowestByFsync(runs: readonly Run[]): Run {

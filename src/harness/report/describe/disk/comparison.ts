@@ -26,6 +26,7 @@ import {
   type Cell,
   chart,
   collapsed,
+  collapsedInReport,
   type DataTable,
   type Item,
   list,
@@ -50,7 +51,7 @@ import { planSettings, planSettingsPanel, withTestedQuota } from '../plan/settin
 import { kneeSection } from './probe-knee.ts';
 import { probeOutcome } from './probe-summary.ts';
 import { describeProbe } from './probe.ts';
-import { responseLimitMs, workloadMark } from '../run/answer.ts';
+import { markCell, responseLimitMs, workloadMark } from '../run/answer.ts';
 import { latencyCells, PERCENTILES } from '../run/figures.ts';
 import { combineAdvice, settingsPanel, settingsSection } from '../settings/settings.ts';
 import { waiverNote } from './workload-rows.ts';
@@ -86,16 +87,20 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
     startedAt: first.startedAt,
   });
   if (summary) return [head, panel && panelSection(panel)];
+  const isBundled = first.target.kind === 'bundled';
+  const requestTables = [
+    grid.workloads.map((name) => requestTable(name, result.disks)),
+    isBundled && note('The request latencies are those of the bundled server, not those of etcd.'),
+  ];
   return [
     head,
     kneeSection(rows),
     section(
       'Latency',
       grid.workloads.map((name) => walChart(name, result.disks)),
-      first.target.kind !== 'bundled' && grid.workloads.map((name) => requestChart(name, result.disks)),
-      grid.workloads.map((name) => workloadResults(name, result.disks)),
-      first.target.kind === 'bundled' &&
-        note('The request latencies are those of the bundled server, not those of etcd.'),
+      !isBundled && grid.workloads.map((name) => requestChart(name, result.disks)),
+      isBundled || isSimulated ? collapsedInReport('Request latency', requestTables) : requestTables,
+      list(runReasons(result.disks)),
     ),
     plan && costSection(rows, plan),
     hasSettings && plan ? planSettings(plan) : advice && settingsSection(advice),
@@ -133,7 +138,7 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid): DataTable 
   };
   return {
     title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
-    columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads, ...(hasLimits ? ['Carries'] : [])],
+    columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads, ...(hasLimits ? ['Capacity'] : [])],
     isGrid: true,
     highlighted: best.map((row) => rows.indexOf(row)),
     rows: rows.map((row, i) => [
@@ -258,12 +263,12 @@ function costSection(rows: readonly DiskRow[], plan: Plan): Blocks {
     planned.map(({ offer }) => offer!),
   );
   // The plan spells out a short name, such as nvme.
-  const named = planned.map(({ name, offer }, i) => costs.rows[i]!.with(0, { mark: offer!.verdict, text: name }));
+  const named = planned.map((row, i) => costs.rows[i]!.with(0, { mark: rowMark(row), text: row.name }));
   const basis =
     'The recommendation comes from this capacity plan, which includes backend commits and growth. The fsync p99 here is that of the model alone. The grid adds the workload and the scheduling delays of the simulating host.';
   return section(
     'Storage cost',
-    table({ ...costs, rows: named }),
+    table({ ...costs, columns: costs.columns.with(-1, 'Plan'), rows: named }),
     paragraph(joined([basis, pricesText(plan), outlookText(plan)], ' ')),
   );
 }
@@ -279,24 +284,23 @@ function requestChart(workload: string, all: readonly DiskResult[]): Blocks {
   return byPercentile('compare-response', `Request latency: ${workload}`, '', lines, responseLimitMs(cells[0]!.run));
 }
 
-function workloadResults(workload: string, all: readonly DiskResult[]): Blocks {
-  const cells = cellsOf(workload, all);
-  const rows = cells.map(({ model, verdict, run }) => [
-    { mark: workloadMark(run, verdict), text: model },
-    ...requestCells(run),
-    formatRate(run.total.ratePerS),
-    formatCount(run.total.errors),
-  ]);
-  const reasons = cells.flatMap(({ model, verdict, note, run }) => {
-    const text = verdict !== 'pass' && (note ?? workloadReasons(run)[0]?.text);
-    return text ? { mark: verdict, title: `${model}:`, text } : [];
+function requestTable(workload: string, all: readonly DiskResult[]): Blocks {
+  return table({
+    title: `Request latency: ${workload}`,
+    columns: ['Disk', 'Run', 'p50', 'p95', 'p99', 'Max', 'Throughput', 'Errors'],
+    rows: cellsOf(workload, all).map(({ model, verdict, run }) => [
+      model,
+      markCell(workloadMark(run, verdict)),
+      ...requestCells(run),
+      formatRate(run.total.ratePerS),
+      formatCount(run.total.errors),
+    ]),
   });
-  return [
-    table({
-      title: `Request latency: ${workload}`,
-      columns: ['Disk', 'p50', 'p95', 'p99', 'Max', 'Throughput', 'Errors'],
-      rows,
-    }),
-    list(reasons),
-  ];
+}
+
+function runReasons(all: readonly DiskResult[]): Item[] {
+  return all.flatMap(({ model, verdict, note, run }) => {
+    const text = verdict !== 'pass' && (note ?? workloadReasons(run)[0]?.text);
+    return text ? { mark: verdict, title: `${run.profile.name} on ${model}:`, text } : [];
+  });
 }

@@ -47,7 +47,7 @@ export function creditsNote({ knee, volume }: Probe): Item[] {
   if (!knee?.headroom.factor || volume.storage === 'local') return [];
   return [
     {
-      text: `A volume with over ${formatSeconds(knee.drainedS)} of burst credits, such as gp2, carries less. To check for them: etcdmark probe DIRECTORY --recipe sustained`,
+      text: `A volume with over ${formatSeconds(knee.drainedS)} of burst credits, such as gp2, sustains less. To check for them: etcdmark probe DIRECTORY --recipe sustained`,
     },
   ];
 }
@@ -74,7 +74,7 @@ export function kneeTable(disks: readonly NamedProbe[]): DataTable | undefined {
       ? SEARCH_ENDS[knee.headroom.limit]
       : knee.check && checkNames(knee.check).name) ?? '–',
   ]);
-  return rows.length === 0 ? undefined : { columns: ['Disk', 'Carries', 'Limited by'], rows };
+  return rows.length === 0 ? undefined : { columns: ['Disk', 'Capacity', 'Limited by'], rows };
 }
 
 /** One chart for each check that decided a limit, and then one for WAL fsync. */
@@ -86,7 +86,7 @@ export function kneeSection(disks: readonly NamedProbe[]): Blocks {
   const limitsMs = timingLimitsMs(buildProbeLimits({ ...probe, budgetMs: budgetOf(probe) }));
   const others = OTHER_CHECKS.filter((id) => lines.some(({ knee }) => knee.check === id));
   return section(
-    'Headroom',
+    'Capacity',
     [...others, 'wal-fsync' as const].map((id) => {
       const timing = timingOf(id);
       return chart(`knee-${id}`, () => latencyBySizeChart(lines, id, timing ? limitsMs[timing] : stallLimitMs()));

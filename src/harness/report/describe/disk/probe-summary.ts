@@ -227,6 +227,9 @@ const SUMMARY_WARNINGS = [
   'not-measured',
 ];
 
+/** Causes and warnings that all say that the CPUs were busy. The summary has only the first that applies. */
+const BUSY_CPU_CODES = ['host-busy', 'cpu-saturated', 'cpu-wait'];
+
 export function probeNotes(probe: Probe): Item[] {
   const { warnings, next, cluster: { peerRttMs = 0, leastWriteMs } = {} } = probe;
   const isNoted = ({ code, rulesOutVerdict, isUnsafe }: Probe['warnings'][number]): boolean =>
@@ -237,6 +240,9 @@ export function probeNotes(probe: Probe): Item[] {
     code.startsWith('fio-') ||
     // A cause has the same figure as the warning about the host.
     (rulesOutVerdict ? !probe.causeCode?.startsWith('host-') : (isUnsafe ?? false));
+  const noted = warnings.filter(isNoted);
+  const codes = [probe.causeCode, ...noted.map(({ code }) => code)];
+  const repeated = BUSY_CPU_CODES.filter((code) => codes.includes(code)).slice(1);
   const checks = checksOf(probe);
   const checksWithoutRow = checks.filter((check) => check.verdict !== 'pass' && !hasRow(check));
   // The headline already gives the reason for the disk's first check.
@@ -256,8 +262,8 @@ export function probeNotes(probe: Probe): Item[] {
     ...trialNotes(probe),
     ...creditsNote(probe),
     ...quietCallsNote(probe),
-    ...warnings
-      .filter((warning) => isNoted(warning) && !isRemark(warning) && warning.text !== next)
+    ...noted
+      .filter((warning) => !repeated.includes(warning.code) && !isRemark(warning) && warning.text !== next)
       .map(({ text, title = text, next: own }): Item => ({ mark: 'warning', text: own === next ? title : text })),
     ...[liveEtcdTexts(probe).join('; ')].filter(Boolean).map((text) => ({ text: `${capitalize(text)}.` })),
     ...(leastWriteMs

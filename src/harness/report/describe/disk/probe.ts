@@ -57,7 +57,17 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
   const settings = settingsSection({ recommendations, probe, verify: verifyResultRow(options, probe.command) });
   const isShort = brief === true || summary === true;
   const inFull = (blocks: Blocks): Blocks => (isShort ? reportOnly(blocks) : blocks);
-  const why = section('Checks', paragraph(recipeText(probe)), list(probeReasons(probe)), note(probeRemarks(probe)));
+  const checks = probeReasons(probe);
+  const unnoted = checks.filter(
+    ({ mark, text }) => mark !== 'warning' || head.notes.every((noted) => noted.text !== text),
+  );
+  const why = section(
+    'Checks',
+    paragraph(recipeText(probe)),
+    reportOnly(list(unnoted)),
+    terminalOnly(list(details ? unnoted : checks)),
+    note(probeRemarks(probe)),
+  );
   return [
     reportOnly(answer({ ...head, about, startedAt, panel })),
     // Scripts read this line.

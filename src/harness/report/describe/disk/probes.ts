@@ -103,7 +103,7 @@ function recommendDisk(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | '
     // A failure mark next to a recommendation would suggest that no disk passed.
     verdict: isChoice && passed < disks.length ? undefined : worstVerdict(disks.map(({ verdict }) => verdict)),
     text: isChoice
-      ? `${count}. Recommended: ${diskLabel(best, disks)}${passed > 1 ? ` (${carriedBytesPerS(best) > carriedBytesPerS(disks[1]!) ? 'carries the most' : 'lowest p99 latency'})` : ''}`
+      ? `${count}. Recommended: ${diskLabel(best, disks)}${passed > 1 ? ` (${carriedBytesPerS(best) > carriedBytesPerS(disks[1]!) ? 'highest capacity' : 'lowest p99 latency'})` : ''}`
       : count,
     checks,
     notes: perDisk(disks, listCaveats).map((text): Item => ({ mark: 'warning', text })),

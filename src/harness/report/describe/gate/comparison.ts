@@ -1,8 +1,10 @@
 /** Describes a comparison of stored baseline and candidate runs. */
 import { SIDES, type Reason } from '../../../results/gate.ts';
 import type { Verdict } from '../../../results/run/index.ts';
-import { answer, type Blocks, type Cell, list, section, table } from '../../blocks.ts';
+import { answer, type Blocks, type Cell, collapsed, list, section, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
+import { NOT_COUNTED } from '../../../wording/comparison.ts';
+import type { ReportOptions } from '../../options.ts';
 import { changeText } from '../../../wording/gate.ts';
 import { shownMetric } from '../../metric.ts';
 import { byPercentile, ifKnown, reasonList } from '../parts.ts';
@@ -16,7 +18,7 @@ const HEADLINE: Readonly<Record<Verdict, string>> = {
 /** About a screen. Two unrelated profiles differ in hundreds of values. */
 const MAX_SETTING_ROWS = 20;
 
-export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
+export function describeComparison(comparison: ResultOf<'comparison'>, { details }: ReportOptions): Blocks {
   const { verdict, figures, reasons, responseMs, notes = [], warnings = [], settings = [], runCounts } = comparison;
   const deciding = reasons.filter((reason) => reason.verdict === verdict && verdict !== 'pass');
   const size = ({ change }: Reason): number => Math.abs(Math.log(change?.ratio ?? 1));
@@ -30,8 +32,9 @@ export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
   });
   // The last reason states the tests' error rates, and is not a check.
   const rates = comparison.errorRates && reasons.at(-1);
+  const hidden = details ? [] : reasons.filter(({ text }) => text.startsWith(NOT_COUNTED));
   const others = reasons
-    .filter((reason) => reason !== cause)
+    .filter((reason) => reason !== cause && !hidden.includes(reason))
     .map((reason) => (reason === rates ? { ...reason, verdict: 'info' as const } : reason));
   const hasMedians = SIDES.some((side) => (runCounts?.[side] ?? 1) > 1);
   return [
@@ -72,5 +75,6 @@ export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
         SIDES.map((side) => ({ label: side, latency: responseMs[side] })),
       ),
     section(cause ? 'Other checks' : 'Checks', reasonList(others)),
+    collapsed('Checks that both sides missed', reasonList(hidden)),
   ];
 }

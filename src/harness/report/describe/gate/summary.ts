@@ -55,10 +55,12 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
     hidden(results).length > 0 && `${title}: ${hidden(results).map(nameWithChange).join('; ')}.`;
   const problems = gate.results.filter((result) => isFaultOrIncomparable(result) && result !== deciding);
   const outliers = measured.filter((result) => hasOutliers(result) && (result !== deciding || gate.verdict !== 'fail'));
+  const open = undecided.filter((result) => rows.has(result));
   const notes = [
     ...problems.map((result): Item => ({ mark: result.verdict, text: result.text })),
     ...toItems([named('Also regressed', failed)], 'fail'),
-    ...toItems(missingEvidenceTexts(undecided.filter((result) => rows.has(result))), 'inconclusive'),
+    ...toItems(missingEvidenceTexts(open), 'inconclusive'),
+    ...toItems([gate.verdict === 'fail' && notCompletedText(open)], 'inconclusive'),
     ...toItems([named('More warnings', warnings), ...outliers.map(outlierText)], 'warning'),
     ...toItems([named('Also improved', improved)], 'pass'),
     ...toItems([
@@ -177,6 +179,12 @@ export function missingEvidenceTexts(rows: readonly MetricResult[]): string[] {
     const names = rows.filter((result) => explainInterval(result) === text).map(metricLabel);
     return `${names.join('; ')}: ${text}`;
   });
+}
+
+/** Explains the inconclusive rows of a failed gate that have no other note. */
+function notCompletedText(rows: readonly MetricResult[]): string | false {
+  const names = rows.filter((result) => explainInterval(result) === undefined).map(metricLabel);
+  return names.length > 0 && `Not completed, so the change may be noise: ${names.join('; ')}.`;
 }
 
 function noiseText(result: MetricResult): string | undefined {

@@ -78,7 +78,7 @@ function measuredLimitText({ measuredLimit, disks }: Plan): string | undefined {
   const { jobDurationS, databaseBytes, drainedS } = measuredLimit.conditions ?? {};
   return joined(
     [
-      `The volume carries ${measuredLimit.text}${jobDurationSuffix(jobDurationS)}, which overrides the estimated IOPS and throughput.`,
+      `The volume sustains ${measuredLimit.text}${jobDurationSuffix(jobDurationS)}, which overrides the estimated IOPS and throughput.`,
       databaseBytes !== undefined && `That limit applies to a database of up to about ${formatBytes(databaseBytes)}.`,
       drainedS !== undefined && `Burst credits that last over ${formatSeconds(drainedS)} would make it too high.`,
     ],

@@ -72,7 +72,7 @@ function verdictText(disk: DiskOption, plan: Plan): string {
   if (disk.isDurabilityInDoubt) return 'may lose data';
   if (reason === 'beyond-limits') return 'fast enough';
   if (isProbablySlow(disk)) return 'likely too slow';
-  if (reason === 'below-recommended') return 'low headroom';
+  if (reason === 'below-recommended') return 'thin margin';
   return reason === 'objection' && confidence !== 'measured' ? 'varies; probe' : 'probe first';
 }
 

@@ -33,7 +33,7 @@ export function jobsFact(plan: Plan): Fact {
   const condition = needsQuota ? ` a quota of ${formatBytes(fit.quotaBytes)}` : '';
   const sentences = [
     `Up to ${jobsText(jobs)} of ${formatSeconds(durationS)} fit${condition}${growthFactor(plan) > 1 ? ' today, plus growth' : ''}${mark}.`,
-    leastJobs < jobs && `In the worst case, the quota carries ${jobsText(leastJobs)}.`,
+    leastJobs < jobs && `In the worst case, the quota supports ${jobsText(leastJobs)}.`,
   ];
   return ['Jobs', joined(sentences, ' ')];
 }

@@ -60,7 +60,7 @@ export function currentVolumeText(plan: Plan): string | undefined {
       volumeBytes: Math.max(first!.needs, (chosen?.sizeGiB ?? 0) * GIB),
     });
   if (disk.reason === 'measured-limit' && plan.measuredLimit?.resource === undefined)
-    return `Move etcd to a faster volume ${when}: the cluster outgrows the measured limit of ${disk.name}.`;
+    return `Move etcd to a faster volume ${when}: the cluster outgrows the measured capacity of ${disk.name}.`;
   const ordered = chosen !== disk && chosen !== undefined ? usableResources(chosen) : undefined;
   if (chosen && ordered && parseVolumeName(disk.name).product === 'gp2') {
     const why =
@@ -100,7 +100,7 @@ export function basisText({ measuredLimit }: Plan, { confidence, reason }: DiskO
   const { trialS = Infinity } = measuredLimit?.conditions ?? {};
   if (reason === 'measured-limit' && trialS < MIN_FULL_PROBE_S)
     return `(provisional: its limit was measured with trials of only ${formatSeconds(Math.round(trialS))})`;
-  if (reason === 'measured-limit') return '(within its measured limit)';
+  if (reason === 'measured-limit') return '(within its measured capacity)';
   return confidence === 'measured' ? '(estimated from its probe)' : '(estimated, not measured)';
 }
 

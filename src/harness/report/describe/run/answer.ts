@@ -19,7 +19,7 @@ import {
   pluralize,
 } from '../../../results/run/index.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
-import { type Headline, MARKS } from '../../blocks.ts';
+import { type Cell, type Headline, MARKS } from '../../blocks.ts';
 import { joined } from '../parts.ts';
 
 const MODEL_BASIS = {
@@ -68,6 +68,10 @@ function linksText({ rttMs, leaderWriteMs, followerWriteMs }: NonNullable<Run['t
 /** The mark of a workload in every output. `verdict` is that of its cell in a grid. */
 export function workloadMark(run: Run, verdict = workloadVerdict(run)): Verdict | 'warning' {
   return verdict === 'pass' && waivedReasons(run).length > 0 ? 'warning' : verdict;
+}
+
+export function markCell(mark: Verdict | 'warning'): Cell {
+  return mark === 'warning' ? { mark, text: MARKS[mark].word } : { verdict: mark };
 }
 
 /** The reason for a workload's mark, unless it passed without a warning. */

@@ -38,7 +38,7 @@ export function mainCharts(run: Run): Blocks {
   const slices = createSlicer(run);
   return (
     run.total.scheduled > 0 && [
-      section('Headroom', run.knee && chart('knee', () => kneeChart(run))),
+      section('Capacity', run.knee && chart('knee', () => kneeChart(run))),
       section(
         'Throughput and latency',
         chart('throughput', () => throughputChart(run, slices)),

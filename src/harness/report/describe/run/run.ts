@@ -26,12 +26,20 @@ import { isExplained, runHeadline, statedReason } from './answer.ts';
 import { runChecks } from './checks.ts';
 import { runFigures } from './figures.ts';
 import { mainCharts, runEvidence } from './evidence.ts';
-import { combineAdvice, settingChanges, settingsPanel, settingsSection, sizingWarnings } from '../settings/settings.ts';
+import {
+  combineAdvice,
+  settingChanges,
+  settingsPanel,
+  settingsSection,
+  sizingWarnings,
+  withoutTrialSizing,
+} from '../settings/settings.ts';
 import { verifyResultRow } from '../settings/verify-row.ts';
 
 export function describeRun(run: Run, options: ReportOptions = {}, subject = run.profile.name): Blocks {
   const { verdict, reasons = [], cause, findings } = run;
-  const advice = { ...combineAdvice([run]), verify: verifyResultRow(options) };
+  const fullAdvice = { ...combineAdvice([run]), verify: verifyResultRow(options) };
+  const advice = options.summary ? withoutTrialSizing(fullAdvice) : fullAdvice;
   // These warnings already appear as reasons.
   const warnings = (run.warnings ?? []).filter(
     ({ code }) => !['cut-short', 'no-metrics', volumeFaultCode(run)].includes(code),

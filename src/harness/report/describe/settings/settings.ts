@@ -1,6 +1,6 @@
 /** The etcd settings that a run, an assessment or a probe recommends. */
 import { safeRecommendations } from '../../../assemble/run.ts';
-import { configuredQuota } from '../../../judge/sizing.ts';
+import { configuredQuota, isNearQuota } from '../../../judge/sizing.ts';
 import { strictestRecommendations, combineRunSizings } from '../../../judge/assessment.ts';
 import { isGenericBenchmark } from '../../../judge/run/benchmark.ts';
 import { mustBeRaised, NEVER_LOWERED_DEFAULTS } from '../../../judge/settings.ts';
@@ -69,6 +69,21 @@ export function combineAdvice(runs: readonly Run[]): Advice {
   if (!runs.every(isGenericBenchmark)) return advice;
   const conditional = { ...advice, recommendations: advice.recommendations.filter((setting) => !isTimeout(setting)) };
   return { recommendations: advice.recommendations.filter(isTimeout), runs, conditional };
+}
+
+/** Assumed: a shorter run only tries out a profile, and nobody plans to sustain its write rate. */
+const MIN_SIZING_RUN_S = 20;
+
+/** A summary extrapolates no database size from a short trial, unless the user described a cluster or the database is almost full. */
+export function withoutTrialSizing(advice: Advice): Advice {
+  const isTrial = ({ durationS, partial, cluster, server, target }: Run): boolean =>
+    durationS < MIN_SIZING_RUN_S &&
+    !partial &&
+    cluster === undefined &&
+    !isNearQuota(server.dbSizeBytes ?? 0, target.settings?.quotaBackendBytes ?? DEFAULT_THRESHOLDS.quotaDefault.value);
+  return advice.runs?.every(isTrial)
+    ? { ...advice, sizing: undefined, recommendations: advice.recommendations.filter(isTimeout) }
+    : advice;
 }
 
 /** The index in a recommendation's `cases` that applies until the peer RTT is measured: multi-zone. */
@@ -228,9 +243,16 @@ function settingRows(advice: Advice): Fact[] {
     election && mustBeRaised(election) ? advice.verify : undefined,
     quota && quotaFact(quota, advice),
     retention && compactionRow(String(retention.recommended), advice.sizing),
-    snapshots && snapshotRow(Number(snapshots.recommended), snapshots.because[0]?.text),
+    snapshots && !isDefaultCount(snapshots)
+      ? snapshotRow(Number(snapshots.recommended), snapshots.because[0]?.text)
+      : undefined,
   ];
   return rows.filter((row) => row !== undefined);
+}
+
+/** The tested members already had this count by default. The snippets still set it, for older versions of etcd. */
+function isDefaultCount({ current, recommended }: Recommendation): boolean {
+  return current === recommended && recommended === DEFAULT_THRESHOLDS.snapshotCount.value;
 }
 
 function timeouts(heartbeat: Recommendation, election: Recommendation, { runs }: Advice): Fact {
