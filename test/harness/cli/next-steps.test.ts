@@ -153,7 +153,7 @@ it('hard-codes no commands that connect to a cluster in src/harness messages, ex
   );
   const mentions = [
     // These describe another tool's output, or an input file.
-    /^(probe\/other-tools|tasks\/plan-options|tasks\/verify-timeouts)\.ts: /,
+    /^(probe\/other-tools|tasks\/plan\/options|tasks\/run\/verify-timeouts)\.ts: /,
     // These are about the etcd on the probed host.
     /^wording\/disk-checks\.ts: To check whether this still happens/,
     /^fleet\/probe-fleet\.ts: .* cannot monitor the etcd leader/,
