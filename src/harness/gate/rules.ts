@@ -15,7 +15,7 @@ import {
   type Unit,
 } from '../judge/gate/metrics.ts';
 import { dryRun, PercentSchema, type Profile } from '../workload/index.ts';
-import { acceptanceText, unusedAcceptanceText, wholeListText } from '../wording/gate-differences.ts';
+import { acceptanceText, unusedAcceptanceText, wholeListText } from './acceptance-notes.ts';
 import { canonicalValue } from './quantities.ts';
 
 const ShareSchema = PercentSchema.refine((share) => share > 0, 'must be above 0%');

@@ -38,27 +38,6 @@ export function notStartedText(reason: string): string {
   return `Both files give etcd the same input, but whether etcd starts was not checked: ${reason}`;
 }
 
-type Acceptance = Readonly<Record<'difference' | 'until' | 'reason', string>>;
-
-export function acceptanceText({ difference, until, reason }: Acceptance, isValid: boolean): string {
-  return isValid
-    ? `The difference in ${difference} is not tested, and accepted until ${until}: ${reason}`
-    : `The accepted difference in ${difference} expired after ${until}: ${reason}`;
-}
-
-export function wholeListText({ difference }: Acceptance, names: readonly string[]): string {
-  return `Warning: the entry for ${difference} accepts the whole list, including later changes. Accept only ${names.join(', ')} instead.`;
-}
-
-/** `named` is the untested difference with the entry's name, if only the entry's value does not match. */
-export function unusedAcceptanceText({ difference }: Acceptance, named: Difference | undefined): string {
-  if (named === undefined)
-    return `The entry for ${difference} matches no untested difference. If its change is already merged, remove it. Otherwise, use the exact name.`;
-  return named.candidate === undefined
-    ? `The entry for ${difference} matches nothing, because the gate shows no value to compare with. Remove "to" from it.`
-    : `The entry for ${difference} matches nothing, because the candidate's value is ${named.candidate}.`;
-}
-
 export function differencesText(title: string, differences: readonly Difference[]): string {
   return `${title}: ${differences.map(differenceText).join('; ')}.`;
 }
