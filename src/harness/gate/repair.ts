@@ -20,12 +20,13 @@ export function splitRepair(
     onlyIn === 'baseline' || (before !== undefined && after === undefined);
   // etcd also names a setting by its Go field, such as CompactionRetention.
   const letters = refusal.toLowerCase().replace(/[-_]/g, '');
-  const isNamed = ({ name }: Difference): boolean => letters.includes(name.split('-').slice(-2).join(''));
+  const isNamed = ({ name }: Difference): boolean => letters.includes(name.replace(/^auto-|-/g, ''));
   const all = listDifferences(applyConfigFile(baseline), applyConfigFile(candidate));
-  const repair = all.filter(
-    (each) =>
-      (isTuning(each.name) && isNamed(each)) ||
-      (isRemoved(each) && (unknownFlags.includes(each.name) || MISTAKE.test(each.name))),
-  );
+  const repair = all.filter((each) => {
+    const { name } = each;
+    const isUnknown = unknownFlags.includes(name) || refusal.includes(`not defined: -${name}`);
+    if (isRemoved(each) && (isUnknown || MISTAKE.test(name))) return true;
+    return isTuning(name) && isNamed(each) && (name !== 'unsafe-no-fsync' || isRemoved(each));
+  });
   return { repair, others: all.filter((each) => !repair.includes(each)).map((each) => ({ ...each, isTested: false })) };
 }

@@ -152,6 +152,7 @@ it.each([
   [`${POD}---\nkind: Service\nmetadata: { name: a, namespace: nVALUE }\nspec: { ports: [{ port: 2380 }] }`, true],
   [`${POD}---\nkind: Secret\nmetadata: { name: sysctls }\nstringData: { pin: "4821VALUE" }`, true],
   [`${TALOS}cluster: { inlineManifests: [{ name: a, contents: "cilium:VALUE\\ncommon-etcd-client.key" }] }`, false],
+  [`${TALOS}cluster: { inlineManifests: [{ name: a, contents: "VALUE\\n- etcd\\n- defrag" }] }`, true],
   [`${TALOS}cluster: { inlineManifests: [{ name: a, contents: "every: VALUE\\netcdctl defrag" }] }`, true],
 ])('blocks an edit of %j: %s', (text, isBlocked) => {
   const differences = compare(text.replace('VALUE', '1'), text.replace('VALUE', '2'));

@@ -165,5 +165,6 @@ it('leaves the quota to the details after a short trial, unless the database is 
   const full = { ...trial, server: { ...trial.server, dbSizeBytes: 1.9 * GIB } };
   expect(await render(trial, 'text', { summary: true })).not.toContain('Quota');
   expect(await render(trial, 'text')).toContain('Quota');
-  expect(await render(full, 'text', { summary: true })).toContain('Quota');
+  const running = { ...trial, target: { ...trial.target, kind: 'endpoints' } };
+  for (const run of [full, running]) expect(await render(run, 'text', { summary: true })).toContain('Quota');
 });

@@ -83,7 +83,7 @@ export type Format = keyof typeof OTHER_PROGRAMS;
 const ETCD_VALUE = /etcd|encryption-?(config|provider)/i;
 /** A whole manifest can mention another etcd, as Cilium's does. */
 const ETCD_IN_MANIFEST =
-  /\/etcd\b|etcd(ctl|utl)|etcd[\s:_-](defrag|snapshot|backup)|:2379|encryption-?(config|provider)/i;
+  /\/etcd\b|etcd(ctl|utl)|etcd[\W_]{1,40}(defrag|snapshot|backup)|:2379|encryption-?(config|provider)/i;
 /** The flags of these lists are in the value, because they could not be split. */
 const UNSPLIT_FLAGS = /(-arg\+?|extraArgs|\[other arguments\])$/i;
 

@@ -13,7 +13,7 @@ const START = `(?:etcdmark (?:${COMMANDS})|(?:${TOOLS})(?: (?:${TOOL_COMMANDS}|-
 /** Anything that is not an English word: a quoted value, a placeholder, a number, a path, a hyphenated name or another flag. */
 const ARGUMENT = String.raw`(?:'[^']*'|(?=[A-Z]{2}|[\w~.]*[\d/=<-]|\w+\.\w)\S+?)${WORD_END}`;
 /** A command to copy follows a colon, and ends its message without a period. All its words belong to it. */
-const TO_COPY = `(?<=: )(?=${START})(?:(?![.,;](?: |$)).)+$`;
+const TO_COPY = `(?<=: )(?=${START})(?:(?![.,;](?: |$)).){1,2000}$`;
 const CODE = new RegExp(`(${TO_COPY}|(?<=^|[ (“])${START}(?: ${ARGUMENT})*(?: [a-z]+$)?)`);
 
 /** Splits the text so that the parts at odd indexes are code. */

@@ -66,7 +66,6 @@ import {
   settingsPanel,
   settingsSummary,
   settingsSection,
-  withoutTrialSizing,
 } from '../settings/settings.ts';
 import { snapshotTable } from '../run/snapshot.ts';
 import { verifyResultRow } from '../settings/verify-row.ts';
@@ -88,7 +87,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
   const isBundled = runs.every(({ target }) => target.kind === 'bundled');
   const head = {
     subject: joined([machine, probe ? 'Disk assessment' : 'Cluster assessment']),
-    ...assessmentSummary(result, summary ? withoutTrialSizing(advice) : advice),
+    ...assessmentSummary(result, advice),
     panel: settingsPanel(advice),
     partial: runs.some((run) => run.partial),
   };

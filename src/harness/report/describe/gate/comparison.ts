@@ -1,7 +1,7 @@
 /** Describes a comparison of stored baseline and candidate runs. */
 import { SIDES, type Reason } from '../../../results/gate.ts';
 import type { Verdict } from '../../../results/run/index.ts';
-import { answer, type Blocks, type Cell, collapsed, list, section, table } from '../../blocks.ts';
+import { answer, type Blocks, type Cell, collapsed, list, section, table, terminalOnly } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { NOT_COUNTED } from '../../../wording/comparison.ts';
 import type { ReportOptions } from '../../options.ts';
@@ -75,6 +75,7 @@ export function describeComparison(comparison: ResultOf<'comparison'>, { details
         SIDES.map((side) => ({ label: side, latency: responseMs[side] })),
       ),
     section(cause ? 'Other checks' : 'Checks', reasonList(others)),
+    hidden.length > 0 && terminalOnly(list(['Both sides missed some checks, which is not a regression. Use --details to list them.'])),
     collapsed('Checks that both sides missed', reasonList(hidden)),
   ];
 }

@@ -74,10 +74,11 @@ export function combineAdvice(runs: readonly Run[]): Advice {
 /** Assumed: a shorter run only tries out a profile, and nobody plans to sustain its write rate. */
 const MIN_SIZING_RUN_S = 20;
 
-/** A summary extrapolates no database size from a short trial, unless the user described a cluster or the database is almost full. */
+/** A summary extrapolates no database size from a short trial on temporary members, unless the user described a cluster or the database is almost full. */
 export function withoutTrialSizing(advice: Advice): Advice {
   const isTrial = ({ durationS, partial, cluster, server, target }: Run): boolean =>
     durationS < MIN_SIZING_RUN_S &&
+    target.kind !== 'endpoints' &&
     !partial &&
     cluster === undefined &&
     !isNearQuota(server.dbSizeBytes ?? 0, target.settings?.quotaBackendBytes ?? DEFAULT_THRESHOLDS.quotaDefault.value);
