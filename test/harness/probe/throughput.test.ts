@@ -65,5 +65,5 @@ it('says that a short transfer may be a burst', async () => {
   const probe = await virtualProbe({}, { durationS: 10 });
   expect(probe.traits).toMatchObject({ mayBeBurst: true, coldRead: { mayBeBurst: true } });
   expect(capacityParts(probe)[0]).toContain('may be a burst');
-  expect(modelFromProbe(probe, 'disk').note).toContain('may be a burst');
+  expect(modelFromProbe(probe, 'disk').note).toMatch(/provisional.*may be a burst/);
 });

@@ -7,6 +7,9 @@ import { hostDoubts, isHostCheck } from './host.ts';
 import { judgedRung } from './steps.ts';
 import { doubtsFor } from './warnings.ts';
 
+/** The default duration of a probe, less a margin for rounding. */
+export const MIN_FULL_PROBE_S = 59;
+
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
 /** Returns the longest operation in any step, except for host pauses. A stall that hit a commit or another step could hit the WAL next time. */

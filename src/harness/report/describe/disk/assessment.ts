@@ -61,12 +61,7 @@ import { kneeSection } from './probe-knee.ts';
 import { failureChart } from './probe-failure.ts';
 import { markCell, markedReason, workloadMark } from '../run/answer.ts';
 import { latencyCells } from '../run/figures.ts';
-import {
-  combineAdvice,
-  settingsPanel,
-  settingsSummary,
-  settingsSection,
-} from '../settings/settings.ts';
+import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from '../settings/settings.ts';
 import { snapshotTable } from '../run/snapshot.ts';
 import { verifyResultRow } from '../settings/verify-row.ts';
 import { maintenanceSection } from '../maintenance.ts';

@@ -1,4 +1,5 @@
 /** The probe summary: the headline, one row per check, and the next step. */
+import { MIN_FULL_PROBE_S } from '../../../judge/disk/stored.ts';
 import { liveEtcdTexts } from '../../../results/run/describe.ts';
 import {
   checksOf,
@@ -95,9 +96,6 @@ function requirementsText({ plan, budget }: Probe): string {
   if (budget === undefined || budget.name.startsWith('etcd')) return ETCD_REQUIREMENTS;
   return `the custom ${formatMs(budget.p99Ms)} limit`;
 }
-
-/** The default duration of a probe, less a margin for rounding. */
-export const MIN_FULL_PROBE_S = 59;
 
 /** A probe shorter than the default can miss stalls and compactions. A recipe with several steps stores the duration of only one. */
 function shortProbeText(probe: Probe): string | undefined {

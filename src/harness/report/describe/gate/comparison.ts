@@ -75,7 +75,8 @@ export function describeComparison(comparison: ResultOf<'comparison'>, { details
         SIDES.map((side) => ({ label: side, latency: responseMs[side] })),
       ),
     section(cause ? 'Other checks' : 'Checks', reasonList(others)),
-    hidden.length > 0 && terminalOnly(list(['Both sides missed some checks, which is not a regression. Use --details to list them.'])),
+    hidden.length > 0 &&
+      terminalOnly(list(['Both sides missed some checks, which is not a regression. Use --details to list them.'])),
     collapsed('Checks that both sides missed', reasonList(hidden)),
   ];
 }

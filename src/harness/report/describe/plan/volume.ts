@@ -1,4 +1,5 @@
 /** The volume in a plan's report: whether the current one is sufficient, what to order, and IOPS vs. cost. */
+import { MIN_FULL_PROBE_S } from '../../../judge/disk/stored.ts';
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
 import { recommendedDisk, currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
@@ -18,7 +19,6 @@ import {
 import { smallVolumeText } from '../../../wording/sizing.ts';
 import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, table } from '../../blocks.ts';
 import { iopsChart } from '../../charts/iops.ts';
-import { MIN_FULL_PROBE_S } from '../disk/probe-summary.ts';
 import { AND, joined, roughly, OR } from '../parts.ts';
 import { formatMoney } from './cost.ts';
 import { horizonText } from './growth.ts';
@@ -99,7 +99,7 @@ export function probeFirstText(plan: Plan, disk: DiskOption, tiedWith: readonly 
 export function basisText({ measuredLimit }: Plan, { confidence, reason }: DiskOption): string {
   const { trialS = Infinity } = measuredLimit?.conditions ?? {};
   if (reason === 'measured-limit' && trialS < MIN_FULL_PROBE_S)
-    return `(provisional: its limit was measured with trials of only ${formatSeconds(Math.round(trialS))})`;
+    return `(provisional: its capacity was measured with trials of only ${formatSeconds(Math.round(trialS))})`;
   if (reason === 'measured-limit') return '(within its measured capacity)';
   return confidence === 'measured' ? '(estimated from its probe)' : '(estimated, not measured)';
 }
