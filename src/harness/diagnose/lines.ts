@@ -79,6 +79,6 @@ function decoderFor(encoding: string): (chunk: Buffer) => string {
 
 /** A stray NUL byte does not make a file UTF-16. That takes a byte order mark, or a NUL in every other byte. */
 function detectEncoding(head: Buffer): string {
-  const isUtf16 = /^(?:\xff\xfe|\xfe\xff|(?:\0[^\0]){2}|(?:[^\0]\0){2})/.test(head.toString('latin1', 0, 4));
+  const isUtf16 = /^(?:\xff\xfe|\xfe\xff|(?:\0[^\0]){4}|(?:[^\0]\0){4})/.test(head.toString('latin1', 0, 8));
   return isUtf16 ? encodingOf(head) : 'utf-8';
 }

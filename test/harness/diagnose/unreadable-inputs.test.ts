@@ -67,7 +67,8 @@ describe.skipIf(!hasGnuTar).each([
     `ln -s /missing/${POD}/0.log etcd-m2_kube-system_etcd-${ID}.log`,
     'mkfifo m2.log',
     'truncate -s 1M m2.log',
-    'gzip < ../slow | tail -c +3 > m2.LOG',
+    // The header has the file's time. With the second one, its first four bytes look like UTF-16.
+    ...[0x6b391234, 0x6b390034].map((timeS) => `touch -d @${timeS} ../slow; gzip < ../slow | tail -c +3 > m2.LOG`),
     'iconv -t UTF-32 ../slow > m2.log',
     'iconv -t UTF-32 ../slow > m2.txt',
     'cp ../ciphertext m2.enc',
