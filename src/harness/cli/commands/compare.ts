@@ -12,7 +12,7 @@ import { oneOf, text, storedResult } from '../../tasks/options/value-kinds.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { formatForFile } from '../output-format.ts';
 import { outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, UNSHARED_REPORT_OPTION, printOrSave, UNSHARED_CI_OPTIONS, saveReports } from '../print.ts';
+import { UNSHARED_REPORT_OPTION, printOrSave, UNSHARED_CI_OPTIONS, saveReports } from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const compareCommand = defineCommand({
@@ -34,7 +34,6 @@ export const compareCommand = defineCommand({
       'Compare one run with the earlier runs in this directory',
     ),
     machineChanged: toggle('--machine-changed', 'Allow different hosts, when the host is the change under test'),
-    details: { ...DETAILS_OPTION, help: 'Also print the checks that both sides missed' },
     report: UNSHARED_REPORT_OPTION,
     ...UNSHARED_CI_OPTIONS,
     format: option(
@@ -68,9 +67,7 @@ export const compareCommand = defineCommand({
       args.history === undefined
         ? pairComparison(compareStored(runs, args.machineChanged))
         : await compareLatestRun(args.history, runs, args.machineChanged);
-    await printOrSave(comparison, { ...args, format: args.format ?? formatForFile(args.output, 'text') }, context, {
-      details: args.details,
-    });
+    await printOrSave(comparison, { ...args, format: args.format ?? formatForFile(args.output, 'text') }, context);
     await saveReports(comparison, args, context);
     return verdictExitCode(comparison.verdict);
   },

@@ -76,7 +76,7 @@ export function describeComparison(comparison: ResultOf<'comparison'>, { details
       ),
     section(cause ? 'Other checks' : 'Checks', reasonList(others)),
     hidden.length > 0 &&
-      terminalOnly(list(['Both sides missed some checks, which is not a regression. Use --details to list them.'])),
+      terminalOnly(list(['Both sides missed some checks, which is not a regression. The --report file lists them.'])),
     collapsed('Checks that both sides missed', reasonList(hidden)),
   ];
 }
