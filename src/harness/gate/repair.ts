@@ -1,11 +1,18 @@
 /** Compares a repaired file with its broken baseline, against which nothing can be measured. */
 import { applyConfigFile, type LoadedSpec } from '../cluster/config-file.ts';
+import { findCommonRefusal } from '../host/config/common-refusals.ts';
 import { isSetting, isTuning, stableName } from '../host/config/setting-names.ts';
 import { explicitSettings } from '../host/config/settings.ts';
 import type { Difference } from '../results/gate.ts';
 import { listDifferences } from './differences.ts';
 
 const MISTAKE = /^(shared port|listen address)$|\(overridden\)$/;
+/** Only etcd can confirm that it refuses one spelling of a value, and starts with the other. */
+const UNCONFIRMED_REPAIR: Difference = {
+  name: 'repair without a real etcd',
+  isTested: false,
+  affectsPerformance: true,
+};
 
 /** Removed mistakes, and the settings that the `refusal` names, are the `repair`. Any other difference is not tested. */
 export function splitRepair(
@@ -28,5 +35,7 @@ export function splitRepair(
     if (isRemoved(each) && (isUnknown || MISTAKE.test(name))) return true;
     return isTuning(name) && isNamed(each) && (name !== 'unsafe-no-fsync' || isRemoved(each));
   });
-  return { repair, others: all.filter((each) => !repair.includes(each)).map((each) => ({ ...each, isTested: false })) };
+  const others = all.filter((each) => !repair.includes(each)).map((each) => ({ ...each, isTested: false }));
+  const isGuess = baseline.spec.kind === 'bundled' && refusal === findCommonRefusal(baseline.file ?? {});
+  return { repair, others: isGuess ? [...others, UNCONFIRMED_REPAIR] : others };
 }

@@ -59,6 +59,7 @@ it.each([
   ['--listen-metrics-urls=http://0.0.0.0:2379', '--listen-metrics-urls=http://0.0.0.0:2381', 0, /Like a new file/],
   ['compaction-batch-limit: "9"', 'compaction-batch-limit: 9\nbackend-batch-limit: 1', 3, /Not tested: backend/],
   ['--unsafe-no-fsync false', '--unsafe-no-fsync', 3, /Not tested: unsafe-no-fsync/],
+  ['max-wals: "3"', 'max-wals: 3', 3, /Not tested: repair without a real etcd/],
   ['--max-walls=3', '--max-walls=4', 2, /did you mean max-wals/],
   ['--max-walls=3', 'max-wals: "3"', 99, /must not be quoted/],
   ['max-walls: 3', 'max-wals: 3', 2, /measures .*max-wals=3/],
