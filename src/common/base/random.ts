@@ -8,6 +8,8 @@
 export interface Random {
   /** A whole number in [0, 2^32). */
   uint32(): number;
+  /** Fills the array with the next values of `uint32`, in a fraction of the time. */
+  fill(words: Uint32Array): void;
   /** A number in [0, 1) with 53 random bits. */
   float(): number;
   /** A whole number in [0, bound), for 0 < bound ≤ 2^53. */
@@ -43,9 +45,25 @@ function xoshiro(a: number, b: number, c: number, d: number): Random {
     d = rotate(d, 11);
     return scrambled;
   };
+  // The same step on local variables, which stay in registers.
+  const fill = (words: Uint32Array): void => {
+    let [w, x, y, z] = [a | 0, b | 0, c | 0, d | 0];
+    for (let i = 0; i < words.length; i++) {
+      words[i] = Math.imul(rotate(Math.imul(x, 5), 7), 9);
+      const shifted = x << 9;
+      y ^= w;
+      z ^= x;
+      x ^= y;
+      w ^= z;
+      y ^= shifted;
+      z = rotate(z, 11);
+    }
+    [a, b, c, d] = [w, x, y, z];
+  };
   const float = (): number => ((uint32() >>> 5) * 67108864 + (uint32() >>> 6)) / 9007199254740992;
   return {
     uint32,
+    fill,
     float,
     below: (bound) => Math.floor(float() * bound),
     fork: () => xoshiro(uint32(), uint32(), uint32(), uint32() | 1),

@@ -97,7 +97,7 @@ const MAX_WRITE_BYTES = 2 << 20;
 /** Writes random data, so that compression and deduplication on the device do not help. */
 export function randomWriter(random: Random): (file: DiskFile, bytes: number, offset: number) => void {
   const words = new Uint32Array(MAX_WRITE_BYTES / 2);
-  for (let i = 0; i < words.length; i++) words[i] = random.uint32();
+  random.fill(words);
   const pool = new Uint8Array(words.buffer);
   return (file, bytes, offset) => {
     for (let done = 0; done < bytes; done += MAX_WRITE_BYTES) {
@@ -117,7 +117,7 @@ export function pagesLoad(spec: PagesSpec, { nowMs, random, files }: LoadContext
     step() {
       const startMs = nowMs();
       for (let i = 0; i < spec.pagesPerCommit; i++) {
-        for (let word = 0; word < page.length; word++) page[word] = random.uint32();
+        random.fill(page);
         file.write(new Uint8Array(page.buffer), random.below(pages) * PAGE_BYTES);
       }
       const writtenMs = nowMs();
