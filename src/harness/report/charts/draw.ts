@@ -98,24 +98,46 @@ export async function draw(chart: Chart, width: WidthName, id: string): Promise<
     height: typeof height === 'number' ? height : height[width],
   };
   const whole = { ...spec(width), ...size, padding, autosize: 'none' };
+  const { svg, x, y } = await cachedPlot(whole as TopLevelSpec);
+  const name = `${id}-${width}`;
+  const points = encodePoints(chart.points(width), chart.table.rows, {
+    x: { startPx: padding.left, wholePx: [0, WIDTHS[width]], scale: x },
+    y: { startPx: top, wholePx: [top, top + size.height], scale: y },
+  });
+  const box = `0 0 ${WIDTHS[width]} ${top + size.height + padding.bottom}`;
+  const head = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="${box}" role="img" aria-labelledby="${name}-t ${name}-d" data-points="${escapeText(points)}">`;
+  const label = `<title id="${name}-t">${escapeText(title)}</title><desc id="${name}-d">${escapeText(description)}</desc>`;
+  return `${head}${printable(label + svgContent(svg, name))}</svg>`;
+}
+
+interface Plot extends Readonly<Record<'x' | 'y', Scale>> {
+  readonly svg: string;
+}
+
+/** Enough for all pages of an assessment. */
+const MAX_CACHED_PLOTS = 100;
+const plots = new Map<string, Plot>();
+
+/** The pages of one result share many charts, and drawing takes most of the time to write them. */
+async function cachedPlot(spec: TopLevelSpec): Promise<Plot> {
+  const key = JSON.stringify(spec);
+  const plot = plots.get(key) ?? (await renderPlot(spec));
+  plots.set(key, plot);
+  if (plots.size > MAX_CACHED_PLOTS) plots.delete(plots.keys().next().value!);
+  return plot;
+}
+
+async function renderPlot(spec: TopLevelSpec): Promise<Plot> {
   // Import lazily: Vega doubles a command's startup time.
   const [vega, { compile }] = await Promise.all([import('vega'), import('vega-lite')]);
-  const compiled = compile(whole as TopLevelSpec, { config: CONFIG });
-  const view = new vega.View(vega.parse(compiled.spec), { renderer: 'none', logLevel: vega.Error });
+  const compiled = compile(spec, { config: CONFIG }).spec;
+  const view = new vega.View(vega.parse(compiled), { renderer: 'none', logLevel: vega.Error });
   try {
-    const name = `${id}-${width}`;
-    const content = svgContent(await view.toSVG(), name);
+    const svg = await view.toSVG();
     // A chart without a scale positions its marks in px.
     const scale = (axis: string): Scale =>
-      compiled.spec.scales?.some((declared) => declared.name === axis) ? (view.scale(axis) as Scale) : Number;
-    const points = encodePoints(chart.points(width), chart.table.rows, {
-      x: { startPx: padding.left, wholePx: [0, WIDTHS[width]], scale: scale('x') },
-      y: { startPx: top, wholePx: [top, top + size.height], scale: scale('y') },
-    });
-    const box = `0 0 ${WIDTHS[width]} ${top + size.height + padding.bottom}`;
-    const head = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="${box}" role="img" aria-labelledby="${name}-t ${name}-d" data-points="${escapeText(points)}">`;
-    const label = `<title id="${name}-t">${escapeText(title)}</title><desc id="${name}-d">${escapeText(description)}</desc>`;
-    return `${head}${printable(label + content)}</svg>`;
+      compiled.scales?.some(({ name }) => name === axis) ? (view.scale(axis) as Scale) : Number;
+    return { svg, x: scale('x'), y: scale('y') };
   } finally {
     view.finalize();
   }
