@@ -185,10 +185,12 @@ function probeDoubts({ objection }: DiskModel): Doubt[] {
 }
 
 /** Whether the disk was probed under a load at least as demanding as this one. */
-function wasProbedFor(model: DiskModel, load: DiskLoad): boolean {
-  const { probedFor } = model.volume ?? {};
-  const { iops, mibPerS } = diskNeed(load, model.savedS).minimum;
-  return probedFor !== undefined && probedFor.iops >= iops && probedFor.mibPerS >= mibPerS;
+function wasProbedFor({ volume, savedS = MAX_BURST_BUCKET_S }: DiskModel, load: DiskLoad): boolean {
+  const { probedFor } = volume ?? {};
+  return (
+    probedFor !== undefined &&
+    (['iops', 'mibPerS'] as const).every((key) => isSufficient(key, probedFor[key], load, savedS, false))
+  );
 }
 
 /** Whether the disk can be recommended: it meets the requirements, and did not fail. */
