@@ -16,7 +16,7 @@ import type { CommandTarget } from '../results/commands.ts';
 /** Replacements for the real measurements, so that whole commands can be tested on simulated evidence. */
 export interface Measurers {
   /** Returns the host and the disk of the next probe. */
-  readonly probe?: () => Pick<ProbeEnvironment, 'tree' | 'runner'>;
+  readonly probe?: () => Pick<ProbeEnvironment, 'tree' | 'runner' | 'watchBeforeMs'>;
   readonly workload?: (
     load: { readonly profile: Profile; readonly disk?: Probe | undefined },
     options: { readonly strictCommits?: boolean | undefined },

@@ -17,7 +17,7 @@ const tree = recordedTree({ files: {}, links: {} });
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const onDisk = (syncMs: number) => () => ({ tree, runner: simulatedRunner(() => syncMs) });
+const onDisk = (syncMs: number) => () => ({ tree, runner: simulatedRunner(() => syncMs), watchBeforeMs: 0 });
 
 describe.each(RECIPES)('probe --recipe $name', ({ name }) => {
   const probed = (syncMs: number, duration = '64s') => {

@@ -54,7 +54,7 @@ async function assess(
       let stop;
       return { ended: new Promise((resolve) => (stop = resolve)), stop };
     };
-    return { tree, runner: { ...runner, start } };
+    return { tree, runner: { ...runner, start }, watchBeforeMs: 0 };
   };
   const workload = ({ profile: { name, thresholds }, disk }) => {
     formula = wal;

@@ -17,7 +17,7 @@ const folder = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const measurers = {
-  probe: () => ({ tree: recordedTree({ files: {}, links: {} }), runner: formulaRunner({}) }),
+  probe: () => ({ tree: recordedTree({ files: {}, links: {} }), runner: formulaRunner({}), watchBeforeMs: 0 }),
   workload: ({ profile: { name }, disk }) => {
     const run = simulatedRun({
       durationS: 10,
