@@ -9,7 +9,8 @@ const SCRIPT = `<script type="module">${projectText('reports/templates/report.js
 export async function pageOf(result: Result): Promise<string> {
   return (await render(result, 'html'))
     .replace(SCRIPT, '')
-    .replaceAll(/<span class="(?:whole|long)">([^<]*)<\/span>/g, '$1')
+    .replaceAll(/<span class="whole">([^<]*)<\/span>/g, '$1')
+    .replaceAll(/<span class="long">([^<]*)<\/span>/g, '$1')
     .replaceAll(/<code class="inline">([^<]*)<\/code>/g, '$1');
 }
 

@@ -12,15 +12,17 @@ export function prose(text: string): HtmlValue {
   return splitAtCode(printable(text)).map((part, i) => (i % 2 === 0 ? wordsHtml(part) : codeHtml(part)));
 }
 
-/** A long flag moves to the next line in one piece, and breaks only if it is wider than that line. */
+/** A command wraps before a flag, so that the flag stays with its value. A long part breaks only if it is wider than the line. */
 function codeHtml(code: string): HtmlValue {
-  const words = code
-    .split(' ')
-    .map((word, i) => [
+  const parts = code
+    .split(/ (?=-)/)
+    .map((part, i) => [
       i > 0 && ' ',
-      word.length > MAX_UNBROKEN_CHARACTERS ? html`<span class="long">${word}</span>` : wordsHtml(word),
+      part.length > MAX_UNBROKEN_CHARACTERS
+        ? html`<span class="long">${wordsHtml(part)}</span>`
+        : html`<span class="whole">${part}</span>`,
     ]);
-  return html`<code class="inline">${words}</code>`;
+  return html`<code class="inline">${parts}</code>`;
 }
 
 /** Browsers break lines at spaces, hyphens and slashes: `2 MB/s` and `ci-200-jobs` stay whole. */

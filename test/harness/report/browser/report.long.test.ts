@@ -139,6 +139,18 @@ describeWithPeers(['chromium'], 'the HTML report in a browser', () => {
     }
   }
 
+  it.each(['assessment', 'plan'])('keeps each flag on one line with its value on the "%s" page', (name) =>
+    withPage(name, { width: 768 }, async (page) => {
+      for (let width = 700; width < 1100; width += 40) {
+        await page.setViewportSize({ width, height: HEIGHT });
+        const lines = await page.$$eval('code.inline', (all) =>
+          all.filter((code) => /^--\S+ \w\S*$/.test(code.textContent)).map((code) => code.getClientRects().length),
+        );
+        expect(Math.max(...lines)).toBe(1);
+      }
+    }),
+  );
+
   const probePages = ['wal', 'ladder', 'together', 'sustained', 'volumes', 'kept'].map((name) => `probe-${name}`);
 
   it.each(probePages)(
