@@ -7,6 +7,7 @@ import {
   maintenanceSeconds,
 } from '../../../src/harness/judge/maintenance.ts';
 import { reserveFor } from '../../../src/harness/judge/memory.ts';
+import { memoryRow } from '../../../src/harness/report/describe/settings/setting-rows.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { withMemoryWarning } from '../../../src/harness/assemble/probe.ts';
 
@@ -54,6 +55,11 @@ describe('maintenance times', () => {
     const probe = withMaintenance(probeOf(60, { traits: undefined }));
     expect([probe.maintenance.disk, ...codesOf(probe)]).toEqual([ASSUMED_DISK]);
   });
+});
+
+it('says that the memory advice does not cover an estimate above the probed database', () => {
+  const adviceFor = (gib) => memoryRow(withMaintenance(probeOf(1)), { databaseBytes: gib * GIB })[1];
+  expect([0.5, 1, 2].map((gib) => adviceFor(gib).includes('etcdmark plan'))).toEqual([false, false, true]);
 });
 
 describe('the memory warning', () => {

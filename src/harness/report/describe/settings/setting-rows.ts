@@ -64,10 +64,18 @@ export function compactionRow(retention: string, sizing: Sizing | undefined, has
   return ['Compaction', joined([hasReason && sizing && `${uncompactedText(sizing)}.`, action], ' ')];
 }
 
-export function memoryRow({ database, maintenance }: Partial<Probe> = {}): Fact {
+/** The reservation depends on the database's contents, so it cannot be scaled to the size of another workload. */
+export function memoryRow({ database, maintenance }: Partial<Probe> = {}, sizing?: Sizing): Fact {
   if (!database || !maintenance) return ['Memory', undefined];
-  const action = `Reserve ${formatBytes(reserveFor(database))} for etcd with a database of ${formatBytes(database.sizeBytes)}, and set no container limit. That includes room for lists and a defragmentation, and assumes a snapshot count of 10,000 or less.`;
-  return ['Memory', joined([action, evictionText(maintenance)], ' ')];
+  const probed = formatBytes(database.sizeBytes);
+  const largest = formatBytes(Math.max(database.sizeBytes, sizing?.databaseBytes ?? 0));
+  const sentences = [
+    `Reserve ${formatBytes(reserveFor(database))} for etcd with the probe’s database of ${probed}, and set no container limit.`,
+    largest !== probed && `To size the memory for the estimate of ${largest}, run etcdmark plan.`,
+    'The reservation includes room for lists and a defragmentation, and assumes a snapshot count of 10,000 or less.',
+    evictionText(maintenance),
+  ];
+  return ['Memory', joined(sentences, ' ')];
 }
 
 export function evictionText(basis: MaintenanceBasis | undefined): string | undefined {

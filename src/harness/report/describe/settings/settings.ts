@@ -133,7 +133,7 @@ export function settingsSection(advice: Advice): Blocks {
     (recommendations.length > 0 || advice.probe?.maintenance !== undefined) &&
     section(
       SETTINGS_TITLE,
-      facts([...sizeRows(advice), ...settingRows(advice), memoryRow(advice.probe)]),
+      facts([...sizeRows(advice), ...settingRows(advice), memoryRow(advice.probe, advice.sizing)]),
       recommendations.length > 0 &&
         snippetsSection(buildSnippets(advice), topologyTable(advice), `Sources: ${sources.join('; ')}.`),
       conditional &&
