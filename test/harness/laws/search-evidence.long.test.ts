@@ -11,6 +11,7 @@ import { buildGrid } from '../../../src/harness/judge/disk-grid.ts';
 import { planTable } from '../../../src/harness/report/csv/plan.ts';
 import { probesTable } from '../../../src/harness/report/csv/probes.ts';
 import { probeSummary } from '../../../src/harness/report/describe/disk/probe-summary.ts';
+import { diskFact } from '../../../src/harness/report/describe/plan/disks.ts';
 import { runProbeWithKnee } from '../../../src/harness/tasks/disk/probe-knee.ts';
 import { describedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
 import { runCli } from '../../support/cli.ts';
@@ -179,6 +180,11 @@ it('keeps the conditions of a limit', async () => {
     verdict: 'inconclusive',
     reason: 'larger-database',
   });
+});
+
+it('says in a plan’s summary that the probe was short', async () => {
+  const planned = await plan(save(await virtualProbe({}, { durationS: 10 })), 10);
+  expect([planned.verdict, diskFact(planned)[1]]).toEqual(['pass', expect.stringContaining('provisional')]);
 });
 
 describe('a model that 1.6.0 saved', async () => {

@@ -171,7 +171,8 @@ export function verificationSteps(plan: Plan, isSummary = false): Blocks {
     '--quiet': false,
   };
   const needsOtherDisk = planDiskVerdict(plan) === 'fail' && !currentVolume(plan) && command.includes('--disk');
-  const title = needsOtherDisk ? 'Next: compare other disks' : 'Next: verify a real volume before etcd uses it';
+  const volume = currentVolume(plan)?.confidence === 'measured' ? 'each member’s volume' : 'a real volume';
+  const title = needsOtherDisk ? 'Next: compare other disks' : `Next: verify ${volume} before etcd uses it`;
   const commands = needsOtherDisk
     ? [withOptions(command, { ...bare, '--disk': false, '--json': false })]
     : [
