@@ -38,7 +38,8 @@ export function profileDiffSection({ explanation }: ResultOf<'gate'>, chartName 
 export function acceptSection(gate: ResultOf<'gate'>): Blocks {
   const file = acceptedFile(gate);
   if (file === undefined) return undefined;
-  const advice = 'Save this to a file, edit the reason, and rerun with --accepted FILE:';
+  const advice =
+    'Save this to a file, or add its entries to the one you have. Edit the reason, and rerun with --accepted FILE:';
   if (failedMetrics(gate.results).length === 0)
     return section('To accept the untested differences', paragraph(advice), paste(file, 'yaml'));
   const basis = 'Limits are the worst plausible value plus a margin, so that a rerun can pass.';
