@@ -1,7 +1,8 @@
-/** The summaries of ordinary plans, so that a change of the model shows in a diff. Update them with vitest --update. */
+/** The summaries of ordinary plans, so that a change of the model shows in a diff. */
 import { expect, it } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { runCli } from '../../support/cli.ts';
+import { expectGolden } from '../../support/golden.ts';
 
 const CI = '--nodes 120 --jobs 300 --set job-duration=6m';
 const PLANS = {
@@ -36,5 +37,5 @@ it.each(Object.entries(PLANS))('prints the summary %s', async (name, flags) => {
       .trimEnd()
       .split('\n').length,
   ).toBeLessThanOrEqual(39);
-  await expect(`$ etcdmark plan ${flags}\n${stdout}`).toMatchFileSnapshot(`../../golden/plans/${name}.txt`);
+  expectGolden(`plans/${name}.txt`, `$ etcdmark plan ${flags}\n${stdout}`);
 });

@@ -72,7 +72,7 @@ it.each([
   [
     '--object k=1:10kB:20/s --etcd-version 3.4 --growth 0 --auto-compaction-retention 5s --disk gp3',
     'pass',
-    /requires a lower snapshot count/,
+    /requires --snapshot-count=10000/,
   ],
   [
     '--object k=1:10kB:20/s --etcd-version 3.6 --growth 0 --auto-compaction-retention 5s --disk gp3',

@@ -153,8 +153,8 @@ export function requiredSettingsText(plan: Plan): string | undefined {
     replacedSnapshotCount &&
       (wouldOverflow || plan.host?.needsSnapshotCount) &&
       (snapshotCount < DEFAULT_THRESHOLDS.snapshotCount.value
-        ? 'This requires a lower snapshot count, so set that first.'
-        : 'This requires a lower snapshot count before etcd 3.6.'),
+        ? `This requires --snapshot-count=${snapshotCount}, so set that first.`
+        : `This requires --snapshot-count=${snapshotCount}, the default since etcd 3.6.`),
   ];
   return joined(sentences, ' ') || undefined;
 }
