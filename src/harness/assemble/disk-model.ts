@@ -11,7 +11,7 @@ import { OperationError } from '../../common/base/errors.ts';
 import { type DiskModel, flatLimit, type LimitModel, type QuantilePoint } from '../../common/disk-models/index.ts';
 import { slowWakeUpMs } from '../judge/disk/cause.ts';
 import { isOnlyOverloaded } from '../judge/disk/load-dependence.ts';
-import { diskFsyncMs, findBlockingCheck, isShortProbe } from '../judge/disk/stored.ts';
+import { diskFsyncMs, findBlockingCheck, MIN_FULL_PROBE_S } from '../judge/disk/stored.ts';
 import { minSpeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
 import { checksOf, isMeasured, type Latency, type Probe, type ProbeKnee } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
@@ -80,9 +80,9 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
   };
 }
 
-function modelNote(probe: Probe): string | undefined {
-  const { knee, warnings, traits } = probe;
-  const short = isShortProbe(probe) && 'The probe was short, so this model is provisional.';
+/** With several steps, `durationS` is that of one step, which is all that a latency table rests on. */
+function modelNote({ knee, warnings, traits, durationS = 0 }: Probe): string | undefined {
+  const short = Math.round(durationS) < MIN_FULL_PROBE_S && 'The probe was short, so this model is provisional.';
   const stall = knee && warnings.find(({ code }) => code === 'stall')?.text;
   return (
     [short, stall, traits?.mayBeBurst && 'The measured throughput may be a burst.'].filter(Boolean).join(' ') ||

@@ -7,7 +7,8 @@ import {
   maintenanceSeconds,
 } from '../../../src/harness/judge/maintenance.ts';
 import { reserveFor } from '../../../src/harness/judge/memory.ts';
-import { memoryRow } from '../../../src/harness/report/describe/settings/setting-rows.ts';
+import { settingsSection } from '../../../src/harness/report/describe/settings/settings.ts';
+import { sizeDatabase } from '../../../src/harness/judge/sizing.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { withMemoryWarning } from '../../../src/harness/assemble/probe.ts';
 
@@ -58,7 +59,9 @@ describe('maintenance times', () => {
 });
 
 it('says that the memory advice does not cover an estimate above the probed database', () => {
-  const adviceFor = (gib) => memoryRow(withMaintenance(probeOf(1)), { databaseBytes: gib * GIB })[1];
+  const probe = withMaintenance(probeOf(1));
+  const adviceFor = (gib) =>
+    JSON.stringify(settingsSection({ recommendations: [], probe, sizing: sizeDatabase(gib * GIB, false) }));
   expect([0.5, 1, 2].map((gib) => adviceFor(gib).includes('etcdmark plan'))).toEqual([false, false, true]);
 });
 

@@ -11,7 +11,6 @@ import { buildGrid } from '../../../src/harness/judge/disk-grid.ts';
 import { planTable } from '../../../src/harness/report/csv/plan.ts';
 import { probesTable } from '../../../src/harness/report/csv/probes.ts';
 import { probeSummary } from '../../../src/harness/report/describe/disk/probe-summary.ts';
-import { diskFact } from '../../../src/harness/report/describe/plan/disks.ts';
 import { runProbeWithKnee } from '../../../src/harness/tasks/disk/probe-knee.ts';
 import { describedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
 import { runCli } from '../../support/cli.ts';
@@ -182,9 +181,11 @@ it('keeps the conditions of a limit', async () => {
   });
 });
 
-it('says in a plan’s summary that the probe was short', async () => {
-  const planned = await plan(save(await virtualProbe({}, { durationS: 10 })), 10);
-  expect([planned.verdict, diskFact(planned)[1]]).toEqual(['pass', expect.stringContaining('provisional')]);
+it.each(['', ',hdd'])('says in the summary of a plan for MODEL%s that the probe was short', async (others) => {
+  const file = join(directory, 'short.json');
+  writeFileSync(file, serializeModel(save(await virtualProbe({}, { durationS: 10 }))));
+  const { stdout } = await runCli(['plan', '--jobs=10', '--months=0', `--disk=${file}${others}`]);
+  expect(stdout).toMatch(/^✓.*provisional.*each member’s volume/s);
 });
 
 describe('a model that 1.6.0 saved', async () => {

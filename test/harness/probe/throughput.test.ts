@@ -67,3 +67,8 @@ it('says that a short transfer may be a burst', async () => {
   expect(capacityParts(probe)[0]).toContain('may be a burst');
   expect(modelFromProbe(probe, 'disk').note).toMatch(/provisional.*may be a burst/);
 });
+
+it('calls the model of a short ladder provisional', async () => {
+  const probe = await virtualProbe({}, { recipe: 'ladder', durationS: 8 });
+  expect(modelFromProbe(probe, 'disk').note).toContain('provisional');
+});

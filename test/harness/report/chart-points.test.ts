@@ -81,3 +81,11 @@ it('rounds the coordinates of a drawing, but not the numbers in its labels', asy
   const spec = () => ({ data: { values: [{}] }, mark: { type: 'text', text: '192.168.0.1', x: 1 / 3 } });
   expect(await draw({ ...chart, spec }, 'wide', 'x')).toMatch(/translate\(0\.33,[^>]*>192\.168\.0\.1</);
 });
+
+it('gives a chart that was drawn before its own id, title and data', async () => {
+  const chartOf = (own) => throughputChart(own, createSlicer(own));
+  const first = await draw({ ...chartOf(run), title: 'first' }, 'wide', 'first');
+  expect(await draw({ ...chartOf(run), title: 'again' }, 'wide', 'again')).toBe(first.replaceAll('first', 'again'));
+  const { spec } = chartOf(buildRun({ durationS: 6, ratePerS: 300, events: [] }));
+  expect(await draw({ ...chartOf(run), title: 'first', spec }, 'wide', 'first')).not.toBe(first);
+});

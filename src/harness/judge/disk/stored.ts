@@ -10,11 +10,6 @@ import { doubtsFor } from './warnings.ts';
 /** The default duration of a probe, less a margin for rounding. */
 export const MIN_FULL_PROBE_S = 59;
 
-/** A probe shorter than the default can miss stalls and compactions. A recipe with several steps stores the duration of only one. */
-export function isShortProbe({ durationS = Infinity, ladder, phases }: Probe): boolean {
-  return durationS < MIN_FULL_PROBE_S && (ladder ?? phases) === undefined;
-}
-
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
 /** Returns the longest operation in any step, except for host pauses. A stall that hit a commit or another step could hit the WAL next time. */

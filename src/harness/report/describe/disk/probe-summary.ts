@@ -1,5 +1,5 @@
 /** The probe summary: the headline, one row per check, and the next step. */
-import { isShortProbe } from '../../../judge/disk/stored.ts';
+import { MIN_FULL_PROBE_S } from '../../../judge/disk/stored.ts';
 import { liveEtcdTexts } from '../../../results/run/describe.ts';
 import {
   checksOf,
@@ -97,9 +97,10 @@ function requirementsText({ plan, budget }: Probe): string {
   return `the custom ${formatMs(budget.p99Ms)} limit`;
 }
 
+/** A probe shorter than the default can miss stalls and compactions. A recipe with several steps stores the duration of only one. */
 function shortProbeText(probe: Probe): string | undefined {
-  if (!isShortProbe(probe) || isFioTest(probe)) return undefined;
-  const { durationS = 0 } = probe;
+  const { durationS = Infinity, ladder, phases } = probe;
+  if (durationS >= MIN_FULL_PROBE_S || isFioTest(probe) || (ladder ?? phases) !== undefined) return undefined;
   return `provisional: probed for only ${formatSeconds(Math.round(durationS) || durationS)}`;
 }
 

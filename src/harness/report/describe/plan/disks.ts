@@ -100,14 +100,18 @@ export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary 
 export function diskFact(plan: Plan): Fact {
   const disk = currentVolume(plan) ?? shownDisks(plan)[0];
   if (disk === undefined) return ['Disk', undefined];
-  const { verdict, reason, title, text, syncP99Ms, confidence, note } = disk;
-  const isMeasured = confidence === 'measured';
+  const { verdict, reason, title, text, syncP99Ms, confidence } = disk;
   const isFine = verdict === 'pass' || reason === 'beyond-limits';
   const hasAlternative = isRecommendable(disk) || recommendedDisk(plan) !== undefined;
-  const latency = `${title}, fsync p99 ${formatMs(syncP99Ms)}${isMeasured ? '' : ` (${LATENCY_SOURCES[confidence]})`}`;
-  if (isFine) return ['Disk', joined([latency, isMeasured && note], '. ')];
+  const latency = `${title}, fsync p99 ${formatMs(syncP99Ms)}${confidence === 'measured' ? '' : ` (${LATENCY_SOURCES[confidence]})`}`;
   const problem = reason === 'assumed' || reason === 'p99' ? `${title}: ${text}` : `${latency}: ${text}`;
-  return ['Disk', `${problem}.${hasAlternative ? '' : ' To compare other disks, omit --disk.'}`];
+  return ['Disk', isFine ? latency : `${problem}.${hasAlternative ? '' : ' To compare other disks, omit --disk.'}`];
+}
+
+/** The caveats of the probe that the headline rests on. */
+export function probeFact(plan: Plan): Fact {
+  const disk = currentVolume(plan) ?? shownDisks(plan)[0];
+  return ['Probe', disk?.confidence === 'measured' ? disk.note : undefined];
 }
 
 /** Explains why disks that run the same workload need different IOPS. */

@@ -31,7 +31,7 @@ import { joined, reasonList } from '../parts.ts';
 import { databaseContentsSection, largestFact } from './contents.ts';
 import { costFact } from './cost.ts';
 import { decision, managedDecision, managedQuotaFact } from './decision.ts';
-import { comparisonTable, diskFact, io2Text, shownDisks, diskDetails } from './disks.ts';
+import { comparisonTable, diskFact, probeFact, io2Text, shownDisks, diskDetails } from './disks.ts';
 import { clusterLine, databaseFact, databaseGrowth, hasKnownNodeCount, nameText, sizeFigures } from './growth.ts';
 import { assumedShortfallText, assumedSizeText, mainAssumptionItem, notIncludedText, testedFact } from './caveats.ts';
 import { jobsByQuota, jobsFact, pipelineSteps } from './jobs.ts';
@@ -109,6 +109,7 @@ function planSummary(plan: Plan): Blocks {
       jobsFact(plan),
       ...settingsFacts(plan, true),
       ...(hasChoice || (isEmergency(plan) && !currentVolume(plan)) ? [] : [diskFact(plan)]),
+      probeFact(plan),
       memoryFact(plan),
       ...(isEmergency(plan) ? [] : [instanceFact(plan), controlPlaneFact(plan), costFact(plan)]),
     ]),

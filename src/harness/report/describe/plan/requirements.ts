@@ -1,7 +1,7 @@
 /** What a plan recommends for each member, and how to check the volume. */
 import { withOptions } from '../../../../common/base/shell.ts';
 import { PROVIDERS } from '../../../../common/disk-models/index.ts';
-import { currentVolume, planDiskVerdict, plannedSize } from '../../../judge/plan/chosen.ts';
+import { currentVolume, planDiskVerdict, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
 import { DRIVE_YEARS } from '../../../judge/plan/instance.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../../results/run/index.ts';
@@ -171,7 +171,10 @@ export function verificationSteps(plan: Plan, isSummary = false): Blocks {
     '--quiet': false,
   };
   const needsOtherDisk = planDiskVerdict(plan) === 'fail' && !currentVolume(plan) && command.includes('--disk');
-  const volume = currentVolume(plan)?.confidence === 'measured' ? 'each member’s volume' : 'a real volume';
+  const volume =
+    (currentVolume(plan) ?? recommendedDisk(plan))?.confidence === 'measured'
+      ? 'each member’s volume'
+      : 'a real volume';
   const title = needsOtherDisk ? 'Next: compare other disks' : `Next: verify ${volume} before etcd uses it`;
   const commands = needsOtherDisk
     ? [withOptions(command, { ...bare, '--disk': false, '--json': false })]
