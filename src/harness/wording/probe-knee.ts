@@ -78,9 +78,24 @@ const REMEDIES: Readonly<Partial<Record<string, string>>> = {
 export function kneeSentences(knee: ProbeKnee, subject: string, isDefault = false): string[] {
   const { headroom, remedy = '', fault } = knee;
   if (fault) return [FAULTS[fault]];
-  const end = knee.error ? undefined : headroom.isLowerBound ? SEARCH_ENDS[headroom.limit] : REMEDIES[remedy];
+  const end = knee.error
+    ? undefined
+    : headroom.isLowerBound
+      ? SEARCH_ENDS[headroom.limit]
+      : (laterPassText(knee) ?? REMEDIES[remedy]);
   return [answerText(knee, subject, isDefault ? 'the default' : 'your'), missText(knee), end].flatMap(
     (text) => text ?? [],
+  );
+}
+
+/** A pass before the miss does not count, because burst credits can explain it. */
+function laterPassText({ headroom: { missedFactor = Infinity }, points, size }: ProbeKnee): string | undefined {
+  const passed = points
+    .slice(points.findLastIndex(({ factor }) => factor === missedFactor))
+    .find(({ factor, isFull, verdict }) => isFull && verdict === 'pass' && factor > missedFactor);
+  return (
+    passed &&
+    `A later trial with ${loadText(passed.factor, size)} passed, so the disk or its host varied: repeat the search.`
   );
 }
 
