@@ -2,7 +2,7 @@
 //
 //   npm run bench -- stacks [NAME...] [--record FOLDER] [--only etcd,fio,probe,remedy]
 //
-// Needs fio, `npm run peers` (or ETCD=path), and what support/stacks/README.md lists. A volume takes two to three minutes.
+// Needs fio, `npm run peers` (or ETCD=path), and what support/stacks/README.md lists. A volume takes two to four minutes.
 // The judge is one member under ci-200-jobs for 40 s, with the limits of disk-verdicts. Each trial gets a new volume.
 // With --record, every trial is stored, and a second call measures only what is missing.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ const { values: args, positionals } = parseArgs({
 });
 mkdirSync(args.record, { recursive: true });
 
-const FIO = '--name=wal --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m --runtime=5 --output-format=json';
+const FIO = '--name=wal --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m --output-format=json';
 const RUN = ['ci-200-jobs', '--duration', '40s', '--etcd', ETCD, '--members', '1', '--output', scratch, '--data-root'];
 const probeOn = (settings) => etcdmarkOnStack(settings, 'probe', '--duration', '40s');
 
