@@ -9,7 +9,7 @@ import {
 import { reserveFor } from '../../../src/harness/judge/memory.ts';
 import { settingsSection } from '../../../src/harness/report/describe/settings/settings.ts';
 import { sizeDatabase } from '../../../src/harness/judge/sizing.ts';
-import { buildProbe } from '../../support/run-builder.ts';
+import { buildProbe, buildRun } from '../../support/run-builder.ts';
 import { withMemoryWarning } from '../../../src/harness/assemble/probe.ts';
 
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
@@ -63,6 +63,15 @@ it('says that the memory advice does not cover an estimate above the probed data
   const adviceFor = (gib) =>
     JSON.stringify(settingsSection({ recommendations: [], probe, sizing: sizeDatabase(gib * GIB, false) }));
   expect([0.5, 1, 2].map((gib) => adviceFor(gib).includes('etcdmark plan'))).toEqual([false, false, true]);
+});
+
+it('names the workload whose database exceeds the probed one', () => {
+  const runs = [1, 2].map((gib) => ({
+    ...buildRun({ durationS: 1, name: `size-${gib}` }),
+    facts: { sizing: sizeDatabase(gib * GIB, false) },
+  }));
+  const advice = { recommendations: [], probe: withMaintenance(probeOf(1)), runs, sizing: runs[1].facts.sizing };
+  expect(JSON.stringify(settingsSection(advice))).toContain('size-2 to etcdmark plan --run');
 });
 
 describe('the memory warning', () => {

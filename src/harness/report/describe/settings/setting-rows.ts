@@ -65,13 +65,14 @@ export function compactionRow(retention: string, sizing: Sizing | undefined, has
 }
 
 /** The reservation depends on the database's contents, so it cannot be scaled to the size of another workload. */
-export function memoryRow({ database, maintenance }: Partial<Probe> = {}, sizing?: Sizing): Fact {
+export function memoryRow({ database, maintenance }: Partial<Probe> = {}, sizing?: Sizing, workload?: string): Fact {
   if (!database || !maintenance) return ['Memory', undefined];
   const probed = formatBytes(database.sizeBytes);
   const largest = formatBytes(Math.max(database.sizeBytes, sizing?.databaseBytes ?? 0));
   const sentences = [
     `Reserve ${formatBytes(reserveFor(database))} for etcd with the probe’s database of ${probed}, and set no container limit.`,
-    largest !== probed && `To size the memory for the estimate of ${largest}, run etcdmark plan.`,
+    largest !== probed &&
+      `For the estimate of ${largest}, ${workload === undefined ? 'run etcdmark plan with the same cluster options' : `pass the result of ${workload} to etcdmark plan --run`}.`,
     'The reservation includes room for lists and a defragmentation, and assumes a snapshot count of 10,000 or less.',
     evictionText(maintenance),
   ];

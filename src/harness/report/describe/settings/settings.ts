@@ -133,7 +133,11 @@ export function settingsSection(advice: Advice): Blocks {
     (recommendations.length > 0 || advice.probe?.maintenance !== undefined) &&
     section(
       SETTINGS_TITLE,
-      facts([...sizeRows(advice), ...settingRows(advice), memoryRow(advice.probe, advice.sizing)]),
+      facts([
+        ...sizeRows(advice),
+        ...settingRows(advice),
+        memoryRow(advice.probe, advice.sizing, largestWorkload(advice)),
+      ]),
       recommendations.length > 0 &&
         snippetsSection(buildSnippets(advice), topologyTable(advice), `Sources: ${sources.join('; ')}.`),
       conditional &&
@@ -145,6 +149,13 @@ export function settingsSection(advice: Advice): Blocks {
         ),
     )
   );
+}
+
+/** Undefined if the user described a cluster, whose plan then gives the size. */
+function largestWorkload({ sizing, runs = [] }: Advice): string | undefined {
+  return runs.find(
+    ({ cluster, facts }) => cluster?.nodes === undefined && facts?.sizing?.databaseBytes === sizing?.databaseBytes,
+  )?.profile.name;
 }
 
 /** The main settings, for a report's first screen. Those without a recommended value are omitted. */
