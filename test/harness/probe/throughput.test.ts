@@ -47,6 +47,7 @@ it.each([
     ({ name }) => name === 'Throughput',
   );
   expect([row.mark, row.limit.includes('may be a burst')]).toEqual([verdict, verdict === 'pass']);
+  expect(row.limit).toMatch(/^minimum 50/);
 });
 
 it('measures again if a stall takes most of the test', async () => {

@@ -191,8 +191,10 @@ function buildCheckRow(probe: Probe, check: Check, limitSuffix = ''): CheckRow {
   }
   if (check.row) return { mark: verdict, ...check.row };
   const format = (value: number): string => formatCheck(value, unit);
+  // A plan's "needs" include a margin, which the probe does not require.
+  const floor = id === 'iops' || id === 'throughput' ? 'minimum' : 'needs';
   const word =
-    unit !== 'ms' ? 'needs' : id === 'backend-commit' && verdict === 'pass' && !probe.isStrict ? 'target' : 'limit';
+    unit !== 'ms' ? floor : id === 'backend-commit' && verdict === 'pass' && !probe.isStrict ? 'target' : 'limit';
   const missesTarget = word === 'target' && (measured ?? 0) >= needed;
   const hardLimit = missesTarget
     ? `, limit ${format(commitLimitMs({ thresholds: thresholdsFor(budgetOf(probe)) }))}`
