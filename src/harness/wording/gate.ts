@@ -53,7 +53,7 @@ export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, adv
 
 const MISSING_EVIDENCE_MESSAGES: Wording<MissingEvidence, string> = {
   'pairs-to-fail': ({ measured, needed }) =>
-    `Confirming a regression takes at least ${needed} pairs, and only ${measured} were measured.`,
+    `Confirming a regression usually takes at least ${needed} pairs, and only ${measured} were measured.`,
   'confidence-to-fail': () => 'More pairs are needed, because a fail requires higher confidence than the 95% shown.',
   'confidence-to-pass': () => 'More pairs are needed, because a pass requires higher confidence than the 95% shown.',
   outliers: () => 'More pairs are needed to tell whether the outliers are noise.',
