@@ -20,6 +20,7 @@ export const SHARED_CALLS: Readonly<Record<string, string>> = {
   'plan-quota': 'plan --nodes 100 --quota 2GiB --disk gp3',
   'plan-jobs': 'plan --set jobs=300 --disk gp3',
   'plan-unexplained': 'plan --nodes 100 --database-size 7GiB --quota 8GiB --disk gp3',
+  'plan-host': 'plan --nodes 400 --instance m6i.large --disk gp3',
   'plan-large': 'plan --nodes 5000 --disk gp3',
   'plan-managed-size': 'plan --provider eks --database-size 7GiB',
   'advise-run': 'advise ../2722733/run',
