@@ -152,8 +152,12 @@ export function alertThresholdBytes(sizing: Pick<Sizing, 'quotaBytes' | 'quotaRe
 }
 
 /** The longest auto-compaction retention that needs no larger quota than the shortest one does. */
-export function chooseRetention(peakBytesWith: (retentionS: number) => number, quotaBytes?: number): number {
-  const quotas = RETENTIONS_S.map((retentionS) => minQuotaFor(peakBytesWith(retentionS), { quotaBytes }));
+export function chooseRetention(peakBytesWith: (retentionS: number) => number, quotaBytes = 0): number {
+  // Even under a larger quota, a database above `MAX_DATABASE_BYTES` would have to shrink.
+  const roomBytes = Math.min(quotaFullShare.value * quotaBytes, MAX_DATABASE_BYTES);
+  const quotas = RETENTIONS_S.map((retentionS) => peakBytesWith(retentionS)).map((bytes) =>
+    bytes < roomBytes ? 0 : minQuotaFor(bytes),
+  );
   return RETENTIONS_S[quotas.findIndex((quota) => quota <= quotas.at(-1)!)]!;
 }
 

@@ -61,6 +61,8 @@ it.each([
   [1e3, undefined, 3600],
   [4e5, undefined, 1800],
   [4e5, 8 * GIB, 3600],
+  [1e6, 8 * GIB, 1800],
+  [1e6, 16 * GIB, 1800],
   [2e6, undefined, 300],
   [1e8, undefined, 300],
 ])(

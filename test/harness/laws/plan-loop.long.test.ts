@@ -126,6 +126,7 @@ it('recommends no further changes once a capacity plan’s recommendations are a
     [{ nodes: 100, fileBytes: 3 * GIB, flags: { quota: 8 * GIB, growth: '10%', disk: 'gp3' } }],
     [{ nodes: 400, fileBytes: 6.5 * GIB, flags: { growth: '0', disk: 'gp3' } }],
     [{ fileBytes: 6 * GIB, inUseShare: 5.8 / 6, flags: { provider: 'aks', months: 1 } }],
+    [{ app: { count: 400_000, perS: 200 }, flags: { quota: 2 * GIB, 'auto-compaction-retention': '0', growth: '0' } }],
   ];
   let loops = 0;
   const property = fc.asyncProperty(states, async (state) => {
@@ -147,6 +148,6 @@ it('recommends no further changes once a capacity plan’s recommendations are a
     );
     if (first.outlook.steps.length > 0) loops++;
   });
-  await fc.assert(property, { numRuns: 30, examples, endOnFailure: true });
+  await fc.assert(property, { numRuns: 31, examples, endOnFailure: true });
   expect(loops).toBeGreaterThan(examples.length);
 });
