@@ -111,14 +111,16 @@ export function parseModel(text: string, name: string): DiskModel {
   try {
     value = JSON.parse(text.replace(/^\uFEFF/, ''));
   } catch {
-    throw new UsageError(`${name} is not a disk model: use a file written by probe --save-model`);
+    throw new UsageError(
+      `${name} is not a disk model, because it is not valid JSON: use a file written by probe --save-model`,
+    );
   }
   const result = ModelFileSchema.safeParse(value, { error: mistakeText });
   if (!result.success) {
     const [issue] = result.error.issues;
-    const where = issue?.path.map(String).join('.') ?? '';
+    const where = issue?.path.length ? `${issue.path.map(String).join('.')}: ` : '';
     throw new UsageError(
-      `${name} is not a disk model of version ${DISK_MODEL_VERSION}: ${where}: ${issue?.message ?? 'invalid'}`,
+      `${name} is not a disk model of version ${DISK_MODEL_VERSION}: ${where}${issue?.message ?? 'invalid'}`,
     );
   }
   const { schemaVersion: _version, kind: _kind, note, episodes, stalls, objection, volume, ...model } = result.data;

@@ -194,7 +194,7 @@ describe('a model file', () => {
   });
 
   it.each([
-    ['no json', /is not a disk model: use a file written by probe --save-model/],
+    ['no json', /is not valid JSON: use a file written by probe --save-model/],
     ['{}', /not a disk model/],
     [serializeModel(DISK_MODELS[0]!).replace('"schemaVersion": 1', '"schemaVersion": 2'), /version 1: schemaVersion/],
     [serializeModel(DISK_MODELS[0]!).replace('"writesPerSync": 2.13', '"writesPerSync": -1'), /writesPerSync/],
