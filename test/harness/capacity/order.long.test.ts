@@ -108,7 +108,7 @@ it('renders an old stored plan without provisioning advice, and suggests plannin
     `${import.meta.dirname}/cases/plan-without-order.json`,
     '--format=html',
   ]);
-  expect(stdout, stderr).toContain('etcdmark plan</code> again before you provision');
+  expect(stdout, stderr).toContain('etcdmark plan</span></code> again before you provision');
 });
 
 it('sizes the volume for the database, its defragmentation copy and a snapshot', async () => {
