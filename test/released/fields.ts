@@ -30,8 +30,8 @@ function entryKey(listPath: string, entry: unknown): string {
 
 /** The fields whose values programs match. */
 const CODE_FIELD = /\.(id|code|causeCode|kind|setting|state|answer|limit|origin|confidence|verdict|reason|cause)$/;
-/** Some of those fields hold a sentence in other places. */
-const CODE = /^[a-z][\w-]*$/;
+/** Some of those fields hold a sentence or a random member ID in other places. */
+const CODE = /^(?![\da-f]{12,16}$)[a-z][\w-]*$/;
 
 export const isCode = (field: string): boolean => field.includes(' = ');
 

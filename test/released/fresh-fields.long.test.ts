@@ -78,6 +78,10 @@ it('has a compatibility test case for every command that prints JSON', () => {
   expect(COMMANDS.map(({ name }) => name).filter((name) => !covered.includes(name))).toEqual(['completion', 'serve']);
 });
 
+it('does not record a member ID as a code', () => {
+  expect(keyedFieldsOf({ id: 'f62291f449a4362f' })).toEqual(['.id string']);
+});
+
 describe('missingFields', () => {
   const heartbeat = { setting: 'heartbeat-interval', settle: 'Measure the RTT.' };
   const quota = { setting: 'quota-backend-bytes', settle: 'Describe the cluster.' };
