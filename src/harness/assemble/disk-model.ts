@@ -80,7 +80,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
   };
 }
 
-/** With several steps, `durationS` is that of one step, which is all that a latency table rests on. */
+/** With several steps, `durationS` is that of one step, and each latency table comes from a single step. */
 function modelNote({ knee, warnings, traits, durationS = 0 }: Probe): string | undefined {
   const short = Math.round(durationS) < MIN_FULL_PROBE_S && 'The probe was short, so this model is provisional.';
   const stall = knee && warnings.find(({ code }) => code === 'stall')?.text;

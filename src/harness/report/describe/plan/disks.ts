@@ -108,7 +108,7 @@ export function diskFact(plan: Plan): Fact {
   return ['Disk', isFine ? latency : `${problem}.${hasAlternative ? '' : ' To compare other disks, omit --disk.'}`];
 }
 
-/** The caveats of the probe that the headline rests on. */
+/** The caveats of the saved disk model that the headline is based on. */
 export function probeFact(plan: Plan): Fact {
   const disk = currentVolume(plan) ?? shownDisks(plan)[0];
   return ['Probe', disk?.confidence === 'measured' ? disk.note : undefined];
