@@ -15,6 +15,10 @@ import { formatBytes } from '../results/run/index.ts';
 import { buildKeyspace, measuredMs, type Profile } from '../workload/index.ts';
 import { connectLoadClient } from './client/index.ts';
 import { buildConnectOptions } from './generators.ts';
+import { Allowance } from './quota/allowance.ts';
+import { type PlannedWrites, planWrites } from './quota/cost.ts';
+import type { QuotaGuard } from './quota/guard.ts';
+import { callWhenAllowed } from './quota/wait.ts';
 
 /** The objects to fill with. Source: the pods in the steady-state profile. */
 const POD = { resource: 'pods', namespaces: 50, preload: 0, size: 10_240, entropy: 0.35, growth: 0 } as const;
@@ -32,6 +36,8 @@ const COMPACT_TIMEOUT_MS = 1_800_000;
 interface FillOptions {
   readonly sizeBytes: number;
   readonly prefix: ByteString;
+  /** Required for a running cluster. */
+  readonly guard?: QuotaGuard | undefined;
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly onProgress?: (share: number) => void;
@@ -45,7 +51,7 @@ export async function fillDatabase(target: Target, options: FillOptions): Promis
   const control = connectControl(target.connection);
   try {
     const from = (await control.status({}, { signal: options.signal })).header?.revision ?? 0;
-    await writeRevisions(target, control, options);
+    await writeGuarded(target, control, options);
     // Never compact an external cluster's history.
     if (target.kind !== 'endpoints') await compactOlderHalf(control, from, options.signal);
   } finally {
@@ -62,7 +68,31 @@ async function compactOlderHalf(control: ControlClient, from: number, signal: Ab
   );
 }
 
-async function writeRevisions(target: Target, control: ControlClient, options: FillOptions): Promise<void> {
+export function planFill(sizeBytes: number, prefix: ByteString): PlannedWrites {
+  const preload = Math.ceil(sizeBytes / BYTES_PER_REVISION);
+  return planWrites({ objects: { pod: { ...POD, count: preload, preload } }, sources: [] }, prefix, 1);
+}
+
+async function writeGuarded(target: Target, control: ControlClient, options: FillOptions): Promise<void> {
+  const { guard, sizeBytes, prefix, signal } = options;
+  if (guard === undefined) return writeRevisions(target, control, options);
+  const allowance = new Allowance(0);
+  const writer = { allow: (bytes: number) => Promise.resolve(allowance.renew(bytes)) };
+  const writes = await guard.start(planFill(sizeBytes, prefix), [writer]);
+  allowance.renew(writes.allowedBytes);
+  try {
+    await writeRevisions(target, control, { ...options, signal: AbortSignal.any([signal, writes.signal]) }, allowance);
+  } finally {
+    writes.end();
+  }
+}
+
+async function writeRevisions(
+  target: Target,
+  control: ControlClient,
+  options: FillOptions,
+  allowance?: Allowance,
+): Promise<void> {
   const { sizeBytes, prefix, clock, signal, onProgress } = options;
   const revisions = Math.ceil(sizeBytes / BYTES_PER_REVISION);
   const count = Math.ceil(revisions / REVISIONS_PER_KEY);
@@ -71,14 +101,11 @@ async function writeRevisions(target: Target, control: ControlClient, options: F
   const client = await connectLoadClient(await buildConnectOptions(target, control), clock);
   let next = 0;
   let failure: string | undefined;
-  const put = (object: number, sequence: number, connection: number): Promise<string | undefined> =>
-    new Promise((resolve) => {
-      const value = space.values.make({ intendedMs: 0, object, sequence, source: 0, step: 0, writes: 0 });
-      const request = { key: space.keyOf(object), value };
-      client.call({ method: 'put', request }, connection, clock.nowMs(), {
-        answered: (error) => resolve(error?.message),
-      });
-    });
+  const put = async (object: number, sequence: number, connection: number): Promise<string | undefined> => {
+    const value = space.values.make({ intendedMs: 0, object, sequence, source: 0, step: 0, writes: 0 });
+    const call = { method: 'put', request: { key: space.keyOf(object), value } } as const;
+    return (await callWhenAllowed(client, call, connection, { clock, signal, allowance })).error?.message;
+  };
   const write = async (connection: number): Promise<void> => {
     while (next < revisions && failure === undefined && !signal.aborted) {
       const sequence = next++;
@@ -94,9 +121,12 @@ async function writeRevisions(target: Target, control: ControlClient, options: F
   // Closing the client fails the pending writes.
   const close = (): void => client.close();
   signal.addEventListener('abort', close);
-  await Promise.all(Array.from({ length: WRITERS }, (_, connection) => write(connection)));
-  signal.removeEventListener('abort', close);
-  client.close();
+  try {
+    await Promise.all(Array.from({ length: WRITERS }, (_, connection) => write(connection)));
+  } finally {
+    signal.removeEventListener('abort', close);
+    client.close();
+  }
   signal.throwIfAborted();
   if (failure !== undefined) throw new OperationError(`filling the database failed: ${target.failure() ?? failure}`);
 }

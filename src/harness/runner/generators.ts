@@ -1,11 +1,13 @@
 /** Manages the processes that send a workload and hold its watches, for a run or for the slices of a gate. */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
-import { type Interrupt, interruptible, unlessInterrupted } from '../../common/platform/interrupt.ts';
+import { type Interrupt, interruptible, onInterrupt, unlessInterrupted } from '../../common/platform/interrupt.ts';
 import { type ControlClient, isTransient } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { buildKeyspace, type Keyspace, type LedgerReport, newLedger } from '../workload/index.ts';
 import type { ClientKind, ConnectOptions } from './client/index.ts';
+import { planWrites } from './quota/cost.ts';
+import type { GuardedWrites, QuotaGuard } from './quota/guard.ts';
 import { waitForWatches, planWatches, mergeWatchReports } from './watches.ts';
 import {
   Generator,
@@ -46,7 +48,10 @@ export interface GeneratorPlacement {
 }
 
 /** The workload of all generators combined. */
-type Load = Omit<LoadTaskConfig, 'kind' | 'shard' | 'shards' | 'preloaded'>;
+type Load = Omit<LoadTaskConfig, 'kind' | 'shard' | 'shards' | 'preloaded' | 'allowedBytes'> & {
+  /** Undefined for members that etcdmark started. */
+  readonly guard: QuotaGuard | undefined;
+};
 
 export interface Reports {
   readonly keyspace: Keyspace;
@@ -61,7 +66,10 @@ export class Generators {
   private readonly places: RemoteGenerators['places'] | undefined;
   /** One process per host holds all its watches. It is started for the first profile that has watches. */
   private readonly watchers: Generator[] = [];
-  private prepared: (Load & { keyspace: Keyspace; watchers: Generator[] }) | undefined;
+  private prepared: (Omit<Load, 'guard'> & { keyspace: Keyspace; watchers: Generator[] }) | undefined;
+  private writes: GuardedWrites | undefined;
+  /** A remote generator of an earlier release ignored its allowance. */
+  hasUnguardedSender = false;
 
   constructor(clock: Clock, { workers = 1, remote }: GeneratorPlacement = {}, listeners: GeneratorListeners = {}) {
     this.listeners = listeners;
@@ -75,18 +83,31 @@ export class Generators {
     return [...this.senders, ...this.watchers].every((generator) => generator.isRunning);
   }
 
-  /** Prepares the senders, and writes the preload unless `preloaded` supplies its ledgers. */
-  async prepareLoad(load: Load, signal: Interrupt, preloaded?: readonly LedgerReport[]): Promise<void> {
+  /** Prepares the senders, and writes the preload unless `preloaded` supplies its ledgers. Rejects with NoRoomError if it does not fit. */
+  async prepareLoad({ guard, ...load }: Load, signal: Interrupt, preloaded?: readonly LedgerReport[]): Promise<void> {
     const shards = this.senders.length;
     const mostInFlight = Math.ceil((load.mostInFlight ?? Infinity) / shards);
-    const task = { ...load, kind: 'load', shards, mostInFlight } as const;
+    const writes = await interruptible(this.guardWrites(guard, load, preloaded === undefined), signal);
+    const task = { ...load, kind: 'load', shards, mostInFlight, allowedBytes: writes?.allowedBytes } as const;
     // The first watch process starts up during the preload.
     if (load.profile.watches.length > 0) this.watcher(0);
-    await interruptible(
-      Promise.all(this.senders.map((sender, shard) => sender.prepare({ ...task, shard, preloaded }))),
-      signal,
-    );
+    const preparing = Promise.all(this.senders.map((sender, shard) => sender.prepare({ ...task, shard, preloaded })));
+    await interruptible(interruptible(preparing, writes?.signal), signal);
     this.prepared = { ...load, keyspace: buildKeyspace(load.profile, load.prefix, load.seed), watchers: [] };
+  }
+
+  private async guardWrites(
+    guard: QuotaGuard | undefined,
+    { profile, prefix, seed }: Omit<Load, 'guard'>,
+    writesPreload: boolean,
+  ): Promise<GuardedWrites | undefined> {
+    this.writes?.end();
+    this.writes = await guard?.start(
+      { ...planWrites(profile, prefix, seed), ...(!writesPreload && { preloadBytes: 0 }) },
+      this.senders,
+    );
+    onInterrupt(this.writes?.signal, () => this.stop());
+    return this.writes;
   }
 
   async openWatches(control: ControlClient, version: string, signal: Interrupt): Promise<void> {
@@ -110,9 +131,14 @@ export class Generators {
     return (this.watchers[index] ??= new Generator(this.listeners, this.places?.[index]?.start));
   }
 
+  /** Rejects with NoRoomError if the quota guard stopped the workload. The reports are complete even then. */
   async run(startMs: number): Promise<void> {
     for (const watcher of this.prepared!.watchers) watcher.start(startMs);
-    await Promise.all(this.senders.map((sender) => sender.run(startMs)));
+    const usages = await Promise.all(this.senders.map((sender) => sender.run(startMs)));
+    if (this.writes === undefined) return;
+    this.hasUnguardedSender = usages.includes(undefined);
+    this.writes.end(usages.filter((usage) => usage !== undefined));
+    this.writes.signal.throwIfAborted();
   }
 
   /**
@@ -131,6 +157,7 @@ export class Generators {
   /** Waits until the watches have caught up, and closes them. */
   async finish(signal: Interrupt): Promise<Reports> {
     const { keyspace, connect, watchers } = this.prepared!;
+    this.writes?.end();
     const loads = await interruptible(this.loadReports(), signal);
     const ledgers = loads.map(({ ledger }) => ledger);
     const watches = await interruptible(waitForWatches(watchers, ledgers, keyspace, this.clock, signal), signal);
@@ -148,6 +175,7 @@ export class Generators {
   }
 
   async quit(): Promise<void> {
+    this.writes?.end();
     await Promise.all([...this.senders, ...this.watchers].map((generator) => generator.quit()));
   }
 }

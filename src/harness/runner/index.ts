@@ -46,7 +46,8 @@ export {
 } from './worker/generator.ts';
 export { warmUp } from './warm-up.ts';
 export type { Progress } from './live.ts';
-export type { RunProfileOptions } from './run-profile.ts';
+export { NoRoomError } from './quota/guard.ts';
+export { assertPreloadFits, type RunProfileOptions } from './run-profile.ts';
 export type { RunParts } from './summarize.ts';
 export { assertWatchesFit, hasLaggingWatches } from './watches.ts';
 export { chooseGeneratorCount } from './generator-count.ts';

@@ -11,7 +11,7 @@ import {
   withGracePeriod,
   CleanupError,
 } from '../../common/platform/interrupt.ts';
-import { connectControl, type ControlClient, isTransient } from '../cluster/control/index.ts';
+import { connectControl, type ControlClient, isTransient, withControl } from '../cluster/control/index.ts';
 import { membersWithMetrics, type Target } from '../cluster/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 import { hostTree } from '../host/index.ts';
@@ -34,6 +34,10 @@ import {
 import { LiveWindow, type Progress, recentWalFsync } from './live.ts';
 import { type Sampler, startSampler } from './metrics/sampler.ts';
 import { findLeftoverKeys } from './other-runs.ts';
+import { planWrites } from './quota/cost.ts';
+import { NoRoomError } from './quota/guard.ts';
+import { noRoomWarning, UNGUARDED_WARNING } from './quota/messages.ts';
+import { guardQuota } from './quota/read-sizes.ts';
 import { RunSeries } from './run-series.ts';
 import { ClusterMonitor, assertSafe, cleanUp, chooseRunPrefix } from './safety.ts';
 import { type RunParts, summarize, type RunMeasurements } from './summarize.ts';
@@ -105,6 +109,17 @@ export function runProfile(options: RunProfileOptions, onPartial?: OnPartial): P
   );
 }
 
+/** Throws NoRoomError if a run would stop because its preload does not fit. */
+export async function assertPreloadFits(
+  options: Pick<RunProfileOptions, 'profile' | 'target' | 'prefix' | 'seed' | 'clock'>,
+): Promise<void> {
+  const { profile, target, seed, clock } = options;
+  const prefix = chooseRunPrefix(options.prefix ?? DEFAULT_PREFIX, target);
+  await withControl(target.connection, async (control) => {
+    await guardQuota(target, control, prefix, clock)?.assertRoom(planWrites(profile, prefix, seed));
+  });
+}
+
 interface ProfileRunOptions extends RunProfileOptions {
   /** Ends the waits for requests in flight, the last metrics and the consistency check. */
   readonly afterGrace: AbortSignal;
@@ -143,6 +158,7 @@ class ProfileRun {
   private sampler: Sampler | undefined;
   private stopReason: string | undefined;
   private hasLostGenerator = false;
+  private isOutOfRoom = false;
   private stopActions: () => void = () => undefined;
 
   constructor(options: ProfileRunOptions, profile: Profile, control: ControlClient, onPartial: OnPartial | undefined) {
@@ -178,7 +194,8 @@ class ProfileRun {
     await this.stopSampling();
     const parts = this.summary({ ...(await this.collect(generators, isDrained)), startMs, elapsedMs: endMs - startMs });
     const lost = this.hasLostGenerator ? [LOST_REQUESTS] : [];
-    return { ...parts, warnings: [...parts.warnings, ...lost, ...others] };
+    const unguarded = generators.hasUnguardedSender ? [UNGUARDED_WARNING] : [];
+    return { ...parts, warnings: [...parts.warnings, ...lost, ...unguarded, ...others] };
   }
 
   /** True if an interrupt or a lost generator explains why a wait failed. */
@@ -227,8 +244,8 @@ class ProfileRun {
   private summary(
     reported: Pick<RunMeasurements, 'loads' | 'watches' | 'audit' | 'elapsedMs' | 'isUnfinished'> & { startMs: number },
   ): RunParts {
-    const { clock } = this.options;
-    return summarize({
+    const { clock, target } = this.options;
+    const parts = summarize({
       ...this.options,
       ...reported,
       wallStartMs: clock.wallMs() - clock.nowMs() + reported.startMs,
@@ -237,6 +254,8 @@ class ProfileRun {
       seconds: this.seconds,
       stopReason: this.stopReason,
     });
+    const noRoom = this.isOutOfRoom ? [noRoomWarning(target.connection.commandTarget)] : [];
+    return { ...parts, warnings: [...parts.warnings, ...noRoom] };
   }
 
   /** Stops the generators and deletes the keys. Returns a warning if the cluster does not respond. */
@@ -249,7 +268,7 @@ class ProfileRun {
     return cleanUp(this.control, this.prefix, this.options.target.connection);
   }
 
-  /** If elections or stalls keep a running cluster from accepting the preload, resolves with a result that shows them. */
+  /** If its quota, elections or stalls keep a running cluster from accepting the preload, resolves with a result that shows them. */
   private async prepareOrExplain(): Promise<Generators | RunParts> {
     const { target, clock } = this.options;
     if (target.kind !== 'endpoints') return this.prepare();
@@ -259,8 +278,9 @@ class ProfileRun {
       return await this.prepare().finally(() => sampler.stop());
     } catch (error) {
       const trouble = sampler.log.events().find(({ kind }) => kind === 'leader-change' || kind === 'slow-fsync');
-      if (trouble === undefined || this.options.signal?.aborted) throw error;
-      this.stopReason = `${errorMessage(error)} (${trouble.member}: ${trouble.text})`;
+      if (this.options.signal?.aborted) throw error;
+      if (trouble === undefined || error instanceof NoRoomError) this.stopIfOutOfRoom(error);
+      else this.stopReason = `${errorMessage(error)} (${trouble.member}: ${trouble.text})`;
       return this.summary({
         loads: [],
         watches: undefined,
@@ -288,8 +308,9 @@ class ProfileRun {
         },
       },
     );
+    const guard = guardQuota(target, control, prefix, clock);
     await this.generators.prepareLoad(
-      { connect, profile, seed, prefix, mayCompact, preloadRetryMs, mostInFlight: MAX_IN_FLIGHT },
+      { connect, profile, seed, prefix, guard, mayCompact, preloadRetryMs, mostInFlight: MAX_IN_FLIGHT },
       signal,
     );
     await this.generators.openWatches(control, target.version, signal);
@@ -347,7 +368,7 @@ class ProfileRun {
     const ticks = everySecond(clock, startMs + REPORT_DELAY_MS, (elapsedS) => this.reportProgress(elapsedS));
     try {
       this.reportProgress(0);
-      const running = generators.run(startMs);
+      const running = generators.run(startMs).catch((error: unknown) => this.stopIfOutOfRoom(error));
       // A generator ignores a stop that arrives before its start, so an earlier stop is sent again.
       if (this.stopReason !== undefined) this.stopLoad();
       await interruptible(Promise.all([running, actions.done]), afterGrace);
@@ -373,6 +394,13 @@ class ProfileRun {
     if (this.stopReason !== undefined) return;
     this.stopReason = reason;
     this.stopLoad();
+  }
+
+  /** Throws any other error. */
+  private stopIfOutOfRoom(error: unknown): void {
+    if (!(error instanceof NoRoomError)) throw error;
+    this.isOutOfRoom = true;
+    this.stopEarly(error.message);
   }
 
   private stopLoad(): void {

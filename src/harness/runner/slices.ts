@@ -8,21 +8,21 @@ import type { Member, Target } from '../cluster/index.ts';
 import type { ValueName } from '../cluster/metrics/names.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 import { sampleMembers } from '../cluster/metrics/sampler.ts';
-import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { isNearQuota } from '../judge/sizing.ts';
-import { formatBytes } from '../results/run/index.ts';
 import { estimatePreloadedBytes, measuredMs, preloadedObjects, type Profile } from '../workload/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { findLeader } from './actions.ts';
 import { timeDefragmentation } from './defrag-stall.ts';
-import { fillDatabase } from './fill.ts';
+import { fillDatabase, planFill } from './fill.ts';
 import { finalAudit } from './final-audit.ts';
 import type { Reports } from './generators.ts';
+import { combineWrites, planWrites } from './quota/cost.ts';
+import { NoRoomError, type QuotaGuard } from './quota/guard.ts';
+import { guardQuota } from './quota/read-sizes.ts';
 import { supportsRangeStream } from './range-stream-support.ts';
 import { assertSafe, cleanUp, compactHistory, chooseRunPrefix } from './safety.ts';
 import { connectTo, type ResponseListener, type SliceConnection } from './slice-connection.ts';
 import { METRICS_TIMEOUT_MS, usageBetween, type ServerUsage } from './slice-counters.ts';
-import type { SliceKeys, SliceLoads } from './slice-loads.ts';
+import { KEY_SEED, type SliceKeys, type SliceLoads } from './slice-loads.ts';
 import { aggregateSliceRequests, type SliceRequests } from './slice-requests.ts';
 import { timeWatchProgress } from './watch-progress.ts';
 import { auditWatches } from './watches.ts';
@@ -78,6 +78,7 @@ export class SliceTarget {
   private readonly listener: ResponseListener;
   private connection: SliceConnection;
   private readonly prefix: ByteString;
+  private readonly guard: QuotaGuard | undefined;
   private slices = 0;
   private state: 'new' | 'filled' | 'compacted' = 'new';
   private hasCopy = false;
@@ -90,6 +91,7 @@ export class SliceTarget {
     this.prefix = prefix;
     this.listener = listener;
     this.connection = connectTo(target, listener);
+    this.guard = guardQuota(target, this.control, prefix, listener.clock);
   }
 
   /** Connects to the target. Throws if it must not be put under load, for example because it serves Kubernetes. */
@@ -134,10 +136,13 @@ export class SliceTarget {
     const missing = uniqueByObjects(profiles).filter(
       (profile) => hasLargePreload(profile) && !this.stored.has(profile.objects),
     );
-    if (data === undefined) await this.assertQuotaHeadroom(sizeBytes + preloadedBytes(missing));
     const startMs = await this.attempt(loads, async () => {
       const prefix = `${this.prefix}/content`;
-      if (sizeBytes > 0) await fillDatabase(target, { sizeBytes, prefix, clock: loads.clock, signal });
+      const { guard } = this;
+      await guard?.assertRoom(
+        combineWrites([planFill(sizeBytes, prefix), ...missing.map((one) => planWrites(one, this.prefix, KEY_SEED))]),
+      );
+      if (sizeBytes > 0) await fillDatabase(target, { sizeBytes, prefix, guard, clock: loads.clock, signal });
       for (const profile of missing) {
         const keys = this.newKeys();
         await loads.prepare(target, this.control, { ...profile, watches: [] }, 0, keys);
@@ -188,29 +193,8 @@ export class SliceTarget {
     return clock.nowMs() - startMs;
   }
 
-  /**
-   * Throws if the data would bring the database close to its quota. A full quota would block writes for every user of
-   * the cluster.
-   */
-  private async assertQuotaHeadroom(moreBytes: number): Promise<void> {
-    const status = await this.attempt(undefined, () => this.control.status({}));
-    for (const { reading } of await this.attempt(undefined, () => this.connection.readCounters('before the load'))) {
-      const {
-        dbInUseBytes = status.dbSizeInUse,
-        dbSizeBytes = status.dbSize,
-        quotaBytes = status.dbSizeQuota || DEFAULT_THRESHOLDS.quotaDefault.value,
-      } = reading.values;
-      const bytes = Math.max(dbSizeBytes, dbInUseBytes + moreBytes);
-      if (!isNearQuota(bytes, quotaBytes, DEFAULT_THRESHOLDS)) continue;
-      throw new OperationError(
-        `${reading.member} would use ${formatBytes(bytes)} of its ${formatBytes(quotaBytes)} quota: ` +
-          'compact and defragment it, or use a smaller --database-size or --time-budget',
-      );
-    }
-  }
-
   private newKeys(): SliceKeys {
-    return { prefix: `${this.prefix}/${++this.slices}` };
+    return { prefix: `${this.prefix}/${++this.slices}`, guard: this.guard };
   }
 
   /**
@@ -328,6 +312,10 @@ export class SliceTarget {
     try {
       return await action();
     } catch (error) {
+      if (error instanceof NoRoomError)
+        throw new OperationError(
+          `${error.message}: compact and defragment it, or use a smaller --database-size or --time-budget`,
+        );
       if (loads?.isRunning === false) throw error;
       // A member's last log output is more informative than a connection error.
       throw new TargetFailure(this.target.failure() ?? errorMessage(error));

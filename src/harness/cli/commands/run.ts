@@ -13,10 +13,9 @@ import {
 import { compareDisks } from '../../tasks/disk/comparison.ts';
 import { assertNoVolumeFault } from '../../tasks/run/load-options.ts';
 import { toggle } from '../../tasks/options/options.ts';
-import { resolveWorkload, RUN_OPTIONS, runTask } from '../../tasks/run/run.ts';
-import { withSnapshot, resolveMemberArguments } from '../../tasks/targets/started-members.ts';
-import { withCompaction } from '../../runner/index.ts';
-import { dryRun } from '../../workload/index.ts';
+import { dryRunTask } from '../../tasks/run/dry-run.ts';
+import { RUN_OPTIONS, runTask } from '../../tasks/run/run.ts';
+import { CONNECTION_OPTIONS } from '../../tasks/targets/target-options.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import {
   DETAILS_OPTION,
@@ -31,6 +30,8 @@ import { SUMMARIES } from '../summaries.ts';
 import { conclude } from '../../tasks/conclude.ts';
 
 const SCHEDULE_FLAGS = ['profile', '--set', '--nodes', '--pods', '--duration', '--rate-scale', '--seed'];
+/** A dry run checks whether the preload fits a running cluster. */
+const RUNNING_CLUSTER_FLAGS = [...Object.values(CONNECTION_OPTIONS).map(({ flag }) => flag), '--prefix'];
 
 export const runCommand = defineCommand({
   name: 'run',
@@ -47,7 +48,9 @@ export const runCommand = defineCommand({
     ...RUN_OPTIONS,
     dryRun: {
       ...toggle('--dry-run', 'Show the planned requests without sending them'),
-      rules: [{ ignoresAllBut: [...SCHEDULE_FLAGS, '--database-size', '--snapshot', '--json'] }],
+      rules: [
+        { ignoresAllBut: [...SCHEDULE_FLAGS, '--database-size', '--snapshot', '--json', ...RUNNING_CLUSTER_FLAGS] },
+      ],
     },
     details: DETAILS_OPTION,
     report: UNSHARED_REPORT_OPTION,
@@ -57,11 +60,7 @@ export const runCommand = defineCommand({
   run: async (args, context) => {
     const { stdout, log } = context;
     if (args.dryRun) {
-      const usable = resolveMemberArguments(RUN_OPTIONS, args, context);
-      const { profile } = resolveWorkload(args, context);
-      const plan = await withSnapshot(usable, args.dataRoot, context, ({ databaseBytes = 0 }) =>
-        Promise.resolve(dryRun({ ...args, profile: withCompaction(profile, databaseBytes) })),
-      );
+      const plan = await dryRunTask(args, context);
       await print({ schemaVersion: 1, kind: 'dry-run', ...plan }, args, context);
       return EXIT.done;
     }

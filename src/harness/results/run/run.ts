@@ -557,6 +557,9 @@ export const GENERATOR_LOST = 'generator-lost';
 /** The stop reason of a run that a signal ended. */
 export const INTERRUPTED = 'interrupted';
 
+/** The warning code of a run that stopped before it could fill a running cluster. */
+export const NO_ROOM = 'no-room';
+
 export function stoppedEarlyText(stopReason: string): string {
   return `the run was stopped early: ${stopReason}`;
 }

@@ -20,6 +20,8 @@ import type {
 } from '../../workload/index.ts';
 import type { LoadCaller, LoadClient, LoadError } from '../client/index.ts';
 import { openAndCloseWatch } from '../client/watch-call.ts';
+import type { Allowance } from '../quota/allowance.ts';
+import { requestBytes } from '../quota/cost.ts';
 import { WAKE_INTERVAL_MS } from './pacer-shared.ts';
 import type { Pacer } from './pacer.ts';
 import type { Recorder } from './recorder.ts';
@@ -43,6 +45,8 @@ interface DriverOptions {
    * not count.
    */
   readonly maxInFlight: number;
+  /** The workload stops at the first write that this does not cover. */
+  readonly allowance?: Allowance | undefined;
 }
 
 /** How often an idle closed-loop client checks, during a ramp, whether it should become active. */
@@ -217,7 +221,12 @@ export class Driver {
   }
 
   private send(active: ActiveOperation, call: Call, intendedMs: number, readyMs: number): void {
-    const { client, recorder, revisions, ledger } = this.options;
+    const { client, recorder, revisions, ledger, allowance } = this.options;
+    active.writeBytes = allowance === undefined || call.method === 'watch' ? 0 : requestBytes(call);
+    if (active.writeBytes > 0 && !allowance!.spendOrStop(active.writeBytes)) {
+      this.stop();
+      return this.abandon(active);
+    }
     this.firstClass[active.source] ??= call.class;
     const sentMs = this.sendTimeMs();
     recorder.sent(readyMs, sentMs);
@@ -243,6 +252,7 @@ export class Driver {
     const answeredMs = clock.nowMs();
     this.responseAtMs = answeredMs;
     const { method } = call;
+    if (active.writeBytes > 0) this.options.allowance!.answered(active.writeBytes, error);
     if (error === undefined) {
       const wrote = call.write !== undefined && reply.succeeded;
       recorder.completed(call.class, active.intendedMs, active.sentMs, answeredMs, !reply.succeeded);
@@ -265,6 +275,10 @@ export class Driver {
   private failed(active: ActiveOperation, call: Call, error: LoadError, answeredMs: number): void {
     this.options.recorder.failed(call.class, active.intendedMs, answeredMs, error);
     if (call.write !== undefined && error.mayHaveHappened) this.options.ledger.unanswered(call.write);
+    this.abandon(active);
+  }
+
+  private abandon(active: ActiveOperation): void {
     active.script.failed?.();
     this.wakeLeaseWaiters();
     this.finish(active);
@@ -352,6 +366,8 @@ class ActiveOperation implements LoadCaller {
   sentMs = 0.5;
   /** The highest revision seen in any response when the latest request was sent. */
   highestAtSend = 0;
+  /** What the latest request took from the allowance. */
+  writeBytes = 0;
   private call: Call | undefined = undefined;
 
   constructor(driver: Driver, script: Script) {

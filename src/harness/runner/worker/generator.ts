@@ -8,6 +8,7 @@ import { OperationError } from '../../../common/base/errors.ts';
 import { bundledEntry } from '../../../common/platform/bundled.ts';
 import type { LedgerReport, Profile } from '../../workload/index.ts';
 import type { ConnectOptions, ListMethod } from '../client/index.ts';
+import type { Usage } from '../quota/allowance.ts';
 import type { ClassRecord, SecondRecord, SparseCounts } from './recorder.ts';
 
 /** The task of one generator process: one of `shards` parts of the profile. */
@@ -29,6 +30,8 @@ export interface LoadTaskConfig {
   readonly mayCompact?: boolean;
   /** The in-flight limit. Do not rename this field: a remote generator can be from another release. */
   readonly mostInFlight?: number;
+  /** The first allowance for writes to a running cluster. */
+  readonly allowedBytes?: number | undefined;
 }
 
 /** The task of the process that holds the watches. */
@@ -64,6 +67,8 @@ export type ToWorker =
   | { readonly kind: 'start'; readonly startMs: number }
   /** Start no new operations and finish those in flight. */
   | { readonly kind: 'stop' }
+  /** Sets the allowance for writes. Releases up to 1.7.0 ignore this, and report no usage. */
+  | { readonly kind: 'allow'; readonly allowedBytes: number }
   /** An interim report has an empty ledger, because copying the real one would stall the workload. */
   | { readonly kind: 'report'; readonly isInterim?: boolean }
   | { readonly kind: 'quit' };
@@ -71,7 +76,8 @@ export type ToWorker =
 export type FromWorker =
   | { readonly kind: 'ready' }
   | { readonly kind: 'second'; readonly record: SecondRecord }
-  | { readonly kind: 'idle' }
+  | { readonly kind: 'idle'; readonly usage?: Usage | undefined }
+  | { readonly kind: 'usage'; readonly usage: Usage }
   | { readonly kind: 'report'; readonly report: LoadReport | WatchReport }
   | { readonly kind: 'failed'; readonly message: string };
 
@@ -222,10 +228,15 @@ export class Generator {
     await this.expect('ready');
   }
 
-  /** Starts a load task and resolves when the workload is done. */
-  async run(startMs: number): Promise<void> {
+  /** Starts a load task and resolves when the workload is done, with the final usage of its allowance. */
+  async run(startMs: number): Promise<Usage | undefined> {
     this.start(startMs);
-    await this.expect('idle');
+    return (await this.expect('idle')).usage;
+  }
+
+  async allow(allowedBytes: number): Promise<Usage> {
+    this.process.send({ kind: 'allow', allowedBytes });
+    return (await this.expect('usage')).usage;
   }
 
   start(startMs: number): void {

@@ -20,6 +20,7 @@ import {
 } from '../../workload/index.ts';
 import { type LoadClient, connectLoadClient } from '../client/index.ts';
 import { everySecond } from '../every-second.ts';
+import { Allowance } from '../quota/allowance.ts';
 import { Driver } from './driver.ts';
 import type { FromWorker, LoadReport, LoadTaskConfig, ToWorker, WatchTaskConfig } from './generator.ts';
 import { type Pacer, startPacer } from './pacer.ts';
@@ -75,14 +76,18 @@ async function handle(message: ToWorker): Promise<FromWorker | undefined> {
       return { kind: 'ready' };
     case 'start':
       if (task instanceof LoadTask) {
+        const { allowance } = task;
         await task.run(message.startMs, (record) => send({ kind: 'second', record }));
-        return { kind: 'idle' };
+        return { kind: 'idle', usage: allowance?.usage() };
       }
       task?.start(message.startMs);
       return undefined;
     case 'stop':
       if (task instanceof LoadTask) task.stop();
       return undefined;
+    case 'allow':
+      if (!(task instanceof LoadTask) || task.allowance === undefined) return undefined;
+      return { kind: 'usage', usage: task.allowance.renew(message.allowedBytes) };
     case 'report':
       return task === undefined ? undefined : { kind: 'report', report: task.report(message.isInterim) };
     case 'quit':
@@ -111,6 +116,7 @@ function quit(): void {
 
 /** This process's share of the workload: writes the preload, runs the operations, and reports the results. */
 class LoadTask {
+  readonly allowance: Allowance | undefined;
   private readonly config: LoadTaskConfig;
   private readonly client: LoadClient;
   private readonly context: ModelContext;
@@ -125,6 +131,7 @@ class LoadTask {
   constructor(config: LoadTaskConfig, client: LoadClient) {
     this.config = config;
     this.client = client;
+    this.allowance = config.allowedBytes === undefined ? undefined : new Allowance(config.allowedBytes);
     const keyspace = buildKeyspace(config.profile, config.prefix, config.seed);
     // Objects below `count` are rewritten and can each have a watch, so the ledger must never drop them.
     const ledger = newLedger(keyspace.objects.map(({ kind }) => Math.max(kind.count, kind.preload)));
@@ -135,8 +142,9 @@ class LoadTask {
     const { profile, seed, shard, shards, preloaded, preloadRetryMs: retryForMs } = this.config;
     const writers = writingShards(profile, shards);
     const isMine = (object: number): boolean => object % writers === shard;
+    const { allowance } = this;
     if (preloaded === undefined)
-      await preload(this.client, this.context, isMine, { clock, signal: this.closing.signal, retryForMs });
+      await preload(this.client, this.context, isMine, { clock, signal: this.closing.signal, retryForMs, allowance });
     else for (const report of preloaded) adoptPreload(report, this.context.ledger, isMine);
     // Plan before the start, because planning a large rollout takes seconds.
     this.plan = selectShard(planOperations(profile, this.config.planSeed ?? seed), profile, shard, shards);
@@ -167,6 +175,7 @@ class LoadTask {
       plan: this.plan!,
       startMs,
       maxInFlight,
+      allowance: this.allowance,
     });
     // Responses also advance the current second, but a stalled target sends none.
     const seconds = everySecond(clock, startMs, () => this.recorder!.advanceTo(clock.nowMs()));

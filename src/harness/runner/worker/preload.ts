@@ -2,9 +2,16 @@
 import { setMaxListeners } from 'node:events';
 import { OperationError } from '../../../common/base/errors.ts';
 import { retryWhile, type RetryOptions } from '../retries.ts';
-import { createObject, createTargetObject, type ModelContext, type Reply } from '../../workload/index.ts';
+import {
+  createObject,
+  createTargetObject,
+  type LoadRequest,
+  type ModelContext,
+  type Reply,
+} from '../../workload/index.ts';
 import type { LoadClient } from '../client/index.ts';
 import type { LoadError } from '../client/types.ts';
+import { callWhenAllowed, type WaitOptions } from '../quota/wait.ts';
 
 /** Source: assumed. High enough for writes to share fsyncs, and too low to fill a server's queues. */
 const CONCURRENCY = 64;
@@ -24,7 +31,7 @@ export async function preload(
   client: LoadClient,
   context: ModelContext,
   isMine: (object: number) => boolean,
-  options: RetryOptions & { readonly signal: AbortSignal },
+  options: RetryOptions & WaitOptions,
 ): Promise<void> {
   const { keyspace, ledger } = context;
   const operation = { atMs: 0, source: 0, sequence: 0, chance: 0 };
@@ -37,17 +44,11 @@ export async function preload(
   const mayRetry = (error: unknown): boolean => error instanceof PreloadError && error.isTransient;
   let next = 0;
   const worker = async (connection: number): Promise<void> => {
-    const send = (
-      call: Parameters<LoadClient['call']>[0],
-    ): Promise<Pick<Reply, 'succeeded' | 'revision' | 'modRevision'>> =>
-      new Promise((resolve, reject) => {
-        client.call(call, connection, options.clock.nowMs(), {
-          answered: (error, reply) =>
-            error
-              ? reject(new PreloadError(error))
-              : resolve({ succeeded: reply.succeeded, revision: reply.revision, modRevision: reply.modRevision }),
-        });
-      });
+    const send = async (call: LoadRequest): Promise<Reply> => {
+      const { error, reply } = await callWhenAllowed(client, call, connection, options);
+      if (error) throw new PreloadError(error);
+      return reply;
+    };
     for (let subject = subjects[next++]; subject !== undefined; subject = subjects[next++]) {
       const step = createObject(subject, 0).next(undefined, 0);
       if (step.kind !== 'send' || step.call.method === 'watch') continue;

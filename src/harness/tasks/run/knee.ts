@@ -30,7 +30,7 @@ import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { findObstacle, FULL_TRIAL_S, fullTrialProfile, shortTrialProfile } from './knee-trials.ts';
 import { runSearch, type SearchState } from '../search.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { GENERATOR_LOST } from '../../results/run/run.ts';
+import { GENERATOR_LOST, NO_ROOM } from '../../results/run/run.ts';
 import { etcdmarkCommand } from '../../results/commands.ts';
 
 export interface Trial {
@@ -282,8 +282,9 @@ export async function runTrial(
   await withControl(target.connection, async (control) => {
     if (partial) {
       const cause = warnings.find(({ code }) => code === 'cut-short')!.text;
+      const isFull = warnings.some(({ code }) => code === NO_ROOM) || (await isNearlyFull(run, control));
       const why =
-        !mayCompact && (await isNearlyFull(run, control))
+        !mayCompact && isFull
           ? `${cause}: add --allow-compaction to compact after each trial, and first free space with ${etcdmarkCommand('runbook recover-space', target.connection.commandTarget)}`
           : cause;
       throw new OperationError(`the capacity search stopped early: ${why}`);

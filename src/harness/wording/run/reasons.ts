@@ -1,4 +1,5 @@
 /** Messages for the reasons behind a run's verdict. */
+import { NO_ROOM } from '../../results/run/run.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Confounder } from '../../judge/run/excuses.ts';
 import type { RunRuling } from '../../judge/run/rulings.ts';
@@ -41,7 +42,8 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
       };
     }
     const why = warnings?.find(({ code }) => code === 'cut-short')?.text ?? 'the run was cut short';
-    return { note: `${capitalize(why)}. The results are partial.` };
+    const next = warnings?.find(({ code }) => code === NO_ROOM)?.text;
+    return { note: `${capitalize(why)}. The results are partial.`, ...(next !== undefined && { next }) };
   },
   'volume-full': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),
   'directory-removed': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),

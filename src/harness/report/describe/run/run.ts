@@ -1,4 +1,5 @@
 /** The report of one run: verdict, cause, findings, settings and measurements. */
+import { NO_ROOM } from '../../../results/run/run.ts';
 import { isSecondaryFinding } from '../../../judge/findings.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
 import { causeText } from '../../../wording/run/findings.ts';
@@ -42,7 +43,7 @@ export function describeRun(run: Run, options: ReportOptions = {}, subject = run
   const advice = options.summary ? withoutTrialSizing(fullAdvice) : fullAdvice;
   // These warnings already appear as reasons.
   const warnings = (run.warnings ?? []).filter(
-    ({ code }) => !['cut-short', 'no-metrics', volumeFaultCode(run)].includes(code),
+    ({ code }) => !['cut-short', NO_ROOM, 'no-metrics', volumeFaultCode(run)].includes(code),
   );
   const { checks, notes, passed } = runChecks(run, options.summary);
   const [action, ...more] = reasons[0]?.verdict === verdict && isExplained(reasons, cause) ? cause.steps : [];

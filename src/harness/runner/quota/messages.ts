@@ -1,0 +1,35 @@
+/** Says why the quota guard stopped a workload. */
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import { formatBytes, type Warning } from '../../results/run/index.ts';
+import { type CommandTarget, etcdmarkCommand } from '../../results/commands.ts';
+import { NO_ROOM } from '../../results/run/run.ts';
+import { type MemberSize, quotaOf } from './budget.ts';
+
+export function noRoomWarning(target: CommandTarget | undefined): Warning {
+  return {
+    code: NO_ROOM,
+    text: `Use fewer keys, smaller values or a shorter --duration, or free space with ${etcdmarkCommand('runbook recover-space', target)}`,
+  };
+}
+
+export const UNGUARDED_WARNING: Warning = {
+  code: 'unguarded-generator',
+  text: 'A remote load generator is from an earlier release, which can fill the database before the run stops: use this version of etcdmark on every host.',
+};
+
+function markText(size: MemberSize): string {
+  const share = `${100 * DEFAULT_THRESHOLDS.quotaFullShare.value}%`;
+  const quota = formatBytes(quotaOf(size));
+  return size.quotaBytes === undefined
+    ? `${share} of the default ${quota} quota (the actual quota is unknown)`
+    : `${share} of its ${quota} quota`;
+}
+
+export function noRoomText(neededBytes: number, roomBytes: number, size: MemberSize): string {
+  const room = roomBytes > 0 ? `only ${formatBytes(roomBytes)}` : 'no room';
+  return `the preload needs about ${formatBytes(neededBytes)}, but ${size.member} has ${room} left below ${markText(size)}`;
+}
+
+export function outOfRoomText(size: MemberSize): string {
+  return `more writes could take the database of ${size.member} past ${markText(size)}`;
+}
