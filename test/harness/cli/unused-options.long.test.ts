@@ -121,7 +121,7 @@ const CALLS: readonly Call[] = [
   {
     line: `run event-flood --endpoints=${address} --output=@out`,
     isInterrupted: true,
-    later: `${OF_LOAD} --prefix --find-knee --slo --hosts --kubernetes --only-thresholds --details ${FILES}`,
+    later: `${OF_LOAD} --prefix --dry-run --find-knee --slo --hosts --kubernetes --only-thresholds --details ${FILES}`,
   },
   { line: `assess --endpoints=${address} --output=@out`, isInterrupted: true, later: `${OF_LOAD} --details ${FILES}` },
   {

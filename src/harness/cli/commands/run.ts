@@ -50,6 +50,7 @@ export const runCommand = defineCommand({
       ...toggle('--dry-run', 'Show the planned requests without sending them'),
       rules: [
         { ignoresAllBut: [...SCHEDULE_FLAGS, '--database-size', '--snapshot', '--json', ...RUNNING_CLUSTER_FLAGS] },
+        { ignores: ['--prefix'], without: ['--endpoints'] },
       ],
     },
     details: DETAILS_OPTION,
