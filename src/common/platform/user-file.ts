@@ -102,6 +102,7 @@ function parseWith(
     const lineCounter = new LineCounter();
     const document = parseDocument(text, { lineCounter, uniqueKeys: false, merge: true });
     assertNoSplitNumber(document, text, lineCounter);
+    assertNoBareBracket(document, text, lineCounter);
     if (document.errors[0] !== undefined) throw document.errors[0];
     visit(document, {
       Scalar: (place, node) => {
@@ -173,6 +174,13 @@ function assertUniqueKeys(document: Document, lines: LineCounter): void {
       }
     },
   });
+}
+
+/** Explains a syntax error such as that in `{ name: a[b] }`, where the bracket starts a list. */
+function assertNoBareBracket({ errors: [error] }: Document, text: string, lines: LineCounter): void {
+  const at = error?.pos[0] ?? 0;
+  if (!/^\w\[$/.test(text.slice(at - 1, at + 1))) return;
+  throw new Error(`a bracket splits a value at line ${lines.linePos(at).line}: put the value in quotes, as in "a[b]"`);
 }
 
 /**

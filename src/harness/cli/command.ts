@@ -16,7 +16,7 @@ import { GLOBAL_OPTIONS } from './global-options.ts';
 import { assertNotAnInput, collectInputs, type Input } from './inputs.ts';
 import { prepareOutputs, withForce } from './outputs.ts';
 import { SETTINGS_FILE } from './settings.ts';
-import { unusedOptionWarnings } from '../tasks/options/conflicts.ts';
+import { type Presets, unusedOptionWarnings } from '../tasks/options/conflicts.ts';
 
 /** An `etcdmark` command. Create it with `defineCommand`, and register it in summaries.ts, load-command.ts and help.ts. */
 export interface Command {
@@ -36,7 +36,7 @@ export interface Command {
    */
   readonly run: (
     argv: readonly string[],
-    context: CliContext & Pick<TaskContext, 'presetFlags'>,
+    context: CliContext & Presets,
     siblingOptions?: OptionTable,
   ) => Promise<number>;
 }
@@ -97,9 +97,15 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
         command: formatCommandLine(context.argv),
         version: context.version,
       });
-      let unused = unusedOptionWarnings(name, typed, context.presetFlags, foreign);
+      let unused = unusedOptionWarnings(name, typed, context, foreign);
+      const onOverridden = (flag: string, owner: string): void => {
+        const source = context.ownSettings?.get(flag);
+        const text = `${flag} (set in ${source}) is not used with ${owner}`;
+        // The command line is expected to override a setting.
+        if (source && context.presetFlags?.includes(owner) && !unused.includes(text)) unused.push(text);
+      };
       try {
-        const running = run(args, commandContext).then((code) => {
+        const running = run(args, { ...commandContext, onOverridden }).then((code) => {
           if (deferredErrors.length > 0) throw deferredErrors.pop();
           return code;
         });

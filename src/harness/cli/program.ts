@@ -1,5 +1,5 @@
 /** The command-line entry point: dispatches to a command, and maps every outcome to an exit code. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { errorCode, errorMessage, nearest, OperationError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
@@ -12,7 +12,13 @@ import { commandHelp, programHelp } from './help.ts';
 import type { Substitutes } from '../tasks/context.ts';
 import { formatChoices } from '../tasks/options/options.ts';
 import { loadCommands, COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
-import { SETTINGS_FILE, resolveSettings, dropOverridden } from './settings.ts';
+import {
+  SETTINGS_FILE,
+  describeSettingError,
+  dropOverridden,
+  misnamedFileWarnings,
+  resolveSettings,
+} from './settings.ts';
 import { parseArgv, splitFlag } from './command-line.ts';
 
 /** Runs one command line. Never throws and never exits the process. */
@@ -83,6 +89,8 @@ async function runWithSettings(
   words: string[],
 ): Promise<number> {
   const fileText = readSettings();
+  const onWarning = (text: string): void => void context.stderr.write(`etcdmark: ${text}\n`);
+  misnamedFileWarnings(listCurrentDirectory(), argv, fileText !== undefined).forEach(onWarning);
   // A setting may belong to any command.
   const hasSettings = fileText !== undefined || Object.keys(context.env).some((name) => name.startsWith('ETCDMARK_'));
   const input = {
@@ -91,11 +99,7 @@ async function runWithSettings(
     command,
     commands: hasSettings ? await loadCommands() : [command],
     globalOptions: GLOBAL_OPTIONS,
-    onEmpty: (name: string): void => {
-      context.stderr.write(
-        `etcdmark: ${SETTINGS_FILE}: ${name} has no value and is ignored: set a value, or remove the line\n`,
-      );
-    },
+    onWarning,
   };
   const { settings, presetFlags } = dropOverridden(
     resolveSettings(input),
@@ -103,13 +107,15 @@ async function runWithSettings(
     command.options,
   );
   words.push(...settings.map(({ word }) => word));
+  const ownSettings = new Map(settings.filter(({ isShared }) => !isShared).map(({ flag, source }) => [flag, source]));
   try {
-    return await command.run([...words, ...argv], { ...context, argv: [...context.argv, ...words], presetFlags });
+    const presets = { argv: [...context.argv, ...words], presetFlags, ownSettings };
+    return await command.run([...words, ...argv], { ...context, ...presets });
   } catch (error) {
     const presets = settings.filter(({ flag }) => presetFlags.includes(flag));
     const cause = error instanceof UsageError ? presets.find(({ flag }) => names(error.message, flag)) : undefined;
     if (cause === undefined) throw explainShorthand(error, command, argv);
-    throw new UsageError(`${errorMessage(error)} (${cause.flag} is set in ${cause.source})`);
+    throw new UsageError(describeSettingError(errorMessage(error), cause));
   }
 }
 
@@ -143,6 +149,15 @@ function readSettings(): string | undefined {
     if (error instanceof UsageError) throw error;
     if (errorCode(error) === 'ENOENT') return undefined;
     throw new OperationError(`cannot read ${SETTINGS_FILE}: ${errorMessage(error)}`);
+  }
+}
+
+function listCurrentDirectory(): string[] {
+  try {
+    return readdirSync('.');
+  } catch {
+    // A command can run in a directory that it may not list.
+    return [];
   }
 }
 

@@ -5,11 +5,28 @@
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { mayBeThousands } from '../../common/base/units.ts';
 import { parseYamlAsText } from '../../common/platform/user-file.ts';
-import { isPositional, type Option, type OptionTable } from '../tasks/options/options.ts';
+import { isPositional, notBooleanText, type Option, type OptionTable } from '../tasks/options/options.ts';
 import { splitFlag } from './command-line.ts';
 import { isRecord } from '../workload/parameters.ts';
 
 export const SETTINGS_FILE = 'etcdmark.yaml';
+
+/** Names that other tools would accept. `etcdmark.json` is more likely a result. */
+const SIMILAR_NAME = /^\.?etcd[-_]?mark(rc|([.-]?(rc|config|conf))?\.(ya?ml|toml)(\.txt)?)$/i;
+
+/** Warns about those of a directory's files that look like the settings file, unless an argument names them. */
+export function misnamedFileWarnings(files: readonly string[], argv: readonly string[], hasFile: boolean): string[] {
+  // A file system may ignore case.
+  const isRead = (name: string): boolean =>
+    name === SETTINGS_FILE || (hasFile && !files.includes(SETTINGS_FILE) && name.toLowerCase() === SETTINGS_FILE);
+  const advice = hasFile ? `move its options to ${SETTINGS_FILE}` : `rename it to ${SETTINGS_FILE}`;
+  return files
+    .filter((name) => SIMILAR_NAME.test(name) && !isRead(name) && !argv.some((word) => word.includes(name)))
+    .map((name) => `${name} is ignored: ${advice}`);
+}
+
+/** The position of the command's section among the sources of a setting. */
+const SECTION_RANK = 1;
 
 export interface Setting {
   readonly flag: string;
@@ -18,6 +35,8 @@ export interface Setting {
   readonly source: string;
   /** The equivalent command-line argument, such as `--duration=30s`. */
   readonly word: string;
+  /** True if the setting can be meant for another command, so that this command may ignore it silently. */
+  readonly isShared: boolean;
 }
 
 type CommandOptions = { readonly name: string; readonly options: OptionTable };
@@ -30,11 +49,8 @@ interface SettingsInput {
   /** All commands, to recognize options that belong to another one. */
   readonly commands: readonly CommandOptions[];
   readonly globalOptions: OptionTable;
-  /**
-   * Called for each of the command's options that has no value in the file. This is not an error, because earlier
-   * releases allowed it.
-   */
-  readonly onEmpty?: (name: string) => void;
+  /** Called for each value in the file that is ignored. This is not an error, because earlier releases allowed it. */
+  readonly onWarning?: (text: string) => void;
 }
 
 /**
@@ -42,7 +58,7 @@ interface SettingsInput {
  * file. An empty variable unsets the file's value. Throws UsageError for an option that no command has.
  */
 export function resolveSettings(input: SettingsInput): readonly Setting[] {
-  const { env, fileText, command, commands, globalOptions, onEmpty } = input;
+  const { env, fileText, command, commands, globalOptions, onWarning } = input;
   const settableOptions = ({ options }: CommandOptions): Option[] =>
     Object.values({ ...options, ...globalOptions }).flatMap((option) =>
       option.isSettable ? { ...option, flag: `--${option.flag}`, isList: true } : isPositional(option) ? [] : option,
@@ -51,8 +67,11 @@ export function resolveSettings(input: SettingsInput): readonly Setting[] {
   assertVariables(env, [...known].map(envVariableName));
   const file = fileText === undefined ? {} : parseFile(fileText);
   const commandSection = file[command.name];
+  // `report` is both a command and an option.
+  const findSection = (name: string, value: unknown): CommandOptions | undefined =>
+    isRecord(value) ? commands.find((other) => other.name === name) : undefined;
   for (const [name, value] of Object.entries(file)) {
-    const section = isRecord(value) || value === null ? commands.find((other) => other.name === name) : undefined;
+    const section = findSection(name, value ?? {});
     if (section === undefined) assertKnown(name, [...known], '');
     else {
       const names = settableOptions(section).map(({ flag }) => flag.slice(2));
@@ -68,8 +87,12 @@ export function resolveSettings(input: SettingsInput): readonly Setting[] {
         : value;
     const text = ifShared(env[envVariableName(name)]);
     if (text === '') return [];
-    return [text, isRecord(commandSection) ? commandSection[name] : undefined, ifShared(file[name])];
+    const topLevel = findSection(name, file[name]) ? undefined : ifShared(file[name]);
+    return [text, isRecord(commandSection) ? commandSection[name] : undefined, topLevel];
   };
+  const sharedFlags = new Set(
+    commands.flatMap((other) => (other.name === command.name ? [] : settableOptions(other).map(({ flag }) => flag))),
+  );
   const options = settableOptions(command);
   return options
     .filter(({ shortFor }) => shortFor === undefined)
@@ -77,18 +100,23 @@ export function resolveSettings(input: SettingsInput): readonly Setting[] {
       const { flag } = option;
       const sources = [...options.filter(({ shortFor }) => shortFor === flag), option]
         .flatMap((spelling) => readSources(spelling).map((written, rank) => ({ spelling, written, rank })))
+        .filter(({ written }) => written !== undefined)
         .sort((a, b) => a.rank - b.rank);
       const settings: Setting[] = [];
-      for (const { spelling, written, rank } of sources) {
+      for (const [i, { spelling, written, rank }] of sources.entries()) {
         const name = spelling.flag.slice(2);
         const source = rank === 0 ? envVariableName(name) : SETTINGS_FILE;
-        if (written === null) onEmpty?.(name);
-        if (written === undefined || written === null) continue;
+        const problem = describeIgnored(spelling, written, i < sources.length - 1);
+        if (problem !== undefined) {
+          onWarning?.(`${SETTINGS_FILE}: ${name} ${problem}`);
+          continue;
+        }
         const texts = settingToStrings(option, spelling.shortFor ? { [name]: written } : written).map((item) =>
           source === SETTINGS_FILE ? normalizeNumber(option, item) : item,
         );
         const taken = settings.map(({ key }) => key);
-        const own = texts.map((item) => ({ key: settingKey(flag, item), flag, source, word: `${flag}=${item}` }));
+        const origin = { flag, source, isShared: rank !== SECTION_RANK && sharedFlags.has(spelling.flag) };
+        const own = texts.map((item) => ({ ...origin, key: settingKey(flag, item), word: `${flag}=${item}` }));
         settings.push(...own.filter(({ key }) => !taken.includes(key)));
         // An empty list clears the values from lower-precedence sources.
         if (!MERGED_BY_NAME.includes(flag) || texts.length === 0) break;
@@ -97,12 +125,33 @@ export function resolveSettings(input: SettingsInput): readonly Setting[] {
     });
 }
 
-function settingToStrings({ flag, isList, pairsOf, isCommaSeparated }: Option, written: unknown): string[] {
-  if (isRecord(written)) {
-    const isPairs = isList === true && pairsOf !== undefined;
-    // A mapping can also be a command's section: `report` is both a command and an option.
-    return isPairs ? Object.entries(written).map(([name, item]) => `${name}=${requireScalar(item ?? '', name)}`) : [];
+/** Returns why a value has no effect, if so. An empty list has one only if it `hidesOthers` of lower precedence. */
+function describeIgnored(option: Option, written: unknown, hidesOthers: boolean): string | undefined {
+  const { flag, isList, pairsOf, placeholder, shortFor } = option;
+  if (isRecord(written) && !(isList && pairsOf) && shortFor === undefined) {
+    const example = `${flag.slice(2)}: ${placeholder ?? 'true'}`;
+    return `is ignored, because its value is a mapping: write '${example}'`;
   }
+  const isEmptyList = isList && typeof written === 'object' && Object.keys(written ?? {}).length === 0;
+  const isEmpty = written === null || (isEmptyList && !hidesOthers);
+  return isEmpty ? 'has no value and is ignored: set a value, or remove the line' : undefined;
+}
+
+/** Adds the source of a setting to an error about it. The advice for a boolean is in the syntax of that source. */
+export function describeSettingError(message: string, { flag, source, word }: Setting): string {
+  const value = word.slice(flag.length + 1);
+  if (message !== notBooleanText(flag, value)) return `${message} (${flag} is set in ${source})`;
+  const name = flag.slice(2);
+  return source === SETTINGS_FILE
+    ? `${source}: ${name}: '${value}' is not a boolean: write '${name}: true' or '${name}: false'`
+    : `${source}: '${value}' is not a boolean: set it to true or false`;
+}
+
+function settingToStrings({ flag, isList, isCommaSeparated }: Option, written: unknown): string[] {
+  if (isRecord(written))
+    return Object.entries(written).map(
+      ([name, item]) => `${name}=${requireScalar(item ?? '', `${flag.slice(2)}: ${name}`)}`,
+    );
   const values: readonly unknown[] = (isList ?? isCommaSeparated) && Array.isArray(written) ? written : [written];
   const texts = values.map((item) => requireScalar(item, flag.slice(2)));
   return isCommaSeparated && isList !== true ? [texts.join(',')] : texts;

@@ -14,6 +14,8 @@ export type Change = 'create' | 'update' | 'delete';
 export interface ReadRates {
   readonly name: string;
   readonly getsPerS: number;
+  /** Reads of the current revision, for a consistent list from the watch cache, or since 1.38 a consistent get. */
+  readonly revisionReadsPerS?: number;
   /** List requests per second. Each page counts as a request, and so does a single-namespace list. */
   readonly listsPerS: number;
   /** Objects returned by those list requests. Undefined if kube-apiserver does not report this metric. */
@@ -139,12 +141,15 @@ export class Learner {
       const { wholePerS, page, smallPerS } = splitLists(kindReads, existing);
       add('list', wholePerS, { model: 'list', page });
       add('small-list', smallPerS, { model: 'cached-list' });
+      add('revision', kindReads.revisionReadsPerS ?? 0, { model: 'cached-list' });
       add('list-keys', kindReads.keyListsPerS ?? 0, { model: 'list-keys' });
       add('count', kindReads.countsPerS, { model: 'count' });
     }
-    const knownPerS = reads.reduce(
-      (sum, read) => sum + read.getsPerS + read.listsPerS + (read.keyListsPerS ?? 0) + read.countsPerS,
-      0,
+    // A resource type without objects or writes has no sources, so its reads count as other reads.
+    const knownPerS = sum(
+      reads.filter((read) => kinds.includes(read.name) || this.#written.has(read.name)),
+      ({ getsPerS, revisionReadsPerS = 0, listsPerS, keyListsPerS = 0, countsPerS }) =>
+        getsPerS + revisionReadsPerS + listsPerS + keyListsPerS + countsPerS,
     );
     const otherReadsPerS = rangesPerS - Math.max(knownPerS, includedPerS);
     if (otherReadsPerS * durationS >= 1) {

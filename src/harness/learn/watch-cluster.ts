@@ -9,6 +9,7 @@ import {
   LISTED_OBJECTS,
   type Observed,
   observeEtcd,
+  unknownOperationWarnings,
   watchWrites,
 } from '../capacity/index.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
@@ -83,6 +84,7 @@ export async function learnProfile(options: LearnOptions): Promise<object> {
   // Without this second scrape, the profile of an interrupted watch would have no reads.
   const after = apiserver === undefined ? undefined : await apiserverRequests(apiserver, UNINTERRUPTIBLE);
   const reads = computeReadRates(requestsBefore, after, watchedS);
+  if (after !== undefined) unknownOperationWarnings(after, requestsBefore).forEach(options.onWarning);
   return learner.profile({
     name: options.name,
     durationS: watchedS,
@@ -118,7 +120,9 @@ export function computeReadRates(
       durationS;
     return {
       name,
-      getsPerS: perS('get'),
+      // Kubernetes 1.38 counts the read before an update or a deletion separately.
+      getsPerS: perS('get', 'updateGet', 'deleteGet'),
+      revisionReadsPerS: perS('getCurrentResourceVersion'),
       // Kubernetes 1.37 streams its lists from etcd 3.7. The model `list` does the same.
       listsPerS: perS('list', 'listStream'),
       listedObjectsPerS: counts.has(LISTED_OBJECTS) ? perS(LISTED_OBJECTS) : undefined,

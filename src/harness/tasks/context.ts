@@ -38,6 +38,8 @@ export interface Substitutes {
 export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version' | 'signal'>, Substitutes {
   /** Flags set only by `etcdmark.yaml` or a variable, and individual list entries such as `--set jobs`. */
   readonly presetFlags?: readonly string[];
+  /** Called if the option `owner` replaces the setting `flag`. */
+  readonly onOverridden?: (flag: string, owner: string) => void;
   /** Result objects that an API caller passed instead of files, keyed by the names that replace them in the options. */
   readonly results?: ReadonlyMap<string, Result>;
   readonly clock: Clock;

@@ -1,7 +1,7 @@
 /** What is learned from a cluster: its load, and nothing of what its objects are called or contain. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import { type Observed, observeProfile } from '../../../src/harness/capacity/index.ts';
+import { type Observed, observeProfile, unknownOperationWarnings } from '../../../src/harness/capacity/index.ts';
 import { type LearnerInput, Learner } from '../../../src/harness/learn/learner.ts';
 import { learnProfile, type LearnOptions, computeReadRates } from '../../../src/harness/learn/watch-cluster.ts';
 import { buildKeyspace, parseProfile, type Profile } from '../../../src/harness/workload/index.ts';
@@ -278,5 +278,28 @@ it('computes separate rates for the streamed and keys-only lists of recent Kuber
     ]);
   expect(computeReadRates(counted(10), counted(70), 60)).toMatchObject([
     { name: 'pods', listsPerS: 1, keyListsPerS: 2 },
+  ]);
+});
+
+const podRequests = (counts: Record<string, number>) => new Map([['pods', new Map(Object.entries(counts))]]);
+
+it('learns the reads of Kubernetes 1.38', () => {
+  const counts = podRequests({ get: 10, updateGet: 20, deleteGet: 30, getCurrentResourceVersion: 2000 });
+  const observed = { source: '', sizeSpread: 1, rateSpread: 1, kinds: [{ name: 'pods', count: 10 }] };
+  const reads = computeReadRates(podRequests({}), counts, 10);
+  const input = { name: 'mine', durationS: 10, observed, reads, rangesPerS: 206 };
+  const { sources } = new Learner(seededRandom(1)).profile(input);
+  expect(sources.slice(0, -2)).toMatchObject([
+    { model: 'get', arrivals: { rate: '6/s' } },
+    { model: 'cached-list', arrivals: { rate: '200/s' } },
+  ]);
+  expect(unknownOperationWarnings(counts)).toEqual([]);
+});
+
+it('warns if a large share of the new requests has an unknown operation', () => {
+  const before = podRequests({ get: 1000, peek: 1000 });
+  expect(unknownOperationWarnings(podRequests({ get: 2000, peek: 1010 }), before)).toEqual([]);
+  expect(unknownOperationWarnings(podRequests({ get: 1300, peek: 1100, listedObjects: 1e6 }), before)).toEqual([
+    expect.stringMatching(/^25% .*: peek\.$/),
   ]);
 });

@@ -87,6 +87,9 @@ export async function apiserverRequests(target: string, signal: Interrupt): Prom
 /** The operations that plans and profiles use. */
 const OPERATIONS = [
   'get',
+  'updateGet',
+  'deleteGet',
+  'getCurrentResourceVersion',
   'list',
   'listStream',
   'listOnlyKeys',
@@ -98,6 +101,29 @@ const OPERATIONS = [
 ];
 
 type Requests = ReadonlyMap<string, ReadonlyMap<string, number>>;
+
+/** Assumed: a smaller share is within the uncertainty of the rates. */
+const MIN_UNKNOWN_SHARE = 0.05;
+/** The maximum number of operations that a warning lists. */
+const MAX_NAMED_OPERATIONS = 5;
+
+/** Warns if a large share of the requests since `before` are operations that plans and profiles do not use. */
+export function unknownOperationWarnings(requests: Requests, before?: Requests): string[] {
+  const totals = new Map<string, number>();
+  for (const [kind, counts] of requests) {
+    for (const [operation, count] of counts) {
+      const added = count - (before?.get(kind)?.get(operation) ?? 0);
+      if (operation !== LISTED_OBJECTS && added > 0) totals.set(operation, (totals.get(operation) ?? 0) + added);
+    }
+  }
+  const unknown = [...totals].filter(([operation]) => !OPERATIONS.includes(operation)).sort((a, b) => b[1] - a[1]);
+  const share = sum(unknown, ([, count]) => count) / sum([...totals.values()]);
+  if (unknown.length === 0 || share < MIN_UNKNOWN_SHARE) return [];
+  const names = unknown.slice(0, MAX_NAMED_OPERATIONS).map(([operation]) => operation);
+  return [
+    `${formatPercent(share)} of kube-apiserver’s requests to etcd are left out, because etcdmark does not know their operation: ${names.join(', ')}${unknown.length > names.length ? ' and more' : ''}.`,
+  ];
+}
 
 function countRequests(metrics: Metrics, counts: ReadonlyMap<string, number>): Requests {
   const kinds = new Map<string, Map<string, number>>();
@@ -217,6 +243,7 @@ export function observeMetrics(metrics: Metrics, atMs: number | undefined): Obse
         `The metrics have no count of ${missing.join(' or ')}, so the plan omits their objects and writes.`,
       uncounted.length > 0 &&
         `kube-apiserver could not count ${uncounted.slice(0, MAX_NAMED_KINDS).join(', ')}${uncounted.length > MAX_NAMED_KINDS ? ' and more' : ''}.`,
+      ...unknownOperationWarnings(requests),
     ].filter((text) => text !== false),
   };
 }

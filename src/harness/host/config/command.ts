@@ -1,12 +1,13 @@
 /** Reads etcd's flags from a command line or a shell script, without running anything. The rest of a script is kept as text. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { assertCommandSize, type Entry, type EtcdConfig } from './config.ts';
+import { assertCommandSize, type Entry, type EtcdConfig, unreadFileText } from './config.ts';
 import { isRuntimeVariable, isSetting, variableSetting } from './setting-names.ts';
 
 const FLAG = /^--?([a-z][^=\s]*)(?:=(.*))?$/is;
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
 const ETCD = /^([^=]*\/)?etcd(-v?[\d.]+)?$/;
 const SHELL = /(^|\/)(ba|da|a)?sh$/;
+const SOURCE = /^(\.|source)$/;
 const LAUNCHER = /(^|\/)(exec|env|nice|ionice|taskset|chrt|numactl|tini|dumb-init|gosu|go-runner|then|else)$/;
 /** A comment or line continuation, a redirection, a command separator or a word. */
 const TOKEN =
@@ -132,7 +133,7 @@ export function readCommand(
   words: readonly string[],
   environment: readonly Entry[],
   surroundings: string,
-): Required<Pick<EtcdConfig, 'args' | 'variables' | 'uncertain' | 'details'>> {
+): Required<Pick<EtcdConfig, 'args' | 'variables' | 'uncertain' | 'details' | 'unread'>> {
   assertCommandSize([...words, ...environment.flat()]);
   const { shell, commands } = listCommands(words);
   const command = commands.findLast(isEtcdCommand);
@@ -172,6 +173,10 @@ export function readCommand(
     args,
     variables: variables.filter((variable) => !inlined.has(variable)),
     uncertain: script.match(/(?<![\w${(])\w+/g)?.filter(isReadByEtcd) ?? [],
+    unread: before.flatMap((each) => {
+      const at = each.findIndex((word, i) => SOURCE.test(word) && (i === 0 || /^(then|else|do)$/.test(each[i - 1]!)));
+      return at === -1 ? [] : unreadFileText(`the sourced file ${each[at + 1] ?? ''}`);
+    }),
     details: script === 'etcd' ? [] : [{ name: 'startup command', value: script }],
   };
 }

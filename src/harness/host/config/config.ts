@@ -41,6 +41,8 @@ export interface EtcdConfig {
   readonly details?: readonly Detail[];
   /** Messages about settings that have no effect. */
   readonly warnings?: readonly string[];
+  /** Messages about other files and objects that etcd gets settings from, and that are not read. */
+  readonly unread?: readonly string[];
   /** The reason why the distribution does not start etcd. */
   readonly refusal?: string | undefined;
   /** The reason why the settings are not where etcd gets them from. An error in a gate, and a warning in a run. */
@@ -61,6 +63,11 @@ export class BrokenFileError extends UsageError {
 /** Whether only the real host knows the value, as with `$(nproc)`. */
 export function isComputed(value: string): boolean {
   return /[$`]/.test(value);
+}
+
+/** `reference` is how the configuration names another file, such as `EnvironmentFile=/etc/default/etcd`. */
+export function unreadFileText(reference: string): string {
+  return `${reference} is not read, so its settings are not applied: pass that file instead`;
 }
 
 /** Throws UsageError if the texts together are too long for a command. */

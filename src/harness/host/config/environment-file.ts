@@ -1,7 +1,7 @@
 /** Reads an environment file, a systemd unit or drop-in, or a list of flags. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { parseAssignments, readCommand, splitWords } from './command.ts';
-import { assertCommandSize, type Entry, type EtcdConfig } from './config.ts';
+import { assertCommandSize, type Entry, type EtcdConfig, unreadFileText } from './config.ts';
 import { isRuntimeVariable, variableSetting } from './setting-names.ts';
 
 const ASSIGNMENT = /^(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(.*)$/;
@@ -55,8 +55,12 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
   const comments = lines.flatMap(({ line }) => /^((?:ETCD_|GO|ExecStart)\w*)=.*\s#[^"]*$/.exec(line)?.[1] ?? []);
   const hasExports = lines.some(({ line, section }) => section !== 'Service' && /^export\s/.test(line));
   const bare = new Set(others.map(([name]) => name).filter((name) => variableSetting(name) || isRuntimeVariable(name)));
+  const files = others.filter(([name]) => name === 'EnvironmentFile').map(([, path]) => path);
+  // An empty value resets the list.
+  const unread = files.slice(files.lastIndexOf('') + 1).map((path) => unreadFileText(`EnvironmentFile=${path}`));
   return {
     ...read,
+    unread: [...unread, ...read.unread],
     warnings: [
       ...(hasExports ? ['lines with export are applied, but systemd would skip them in an EnvironmentFile'] : []),
       ...[...bare].map(

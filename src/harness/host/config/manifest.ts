@@ -14,6 +14,7 @@ import { listDetails } from './details.ts';
 import { variableSetting } from './setting-names.ts';
 
 const ETCD_IMAGE = /(^|[/-])etcd(-(amd64|arm64))?([:@][^/]*)?$/;
+const ENV_FROM_TEXT = 'the variables from envFrom are not applied: pass them in an environment file instead';
 
 export function readManifest({ kind, spec, ...header }: Mapping): EtcdConfig | undefined {
   const { template, ...outer } = asMapping(spec);
@@ -42,7 +43,7 @@ export function readManifest({ kind, spec, ...header }: Mapping): EtcdConfig | u
   return {
     ...read,
     image: asText(image),
-    warnings: fields['envFrom'] ? ['the variables from envFrom are not applied'] : [],
+    unread: [...(asList(fields['envFrom']).length > 0 ? [ENV_FROM_TEXT] : []), ...read.unread],
     details: [
       ...read.details,
       ...declared.details,

@@ -28,7 +28,16 @@ import { formatCommandLine, type TaskContext } from '../context.ts';
 import { LABEL_OPTION } from '../options/label-option.ts';
 import { STRICT_HOST_OPTION, STRICT_OPTION } from '../diagnosis/limit-option.ts';
 import { listOption, option, toggle, type Values, type Rule, withRules } from '../options/options.ts';
-import { bytes, confidence, oneOf, perSecond, measuredSeconds, seed, text, inputFile } from '../options/value-kinds.ts';
+import {
+  bytesSuchAs,
+  confidence,
+  oneOf,
+  perSecond,
+  measuredSeconds,
+  seed,
+  text,
+  inputFile,
+} from '../options/value-kinds.ts';
 import { METRICS_LISTEN_OPTION, withLiveMetrics } from '../run/metrics-listen.ts';
 import { ACCEPTANCE_OPTIONS } from './plan-file.ts';
 import { assertMaySaturate, expectedSearchS, KNEE_OPTIONS, runProbeWithKnee } from './probe-knee.ts';
@@ -46,7 +55,11 @@ const BUDGET_NAMES = Object.values(WAL_BUDGETS)
 
 const RECIPE_NAMES = RECIPES.map(({ name }) => name);
 
-export const ENDURANCE_OPTION = option('--endurance', bytes, 'Rated write endurance of the drive (TBW), such as 600TB');
+export const ENDURANCE_OPTION = option(
+  '--endurance',
+  bytesSuchAs('600TB'),
+  'Rated write endurance of the drive (TBW), such as 600TB',
+);
 
 export const PROBED_CLUSTER = withDefaults({ profile: DEFAULT_PROFILE, databaseBytes: 'estimated from the workload' });
 

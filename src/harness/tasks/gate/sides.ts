@@ -109,6 +109,8 @@ export async function compareSides(
   downloads: Downloads,
   context: TaskContext,
 ): Promise<SideComparison> {
+  const files = [baseline, candidate].flatMap(({ file }) => file ?? []);
+  const unread = new Set(files.flatMap(({ path, unread = [] }) => unread.map((text) => `${path}: ${text}.`)));
   const refusals = definedOf({ baseline: baseline.refusal, candidate: candidate.refusal });
   const unavailable = baseline.unavailable ?? candidate.unavailable;
   if (
@@ -118,7 +120,7 @@ export async function compareSides(
     isStarted(candidate) &&
     startAlike(baseline, candidate)
   ) {
-    const notes = [notStartedText(unavailable.message)];
+    const notes = [notStartedText(unavailable.message), ...unread];
     return { differences: listDifferences(applyConfigFile(baseline), applyConfigFile(candidate)), refusals, notes };
   }
   if (baseline.unavailable) throw baseline.unavailable;
@@ -137,7 +139,7 @@ export async function compareSides(
     ({ name }) => name !== IMAGE_TAG || !isImageTested,
   );
   const isListed = (baseline.file ?? candidate.file) !== undefined || differences.some(({ isTested }) => !isTested);
-  const notes = candidate.file && candidate.spec.kind === 'bundled' ? [BUNDLED_SYNTAX_TEXT] : [];
+  const notes = [...unread, ...(candidate.file && candidate.spec.kind === 'bundled' ? [BUNDLED_SYNTAX_TEXT] : [])];
   return { ...(isListed && { differences }), refusals, notes };
 }
 

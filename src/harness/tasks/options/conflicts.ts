@@ -8,6 +8,11 @@ import { givenFlags, isPositional, type Option, type OptionTable, type Rule } fr
 type Given = ReadonlyMap<string, unknown>;
 type RawValues = ReadonlyMap<Option, readonly string[]>;
 
+export interface Presets extends Pick<TaskContext, 'presetFlags'> {
+  /** The source of each setting that cannot be meant for another command, by flag. */
+  readonly ownSettings?: ReadonlyMap<string, string>;
+}
+
 const OUTPUT_FLAGS = ['--quiet', '--verbose', '--color', '--debug', '--force'];
 
 function declaredRules(options: readonly Option[]): (Rule & { readonly owner: string })[] {
@@ -33,7 +38,7 @@ function offendingFlags(owner: string, rule: Rule, given: Given): string[] {
 export function resolveConflicts<Arguments extends object>(
   table: OptionTable,
   original: Arguments,
-  { presetFlags = [] }: Pick<TaskContext, 'presetFlags'>,
+  { presetFlags = [], onOverridden }: Pick<TaskContext, 'presetFlags' | 'onOverridden'>,
 ): Arguments {
   const rules = declaredRules(Object.values(table));
   const names = new Map(Object.entries(table).map(([name, { flag }]) => [flag, name]));
@@ -45,8 +50,10 @@ export function resolveConflicts<Arguments extends object>(
     const given = new Map(givenFlags(table, args, ...names.values()).map((flag) => [flag, args[names.get(flag)!]]));
     for (const flag of offendingFlags(owner, rule, given)) {
       const name = names.get(flag)!;
-      if (rule.overrides && presetFlags.includes(flag)) resolved[name] = table[name]!.read([]);
-      else if (rule.error) throw new UsageError(rule.error(flag, args));
+      if (rule.overrides && presetFlags.includes(flag)) {
+        resolved[name] = table[name]!.read([]);
+        onOverridden?.(flag, owner);
+      } else if (rule.error) throw new UsageError(rule.error(flag, args));
       else if (rule.requires) throw new UsageError(`${flag} requires ${formatConditions(rule.requires)}`);
       else throw new UsageError(`${owner} and ${flag} cannot be combined: remove one of them`);
     }
@@ -55,13 +62,13 @@ export function resolveConflicts<Arguments extends object>(
 }
 
 /**
- * One warning for each reason why options on the command line have no effect. The command never uses the `foreign` options.
- * These are not errors, because earlier releases accepted them.
+ * One warning for each reason why options have no effect, except for settings that other commands share. The command never
+ * uses the `foreign` options. These are not errors, because earlier releases accepted them.
  */
 export function unusedOptionWarnings(
   command: string,
   texts: RawValues,
-  presetFlags: readonly string[] = [],
+  { presetFlags = [], ownSettings }: Presets = {},
   foreign: readonly Option[] = [],
 ): string[] {
   const enabled = [...texts].filter(
@@ -84,8 +91,11 @@ export function unusedOptionWarnings(
   for (const [option, typed] of enabled) {
     const isOnlyShorthand = enabled.filter(([{ shortFor }]) => shortFor === option.flag).length === typed.length;
     const reason = isOnlyShorthand ? undefined : findReason(option);
-    if (reason === undefined || presetFlags.includes(option.flag) || OUTPUT_FLAGS.includes(option.flag)) continue;
-    unused.set(reason, [...(unused.get(reason) ?? []), isPositional(option) ? typed.join(' ') : option.flag]);
+    const isPreset = presetFlags.includes(option.flag);
+    const source = isPreset && !foreign.includes(option) ? ownSettings?.get(option.flag) : undefined;
+    if (reason === undefined || (isPreset && source === undefined) || OUTPUT_FLAGS.includes(option.flag)) continue;
+    const name = isPositional(option) ? typed.join(' ') : option.flag;
+    unused.set(reason, [...(unused.get(reason) ?? []), source === undefined ? name : `${name} (set in ${source})`]);
   }
   return [...unused].map(([why, names]) => `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} not used ${why}`);
 }

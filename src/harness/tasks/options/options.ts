@@ -134,10 +134,14 @@ export function toggle(flag: string, help: string, isOnByDefault = false): Optio
     isOnByDefault,
     read: (texts) => {
       const text = texts.at(-1) ?? String(isOnByDefault);
-      if (!/^(true|false|1|0)$/i.test(text)) throw new UsageError(`${flag} takes no value: remove '=${text}'`);
+      if (!/^(true|false|1|0)$/i.test(text)) throw new UsageError(notBooleanText(flag, text));
       return /^(true|1)$/i.test(text);
     },
   };
+}
+
+export function notBooleanText(flag: string, text: string): string {
+  return `${flag} takes no value: remove '=${text}'`;
 }
 
 /** Declares `--name VALUE` as another spelling of `shortFor name=VALUE`. Tasks and rules see only the long form. */

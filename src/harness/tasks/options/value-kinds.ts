@@ -63,9 +63,14 @@ function quantityParser(dimension: Dimension, bareUnit?: string): (text: string,
     bareUnit === undefined ? parseQuantity(value, dimension, flag) : parseInUnit(value, dimension, bareUnit, flag);
 }
 
-export function wholeNumber(min: number, max: number): ValueKind<number> {
+export function wholeNumber(min: number, max: number, hint = ''): ValueKind<number> {
   const isAllowed = (value: number): boolean => Number.isInteger(value) && value >= min && value <= max;
-  return quantity('N', quantityParser(COUNT), isAllowed, `a whole number from ${min} to ${max}`);
+  const read = (value: string, flag: string): number | undefined => {
+    // `3920m` can be millions or thousandths. The error offers that choice only if one of them is valid.
+    const amount = Number(/^([\d.]+) ?m$/.exec(value.trim())?.[1]);
+    return amount > 0 && ![amount * 1e6, amount / 1e3].some(isAllowed) ? undefined : parseQuantity(value, COUNT, flag);
+  };
+  return quantity('N', read, isAllowed, `a whole number from ${min} to ${max}${hint && `: ${hint}`}`);
 }
 
 /** `seededRandom` takes 32 bits. */
@@ -94,7 +99,11 @@ function parseSizeBytes(value: string, flag: string): number | undefined {
 }
 
 /** A size with a unit, or in plain bytes as etcd prints it. */
-export const bytes = quantity('SIZE', parseSizeBytes, isAny, 'a size: write a number with a unit, such as 2.9kB');
+export function bytesSuchAs(example: string): ValueKind<number> {
+  return quantity('SIZE', parseSizeBytes, isAny, `a size: write a number with a unit, such as ${example}`);
+}
+
+export const bytes = bytesSuchAs('4GiB');
 
 /** Zero is the only number that means the same with and without a percent sign. */
 export function parsePercentage(value: string, flag: string): number | undefined {

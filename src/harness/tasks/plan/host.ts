@@ -3,7 +3,7 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { findInstanceType, INSTANCE_FAMILIES, type InstanceType } from '../../../common/disk-models/instance-types.ts';
 import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
 import { grouped, option, toggle, type ValueKind, withRules } from '../options/options.ts';
-import { bytes, oneOf, wholeNumber } from '../options/value-kinds.ts';
+import { bytesSuchAs, oneOf, wholeNumber } from '../options/value-kinds.ts';
 
 const instanceType: ValueKind<InstanceType> = {
   placeholder: 'TYPE',
@@ -19,6 +19,7 @@ const instanceType: ValueKind<InstanceType> = {
 /** A smaller value has the wrong unit. */
 const MIN_HOST_BYTES = 128e6;
 
+const bytes = bytesSuchAs('16GiB');
 const hostMemory: ValueKind<number> = {
   ...bytes,
   parse: (value, flag) => {
@@ -38,7 +39,7 @@ export const HOST_OPTIONS = grouped('Your host', {
     error: (flag) => `--instance and ${flag} cannot be combined: remove one of them`,
   }),
   cpus: withRules(
-    option('--cpus', wholeNumber(1, 4096), 'vCPUs of each host, with --memory'),
+    option('--cpus', wholeNumber(1, 4096, 'write the number of vCPUs, such as 4'), 'vCPUs of each host, with --memory'),
     { overrides: ['--instance'] },
     {
       requires: ['--memory'],

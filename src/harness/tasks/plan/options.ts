@@ -17,7 +17,7 @@ import {
   withRules,
 } from '../options/options.ts';
 import {
-  bytes,
+  bytesSuchAs,
   oneOf,
   parsePercentage,
   percent,
@@ -46,7 +46,7 @@ const objects: ValueKind<GivenObjects> = {
         `${flag}: '${value}' is not a resource type with a count and size: write secrets=2600:2.9kB, or secrets=2600:2.9kB:10/min to include a write rate`,
       );
     }
-    const valueBytes = bytes.parse(valueSize, flag);
+    const valueBytes = bytesSuchAs('2.9kB').parse(valueSize, flag);
     return {
       name: name.toLowerCase(),
       count: wholeNumber(0, Number.MAX_SAFE_INTEGER).parse(count, flag),
@@ -164,10 +164,10 @@ export const PLAN_OPTIONS = {
   ),
   label: listOption('--label', clusterLabel, 'Cluster name for the report, or a label such as team=ci'),
   whatIf: option('--what-if', target, 'Plan for the same cluster at this size'),
-  quota: option('--quota', bytes, 'Current quota, such as 2GiB or 2147483648; shows when it fills up'),
+  quota: option('--quota', bytesSuchAs('8GiB'), 'Current quota, such as 2GiB or 2147483648; shows when it fills up'),
   databaseInUse: option(
     '--database-in-use',
-    bytes,
+    bytesSuchAs('500MiB'),
     'Part of --database-size that is in use, as etcdctl endpoint status prints it; the rest is free pages',
   ),
   growth: option(

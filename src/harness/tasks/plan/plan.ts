@@ -35,6 +35,8 @@ import { growthText } from '../../wording/sizing.ts';
 import { computePace, type Pace } from '../../workload/index.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
+import { givenFlags } from '../options/options.ts';
+import { HOST_OPTIONS } from './host.ts';
 import { makePlan } from './make-plan.ts';
 import {
   describeCluster,
@@ -136,6 +138,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       ...warnings,
       ...oversizedObjectWarnings(args),
       ...(managed ? managedQuotaWarnings(plan, managed, args) : peerRttWarnings(plan)),
+      ...(managed ? managedHostWarnings(managed, args) : []),
       ...(instance && !managed ? instanceWarnings(instance, named) : []),
       ...plan.warnings,
       ...(prices ? unusedPriceWarnings(prices, planned) : []),
@@ -212,6 +215,13 @@ function managedQuotaWarnings({ file }: Plan, provider: ManagedProvider, { quota
   const { title, quotaBytes } = MANAGED_SERVICES[provider];
   const text = `The database is larger than the quota that ${title} documents. If this cluster has a larger one, set --quota.`;
   return quota === undefined && (file?.fileBytes ?? 0) > quotaBytes ? [text] : [];
+}
+
+/** The plan itself says so, because a reader of its report or JSON could assume that the host was checked. */
+function managedHostWarnings(provider: ManagedProvider, args: PlanArguments): string[] {
+  const flags = givenFlags(HOST_OPTIONS, args, 'instance', 'cpus', 'memory').join(' and ');
+  const text = `${MANAGED_SERVICES[provider].title} chooses the hosts of etcd, so the plan ignores ${flags}.`;
+  return flags === '' ? [] : [text];
 }
 
 function oversizedObjectWarnings({ object }: PlanArguments): string[] {

@@ -8,7 +8,7 @@ import { profileNames } from '../../profiles/load.ts';
 import type { TaskContext } from '../context.ts';
 import { hostExecutable } from './host-executable.ts';
 import { listOption, option, type Values, type ValueKind, withRules, type Rule } from '../options/options.ts';
-import { bytes, text, inputFile, commaSeparated } from '../options/value-kinds.ts';
+import { bytesSuchAs, text, inputFile, commaSeparated } from '../options/value-kinds.ts';
 import type { ClusterArguments } from '../options/your-cluster.ts';
 
 export const EXECUTABLE_OPTION = {
@@ -140,6 +140,7 @@ function classNames(texts: readonly string[]): readonly string[] {
   return names;
 }
 
+const bytes = bytesSuchAs('20Gi');
 const volumeSize: ValueKind<number> = {
   ...bytes,
   parse: (value, flag) => {

@@ -77,8 +77,8 @@ export function loadMemberSettings(given: StartedSpec, { progress }: TaskContext
       `ignoring ${ignored.map(([name]) => `--${name}`).join(', ')}: etcdmark sets the identity, addresses and certificates of its members, and they write to no existing file`,
     );
   }
-  const { path, warnings = [] } = loaded.file ?? {};
-  for (const warning of warnings) progress.note(`${path}: ${warning}`);
+  const { path, warnings = [], unread = [] } = loaded.file ?? {};
+  for (const warning of [...warnings, ...unread]) progress.note(`${path}: ${warning}`);
   return loaded;
 }
 
