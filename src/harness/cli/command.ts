@@ -16,7 +16,7 @@ import { GLOBAL_OPTIONS } from './global-options.ts';
 import { assertNotAnInput, collectInputs, type Input } from './inputs.ts';
 import { prepareOutputs, withForce } from './outputs.ts';
 import { SETTINGS_FILE } from './settings.ts';
-import { type Presets, unusedOptionWarnings } from '../tasks/options/conflicts.ts';
+import { type Presets, repeatedNameWarnings, unusedOptionWarnings } from '../tasks/options/conflicts.ts';
 
 /** An `etcdmark` command. Create it with `defineCommand`, and register it in summaries.ts, load-command.ts and help.ts. */
 export interface Command {
@@ -97,7 +97,7 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
         command: formatCommandLine(context.argv),
         version: context.version,
       });
-      let unused = unusedOptionWarnings(name, typed, context, foreign);
+      let unused = [...unusedOptionWarnings(name, typed, context, foreign), ...repeatedNameWarnings(texts)];
       const onOverridden = (flag: string, owner: string): void => {
         const source = context.ownSettings?.get(flag);
         const text = `${flag} (set in ${source}) is not used with ${owner}`;

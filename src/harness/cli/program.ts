@@ -92,7 +92,7 @@ async function runWithSettings(
   const onWarning = (text: string): void => void context.stderr.write(`etcdmark: ${text}\n`);
   misnamedFileWarnings(listCurrentDirectory(), argv, fileText !== undefined).forEach(onWarning);
   // A setting may belong to any command.
-  const hasSettings = fileText !== undefined || Object.keys(context.env).some((name) => name.startsWith('ETCDMARK_'));
+  const hasSettings = fileText !== undefined || Object.keys(context.env).some((name) => /^ETCDMARK_/i.test(name));
   const input = {
     env: context.env,
     fileText,

@@ -49,7 +49,7 @@ interface SettingsInput {
   /** All commands, to recognize options that belong to another one. */
   readonly commands: readonly CommandOptions[];
   readonly globalOptions: OptionTable;
-  /** Called for each value in the file that is ignored. This is not an error, because earlier releases allowed it. */
+  /** Called for each value that is ignored. This is not an error, because earlier releases allowed it. */
   readonly onWarning?: (text: string) => void;
 }
 
@@ -65,6 +65,7 @@ export function resolveSettings(input: SettingsInput): readonly Setting[] {
     );
   const known = new Set(commands.flatMap(settableOptions).map(({ flag }) => flag.slice(2)));
   assertVariables(env, [...known].map(envVariableName));
+  misnamedVariableWarnings(env, commands, known).forEach((text) => onWarning?.(text));
   const file = fileText === undefined ? {} : parseFile(fileText);
   const commandSection = file[command.name];
   // `report` is both a command and an option.
@@ -137,14 +138,22 @@ function describeIgnored(option: Option, written: unknown, hidesOthers: boolean)
   return isEmpty ? 'has no value and is ignored: set a value, or remove the line' : undefined;
 }
 
-/** Adds the source of a setting to an error about it. The advice for a boolean is in the syntax of that source. */
+/** Adds the source of a setting to an error about it. The advice is in the syntax of that source. */
 export function describeSettingError(message: string, { flag, source, word }: Setting): string {
   const value = word.slice(flag.length + 1);
-  if (message !== notBooleanText(flag, value)) return `${message} (${flag} is set in ${source})`;
+  if (message !== notBooleanText(flag, value))
+    return `${source === SETTINGS_FILE ? withYamlExamples(message) : message} (${flag} is set in ${source})`;
   const name = flag.slice(2);
   return source === SETTINGS_FILE
     ? `${source}: ${name}: '${value}' is not a boolean: write '${name}: true' or '${name}: false'`
     : `${source}: '${value}' is not a boolean: set it to true or false`;
+}
+
+/** Turns `write --cpus 4 --memory 16GiB` into `write 'cpus: 4' and 'memory: 16GiB'`. */
+function withYamlExamples(message: string): string {
+  return message.replace(/(?<=\b(?:write|as in))( --[a-z-]+ \d\w*)+(?=$|\. )/g, (flags) =>
+    [...flags.matchAll(/ --(\S+) (\S+)/g)].map(([, name, value]) => ` '${name}: ${value}'`).join(' and'),
+  );
 }
 
 function settingToStrings({ flag, isList, isCommaSeparated }: Option, written: unknown): string[] {
@@ -221,6 +230,21 @@ function assertVariables(env: SettingsInput['env'], known: readonly string[]): v
     if (suggestion !== undefined)
       throw new UsageError(`unknown variable ${name}: did you mean ETCDMARK_${suggestion}?`);
   }
+}
+
+/** Variables have no sections as in `ETCDMARK_PLAN_DISK`, and their names are in upper case. */
+function misnamedVariableWarnings(
+  env: SettingsInput['env'],
+  commands: readonly CommandOptions[],
+  known: ReadonlySet<string>,
+): string[] {
+  const section = new RegExp(`^(${commands.map(({ name }) => name).join('|')})-+`);
+  return Object.keys(env).flatMap((variable) => {
+    const [, name = ''] = /^etcdmark-(.*)/.exec(variable.toLowerCase().replaceAll('_', '-')) ?? [];
+    const meant = [name, name.replace(section, '')].find((each) => known.has(each));
+    const isMisnamed = meant !== undefined && variable !== envVariableName(meant);
+    return isMisnamed ? `${variable} is ignored: did you mean ${envVariableName(meant)}?` : [];
+  });
 }
 
 function parseFile(text: string): Readonly<Record<string, unknown>> {

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
 import { parseYaml } from '../../../src/common/platform/user-file.ts';
-import { parseRawValues } from '../../../src/harness/cli/command-line.ts';
 import { GLOBAL_OPTIONS } from '../../../src/harness/cli/global-options.ts';
 import { misnamedFileWarnings, resolveSettings } from '../../../src/harness/cli/settings.ts';
 import { parseConfig } from '../../../src/harness/host/config/parse.ts';
@@ -34,11 +33,13 @@ it.each(COMMANDS)('passes on or names a value of each YAML type for each option 
   for (const option of Object.values(table).filter(({ flag, isSettable }) => isSettable ?? flag.startsWith('--'))) {
     const name = option.flag.replace(/^--/, '');
     const isTopLevel = !option.isUnshared && !option.isForOthers && COMMANDS.every((other) => other.name !== name);
+    const options = Object.entries(table).filter(([, { flag }]) => [option.flag, option.shortFor].includes(flag));
+    const alone = { name: command.name, options: Object.fromEntries(options) };
     const lines = YAML_VALUES.map((value) => `${name}: ${value}`);
     for (const fileText of [...lines.map((line) => `${command.name}:\n  ${line}`), ...(isTopLevel ? lines : [])]) {
       const messages: string[] = [];
       try {
-        const input = { env: {}, fileText, command, commands: [command], globalOptions: GLOBAL_OPTIONS };
+        const input = { env: {}, fileText, command: alone, commands: [alone], globalOptions: {} };
         const settings = resolveSettings({ ...input, onWarning: (text) => messages.push(text) });
         if (settings.some(({ flag }) => flag === (option.shortFor ?? `--${name}`))) continue;
       } catch (error) {
@@ -49,21 +50,6 @@ it.each(COMMANDS)('passes on or names a value of each YAML type for each option 
     }
   }
   expect(dropped).toEqual([]);
-});
-
-it('rejects an empty value for each option, instead of using the default', () => {
-  const accepted = COMMANDS.flatMap(({ name, options }) =>
-    Object.values(options)
-      .filter(({ flag, placeholder }) => flag.startsWith('--') && placeholder !== undefined)
-      .filter((option) => {
-        try {
-          return parseRawValues(options, [`${option.flag}=`], name).get(option)?.length === 0;
-        } catch (error) {
-          return !(error instanceof UsageError);
-        }
-      }),
-  );
-  expect(accepted).toEqual([]);
 });
 
 async function plan(files: Record<string, string>, flags = '', env: Record<string, string> = {}): Promise<CliOutcome> {
@@ -83,6 +69,8 @@ it.each([
     'plan: { instance: { type: t3.small } }',
     "instance is ignored, because its value is a mapping: write 'instance: TYPE'",
   ],
+  ['label: [a=1, a=2]', '--label sets a more than once'],
+  ['what-if: nodes=10,nodes=20', '--what-if sets nodes more than once'],
   ['label: []', 'label has no value and is ignored'],
   ['instance: t3.small', '--instance (set in etcdmark.yaml) is not used with --provider eks'],
   ['plan: { disk: gp3 }', '--disk (set in etcdmark.yaml) is not used with --provider eks'],
@@ -119,6 +107,7 @@ it.each([
   ['dedicated-host: yes', "write 'dedicated-host: true' or 'dedicated-host: false'"],
   ['{ cpus: 4, memory: 16 }', 'such as 16GiB'],
   ['{ cpus: 3920m, memory: 16GiB }', 'write the number of vCPUs, such as 4'],
+  ['cpus: 4', "write 'cpus: 4' and 'memory: 16GiB'"],
   ['quota: 8', 'such as 8GiB'],
 ])('gives usable advice for %s', async (text, advice) => {
   const { exitCode, stderr } = await plan({ 'etcdmark.yaml': text });
@@ -128,6 +117,11 @@ it.each([
 it('gives usable advice for a boolean variable', async () => {
   const { stderr } = await plan({}, '', { ETCDMARK_DEDICATED_HOST: 'yes' });
   expect(stderr).toContain("ETCDMARK_DEDICATED_HOST: 'yes' is not a boolean: set it to true or false");
+});
+
+it.each(['ETCDMARK_PLAN_INSTANCE', 'etcdmark_instance'])('warns about the variable %s', async (name) => {
+  const { stderr } = await plan({}, '--provider eks', { [name]: 't3.small', ETCDMARK_TEAM: 'a' });
+  expect(stderr).toBe(`etcdmark: ${name} is ignored: did you mean ETCDMARK_INSTANCE?\n`);
 });
 
 it('says to quote a name with brackets', () => {

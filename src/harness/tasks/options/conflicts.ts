@@ -100,6 +100,22 @@ export function unusedOptionWarnings(
   return [...unused].map(([why, names]) => `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} not used ${why}`);
 }
 
+/** The NAME=VALUE options in which a later value replaces an earlier one of the same name. */
+const LAST_VALUE_WINS = ['--label', '--rule-label', '--limit', '--what-if'];
+
+export function repeatedNameWarnings(texts: RawValues): string[] {
+  return [...texts]
+    .filter(([{ flag }]) => LAST_VALUE_WINS.includes(flag))
+    .flatMap(([{ flag, isCommaSeparated }, typed]) => {
+      const pairs = new Set(isCommaSeparated ? typed.flatMap((text) => splitList(text)) : typed);
+      const seen = new Set<string>();
+      const repeated = [...pairs]
+        .flatMap((pair) => /^[^=]+(?==)/.exec(pair)?.[0] ?? [])
+        .filter((name) => seen.has(name) || !seen.add(name));
+      return [...new Set(repeated)].map((name) => `${flag} sets ${name} more than once: only the last value is used`);
+    });
+}
+
 function formatConditions(conditions: readonly string[]): string {
   return conditions.map((text) => (text.startsWith('--') ? text : (text.split(' ')[1] ?? `a ${text}`))).join(' or ');
 }
