@@ -2,8 +2,8 @@
 import type { MeasuredRun, RunSample } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 
-/** The request classes that etcd answers with a Range or a RangeStream. Source: workload/keyspace.ts. */
-const RANGES = /^(?:serializable )?(?:get|list(?:-\w+)?|count|revision|health)(?: |$)/;
+/** The request classes that etcd answers with a Range or a RangeStream. Source: workload/keyspace.ts and mixed-model.ts. */
+const RANGES = /^(?:serializable )?(?:get|range|list(?:-\w+)?|count|revision|health)(?: |$)/;
 /** The other request classes that need no WAL sync. Source: workload/read-models.ts and apiserver-models.ts. */
 const OTHER_READS = /^(?:watch|status)(?: |$)/;
 /** The request classes that change a key, and therefore wait for a WAL sync. Source: workload/keyspace.ts and lease-model.ts. */

@@ -149,6 +149,17 @@ it.each([
   expect(judgeRun(run)[0]).toMatchObject({ id, verdict: 'inconclusive' });
 });
 
+it.each([
+  [['range'], false],
+  [['get pods', 'serializable list-keys pods', 'revision pods', 'count pods', 'watch pods', 'status', 'health'], false],
+  [['range', 'put'], true],
+])('needs fsyncs only if the workload writes: %j', (classes, needsFsyncs) => {
+  const times = { walFsyncMs: bucketed({}), backendCommitMs: bucketed({}) };
+  const run = loaded({ server: { ...times, members: [{ name: 'm1', ...times }], unseenMembers: [] } });
+  const operations = Object.fromEntries(classes.map((name) => [name, run.total]));
+  expect(judgeRun({ ...run, operations }).some(({ id }) => id === 'no-fsyncs')).toBe(needsFsyncs);
+});
+
 describe('a run of over five minutes', () => {
   const commits = { backendCommitMs: bucketed({ 4: 3000 }) };
   const walCheck = (whole: Record<number, number>, worst: Record<number, number>, changes: Changes = {}) => {
