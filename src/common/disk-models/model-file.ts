@@ -72,6 +72,7 @@ const ModelFileSchema = z.strictObject({
         }),
         failedFactor: positive.optional(),
         isLowerBound: z.boolean(),
+        isUnconfirmed: z.literal(true).optional(),
         isStrict: z.boolean(),
         resource,
         conditions: z

@@ -78,6 +78,8 @@ export interface MeasuredLimit {
   /** The lowest multiple of these writes that clearly failed. */
   readonly failedFactor?: number | undefined;
   readonly isLowerBound: boolean;
+  /** A higher load missed, but no second trial confirmed that. */
+  readonly isUnconfirmed?: true | undefined;
   readonly isStrict: boolean;
   /** What the volume needs more of, if the probe found out. */
   readonly resource?: 'iops' | 'mibPerS' | undefined;

@@ -12,6 +12,7 @@ import { type DiskModel, flatLimit, type LimitModel, type QuantilePoint } from '
 import { slowWakeUpMs } from '../judge/disk/cause.ts';
 import { isOnlyOverloaded } from '../judge/disk/load-dependence.ts';
 import { diskFsyncMs, findBlockingCheck, MIN_FULL_PROBE_S } from '../judge/disk/stored.ts';
+import { UNCONFIRMED_MISS } from '../judge/knee-search.ts';
 import { minSpeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
 import { checksOf, isMeasured, type Latency, type Probe, type ProbeKnee } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
@@ -96,13 +97,14 @@ const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 function measuredLimit({ knee, budgetMs, isStrict, volume }: Probe): MeasuredLimit | undefined {
   if (knee?.writes === undefined || budgetMs !== ETCD_BUDGET_MS) return undefined;
   const drainedS = volume.storage === 'local' ? undefined : knee.drainedS;
-  const { factor, failedFactor, isLowerBound } = knee.headroom;
+  const { factor, failedFactor, isLowerBound, limit } = knee.headroom;
   const { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, burstRevocationsPerS = 0 } = knee.writes;
   return {
     text: carriedText(knee),
     writes: { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, burstRevocationsPerS },
     failedFactor: failedFactor && failedFactor / factor,
     isLowerBound,
+    ...(limit === UNCONFIRMED_MISS && { isUnconfirmed: true }),
     isStrict: isStrict === true,
     resource: limitingResource(knee),
     conditions: knee.confirmedBy && { ...knee.confirmedBy, jobDurationS: knee.size?.jobDurationS, drainedS },

@@ -3,10 +3,10 @@ import { definedOf } from '../../common/base/defined.ts';
 import { diskCause } from '../judge/disk/cause.ts';
 import type { CheckId } from '../judge/disk/types.ts';
 import { combineChecks, diskSearchResult, type DiskTrial, timingChecks } from '../judge/disk/knee-trial.ts';
-import { areStallsSuspect, isLimitRemedy } from '../judge/disk/load-dependence.ts';
-import { findOpenStall, isClearFailure } from '../judge/knee-search.ts';
-import { type Probe, type ProbeKnee, type Warning, worstVerdict } from '../results/run/index.ts';
-import { unclearStallText } from '../wording/probe-knee.ts';
+import { areStallsSuspect, isLimitRemedy, REPEAT_SEARCH } from '../judge/disk/load-dependence.ts';
+import { findOpenStall, isClearFailure, UNCONFIRMED_MISS } from '../judge/knee-search.ts';
+import { type Check, type Probe, type ProbeKnee, type Warning, worstVerdict } from '../results/run/index.ts';
+import { unclearStallText, UNCONFIRMED_FAILURE } from '../wording/probe-knee.ts';
 import { withChecks, withDoubt } from './probe.ts';
 
 /** What stops a search if no miss does. */
@@ -33,12 +33,28 @@ export function searchedProbe(history: readonly DiskTrial[], end: SearchEnd, fac
     points: history.map(toPoint),
   };
   return {
-    ...withChecks(given, checks),
+    ...withChecks(
+      given,
+      checks.map((check) => withConfirmedCause(check, knee.headroom)),
+    ),
     ...(end === 'interrupted' && { partial: true }),
     ...(faulty?.fault!.id === 'sleep' && { traits: faulty.probe.traits }),
     warnings: [...given.warnings, ...listWarnings(history, facts)],
     knee,
   };
+}
+
+/** One trial only estimates that a limit of the disk caused its failure. That stands if the search ends with a failure at no higher load. */
+function withConfirmedCause(check: Check, { factor, failedFactor = Infinity }: ProbeKnee['headroom']): Check {
+  if (
+    check.verdict !== 'fail' ||
+    !isLimitRemedy(check.remedy) ||
+    factor === 0 ||
+    failedFactor <= (check.trialFactor ?? 1)
+  )
+    return check;
+  const { cause: _cause, causeCode: _causeCode, provision: _provision, ...rest } = check;
+  return { ...rest, remedy: REPEAT_SEARCH, next: UNCONFIRMED_FAILURE };
 }
 
 function listWarnings([given, ...trials]: readonly DiskTrial[], { size, error }: SearchFacts): Warning[] {
@@ -78,21 +94,14 @@ function describeFault({ fault, scale }: DiskTrial, size: ProbeKnee['size']): An
 }
 
 function describeLimit(history: readonly DiskTrial[], end: SearchEnd, size: ProbeKnee['size']): Answer {
-  const { met, deciding, headroom } = diskSearchResult(history);
+  const isCutShort = end === 'time' || end === 'interrupted';
+  const { met, deciding, headroom } = diskSearchResult(history, !isCutShort);
   const failed = history.find((trial) => trial.scale === headroom.failedFactor && isClearFailure(trial));
   const { factor, missedFactor = Infinity } = headroom;
-  const isUnfinished = (end === 'time' || end === 'interrupted') && missedFactor / factor > MAX_BOUNDS_RATIO;
+  const isUnfinished = isCutShort && missedFactor / factor > MAX_BOUNDS_RATIO;
   const isOpen = deciding === undefined || isUnfinished;
   const check = deciding?.miss?.check;
-  // A probe names no cause for a check that is close to its limit.
-  const ownRemedy =
-    check &&
-    (check.causeCode
-      ? check.remedy
-      : diskCause({ ...deciding.probe, budgetMs: deciding.probe.budgetMs! }, { ...check, id: check.id as CheckId })
-          ?.remedy);
-  // A close miss can have no cause, or the host's, where the clear failure above it has one.
-  const remedy = [ownRemedy, failed?.miss!.check.remedy].find(isLimitRemedy) ?? ownRemedy;
+  const remedy = deciding && headroom.limit !== UNCONFIRMED_MISS ? findRemedy(deciding) : undefined;
   return {
     headroom: {
       ...headroom,
@@ -110,6 +119,13 @@ function describeLimit(history: readonly DiskTrial[], end: SearchEnd, size: Prob
       },
     }),
   };
+}
+
+/** A probe names no cause for a check that is close to its limit, so that is looked up here. */
+function findRemedy({ probe, miss }: DiskTrial): string | undefined {
+  const { check } = miss!;
+  if (check.causeCode) return check.remedy;
+  return diskCause({ ...probe, budgetMs: probe.budgetMs! }, { ...check, id: check.id as CheckId })?.remedy;
 }
 
 function toPoint({ scale, isFull, miss, probe }: DiskTrial): ProbeKnee['points'][number] {

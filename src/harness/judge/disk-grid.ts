@@ -38,7 +38,13 @@ export function listDiskNames({ disks, notMeasured = [] }: GridInput): string[] 
   return [...new Set([...disks.map(({ model }) => model), ...notMeasured])];
 }
 
-const PROBED_REASONS: readonly (string | undefined)[] = ['objection', 'measured-limit', 'larger-database', 'sleeps'];
+const PROBED_REASONS: readonly (string | undefined)[] = [
+  'objection',
+  'measured-limit',
+  'unconfirmed-limit',
+  'larger-database',
+  'sleeps',
+];
 
 export function buildGrid(input: GridInput): DiskGrid {
   const { disks, plan, errors = [] } = input;

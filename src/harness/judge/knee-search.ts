@@ -1,6 +1,7 @@
 /**
  * Chooses the trials of a search for the highest load that passes. Short trials find the range. Full trials then start from their result,
- * and move up or down in growing steps until they have bounds of their own, so that no short trial decides the limit.
+ * and move up or down in growing steps until they have bounds of their own, so that no short trial decides the limit. No single trial does
+ * either: two misses confirm a limit, and two later passes overrule a miss.
  */
 import { definedOf } from '../../common/base/defined.ts';
 import type { Headroom } from '../results/run/index.ts';
@@ -16,6 +17,12 @@ export const MAX_TRIALS = 14;
 const COMPACTED_SHARE = 0.35;
 /** Allows for the rounding of loads. */
 const TOLERANCE = 1.01;
+/** Assumed: the most by which one disturbed trial may lower a capacity that is not marked as a lower bound. */
+const MAX_ERROR_SHARE = 0.2;
+/** The fewest trials that outvote one that was disturbed. */
+const MIN_AGREEING_TRIALS = 2;
+/** The `limit` of a search whose deciding miss no second trial confirmed. */
+export const UNCONFIRMED_MISS = 'unconfirmed';
 
 export interface Miss extends Pick<Headroom, 'limit' | 'isLowerBound'> {
   /** The trial was close to a limit, and did not clearly fail. */
@@ -103,10 +110,10 @@ export function nextTrial(history: readonly Outcome[], plan: SearchPlan, hasSpar
   if (rough !== undefined) return { scale: rough, isFull: false };
   const { met, missed } = findBounds(short);
   const firstScale = met ? firstFullScale(met.scale, short, plan) : (missed?.scale ?? plan.firstScale);
-  const full = history.filter(({ isFull }) => isFull);
+  const full = listStanding(history).filter(({ isFull }) => isFull);
   const step = plan.onlyFullCompacts ? MAX_STEP : plan.fullStep;
   const scale = nextScale(full, { ...plan, firstScale, step, precision: plan.fullStep });
-  const next = scale ?? findTie(history) ?? findFailureScale(history, plan);
+  const next = scale ?? findRepeat(history) ?? findTie(history) ?? findFailureScale(history, plan);
   // The given load is in doubt if the limit may be below it, or if the disk may have changed since its last pass.
   const mayHaveChanged = history
     .slice(next === undefined ? -1 : -2)
@@ -130,6 +137,48 @@ export function findOpenStall<Trial extends Outcome>(history: readonly Trial[]):
     ({ scale, isFull, miss }, i) => scale === 1 && isFull && (miss !== undefined || i >= first),
   );
   return isSettled ? undefined : history[first];
+}
+
+function countLaterPasses(history: readonly Outcome[], missed: Outcome): number {
+  const later = history.slice(history.indexOf(missed));
+  return later.filter(({ scale, isFull, miss }) => isFull && !miss && scale >= missed.scale).length;
+}
+
+/**
+ * Leaves out each full trial whose miss did not recur, and was followed by enough passes with at least its load. A clear failure within the
+ * given load stays, because the verdict keeps it.
+ */
+function listStanding<Trial extends Outcome>(history: readonly Trial[]): Trial[] {
+  const misses = history.filter(({ isFull, miss }) => isFull && miss);
+  const overruled = misses.filter(
+    (trial) =>
+      countLaterPasses(history, trial) >= MIN_AGREEING_TRIALS &&
+      !(isClearFailure(trial) && trial.scale <= 1) &&
+      !misses.some((other) => other !== trial && other.scale === trial.scale),
+  );
+  return history.filter((trial) => !overruled.includes(trial));
+}
+
+function findFullBounds<Trial extends Outcome>(history: readonly Trial[]): Bounds<Trial> {
+  return findBounds(listStanding(history).filter(({ isFull }) => isFull));
+}
+
+/** Whether a second trial missed with the load of the lowest full miss, or so near `met` that either miss gives about the same limit. */
+function isLimitConfirmed(history: readonly Outcome[], met: Outcome, missed: Outcome | undefined): boolean {
+  const isContradicted = missed !== undefined && countLaterPasses(history, missed) > 0;
+  const maxScale = Math.max(missed?.scale ?? 0, isContradicted ? 0 : met.scale / (1 - MAX_ERROR_SHARE));
+  const misses = history.filter((trial) => (trial.isFull ? trial.miss : !isContradicted && isClearFailure(trial)));
+  return misses.filter(({ scale }) => met.scale < scale && scale <= maxScale).length >= MIN_AGREEING_TRIALS;
+}
+
+/** The lowest full miss is repeated if it was close, was disturbed or is unconfirmed, until enough trials agree on its load. */
+function findRepeat(history: readonly Outcome[]): number | undefined {
+  const { met, missed } = findFullBounds(history);
+  if (!met || !missed) return undefined;
+  const misses = history.filter(({ scale, isFull, miss }) => isFull && miss && scale === missed.scale);
+  const isSettled = Math.max(misses.length, countLaterPasses(history, missed)) >= MIN_AGREEING_TRIALS;
+  const isSound = isClearFailure(missed) && !missed.isUnexplained && isLimitConfirmed(history, met, missed);
+  return isSettled || isSound ? undefined : missed.scale;
 }
 
 /** A single pass does not overrule a clear failure at the same or a lower load, so it is repeated. */
@@ -160,18 +209,27 @@ export interface SearchResult<Trial> extends Bounds<Trial> {
   readonly headroom: Headroom;
 }
 
-/** `met` is a short trial only if no full one passed. A full pass overrides the short trials below it. */
-export function searchResult<Trial extends Outcome>(history: readonly Trial[]): SearchResult<Trial> {
-  const full = findBounds(history.filter(({ isFull }) => isFull));
-  const met = full.met ?? findBounds(history).met;
-  const misses = history
+/**
+ * `met` is a short trial only if no full one passed. A full pass overrides the short trials below it. A search that `isFinished` without a
+ * full miss had no load left to try below the short ones' miss.
+ */
+export function searchResult<Trial extends Outcome>(history: readonly Trial[], isFinished = true): SearchResult<Trial> {
+  const full = findFullBounds(history);
+  const standing = listStanding(history);
+  const met = full.met ?? findBounds(standing).met;
+  const misses = standing
     .filter(({ scale, miss }) => miss && scale > (met?.scale ?? 0))
     .sort((a, b) => a.scale - b.scale || Number(b.isFull) - Number(a.isFull));
   const [missed] = misses;
-  const failed = misses.find(isClearFailure);
+  const isUnconfirmed =
+    full.met && (full.missed ?? !isFinished) && missed && !isLimitConfirmed(history, full.met, full.missed);
+  const failed = misses.slice(isUnconfirmed ? 1 : 0).find(isClearFailure);
   // Below a clear failure, an inconclusive trial is the start of that failure.
   const deciding = missed?.miss?.limit === 'inconclusive' ? (failed ?? missed) : missed;
-  const { limit = 'none', isLowerBound = true } = deciding?.miss ?? {};
+  const { limit = 'none', isLowerBound = true } =
+    isUnconfirmed && !deciding!.miss!.isLowerBound
+      ? { limit: UNCONFIRMED_MISS, isLowerBound: true }
+      : (deciding?.miss ?? {});
   const factors = definedOf({ missedFactor: missed?.scale, failedFactor: failed?.scale });
   return { met, missed, deciding, headroom: { factor: met?.scale ?? 0, ...factors, limit, isLowerBound } };
 }

@@ -22,6 +22,8 @@ const FIT: Wording<FitRuling, string> = {
     `${formatCheck(measured, unit)} is below the recommended ${formatCheck(needed, unit)}`,
   'measured-limit': ({ verdict, limit }) =>
     `the planned load is ${verdict === 'pass' ? 'within' : 'over'} the measured capacity of ${limit.text}${jobDurationSuffix(limit.conditions?.jobDurationS)}`,
+  'unconfirmed-limit': ({ limit }) =>
+    `the search found a capacity of ${limit.text}, but did not confirm the miss above it, so repeat the search`,
   'larger-database': ({ measured }) =>
     `the measured capacity covers a database of only ${formatBytes(measured)}, so repeat the search with --database-size`,
   sleeps: ({ measured }) => `an fsync takes ${formatMs(measured)} after a rest, and this load may let the disk rest`,

@@ -33,6 +33,7 @@ const BOTTLENECK_SENTENCES: Readonly<Partial<Record<string, string>>> = {
   generator: 'The load generator could not send a higher rate.',
   machine: 'This host could not test a higher rate.',
   inconclusive: 'The next higher rate was inconclusive.',
+  unconfirmed: 'A higher rate missed the SLO in one trial, which no second trial confirmed. Repeat the search.',
   disk: 'The bottleneck is the disk.',
   cpu: 'The bottleneck is CPU.',
   network: 'The bottleneck is the network.',

@@ -55,8 +55,8 @@ const FAULTS: Readonly<Record<NonNullable<ProbeKnee['fault']>, string>> = {
   stall: 'The capacity search has no result, because the disk stalls regardless of its load.',
 };
 
-export const ONE_OFF_MISS =
-  'No rate limit explains that miss, so the disk may be slow at times under any load. Repeat the search before you rely on this capacity.';
+export const UNCONFIRMED_FAILURE =
+  'No other trial confirmed this failure. Look for other I/O on this disk or its host, and repeat the search.';
 
 const SEARCH_ENDS: Readonly<Partial<Record<string, string>>> = {
   time: 'The search reached its time limit. For a closer result, raise --search-time.',
@@ -65,6 +65,8 @@ const SEARCH_ENDS: Readonly<Partial<Record<string, string>>> = {
   kubernetes: 'Kubernetes supports no larger cluster.',
   machine: 'This host could not test a higher load reliably.',
   inconclusive: 'The probe cannot judge this volume under a higher load.',
+  unconfirmed:
+    'A higher load missed in one trial, which no second trial confirmed: repeat the search. A longer --search-time allows more trials.',
 };
 
 const REMEDIES: Readonly<Partial<Record<string, string>>> = {

@@ -134,6 +134,16 @@ it.each([
   expect([probe.verdict, (await plan(save(probe), 30)).verdict]).toEqual(['fail', 'fail']);
 });
 
+it('asks for another search, and not for IOPS, after a failure that no trial confirmed', async () => {
+  const limit = limitedTo(1000);
+  const probe = await search((call) => limit(call) + (call.atMs < 20_000 && call.draw < 0.03 ? 14 : 0));
+  expect([probe.verdict, probe.knee.headroom]).toMatchObject(['fail', { limit: 'unconfirmed', isLowerBound: true }]);
+  expect(JSON.stringify([probe.knee.remedy, probe.causeCode, probeSummary(probe)])).not.toMatch(/iops/i);
+  const planned = await plan(save(probe), 100);
+  expect([planned.verdict, gridVerdict(planned)]).toEqual(['inconclusive', 'inconclusive']);
+  expect(planned.text).toMatch(/^Repeat the search/);
+});
+
 it('does not pass a disk that sleeps on its burst credits', async () => {
   const [limit, sleep] = [limitedTo(300, 40_000), FAULTS.sleep(0)];
   expect((await search((call) => limit(call) + sleep(call), 200)).verdict).toBe('fail');

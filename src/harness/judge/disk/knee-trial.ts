@@ -48,8 +48,11 @@ export function judgeTrial(trial: Pick<DiskTrial, 'scale' | 'isFull' | 'probe' |
 }
 
 /** A short trial counts only if it clearly failed. */
-export function diskSearchResult(history: readonly DiskTrial[]): SearchResult<DiskTrial> {
-  return searchResult(history.filter((trial) => trial.isFull || isClearFailure(trial)));
+export function diskSearchResult(history: readonly DiskTrial[], isFinished = true): SearchResult<DiskTrial> {
+  return searchResult(
+    history.filter((trial) => trial.isFull || isClearFailure(trial)),
+    isFinished,
+  );
 }
 
 /**
@@ -60,7 +63,7 @@ export function combineChecks(history: readonly DiskTrial[]): Check[] {
   const limitScale = diskSearchResult(history).headroom.factor;
   const later = history.slice(1).flatMap((trial) => {
     const { scale, isFull, miss, fault, probe } = trial;
-    const isWithinGiven = limitScale < scale && scale <= 1 && (isFull || isClearFailure(trial));
+    const isWithinGiven = scale <= 1 && (isFull || (limitScale < scale && isClearFailure(trial)));
     const isUnderAnyLoad = ({ id, verdict }: Check): boolean =>
       id === 'host-pause' ? verdict === 'fail' : id === 'stall' && verdict === 'pass' && isLongestCallStall(probe);
     return checksOf(probe)

@@ -15,6 +15,9 @@ import { findBlockingCheck, longestProbedMs } from './stored.ts';
  */
 const [MAX_QUEUE_RATIO, MIN_STALL_RATIO] = [2.5, 5];
 
+/** The remedy for a failure that looks like a limit of the disk, but that no second trial confirmed. */
+export const REPEAT_SEARCH = 'repeat-search';
+
 export interface Fault {
   readonly id: NonNullable<ProbeKnee['fault']>;
   readonly check: Check;
@@ -55,7 +58,11 @@ export function isOnlyOverloaded(probe: Probe): boolean {
   const { knee } = probe;
   const check = findBlockingCheck(probe);
   if (knee === undefined || (knee.fault ?? knee.error) !== undefined || check === undefined) return false;
-  if (check.verdict === 'fail') return !isOneOffMiss(knee);
+  if (check.verdict === 'fail') {
+    const misses = knee.points.filter(({ factor, verdict }) => factor <= 1 && verdict !== 'pass');
+    // A slow period explains a single failure that does not look like a limit.
+    return isLimitRemedy(check.remedy) || check.remedy === REPEAT_SEARCH || misses.length > 1;
+  }
   // Beyond the disk's own limit, it does not matter whether the host added to the latency.
   const isBeyondLimit = !knee.headroom.isLowerBound && knee.headroom.factor < 1 && isLimitRemedy(knee.remedy);
   return lacksSamples(check) || check.doubt === 'interrupted' || (isBeyondLimit && check.id !== 'stall');
@@ -64,12 +71,6 @@ export function isOnlyOverloaded(probe: Probe): boolean {
 /** Whether a remedy is for a measured property of the disk, which limits the load at all times. */
 export function isLimitRemedy(remedy: string | undefined): boolean {
   return remedy === 'more-iops' || remedy === 'more-throughput' || remedy === 'faster-syncs';
-}
-
-/** Whether a slow period would explain a limit below the given load: no cause is known, and no trial missed after one had passed. */
-export function isOneOffMiss({ headroom: { factor }, remedy, points }: ProbeKnee): boolean {
-  const passes = points.slice(1).map(({ verdict }) => verdict === 'pass');
-  return factor > 0 && factor < 1 && !isLimitRemedy(remedy) && passes.lastIndexOf(false) < passes.indexOf(true);
 }
 
 /** A trial with the given load can rule out one unclear stall over the limit, but not a second, or one that no load could cause. */

@@ -17,7 +17,9 @@ export type LimitRuling = Ruling<
   'measured-limit',
   { verdict: Verdict; limit: Pick<MeasuredLimit, 'text' | 'resource' | 'conditions'> }
 >;
-export type UntestedRuling = Ruling<'larger-database' | 'sleeps', { verdict: 'inconclusive'; measured: number }>;
+export type UntestedRuling =
+  | Ruling<'larger-database' | 'sleeps', { verdict: 'inconclusive'; measured: number }>
+  | Ruling<'unconfirmed-limit', { verdict: 'inconclusive'; limit: Pick<MeasuredLimit, 'text'> }>;
 
 export type DiskState =
   /** A search decides, and replaces the estimates of IOPS and throughput. */
@@ -62,6 +64,8 @@ function compareWithSearch({ volume: { limit, failedAt } = {} }: DiskModel, load
   const writes = writeRatesWithBursts(load);
   const rates = Object.keys(limit.writes) as (keyof MeasuredLimit['writes'])[];
   if (rates.some((rate) => (writes[rate] ?? 0) > RATE_TOLERANCE * limit.writes[rate])) {
+    if (limit.isUnconfirmed)
+      return { basis: 'untested', ruling: { id: 'unconfirmed-limit', verdict: 'inconclusive', limit } };
     const isOpen = (limit.isLowerBound && !failure) || (limit.isStrict && !isStrict);
     return isOpen ? undefined : measured('inconclusive');
   }

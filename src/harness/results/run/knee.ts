@@ -32,8 +32,8 @@ const HeadroomSchema = storedObject({
   /** The lowest multiple that clearly failed. */
   failedFactor: z.number().positive().optional(),
   /**
-   * Why a higher load missed: a run's `cause`, `machine` for the test host, or `inconclusive`. `none` if every trial passed. A probe also
-   * has `time`, `interrupted`, `quota` and `kubernetes`.
+   * Why a higher load missed: a run's `cause`, `machine` for the test host, or `inconclusive`. `none` if every trial passed, and
+   * `unconfirmed` if no second trial confirmed the miss. A probe also has `time`, `interrupted`, `quota` and `kubernetes`.
    */
   limit: z.string(),
   /** Something other than the target ended the search, so the target may sustain more. */

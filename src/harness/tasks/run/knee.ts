@@ -121,7 +121,7 @@ export async function findKnee(options: KneeOptions): Promise<Knee> {
 }
 
 function toKnee({ history, isFinished }: SearchState<TimedTrial>, { slo, jobLoad }: KneeOptions): Knee {
-  const { met, missed, deciding, headroom } = searchResult(history);
+  const { met, missed, deciding, headroom } = searchResult(history, isFinished);
   const finding = findMissAtNormalRate(history);
   const lastByRate = [...new Map(history.map((trial) => [trial.scale, trial])).values()];
   return {

@@ -1,13 +1,13 @@
 /** Describes the largest load that a disk carries. */
 import { timingLimitsMs, timingOf } from '../../../judge/disk/checks.ts';
 import { timingChecks } from '../../../judge/disk/knee-trial.ts';
-import { isOneOffMiss } from '../../../judge/disk/load-dependence.ts';
 import { buildProbeLimits } from '../../../judge/disk/probe.ts';
 import { stallLimitMs } from '../../../judge/disk/stalls.ts';
 import type { CheckId } from '../../../judge/disk/types.ts';
+import { UNCONFIRMED_MISS } from '../../../judge/knee-search.ts';
 import { checksOf, formatSeconds, type Probe } from '../../../results/run/index.ts';
 import { checkNames } from '../../../wording/disk-checks.ts';
-import { carriedText, jobDurationSuffix, kneeSentences, loadText, ONE_OFF_MISS } from '../../../wording/probe-knee.ts';
+import { carriedText, jobDurationSuffix, kneeSentences, loadText } from '../../../wording/probe-knee.ts';
 import { type Blocks, chart, type DataTable, type Item, section } from '../../blocks.ts';
 import { latencyBySizeChart } from '../../charts/latency-by-size.ts';
 import { SERIES } from '../../charts/draw.ts';
@@ -22,15 +22,14 @@ interface NamedProbe {
 
 /** The answer and what limits it, or nothing if the probe did not search. */
 export function kneeTexts({ knee, load }: Probe, subject: string): string[] {
-  if (knee === undefined) return [];
-  return [...kneeSentences(knee, subject, load?.isDefault), ...(isOneOffMiss(knee) ? [ONE_OFF_MISS] : [])];
+  return knee ? kneeSentences(knee, subject, load?.isDefault) : [];
 }
 
 /** Whether the limit can be the headline: it covers a load that passed, or is below one whose latency did not. */
 export function isExplainedByLimit(probe: Probe): boolean {
-  const factor = probe.knee?.headroom.factor ?? 0;
+  const { factor = 0, limit } = probe.knee?.headroom ?? {};
   if (probe.verdict === 'pass') return factor >= 1;
-  return factor > 0 && factor < 1 && !isOneOffMiss(probe.knee!) && timingChecks(probe).includes(checksOf(probe)[0]);
+  return factor > 0 && factor < 1 && limit !== UNCONFIRMED_MISS && timingChecks(probe).includes(checksOf(probe)[0]);
 }
 
 /** Names the rows that are not from the first probe. */
@@ -64,6 +63,7 @@ const SEARCH_ENDS: Readonly<Partial<Record<string, string>>> = {
   quota: 'etcd’s quota',
   kubernetes: 'Kubernetes',
   machine: 'this host',
+  unconfirmed: 'an unconfirmed miss',
 };
 
 export function kneeTable(disks: readonly NamedProbe[]): DataTable | undefined {

@@ -86,6 +86,8 @@ export function currentVolumeText(plan: Plan): string | undefined {
 }
 
 export function probeFirstText(plan: Plan, disk: DiskOption, tiedWith: readonly string[] = []): string {
+  if (disk.reason === 'unconfirmed-limit' && tiedWith.length === 0)
+    return `Repeat the search with probe --find-knee: ${disk.name} has only a lower bound for the volume’s capacity.`;
   if (disk.confidence === 'measured' && tiedWith.length === 0)
     return `Probe the volume again with this plan: ${disk.name} does not show whether it is sufficient ${horizonText(plan)}.`;
   const [subject, verb] = tiedWith.length > 0 ? ['they rank equally and', 'are'] : ['it', 'is'];
