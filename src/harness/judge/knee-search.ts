@@ -177,7 +177,8 @@ function findRepeat(history: readonly Outcome[]): number | undefined {
   if (!met || !missed) return undefined;
   const misses = history.filter(({ scale, isFull, miss }) => isFull && miss && scale === missed.scale);
   const isSettled = Math.max(misses.length, countLaterPasses(history, missed)) >= MIN_AGREEING_TRIALS;
-  const isSound = isClearFailure(missed) && !missed.isUnexplained && isLimitConfirmed(history, met, missed);
+  const clear = history.filter((trial) => !trial.miss || isClearFailure(trial));
+  const isSound = clear.includes(missed) && !missed.isUnexplained && isLimitConfirmed(clear, met, missed);
   return isSettled || isSound ? undefined : missed.scale;
 }
 

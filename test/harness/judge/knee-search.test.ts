@@ -61,6 +61,7 @@ it.each([
   ['one miss', [full(2, FAILED), full(1.8)], 2, 'unconfirmed'],
   ['a miss below a later pass', [full(2, CLOSE), full(1.8), full(3.6)], 2, 'unconfirmed'],
   ['a close miss beside a failure', [full(2.2, FAILED), full(2, CLOSE), full(1.8)], 2, 'disk'],
+  ['a failure below a close miss', [full(2.2, CLOSE), full(2, FAILED), full(1.8)], 2, 'disk'],
   ['a repeated miss', [full(2, FAILED), full(1.8), full(2, FAILED)], undefined, 'disk'],
   ['a failure within the given load', [full(1, FAILED), full(0.9), full(1), full(1)], undefined, 'unconfirmed'],
 ])('chooses the next trial and the limit after %s', (_, trials, scale, limit) => {
