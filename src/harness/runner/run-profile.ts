@@ -254,7 +254,9 @@ class ProfileRun {
       seconds: this.seconds,
       stopReason: this.stopReason,
     });
-    const noRoom = this.isOutOfRoom ? [noRoomWarning(target.connection.commandTarget)] : [];
+    const noRoom = this.isOutOfRoom
+      ? [noRoomWarning(reported.loads.length === 0, target.connection.commandTarget)]
+      : [];
     return { ...parts, warnings: [...parts.warnings, ...noRoom] };
   }
 

@@ -314,7 +314,7 @@ export class SliceTarget {
     } catch (error) {
       if (error instanceof NoRoomError)
         throw new OperationError(
-          `${error.message}: compact and defragment it, or use a smaller --database-size or --time-budget`,
+          `${error.message}: compact and defragment it, and write less with smaller values, --database-size or --time-budget`,
         );
       if (loads?.isRunning === false) throw error;
       // A member's last log output is more informative than a connection error.

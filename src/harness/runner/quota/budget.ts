@@ -21,9 +21,9 @@ export interface Reserve {
 
 /**
  * The file must stay below this share of the quota even if no free page can be reused, as with large values in a
- * fragmented file. Source: assumed, halfway between the stop and the alarm.
+ * fragmented file. Source: assumed.
  */
-const MAX_FILE_SHARE = 0.9;
+const MAX_FILE_SHARE = 0.95;
 /** Each commit copies the last leaf, so two old copies of about three revisions can be waiting for reuse. Source: bbolt. */
 const LEAF_COPIES = 6;
 
@@ -43,8 +43,8 @@ export function roomBytes(size: MemberSize, { cleanupBytes, largestWriteBytes }:
 
 /** How much can be written to a member in total, if the writes reuse its free pages. */
 export function totalRoomBytes(size: MemberSize, reserve: Reserve): number {
-  const isFull = isNearQuota(size.fileBytes, quotaOf(size));
-  return isFull ? 0 : Math.max(0, roomBytes({ ...size, fileBytes: size.inUseBytes }, reserve));
+  const fitsOneWrite = roomBytes(size, reserve) >= reserve.largestWriteBytes;
+  return fitsOneWrite ? roomBytes({ ...size, fileBytes: size.inUseBytes }, reserve) : 0;
 }
 
 /** The members' sizes, and the writers' totals around that reading. */
@@ -90,8 +90,7 @@ export class WriteBudget {
     const appliedIndex = Math.max(...sizes.map((size) => size.appliedIndex));
     this.checkpoints.push({ answeredBytes: answeredBeforeBytes, appliedIndex });
     for (const size of sizes) {
-      const before = this.members.get(size.member);
-      if (before === undefined) continue;
+      const before = this.members.get(size.member) ?? this.describeLatecomer(size);
       const hasCommitted =
         isQuiet || size.fileBytes !== before.size.fileBytes || size.inUseBytes !== before.size.inUseBytes;
       const committedBytes = hasCommitted ? before.appliedBytes : before.committedBytes;
@@ -104,6 +103,12 @@ export class WriteBudget {
     }
     const oldestBytes = Math.min(...[...this.members.values()].map(({ appliedBytes }) => appliedBytes));
     this.checkpoints = this.checkpoints.filter(({ answeredBytes }) => answeredBytes > oldestBytes);
+  }
+
+  /** A member that missed the first reading is assumed to be as far behind as the slowest other one. */
+  private describeLatecomer(size: MemberSize): MemberBudget {
+    const committedBytes = Math.min(...[...this.members.values()].map((member) => member.committedBytes));
+    return { size, appliedBytes: committedBytes, committedBytes, limitBytes: 0 };
   }
 }
 

@@ -5,10 +5,11 @@ import { type CommandTarget, etcdmarkCommand } from '../../results/commands.ts';
 import { NO_ROOM } from '../../results/run/run.ts';
 import { type MemberSize, quotaOf } from './budget.ts';
 
-export function noRoomWarning(target: CommandTarget | undefined): Warning {
+export function noRoomWarning(isPreload: boolean, target: CommandTarget | undefined): Warning {
+  const less = isPreload ? 'fewer keys or smaller values' : 'smaller values, a lower rate or a shorter --duration';
   return {
     code: NO_ROOM,
-    text: `Use fewer keys, smaller values or a shorter --duration, or free space with ${etcdmarkCommand('runbook recover-space', target)}`,
+    text: `Use ${less}. To remove old revisions from the database, run ${etcdmarkCommand('runbook recover-space', target)}`,
   };
 }
 

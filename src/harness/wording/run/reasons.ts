@@ -34,7 +34,7 @@ type Words = Partial<Reason>;
 
 const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   'nothing-measured': () => ({ note: NOTHING_MEASURED }),
-  'cut-short': ({ shutDown }, { warnings }) => {
+  'cut-short': ({ shutDown }, { warnings, total }) => {
     if (shutDown.length > 0) {
       return {
         note: `The run was stopped early, because the leader ${shutDown[0]} shut down gracefully. The results are partial.`,
@@ -43,7 +43,11 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
     }
     const why = warnings?.find(({ code }) => code === 'cut-short')?.text ?? 'the run was cut short';
     const next = warnings?.find(({ code }) => code === NO_ROOM)?.text;
-    return { note: `${capitalize(why)}. The results are partial.`, ...(next !== undefined && { next }) };
+    if (next === undefined) return { note: `${capitalize(why)}. The results are partial.` };
+    return {
+      note: `${capitalize(why)}. ${total.scheduled > 0 ? 'The results are partial.' : 'Nothing was measured.'}`,
+      next,
+    };
   },
   'volume-full': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),
   'directory-removed': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),

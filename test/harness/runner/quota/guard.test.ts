@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MIB } from '../../../../src/common/base/byte-units.ts';
 import { Allowance } from '../../../../src/harness/runner/quota/allowance.ts';
-import { divideBudget, roomBytes, WriteBudget } from '../../../../src/harness/runner/quota/budget.ts';
+import { divideBudget, roomBytes, totalRoomBytes, WriteBudget } from '../../../../src/harness/runner/quota/budget.ts';
 import { putBytes, tombstoneBytes } from '../../../../src/harness/runner/quota/cost.ts';
 import { NoRoomError, QuotaGuard } from '../../../../src/harness/runner/quota/guard.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
@@ -147,8 +147,26 @@ describe('the write budget', () => {
     expect(budget.fullest).toMatchObject({ size: { member: 'behind' }, limitBytes: 30 * MIB });
   });
 
+  it('does not grow while a stalled commit keeps the size unchanged', () => {
+    const budget = new WriteBudget([size(0)], NOTHING);
+    for (let i = 0; i < 3; i++) budget.update(reading([size(0)], 40 * MIB));
+    expect(budget.fullest.limitBytes).toBe(80 * MIB);
+  });
+
+  it('covers a member that missed the first reading', () => {
+    const budget = new WriteBudget([size(0)], NOTHING);
+    budget.update(reading([size(0), size(70 * MIB, { member: 'late' })], 0));
+    expect(budget.fullest).toMatchObject({ size: { member: 'late' }, limitBytes: 10 * MIB });
+  });
+
+  it('refuses a preload of which not even one write would be allowed', () => {
+    const fragmented = size(0, { fileBytes: 79 * MIB });
+    expect(totalRoomBytes(fragmented, { cleanupBytes: 0, largestWriteBytes: 3 * MIB })).toBe(0);
+    expect(totalRoomBytes(fragmented, { cleanupBytes: 0, largestWriteBytes: MIB })).toBe(74 * MIB);
+  });
+
   it('does not rely on free pages, which may be too scattered for large values', () => {
-    expect(roomBytes(size(5 * MIB, { fileBytes: 75 * MIB }), NOTHING)).toBe(15 * MIB);
+    expect(roomBytes(size(5 * MIB, { fileBytes: 75 * MIB }), NOTHING)).toBe(20 * MIB);
     expect(roomBytes(size(5 * MIB, { fileBytes: 80 * MIB }), NOTHING)).toBe(0);
   });
 
