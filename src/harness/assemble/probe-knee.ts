@@ -101,7 +101,7 @@ function describeLimit(history: readonly DiskTrial[], end: SearchEnd, size: Prob
   const isUnfinished = isCutShort && missedFactor / factor > MAX_BOUNDS_RATIO;
   const isOpen = deciding === undefined || isUnfinished;
   const check = deciding?.miss?.check;
-  const remedy = deciding && headroom.limit !== UNCONFIRMED_MISS ? findRemedy(deciding) : undefined;
+  const remedy = deciding && headroom.limit !== UNCONFIRMED_MISS ? findRemedy(deciding, met !== undefined) : undefined;
   return {
     headroom: {
       ...headroom,
@@ -121,10 +121,11 @@ function describeLimit(history: readonly DiskTrial[], end: SearchEnd, size: Prob
   };
 }
 
-/** A probe names no cause for a check that is close to its limit, so that is looked up here. */
-function findRemedy({ probe, miss }: DiskTrial): string | undefined {
+/** A probe names no cause for a check that is close to its limit, so that is looked up here, if a lower load passed. */
+function findRemedy({ probe, miss }: DiskTrial, hasPassed: boolean): string | undefined {
   const { check } = miss!;
   if (check.causeCode) return check.remedy;
+  if (!hasPassed) return undefined;
   return diskCause({ ...probe, budgetMs: probe.budgetMs! }, { ...check, id: check.id as CheckId })?.remedy;
 }
 

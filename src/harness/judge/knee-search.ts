@@ -146,7 +146,7 @@ function countLaterPasses(history: readonly Outcome[], missed: Outcome): number 
 
 /**
  * Leaves out each full trial whose miss did not recur, and was followed by enough passes with at least its load. A clear failure within the
- * given load stays, because the verdict keeps it.
+ * given load stays, because the verdict keeps it. So does a trial with a stall, which can be too rare for two passes to rule out.
  */
 function listStanding<Trial extends Outcome>(history: readonly Trial[]): Trial[] {
   const misses = history.filter(({ isFull, miss }) => isFull && miss);
@@ -154,6 +154,7 @@ function listStanding<Trial extends Outcome>(history: readonly Trial[]): Trial[]
     (trial) =>
       countLaterPasses(history, trial) >= MIN_AGREEING_TRIALS &&
       !(isClearFailure(trial) && trial.scale <= 1) &&
+      trial.unclearStallMs === undefined &&
       !misses.some((other) => other !== trial && other.scale === trial.scale),
   );
   return history.filter((trial) => !overruled.includes(trial));

@@ -71,6 +71,18 @@ it.each([
   if (limit === 'unconfirmed') expect([headroom.isLowerBound, headroom.failedFactor]).toEqual([true, undefined]);
 });
 
+it.each([
+  ['a stall', [{ ...full(2, FAILED), unclearStallMs: 1000 }, full(1), full(2), full(2)]],
+  ['a second miss', [full(2, FAILED), full(2, FAILED), full(2), full(2)]],
+  ['only one pass', [full(2, FAILED), full(2)]],
+])('keeps the capacity below a miss with %s', (_, trials) => {
+  expect(searchResult([full(1.8), ...trials]).headroom.factor).toBe(1.8);
+});
+
+it('does not confirm a miss with a failure far above it', () => {
+  expect(searchResult([full(1.8), full(2.5, FAILED), full(2, FAILED)]).headroom.limit).toBe('unconfirmed');
+});
+
 it('continues above a miss after two passes', () => {
   const history = [{ scale: 1.8, isFull: false }, full(1.8), full(2, FAILED), full(2), full(2)];
   expect(nextTrial(history, PLANS[0], true).scale).toBeGreaterThan(2);

@@ -134,6 +134,17 @@ it.each([
   expect([probe.verdict, (await plan(save(probe), 30)).verdict]).toEqual(['fail', 'fail']);
 });
 
+it('passes no load on a disk whose slow period outlasts the first probe', async () => {
+  const probe = await search(({ atMs, draw }) => (atMs < 45_000 && draw < 0.05 ? 40 : 0), 60);
+  expect([probe.verdict, (await plan(save(probe), 30)).verdict]).toEqual(['fail', 'fail']);
+});
+
+it('does not ask for IOPS if a close miss is the same under any load', async () => {
+  const limit = limitedTo(1000);
+  const { knee } = await search((call) => limit(call) + (call.draw < 0.011 ? 14 : 0));
+  expect([knee.headroom.factor, knee.remedy]).toEqual([0, undefined]);
+});
+
 it('asks for another search, and not for IOPS, after a failure that no trial confirmed', async () => {
   const limit = limitedTo(1000);
   const probe = await search((call) => limit(call) + (call.atMs < 20_000 && call.draw < 0.03 ? 14 : 0));

@@ -58,14 +58,19 @@ export function isOnlyOverloaded(probe: Probe): boolean {
   const { knee } = probe;
   const check = findBlockingCheck(probe);
   if (knee === undefined || (knee.fault ?? knee.error) !== undefined || check === undefined) return false;
-  if (check.verdict === 'fail') {
-    const misses = knee.points.filter(({ factor, verdict }) => factor <= 1 && verdict !== 'pass');
-    // A slow period explains a single failure that does not look like a limit.
-    return isLimitRemedy(check.remedy) || check.remedy === REPEAT_SEARCH || misses.length > 1;
-  }
+  if (check.verdict === 'fail')
+    return isLimitRemedy(check.remedy) || check.remedy === REPEAT_SEARCH || !isOneSlowPeriod(knee);
   // Beyond the disk's own limit, it does not matter whether the host added to the latency.
   const isBeyondLimit = !knee.headroom.isLowerBound && knee.headroom.factor < 1 && isLimitRemedy(knee.remedy);
   return lacksSamples(check) || check.doubt === 'interrupted' || (isBeyondLimit && check.id !== 'stall');
+}
+
+/** Whether one slow period explains all misses within the given load: there is only one, or no pass separates them and a pass follows. */
+function isOneSlowPeriod({ points }: ProbeKnee): boolean {
+  const misses = points.map(({ factor, verdict }) => factor <= 1 && verdict !== 'pass');
+  const [first, last] = [misses.indexOf(true), misses.lastIndexOf(true)];
+  const passes = points.flatMap(({ verdict }, i) => (verdict === 'pass' && i > first ? i : []));
+  return first === last || (passes[0] ?? 0) > last;
 }
 
 /** Whether a remedy is for a measured property of the disk, which limits the load at all times. */
