@@ -15,7 +15,7 @@ import {
 } from '../../../common/disk-models/index.ts';
 import { judgeModel, longestModelledMs } from '../../judge/disk-models.ts';
 import type { JudgedDiskOption } from '../../judge/plan/computed.ts';
-import { diskNeed } from '../../judge/plan/need.ts';
+import { diskNeed, speedNeed } from '../../judge/plan/need.ts';
 import { judgeFit, shortfalls, diskSpeed, speedUnderLoad } from '../../judge/plan/fit.ts';
 import type { DiskLoad } from '../../judge/plan/load.ts';
 import { firstTrue } from '../../results/stats/index.ts';
@@ -77,13 +77,13 @@ export function provisionVolume(disk: SizedDisk, wanted: Volume): SizedDisk | un
   return { ...withVolume(disk, { sizeGiB, iops, mibPerS }), name: volumeName(product, type, namedValues) };
 }
 
-/** Upgrades a volume to the recommendation, without lowering any of its values. */
+/** Upgrades a volume to what the load needs, without lowering any of its values. Faster copies are no reason to upgrade. */
 export function upgradeVolume(disk: SizedDisk, load: DiskLoad): SizedDisk | undefined {
-  const { sizeBytes, iops, mibPerS } = diskNeed(load, disk.savedS);
+  const { iops, mibPerS } = speedNeed(load, disk.savedS ?? 0);
   const { sized } = disk;
   if (productOfDisk(disk).product === 'gp2') return enlargedGp2(sized.sizeGiB, load);
   return provisionVolume(disk, {
-    sizeGiB: Math.max(sized.sizeGiB, sizeBytes / GIB),
+    sizeGiB: Math.max(sized.sizeGiB, load.sizing.volumeBytes / GIB),
     iops: Math.max(sized.iops, iops),
     mibPerS: Math.max(sized.mibPerS, mibPerS),
   });

@@ -13,7 +13,7 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { predictLatency } from './predicted-latency.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
 import { diskState, type DiskState } from './disk-state.ts';
-import { diskNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S } from './need.ts';
+import { diskNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
 import { BACKEND_COMMITS_PER_S } from '../disk/writes.ts';
 
 /** The disk's IOPS and throughput limits, by default without burst credits. A value is Infinity if no limit is known. */
@@ -107,7 +107,7 @@ export function shortfalls(
 }
 
 export function shortfallsWithNeeds(model: DiskModel, load: DiskLoad, sizeBytes: number, speed?: Speed): Shortfall[] {
-  const need = diskNeed(load, model.savedS);
+  const need = { sizeBytes: load.sizing.volumeBytes, ...speedNeed(load, model.savedS ?? 0) };
   return shortfalls(model, load, sizeBytes, speed).map((shortfall) => ({
     ...shortfall,
     // A volume can reach its measured limit although it has what the estimate asks for.
@@ -191,6 +191,12 @@ function wasProbedFor({ volume, savedS = MAX_BURST_BUCKET_S }: DiskModel, load: 
     probedFor !== undefined &&
     (['iops', 'mibPerS'] as const).every((key) => isSufficient(key, probedFor[key], load, savedS, false))
   );
+}
+
+/** Whether a passed probe or a search covers this load, so that the estimates of IOPS and throughput do not decide. */
+export function isCoveredByProbe(model: DiskModel, load: DiskLoad): boolean {
+  const { basis, ruling } = diskState(model, load);
+  return ruling.verdict === 'pass' && (basis === 'measured' || wasProbedFor(model, load));
 }
 
 /** Whether the disk can be recommended: it meets the requirements, and did not fail. */

@@ -7,7 +7,7 @@ import { isWithinLimits } from '../disk/checks.ts';
 import { DEVICE_WRITES_PER_SYNC } from '../disk/writes.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type PredictedLatency, predictLatency, type Writes } from './predicted-latency.ts';
-import { type DiskLoad, writeRatesWithBursts } from './load.ts';
+import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
 
 /** The inherited fields hold the recommended values. */
 export interface DiskNeed extends Resources {
@@ -38,23 +38,32 @@ const MIN_RECOMMENDED_IOPS = roundUp(
 );
 
 /**
- * Computes the requirements. An unknown burst allowance counts as zero for the recommendation and as the largest one for the minimum, so
- * that an assumption neither passes nor fails a disk.
+ * Computes what to provision for a new volume, including the throughput to copy the database quickly. An unknown burst allowance counts as
+ * zero for the recommendation and as the largest one for the minimum, so that an assumption neither passes nor fails a disk.
  */
 export function diskNeed(load: DiskLoad, savedS?: number): DiskNeed {
   const { minVolumeBytes, volumeBytes } = load.sizing;
   const writes = writeRatesWithBursts(load);
   const { burstWritesPerS, burstWalBytesPerS } = writes;
   const minimum = minSpeed(writes, { savedS: savedS ?? MAX_BURST_BUCKET_S, isStrict: load.isStrict });
-  const sufficient = minSpeed(writes, { savedS: savedS ?? 0, isStrict: load.isStrict });
+  const { iops, mibPerS } = speedNeed(load, savedS ?? 0);
   return {
     burstWritesPerS,
     burstBytesPerS: 2 * burstWalBytesPerS,
     sizeBytes: volumeBytes,
-    iops: Math.max(SAFETY_FACTOR * sufficient.iops, MIN_RECOMMENDED_IOPS),
-    mibPerS: Math.max(SAFETY_FACTOR * sufficient.mibPerS, copyMiBPerS(load)),
+    iops,
+    mibPerS: Math.max(mibPerS, copyMiBPerS(load)),
     minimum: { sizeBytes: minVolumeBytes, ...minimum },
   };
+}
+
+/** The least IOPS and throughput that carry the writes with the margin, on a volume with a burst allowance of `savedS`. */
+export function speedNeed(load: WriteLoad, savedS: number): Speed {
+  return withMargin(minSpeed(writeRatesWithBursts(load), { savedS, isStrict: load.isStrict }));
+}
+
+export function withMargin({ iops, mibPerS }: Speed): Speed {
+  return { iops: Math.max(SAFETY_FACTOR * iops, MIN_RECOMMENDED_IOPS), mibPerS: SAFETY_FACTOR * mibPerS };
 }
 
 function copyMiBPerS({ databaseBytes, walBytesPerS }: DiskLoad): number {
@@ -65,7 +74,7 @@ function copyMiBPerS({ databaseBytes, walBytesPerS }: DiskLoad): number {
   return roundUp((forCopy + 2 * walBytesPerS) / MIB, 5);
 }
 
-/** Whether `has` meets the minimum, or with `hasMargin` the recommendation. This check is much faster than the search in `diskNeed`. */
+/** Whether `has` meets the minimum, or with `hasMargin` the need. This check is much faster than the search in `speedNeed`. */
 export function isSufficient(
   resource: keyof Resources,
   has: number,
@@ -74,7 +83,6 @@ export function isSufficient(
   hasMargin: boolean,
 ): boolean {
   if (resource === 'sizeBytes') return has >= load.sizing[hasMargin ? 'volumeBytes' : 'minVolumeBytes'];
-  if (hasMargin && resource === 'mibPerS' && has < copyMiBPerS(load)) return false;
   if (hasMargin && resource === 'iops' && has < MIN_RECOMMENDED_IOPS) return false;
   const steps = Math.floor(has / (hasMargin ? SAFETY_FACTOR : 1) / STEPS[resource]);
   return (
