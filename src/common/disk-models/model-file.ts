@@ -12,6 +12,13 @@ const positive = z.number().positive();
 const amount = z.number().nonnegative();
 const share = z.number().min(0).max(1);
 const resource = z.enum(['iops', 'mibPerS']).optional();
+const writes = z.strictObject({
+  writesPerS: amount,
+  walBytesPerS: amount,
+  burstWritesPerS: amount,
+  burstWalBytesPerS: amount,
+  burstRevocationsPerS: amount,
+});
 
 const DISK_MODEL_VERSION = 1;
 
@@ -60,16 +67,16 @@ const ModelFileSchema = z.strictObject({
       sizeBytes: amount,
       iops: positive,
       unthrottledSyncMs: positive,
+      passedLoad: z.strictObject({
+        size: z.strictObject({ unit: z.enum(['nodes', 'jobs']), count: positive }).optional(),
+        writes,
+        databaseBytes: amount,
+        isStrict: z.boolean(),
+      }),
       probedFor: z.strictObject({ iops: amount, mibPerS: amount }),
       limit: z.strictObject({
         text: z.string(),
-        writes: z.strictObject({
-          writesPerS: positive,
-          walBytesPerS: positive,
-          burstWritesPerS: positive,
-          burstWalBytesPerS: positive,
-          burstRevocationsPerS: amount,
-        }),
+        writes,
         failedFactor: positive.optional(),
         isLowerBound: z.boolean(),
         isUnconfirmed: z.literal(true).optional(),

@@ -41,10 +41,7 @@ export interface DiskModel {
     /** `load` means that the probe only exceeded the volume's measured limit. Any other objection applies under every load. */
     readonly kind?: 'load' | 'durability' | undefined;
   };
-  /**
-   * Volume properties recorded by `etcdmark probe`. `sizeBytes` is the space available to etcd. `probedFor` is the
-   * minimum IOPS and throughput required by the capacity plan that the volume was tested against.
-   */
+  /** Volume properties recorded by `etcdmark probe`. `sizeBytes` is the space available to etcd. */
   readonly volume?: {
     readonly sizeBytes?: number | undefined;
     readonly iops?: number | undefined;
@@ -53,6 +50,8 @@ export interface DiskModel {
      * `latency` is valid only for the probed workload.
      */
     readonly unthrottledSyncMs?: number | undefined;
+    readonly passedLoad?: PassedLoad | undefined;
+    /** The minimum that the probe's --plan required. It stands for `passedLoad` in models from releases up to 1.7.0. */
     readonly probedFor?: { readonly iops: number; readonly mibPerS: number } | undefined;
     readonly limit?: MeasuredLimit | undefined;
     readonly failedAt?: FailedLoad | undefined;
@@ -68,13 +67,24 @@ export interface DiskModel {
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };
 }
 
+export type ProbedWrites = Readonly<
+  Record<'writesPerS' | 'walBytesPerS' | 'burstWritesPerS' | 'burstWalBytesPerS' | 'burstRevocationsPerS', number>
+>;
+
+/** The load under which the disk passed a complete probe. */
+export interface PassedLoad {
+  /** That load in the user's unit. Absent for a plan or a replayed profile. */
+  readonly size?: { readonly unit: 'nodes' | 'jobs'; readonly count: number } | undefined;
+  readonly writes: ProbedWrites;
+  readonly databaseBytes: number;
+  readonly isStrict: boolean;
+}
+
 /** The highest load that `probe --find-knee` confirmed. */
 export interface MeasuredLimit {
   /** That load in the user's unit, such as `about 350 jobs`. */
   readonly text: string;
-  readonly writes: Readonly<
-    Record<'writesPerS' | 'walBytesPerS' | 'burstWritesPerS' | 'burstWalBytesPerS' | 'burstRevocationsPerS', number>
-  >;
+  readonly writes: ProbedWrites;
   /** The lowest multiple of these writes that clearly failed. */
   readonly failedFactor?: number | undefined;
   readonly isLowerBound: boolean;

@@ -11,12 +11,14 @@ import { OperationError } from '../../common/base/errors.ts';
 import { type DiskModel, flatLimit, type LimitModel, type QuantilePoint } from '../../common/disk-models/index.ts';
 import { slowWakeUpMs } from '../judge/disk/cause.ts';
 import { isOnlyOverloaded } from '../judge/disk/load-dependence.ts';
+import { probedWrites } from '../judge/disk/probed-writes.ts';
 import { diskFsyncMs, findBlockingCheck, MIN_FULL_PROBE_S } from '../judge/disk/stored.ts';
 import { UNCONFIRMED_MISS } from '../judge/knee-search.ts';
 import { minSpeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
+import type { Writes } from '../judge/plan/predicted-latency.ts';
 import { checksOf, isMeasured, type Latency, type Probe, type ProbeKnee } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
-import { type FailedLoad, INSTANT_BYTES_PER_S, type MeasuredLimit } from '../../common/disk-models/model.ts';
+import { type FailedLoad, INSTANT_BYTES_PER_S, type MeasuredLimit, type PassedLoad, type ProbedWrites } from '../../common/disk-models/model.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { carriedText, loadText } from '../wording/probe-knee.ts';
 import { toStoredCheck } from '../wording/disk-checks.ts';
@@ -46,6 +48,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       : [{ ratePerS: probe.walFsyncMs.count / probe.durationS, quantiles: extractQuantiles(whole, 1 - share) }];
   const writesPerSync = Math.max(1, probe.deviceUse?.writesPerSync ?? 1);
   const objection = modelObjection(probe);
+  const passedLoad = objection ? undefined : findPassedLoad(probe);
   const { readBytesPerS, pagewiseBytesPerS, mayBeBurst } = probedSpeed(probe);
   return {
     name,
@@ -75,8 +78,8 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       limit: measuredLimit(probe),
       failedAt: failedLoad(probe),
       wakeUpMs: slowWakeUpMs(probe.traits, ETCD_BUDGET_MS),
-      // A probe without `traits` was interrupted, or was rate-limited to protect a running etcd.
-      probedFor: probe.traits && probe.plan && minSpeed(probe.plan, { savedS: MAX_BURST_BUCKET_S }),
+      passedLoad,
+      probedFor: passedLoad && probe.plan && minSpeed(probe.plan, { savedS: MAX_BURST_BUCKET_S }),
     }),
   };
 }
@@ -93,15 +96,42 @@ function modelNote({ knee, warnings, traits, durationS = 0 }: Probe): string | u
 
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
+/** A pass counts if the probe ran a whole workload with its commits and microbenchmarks, and no later trial missed under that load. */
+function findPassedLoad(probe: Probe): PassedLoad | undefined {
+  const { diskVerdict = probe.verdict, partial, traits, budgetMs, knee, plan, load, database, isStrict } = probe;
+  // A probe without `traits` was too short, or was rate-limited to protect a running etcd.
+  const isComplete = !partial && traits !== undefined && budgetMs === ETCD_BUDGET_MS;
+  const hasPassed = diskVerdict === 'pass' && (knee?.headroom.missedFactor ?? Infinity) > 1;
+  // A load without a name is the constant one of --rate.
+  const writes = plan ?? (load?.name === undefined ? undefined : probedWrites(load));
+  if (!isComplete || !hasPassed || writes === undefined || database === undefined) return undefined;
+  return {
+    ...definedOf({ size: probedSize(probe) }),
+    writes: storedWrites(writes),
+    databaseBytes: database.sizeBytes,
+    isStrict: isStrict === true,
+  };
+}
+
+function probedSize({ plan, load, cluster }: Probe): PassedLoad['size'] {
+  if (plan !== undefined || load?.planned === undefined) return undefined;
+  if (load.jobLoad) return { unit: 'jobs', count: load.jobLoad.jobs };
+  return cluster?.nodes ? { unit: 'nodes', count: cluster.nodes } : undefined;
+}
+
+function storedWrites(writes: Writes): ProbedWrites {
+  const { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, burstRevocationsPerS = 0 } = writes;
+  return { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, burstRevocationsPerS };
+}
+
 /** A limit for another --budget says nothing about etcd's. */
 function measuredLimit({ knee, budgetMs, isStrict, volume }: Probe): MeasuredLimit | undefined {
   if (knee?.writes === undefined || budgetMs !== ETCD_BUDGET_MS) return undefined;
   const drainedS = volume.storage === 'local' ? undefined : knee.drainedS;
   const { factor, failedFactor, isLowerBound, limit } = knee.headroom;
-  const { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, burstRevocationsPerS = 0 } = knee.writes;
   return {
     text: carriedText(knee),
-    writes: { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, burstRevocationsPerS },
+    writes: storedWrites(knee.writes),
     failedFactor: failedFactor && failedFactor / factor,
     isLowerBound,
     ...(limit === UNCONFIRMED_MISS && { isUnconfirmed: true }),

@@ -16,8 +16,8 @@ export type ModelRuling = { readonly verdict: Verdict } & (
   | Ruling<'objection', { objection: NonNullable<DiskModel['objection']> }>
 );
 
-/** Judges a model's latency, ignoring its IOPS, throughput and size. */
-export function judgeModel(model: DiskModel): ModelRuling {
+/** Judges a model's latency, ignoring its IOPS, throughput and size. `wasProbedForLoad` means that it passed a probe under the load in question. */
+export function judgeModel(model: DiskModel, wasProbedForLoad = model.volume?.probedFor !== undefined): ModelRuling {
   const { confidence, objection } = model;
   const p99 = { measured: modelQuantileMs(model, 0.99), needed: LIMIT_MS, isProbed: confidence === 'measured' };
   if (confidence === 'low') return { id: 'assumed', verdict: 'inconclusive', ...p99 };
@@ -26,8 +26,8 @@ export function judgeModel(model: DiskModel): ModelRuling {
   if (p99.measured >= LIMIT_MS) return { id: 'p99', verdict: 'fail', ...p99 };
   const [longestMs, p999Ms] = [longestModelledMs(model), modelQuantileMs(model, 0.999)];
   if (longestMs >= stallLimitMs()) return { id: 'stall', verdict: 'fail', measured: longestMs };
-  // A probe that ran with a plan has already evaluated the effect of these latency spikes.
-  const hasHiccups = p999Ms >= HEARTBEAT_MS && model.volume?.probedFor === undefined;
+  // Such a probe has already evaluated the effect of these latency spikes.
+  const hasHiccups = p999Ms >= HEARTBEAT_MS && !wasProbedForLoad;
   if (hasHiccups) return { id: 'hiccups', verdict: 'inconclusive', measured: p999Ms };
   return { id: 'p99', verdict: 'pass', ...p99 };
 }

@@ -1,4 +1,5 @@
 /** Messages for the causes of a probe's missed checks, and their remedies. */
+import type { Speed } from '../../common/disk-models/index.ts';
 import type { DiskCause } from '../judge/disk/cause.ts';
 import type { HostCause } from '../judge/disk/host.ts';
 import { formatBytes, formatCheck, formatCount, formatMs, formatPercent, formatSeconds } from '../results/run/index.ts';
@@ -55,13 +56,15 @@ export function causeRemedyText(cause: Cause): string {
   if (cause.id === 'slow-sync')
     return `Use storage that completes a small fsync in under ${formatMs(cause.targetMs)}, such as a local SSD with power-loss protection.`;
   if (!('provision' in cause)) return remedyText(cause.remedy);
-  const { iops, mibPerS } = cause.provision;
-  const amount = [iops && formatCheck(iops, 'IOPS'), mibPerS && formatCheck(mibPerS, 'MiB/s')]
-    .filter(Boolean)
-    .join(' and ');
+  const [amount, most] = [speedText(cause.provision), speedText(cause.worstCase ?? {})];
+  const worstCase = most && ` In the worst case, without a burst allowance, it takes ${most}.`;
   if (cause.cgroup !== undefined)
-    return `Allow the cgroup ${cause.cgroup} at least ${amount}, or remove its write limit.`;
+    return `Allow the cgroup ${cause.cgroup} at least ${amount}, or remove its write limit.${worstCase}`;
   return cause.id === 'burst-credits'
-    ? `Provision a baseline of at least ${amount}, so that the volume needs no burst credits.`
-    : `Provision at least ${amount}, and check that the instance allows as much.`;
+    ? `Provision a baseline of at least ${amount}, so that the volume needs no burst credits.${worstCase}`
+    : `Provision at least ${amount}, and check that the instance allows as much.${worstCase}`;
+}
+
+function speedText({ iops, mibPerS }: Partial<Speed>): string {
+  return [iops && formatCheck(iops, 'IOPS'), mibPerS && formatCheck(mibPerS, 'MiB/s')].filter(Boolean).join(' and ');
 }

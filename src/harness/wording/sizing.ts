@@ -50,12 +50,12 @@ const DAY_S = 86_400;
 /** Warns about missing compaction, or a retention that is too long. Returns undefined if the history is compacted soon enough. */
 export function uncompactedText({ autoCompaction, currentQuotaBytes, quotaBytes }: Sizing): string | undefined {
   if (autoCompaction === undefined) return undefined;
-  const { fillsInS, replacedBytes } = autoCompaction;
+  const { fillsInS, replacedBytes, isOff } = autoCompaction;
   if (replacedBytes !== undefined)
     return `The history retention is too long. With it, the database reaches ${formatBytes(replacedBytes)} at this write rate`;
-  if (fillsInS === undefined)
-    return 'No compaction was observed. Without it, the history grows until the quota is full';
-  return `No compaction was observed. Without it, the ${formatBytes(currentQuotaBytes ?? quotaBytes)} quota fills up in about ${fillTimeText(fillsInS)} at this write rate`;
+  const finding = isOff ? 'Auto-compaction is off' : 'No compaction was observed';
+  if (fillsInS === undefined) return `${finding}. Without it, the history grows until the quota is full`;
+  return `${finding}. Without it, the ${formatBytes(currentQuotaBytes ?? quotaBytes)} quota fills up in about ${fillTimeText(fillsInS)} at this write rate`;
 }
 
 export function fillTimeText(fillsInS: number): string {

@@ -6,6 +6,7 @@ import { render } from '../../../src/harness/index.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
 import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
 import { bytes, percent } from '../../../src/harness/tasks/options/value-kinds.ts';
+import { uncompactedText } from '../../../src/harness/wording/sizing.ts';
 import { planned } from './planned.ts';
 
 const GIB = 2 ** 30;
@@ -183,4 +184,21 @@ it('parses a large size without a unit as bytes, and rejects a small size withou
 it('requires a percent sign in every percentage except 0', () => {
   expect(percent.parse('0', '--growth')).toBe(0);
   expect(() => percent.parse('1', '--growth')).toThrow('is not a percentage');
+});
+
+describe('auto-compaction that is stated as off', () => {
+  it.each([
+    ['now', '--object=keys=100000:768B:3000/s --growth=0'],
+    ['later', '--object=keys=100000:768B:1000/s --growth=5%'],
+  ])('is enabled today, before a quota that is too small %s', async (_, load) => {
+    const plan = await planOf(`${load} --quota=2GiB --auto-compaction-retention=0 --disk=gp3`);
+    expect(stepIds(plan)).toEqual(['auto-compact', 'raise-quota']);
+    expect(Date.parse(plan.outlook.day!)).toBeLessThanOrEqual(Date.now());
+    expect(uncompactedText(plan.order.sizing)).toMatch(/^Auto-compaction is off\. /);
+  });
+
+  it('needs no step if kube-apiserver compacts', async () => {
+    const plan = await planOf('--nodes=10 --database-size=3GiB --quota=2GiB --auto-compaction-retention=0 --disk=gp3');
+    expect(stepIds(plan)).toEqual(['raise-quota']);
+  });
 });

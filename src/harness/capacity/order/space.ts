@@ -46,15 +46,22 @@ export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: numbe
   // Any other step could destroy the evidence of corruption, or disarm its alarm.
   if (current.alarms.value.includes('CORRUPT')) return onlyStep('repair');
   const fillsUp =
-    cluster.measured !== undefined &&
+    isUncompacted(cluster) &&
     (secondsUntilUsed(cluster, overhead, limitBytes) ?? Infinity) <= Math.max(horizonS, IMMINENT_S);
-  const isDueNow = fillsUp || Math.max(todayBytes, cluster.measured?.fileBytes ?? 0) >= limitBytes;
+  // An estimated database that fits with the recommended retention needs only that setting, and no steps.
+  const isDueNow =
+    (fillsUp && cluster.measured !== undefined) || Math.max(todayBytes, cluster.measured?.fileBytes ?? 0) >= limitBytes;
   if (!isDueNow && bytesAt(cluster, overhead, growth) < limitBytes) return isBlocked ? onlyStep('disarm') : unchanged;
 
   const dueGrowth =
-    isDueNow || isBlocked ? 1 : Math.min(growth, expectedGrowthUntil(cluster, overhead, limitBytes, scaleAll));
+    isDueNow || fillsUp || isBlocked ? 1 : Math.min(growth, expectedGrowthUntil(cluster, overhead, limitBytes, scaleAll));
   const problem = { quotaBytes, limitBytes, growth, dueGrowth, isBlocked, maxBytes: maxDatabaseBytes(needed) };
   return { quotaBytes, limitBytes, ...chooseSteps(cluster, overhead, problem) };
+}
+
+/** Whether nothing compacts an existing database, as measured or as the user stated. */
+function isUncompacted({ replacedCompaction, measured, compactionOrigin }: Cluster): boolean {
+  return replacedCompaction?.mode === 'none' && (measured !== undefined || compactionOrigin === 'given');
 }
 
 function bytesAt(cluster: Cluster, overhead: Overhead, growth: number): number {
@@ -111,7 +118,7 @@ function chooseChanges(cluster: Cluster, overhead: Overhead, problem: Problem): 
     ? []
     : largerQuota(quotaBytes, sizing, undefined).map((step) => ({ ...step, isMinimum: !knownQuotaBytes }));
   const enable: Remedy[] =
-    cluster.measured && cluster.replacedCompaction?.mode === 'none'
+    isUncompacted(cluster)
       ? [{ id: 'auto-compact', savesBytes: 0, needed: retentionOf(cluster) }]
       : [];
   return { enable, shrink, raise, after, limitBytes: alertThresholdBytes(sizing) };

@@ -1,12 +1,13 @@
 /** Finds the likely cause of a missed disk check, and its remedy. The cause never changes a verdict. */
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
-import { minSpeed, SAFETY_FACTOR } from '../plan/need.ts';
+import { MAX_BURST_BUCKET_S, minSpeed, SAFETY_FACTOR, withMargin } from '../plan/need.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type DiskActivity, findBurstRate, findOtherIo, type OtherIo, reachedLimits } from './activity.ts';
 import type { DiskCheck, UnjudgedProbe, DiskRemedy } from './types.ts';
 import { ALLOWED_SLOW_SHARE } from './percentile.ts';
+import { probedWrites } from './probed-writes.ts';
 import { MIN_RECURRING_STALLS } from './stalls.ts';
 import { longestProbedMs } from './stored.ts';
 import { commitSize, DEVICE_WRITES_PER_SYNC, MAX_WRITE_PAGES, PAGE_BYTES, RECENT_BATCH_SIZES } from './writes.ts';
@@ -14,6 +15,8 @@ import { commitSize, DEVICE_WRITES_PER_SYNC, MAX_WRITE_PAGES, PAGE_BYTES, RECENT
 interface LimitFigures {
   /** What to provision. A resource of which the volume has enough is omitted. */
   readonly provision: Partial<Speed>;
+  /** What a volume without a burst allowance needs, where that is more. */
+  readonly worstCase?: Partial<Speed>;
   /** Set if the limit is that of a cgroup, not of the volume. */
   readonly cgroup?: string | undefined;
 }
@@ -154,13 +157,13 @@ function limitCause(
   check: MissedCheck,
   activity: DiskActivity | undefined,
 ): DiskCause | undefined {
-  const provision = sizeProvision(probe, isIops, check);
-  if (provision === undefined) return undefined;
+  const amounts = sizeProvision(probe, isIops, check);
+  if (amounts === undefined) return undefined;
   const { traits, durationS = 0 } = probe;
   const [measured, counted] = isIops
     ? [traits.iops ?? Infinity, 'writes' as const]
     : [traits.bytesPerS, 'writtenBytes' as const];
-  const limit = { measured, provision, cgroup, remedy: isIops ? 'more-iops' : 'more-throughput' } as const;
+  const limit = { measured, ...amounts, cgroup, remedy: isIops ? 'more-iops' : 'more-throughput' } as const;
   const burstPerS =
     activity && cgroup === undefined ? findBurstRate(activity, counted, measured, durationS) : undefined;
   if (burstPerS !== undefined) return { id: 'burst-credits', ...limit, burstPerS, counted };
@@ -173,38 +176,32 @@ function isThrottled({ iopsSpread = 0, busySyncMs, idleSyncMs }: Traits): boolea
 }
 
 /**
- * Returns what a plan would recommend for the probe's workload, and at least twice what the volume has of the resource that binds.
- * Returns undefined if the volume already has the recommended amount, so that more would not help.
+ * Returns what a plan needs for the probe's workload, or twice what the volume has if it failed with the plan's minimum. Returns undefined
+ * if the volume has enough even for the worst case, so that more would not help.
  */
 function sizeProvision(
   probe: Characterized,
   isIops: boolean,
   { id, needed = 0 }: MissedCheck,
-): Partial<Speed> | undefined {
-  const {
-    writesPerS,
-    bytesPerS,
-    peakWritesPerS = writesPerS,
-    peakBytesPerS = bytesPerS,
-    peakRevocationsPerS,
-  } = probe.load;
-  const writes = {
-    writesPerS,
-    walBytesPerS: bytesPerS,
-    burstWritesPerS: peakWritesPerS,
-    burstWalBytesPerS: peakBytesPerS,
-    burstRevocationsPerS: peakRevocationsPerS,
-  };
+): Pick<LimitFigures, 'provision' | 'worstCase'> | undefined {
+  const writes = probedWrites(probe.load);
   const isStrict = probe.isStrict ?? (id === 'backend-commit' && needed < DEFAULT_THRESHOLDS.slowApply.value);
-  const minimum = minSpeed(writes, { savedS: 0, isStrict });
+  const worst = withMargin(minSpeed(writes, { savedS: 0, isStrict }));
   const has = { iops: probe.traits.iops ?? Infinity, mibPerS: probe.traits.bytesPerS / MIB };
   const [binding, other] = isIops ? (['iops', 'mibPerS'] as const) : (['mibPerS', 'iops'] as const);
-  if (has[binding] >= SAFETY_FACTOR * minimum[binding]) return undefined;
-  const amount = (key: keyof Speed): number => roundUp(SAFETY_FACTOR * Math.max(minimum[key], has[key]));
+  if (has[binding] >= worst[binding]) return undefined;
+  const minimum = minSpeed(writes, { savedS: MAX_BURST_BUCKET_S, isStrict });
+  const need = withMargin(minimum);
+  const amount = (key: keyof Speed): number =>
+    SAFETY_FACTOR * has[key] <= need[key] ? need[key] : roundUp(SAFETY_FACTOR * has[key]);
   // The binding limit also caps what the probe can measure of the other resource.
   const cap = isIops ? (has.iops * MAX_WRITE_PAGES * PAGE_BYTES) / MIB : (has.mibPerS * MIB) / PAGE_BYTES;
   const lacksOther = has[other] < Math.min(minimum[other], dominantShare.value * cap);
-  return { [binding]: amount(binding), ...(lacksOther && { [other]: amount(other) }) };
+  const keys = lacksOther ? [binding, other] : [binding];
+  return {
+    provision: Object.fromEntries(keys.map((key) => [key, amount(key)])),
+    worstCase: Object.fromEntries(keys.filter((key) => worst[key] > amount(key)).map((key) => [key, worst[key]])),
+  };
 }
 
 /** Rounds up to two significant digits. */

@@ -1,13 +1,16 @@
 /** What a disk's model says about one load. The verdict, the shortfalls and the limits all start from this state. */
 import type { DiskModel } from '../../../common/disk-models/index.ts';
-import type { MeasuredLimit } from '../../../common/disk-models/model.ts';
+import type { MeasuredLimit, ProbedWrites } from '../../../common/disk-models/model.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import { judgeModel, type ModelRuling } from '../disk-models.ts';
 import type { Ruling } from '../ruling.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
+import { MAX_BURST_BUCKET_S, passesDiskChecks } from './need.ts';
 
 /** Allows for rounding, so that the measured cluster itself is within its limit. */
 const RATE_TOLERANCE = 1.001;
+/** Users probe whole nodes or jobs, so a pass covers half of one more. Assumed: but never more than this multiple of its writes. */
+const MAX_ROUNDING = 1.05;
 /** Assumed: the database only lengthens compactions, and a limit is no more precise than this. */
 const DATABASE_TOLERANCE = 1.2;
 /** Below 30 random writes/s, over 1% of fsyncs follow a rest of 100 ms. This has a plan's safety factor. */
@@ -32,7 +35,8 @@ export type DiskState =
 type Load = WriteLoad & Partial<Pick<DiskLoad, 'databaseBytes'>>;
 
 export function diskState(model: DiskModel, load: Load): DiskState {
-  const own = judgeModel(model);
+  const general = judgeModel(model);
+  const own = general.id === 'hiccups' ? judgeModel(model, wasProbedFor(model, load)) : general;
   const searched = compareWithSearch(model, load);
   // Without an objection, the model's latencies are those of a load that the search has judged.
   const dependsOnLoad = model.objection ? model.objection.kind === 'load' : own.id !== 'stall';
@@ -61,9 +65,7 @@ function compareWithSearch({ volume: { limit, failedAt } = {} }: DiskModel, load
     return measured('fail');
   if (limit === undefined) return undefined;
 
-  const writes = writeRatesWithBursts(load);
-  const rates = Object.keys(limit.writes) as (keyof MeasuredLimit['writes'])[];
-  if (rates.some((rate) => (writes[rate] ?? 0) > RATE_TOLERANCE * limit.writes[rate])) {
+  if (!isWithin(load, limit.writes, RATE_TOLERANCE)) {
     if (limit.isUnconfirmed)
       return { basis: 'untested', ruling: { id: 'unconfirmed-limit', verdict: 'inconclusive', limit } };
     const isOpen = (limit.isLowerBound && !failure) || (limit.isStrict && !isStrict);
@@ -74,4 +76,27 @@ function compareWithSearch({ volume: { limit, failedAt } = {} }: DiskModel, load
   if (databaseBytes <= DATABASE_TOLERANCE * testedBytes) return measured('pass');
   if (limit.isLowerBound && !failure) return undefined;
   return { basis: 'untested', ruling: { id: 'larger-database', verdict: 'inconclusive', measured: testedBytes } };
+}
+
+function isWithin(load: WriteLoad, probed: ProbedWrites, tolerance: number): boolean {
+  const writes = writeRatesWithBursts(load);
+  const rates = Object.keys(probed) as (keyof ProbedWrites)[];
+  return rates.every((rate) => (writes[rate] ?? 0) <= tolerance * probed[rate]);
+}
+
+/** Whether the disk passed a probe under a load at least as demanding as this one. */
+export function wasProbedFor({ volume: { passedLoad, probedFor } = {} }: DiskModel, load: Load): boolean {
+  const { isStrict, databaseBytes = 0 } = load;
+  if (passedLoad === undefined) {
+    // An older model knows its load only by the minimum for it.
+    const isEnough = (key: 'iops' | 'mibPerS'): boolean =>
+      passesDiskChecks(key, probedFor![key], writeRatesWithBursts(load), { savedS: MAX_BURST_BUCKET_S, isStrict });
+    return probedFor !== undefined && isEnough('iops') && isEnough('mibPerS');
+  }
+  const rounding = Math.min(MAX_ROUNDING, 1 + 0.5 / (passedLoad.size?.count ?? Infinity));
+  return (
+    isWithin(load, passedLoad.writes, RATE_TOLERANCE * rounding) &&
+    databaseBytes <= DATABASE_TOLERANCE * passedLoad.databaseBytes &&
+    (passedLoad.isStrict || !isStrict)
+  );
 }

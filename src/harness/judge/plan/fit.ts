@@ -12,7 +12,7 @@ import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { predictLatency } from './predicted-latency.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
-import { diskState, type DiskState } from './disk-state.ts';
+import { diskState, type DiskState, wasProbedFor } from './disk-state.ts';
 import { diskNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
 import { BACKEND_COMMITS_PER_S } from '../disk/writes.ts';
 
@@ -45,7 +45,10 @@ interface Shortfall {
   readonly resource: keyof Resources;
   readonly has: number;
   readonly needs: number;
-  /** True if the shortfall disappears with the largest known burst allowance, and the disk's own allowance is unknown. */
+  /**
+   * The disk's burst allowance is unknown, so a probe under this load should decide. With the largest known allowance, a product has the
+   * margin, or a probed volume has the minimum.
+   */
   readonly isAssumed: boolean;
 }
 
@@ -92,6 +95,7 @@ export function shortfalls(
   const resources = knownResources(model, speed, sizeBytes);
   const isProbed = model.confidence === 'measured';
   const isVerified = isProbed && wasProbedFor(model, load);
+  const mayPassProbe = isProbed && model.savedS === undefined && model.objection?.verdict !== 'fail';
   const { savedS: maxSavedS = MAX_BURST_BUCKET_S } = model;
   const { basis, ruling } = diskState(model, load);
   return RESOURCES.flatMap((resource) => {
@@ -102,20 +106,20 @@ export function shortfalls(
         : [];
     const hasMargin = !isVerified && !(isProbed && resource === 'sizeBytes');
     if (isSufficient(resource, has, load, hasMargin ? (model.savedS ?? 0) : maxSavedS, hasMargin)) return [];
-    return { resource, has, isAssumed: isSufficient(resource, has, load, maxSavedS, true) };
+    return { resource, has, isAssumed: isSufficient(resource, has, load, maxSavedS, !mayPassProbe) };
   });
 }
 
+/** `needs` is the worst case, without a burst allowance, only for a shortfall that `isAssumed`. */
 export function shortfallsWithNeeds(model: DiskModel, load: DiskLoad, sizeBytes: number, speed?: Speed): Shortfall[] {
-  const need = { sizeBytes: load.sizing.volumeBytes, ...speedNeed(load, model.savedS ?? 0) };
-  return shortfalls(model, load, sizeBytes, speed).map((shortfall) => ({
-    ...shortfall,
-    // A volume can reach its measured limit although it has what the estimate asks for.
-    needs:
-      (model.volume?.limit ?? model.volume?.failedAt) && need[shortfall.resource] <= shortfall.has
-        ? Math.ceil(SAFETY_FACTOR * shortfall.has)
-        : need[shortfall.resource],
-  }));
+  return shortfalls(model, load, sizeBytes, speed).map((shortfall) => {
+    const { resource, has, isAssumed } = shortfall;
+    if (resource === 'sizeBytes') return { ...shortfall, needs: load.sizing.volumeBytes };
+    const needs = speedNeed(load, model.savedS ?? (isAssumed ? 0 : MAX_BURST_BUCKET_S))[resource];
+    // A volume can reach its measured limit although it has the estimated minimum.
+    const hasLimit = (model.volume?.limit ?? model.volume?.failedAt) !== undefined;
+    return { ...shortfall, needs: hasLimit ? Math.max(needs, Math.ceil(SAFETY_FACTOR * has)) : needs };
+  });
 }
 
 /** Judges a disk against a load. A disk below the minimum fails. */
@@ -184,19 +188,13 @@ function probeDoubts({ objection }: DiskModel): Doubt[] {
   return [{ code: 'probe', checks: ['iops', 'throughput'], rulesOut: ['fail'] }];
 }
 
-/** Whether the disk was probed under a load at least as demanding as this one. */
-function wasProbedFor({ volume, savedS = MAX_BURST_BUCKET_S }: DiskModel, load: DiskLoad): boolean {
-  const { probedFor } = volume ?? {};
-  return (
-    probedFor !== undefined &&
-    (['iops', 'mibPerS'] as const).every((key) => isSufficient(key, probedFor[key], load, savedS, false))
-  );
-}
-
-/** Whether a passed probe or a search covers this load, so that the estimates of IOPS and throughput do not decide. */
+/**
+ * Whether a passed probe or a search covers this load, so that the estimates of IOPS and throughput do not decide. As in `probe --plan`, a single probe
+ * counts only if the volume has the minimum.
+ */
 export function isCoveredByProbe(model: DiskModel, load: DiskLoad): boolean {
   const { basis, ruling } = diskState(model, load);
-  return ruling.verdict === 'pass' && (basis === 'measured' || wasProbedFor(model, load));
+  return ruling.verdict === 'pass' && (basis === 'measured' || (wasProbedFor(model, load) && hasMinimumSpeed(model, load)));
 }
 
 /** Whether the disk can be recommended: it meets the requirements, and did not fail. */

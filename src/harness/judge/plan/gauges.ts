@@ -1,7 +1,7 @@
 /** Decides whether fixed hardware carries a cluster: with the recommended margin, without it, or not at all. */
 import { type DiskModel, isUnlisted, modelQuantileMs } from '../../../common/disk-models/index.ts';
 import type { Headroom, Resources } from '../../results/run/index.ts';
-import { judgeModel } from '../disk-models.ts';
+import type { ModelRuling } from '../disk-models.ts';
 import { MAX_DATABASE_BYTES } from '../sizing.ts';
 import { diskSpeed, isProbablySlow, isTooSlow, judgeRevocations, shortfalls } from './fit.ts';
 import type { cpuUse } from './instance.ts';
@@ -51,7 +51,6 @@ export function cappedGauge({ findLack, fails }: Gauge, cap: Gauge): Gauge {
 
 /** `sizeBytes` is Infinity if the size is unknown. */
 export function diskGauge(model: DiskModel, sizeBytes: number): Gauge {
-  const ownLack = findOwnLack(model);
   const hasIopsLimit = Number.isFinite(diskSpeed(model).iops);
   const { limit } = model.volume ?? {};
   const fails = (use: Use): boolean => sizeBytes < use.disk().sizing.minVolumeBytes || isTooSlow(model, use.disk());
@@ -65,6 +64,7 @@ export function diskGauge(model: DiskModel, sizeBytes: number): Gauge {
       if (resource === 'sizeBytes') return { resource };
       if (basis === 'untested') return { isUnknown: true };
       if (basis === 'measured') return resource && { resource: ruling.limit.resource, isMeasured: true };
+      const ownLack = findOwnLack(model, ruling);
       // Above a search that ended early, the disk may carry more than its estimate.
       const isAboveSearch = limit?.isStrict === Boolean(load.isStrict);
       // More speed does not help a disk whose latency is in doubt.
@@ -77,10 +77,8 @@ export function diskGauge(model: DiskModel, sizeBytes: number): Gauge {
   };
 }
 
-/** What is wrong with a disk under any load. */
-function findOwnLack(model: DiskModel): Lack | undefined {
-  const { id: reason, verdict } = judgeModel(model);
-  if (verdict === 'fail') return {};
+/** What is in doubt about a disk that did not fail, whatever its speed. */
+function findOwnLack(model: DiskModel, { id: reason, verdict }: ModelRuling): Lack | undefined {
   // A plan never recommends these without a probe.
   if (model.confidence !== 'measured' && isUnlisted(model.name)) return { isUnknown: true };
   const isInDoubt =

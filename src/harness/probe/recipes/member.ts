@@ -57,7 +57,7 @@ export const member: Recipe = {
     const load = {
       ...computeRates(schedule),
       ...computePeakRates(schedule),
-      ...definedOf({ name, burstWritesPerS: plan?.burstWritesPerS }),
+      ...definedOf({ name, burstWritesPerS: plan?.burstWritesPerS, planned: plan && plannedRates(plan) }),
       ...((plan ?? profile ?? ratePerS) === undefined && { isDefault: true as const }),
       ...(plan && options.workload),
     };
@@ -192,6 +192,12 @@ function buildSchedule({
   if (recordSizes === undefined) return { name, cycleMs, chains, restMs };
   const resized = chains.map((chain) => ({ ...chain, bytes: chain.bytes.map(nextSize) }));
   return { name: `${name} with other record sizes`, cycleMs, chains: resized, restMs };
+}
+
+function plannedRates(plan: Omit<PlannedNeeds, 'minimum'>): NonNullable<Probe['load']>['planned'] {
+  const { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, revocationsPerS, burstRevocationsPerS } = plan;
+  const revocations = definedOf({ revocationsPerS, burstRevocationsPerS });
+  return { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, ...revocations };
 }
 
 function computeRates({ chains, cycleMs }: Schedule): NonNullable<Probe['load']> {

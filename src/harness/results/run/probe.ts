@@ -161,6 +161,17 @@ const StallsSchema = storedObject({
   longest: z.array(storedObject({ atS: quantity, durationMs: quantity })),
 });
 
+/** The steady and burst rates of a cluster. */
+const PlannedWritesSchema = storedObject({
+  writesPerS: quantity,
+  walBytesPerS: quantity,
+  burstWritesPerS: quantity,
+  burstWalBytesPerS: quantity,
+  /** The writes that revoke a lease. Absent if there are none. */
+  revocationsPerS: quantity.optional(),
+  burstRevocationsPerS: quantity.optional(),
+});
+
 /** The average scheduled write rate. */
 const ProbeLoadSchema = storedObject({
   /** The profile name; absent for a constant rate. */
@@ -175,6 +186,8 @@ const ProbeLoadSchema = storedObject({
   peakRevocationsPerS: quantity.optional(),
   /** The workload repeats at this interval. Releases up to 1.3.0 did not store it. */
   cycleS: z.number().positive().optional(),
+  /** The rates that the schedule was generated from. Absent for a replayed profile, and in releases up to 1.7.0. */
+  planned: PlannedWritesSchema.optional(),
   jobLoad: JobLoadSchema.optional(),
   /** The user did not select a workload. */
   isDefault: z.literal(true).optional(),
@@ -224,13 +237,7 @@ export type Resources = z.infer<typeof ResourcesSchema>;
 
 /** A plan's requirements for a volume at the end of the planning period. */
 const PlannedNeedsSchema = storedObject({
-  writesPerS: quantity,
-  walBytesPerS: quantity,
-  burstWritesPerS: quantity,
-  burstWalBytesPerS: quantity,
-  /** The writes that revoke a lease. Absent if there are none. */
-  revocationsPerS: quantity.optional(),
-  burstRevocationsPerS: quantity.optional(),
+  ...PlannedWritesSchema.shape,
   databaseBytes: quantity,
   minimum: ResourcesSchema,
 });

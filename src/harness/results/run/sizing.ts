@@ -35,6 +35,8 @@ export const SizingSchema = storedObject({
     retentionS: z.number(),
     /** Without compaction, the time until the current quota (or else `quotaBytes`) is full. Absent if no writes were seen. */
     fillsInS: z.number().optional(),
+    /** The user stated that auto-compaction is off. */
+    isOff: z.literal(true).optional(),
     /** The database size with the current retention, if there is one. */
     replacedBytes: bytes.optional(),
   }).optional(),

@@ -13,6 +13,7 @@ import {
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { type DiskLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
 import { combineSizings, minQuotaFor, sizeDatabase } from '../../judge/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { DEFAULT_PROFILE, type ProbeOptions } from '../../probe/index.ts';
 import { loadProfiles } from '../../profiles/load.ts';
 import type { Plan } from '../../results/plan.ts';
@@ -91,7 +92,7 @@ export function clusterWithJobs(profile: Profile, databaseBytes?: number): Clust
 /** A number of nodes or jobs gets the writes, bursts and compaction of its plan. Otherwise the probe covers every profile. */
 function selectWorkload(args: LoadDescription, profiles: readonly Profile[]): ProbedLoad {
   if ((args.nodes ?? args.pods) !== undefined && args.profile.length + args.set.length === 0) {
-    const growing = growingLoad(clusterFromSize(args));
+    const growing = probedCluster(clusterFromSize(args));
     const load = growing.loadAt(1);
     const database = { sizeBytes: load.databaseBytes, quotaBytes: minQuotaFor(load.sizing.peakBytes), isGiven: true };
     return {
@@ -112,11 +113,16 @@ function selectWorkload(args: LoadDescription, profiles: readonly Profile[]): Pr
   return { ...(jobs ?? (profile && { profile, otherProfiles })), database, cluster };
 }
 
+/** A probe does not know etcd's version, so its memory reservation assumes today's default snapshot count, and says so. */
+function probedCluster(cluster: Cluster): GrowingLoad {
+  return growingLoad({ ...cluster, settings: { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value, ...cluster.settings } });
+}
+
 function jobsWorkload(given: Profile | undefined, databaseBytes: number | undefined): ProbedLoad | undefined {
   const profile = given ?? loadProfiles([DEFAULT_PROFILE], { parameters: { jobs: DEFAULT_JOBS } })[0]!;
   const cluster = clusterWithJobs(profile, databaseBytes);
   if (cluster === undefined) return undefined;
-  const growing = growingLoad(cluster);
+  const growing = probedCluster(cluster);
   const workload = { name: profile.name, jobLoad: jobLoadOf(cluster), ...(!given && { isDefault: true as const }) };
   return { growing, plannedDatabase: growing.database(), plan: plannedWrites(growing.loadAt(1)), workload };
 }

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { growingLoad, typicalCluster } from '../../../../src/harness/capacity/index.ts';
 import { APISERVER_COMPACTION } from '../../../../src/harness/judge/plan/compaction.ts';
-import { diskNeed } from '../../../../src/harness/judge/plan/need.ts';
+import { diskNeed, isSufficient, speedNeed } from '../../../../src/harness/judge/plan/need.ts';
 import { predictLatency } from '../../../../src/harness/judge/plan/predicted-latency.ts';
 import { IDLE_CLUSTER, writeRatesWithBursts } from '../../../../src/harness/judge/plan/load.ts';
 import { sizeDatabase } from '../../../../src/harness/judge/sizing.ts';
@@ -38,6 +38,18 @@ it('requires more IOPS without a burst allowance, and also more in strict mode',
   expect(diskNeed(BUSY, 0).iops).toBeGreaterThan(1.3 * iops);
   expect(diskNeed({ ...BUSY, isStrict: true }, 1).iops).toBeGreaterThan(3 * iops);
 });
+
+it.each([IDLE_CLUSTER, BUSY, { ...BUSY, isStrict: true }, { ...BUSY, databaseBytes: 6e9 }])(
+  'needs exactly the least speed that is sufficient, whatever the time to copy the database (%#)',
+  (load) => {
+    for (const savedS of [0, 1]) {
+      const need = speedNeed(load, savedS);
+      expect(need).toEqual(speedNeed({ ...load, databaseBytes: 0 }, savedS));
+      for (const key of ['iops', 'mibPerS'] as const)
+        expect([0.01, 0].map((less) => isSufficient(key, need[key] - less, load, savedS, true))).toEqual([false, true]);
+    }
+  },
+);
 
 const between = (from: number, to: number) =>
   fc.integer({ min: 0, max: 1000 }).map((step) => from * (to / from) ** (step / 1000));
