@@ -96,15 +96,15 @@ function modelNote({ knee, warnings, traits, durationS = 0 }: Probe): string | u
 
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
-/** A pass counts if the probe ran a whole workload with its commits and microbenchmarks, and no later trial missed under that load. */
+/** Without an objection, a probe counts if it ran a whole workload with its commits and microbenchmarks, and no later trial missed under that load. */
 function findPassedLoad(probe: Probe): PassedLoad | undefined {
-  const { diskVerdict = probe.verdict, partial, traits, budgetMs, knee, plan, load, database, isStrict } = probe;
+  const { partial, traits, budgetMs, knee, plan, load, database, isStrict } = probe;
   // A probe without `traits` was too short, or was rate-limited to protect a running etcd.
   const isComplete = !partial && traits !== undefined && budgetMs === ETCD_BUDGET_MS;
-  const hasPassed = diskVerdict === 'pass' && (knee?.headroom.missedFactor ?? Infinity) > 1;
+  const hasMissed = (knee?.headroom.missedFactor ?? Infinity) <= 1;
   // A load without a name is the constant one of --rate.
   const writes = plan ?? (load?.name === undefined ? undefined : probedWrites(load));
-  if (!isComplete || !hasPassed || writes === undefined || database === undefined) return undefined;
+  if (!isComplete || hasMissed || writes === undefined || database === undefined) return undefined;
   return {
     ...definedOf({ size: probedSize(probe) }),
     writes: storedWrites(writes),

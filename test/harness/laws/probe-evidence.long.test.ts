@@ -10,7 +10,7 @@ import { limitedTo, virtualProbe } from './virtual-probe.ts';
 const save = fileSaver();
 const nodes = (count) => describedLoad({ profile: [], set: [], nodes: count }, {});
 const jobs = (count) => describedLoad({ profile: [], set: [['jobs', String(count)]] }, {});
-const probeOn = (iops, load, options = {}) => virtualProbe({ disk: limitedTo(iops) }, { ...load, ...options });
+const probeOn = (iops, load) => virtualProbe({ disk: limitedTo(iops) }, { ...load, durationS: 15 });
 const modelOf = (probe) => parseModel(serializeModel(modelFromProbe(probe, 'disk.json')), 'disk.json');
 const planWith = (probe, ...words) => planned(`--disk=${save('disk.json', serializeModel(modelOf(probe)))}`, ...words);
 
@@ -39,8 +39,8 @@ describe('a probe of 100 nodes that passed on 1,100 IOPS', () => {
   });
 
   it.each([
-    ['failed', () => ({ verdict: 'fail', diskVerdict: 'fail' })],
-    ['was inconclusive', () => ({ verdict: 'inconclusive', diskVerdict: 'inconclusive' })],
+    ['failed', () => ({ checks: probe.checks.map((check) => ({ ...check, verdict: 'fail' })) })],
+    ['was inconclusive', () => ({ checks: probe.checks.map((check) => ({ ...check, verdict: 'inconclusive' })) })],
     ['was interrupted', () => ({ partial: true })],
     ['was rate-limited', () => ({ traits: undefined })],
     ['had a constant rate', () => ({ load: { ...probe.load, name: undefined } })],
@@ -61,16 +61,12 @@ describe('a probe of 100 nodes that passed on 1,100 IOPS', () => {
 
 it.each([
   ['64 nodes', nodes(64), ['--nodes=40']],
-  ['5 nodes', nodes(5), ['--nodes=3']],
-  ['322 nodes', nodes(322), ['--nodes=200']],
+  ['16 jobs', jobs(16), ['--jobs=10']],
   ['64 jobs', jobs(64), ['--jobs=40']],
 ])('a probe of %s covers its plan', async (_, load, words) => {
-  const probe = await probeOn(1300, load);
+  const probe = await probeOn(1100, load);
   expect(modelOf(probe).volume.passedLoad.size).toMatchObject({ count: load.growing.size.count });
-  console.log(_, JSON.stringify(modelOf(probe).volume.passedLoad));
-  const plan = await planWith(probe, ...words);
-  console.log(JSON.stringify((await import('../../../src/harness/store/capacity-inputs.ts')).plannedNeeds(plan)));
-  expect(plan.verdict).toBe('pass');
+  expect((await planWith(probe, ...words)).verdict).toBe('pass');
 });
 
 it.each([

@@ -11,6 +11,8 @@ import { MAX_BURST_BUCKET_S, passesDiskChecks } from './need.ts';
 const RATE_TOLERANCE = 1.001;
 /** Users probe whole nodes or jobs, so a pass covers half of one more. Assumed: but never more than this multiple of its writes. */
 const MAX_ROUNDING = 1.05;
+/** A plan also grows the writes of the idle control plane, which `probe --jobs` does not. Source: that difference over the default horizon. */
+const IDLE_GROWTH = { writesPerS: 4, walBytesPerS: 3000, burstWritesPerS: 12, burstWalBytesPerS: 9000 };
 /** Assumed: the database only lengthens compactions, and a limit is no more precise than this. */
 const DATABASE_TOLERANCE = 1.2;
 /** Below 30 random writes/s, over 1% of fsyncs follow a rest of 100 ms. This has a plan's safety factor. */
@@ -78,10 +80,10 @@ function compareWithSearch({ volume: { limit, failedAt } = {} }: DiskModel, load
   return { basis: 'untested', ruling: { id: 'larger-database', verdict: 'inconclusive', measured: testedBytes } };
 }
 
-function isWithin(load: WriteLoad, probed: ProbedWrites, tolerance: number): boolean {
+function isWithin(load: WriteLoad, probed: ProbedWrites, tolerance: number, extra: Partial<ProbedWrites> = {}): boolean {
   const writes = writeRatesWithBursts(load);
   const rates = Object.keys(probed) as (keyof ProbedWrites)[];
-  return rates.every((rate) => (writes[rate] ?? 0) <= tolerance * probed[rate]);
+  return rates.every((rate) => (writes[rate] ?? 0) <= tolerance * probed[rate] + (extra[rate] ?? 0));
 }
 
 /** Whether the disk passed a probe under a load at least as demanding as this one. */
@@ -95,7 +97,7 @@ export function wasProbedFor({ volume: { passedLoad, probedFor } = {} }: DiskMod
   }
   const rounding = Math.min(MAX_ROUNDING, 1 + 0.5 / (passedLoad.size?.count ?? Infinity));
   return (
-    isWithin(load, passedLoad.writes, RATE_TOLERANCE * rounding) &&
+    isWithin(load, passedLoad.writes, RATE_TOLERANCE * rounding, passedLoad.size?.unit === 'jobs' ? IDLE_GROWTH : {}) &&
     databaseBytes <= DATABASE_TOLERANCE * passedLoad.databaseBytes &&
     (passedLoad.isStrict || !isStrict)
   );
