@@ -18,7 +18,13 @@ import { minSpeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
 import type { Writes } from '../judge/plan/predicted-latency.ts';
 import { checksOf, isMeasured, type Latency, type Probe, type ProbeKnee } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
-import { type FailedLoad, INSTANT_BYTES_PER_S, type MeasuredLimit, type PassedLoad, type ProbedWrites } from '../../common/disk-models/model.ts';
+import {
+  type FailedLoad,
+  INSTANT_BYTES_PER_S,
+  type MeasuredLimit,
+  type PassedLoad,
+  type ProbedWrites,
+} from '../../common/disk-models/model.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { carriedText, loadText } from '../wording/probe-knee.ts';
 import { toStoredCheck } from '../wording/disk-checks.ts';

@@ -76,7 +76,9 @@ it.each([
   const [check] = (await probeOn(400, load)).checks;
   const needOn = async (disk) => (await planned(size, '--months=0', `--disk=${disk}`)).disks[0].recommended.iops;
   expect(check.provision).toEqual({ iops: await needOn('gp3') });
-  expect(check.next).toContain(`worst case, without a burst allowance, it takes ${(await needOn('io1')).toLocaleString('en')} IOPS`);
+  expect(check.next).toContain(
+    `worst case, without a burst allowance, it takes ${(await needOn('io1')).toLocaleString('en')} IOPS`,
+  );
 });
 
 it('reserves the memory of a plan with the snapshot count that it assumes', async () => {

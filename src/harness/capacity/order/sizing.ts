@@ -46,7 +46,10 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
   if (compaction === undefined) return sizing;
   const current =
     compaction.mode === 'none'
-      ? { fillsInS: secondsUntilUsed(cluster, overhead, present?.quotaBytes ?? sizing.quotaBytes), isOff: cluster.compactionOrigin === 'given' || undefined }
+      ? {
+          fillsInS: secondsUntilUsed(cluster, overhead, present?.quotaBytes ?? sizing.quotaBytes),
+          isOff: cluster.compactionOrigin === 'given' || undefined,
+        }
       : { replacedBytes: databaseSize({ ...cluster, compaction }, overhead).value };
   return { ...sizing, autoCompaction: { retentionS: retentionOf(cluster), ...definedOf(current) } };
 }

@@ -54,7 +54,9 @@ export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: numbe
   if (!isDueNow && bytesAt(cluster, overhead, growth) < limitBytes) return isBlocked ? onlyStep('disarm') : unchanged;
 
   const dueGrowth =
-    isDueNow || fillsUp || isBlocked ? 1 : Math.min(growth, expectedGrowthUntil(cluster, overhead, limitBytes, scaleAll));
+    isDueNow || fillsUp || isBlocked
+      ? 1
+      : Math.min(growth, expectedGrowthUntil(cluster, overhead, limitBytes, scaleAll));
   const problem = { quotaBytes, limitBytes, growth, dueGrowth, isBlocked, maxBytes: maxDatabaseBytes(needed) };
   return { quotaBytes, limitBytes, ...chooseSteps(cluster, overhead, problem) };
 }
@@ -117,10 +119,9 @@ function chooseChanges(cluster: Cluster, overhead: Overhead, problem: Problem): 
   const raise = keepsQuota
     ? []
     : largerQuota(quotaBytes, sizing, undefined).map((step) => ({ ...step, isMinimum: !knownQuotaBytes }));
-  const enable: Remedy[] =
-    isUncompacted(cluster)
-      ? [{ id: 'auto-compact', savesBytes: 0, needed: retentionOf(cluster) }]
-      : [];
+  const enable: Remedy[] = isUncompacted(cluster)
+    ? [{ id: 'auto-compact', savesBytes: 0, needed: retentionOf(cluster) }]
+    : [];
   return { enable, shrink, raise, after, limitBytes: alertThresholdBytes(sizing) };
 }
 

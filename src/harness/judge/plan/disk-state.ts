@@ -80,7 +80,12 @@ function compareWithSearch({ volume: { limit, failedAt } = {} }: DiskModel, load
   return { basis: 'untested', ruling: { id: 'larger-database', verdict: 'inconclusive', measured: testedBytes } };
 }
 
-function isWithin(load: WriteLoad, probed: ProbedWrites, tolerance: number, extra: Partial<ProbedWrites> = {}): boolean {
+function isWithin(
+  load: WriteLoad,
+  probed: ProbedWrites,
+  tolerance: number,
+  extra: Partial<ProbedWrites> = {},
+): boolean {
   const writes = writeRatesWithBursts(load);
   const rates = Object.keys(probed) as (keyof ProbedWrites)[];
   return rates.every((rate) => (writes[rate] ?? 0) <= tolerance * probed[rate] + (extra[rate] ?? 0));

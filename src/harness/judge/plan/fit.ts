@@ -194,7 +194,9 @@ function probeDoubts({ objection }: DiskModel): Doubt[] {
  */
 export function isCoveredByProbe(model: DiskModel, load: DiskLoad): boolean {
   const { basis, ruling } = diskState(model, load);
-  return ruling.verdict === 'pass' && (basis === 'measured' || (wasProbedFor(model, load) && hasMinimumSpeed(model, load)));
+  return (
+    ruling.verdict === 'pass' && (basis === 'measured' || (wasProbedFor(model, load) && hasMinimumSpeed(model, load)))
+  );
 }
 
 /** Whether the disk can be recommended: it meets the requirements, and did not fail. */

@@ -115,7 +115,10 @@ function selectWorkload(args: LoadDescription, profiles: readonly Profile[]): Pr
 
 /** A probe does not know etcd's version, so its memory reservation assumes today's default snapshot count, and says so. */
 function probedCluster(cluster: Cluster): GrowingLoad {
-  return growingLoad({ ...cluster, settings: { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value, ...cluster.settings } });
+  return growingLoad({
+    ...cluster,
+    settings: { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value, ...cluster.settings },
+  });
 }
 
 function jobsWorkload(given: Profile | undefined, databaseBytes: number | undefined): ProbedLoad | undefined {
