@@ -105,7 +105,7 @@ export function gate(options: GateOptions): Promise<GateResult> {
 
 /** Estimates the database size, memory and disk that etcd needs for a Kubernetes cluster. */
 export function plan(options: PlanOptions): Promise<PlanResult> {
-  return callTask('plan', PLAN_OPTIONS, options, planTask).then(withHeadline);
+  return callTask('plan', PLAN_OPTIONS, options, planTask).then(({ plan, complete }) => withHeadline(complete(plan)));
 }
 
 /** Finds the cause of slow requests or leader elections in a running etcd. Read-only. */

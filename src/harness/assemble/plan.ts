@@ -1,31 +1,33 @@
-/** Builds the stored plan by adding messages to the computed rulings and remedies. */
-import { currentVolume, recommendedDisk } from '../judge/plan/chosen.ts';
+/** Builds a plan by adding messages to the computed rulings, remedies and actions. */
 import type { ComputedPlan, JudgedDiskOption } from '../judge/plan/computed.ts';
+import type { Remedy } from '../judge/plan/remedies.ts';
 import type { CommandTarget } from '../results/commands.ts';
-import type { DiskOption, Plan } from '../results/plan.ts';
+import type { AnsweredPlan, DiskOption, StoredPlan } from '../results/plan.ts';
 import { fitText } from '../wording/disk-models.ts';
+import { toStoredAction, toStoredAssumption } from '../wording/plan-answer.ts';
 import { toStoredRemedy } from '../wording/remedies.ts';
 
-export function planResult({ target, ...plan }: ComputedPlan, commandTarget?: CommandTarget): Plan {
-  const { carries } = plan;
-  const needs = target ?? plan;
-  const disk = currentVolume(needs) ?? recommendedDisk(needs) ?? needs.disks[0];
-  const because = carries.limit === 'disk' && { because: [fitText(disk!.ruling)] };
+export function planResult({ target, ...plan }: ComputedPlan, commandTarget?: CommandTarget): AnsweredPlan {
+  const { answer, outlook } = plan;
   return {
     ...plan,
+    answer: {
+      ...answer,
+      actions: answer.actions.map((action) => toStoredAction(action, commandTarget)),
+      assumptions: answer.assumptions.map(toStoredAssumption),
+    },
     disks: plan.disks.map(addDiskMessages),
-    carries: { ...carries, nodes: { ...carries.nodes, ...because }, pods: { ...carries.pods, ...because } },
-    remedies: plan.remedies
-      .map((remedy) => toStoredRemedy(remedy))
-      .map(({ command, ...remedy }) => ({
-        ...remedy,
-        text: command === undefined ? remedy.text : `${remedy.text} Use: ${command}`,
-      })),
-    outlook: { ...plan.outlook, steps: plan.outlook.steps.map((step) => toStoredRemedy(step, commandTarget)) },
+    outlook: { ...outlook, steps: outlook.steps.map((step) => toStoredRemedy(step, commandTarget)) },
     ...(target && { target: { ...target, disks: target.disks.map(addDiskMessages) } }),
   };
 }
 
 function addDiskMessages({ ruling, ...offer }: JudgedDiskOption): DiskOption {
   return { ...offer, reason: ruling.id, text: fitText(ruling) };
+}
+
+/** The entries of the replaced field `remedies` have their command in their text. */
+export function toReleasedRemedy(computed: Remedy): StoredPlan['remedies'][number] {
+  const { command, ...remedy } = toStoredRemedy(computed);
+  return { ...remedy, text: command === undefined ? remedy.text : `${remedy.text} Use: ${command}` };
 }

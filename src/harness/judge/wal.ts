@@ -23,6 +23,8 @@ export interface WalInput {
   readonly version?: string | undefined;
   /** The current `--snapshot-count`, if known. */
   readonly snapshotCount?: number | undefined;
+  /** Lowers the count even if the WAL is small, because etcd before 3.6 keeps that many entries in memory. */
+  readonly savesMemory?: boolean | undefined;
 }
 
 /** etcd 3.6 lowered the default snapshot count, and trims the log in memory without waiting for a snapshot. */
@@ -43,10 +45,12 @@ export function sizeWal(input: WalInput): Pick<Sizing, 'snapshotCount' | 'replac
   const { snapshotCount: current = defaultSnapshotCount(input.version), writesPerS } = input;
   const minCount = minSnapshotCount(writesPerS);
   const counts = [current, ...SNAPSHOT_COUNTS.filter((count) => count < current && count >= minCount)];
+  const maxCount = input.savesMemory ? DEFAULT_THRESHOLDS.snapshotCount.value : current;
   const snapshotCount =
-    counts.find((count) => loggedBytes(count, input) <= KEPT_SEGMENTS * SEGMENT_BYTES) ?? counts.at(-1)!;
+    counts.find((count) => count <= maxCount && loggedBytes(count, input) <= KEPT_SEGMENTS * SEGMENT_BYTES) ??
+    counts.at(-1)!;
   const [walBytes, currentWalBytes] = [peakWalBytes(snapshotCount, input), peakWalBytes(current, input)];
-  return walBytes < currentWalBytes
+  return walBytes < currentWalBytes || (input.savesMemory && snapshotCount < current)
     ? { snapshotCount, replacedSnapshotCount: { count: current, walBytes: currentWalBytes }, walBytes }
     : { snapshotCount: current, walBytes };
 }

@@ -68,11 +68,11 @@ export interface Figure {
 const GROUP_LABELS = ['Disk', 'Host', 'Workloads'] as const;
 
 export interface CheckGroup {
-  readonly label: (typeof GROUP_LABELS)[number];
+  readonly label: string;
   readonly rows: readonly CheckRow[];
 }
 
-export type RowsByGroup = Partial<Record<CheckGroup['label'], readonly CheckRow[]>>;
+export type RowsByGroup = Partial<Record<(typeof GROUP_LABELS)[number], readonly CheckRow[]>>;
 
 /** Orders the groups and their rows, and omits empty groups. */
 export function checkGroups(rows: RowsByGroup): CheckGroup[] {
@@ -110,6 +110,8 @@ export interface AnswerBlock {
   /** The subject of the report, also used as the HTML title. */
   readonly subject: string;
   readonly verdict?: Verdict | undefined;
+  /** Replaces the verdict's own sign and word. */
+  readonly badge?: { readonly mark: Mark; readonly word: string };
   /** The headline: one sentence. */
   readonly text: string;
   /** Sentences that qualify the headline, such as the test conditions. */
@@ -257,7 +259,7 @@ export const reportOnly = (...blocks: Blocks[]): Blocks => only(['markdown', 'ht
 export const terminalOnly = (...blocks: Blocks[]): Blocks => only(['text'], blocks);
 export const htmlOnly = (...blocks: Blocks[]): Blocks => only(['html'], blocks);
 
-function only(formats: readonly Format[], blocks: Blocks): Blocks {
+export function only(formats: readonly Format[], blocks: Blocks): Blocks {
   return flat(blocks).map((block) => ({ ...block, formats: formats.filter((format) => isIn(format, block)) }));
 }
 

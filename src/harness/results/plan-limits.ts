@@ -80,9 +80,9 @@ export const HostSchema = object({
   verdict,
   /** The memory to reserve for etcd at the horizon, and the database sizes that the reservation and the host cover. */
   ...fields(number, 'reserveBytes', 'reserveCoversBytes', 'hostCoversBytes'),
-  /** The reservation is too small with the current snapshot count. */
+  /** The reservation is too small with the current snapshot count, and so is a given host. */
   needsSnapshotCount: flag,
-  /** What a given host runs out of within the horizon, earliest first. `isForCopy`: only copying the database needs more. */
+  /** What a given host runs out of within the horizon, earliest first. Only release 1.7.0 set `isForCopy`. */
   shortfalls: listOf(
     object({ resource: z.enum(['memory', 'cpu', 'disk']), day: text, verdict, isForCopy: flag.optional() }),
   ),

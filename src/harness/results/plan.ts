@@ -7,36 +7,13 @@ import { SizingSchema } from './run/sizing.ts';
 import { StatedClusterSchema } from './run/cluster.ts';
 import { confidence } from './documents.ts';
 import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
-import { HostSchema, LimitSchema, ReachSchema, RequirementSchema } from './plan-limits.ts';
+import { type Answer, AnswerSchema } from './plan-answer.ts';
+import { HostSchema } from './plan-limits.ts';
+import { dates, KindSchema, REMEDY_IDS, SIZES } from './plan-parts.ts';
+import * as replaced from './plan-replaced.ts';
 import { PaceSchema } from '../workload/index.ts';
 import { EstimateSchema as estimate, MaintenanceSchema } from './run/maintenance.ts';
 
-export const REMEDY_IDS = [
-  'defragment',
-  'compact',
-  'compact-sooner',
-  'fewer-writes',
-  'move-events',
-  'prune-tekton',
-  'prune-argo',
-  'prune-jobs',
-  'fewer-replicasets',
-  'fewer-releases',
-  'fewer-objects',
-  'free-unexplained',
-  'shorter-event-ttl',
-  'fewer-images',
-  'smaller-objects',
-  'auto-compact',
-  'shorter-retention',
-  'find-objects',
-  'split-data',
-  'raise-quota',
-  'larger-tier',
-  'ask-provider',
-  'disarm',
-  'repair',
-] as const;
 export type RemedyId = (typeof REMEDY_IDS)[number];
 
 export const MANAGED_PROVIDERS = ['eks', 'gke', 'aks'] as const;
@@ -44,11 +21,6 @@ export type ManagedProvider = (typeof MANAGED_PROVIDERS)[number];
 
 export type Estimate = z.infer<typeof estimate>;
 
-/** One resource type's share of the database. */
-const KindSchema = object({
-  name: text,
-  ...fields(number, 'count', 'valueBytes', 'writesPerS', 'liveBytes', 'historyBytes'),
-});
 export type KindNeeds = z.infer<typeof KindSchema>;
 
 /** How long a member is unavailable during a defragmentation, a restore, or a snapshot transfer from the leader. */
@@ -71,8 +43,7 @@ const NeedsSchema = object({
 });
 export type Needs = Omit<z.infer<typeof NeedsSchema>, keyof typeof MAINTENANCE>;
 
-/** `growthFactor` is how much the cluster can grow before the disk is too slow; null if the disk has no known limit. */
-const DISK = { name: text, title: text, verdict, text, syncP99Ms: number, growthFactor: number.nullable() };
+const DISK = { name: text, title: text, verdict, text, syncP99Ms: number };
 const DiskOptionSchema = object({
   ...DISK,
   /** For today's database. Absent if the disk's throughput is unknown. */
@@ -84,8 +55,6 @@ const DiskOptionSchema = object({
   meetsOrder: flag,
   /** The probe could not confirm that fsync reaches stable storage. */
   isDurabilityInDoubt: z.literal(true).optional(),
-  /** Releases up to 1.5.0 did not store this. */
-  carries: ReachSchema.optional(),
   /** The code of the rule that `text` describes. Releases up to 1.2.0 stored neither this nor `recommended`. */
   reason: text.optional(),
   /** The IOPS and throughput recommended for this disk, which depend on its burst allowance. */
@@ -99,12 +68,14 @@ const DiskOptionSchema = object({
   ...fields(number.optional(), 'durabilityPercent', 'syncP50Ms', 'savedS'),
 });
 export type DiskOption = z.infer<typeof DiskOptionSchema>;
+export type StoredDiskOption = DiskOption & replaced.ReplacedDiskFields;
 
 const SizedClusterSchema = NeedsSchema.extend({
   ...fields(number, 'nodes', 'pods', 'diskSizeBytes', 'machineMemoryBytes'),
-  /** The minimum quota for the estimate. The recommended quota is in `order.sizing`. */
-  quotaBytes: estimate,
-  disks: listOf(object(DISK)),
+});
+const EarliestNeedsSchema = SizedClusterSchema.extend({
+  ...replaced.REPLACED_IN_NEEDS,
+  disks: listOf(object({ ...DISK, growthFactor: replaced.REPLACED_IN_DISK.growthFactor })),
 });
 
 /** The modeled WAL fsync p99 in a burst, and the slowest commit during a compaction. */
@@ -147,16 +118,12 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
         object({ resource: ResourcesSchema.keyof(), ...fields(number, 'has', 'needs'), isAssumed: flag.optional() }),
       ),
     }).optional(),
-    /** For a plan with one disk: the resource that runs out first as the cluster scales, and at which factor. */
-    volumeLimit: object({ resource: ResourcesSchema.keyof(), growthFactor: number }).optional(),
     /** The database fits the maximum quota only if the assumed object sizes are right. No disk passes in that case. */
     restsOnSizes: z.literal(true).optional(),
     /** The custom resource that is most of the database, if its size was assumed. */
     assumedSize: object({ kind: text, ...fields(number, 'valueBytes', 'share') }).optional(),
-    /** Covers etcd's peak memory, but not a full quota; reports show `host.reserveBytes`. `machineMemoryBytes` adds the system and rounds up. */
-    memoryLimitBytes: number.optional(),
-    /** The same two figures, and `addMemoryAtBytes`, for etcd 3.6 or later. Set only if the plan is for an older or unknown version. */
-    ...fields(number.optional(), 'newerMemoryLimitBytes', 'newerMemoryBytes', 'newerAddMemoryAtBytes'),
+    /** `machineMemoryBytes` for etcd 3.6 or later. Set only if the plan is for an older or unknown version. */
+    newerMemoryBytes: number.optional(),
     steps: listOf(object({ ...PREDICTED_LATENCY, pricePerMonth: number.nullable() }), 1).optional(),
     byIops: listOf(object(PREDICTED_LATENCY), 1).optional(),
     /** The disks that rank equally with `disk`. */
@@ -188,14 +155,6 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     volume: text.optional(),
     /** Releases up to 1.2.0 did not store the sizing. It is added when such a plan is read, so its type is not optional. */
     sizing: SizingSchema.optional() as unknown as typeof SizingSchema,
-    /** The database size that `memoryLimitBytes` covers, if below the quota. Releases up to 1.4.0 used the host's memory instead. */
-    addMemoryAtBytes: number.optional(),
-    /** The minimum quota for the estimate, and the recommended quota from `sizing`. Releases up to 1.1.0 recommended `quotaBytes`. */
-    quota: object({
-      id: z.enum(['objects', 'operators', 'volume', 'maximum']),
-      ...fields(number, 'neededBytes', 'recommendedBytes'),
-      heldBytes: number.optional(),
-    }).optional(),
     databaseBytes: estimate,
     ...MAINTENANCE,
     guide: object({ machine: text, ...fields(number, 'nodes', 'cpus', 'memoryGB', 'iops', 'megabytesPerS') }),
@@ -203,9 +162,15 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
 });
 export type ClusterNeeds = z.infer<typeof ClusterNeedsSchema>;
 
-/** A date is null if the cluster does not grow, or if it is more than 20 years away. `high` has no such limit if `value` is set. */
-const dates = object(fields(text.nullable(), 'value', 'low', 'high'));
-const SIZES = fields(number, 'lowBytes', 'bytes', 'highBytes');
+const StoredNeedsSchema = ClusterNeedsSchema.extend({
+  ...replaced.REPLACED_IN_NEEDS,
+  disks: listOf(DiskOptionSchema.extend(replaced.REPLACED_IN_DISK)),
+  order: ClusterNeedsSchema.shape.order.extend(replaced.REPLACED_IN_ORDER),
+});
+export interface StoredNeeds extends ClusterNeeds, replaced.ReplacedNeedsFields {
+  disks: readonly StoredDiskOption[];
+  order: ClusterNeeds['order'] & replaced.ReplacedOrderFields;
+}
 
 /** Sizes include keys and values. History is the data that a compaction would remove. */
 const USAGE = { name: text, ...fields(number, 'count', 'liveBytes', 'historyBytes') };
@@ -285,44 +250,27 @@ const CurrentStateSchema = object({
   }),
 });
 
+const IN_EVERY_PLAN = { source: text, ...fields(number, 'members', 'growthPerMonth'), command: text.optional() };
+
 /** The plan schema of early releases. */
 export const PlanWithoutOrderSchema = documentSchema('plan', {
-  source: text,
-  ...fields(number, 'members', 'growthPerMonth'),
-  ...SizedClusterSchema.shape,
-  /** When the database fills `quotaBytes`. */
-  quotaReached: dates,
-  /**
-   * The largest cluster of this shape that one etcd supports, and the limiting factor. Above `nodesInQuota`, the high estimate triggers
-   * the alert of `quotaBytes`.
-   */
-  carries: object({
-    nodes: estimate,
-    pods: estimate,
-    limit: z.enum(['database', 'load', 'disk', 'kubernetes']),
-    nodesInQuota: number.optional(),
-  }),
-  largest: KindSchema.extend({ share: number }),
-  /** Ways to free space, settings first, even if none is needed. `outlook.steps` has the ones to take. */
-  remedies: listOf(object({ text, savesBytes: number, id: z.enum(REMEDY_IDS).optional() })),
-  /** Database size by node count, at the planned number of pods per node. */
-  curve: listOf(object({ nodes: number, pods: number, ...SIZES }), 1),
-  target: SizedClusterSchema.optional(),
-  command: text.optional(),
+  ...IN_EVERY_PLAN,
+  ...EarliestNeedsSchema.shape,
+  ...replaced.REPLACED_IN_EVERY_PLAN,
+  target: EarliestNeedsSchema.optional(),
 });
 
-export const PlanSchema = PlanWithoutOrderSchema.extend({
+const CurrentPlanSchema = documentSchema('plan', {
+  answer: AnswerSchema.optional().describe('Whether the cluster fits, and what to do. Absent up to release 1.7.0.'),
+  ...IN_EVERY_PLAN,
   ...ClusterNeedsSchema.shape,
-  /** The worst verdict of the outlook, the disk, the host and the network. It does not affect the exit code. */
+  /** Follows from `answer.state`. It does not affect the exit code. */
   verdict: verdict.optional(),
   /** Releases up to 1.3.0 did not store the outlook. It is added when such a plan is read, so its type is not optional. */
   outlook: OutlookSchema.optional() as unknown as typeof OutlookSchema,
   /** The state that the plan starts from. Releases up to 1.4.0 did not store it. */
   current: CurrentStateSchema.optional(),
-  /** The limits of the hardware, earliest first. The quota's is without the outlook's steps. Releases up to 1.5.0 did not store them. */
-  limits: listOf(LimitSchema, 1).optional(),
-  /** Releases up to 1.6.0 stored neither of these. A managed plan has no host. */
-  requirements: listOf(RequirementSchema, 1).optional(),
+  /** Releases up to 1.6.0 did not store the host. A managed plan has none. */
   host: HostSchema.optional(),
   /** The latency that a known peer RTT adds to the requests that a follower receives. */
   network: object({
@@ -339,21 +287,13 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   managed: z.enum(MANAGED_PROVIDERS).optional(),
   /** The current quota of the existing etcd, or of the members that a run started. Null if unknown. */
   presentQuotaBytes: number.nullish(),
-  /** When the database triggers the alert of the current quota. */
-  presentQuotaLasts: dates.optional(),
   /** The assumed input with the largest effect on the database size. */
   mainAssumption: text.optional(),
   /** The date of the plan, and the date that it sizes for. */
   horizon: object({ from: text, until: text, months: number }),
   byMonth: listOf(object({ month: text, ...SIZES }), 1),
-  /** When the database triggers the alert of `quotaBytes`. */
-  alertReached: dates,
-  /** When the database triggers the alert of the quota in `order.sizing`, and when it fills that quota. */
-  forecast: object({ alert: dates, full: dates }).optional(),
   /** The database has already reached the alert of the current quota, or has a NOSPACE alarm. The plan then fails. */
   isQuotaFull: z.literal(true).optional(),
-  /** The last day on which the current volume meets the recommendation, and neither the quota nor another limit is reached. */
-  enoughUntil: text.nullish(),
   /** The limit that `probe --find-knee` measured on the only disk, and the day on which the cluster reaches it. Null without growth, or if unknown. */
   measuredLimit: object({
     text,
@@ -371,26 +311,6 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   /** Which objects the estimate does not include. */
   leftOut: z.enum(['operators', 'all-but-load']).optional(),
   contents: ContentsSchema.optional(),
-  /**
-   * How many concurrent CI jobs stay below the alert of each quota. `prunedJobs` assumes that finished runs are kept for `prunedS` instead
-   * of `keptS`. `leastJobs` uses the high end of the assumed sizes.
-   */
-  jobsFit: object({
-    burstFactor: number.optional(),
-    /** The concurrency and duration of the planned jobs. */
-    ...fields(number.optional(), 'atOnce', 'durationS'),
-    quotas: listOf(
-      object({ ...fields(number, 'quotaBytes', 'jobs'), ...fields(number.optional(), 'leastJobs', 'prunedJobs') }),
-      1,
-    ),
-    /** How many jobs can run today until the first limit of the recommendation is reached at the horizon. If the disk is `isUnverified` for any number, this is at most the given one. */
-    allowed: object({
-      jobs: number,
-      isUnverified: flag.optional(),
-      limit: z.enum(['quota', 'memory', 'cpu', 'volume']),
-    }).optional(),
-    pruning: object(fields(number, 'keptS', 'prunedS', 'savesBytes')).optional(),
-  }).optional(),
   settings: listOf(RecommendationSchema.pick({ setting: true, answer: true, recommended: true })),
   prices: object({ currency: text, ...fields(text.optional(), 'region', 'asOf'), sources: texts }),
   cluster: StatedClusterSchema.optional(),
@@ -404,4 +324,19 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   warnings: texts,
   target: ClusterNeedsSchema.optional(),
 });
-export type Plan = z.infer<typeof PlanSchema>;
+/** A plan without the replaced fields. The core and the plan's reports use only this. */
+export type Plan = z.infer<typeof CurrentPlanSchema>;
+
+/** A plan of this release. */
+export type AnsweredPlan = Plan & { readonly answer: Answer };
+
+/** A plan as the JSON has it. */
+export interface StoredPlan extends Omit<Plan, keyof ClusterNeeds>, StoredNeeds, replaced.ReplacedPlanFields {
+  target?: StoredNeeds | undefined;
+}
+
+export const PlanSchema: z.ZodType<StoredPlan> = CurrentPlanSchema.extend({
+  ...StoredNeedsSchema.shape,
+  ...replaced.REPLACED_IN_PLAN,
+  target: StoredNeedsSchema.optional(),
+});

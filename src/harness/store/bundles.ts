@@ -5,11 +5,11 @@ import { withSizing, worstProbe } from '../assemble/probe.ts';
 import { assessmentDecision } from '../assemble/run.ts';
 import { combineRunSizings } from '../judge/assessment.ts';
 import type { Result, ResultOf } from '../report/index.ts';
-import type { Plan } from '../results/plan.ts';
+import type { StoredPlan } from '../results/plan.ts';
 import { plannedNeeds } from './capacity-inputs.ts';
 import { worstVerdict, type Probe, type Run, type Verdict } from '../results/run/index.ts';
 
-export function bundleAssessment(runs: readonly Run[], plan?: Plan): ResultOf<'assessment'> {
+export function bundleAssessment(runs: readonly Run[], plan?: StoredPlan): ResultOf<'assessment'> {
   const decision = assessmentDecision(runs);
   const disk = runs[0]?.disk && withSizing(runs[0].disk, combineRunSizings(runs));
   return {

@@ -4,7 +4,7 @@ import { plannedSize } from '../judge/plan/chosen.ts';
 import { largerQuota } from '../judge/plan/remedies.ts';
 import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, minVolumeFor, withVolumeSizes } from '../judge/sizing.ts';
 import { defaultSnapshotCount } from '../judge/wal.ts';
-import type { ClusterNeeds, Outlook, Plan } from '../results/plan.ts';
+import type { StoredNeeds, Outlook, StoredPlan } from '../results/plan.ts';
 import { formatBytes, type Sizing } from '../results/run/index.ts';
 import type { ResultOf } from '../results/result.ts';
 import { toStoredRemedy } from '../wording/remedies.ts';
@@ -12,13 +12,13 @@ import { toStoredRemedy } from '../wording/remedies.ts';
 /** A plan from any release. Up to 1.3.0, plans had no `outlook`. */
 export type PlanInput = ResultOf<'plan'> | Omit<ResultOf<'plan'>, 'outlook'>;
 
-export function upgradePlan(stored: Plan): Plan {
+export function upgradePlan(stored: StoredPlan): StoredPlan {
   const plan = withSizings(stored);
   return Object.hasOwn(plan, 'outlook') ? plan : { ...plan, outlook: reconstructOutlook(plan) };
 }
 
 /** Releases up to 1.3.0 stored the facts of the outlook in separate fields, and listed remedies without an order. */
-function reconstructOutlook(plan: Plan): Outlook {
+function reconstructOutlook(plan: StoredPlan): Outlook {
   const { isQuotaFull, beyond, horizon, presentQuotaLasts, forecast, mainAssumption } = plan;
   const { sizing, restsOnSizes } = plannedSize(plan).order;
   const alertDay = isQuotaFull ? horizon.from : presentQuotaLasts?.value;
@@ -37,10 +37,10 @@ function reconstructOutlook(plan: Plan): Outlook {
   };
 }
 
-function withSizings(stored: Plan): Plan {
+function withSizings(stored: StoredPlan): StoredPlan {
   const plan = { ...stored, inputs: stored.inputs.map(withInputId) };
   if (Object.hasOwn(plan.order, 'sizing')) return plan;
-  const withSizing = <Needs extends ClusterNeeds>(needs: Needs): Needs => ({
+  const withSizing = <Needs extends StoredNeeds>(needs: Needs): Needs => ({
     ...needs,
     order: { ...needs.order, sizing: reconstructSizing(needs, plan) },
   });
@@ -57,12 +57,12 @@ function withSizings(stored: Plan): Plan {
 }
 
 /** Earlier releases stored an input's name without its id. */
-function withInputId(input: Plan['inputs'][number]): Plan['inputs'][number] {
+function withInputId(input: StoredPlan['inputs'][number]): StoredPlan['inputs'][number] {
   return input.name.startsWith('a round trip') ? { ...input, id: input.id ?? 'round-trip' } : input;
 }
 
 /** Releases up to 1.2.0 assumed Kubernetes, and a WAL of fixed size. */
-function reconstructSizing({ order, quotaBytes: minQuota, diskSizeBytes }: ClusterNeeds, plan: Plan): Sizing {
+function reconstructSizing({ order, quotaBytes: minQuota, diskSizeBytes }: StoredNeeds, plan: StoredPlan): Sizing {
   const { id, recommendedBytes: quotaBytes = minQuota.value } = order.quota ?? {};
   const sizing = withVolumeSizes({
     databaseBytes: order.databaseBytes.value,

@@ -2,6 +2,7 @@
 import { pollSignals } from '../../common/platform/interrupt.ts';
 import { markInterrupted } from '../assemble/probe.ts';
 import { runResult } from '../assemble/run.ts';
+import type { Plan } from '../results/plan.ts';
 import type { ResultOf } from '../results/result.ts';
 import type { Run } from '../results/run/index.ts';
 import { INTERRUPTED, stoppedEarlyText } from '../results/run/run.ts';
@@ -23,7 +24,7 @@ type Measured = ResultOf<
 >;
 
 /** Results that have no partial form. */
-type AllOrNothing = ResultOf<'plan' | 'backup' | 'advice'>;
+type AllOrNothing = Plan | ResultOf<'backup' | 'advice'>;
 
 /**
  * A command calls this between its task and its first output. A task marks what it cut short, but the signal can also arrive after its

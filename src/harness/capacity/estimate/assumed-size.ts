@@ -1,5 +1,5 @@
 /** Detects whether a plan depends on unmeasured object sizes. */
-import type { ClusterNeeds, Estimate, KindNeeds, Needs, Plan } from '../../results/plan.ts';
+import type { ClusterNeeds, KindNeeds, Needs, StoredPlan } from '../../results/plan.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { Cluster } from './cluster.ts';
 import type { Figure } from './estimate.ts';
@@ -9,7 +9,7 @@ import { hasAssumedSizes } from './job-objects.ts';
 const MAX_SIZE_ERROR = 10;
 
 /** The resource type that takes the most space, with its share of all objects and history. */
-export function largestKind({ kinds }: Pick<Needs, 'kinds'>): Plan['largest'] | undefined {
+export function largestKind({ kinds }: Pick<Needs, 'kinds'>): StoredPlan['largest'] | undefined {
   const bytesOf = ({ liveBytes, historyBytes }: KindNeeds): number => liveBytes + historyBytes;
   const [first] = kinds.toSorted((a, b) => bytesOf(b) - bytesOf(a));
   return first && { ...first, share: bytesOf(first) / Math.max(1, sum(kinds, bytesOf)) };
@@ -21,19 +21,25 @@ export function checkAssumedSizes(
   needs: Needs,
   limitBytes: number,
 ): Pick<ClusterNeeds['order'], 'assumedSize' | 'restsOnSizes'> {
+  const assumedSize = findAssumedSize(cluster, needs);
+  return {
+    ...(assumedSize && { assumedSize }),
+    ...(worstDatabaseBytes(cluster, needs) > limitBytes && { restsOnSizes: true }),
+  };
+}
+
+function findAssumedSize(cluster: Cluster, needs: Needs): ClusterNeeds['order']['assumedSize'] {
   const { name: kind, valueBytes, share } = largestKind(needs)!;
   // Only custom resources keep their API group in their name.
   const isDominant =
     cluster.measured === undefined && share > 0.5 && kind.includes('.') && isSizeAssumed(cluster, kind);
-  const worstBytes = worstCaseBytes(cluster, needs.databaseBytes, isDominant ? share : 0);
-  return {
-    ...(isDominant && { assumedSize: { kind, valueBytes, share } }),
-    ...(worstBytes > limitBytes && { restsOnSizes: true }),
-  };
+  return isDominant ? { kind, valueBytes, share } : undefined;
 }
 
-/** Zero if the sizes cannot change the verdict. */
-function worstCaseBytes(cluster: Cluster, { value, high }: Estimate, assumedShare: number): number {
+/** The database if the assumed sizes are far too low. Zero if the sizes cannot change the verdict. */
+export function worstDatabaseBytes(cluster: Cluster, needs: Needs): number {
+  const { value, high } = needs.databaseBytes;
+  const assumedShare = findAssumedSize(cluster, needs)?.share ?? 0;
   // The range of a pipeline's sizes already covers such an error.
   if (hasAssumedSizes(cluster)) return high;
   if (assumedShare > 0) return Math.max(high, value * (1 + (MAX_SIZE_ERROR - 1) * assumedShare));

@@ -85,6 +85,8 @@ export interface Cluster {
   readonly catchUpEntries?: number;
   /** The known settings of an existing etcd. */
   readonly settings?: Settings;
+  /** The user's host is too small with the current snapshot count. */
+  readonly lacksMemory?: boolean;
   /** The peak write rate as a multiple of the average. */
   readonly burstFactor?: number | undefined;
   readonly measured?: MeasuredFile | undefined;

@@ -2,18 +2,17 @@
 import { instanceSize, memoryToReserve, peakMemoryBytes, SYSTEM_BYTES } from '../../judge/plan/instance.ts';
 import { DATABASE_COPIES } from '../../judge/sizing.ts';
 import { isBefore36 } from '../../judge/wal.ts';
-import type { ClusterNeeds, Needs } from '../../results/plan.ts';
+import type { ClusterNeeds, Needs, StoredNeeds } from '../../results/plan.ts';
 import { scaleAll, type Cluster } from './cluster.ts';
 import { pointEstimate } from './estimate.ts';
 import { withoutSlack } from './file-parts.ts';
 import { estimateUsage, type Overhead } from './needs.ts';
 
-type MemoryLimits = Pick<ClusterNeeds['order'], 'memoryLimitBytes' | 'newerMemoryLimitBytes'>;
+type MemoryLimits = Pick<StoredNeeds['order'], 'memoryLimitBytes' | 'newerMemoryLimitBytes'>;
 
 interface Memory {
-  readonly sizes: Pick<ClusterNeeds, 'machineMemoryBytes'> &
-    Pick<ClusterNeeds['order'], 'newerMemoryBytes'> &
-    MemoryLimits;
+  readonly sizes: Pick<ClusterNeeds, 'machineMemoryBytes'> & Pick<ClusterNeeds['order'], 'newerMemoryBytes'>;
+  readonly limits: MemoryLimits;
   /** The database size at which etcd reaches this limit. */
   readonly maxDatabaseBytesWith: (limitBytes: number, version?: string) => number;
 }
@@ -61,11 +60,11 @@ export function planMemory(cluster: Cluster, overhead: Overhead, omitsCustomReso
   return {
     sizes: {
       machineMemoryBytes: hostBytes,
+      ...(isBefore36(cluster.version) && { newerMemoryBytes: newer.hostBytes }),
+    },
+    limits: {
       memoryLimitBytes: limitBytes,
-      ...(isBefore36(cluster.version) && {
-        newerMemoryLimitBytes: newer.limitBytes,
-        newerMemoryBytes: newer.hostBytes,
-      }),
+      ...(isBefore36(cluster.version) && { newerMemoryLimitBytes: newer.limitBytes }),
     },
     maxDatabaseBytesWith: (bytes, version = cluster.version) =>
       planned.databaseBytes +

@@ -1,5 +1,5 @@
 /** Turns a cluster's growth into dates. */
-import type { Estimate, Plan } from '../../results/plan.ts';
+import type { Estimate, StoredPlan } from '../../results/plan.ts';
 import { scaleAll, type Cluster } from '../estimate/cluster.ts';
 import { scaleEstimate } from '../estimate/estimate.ts';
 import { type Overhead, databaseSize } from '../estimate/needs.ts';
@@ -32,7 +32,7 @@ export class Forecast {
     return (this.cluster.fileBytes ?? 0) >= bytes ? scaleEstimate(growth, 0) : growth;
   }
 
-  reaches(bytes: number): Plan['quotaReached'] {
+  reaches(bytes: number): StoredPlan['quotaReached'] {
     const { value, low, high } = this.growthTo(bytes);
     const expected = this.distantDay(value, MAX_FORECAST_MONTHS);
     // An expected date comes with both ends of its range, however far away the best case is.
@@ -51,8 +51,14 @@ export class Forecast {
     return this.distantDay(factor, this.horizon.months) ?? this.horizonDay;
   }
 
+  /** Like `dueDay`, but tomorrow at the earliest, for something that is sufficient today. */
+  laterDay(factor: number): string {
+    const day = this.dueDay(factor);
+    return day === this.today ? this.dayAfter(86_400 / MONTH_S) : day;
+  }
+
   /** Like `reaches`, but an existing database that nothing compacts stays that way. */
-  reachesUnchanged(bytes: number): Plan['quotaReached'] {
+  reachesUnchanged(bytes: number): StoredPlan['quotaReached'] {
     const grown = this.reaches(bytes);
     const fillsInS = (this.cluster.measured && secondsUntilUsed(this.cluster, this.overhead, bytes)) ?? Infinity;
     if (fillsInS > MAX_FORECAST_MONTHS * MONTH_S) return grown;
@@ -67,7 +73,7 @@ export class Forecast {
     return this.distantDay(value, this.horizon.months);
   }
 
-  byMonth(cluster: Cluster): Plan['byMonth'] {
+  byMonth(cluster: Cluster): StoredPlan['byMonth'] {
     const { months, growthPerMonth } = this.horizon;
     return Array.from({ length: months + 1 }, (_, month) => {
       const { low, value, high } = databaseSize(scaleAll(cluster, (1 + growthPerMonth) ** month), this.overhead);

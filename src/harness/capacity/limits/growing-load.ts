@@ -6,7 +6,7 @@ import type { JobLoad, ProbeKnee } from '../../results/run/index.ts';
 import { assertPlannable } from '../estimate/bounds.ts';
 import { type Cluster, scaleJobs, scaleNodes } from '../estimate/cluster.ts';
 import { computeOverhead } from '../estimate/needs.ts';
-import { calibrateCluster } from '../plan.ts';
+import { calibrateCluster } from '../workload-plan.ts';
 import { expectedGrowthUntil } from './scaling.ts';
 import { computeDiskLoad, computeWriteLoad } from '../order/sized-workload.ts';
 import { modelDatabase } from '../estimate/maintenance.ts';

@@ -6,7 +6,8 @@ import type { ComputedNeeds, JudgedDiskOption } from '../../judge/plan/computed.
 import { diskGauge, type Gauge } from '../../judge/plan/gauges.ts';
 import type { Limit, NextStep, Reach } from '../../results/plan-limits.ts';
 import type { SizedDisk } from '../order/disks.ts';
-import type { Axes } from './reach.ts';
+import { maxBy } from '../order/covering.ts';
+import { type Axes, findGrowth } from './reach.ts';
 
 export interface Hardware {
   readonly needs: ComputedNeeds;
@@ -38,16 +39,23 @@ export function volumeGauge(volume: SizedDisk, isCurrent: boolean): Gauge {
 }
 
 /** If no disk qualifies, this is the one that carries the most. Undefined for a managed cluster. */
-export function limitedDisk({
-  needs,
-  volumes,
-}: Hardware): { offer: JudgedDiskOption; volume: SizedDisk; gauge: Gauge } | undefined {
-  const reach = ({ carries }: JudgedDiskOption): number => carries?.growthFactor ?? 0;
+export function limitedDisk(
+  hardware: Hardware,
+): { offer: JudgedDiskOption; volume: SizedDisk; gauge: Gauge } | undefined {
+  const { needs, volumes } = hardware;
   const offer =
-    currentVolume(needs) ?? recommendedDisk(needs) ?? needs.disks.toSorted((a, b) => reach(b) - reach(a))[0];
+    currentVolume(needs) ??
+    recommendedDisk(needs) ??
+    (needs.disks.length > 1 ? maxBy(needs.disks, (each) => carriedGrowth(hardware, each) ?? 0) : needs.disks[0]);
   if (offer === undefined) return undefined;
   const volume = volumes[needs.disks.indexOf(offer)]!;
   return { offer, volume, gauge: volumeGauge(volume, needs.order.present !== undefined) };
+}
+
+/** How far the cluster can grow until the disk loses its margin. Null if there is no limit. */
+export function carriedGrowth({ needs, volumes, axes }: Hardware, offer: JudgedDiskOption): number | null {
+  const i = needs.disks.indexOf(offer);
+  return findGrowth(axes, volumeGauge(volumes[i]!, needs.order.present !== undefined && i === 0).findLack).size;
 }
 
 export function hostResources({ order, machineMemoryBytes }: ComputedNeeds): Record<'cpus' | 'memoryBytes', number> {

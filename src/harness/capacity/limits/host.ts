@@ -9,19 +9,22 @@ import {
   hostNeed,
   instanceDiskGauge,
   lacksEvidence,
-  memoryForEtcd,
   memoryGauge,
+  memoryNeed,
   type Sharing,
 } from '../../judge/plan/host.ts';
 import { instanceSize, memoryToReserve } from '../../judge/plan/instance.ts';
-import { publishedSizings } from '../../judge/plan/published-sizings.ts';
+import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
+import { findMemoryLimit } from './memory-limit.ts';
+import { publishedSizing } from '../../judge/plan/published-sizings.ts';
 import type { Host, HostSize } from '../../results/plan-limits.ts';
 import { worstVerdict } from '../../results/run/index.ts';
-import { coveringNeed, maxBy, maxOfEach } from '../order/covering.ts';
+import { MAX_DATABASE_BYTES } from '../../judge/sizing.ts';
+import { maxBy, maxOfEach } from '../order/covering.ts';
 import type { Forecast } from './forecast.ts';
 import { type Hardware, hostResources, limitedDisk } from './hardware.ts';
 import { memoryUsage } from '../estimate/memory.ts';
-import { type Axes, findGrowth } from './reach.ts';
+import { type Axes, findGrowth, type WorkloadUse } from './reach.ts';
 import type { SizedWorkload } from '../order/sized-workload.ts';
 
 export interface HostOptions extends Pick<Sharing, 'distribution'> {
@@ -53,7 +56,7 @@ export function resolveHost(
   { given, isDedicated, distribution, apiserverBytes }: HostOptions = {},
 ): PlannedHost {
   const { needs } = hardware;
-  const { name, savedS } = limitedDisk(hardware)?.volume ?? {};
+  const { name } = limitedDisk(hardware)?.volume ?? {};
   const { cpus, memoryBytes, type } = given ?? { ...hostResources(needs), type: needs.order.machine?.instance?.type };
   const apiserver = apiserverBytes
     ? { bytes: apiserverBytes, nodes: today.nodes, liveBytes: today.liveBytes.value }
@@ -64,7 +67,7 @@ export function resolveHost(
   const gauges = {
     memory: memoryGauge(memoryBytes, sharing),
     cpu: cpuGauge(cpus, sharing),
-    disk: instanceDiskGauge(speed, savedS),
+    disk: instanceDiskGauge(speed),
   };
   return {
     cpus,
@@ -79,27 +82,22 @@ export function resolveHost(
 }
 
 /** The day on which the cluster first has a lack. Null if it has none through the horizon. */
-export function runsOutOn(findLack: (use: Use) => unknown, axes: Axes, forecast: Forecast): string | null {
+export function runsOutOn(findLack: (use: WorkloadUse) => unknown, axes: Axes, forecast: Forecast): string | null {
   if (axes.growth(1).some(findLack)) return forecast.today;
-  return axes.growth(axes.horizon).some(findLack) ? forecast.dueDay(findGrowth(axes, findLack).size ?? Infinity) : null;
+  if (!axes.growth(axes.horizon).some(findLack)) return null;
+  return forecast.laterDay(findGrowth(axes, findLack).size ?? Infinity);
 }
 
 /** The smallest host for the cluster at `factor` times its size. It is no smaller than the current one, and of its family if possible. */
 export function largerHost(hardware: Hardware, host: PlannedHost, factor: number): NonNullable<Host['next']> {
   const uses = hardware.axes.growth(factor);
   const need = maxOfEach(uses.map((use) => hostNeed(use, host.sharing)));
-  const raise = (key: keyof HostSize, { findLack }: Gauge): number =>
-    uses.some(findLack) ? instanceSize(need[key]) : host[key];
+  const raise = (key: keyof HostSize, gauge: Gauge): number =>
+    uses.some(isShortOf(gauge)) ? instanceSize(need[key]) : host[key];
   const size = { cpus: raise('cpus', host.gauges.cpu), memoryBytes: raise('memoryBytes', host.gauges.memory) };
   if (host.type === undefined) return size;
-  const { name, savedS } = limitedDisk(hardware)!.volume;
-  const wanted = {
-    ...coveringNeed(
-      uses.map((use) => use.disk()),
-      savedS,
-    ),
-    ...size,
-  };
+  const { name } = limitedDisk(hardware)!.volume;
+  const wanted = { ...maxOfEach(uses.map((use) => speedNeed(use.disk(), MAX_BURST_BUCKET_S))), ...size };
   const family = INSTANCE_FAMILIES.map((each) => instanceTypesOf(each, name)).find((types) =>
     types.some(({ type }) => type === host.type),
   )!;
@@ -121,11 +119,9 @@ export function assessHost(
   const uses = axes.growth(axes.horizon);
   const shortfalls = (isGiven ? (['memory', 'cpu', 'disk'] as const) : [])
     .flatMap((resource): Host['shortfalls'] => {
-      const { findLack, fails } = host.gauges[resource];
-      const day = runsOutOn(findLack, axes, forecast);
-      if (day === null) return [];
-      const isForCopy = resource === 'disk' && !uses.map(withoutDatabaseCopy).some(findLack);
-      return [{ resource, day, verdict: uses.some(fails!) ? 'fail' : 'inconclusive', ...(isForCopy && { isForCopy }) }];
+      const gauge = host.gauges[resource];
+      const day = runsOutOn(isShortOf(gauge), axes, forecast);
+      return day === null ? [] : [{ resource, day, verdict: uses.some(gauge.fails!) ? 'fail' : 'inconclusive' }];
     })
     .sort((a, b) => a.day.localeCompare(b.day));
   const reserveWith = (version: 'tuned' | 'cluster'): number =>
@@ -143,6 +139,9 @@ export function assessHost(
     shortfalls.length > 0 &&
     !shortfalls.some(({ resource }) => axes.defragmented(axes.horizon).some(host.gauges[resource].findLack));
   const reserveBytes = reserveWith('tuned');
+  const unsetBytes = reserveWith('cluster') - reserveBytes;
+  const isTooSmallUnset = (use: Use): boolean => memoryNeed(use, sharing, memoryBytes) + unsetBytes > memoryBytes;
+  const hostCoversBytes = findMemoryLimit(workloads, axes, host.gauges.memory);
   return {
     cpus,
     memoryBytes,
@@ -151,8 +150,10 @@ export function assessHost(
     verdict: worstVerdict([isUnverified ? 'inconclusive' : 'pass', ...shortfalls.map(({ verdict }) => verdict)]),
     reserveBytes,
     reserveCoversBytes: covered(reserveBytes),
-    hostCoversBytes: covered(memoryForEtcd(memoryBytes, uses[0]!, sharing)),
-    needsSnapshotCount: reserveWith('cluster') > reserveBytes,
+    hostCoversBytes: Number.isFinite(hostCoversBytes)
+      ? hostCoversBytes
+      : Math.max(hardware.needs.order.sizing.quotaBytes, MAX_DATABASE_BYTES),
+    needsSnapshotCount: unsetBytes > 0 && (!isGiven || uses.some(isTooSmallUnset)),
     shortfalls,
     ...(isUnverified ? { isUnverified } : fitsDefragmented && { fitsDefragmented }),
     ...definedOf({
@@ -163,16 +164,20 @@ export function assessHost(
   };
 }
 
-function withoutDatabaseCopy(use: Use): Use {
-  return { ...use, disk: () => ({ ...use.disk(), databaseBytes: 0 }) };
+/** Missing evidence is no shortfall. */
+function isShortOf({ findLack }: Gauge): (use: Use) => boolean {
+  return (use) => {
+    const lack = findLack(use);
+    return lack !== undefined && !lack.isUnknown;
+  };
 }
 
 function sizeControlPlane(uses: readonly Use[], sharing: Sharing): Host['controlPlane'] {
   const { nodes } = maxBy(uses, (use) => use.nodes);
   return {
     ...maxOfEach(uses.map((use) => hostNeed(use, sharing))),
-    nodes: Math.ceil(nodes),
+    nodes,
     apiserverBytes: sharing.apiserver?.bytes,
-    published: publishedSizings(nodes, sharing.distribution),
+    published: [publishedSizing(nodes, sharing.distribution)],
   };
 }

@@ -4,7 +4,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
 import { cappedHighEstimate } from '../../judge/sizing.ts';
 import { scaleAll, resizeCluster, type Cluster } from '../estimate/cluster.ts';
-import type { Estimate, Plan } from '../../results/plan.ts';
+import type { Estimate, StoredPlan } from '../../results/plan.ts';
 import { databaseSize, type Overhead } from '../estimate/needs.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { findEdge } from './reach.ts';
@@ -20,7 +20,7 @@ export function jobsFit(
   overhead: Overhead,
   growth: number,
   plannedQuotas: readonly number[],
-): Plan['jobsFit'] {
+): StoredPlan['jobsFit'] {
   if (cluster.jobs === undefined || !cluster.kinds.some(({ growsWith }) => growsWith === 'jobs')) return undefined;
   const { atOnce, durationS, keptS = 0, parts } = cluster.jobs;
   const kept = withoutSlack(cluster);

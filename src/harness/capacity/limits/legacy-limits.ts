@@ -1,22 +1,19 @@
 /** Fills the fields that `limits` has replaced, from the same gauges. Programs still read them from a plan's JSON. */
 import type { Gauge, Lack } from '../../judge/plan/gauges.ts';
-import { diskState } from '../../judge/plan/disk-state.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import type { ComputedNeeds } from '../../judge/plan/computed.ts';
 import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
 import { MAX_DATABASE_BYTES } from '../../judge/sizing.ts';
 import { keepsUp } from '../../judge/plan/fit.ts';
-import type { Estimate, Plan } from '../../results/plan.ts';
+import type { Estimate, StoredNeeds, StoredPlan } from '../../results/plan.ts';
 import type { Candidate } from '../order/disks.ts';
-import type { Forecast } from './forecast.ts';
 import type { Resource } from './hardware.ts';
-import { type Axes, findEdge, findGrowth } from './reach.ts';
+import { type Axes, findEdge } from './reach.ts';
 import type { Cluster } from '../estimate/cluster.ts';
 import { scaleEstimate } from '../estimate/estimate.ts';
 import type { Overhead } from '../estimate/needs.ts';
 import { growthUntil } from './scaling.ts';
 
-type AllowedJobs = NonNullable<NonNullable<Plan['jobsFit']>['allowed']>;
+type AllowedJobs = NonNullable<NonNullable<StoredPlan['jobsFit']>['allowed']>;
 
 export function legacyAllowedJobs(
   resources: readonly Resource[],
@@ -46,35 +43,12 @@ export function legacyAllowedJobs(
 }
 
 /** Counts nodes, even in a plan for jobs. */
-export function legacyVolumeLimit({ findLack }: Gauge, axes: Axes, nodes: number): Plan['order']['volumeLimit'] {
+export function legacyVolumeLimit({ findLack }: Gauge, axes: Axes, nodes: number): StoredPlan['order']['volumeLimit'] {
   const { size, reason } = findEdge(axes.nodes, (use) => {
     const lack = findLack(use);
     return lack?.isUnknown ? lack.resource : lack && (lack.resource ?? 'iops');
   });
   return size === null ? undefined : { resource: reason!, growthFactor: size / (nodes || 1) };
-}
-
-/** Returns undefined unless the plan is for one disk, which has a measured limit. */
-export function legacyMeasuredLimit(
-  {
-    disks: [disk, other],
-    isStrict = false,
-  }: { readonly disks: readonly Candidate[]; readonly isStrict?: boolean | undefined },
-  axes: Axes,
-  forecast: Forecast,
-): Plan['measuredLimit'] {
-  const limit = other ? undefined : disk?.volume?.limit;
-  if (limit?.isStrict !== isStrict) return undefined;
-  // This field describes the search alone. The disk's verdict has the probe's objection.
-  const { objection: _objection, ...searched } = disk!;
-  const { size } = findGrowth(axes, (use) => {
-    const { basis, ruling } = diskState(disk!.objection?.kind === 'load' ? disk! : searched, use.disk());
-    return basis !== 'measured' || ruling.verdict !== 'pass';
-  });
-  const { text, isLowerBound, resource, conditions } = limit;
-  const isUnknown = size === 0 || (isLowerBound && (size ?? 1) < 1);
-  const day = isUnknown ? null : forecast.distantDay(size ?? Infinity);
-  return { text, isLowerBound, resource, conditions, growthFactor: size === 0 ? null : size, day };
 }
 
 /** The factor by which the nodes can grow before the disk is too slow. */
@@ -88,15 +62,15 @@ export function legacyDiskGrowth(disk: Candidate, axes: Axes, nodes: number): nu
 /** Assumed: the uncertainty factor of a volume's scaling limit. */
 const VOLUME_SPREAD = 1.5;
 
-type Limit = { readonly growth: Estimate; readonly limit: Plan['carries']['limit'] };
+type Limit = { readonly growth: Estimate; readonly limit: StoredPlan['carries']['limit'] };
 
 /** The largest supported cluster size and its limiting factor, assuming the maximum quota. */
 export function legacyClusterSize(
   cluster: Cluster,
   overhead: Overhead,
-  { order, quotaBytes }: ComputedNeeds,
-  volumeLimit: ComputedNeeds['order']['volumeLimit'],
-): Plan['carries'] {
+  { order, quotaBytes }: StoredNeeds,
+  volumeLimit: StoredNeeds['order']['volumeLimit'],
+): StoredPlan['carries'] {
   const { nodes, pods } = cluster;
   const database = growthUntil(cluster, overhead, MAX_DATABASE_BYTES);
   const limits: Limit[] = [{ growth: database, limit: 'database' }];

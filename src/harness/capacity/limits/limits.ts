@@ -5,7 +5,7 @@ import { alertThresholdBytes } from '../../judge/sizing.ts';
 import { isUnknownToday, type Limit, MAX_MONTHS_PAST_HORIZON, type Reach } from '../../results/plan-limits.ts';
 import type { Headroom } from '../../results/run/index.ts';
 import type { Forecast } from './forecast.ts';
-import { type Hardware, limitedDisk, type Resource } from './hardware.ts';
+import { carriedGrowth, type Hardware, limitedDisk, type Resource } from './hardware.ts';
 import type { PlannedHost } from './host.ts';
 import { nextDiskStep, nextGivenHostStep, nextHostStep, nextQuotaStep } from './next-step.ts';
 import { type Axes, findReach, findSize } from './reach.ts';
@@ -31,7 +31,7 @@ export function listResources(hardware: Hardware, input: LimitInput): Resource[]
     (reach, share) =>
       isGiven ? nextGivenHostStep(hardware, host, reach) : nextHostStep(hardware, key, share);
   const isCapped = ({ growthFactor }: Reach): boolean =>
-    host.speed.iops !== undefined && (growthFactor ?? Infinity) < (disk.offer.carries!.growthFactor ?? Infinity);
+    host.speed.iops !== undefined && (growthFactor ?? Infinity) < (carriedGrowth(hardware, disk.offer) ?? Infinity);
   const isCurrent = needs.order.present !== undefined || needs.order.disk === null;
   const resources: Resource[] = [
     quota,

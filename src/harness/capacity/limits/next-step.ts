@@ -12,7 +12,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { NextStep, Reach } from '../../results/plan-limits.ts';
 import { coveringNeed, coveringUpgrade, maxOfEach } from '../order/covering.ts';
 import { monthlyPrice, type SizedDisk } from '../order/disks.ts';
-import { type Hardware, hostResources, limitedDisk } from './hardware.ts';
+import { carriedGrowth, type Hardware, hostResources, limitedDisk } from './hardware.ts';
 import { largerHost, type PlannedHost } from './host.ts';
 
 /** Assumed: an upgrade should carry this many times the load, which lasts about 20 months at the default growth. */
@@ -26,7 +26,7 @@ export function nextDiskStep(hardware: Hardware, reach: Reach): NextStep {
   const { volume } = limitedDisk(hardware)!;
   const planned = needs.order.present && needs.disks[1];
   // The plan's own upgrade is sized for the horizon.
-  if (planned && planned.carries!.growthFactor! > reach.growthFactor!) return upgradeStep(hardware, volumes[1]!, {});
+  if (planned && carriedGrowth(hardware, planned)! > reach.growthFactor!) return upgradeStep(hardware, volumes[1]!, {});
   const loads = [
     ...axes.growth(UPGRADE_FACTOR * Math.max(1, reach.growthFactor ?? 1)),
     ...(reach.jobs ? axes.jobs(UPGRADE_FACTOR * reach.jobs) : []),

@@ -1,5 +1,6 @@
 /** Searches for the largest cluster that passes a test. The search is over absolute sizes, so the size that was asked about plays no part. */
 import { definedOf } from '../../../common/base/defined.ts';
+import { wholeCount } from '../../judge/plan/limits.ts';
 import { maxGrowthFactor } from '../../judge/plan/fit.ts';
 import type { Gauge, Lack, Use } from '../../judge/plan/gauges.ts';
 import { cpuUse } from '../../judge/plan/instance.ts';
@@ -10,11 +11,13 @@ import { firstTrue } from '../../results/stats/index.ts';
 import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from '../estimate/cluster.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { memoryUsage } from '../estimate/memory.ts';
-import { expectedDatabaseBytes } from '../estimate/needs.ts';
+import { expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
 import { computeDiskLoad, computeWriteLoad, type SizedWorkload } from '../order/sized-workload.ts';
 
 export interface WorkloadUse extends Use {
   readonly workload: string | undefined;
+  readonly cluster: Cluster;
+  readonly overhead: Overhead;
   /** The part of `disk` that is fast to compute. */
   readonly writes: () => WriteLoad;
 }
@@ -93,7 +96,10 @@ function describeUse(
   });
   return {
     workload: cluster.workload,
-    nodes: isWorkloadOnly(cluster) ? 0 : cluster.nodes,
+    cluster,
+    overhead,
+    nodes: isWorkloadOnly(cluster) ? 0 : wholeCount(cluster.nodes),
+    pods: cluster.pods,
     databaseBytes: () => expectedDatabaseBytes(cluster, overhead),
     writes,
     disk,
@@ -136,7 +142,7 @@ export function findEdge<Reason, Subject extends Pick<Cluster, 'workload'>>(
 /** The growth factor from which a row's count, share and date follow. It is exact for today and for the horizon. */
 export function findGrowth<Reason>(
   { growth, count, horizon }: Axes,
-  findReason: (use: Use) => Reason | false | undefined,
+  findReason: (use: WorkloadUse) => Reason | false | undefined,
 ): Edge<Reason> {
   const edge = findEdge((size: number) => growth(size / count), findReason);
   if (!edge.size) return edge;

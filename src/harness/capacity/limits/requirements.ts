@@ -70,7 +70,7 @@ function diskRequirements(hardware: Hardware, { speed }: PlannedHost, forecast: 
   const isUnknown = offer.iops === null && !isProbed;
   const speeds = (['iops', 'mibPerS'] as const).map((key): Requirement => {
     const [own, cap = Infinity] = [offer.withCredits?.[key] ?? offer[key], speed[key]];
-    const { findLack } = instanceDiskGauge({ [key]: cap }, volume.savedS);
+    const { findLack } = instanceDiskGauge({ [key]: cap });
     return {
       resource: key,
       ...(cap < (own ?? Infinity)

@@ -4,7 +4,7 @@
  */
 import { MAX_DATABASE_BYTES } from '../../judge/sizing.ts';
 import { scaleNodes, type Cluster } from '../estimate/cluster.ts';
-import type { Estimate, Plan } from '../../results/plan.ts';
+import type { Estimate, StoredPlan } from '../../results/plan.ts';
 import { databaseSize, expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 
@@ -41,7 +41,7 @@ function solveFactor(todayBytes: number, targetBytes: number, bytesAt: (factor: 
 }
 
 /** Database size from zero nodes to beyond the maximum database size, and at least up to `minFactor`. */
-export function computeSizeCurve(cluster: Cluster, overhead: Overhead, minFactor: number): Plan['curve'] {
+export function computeSizeCurve(cluster: Cluster, overhead: Overhead, minFactor: number): StoredPlan['curve'] {
   const maxFactor = Math.max(1.25 * expectedGrowthUntil(cluster, overhead, MAX_DATABASE_BYTES), 1.1, 1.1 * minFactor);
   return Array.from({ length: CURVE_POINTS + 1 }, (_, i) => {
     const factor = (maxFactor * i) / CURVE_POINTS;

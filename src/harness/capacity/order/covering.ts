@@ -65,7 +65,7 @@ export function coveringUpgrade(volume: SizedDisk, loads: readonly DiskLoad[]): 
 }
 
 /** Judges a disk by the workload that it handles worst. */
-export function coveringOffer(disk: SizedDisk, demands: readonly Demand[]): Omit<JudgedDiskOption, 'growthFactor'> {
+export function coveringOffer(disk: SizedDisk, demands: readonly Demand[]): JudgedDiskOption {
   const offers = demands.map((demand) => evaluateDisk(disk, demand));
   const byNeed = offers.toSorted(
     (a, b) => Number(a.meetsOrder) - Number(b.meetsOrder) || b.recommended!.iops - a.recommended!.iops,

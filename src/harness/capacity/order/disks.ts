@@ -121,7 +121,7 @@ function finiteOrNull(value: number): number | null {
   return Number.isFinite(value) ? value : null;
 }
 
-export function evaluateDisk(disk: SizedDisk, demand: Demand): Omit<JudgedDiskOption, 'growthFactor'> {
+export function evaluateDisk(disk: SizedDisk, demand: Demand): JudgedDiskOption {
   const { name, confidence, sources, sized, savedS } = disk;
   const { type } = productOfDisk(disk);
   const usable = speedUnderLoad(disk, demand.load);

@@ -2,7 +2,7 @@
 import { GIB } from '../../../common/base/byte-units.ts';
 import { DATABASE_COPIES, minQuotaFor, alertThresholdBytes } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import type { ClusterNeeds, Estimate, Plan } from '../../results/plan.ts';
+import type { StoredNeeds, Estimate, StoredPlan } from '../../results/plan.ts';
 import { formatPercent, type Sizing } from '../../results/run/index.ts';
 import type { Cluster } from '../estimate/cluster.ts';
 import type { Forecast } from '../limits/forecast.ts';
@@ -25,7 +25,7 @@ export function legacyOrderQuota(
   { peakBytes, quotaBytes, quotaReason, walBytes }: Sizing,
   { present }: Cluster,
   volumeBytes: number | undefined,
-): ClusterNeeds['order']['quota'] {
+): StoredNeeds['order']['quota'] {
   return {
     id: IDS[quotaReason],
     neededBytes: Math.min(minQuotaFor(peakBytes, present), minQuotaFor(peakBytes, { fileBytes: present?.fileBytes })),
@@ -35,9 +35,9 @@ export function legacyOrderQuota(
 }
 
 export function legacyQuotaDates(
-  { quotaBytes, order: { sizing } }: Pick<ClusterNeeds, 'quotaBytes' | 'order'>,
+  { quotaBytes, order: { sizing } }: Pick<StoredNeeds, 'quotaBytes' | 'order'>,
   forecast: Forecast,
-): Pick<Plan, 'quotaReached' | 'alertReached' | 'forecast' | 'presentQuotaLasts'> {
+): Pick<StoredPlan, 'quotaReached' | 'alertReached' | 'forecast' | 'presentQuotaLasts'> {
   const { currentQuotaBytes } = sizing;
   return {
     quotaReached: forecast.reaches(quotaBytes.value),

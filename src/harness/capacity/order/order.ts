@@ -1,7 +1,6 @@
 /** The recommended resources per member, with room for bursts, lists and maintenance at the horizon. */
 import { GIB } from '../../../common/base/byte-units.ts';
 import { findProvider, type PriceList, type ProviderName, type Speed } from '../../../common/disk-models/index.ts';
-import { definedOf } from '../../../common/base/defined.ts';
 import type { ComputedNeeds } from '../../judge/plan/computed.ts';
 import { chooseInstance } from '../../judge/plan/instance.ts';
 import { chooseBestDisks, downgradePass } from '../../judge/plan/chosen.ts';
@@ -33,9 +32,7 @@ import {
 } from './covering.ts';
 import { modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from '../estimate/needs.ts';
 import { type Hardware, volumeGauge } from '../limits/hardware.ts';
-import { legacyDiskGrowth, legacyVolumeLimit } from '../limits/legacy-limits.ts';
-import { type Axes, buildAxes, findGrowth, findReach } from '../limits/reach.ts';
-import { legacyOrderQuota, legacyQuotaEstimate } from './legacy-quota.ts';
+import { type Axes, buildAxes, findGrowth } from '../limits/reach.ts';
 import { computeDiskLoad, computeWriteLoad, currentBytes, type SizedWorkload } from './sized-workload.ts';
 import type { ClusterNeeds, WorkloadNeeds } from '../../results/plan.ts';
 import { predictLatency } from '../../judge/plan/predicted-latency.ts';
@@ -112,17 +109,14 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const present = hasCurrentVolume ? assessCurrentVolume(volumes[0]!, loads, axes) : undefined;
   const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) && coveringUpgrade(volumes[0]!, loads);
   if (larger) volumes.push(larger);
-  const gauges = volumes.map((disk, i) => volumeGauge(disk, hasCurrentVolume && i === 0));
   const database = largestDatabase(workloads, 'tuned');
   const speedOf = (disk: SizedDisk): DiskSpeed =>
     volumeSpeed(disk, instanceSpeed(options.host?.given?.type, disk.name));
-  const offers = volumes.map((disk, i) => ({
+  const offers = volumes.map((disk) => ({
     ...coveringOffer(disk, demands),
-    growthFactor: legacyDiskGrowth(disk, axes, cluster.nodes),
     ...(!speedOf(disk).isAssumed && {
       defragmentPauseS: maintenanceSeconds(database(readValue), speedOf(disk)).defragmentS,
     }),
-    carries: findReach(axes, gauges[i]!).reach,
   }));
   const [chosen, ...tied] = chooseBestDisks(offers);
   const volume = chosen ? volumes[offers.indexOf(chosen)] : hasCurrentVolume ? volumes[0] : undefined;
@@ -144,11 +138,6 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const host = { iops, mibPerS, cpus: cpus.recommended, memoryBytes: machineMemoryBytes };
   const diskName = (volume ?? volumes[0])?.name;
   const machine = provider && chooseInstance(provider, host, { ...demands[0]!, diskName, writtenBytesPerYear });
-  const addMemoryAt = (limitBytes = Infinity, version?: string): number | undefined => {
-    const bytes = Math.min(...workloads.map((workload) => workload.memory.maxDatabaseBytesWith(limitBytes, version)));
-    return Number.isFinite(bytes) ? bytes : undefined;
-  };
-  const quotaVolume = hasCurrentVolume ? volumes[0] : volume;
   const { assumedSizes: sizes } =
     workloads.find(({ assumedSizes }) => assumedSizes.restsOnSizes) ?? maxBy(workloads, currentBytes);
   const headroom = options.tested && scaleHeadroom(cluster, options.tested, growth);
@@ -169,7 +158,6 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
     ...(workloads.length > 1 && {
       workloads: workloads.map((workload, i) => summarizeWorkload(workload, loads[i]!, volume?.savedS)),
     }),
-    quotaBytes: legacyQuotaEstimate(sizing, databaseBytes, cluster),
     diskSizeBytes: sizeBytes,
     machineMemoryBytes,
     disks: isInDoubt ? offers.map(downgradePass) : offers,
@@ -181,18 +169,12 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
       disk: chosen?.name ?? null,
       volume: chosen && volume && (provisionVolume(volume, volume.sized) ?? volume).name,
       sizing,
-      quota: legacyOrderQuota(sizing, cluster, quotaVolume && quotaVolume.sized.sizeGiB * GIB),
       today: { sizeBytes: now.sizeBytes, iops: now.iops, mibPerS: now.mibPerS },
       sustained: { iops, mibPerS },
       ...(present && { present }),
       ...sizes,
       ...(headroom && { headroom }),
       ...memory,
-      ...definedOf({
-        volumeLimit: disks.length === 1 ? legacyVolumeLimit(gauges[0]!, axes, cluster.nodes) : undefined,
-        addMemoryAtBytes: addMemoryAt(memory.memoryLimitBytes),
-        newerAddMemoryAtBytes: addMemoryAt(memory.newerMemoryLimitBytes, '3.6'),
-      }),
       ...computeIopsSteps(volume, demands),
       tiedWith: tied.map(({ name }) => name),
       writtenBytesPerYear,

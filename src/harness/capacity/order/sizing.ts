@@ -40,6 +40,7 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
     })),
     version: cluster.version,
     snapshotCount: cluster.settings?.snapshotCount,
+    savesMemory: cluster.lacksMemory,
   });
   const sizing = present?.quotaBytes ? needed : keepTestedQuota(needed, cluster.testedQuotaBytes);
   const { replacedCompaction: compaction } = cluster;

@@ -2,6 +2,7 @@
 import { EXIT } from '../../../common/platform/process.ts';
 import { SETTING_FORMATS } from '../../report/settings-text.ts';
 import { planSettingsText, settingsWarning } from '../../report/index.ts';
+import { renderPlanSummary } from '../../report/render.ts';
 import { option } from '../../tasks/options/options.ts';
 import { oneOf } from '../../tasks/options/value-kinds.ts';
 import { PLAN_OPTIONS } from '../../tasks/plan/options.ts';
@@ -62,6 +63,9 @@ export const planCommand = defineCommand({
     '--instance',
     '--cpus',
     '--memory',
+    '--distribution',
+    '--quota',
+    '--what-if',
     '--growth',
     '--provider',
     '--disk',
@@ -73,7 +77,13 @@ export const planCommand = defineCommand({
   ],
   run: async (args, context) => {
     const { stdout } = context;
-    const plan = await conclude(await planTask(args, context), context);
+    const { plan: answered, complete } = await planTask(args, context);
+    const { json, details, format, output, junit, markdown, report } = args;
+    if (![json, details, format, output, junit, markdown, ...report].some(Boolean)) {
+      stdout.write(renderPlanSummary(await conclude(answered, context), context.textOptions));
+      return EXIT.done;
+    }
+    const plan = await conclude(complete(answered), context);
     if (args.format === 'markdown' || args.format === 'csv') {
       await printOrSave(plan, { ...args, format: args.format }, context);
       await saveReports(plan, args, context);
@@ -83,7 +93,6 @@ export const planCommand = defineCommand({
     else stdout.write(planSettingsText(plan, args.format));
     const warning = args.format === 'flags' ? settingsWarning(plan) : undefined;
     if (warning !== undefined) context.stderr.write(`etcdmark: ${warning}\n`);
-    const { output } = args;
     if (output !== undefined) {
       await context.tryOutput(async () => {
         await saveReport(plan, { flag: '--output', path: output }, context);

@@ -1,17 +1,16 @@
 /** Chooses the disk to recommend, and finds a plan's target size, its recommended disk, and the user's current volume. */
 import { type DiskModel, isUnlisted } from '../../../common/disk-models/index.ts';
 import type { Verdict } from '../../results/run/index.ts';
-import type { ClusterNeeds, DiskOption, Outlook, Plan as StoredPlan } from '../../results/plan.ts';
+import type { ClusterNeeds } from '../../results/plan.ts';
 import type { ComputedNeeds, JudgedDiskOption } from './computed.ts';
-import { worstVerdict } from '../../results/run/check.ts';
 import { type DiskJudgement, isProbablySlow, isRecommendable } from './fit.ts';
 
 type Needs = ClusterNeeds | ComputedNeeds;
-type PlanWithOrder = Needs & Pick<StoredPlan, 'managed' | 'network' | 'host'> & { readonly target?: Needs | undefined };
+type PlanWithOrder = Needs & { readonly target?: Needs | undefined };
 type DiskOptionIn<Plan extends PlanWithOrder> = Plan['disks'][number];
 
 /** The estimates for the planned cluster, which is the --what-if size if one was given. */
-export function plannedSize(plan: ClusterNeeds & { readonly target?: ClusterNeeds | undefined }): ClusterNeeds {
+export function plannedSize<Plan extends PlanWithOrder>(plan: Plan): Plan | NonNullable<Plan['target']> {
   return plan.target ?? plan;
 }
 
@@ -26,17 +25,6 @@ export function recommendedDisk<Plan extends PlanWithOrder>(plan: Plan): DiskOpt
 export function currentVolume<Plan extends PlanWithOrder>(plan: Plan): DiskOptionIn<Plan> | undefined {
   const { disks, order } = plan.target ?? plan;
   return order.present && disks[0];
-}
-
-export function overallPlanVerdict(plan: PlanWithOrder, outlook: Pick<Outlook, 'verdict'>): DiskOption['verdict'] {
-  return plan.managed
-    ? outlook.verdict
-    : worstVerdict([
-        outlook.verdict,
-        planDiskVerdict(plan),
-        plan.network?.verdict ?? 'pass',
-        plan.host?.verdict ?? 'pass',
-      ]);
 }
 
 /** The verdict of the current volume or the recommended disk. Without either, the plan fails only if every disk fails. */

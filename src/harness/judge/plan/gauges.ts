@@ -10,8 +10,9 @@ import { diskState } from './disk-state.ts';
 
 /** What a cluster of one size asks of a member. A search needs only some of the figures, so each is computed on demand. */
 export interface Use {
-  /** Zero if unknown. */
+  /** Whole nodes. Zero if unknown. */
   readonly nodes: number;
+  readonly pods: number;
   readonly databaseBytes: () => number;
   readonly disk: () => DiskLoad;
   readonly memory: () => Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>;

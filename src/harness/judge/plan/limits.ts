@@ -35,6 +35,11 @@ export function exceededValidatedLimit(
   return exceedsLimit(limit, growth) ? limit : undefined;
 }
 
+/** The number of nodes or jobs that a grown cluster has. Allows for rounding errors. */
+export function wholeCount(count: number): number {
+  return Math.floor(count + 1e-6);
+}
+
 export function exceedsLimit({ measured, needed }: Limit<string>, growth: number): boolean {
   return growth * measured > needed;
 }

@@ -3,50 +3,10 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { alertThresholdBytes } from '../../judge/sizing.ts';
 import type { Plan } from '../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatMonth, formatPercent } from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatMonth, formatPercent } from '../../results/run/index.ts';
 import { layer, limitEntry, linearTop, scaled } from './axes.ts';
 import { type Chart, COLOR } from './draw.ts';
 import { type TimeMark, withMarks } from './time.ts';
-
-/** How many disk limits the chart marks. The disk table lists all disks. */
-const MAX_DISKS = 5;
-
-/** Database size by node count, with the quota and the node counts at which disks become too slow. */
-export function growthChart(plan: Plan): Chart {
-  const { target } = plan;
-  const curve = plan.curve.map((point) => ({ ...point, at: point.nodes }));
-  const one = plannedSize(plan);
-  const { quotaBytes } = one.order.sizing;
-  const maxX = curve.at(-1)!.nodes;
-  const limits = one.disks
-    .map(({ name, growthFactor }) => ({ label: name, t: (growthFactor ?? 0) * one.nodes }))
-    .filter(({ t }) => t > 0 && t < maxX)
-    .sort((a, b) => b.t - a.t)
-    .slice(0, MAX_DISKS)
-    .map((limit, i) => ({ ...limit, letter: String.fromCodePoint(65 + i) }));
-  const sizes = target === undefined ? [plan] : [plan, target];
-  const points = sizes.map(({ nodes, databaseBytes }) => ({ at: nodes, bytes: databaseBytes.value }));
-  return withMarks(limits, maxX, {
-    title: 'Database size by node count',
-    caption: `Pods scale in proportion to nodes. The shaded area is the range of the estimate.${limits.length === 0 ? '' : ' Each letter marks the node count at which a disk becomes too slow.'}`,
-    legend: [
-      { label: 'database size', mark: 'line', colorName: 'accent' },
-      { label: target === undefined ? 'this cluster' : 'current and planned size', mark: 'dot', colorName: 'accent' },
-      limitEntry(`${formatBytes(quotaBytes)} quota`),
-    ],
-    description: `${formatBytes(one.databaseBytes.value)} with ${pluralize(one.nodes, 'node')}.`,
-    height: 240,
-    points: () => curve.map(({ at }) => ({ x: at })),
-    layers: (width) => {
-      const axis = { tickCount: width === 'wide' ? 8 : 4, labelExpr: "format(datum.value, ',')" };
-      return layers(curve, { quotaBytes, points, axis });
-    },
-    table: {
-      columns: ['Nodes', 'Pods', 'Database size', 'Low estimate', 'High estimate'],
-      rows: curve.map((point) => [formatCount(point.nodes), formatCount(point.pods), ...sizeCells(point)]),
-    },
-  });
-}
 
 /** Below this share of the quota, a linear axis would flatten the curve against zero. */
 const MIN_LINEAR_SHARE = 0.15;
@@ -64,11 +24,10 @@ export function alertText({ outlook: { quotaBytes }, managed }: Plan): string {
 
 /** The days on which the user must act. If there are none before the horizon, the horizon itself is marked. */
 function dateMarks(plan: Plan): TimeMark[] {
-  const { beyond, horizon, enoughUntil, outlook, byMonth } = plan;
-  const isVolumeShort = plannedSize(plan).order.present?.lacks.some(({ isAssumed }) => !isAssumed);
+  const { beyond, horizon, answer, outlook, byMonth } = plan;
   const events = [
     ['take the steps', outlook.day],
-    ['upgrade the volume', isVolumeShort && outlook.state !== 'full' ? enoughUntil : undefined],
+    ['upgrade the volume', answer?.actions.find(({ id }) => id === 'upgrade-volume')?.day],
     ['Kubernetes limit reached', beyond?.figure === 'databaseBytes' ? undefined : beyond?.day],
     ['quota full without the steps', outlook.forecast?.full.value],
   ] as const;
@@ -159,7 +118,6 @@ interface LayerOptions {
   readonly recommendedBytes?: number | undefined;
   readonly after?: readonly Point[];
   readonly alerts?: readonly number[];
-  readonly points?: readonly { readonly at: number; readonly bytes: number }[];
   readonly axis: object;
   readonly isLogScale?: boolean;
 }
@@ -181,7 +139,7 @@ function logSizeY(field: string, [lowest, top]: readonly [number, number], unitB
 
 function layers(
   curve: readonly Point[],
-  { quotaBytes, recommendedBytes, after = [], alerts = [], points = [], axis, isLogScale }: LayerOptions,
+  { quotaBytes, recommendedBytes, after = [], alerts = [], axis, isLogScale }: LayerOptions,
 ): object[] {
   const maxX = curve.at(-1)!.at;
   const maxBytes = Math.max(quotaBytes, recommendedBytes ?? 0, ...curve.map(({ bytes }) => bytes));
@@ -218,10 +176,5 @@ function layers(
       { x, y: y('low'), y2: { field: 'high' } },
     ),
     layer(valuesOf(after), { type: 'line', color: COLOR.third, strokeWidth: 2 }, at),
-    layer(
-      points.map((point) => ({ at: point.at, size: point.bytes / unitBytes })),
-      { type: 'point', shape: 'triangle-up', filled: true, size: 110, opacity: 1, color },
-      at,
-    ),
   ];
 }

@@ -69,7 +69,7 @@ function answerText(block: Answer): string {
   const { verdict, text, namesVerdict, partial, second, about = '', startedAt, figures, checks, notes, next } = block;
   const rows = figures.map(({ label, value, note }) => [label, { title: value, text: '' }, note]);
   return paragraphs([
-    `## ${cellText({ mark: verdict, text: verdict && namesVerdict ? `${MARKS[verdict].word}: ${text}` : text })}`,
+    `## ${cellText({ mark: block.badge?.mark ?? verdict, text: verdict && namesVerdict ? `${MARKS[verdict].word}: ${text}` : text })}`,
     block.detail && escaped(block.detail),
     second && cellText(second),
     [escaped(about), startedAt && escaped(formatInstant(startedAt)), partial && '**stopped early**']

@@ -3,8 +3,18 @@ import { createHash } from 'node:crypto';
 import { projectText } from '../../../common/platform/process.ts';
 import { formatInstant } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import type { Answer, Block, Card, CheckRow, DataTable, Figure, FigurePanel, Item, Section } from '../blocks.ts';
-import { MARKS } from '../blocks.ts';
+import {
+  type Answer,
+  type Block,
+  type Card,
+  type CheckRow,
+  type DataTable,
+  type Figure,
+  type FigurePanel,
+  type Item,
+  type Section,
+  MARKS,
+} from '../blocks.ts';
 import { html, type Html, type HtmlValue, trusted } from '../html.ts';
 import { pasteable, printable } from './characters.ts';
 import { chartsHtml, type Panel } from './page-chart.ts';
@@ -60,7 +70,7 @@ function navigationHtml(answer: Answer | undefined, { contents }: RenderContext)
   if (contents.length < 2) return undefined;
   const links = contents.map(({ id, title }) => html`<li><a href="#${id}">${printable(title)}</a></li>`);
   return html`<nav aria-label="Sections">
-    <a href="#top">${sign(answer?.verdict)}Summary</a>
+    <a href="#top">${sign(answer?.badge?.mark ?? answer?.verdict)}Summary</a>
     <ul>
       ${links}
     </ul>
@@ -150,7 +160,8 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   } = block;
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
   const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
-  const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${MARKS[verdict].word}`;
+  const badge = block.badge ?? (verdict && { mark: verdict, word: MARKS[verdict].word });
+  const chip = badge && html`<span aria-hidden="true">${MARKS[badge.mark].sign}</span> ${badge.word}`;
   const { comparison } = block;
   const results = [
     checksHtml(block),

@@ -188,7 +188,7 @@ function itemText({ title, text, aside }: Item): string {
 function answerLines(block: Answer, options: Layout): string[] {
   const { verdict, text, detail, namesVerdict, partial, second, about, figures, checks, notes, next } = block;
   const word = verdict && namesVerdict ? `${MARKS[verdict].word.toUpperCase()}  ` : '';
-  const head = verdict ? `${MARKS[verdict].sign} ${word}` : '';
+  const head = verdict ? `${MARKS[block.badge?.mark ?? verdict].sign} ${word}` : '';
   const context = [about, partial && 'stopped early'].filter(Boolean).join(' · ');
   const lines = [paint(verdict ?? 'bold', head, options) + paint('bold', hanging(text, head.length, options), options)];
   if (detail) lines.push(...renderLines({ type: 'paragraph', text: detail }, options));

@@ -33,3 +33,11 @@ export function smallest(values: readonly number[]): number {
 export function shareOfTime(spent: number, elapsed: number): number {
   return elapsed > 0 ? Math.min(1, Math.max(0, spent / elapsed)) : 0;
 }
+
+/** The whole numbers with two significant digits in a range. */
+export function roundNumbers(from: number, to: number): number[] {
+  const numbers: number[] = [];
+  for (let value = 1; value <= to; value += 10 ** Math.max(0, Math.floor(Math.log10(value)) - 1))
+    if (value >= from) numbers.push(value);
+  return numbers;
+}

@@ -10,4 +10,4 @@ export { holmAdjusted } from './holm.ts';
 export { logRatios, pAboveZero, ratioOf, type PairedFigure } from './paired.ts';
 export { changePoints, steadyState, type ChangePoint } from './change-points.ts';
 export { fitScalabilityLaw } from './scalability-law.ts';
-export { geometricMean, largest, shareOfTime, smallest, sum, sumIfKnown } from './arithmetic.ts';
+export { geometricMean, largest, roundNumbers, shareOfTime, smallest, sum, sumIfKnown } from './arithmetic.ts';

@@ -5,7 +5,7 @@ import { type TargetSpec, VolumeFaultError } from '../../cluster/index.ts';
 import { needsMoreTime, needsWorkloadProbe, workloadReasons, WORKLOADS_MISSING } from '../../judge/assessment.ts';
 import { LONG_WORKLOAD_S, overloadsSharedDisk } from '../../judge/run/disks.ts';
 import { rerunLine, type ResultOf, workloadLine } from '../../report/index.ts';
-import type { Plan } from '../../results/plan.ts';
+import type { StoredPlan } from '../../results/plan.ts';
 import { type Facts, type Probe, type Run, type Sizing, volumeFaultText } from '../../results/run/index.ts';
 import { bundleAssessment } from '../../store/bundles.ts';
 import type { Profile } from '../../workload/index.ts';
@@ -39,7 +39,7 @@ interface Workloads {
   readonly sizes: Partial<Record<'planned' | 'described', Sizing | undefined>>;
   readonly peers: Facts;
   readonly disk: Probe | undefined;
-  readonly plan: Plan | undefined;
+  readonly plan: StoredPlan | undefined;
   readonly hasDefaultDuration: boolean;
   /** Allows a longer rerun of a workload that is close to a limit. */
   readonly mayExtend: boolean;

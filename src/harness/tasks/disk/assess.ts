@@ -11,7 +11,7 @@ import { expectedProbeS, hostTree } from '../../probe/index.ts';
 import { assertOwnMount } from '../../probe/own-mount.ts';
 import { profileNames } from '../../profiles/load.ts';
 import { probeLine, type ResultOf } from '../../report/index.ts';
-import type { Plan } from '../../results/plan.ts';
+import type { StoredPlan } from '../../results/plan.ts';
 import type { Step } from '../../results/progress.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { fitProfile, type Profile } from '../../workload/index.ts';
@@ -140,7 +140,7 @@ export function withAssessments<Outcome>(
 /** What the assessments of all disks share. */
 interface Scope {
   readonly described: ClusterArguments;
-  readonly plan: Plan | undefined;
+  readonly plan: StoredPlan | undefined;
   readonly hasDefaultDuration: boolean;
 }
 
@@ -176,7 +176,7 @@ function protectDisk(args: AssessArguments, context: TaskContext): void {
   protectLiveEtcd([spec.kind === 'endpoints' ? spec : { ...spec, dataRoot }], args, probeHint);
 }
 
-function plannedCluster(plan: Plan): Partial<ClusterArguments> {
+function plannedCluster(plan: StoredPlan): Partial<ClusterArguments> {
   const { nodes, pods, parameters = {} } = workloadFromPlan(plan).cluster ?? {};
   return { nodes, pods, profile: profilesFromPlan(plan), set: Object.entries(parameters) };
 }

@@ -7,7 +7,7 @@ import { judgeRunOnModel } from '../../judge/disk-models.ts';
 import { nameComparedDisks } from '../../judge/disk-names.ts';
 import type { Result, ResultOf } from '../../report/index.ts';
 import type { DiskResult } from '../../results/documents.ts';
-import type { Plan } from '../../results/plan.ts';
+import type { StoredPlan } from '../../results/plan.ts';
 import { type Run, worstVerdict } from '../../results/run/index.ts';
 import { slowerDiskText } from '../../wording/disk-models.ts';
 import type { Candidate } from '../../capacity/index.ts';
@@ -44,7 +44,7 @@ export function diskComparison(
   };
 }
 
-function planForModels(input: GridInput, findModel: FindModel): Plan | undefined {
+function planForModels(input: GridInput, findModel: FindModel): StoredPlan | undefined {
   const runs = [...new Map(input.disks.map(({ run }) => [run.profile.name, run])).values()];
   if (runs.some(({ target }) => target.diskModel === undefined)) return undefined;
   const models = listDiskNames(input).map(findModel);

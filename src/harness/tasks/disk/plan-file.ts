@@ -3,7 +3,7 @@ import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
 import { profileText } from '../../profiles/load.ts';
 import type { Result } from '../../report/index.ts';
-import type { Plan } from '../../results/plan.ts';
+import type { StoredPlan } from '../../results/plan.ts';
 import { parseResult } from '../../store/parse-result.ts';
 import type { TaskContext } from '../context.ts';
 import { option, toggle, withRules, type Rule } from '../options/options.ts';
@@ -23,7 +23,7 @@ export const ACCEPTANCE_OPTIONS = {
   requireMount: toggle('--require-mount', 'Exit with an error unless the path is on a dedicated mount'),
 };
 
-export function readPlan(name: string, { results }: TaskContext): Plan {
+export function readPlan(name: string, { results }: TaskContext): StoredPlan {
   const result = results?.get(name) ?? readPlanFile(name);
   if (result.kind !== 'plan') {
     throw new UsageError(
@@ -51,7 +51,7 @@ function readPlanFile(name: string): Result {
 }
 
 /** The plan's profiles as --profile values. A plan stores only their paths, which may not exist in this directory or on this host. */
-export function profilesFromPlan(plan: Plan): readonly string[] {
+export function profilesFromPlan(plan: StoredPlan): readonly string[] {
   const profiles = plan.profiles ?? (plan.profile === undefined ? [] : [plan.profile]);
   for (const profile of profiles) {
     try {

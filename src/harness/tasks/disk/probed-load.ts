@@ -40,10 +40,11 @@ const DEFAULT_JOBS = '200';
 
 export function workloadFromPlan(plan: Plan): ProbedLoad {
   const needs = plannedNeeds(plan);
-  const { quotaBytes, order } = plannedSize(plan);
+  const { order } = plannedSize(plan);
+  const quotaBytes = minQuotaFor(order.sizing.peakBytes, { quotaBytes: order.sizing.currentQuotaBytes ?? 0 });
   return {
     plan: needs,
-    database: { sizeBytes: needs.databaseBytes, quotaBytes: quotaBytes.value, isGiven: true },
+    database: { sizeBytes: needs.databaseBytes, quotaBytes, isGiven: true },
     ...(order.maintenance &&
       plan.host && { plannedDatabase: { ...order.maintenance.database, reserveBytes: plan.host.reserveBytes } }),
     sizing: order.sizing,

@@ -28,7 +28,6 @@ import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import { isManagedProvider, MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { OPENSHIFT_QUOTA_BYTES } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import type { ResultOf } from '../../report/index.ts';
 import type { ManagedProvider, Plan } from '../../results/plan.ts';
 import { clusterField, formatBytes, formatMs, type StatedCluster } from '../../results/run/index.ts';
 import { growthText } from '../../wording/sizing.ts';
@@ -37,7 +36,7 @@ import { commandTarget } from '../../cluster/command-target.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
 import { HOST_OPTIONS } from './host.ts';
-import { makePlan } from './make-plan.ts';
+import { type MadePlan, makePlan } from './make-plan.ts';
 import {
   describeCluster,
   profilesSource,
@@ -53,7 +52,7 @@ import { statedCluster } from '../options/your-cluster.ts';
 /** These distributions set etcd 3.6's default snapshot count for every version. */
 const LOWER_SNAPSHOT_COUNT = new Set<PlanArguments['distribution']>(['kubeadm', 'k3s', 'rke2']);
 
-export async function planTask(given: PlanArguments, context: TaskContext): Promise<ResultOf<'plan'>> {
+export async function planTask(given: PlanArguments, context: TaskContext): Promise<MadePlan> {
   const args = resolveInputSource(given, context);
   const managed = isManagedProvider(args.provider) ? args.provider : undefined;
   const provider = isManagedProvider(args.provider) ? undefined : args.provider;
@@ -101,7 +100,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     }));
   const connection =
     args.endpoints === undefined ? undefined : commandTarget(connectionSettings(args, context.env), context);
-  const plan = makePlan({
+  const { plan, complete } = makePlan({
     ...known,
     ...(others.length > 0 && { source: profilesSource(profiles.map(({ name }) => name)) }),
     cluster: clusters[0]!,
@@ -126,11 +125,12 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     nowMs: context.clock.wallMs(),
     target: resolveWhatIf(clusters, args.whatIf, stated),
     commandTarget: connection,
-    isJobDurationGiven: stated.parameters?.['job-duration'] !== undefined,
+    givenParameters: Object.keys(stated.parameters ?? {}),
+    isGrowthAssumed: inputOrigin(args.growth, known.growthPerMonth) === 'assumed',
   });
   const planned = plannedSize(plan).disks.map(({ name }) => name);
   const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];
-  return {
+  const described = {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
     ...definedOf({ growthPerYear }),
@@ -149,6 +149,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...profiles.reduce<Pace>((pace, profile) => ({ ...computePace(profile), ...pace }), {}),
     command: commandLineFor(context.argv, connection),
   };
+  return { plan: described, complete };
 }
 
 /** A quota that was given or observed replaces the documented one. */

@@ -2,7 +2,7 @@
 import { type Candidate, DEFAULT_HORIZON, hasKnownRates, observedLoad } from '../../capacity/index.ts';
 import { highestTestedQuota } from '../../judge/sizing.ts';
 import { loadProfile, profileNames } from '../../profiles/load.ts';
-import type { Plan } from '../../results/plan.ts';
+import type { StoredPlan } from '../../results/plan.ts';
 import type { Run } from '../../results/run/index.ts';
 import { storedObjects } from '../../store/capacity-inputs.ts';
 import { makePlan } from './make-plan.ts';
@@ -13,7 +13,7 @@ import { DEFAULT_MEMBERS } from '../targets/target-options.ts';
  * Takes one run per workload. Uses nothing that the runs measured, unless no workload has fixed rates. Returns undefined if no run
  * recorded its objects.
  */
-export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): Plan | undefined {
+export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): StoredPlan | undefined {
   const recorded = runs.filter(({ facts }) => facts?.objects?.kinds.some(({ count }) => count > 0));
   const planned = recorded.some(hasFixedRates) ? recorded.filter(hasFixedRates) : recorded;
   // A test often starts fewer members than the cluster will have.
@@ -25,7 +25,7 @@ export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): 
     return { ...clusterFromLoad(load, databaseBytes), members, testedQuotaBytes, workload: run.profile.name };
   });
   if (cluster === undefined) return undefined;
-  const plan = makePlan({
+  const { plan, complete } = makePlan({
     ...DEFAULT_HORIZON,
     cluster,
     otherWorkloads,
@@ -35,7 +35,7 @@ export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): 
     nowMs: Date.parse(planned[0]!.startedAt),
   });
   const skipped = recorded.filter((run) => !planned.includes(run)).map(({ profile }) => unplannedWarning(profile.name));
-  return { ...plan, warnings: [...skipped, ...plan.warnings] };
+  return complete({ ...plan, warnings: [...skipped, ...plan.warnings] });
 }
 
 /** Releases up to 1.4.0 did not store the answer, so it is known only for their shipped profiles. */

@@ -3,7 +3,7 @@ import { GIB } from '../../../../common/base/byte-units.ts';
 import { type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../../judge/disk-grid.ts';
 import { isDriveClass } from '../../../judge/plan/gauges.ts';
 import { KUBERNETES_LIMITS } from '../../../judge/plan/limits.ts';
-import type { Plan } from '../../../results/plan.ts';
+import type { StoredPlan } from '../../../results/plan.ts';
 import { formatBytes, formatMs, pluralize, type Verdict, worstVerdict } from '../../../results/run/index.ts';
 import { notMeasuredText } from '../../../wording/probe.ts';
 import { reachText } from '../../../wording/plan-limits.ts';
@@ -21,7 +21,7 @@ export function rowMark(row: DiskRow): Verdict {
 }
 
 /** When to provision more on the recommended disk, and what io2 would add to gp3. */
-export function growthNotes({ best }: DiskGrid, plan: Plan): Item[] {
+export function growthNotes({ best }: DiskGrid, plan: StoredPlan): Item[] {
   const chosen = best[0]?.offer;
   const limit = plan.limits?.find(({ disk }) => disk !== undefined && disk === chosen?.name);
   const basis = jobsBasisText(plan);
@@ -36,7 +36,10 @@ export function growthNotes({ best }: DiskGrid, plan: Plan): Item[] {
 
 const namesOf = (rows: readonly DiskRow[]): string[] => rows.map(({ name }) => name);
 
-export function diskChoice(grid: DiskGrid, plan: Plan | undefined): Pick<AnswerBlock, 'verdict' | 'text' | 'detail'> {
+export function diskChoice(
+  grid: DiskGrid,
+  plan: StoredPlan | undefined,
+): Pick<AnswerBlock, 'verdict' | 'text' | 'detail'> {
   const { rows, best, isInterrupted } = grid;
   if (isInterrupted)
     return { verdict: 'inconclusive', text: notMeasuredText(namesOf(rows.filter(({ runs }) => runs.length === 0))) };
@@ -52,7 +55,7 @@ export function diskChoice(grid: DiskGrid, plan: Plan | undefined): Pick<AnswerB
   return { verdict: passes ? 'pass' : undefined, text: joined([text, network], ' '), detail };
 }
 
-function plannedChoice(grid: DiskGrid, plan: Plan): Pick<AnswerBlock, 'text' | 'detail'> {
+function plannedChoice(grid: DiskGrid, plan: StoredPlan): Pick<AnswerBlock, 'text' | 'detail'> {
   const [{ offer, verdict }] = grid.best as [DiskRow];
   const basis =
     verdict === 'inconclusive' &&
@@ -76,7 +79,7 @@ function plannedHeadline({ rows, best }: DiskGrid): string {
   return `Recommended: ${name}${neighbour ? ' on a dedicated volume' : ''}, the ${reason} sufficient disk (simulated, not measured).`;
 }
 
-function costSentences({ rows, best }: DiskGrid, plan: Plan): (string | false)[] {
+function costSentences({ rows, best }: DiskGrid, plan: StoredPlan): (string | false)[] {
   const { sizeGiB, iops, mibPerS, pricePerMonth } = best[0]!.offer!;
   if (pricePerMonth === null) return [];
   const offered = [...new Set([...best, ...rows])].filter(({ offer }) => offer && offer.verdict !== 'fail');

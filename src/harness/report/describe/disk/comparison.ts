@@ -4,7 +4,7 @@ import { buildGrid, type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } fr
 import { isGenericBenchmark } from '../../../judge/run/benchmark.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { DiskResult } from '../../../results/documents.ts';
-import type { Plan } from '../../../results/plan.ts';
+import type { StoredPlan } from '../../../results/plan.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import {
   formatBytes,
@@ -46,7 +46,7 @@ import { diskChoice, growthNotes, rowMark } from './choice.ts';
 import { byPercentile, hostLabel, joined, midSentence, reproduceSection, roughly } from '../parts.ts';
 import { pricesText } from '../plan/cost.ts';
 import { comparisonTable } from '../plan/disks.ts';
-import { outlookText } from '../plan/outlook.ts';
+import { forecastText } from '../plan/outlook.ts';
 import { planSettings, planSettingsPanel, withTestedQuota } from '../plan/settings.ts';
 import { kneeSection } from './probe-knee.ts';
 import { probeOutcome } from './probe-summary.ts';
@@ -151,7 +151,7 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid): DataTable 
 }
 
 /** Disks with the same fsync latency can still differ in throughput, which sets this pause. */
-function pauseNote(rows: readonly DiskRow[], plan: Plan | undefined): Item[] {
+function pauseNote(rows: readonly DiskRow[], plan: StoredPlan | undefined): Item[] {
   const labels = shortenPaths(rows.map(({ name }) => name));
   const probed = rows.map(({ probe }) => (probe?.maintenance?.disk.isAssumed ? undefined : probe?.maintenance));
   const pauses = rows.flatMap(({ offer }, i) => {
@@ -256,7 +256,7 @@ function conditionsText({ rows, isSimulated }: DiskGrid): string {
     : `Server: ${targetText(rows[0]!.runs[0]!)}.`;
 }
 
-function costSection(rows: readonly DiskRow[], plan: Plan): Blocks {
+function costSection(rows: readonly DiskRow[], plan: StoredPlan): Blocks {
   const planned = rows.filter(({ offer }) => offer !== undefined);
   const costs = comparisonTable(
     plan,
@@ -269,7 +269,7 @@ function costSection(rows: readonly DiskRow[], plan: Plan): Blocks {
   return section(
     'Storage cost',
     table({ ...costs, columns: costs.columns.with(-1, 'Plan'), rows: named }),
-    paragraph(joined([basis, pricesText(plan), outlookText(plan)], ' ')),
+    paragraph(joined([basis, pricesText(plan), plan.outlook.state !== 'fits' && forecastText(plan)], ' ')),
   );
 }
 

@@ -1,7 +1,7 @@
 /** The parts of an assessment's report that let it stand alone as the acceptance record of a plan. */
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
-import type { Plan } from '../../../results/plan.ts';
+import type { StoredPlan } from '../../../results/plan.ts';
 import { checksOf, formatBytes, formatCheck, formatMs, type Probe, type Run } from '../../../results/run/index.ts';
 import { type Blocks, type Cell, collapsed, htmlOnly, paragraph, section, table } from '../../blocks.ts';
 import { ifKnown, joined } from '../parts.ts';
@@ -10,7 +10,7 @@ import { describePlan } from '../plan/plan.ts';
 import { checkMark } from './probe-answer.ts';
 import { mainCharts, runEvidence } from '../run/evidence.ts';
 
-export function orderSection(plan: Plan, probe: Probe, host: Run['environment']): Blocks {
+export function orderSection(plan: StoredPlan, probe: Probe, host: Run['environment']): Blocks {
   const { order, diskSizeBytes } = plannedSize(plan);
   const disk = recommendedDisk(plan) ?? currentVolume(plan);
   const { volume } = probe;
@@ -57,7 +57,7 @@ export function runAnchor(index: number): string {
 }
 
 /** Includes the plan and each workload's details, which would otherwise be separate files. */
-export function appendixSection(plan: Plan, runs: readonly Run[]): Blocks {
+export function appendixSection(plan: StoredPlan, runs: readonly Run[]): Blocks {
   const workloads = runs.map(({ disk: _shownAbove, ...run }, i) =>
     collapsed(`Workload: ${run.profile.name}`, [mainCharts(run), runEvidence(run, undefined)], runAnchor(i)),
   );

@@ -1,4 +1,4 @@
-/** The caveats of a plan: what rules out a pass on any hardware, what is assumed or not included, and what is extrapolated. */
+/** The caveats of a plan: what was tested, what is assumed or not included, and what is extrapolated. */
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { type ValidatedLimit, exceededValidatedLimit } from '../../../judge/plan/limits.ts';
 import type { Plan } from '../../../results/plan.ts';
@@ -6,12 +6,11 @@ import {
   pluralize,
   formatBytes,
   formatCount,
-  formatMonth,
   formatMs,
   formatPercent,
   formatSeconds,
 } from '../../../results/run/index.ts';
-import type { Fact, Item } from '../../blocks.ts';
+import type { Fact } from '../../blocks.ts';
 import { lookUpWording, type Wording } from '../../../wording/wording.ts';
 import { headroomText } from '../../../wording/load.ts';
 import { jobDurationSuffix } from '../../../wording/probe-knee.ts';
@@ -30,20 +29,6 @@ export function extrapolationText(plan: Plan): string | undefined {
   const today = { nodes, databaseBytes: databaseBytes.value, writesPerS: writesPerS.value };
   const limit = exceededValidatedLimit(today, growthFactor(plan));
   return limit && lookUpWording(EXTRAPOLATION_TEXTS, limit, undefined);
-}
-
-/** The action to take about a Kubernetes limit, or a measured throughput. Undefined if the cluster stays within them. */
-export function exceededLimitText(plan: Plan): string | undefined {
-  const { beyond, horizon } = plan;
-  const { headroom } = plannedSize(plan).order;
-  if (beyond === undefined && headroom?.isShort)
-    return `Test the new volume first: the run sustained ${headroomText(headroom)}, which does not cover this plan.`;
-  if (beyond === undefined || beyond.figure === 'databaseBytes') return undefined;
-  const { figure, most, day } = beyond;
-  const limit = `the ${formatCount(most)} ${figure} that Kubernetes supports`;
-  return day === horizon.from
-    ? `Split the cluster: it exceeds ${limit}.`
-    : `Split the cluster by ${formatMonth(day)}, when it exceeds ${limit}.`;
 }
 
 /** Says how to replace assumed object sizes with real ones. Undefined if they matter little. */
@@ -86,37 +71,20 @@ function measuredLimitText({ measuredLimit, disks }: Plan): string | undefined {
   );
 }
 
-/** The database size decides the memory, the instance and the volume, so its largest uncertainty is also that of the cost. */
-export function mainAssumptionItem({ mainAssumption, managed, order }: Plan): Item | undefined {
-  if (mainAssumption === undefined) return undefined;
-  const advice = mainAssumption.startsWith('job duration')
-    ? ' Longer jobs write less, and may need much smaller hardware. Set yours, as in --set job-duration=8m.'
-    : order.sizing.isMeasured
-      ? ''
-      : ` To measure your cluster, use ${managed ? '--apiserver' : '--apiserver or --snapshot'}.`;
-  return { title: 'Main assumption:', text: `the ${mainAssumption}.${advice}` };
-}
-
 /** What the estimate leaves out, and how to include it. */
-export function notIncludedText({ leftOut, jobs, jobsFit, managed, order }: Plan): string | undefined {
+export function notIncludedText({ leftOut, managed, order }: Plan): string | undefined {
   if (leftOut === undefined || order.sizing.isMeasured) return undefined;
-  const isPlainCi = jobsFit !== undefined && jobs?.pipeline === undefined && jobsFit.pruning === undefined;
-  const remedy = isPlainCi
-    ? 'For CI pipelines, add --set system=tekton or argo.'
-    : `To measure them, use ${managed ? '--apiserver' : '--snapshot FILE'}.`;
   const texts = {
     operators: 'Operators and their custom resources, which can be most of a database.',
     'all-but-load': 'All objects outside this workload, such as custom resources.',
   };
-  return `${texts[leftOut]} ${remedy}`;
+  return `${texts[leftOut]} To measure them, use ${managed ? '--apiserver' : '--snapshot FILE'}.`;
 }
 
-/** Warns before an upgrade of which a part may be needless. */
-export function assumedShortfallText(plan: Plan): string | undefined {
-  const { lacks = [] } = plannedSize(plan).order.present ?? {};
-  const assumed = lacks
-    .filter(({ isAssumed }) => isAssumed)
-    .map(({ resource }) => (resource === 'iops' ? 'IOPS' : 'throughput'));
-  if (assumed.length === 0 || assumed.length === lacks.length) return undefined;
-  return `The volume needs more ${assumed.join(' and ')} only if it cannot burst, which is unknown. Before you pay for that, measure an identical volume: etcdmark probe DIRECTORY --find-knee`;
+export function retentionFact({ jobs }: Plan): Fact {
+  return [
+    'Finished runs',
+    jobs?.pipeline &&
+      `Kept for ${formatSeconds(jobs.pipeline.keptS)}, so check that keep-finished matches your setup. The Tekton operator prunes once a day (keep-finished=24h). Plain Tekton and Argo keep finished runs by default, which eventually fills any quota.`,
+  ];
 }

@@ -96,18 +96,6 @@ export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary 
   };
 }
 
-/** The only disk of a plan, for a summary that has no comparison. */
-export function diskFact(plan: Plan): Fact {
-  const disk = currentVolume(plan) ?? shownDisks(plan)[0];
-  if (disk === undefined) return ['Disk', undefined];
-  const { verdict, reason, title, text, syncP99Ms, confidence } = disk;
-  const isFine = verdict === 'pass' || reason === 'beyond-limits';
-  const hasAlternative = isRecommendable(disk) || recommendedDisk(plan) !== undefined;
-  const latency = `${title}, fsync p99 ${formatMs(syncP99Ms)}${confidence === 'measured' ? '' : ` (${LATENCY_SOURCES[confidence]})`}`;
-  const problem = reason === 'assumed' || reason === 'p99' ? `${title}: ${text}` : `${latency}: ${text}`;
-  return ['Disk', isFine ? latency : `${problem}.${hasAlternative ? '' : ' To compare other disks, omit --disk.'}`];
-}
-
 /** The caveats of the saved disk model that the headline is based on. */
 export function probeFact(plan: Plan): Fact {
   const disk = currentVolume(plan) ?? shownDisks(plan)[0];

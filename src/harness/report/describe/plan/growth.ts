@@ -1,15 +1,17 @@
 /** The size of the planned cluster and its database, today and at the horizon. */
 import { plannedSize } from '../../../judge/plan/chosen.ts';
+import { wholeCount } from '../../../judge/plan/limits.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatMonth, formatSeconds } from '../../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatMonth } from '../../../results/run/index.ts';
 import { growthText } from '../../../wording/sizing.ts';
-import { type Blocks, chart, type Fact, type Figure, paragraph } from '../../blocks.ts';
+import { type Blocks, chart, paragraph } from '../../blocks.ts';
 import { monthsChart } from '../../charts/growth.ts';
-import { AND, joined, roughly } from '../parts.ts';
+import { AND, joined } from '../parts.ts';
 import { forecastText } from './outlook.ts';
 
 /** Whether the node count is real. A profile's default node count is only a placeholder. */
 export function hasKnownNodeCount(plan: Plan): boolean {
+  if (plan.answer) return plan.answer.question.nodes !== undefined;
   const isWorkloadOnly = plan.leftOut === 'all-but-load' || (plan.profile !== undefined && plan.leftOut === undefined);
   return (
     plan.nodes > 0 && (!isWorkloadOnly || plan.cluster?.nodes !== undefined || plannedSize(plan).nodes !== plan.nodes)
@@ -44,21 +46,19 @@ interface Count {
 /** The node, pod and job counts to show for this cluster. */
 function clusterCounts(plan: Plan): Count[] {
   const { nodes, pods } = plannedSize(plan);
-  const jobs = plan.jobs?.atOnce ?? plan.jobsFit?.atOnce;
+  const jobs = plan.jobs?.atOnce ?? plan.answer?.question.jobs;
   const hasPods = plan.cluster?.pods !== undefined || (nodes === plan.nodes && pods !== plan.pods);
   const counts = [
     hasKnownNodeCount(plan) && { noun: 'node', today: plan.nodes, planned: nodes },
     hasPods && { noun: 'pod', today: Math.round(plan.pods), planned: Math.round(pods) },
     jobs !== undefined && {
-      noun: 'concurrent job',
+      noun: 'job',
       today: jobs,
-      planned: (plan.target && plan.jobsFit?.atOnce) ?? jobs,
+      planned: plan.answer?.question.jobs ?? jobs,
     },
   ];
   const factor = growthFactor(plan);
-  // A projection is rounded, but never to less than it started from.
-  const grow = (count: number): number => (factor > 1 ? Math.max(count, Math.round(roughly(factor * count))) : count);
-  return counts.flatMap((count) => (count ? { ...count, later: grow(count.planned) } : []));
+  return counts.flatMap((count) => (count ? { ...count, later: wholeCount(factor * count.planned) } : []));
 }
 
 function countsText(counts: readonly Count[], when: 'today' | 'planned' | 'later'): string {
@@ -69,7 +69,7 @@ function countsText(counts: readonly Count[], when: 'today' | 'planned' | 'later
 export function clusterLine(plan: Plan): string {
   const counts = clusterCounts(plan);
   const resized = counts.filter(({ today, planned }) => today !== planned);
-  const later = counts.length === 1 && `to ${formatCount(counts[0]!.later)}`;
+  const later = counts.length > 0 && `to ${AND.format(counts.map((count) => formatCount(count.later)))}`;
   const size = joined(
     [
       countsText(counts, 'planned') || (plan.profile === undefined && (nameText(plan) ? 'workload' : 'Workload')),
@@ -79,13 +79,9 @@ export function clusterLine(plan: Plan): string {
     ' ',
   );
   const parameters = Object.entries(plan.cluster?.parameters ?? {}).filter(([name]) => name !== 'jobs');
-  const { durationS } = plan.jobsFit ?? {};
   const parts = [
     plan.workloads === undefined && plan.cluster?.parameters?.['jobs'] === undefined && plan.profile,
     size,
-    durationS !== undefined &&
-      !parameters.some(([name]) => name === 'job-duration') &&
-      `${formatSeconds(durationS)} per job`,
     ...parameters.map((pair) => pair.join('=')),
     plan.managed === undefined && pluralize(plan.members, 'member'),
   ];
@@ -99,46 +95,28 @@ function sizeAfterSteps(plan: Plan): string {
   return isOpen ? `${formatBytes(low)} to ${formatBytes(value)}` : formatBytes(value);
 }
 
-export function databaseFact(plan: Plan): Fact {
+/** How the database grows, as a sentence. */
+export function databaseText(plan: Plan): string {
   const { databaseBytes, order } = plannedSize(plan);
-  const isComplete = order.sizing.isMeasured || plan.leftOut === undefined;
-  const scope =
-    plan.leftOut === 'all-but-load'
-      ? 'this workload’s objects only'
-      : `${plan.jobs?.pipeline ? 'other operators' : 'custom resources'} not included`;
-  const [laterBytes, until] = [plan.byMonth.at(-1)!.bytes, formatMonth(plan.horizon.until)];
-  const isFilling = order.sizing.isMeasured
-    ? plan.databaseBytes.value > (plan.file?.fileBytes ?? Infinity)
-    : plan.outlook.state === 'full';
   // Without compaction, the estimate applies only once the recommended retention is set.
-  const uncompactedFile = plan.outlook.steps.some(({ id }) => id === 'auto-compact') && plan.file;
-  const sizes = [
-    uncompactedFile
-      ? `${formatBytes(uncompactedFile.fileBytes)} now`
-      : `${formatBytes(plan.databaseBytes.value)} ${isFilling ? 'at this load' : 'now'}`,
-    plan.target && `${formatBytes(databaseBytes.value)} at the planned size`,
+  const uncompactedFile = order.sizing.isMeasured && order.sizing.autoCompaction && plan.file;
+  const now = formatBytes(uncompactedFile ? uncompactedFile.fileBytes : plan.databaseBytes.value);
+  const [planned, later] = [databaseBytes.value, plan.byMonth.at(-1)!.bytes].map(formatBytes);
+  const byHorizon = growthFactor(plan) > 1 ? ` by ${formatMonth(plan.horizon.until)}` : '';
+  const isFilling = order.sizing.isMeasured
+    ? !uncompactedFile && plan.databaseBytes.value > (plan.file?.fileBytes ?? Infinity)
+    : plan.outlook.state === 'full' || order.sizing.autoCompaction !== undefined;
+  const compacted = order.sizing.autoCompaction && !uncompactedFile ? ' with compaction' : '';
+  const parts = [
+    isFilling
+      ? `The database reaches ${now}${compacted}`
+      : `The database has ${order.sizing.isMeasured ? '' : 'about '}${now}`,
+    plan.target && `${planned} after the change`,
     uncompactedFile || plan.outlook.byMonth
-      ? joined([sizeAfterSteps(plan), growthFactor(plan) > 1 && `by ${until}`, 'after the steps'], ' ')
-      : laterBytes > databaseBytes.value && `${formatBytes(laterBytes)} by ${until}`,
-  ];
-  return ['Database', joined([joined(sizes, ', '), !isComplete && `(${scope})`], ' ')];
-}
-
-/** Key figures for the database and cluster size, today and at the horizon. */
-export function sizeFigures(plan: Plan): Figure[] {
-  const counts = clusterCounts(plan);
-  const today = {
-    label: 'Database today',
-    value: formatBytes(plan.databaseBytes.value),
-    note: countsText(counts, 'today'),
-  };
-  if (growthFactor(plan) === 1 && plan.target === undefined) return [today];
-  const later = {
-    label: growthFactor(plan) > 1 ? `By ${formatMonth(plan.horizon.until)}` : 'As planned',
-    value: sizeAfterSteps(plan),
-    note: joined([plan.outlook.byMonth && 'after the steps', countsText(counts, 'later')], ', '),
-  };
-  return [today, later];
+      ? `${sizeAfterSteps(plan)}${byHorizon} after the steps`
+      : later !== planned && `${later}${byHorizon}`,
+  ].filter((part) => typeof part === 'string');
+  return `${[parts.slice(0, -1).join(', '), parts.at(-1)].filter(Boolean).join(', and ')}.`;
 }
 
 export function databaseGrowth(plan: Plan): Blocks {

@@ -1,12 +1,12 @@
-/** Presents a plan's outlook: whether the database fits its quota, and the steps that make it fit. */
+/** Presents a plan's outlook: the state of the database file, what the steps achieve, and the forecast. */
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import { isNearQuota } from '../../../judge/sizing.ts';
 import { MAX_MONTHS_PAST_HORIZON } from '../../../results/plan-limits.ts';
-import type { Plan, RemedyId } from '../../../results/plan.ts';
+import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatMonth, formatPercent } from '../../../results/run/index.ts';
 import { fillTimeText, growthText, uncompactedText } from '../../../wording/sizing.ts';
-import { type Blocks, type Fact, list, note, section } from '../../blocks.ts';
+import type { Fact } from '../../blocks.ts';
 import { alertText } from '../../charts/growth.ts';
 import { joined } from '../parts.ts';
 
@@ -17,51 +17,21 @@ export function forecastMonth({ horizon }: Plan, day: string | null | undefined)
   return day === horizon.from ? 'now' : formatMonth(day);
 }
 
-const ACTIONS: Readonly<Partial<Record<RemedyId, string>>> = {
-  compact: 'Compact and defragment',
-  defragment: 'Defragment',
-  'ask-provider': 'Reclaim the free pages',
-  disarm: 'Disarm the alarm',
-  repair: 'Repair the cluster',
-  'auto-compact': 'Enable auto-compaction',
-  'shorter-retention': 'Shorten the history retention',
-};
-
-/** The headline of a plan whose database does not simply fit. */
-export function outlookText(plan: Plan): string | undefined {
-  const { state, quotaBytes, day = plan.horizon.from, steps, assumption = 'size of your objects' } = plan.outlook;
-  const { databaseBytes, order } = plannedSize(plan);
-  const { currentQuotaBytes, autoCompaction, isMeasured } = order.sizing;
-  const quota = currentQuotaBytes ? `the ${formatBytes(quotaBytes)} quota` : `a quota of ${formatBytes(quotaBytes)}`;
-  if (state === 'fits') return undefined;
-  if (state === 'uncertain') {
-    const fullDay = plan.outlook.forecast?.full.low;
-    if (databaseBytes.high >= quotaBytes)
-      return `Check the ${assumption} first: the database could already fill ${quota}.`;
-    return fullDay && fullDay <= plan.horizon.until
-      ? `Check the ${assumption} first: the database could fill ${quota} by ${formatMonth(fullDay)}.`
-      : `Check the ${assumption} first: the database could become too large for ${quota}.`;
-  }
-  const actions = { ...ACTIONS, 'raise-quota': `Raise the quota to ${formatBytes(order.sizing.quotaBytes)}` };
-  const action = actions[steps[0]?.id ?? 'fewer-objects'] ?? 'Shrink the database';
+/** The headline for a database that is in trouble already. Undefined if only its estimate is too large. */
+export function emergencyText(plan: Plan): string | undefined {
+  const { quotaBytes, steps, day } = plan.outlook;
+  const { autoCompaction, isMeasured } = plannedSize(plan).order.sizing;
   const { alarms } = plan.current ?? {};
   if (alarms?.origin === 'observed' && alarms.value.length > 0)
-    return `${action} now: etcd has raised a ${alarms.value.includes('CORRUPT') ? 'CORRUPT' : 'NOSPACE'} alarm, and rejects writes.`;
-  const caveat = plan.outlook.assumption && `Check the assumed ${assumption}.`;
-  if (day !== plan.horizon.from)
-    return joined([`${action} by ${formatMonth(day)}, when the database reaches ${alertText(plan)}.`, caveat], ' ');
+    return `etcd has raised a ${alarms.value.includes('CORRUPT') ? 'CORRUPT' : 'NOSPACE'} alarm, and rejects writes.`;
+  const quota = `the ${formatBytes(quotaBytes)} quota`;
   const fileBytes = (isMeasured && plan.file?.fileBytes) || 0;
-  const isFileFull = isNearQuota(fileBytes, quotaBytes);
+  if (isNearQuota(fileBytes, quotaBytes))
+    return `The ${formatBytes(fileBytes)} database file is at ${formatPercent(fileBytes / quotaBytes)} of ${quota}.`;
   // The estimate assumes the recommended retention, so it does not describe a database that has none.
-  if (!isFileFull && autoCompaction?.fillsInS && steps.some(({ id }) => id === 'auto-compact'))
-    return `Enable auto-compaction now: without it, the history fills ${quota} in about ${fillTimeText(autoCompaction.fillsInS)}.`;
-  const bytes = isFileFull ? fileBytes : databaseBytes.value;
-  const [size, share] = [formatBytes(bytes), formatPercent(bytes / quotaBytes)];
-  const finding =
-    bytes === fileBytes
-      ? `${action} now: the ${size} database file is at ${share} of ${quota}.`
-      : `${action} now: at this load, the database reaches ${size}, which is ${share} of ${quota}.`;
-  return joined([finding, caveat], ' ');
+  return day === plan.horizon.from && autoCompaction?.fillsInS && steps.some(({ id }) => id === 'auto-compact')
+    ? `Without compaction, the history fills ${quota} in about ${fillTimeText(autoCompaction.fillsInS)}.`
+    : undefined;
 }
 
 /** A full database needs its steps first, so its report leaves out the choice of hardware and its prices. */
@@ -69,22 +39,25 @@ export function isEmergency({ outlook }: Plan): boolean {
   return outlook.state === 'full';
 }
 
-export function stepsSection(plan: Plan, isSummary = false): Blocks {
-  const { outlook, managed, order } = plan;
-  const { steps } = outlook;
-  const { id: lastFreeing = 'compact' } = steps.findLast(({ savesBytes }) => savesBytes > 0) ?? {};
+/** What applies to all steps that free space. */
+export function stepsNote(plan: Plan): string {
+  const { outlook, managed, order, answer } = plan;
+  const { id: lastFreeing = 'compact' } = outlook.steps.findLast(({ savesBytes }) => savesBytes > 0) ?? {};
   const leavesFreePages =
     order.sizing.isMeasured && !isEmergency(plan) && lastFreeing !== 'compact' && lastFreeing !== 'defragment';
   const shrinking = managed
-    ? `The reported size drops only when ${MANAGED_SERVICES[managed].title} defragments etcd.`
+    ? outlook.steps.length > 0 &&
+      `The reported size drops only when ${MANAGED_SERVICES[managed].title} defragments etcd.`
     : leavesFreePages && 'New data reuses the freed space. To shrink the file itself, defragment after the last step.';
-  const fillIn =
-    steps.some(({ command }) => command?.includes('HOST:PORT')) &&
-    'Replace HOST:PORT with a member’s address, and add its certificates.';
-  // For an estimated database, the summary's Database row already shows what the steps achieve.
-  const effects = isSummary && !order.sizing.isMeasured ? [] : effectSentences(plan);
-  const items = steps.map(({ text, command }) => ({ text, code: command }));
-  return steps.length > 0 && section('Steps', list(items, 'steps'), note(joined([fillIn, ...effects, shrinking], ' ')));
+  const uses = (text: string): boolean =>
+    (answer?.actions ?? outlook.steps).some(({ command }) => command?.includes(text));
+  const sentences = [
+    uses('HOST:PORT') && 'Replace HOST:PORT with a member’s address, and add its certificates.',
+    uses('plan.json') && 'To save the plan, repeat this command with --json > plan.json.',
+    ...(outlook.byMonth ? effectSentences(plan) : []),
+    shrinking,
+  ];
+  return joined(sentences, ' ');
 }
 
 /** What the steps achieve, and how long that lasts. */

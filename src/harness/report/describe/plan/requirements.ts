@@ -5,20 +5,9 @@ import { currentVolume, planDiskVerdict, plannedSize, recommendedDisk } from '..
 import { DRIVE_YEARS } from '../../../judge/plan/instance.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../../results/run/index.ts';
-import {
-  type Blocks,
-  type Fact,
-  facts,
-  type Figure,
-  collapsed,
-  line,
-  note,
-  paste,
-  section,
-  table,
-} from '../../blocks.ts';
+import { type Blocks, type Fact, facts, collapsed, line, note, paste, section, table } from '../../blocks.ts';
 import { AND, ifKnown, OR, roughly, joined } from '../parts.ts';
-import { controlPlaneFact, givenHostFact, reserveText } from './host.ts';
+import { controlPlaneFact, givenHostFact } from './host.ts';
 import { speedText } from './volume.ts';
 import { evictionText } from '../settings/setting-rows.ts';
 
@@ -35,9 +24,9 @@ export function hostRequirements(plan: Plan): Blocks {
   ];
   return [
     facts([
-      instanceFact(plan, true),
+      instanceFact(plan),
       controlPlaneFact(plan),
-      memoryFact(plan, true),
+      memoryFact(plan),
       // A cloud provider replaces worn drives.
       ['Drive wear', machine && machine.provider !== 'metal' ? undefined : ifKnown(writtenBytesPerYear, wearText)],
       ['Workload', basis],
@@ -78,31 +67,20 @@ function terabytes(bytes: number): string {
 }
 
 /** Names the etcd version where it matters: 3.5 keeps far more of its Raft log in memory. */
-export function memoryFact(plan: Plan, isDetailed = false): Fact {
-  const { order, machineMemoryBytes } = plannedSize(plan);
-  const { memoryLimitBytes, addMemoryAtBytes = Infinity, newerMemoryBytes = Infinity, sizing } = order;
-  const newer =
-    isDetailed &&
+function memoryFact(plan: Plan): Fact {
+  const { order, machineMemoryBytes, maintenance } = plannedSize(plan);
+  const { newerMemoryBytes = Infinity } = order;
+  const sentences = [
+    plan.host && `Reserve ${formatBytes(plan.host.reserveBytes)} for etcd, with no container limit.`,
+    ifKnown(
+      plan.answer?.memoryLimitDatabaseBytes,
+      (bytes) => `At today’s cluster size, the host is tight above a database of ${formatBytes(bytes)}.`,
+    ),
     newerMemoryBytes < machineMemoryBytes &&
-    `A dedicated host with ${formatBytes(newerMemoryBytes)} is enough for etcd 3.6 or later.`;
-  if (plan.host)
-    return [
-      'Memory',
-      joined([reserveText(plan, plan.host), newer, isDetailed && evictionText(plannedSize(plan).maintenance)], ' '),
-    ];
-  const scope =
-    addMemoryAtBytes < sizing.quotaBytes &&
-    !isThresholdForHost(plan) &&
-    `That covers a database of ${formatBytes(addMemoryAtBytes)}.`;
-  return [
-    'Memory',
-    ifKnown(memoryLimitBytes, (bytes) => joined([`Reserve ${formatBytes(bytes)} for etcd.`, scope, newer], ' ')),
+      `A dedicated host with ${formatBytes(newerMemoryBytes)} is enough for etcd 3.6 or later.`,
+    evictionText(maintenance),
   ];
-}
-
-/** Releases up to 1.4.0 computed `addMemoryAtBytes` for the host's memory, which is more than the container limit. */
-function isThresholdForHost({ current }: Plan): boolean {
-  return current === undefined;
+  return ['Memory', joined(sentences, ' ')];
 }
 
 /** The host requirements, independent of the instance type. */
@@ -116,32 +94,9 @@ function hostText(plan: Plan): string {
   return `${order.cpus} vCPUs, ${formatBytes(machineMemoryBytes)} of memory, and ${disk}`;
 }
 
-export function instanceFigure(plan: Plan): Figure {
-  const { host } = plan;
-  if (host?.isGiven)
-    return {
-      label: 'Your host',
-      value: pluralize(host.cpus, 'vCPU'),
-      note: joined([host.type, formatBytes(host.memoryBytes), host.isShared ? 'shared' : 'for etcd alone'], ', '),
-    };
-  const { order, machineMemoryBytes } = plannedSize(plan);
-  const { instance } = order.machine ?? {};
-  return instance
-    ? {
-        label: 'Instance for etcd alone',
-        value: `${instance.cpus} vCPUs`,
-        note: `${plan.members} × ${instance.type}, ${formatBytes(instance.memoryBytes)}`,
-      }
-    : {
-        label: 'Host for etcd alone',
-        value: `${order.cpus} vCPUs`,
-        note: `${formatBytes(machineMemoryBytes)} of memory`,
-      };
-}
-
-export function instanceFact(plan: Plan, isDetailed = false): Fact {
+function instanceFact(plan: Plan): Fact {
   if (plan.host?.isGiven) return givenHostFact(plan.host);
-  const { addMemoryAtBytes, machine } = plannedSize(plan).order;
+  const { machine } = plannedSize(plan).order;
   const { instance } = machine ?? {};
   const others = OR.format(machine?.types.slice(1) ?? []);
   const hasNoType = machine?.types.length === 0 && machine.enduranceBytes === undefined;
@@ -149,40 +104,43 @@ export function instanceFact(plan: Plan, isDetailed = false): Fact {
     instance
       ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)}), for etcd alone`
       : `For etcd alone: ${hostText(plan)}`,
-    isDetailed && instance && `Any type works that has ${hostText(plan)}${others && `, such as ${others}`}`,
+    instance && `Any type works that has ${hostText(plan)}${others && `, such as ${others}`}`,
     hasNoType && `Check which ${PROVIDERS[machine.provider].title} instance types support this`,
-    addMemoryAtBytes !== undefined &&
-      isThresholdForHost(plan) &&
-      `Add memory if the database grows beyond ${formatBytes(addMemoryAtBytes)}`,
   ].filter(Boolean);
   return [instance ? 'Instance' : 'Host', sentences.join('. ') + (sentences.length > 1 ? '.' : '')];
 }
 
-/** The commands that verify a volume. A summary prints them without a section, so that they count toward its line limit. */
-export function verificationSteps(plan: Plan, isSummary = false): Blocks {
-  const { command = 'etcdmark plan' } = plan;
+/** An existing cluster has its own data to plan from. A new volume can be verified before etcd uses it. */
+function findNextStep(plan: Plan): { title: string; commands: string[] } | undefined {
+  const { command = 'etcdmark plan', host, order } = plan;
   if (currentVolume(plan)?.isDurabilityInDoubt) return undefined;
-  const bare = {
-    '--output': false,
-    '--report': false,
-    '--force': false,
-    '--format': false,
-    '--details': false,
-    '--quiet': false,
+  const bare = Object.fromEntries(OUTPUT_FLAGS.map((flag) => [flag, false]));
+  if (planDiskVerdict(plan) === 'fail' && !currentVolume(plan) && command.includes('--disk'))
+    return { title: 'Next: compare other disks', commands: [withOptions(command, { ...bare, '--disk': false })] };
+  if (order.sizing.isMeasured)
+    return { title: 'Next: check the running cluster’s disks', commands: ['etcdmark diagnose'] };
+  if (order.sizing.isKubernetes && (host?.isGiven || order.sizing.currentQuotaBytes || plan.target))
+    return { title: 'Next: plan from the cluster’s own data', commands: ['etcdmark plan --apiserver ~/.kube/config'] };
+  const isProbed = (currentVolume(plan) ?? recommendedDisk(plan))?.confidence === 'measured';
+  return {
+    title: `Next: verify ${isProbed ? 'each member’s' : 'a real'} volume before etcd uses it`,
+    commands: [
+      `${withOptions(command, { ...bare, '--json': true })} > plan.json`,
+      'etcdmark probe /var/lib/etcd --plan plan.json --require-mount',
+    ],
   };
-  const needsOtherDisk = planDiskVerdict(plan) === 'fail' && !currentVolume(plan) && command.includes('--disk');
-  const volume =
-    (currentVolume(plan) ?? recommendedDisk(plan))?.confidence === 'measured'
-      ? 'each member’s volume'
-      : 'a real volume';
-  const title = needsOtherDisk ? 'Next: compare other disks' : `Next: verify ${volume} before etcd uses it`;
-  const commands = needsOtherDisk
-    ? [withOptions(command, { ...bare, '--disk': false, '--json': false })]
-    : [
-        `${withOptions(command, { ...bare, '--json': true })} > plan.json`,
-        'etcdmark probe /var/lib/etcd --plan plan.json --require-mount',
-      ];
-  return isSummary
-    ? [line(title), commands.map((text) => line(`  ${text}`))]
-    : section(title, paste(commands.join('\n')));
+}
+
+const OUTPUT_FLAGS = ['--output', '--report', '--force', '--format', '--details', '--quiet', '--json'];
+
+/** For a summary, which has a next step only if there is nothing else to do. */
+export function nextStep(plan: Plan): Blocks {
+  const isDone = plan.answer?.state === 'fits' || (planDiskVerdict(plan) === 'fail' && !currentVolume(plan));
+  const { title, commands = [] } = (isDone && !plan.managed ? findNextStep(plan) : undefined) ?? {};
+  return [line(title), commands.map((text) => line(`  ${text}`))];
+}
+
+export function nextStepSection(plan: Plan): Blocks {
+  const next = findNextStep(plan);
+  return next && section(next.title, paste(next.commands.join('\n')));
 }

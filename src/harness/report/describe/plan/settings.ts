@@ -1,18 +1,12 @@
 /** The etcd settings that a plan recommends. */
+import type { AnsweredPlan, Plan, StoredPlan } from '../../../results/plan.ts';
 import { UsageError } from '../../../../common/base/errors.ts';
 import { planDiskVerdict, plannedSize } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { Timeouts } from '../../../judge/settings.ts';
-import {
-  configuredQuota,
-  highestTestedQuota,
-  isNearQuota,
-  keepTestedQuota,
-  minVolumeFor,
-} from '../../../judge/sizing.ts';
+import { configuredQuota, highestTestedQuota, keepTestedQuota, minVolumeFor } from '../../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import type { Plan } from '../../../results/plan.ts';
-import { formatBytes, formatMonth, formatMs, type Run, type Sizing } from '../../../results/run/index.ts';
+import { formatBytes, formatMs, type Run, type Sizing } from '../../../results/run/index.ts';
 import {
   CUSTOM_RESOURCES_SOURCE,
   QUOTA_REASONS,
@@ -36,7 +30,23 @@ import {
 import { settingFigure } from '../settings/settings.ts';
 import { type Snippets, snippetsSection, snippetText } from '../settings/snippets.ts';
 
-const { electionDefault, quotaDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
+const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
+
+/** The settings that no action covers, without their caveats. */
+export function summarySettings(plan: AnsweredPlan): Fact[] {
+  const isAction = (...ids: string[]): boolean => plan.answer.actions.some(({ id }) => ids.includes(id));
+  const { quotaBytes, volumeBytes, quotaReason } = plannedSize(plan).order.sizing;
+  const [quota, ...rows] = plan.answer.rows;
+  const room = quotaReason === 'custom-resources' ? 'operators' : 'the high estimate';
+  // A volume that is judged by the recommended quota must not look too small for an optional one.
+  const isOptional = rows.every(({ resource, state }) => resource !== 'sizeBytes' || state === 'fits');
+  const larger = `${isOptional ? 'Optional: ' : ''}${formatBytes(quotaBytes)}, on a ${formatBytes(volumeBytes)} volume, leaves room for ${room}.`;
+  const omitted = ['Verify', 'Compaction', ...(isAction('snapshot-count') ? ['Snapshots'] : [])];
+  return settingsFacts(plan, true).flatMap(([name, text]): Fact[] => {
+    if (name !== 'Quota') return omitted.includes(name) ? [] : [[name, text]];
+    return quotaBytes > quota!.has! && !isAction('raise-quota') ? [[name, larger]] : [];
+  });
+}
 
 /** A summary leaves out the caveats. */
 export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
@@ -52,8 +62,6 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
       : '';
   const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
   const electionMs = Number(recommendedValue('election-timeout'));
-  // Only the steps that verify a volume write plan.json.
-  const savesPlan = !isSummary || plan.outlook.state === 'fits';
   const current = knownTimeouts(plan);
   return [
     timeoutsRow(
@@ -65,14 +73,14 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
       current && plan.current?.heartbeatMs.origin === 'assumed' && 'Assumes the default heartbeat interval.',
       !isSummary && isRttAssumed && roundTripText(rttAcrossZones.value, true),
     ),
-    ...(savesPlan && electionMs > (current?.electionMs ?? electionDefault.value) ? [verifyRow('plan.json')] : []),
+    ...(electionMs > (current?.electionMs ?? electionDefault.value) ? [verifyRow('plan.json')] : []),
     [
       'Latency',
       leastWriteMs && plan.network?.verdict !== 'fail'
         ? `With a peer RTT of ${formatMs(peerRttMs)}, each write takes at least ${formatMs(leastWriteMs)}${throughFollower}.`
         : undefined,
     ],
-    quotaFact(plan, isSummary),
+    quotaFact(plan),
     ...(retention && !isStep ? [compactionRow(String(retention), sizing, true)] : []),
     ['Compaction', isStep && sizing.autoCompaction?.fillsInS ? `${uncompactedText(sizing)}.` : undefined],
     ...(sizing.replacedSnapshotCount
@@ -87,7 +95,7 @@ function knownTimeouts({ current }: Plan): Timeouts | undefined {
 }
 
 /** Adds the quota of the runs that a report shows with the plan. */
-export function withTestedQuota(plan: Plan, runs: readonly Run[]): Plan {
+export function withTestedQuota(plan: StoredPlan, runs: readonly Run[]): StoredPlan {
   return { ...plan, presentQuotaBytes: configuredQuota(highestTestedQuota(runs)) ?? plan.presentQuotaBytes };
 }
 
@@ -105,7 +113,7 @@ function safeSettings(plan: Plan): Plan['settings'] {
   );
 }
 
-function quotaFact(plan: Plan, isSummary: boolean): Fact {
+function quotaFact(plan: Plan): Fact {
   const { outlook } = plan;
   const {
     quotaBytes,
@@ -117,8 +125,6 @@ function quotaFact(plan: Plan, isSummary: boolean): Fact {
     const text = `This quota needs a ${formatBytes(kept.volumeBytes)} volume. The rest of the plan assumes a quota of ${formatBytes(quotaBytes)}.`;
     return quotaRow(kept.quotaBytes, kept.quotaBytes, text);
   }
-  if (isSummary && outlook.state === 'fits' && quotaReason === 'custom-resources' && !currentQuotaBytes)
-    return ['Quota', `${formatBytes(quotaBytes)}, to leave room for custom resources`];
   const withSteps =
     quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the database below its alert threshold';
   const keep = !currentQuotaBytes && quotaBytes < outlook.quotaBytes && 'If yours is larger, keep it.';
@@ -131,20 +137,8 @@ function quotaFact(plan: Plan, isSummary: boolean): Fact {
   return quotaRow(quotaBytes, currentQuotaBytes, `${reasons[outlook.state]}.`, keep);
 }
 
-/** Says when the database outgrows etcd's default quota. Undefined if the quota is known, or if a step already raises it. */
-export function defaultQuotaText(plan: Plan): string | undefined {
-  const { currentQuotaBytes, quotaBytes } = plannedSize(plan).order.sizing;
-  const { steps, byMonth = plan.byMonth } = plan.outlook;
-  const due = byMonth.find(({ bytes }) => isNearQuota(bytes, quotaDefault.value));
-  const assumedBytes = Math.max(quotaDefault.value, plan.current?.quotaBytes.value ?? 0);
-  if (!due || currentQuotaBytes || quotaBytes <= assumedBytes || steps.some(({ id }) => id === 'raise-quota'))
-    return undefined;
-  const when = due === byMonth[0] ? 'is too small' : `runs out by ${formatMonth(`${due.month}-01`)}`;
-  return `The plan assumes a quota of ${formatBytes(quotaBytes)}: etcd’s default of ${formatBytes(quotaDefault.value)} ${when}.`;
-}
-
-/** Headline sentences for the settings that the plan depends on. */
-export function requiredSettingsText(plan: Plan): string | undefined {
+/** The settings that the plan depends on. */
+function requiredSettingsText(plan: Plan): string | undefined {
   const { autoCompaction, replacedSnapshotCount, snapshotCount, quotaBytes, volumeBytes } =
     plannedSize(plan).order.sizing;
   const wouldOverflow = minVolumeFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;

@@ -1,9 +1,7 @@
-/** The volume in a plan's report: whether the current one is sufficient, what to order, and IOPS vs. cost. */
-import { MIN_FULL_PROBE_S } from '../../../judge/disk/stored.ts';
+/** The volume in a plan's report: its minimum and recommendation, what to order, and IOPS vs. cost. */
 import { GIB } from '../../../../common/base/byte-units.ts';
-import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
+import { throughputText } from '../../../../common/disk-models/index.ts';
 import { recommendedDisk, currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
-import { isProbablySlow } from '../../../judge/plan/fit.ts';
 import { SAFETY_FACTOR } from '../../../judge/plan/need.ts';
 import { SYNC_MS, UNTHROTTLED_MS } from '../../../judge/plan/predicted-latency.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';
@@ -12,16 +10,13 @@ import {
   formatBytes,
   formatCount,
   formatMonth,
-  formatSeconds,
   formatMs,
   type Resources,
 } from '../../../results/run/index.ts';
-import { smallVolumeText } from '../../../wording/sizing.ts';
 import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, table } from '../../blocks.ts';
 import { iopsChart } from '../../charts/iops.ts';
-import { AND, joined, roughly, OR } from '../parts.ts';
+import { joined, roughly } from '../parts.ts';
 import { formatMoney } from './cost.ts';
-import { horizonText } from './growth.ts';
 import { isEmergency } from './outlook.ts';
 
 /** Formats a size, IOPS or throughput. Throughput uses the unit of the disk's provider. */
@@ -39,81 +34,6 @@ export function formatAvailable(...[plan, resource, value]: Parameters<typeof fo
 
 export function speedText(plan: Plan, { iops, mibPerS }: Omit<Resources, 'sizeBytes'>): string {
   return `${formatCount(iops)} IOPS and ${formatResource(plan, 'mibPerS', mibPerS)}`;
-}
-
-/** The headline for the current volume. Undefined if no change in size or performance would help. */
-export function currentVolumeText(plan: Plan): string | undefined {
-  const { order } = plannedSize(plan);
-  const [disk, chosen] = [currentVolume(plan), recommendedDisk(plan)];
-  if (disk === undefined || order.present === undefined) return undefined;
-  const { lacks } = order.present;
-  if (lacks.every(({ isAssumed }) => isAssumed)) {
-    if (disk.verdict === 'fail') return undefined;
-    if (disk.verdict === 'pass') return `${disk.name} is sufficient ${horizonText(plan)} ${basisText(plan, disk)}.`;
-    return probeFirstText(plan, disk);
-  }
-  const when = dueText(plan, order.present.growthFactor ?? Infinity);
-  const [first, second] = lacks.filter(({ isAssumed }) => !isAssumed);
-  if (second === undefined && first!.resource === 'sizeBytes' && first!.has < order.sizing.minVolumeBytes)
-    return smallVolumeText(first!.has, {
-      ...order.sizing,
-      volumeBytes: Math.max(first!.needs, (chosen?.sizeGiB ?? 0) * GIB),
-    });
-  if (disk.reason === 'measured-limit' && plan.measuredLimit?.resource === undefined)
-    return `Move etcd to a faster volume ${when}: the cluster outgrows the measured capacity of ${disk.name}.`;
-  const ordered = chosen !== disk && chosen !== undefined ? usableResources(chosen) : undefined;
-  if (chosen && ordered && parseVolumeName(disk.name).product === 'gp2') {
-    const why =
-      chosen.withCredits && !disk.withCredits
-        ? 'This workload can exhaust its burst credits.'
-        : 'gp2 performance scales with volume size.';
-    return `Resize the volume from ${formatCount(disk.sizeGiB)} to ${formatCount(chosen.sizeGiB)} GiB ${when}, or switch to gp3. ${why}`;
-  }
-  const changes = lacks.map(({ resource, has, needs }) => {
-    const [from, to] = [
-      formatAvailable(plan, resource, has),
-      formatResource(plan, resource, ordered?.[resource] ?? needs),
-    ];
-    const unit = resource === 'iops' ? ' IOPS' : '';
-    return { increase: `from ${from} to ${to}${unit}`, shortfall: `${to}${unit} (it has ${from})` };
-  });
-  if (ordered || disk.confidence === 'measured' || lacks.every(({ resource }) => resource === 'sizeBytes'))
-    return `Increase the volume ${AND.format(changes.map(({ increase }) => increase))} ${when}.`;
-  const needs = AND.format(changes.map(({ shortfall }) => shortfall));
-  return disk.verdict === 'fail'
-    ? `Replace the volume ${when}: it is below the minimum, and the plan recommends ${needs}.`
-    : `Probe ${disk.name} first, and replace it ${when === 'now' ? 'if it fails' : when}: the plan recommends ${needs}.`;
-}
-
-export function probeFirstText(plan: Plan, disk: DiskOption, tiedWith: readonly string[] = []): string {
-  if (disk.reason === 'unconfirmed-limit' && tiedWith.length === 0)
-    return `Repeat the search with probe --find-knee: ${disk.name} has only a lower bound for the volume’s capacity.`;
-  if (disk.confidence === 'measured' && tiedWith.length === 0)
-    return `Probe the volume again with this plan: ${disk.name} does not show whether it is sufficient ${horizonText(plan)}.`;
-  const [subject, verb] = tiedWith.length > 0 ? ['they rank equally and', 'are'] : ['it', 'is'];
-  const outlook = isProbablySlow(disk)
-    ? `${verb} probably too slow for etcd`
-    : `may be sufficient ${horizonText(plan)}`;
-  return `Probe ${OR.format([disk.name, ...tiedWith])} first: ${subject} ${outlook}.`;
-}
-
-/** Even on a probed disk, the workload is an estimate. */
-export function basisText({ measuredLimit }: Plan, { confidence, reason }: DiskOption): string {
-  const { trialS = Infinity } = measuredLimit?.conditions ?? {};
-  if (reason === 'measured-limit' && trialS < MIN_FULL_PROBE_S)
-    return `(provisional: its capacity was measured with trials of only ${formatSeconds(Math.round(trialS))})`;
-  if (reason === 'measured-limit') return '(within its measured capacity)';
-  return confidence === 'measured' ? '(estimated from its probe)' : '(estimated, not measured)';
-}
-
-/** When the volume must be upgraded. It can be sufficient for the current cluster, but not for the --what-if size. */
-function dueText({ enoughUntil, horizon, carries, nodes, target }: Plan, growthFactor: number): string {
-  if (growthFactor > 1) return `by ${formatMonth(enoughUntil ?? horizon.until)}`;
-  return target && carries.nodes.value > nodes ? `by about ${pluralize(roughly(carries.nodes.value), 'node')}` : 'now';
-}
-
-function usableResources({ sizeGiB, iops, mibPerS, withCredits }: DiskOption): Record<keyof Resources, number | null> {
-  return { sizeBytes: sizeGiB * GIB, iops, mibPerS, ...withCredits };
 }
 
 const ROWS = [
@@ -146,7 +66,7 @@ export function volumeTable(plan: Plan): DataTable {
 /** A figure that needs burst credits follows its baseline. */
 function volumeCells(plan: Plan, disk: DiskOption, isSizeKnown: boolean): string[] {
   const speeds = (['iops', 'mibPerS'] as const).map((key) => {
-    const cap = plan.requirements?.find(({ resource, basis }) => resource === key && basis === 'instance')?.has;
+    const cap = plan.answer?.rows.find(({ resource, basis }) => resource === key && basis === 'instance')?.has;
     if (cap && disk === (currentVolume(plan) ?? recommendedDisk(plan)))
       return `${formatAvailable(plan, key, cap)} (instance)`;
     const [baseline, burst = 0] = [formatAvailable(plan, key, disk[key]), disk.withCredits?.[key]];

@@ -1,0 +1,39 @@
+/** Computes a plan's answer: a row per resource, the actions that the rows need, and the assumptions. */
+import { definedOf } from '../../../common/base/defined.ts';
+import { type DecidedAnswer, worstState } from '../../judge/plan/answer.ts';
+import { listAssumptions } from './assumptions.ts';
+import type { AnswerContext } from './context.ts';
+import { listDiskActions } from './disk-actions.ts';
+import { findDiskRows } from './disk.ts';
+import { answerHost, chooseSharedHost } from './host.ts';
+import { answerOtherLimits } from './other-limits.ts';
+import { answerQuota } from './quota.ts';
+import { findJobLimit } from './job-limit.ts';
+
+export function computeAnswer(context: AnswerContext, isGrowthAssumed: boolean): DecidedAnswer {
+  const { plan, question, hardware } = context;
+  const quota = answerQuota(context);
+  // A managed cluster has only its quota.
+  const disk = plan.host && findDiskRows(context);
+  const sharedHost = chooseSharedHost(context);
+  const host = disk && answerHost(context, disk.instance, sharedHost);
+  const others = answerOtherLimits(context);
+  const rest = [...(host?.findings ?? []), ...others.findings];
+  const rows = [...quota.findings, ...(disk?.shown ?? []), ...rest].map(({ row }) => row);
+  const all = [...quota.findings, ...(disk?.volume ?? []), ...(disk?.instance ?? []), ...rest];
+  const actions = [quota.actions, disk ? listDiskActions(context, disk) : [], host?.actions ?? [], others.actions];
+  const { isGiven, hostCoversBytes = 0 } = plan.host ?? {};
+  const hasMemoryLimit = isGiven && hostCoversBytes > 0 && hostCoversBytes < hardware.needs.order.sizing.quotaBytes;
+  return {
+    state: worstState(rows.slice(quota.isCondition ? 1 : 0).map(({ state }) => state)),
+    question,
+    rows,
+    actions: actions.flat().sort((a, b) => a.day.localeCompare(b.day)),
+    assumptions: listAssumptions(context, rows[0]!, isGrowthAssumed),
+    ...definedOf({
+      sharedHost,
+      jobLimit: question.jobs ? findJobLimit(question.jobs, all, hardware.axes) : undefined,
+      memoryLimitDatabaseBytes: hasMemoryLimit ? hostCoversBytes : undefined,
+    }),
+  };
+}

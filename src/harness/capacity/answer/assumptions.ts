@@ -1,0 +1,38 @@
+/** The assumptions that can change the answer, and that the user has not replaced. */
+import { parseVolumeName } from '../../../common/disk-models/index.ts';
+import type { Assumption } from '../../judge/plan/answer.ts';
+import { isDriveClass } from '../../judge/plan/gauges.ts';
+import type { AnswerRow } from '../../results/plan-answer.ts';
+import { hasAssumedSizes } from '../estimate/job-objects.ts';
+import { limitedDisk } from '../limits/hardware.ts';
+import type { AnswerContext } from './context.ts';
+import { openPipelineParameters } from './quota.ts';
+
+/** Largest effect first. */
+export function listAssumptions(context: AnswerContext, quota: AnswerRow, isGrowthAssumed: boolean): Assumption[] {
+  const { plan, hardware, host, workloads, givenParameters } = context;
+  const { sizing, assumedSize } = hardware.needs.order;
+  const { cluster } = workloads.find((workload) => workload.cluster.jobs) ?? workloads[0]!;
+  const { jobs, leftOut } = cluster;
+  const hasPipelines = hasAssumedSizes(cluster) || Boolean(jobs?.keptS);
+  const { offer, volume } = limitedDisk(hardware) ?? {};
+  const product = volume && volume.confidence !== 'measured' ? parseVolumeName(volume.name).product : undefined;
+  const all: (Assumption | false | undefined)[] = [
+    jobs?.durationS !== undefined &&
+      !givenParameters.includes('job-duration') && { id: 'job-duration', measured: jobs.durationS },
+    jobs && !hasPipelines && !givenParameters.includes('system') && { id: 'plain-jobs' },
+    openPipelineParameters(context).some((name) => name.endsWith('-size')) && { id: 'pipeline-sizes' },
+    assumedSize && !hasPipelines && { id: 'object-size', kind: assumedSize.kind, measured: assumedSize.valueBytes },
+    offer && isDriveClass({ ...offer, reason: offer.ruling.id }) && { id: 'drive-class', title: offer.title },
+    product !== undefined &&
+      product !== 'gp3-busy' &&
+      volume!.name !== 'gp3-busy' && { id: 'dedicated-volume', isGp3: product === 'gp3' },
+    !sizing.isMeasured &&
+      leftOut === 'operators' && { id: 'no-custom-resources', hasPipelines, isManaged: plan.managed !== undefined },
+    !sizing.isMeasured && leftOut === 'all-but-load' && { id: 'only-workload' },
+    quota.basis === 'assumed' && { id: 'quota', measured: quota.has! },
+    isGrowthAssumed && plan.horizon.months > 0 && { id: 'growth', measured: plan.growthPerMonth },
+    host.sharing && !plan.managed && { id: 'shared-host' },
+  ];
+  return all.filter((assumption) => assumption !== false && assumption !== undefined);
+}

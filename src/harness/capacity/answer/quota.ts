@@ -1,0 +1,136 @@
+/** The quota's row. The outlook decides whether the database fits; this compares it with the quota that the user has. */
+import { type Action, worstState } from '../../judge/plan/answer.ts';
+import type { Remedy } from '../../judge/plan/remedies.ts';
+import { alertThresholdBytes, configuredQuota, isNearQuota, maxDatabaseBytes } from '../../judge/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import type { AnswerRow, State } from '../../results/plan-answer.ts';
+import { checkAssumedSizes, worstDatabaseBytes } from '../estimate/assumed-size.ts';
+import { scaleAll } from '../estimate/cluster.ts';
+import { hasAssumedSizes } from '../estimate/job-objects.ts';
+import { databaseSize, estimateUsage } from '../estimate/needs.ts';
+import { runsOutOn } from '../limits/host.ts';
+import type { WorkloadUse } from '../limits/reach.ts';
+import type { AnswerContext, Part } from './context.ts';
+import { highest, type Meter } from './meter.ts';
+
+const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
+
+/** The parameters that decide how much Tekton and Argo store. */
+const PIPELINE_PARAMETERS = ['job-duration', 'tasks', 'keep-finished', 'run-size', 'task-size', 'pod-size'];
+
+export function openPipelineParameters({ workloads, givenParameters }: AnswerContext): string[] {
+  const hasPipelines = workloads.some(({ cluster }) => hasAssumedSizes(cluster));
+  return hasPipelines ? PIPELINE_PARAMETERS.filter((name) => !givenParameters.includes(name)) : [];
+}
+
+export interface QuotaPart extends Part {
+  /** The row is tight only until a free raise of the quota, which does not keep the plan from passing. */
+  readonly isCondition: boolean;
+}
+
+export function answerQuota(context: AnswerContext): QuotaPart {
+  const { plan, hardware, forecast } = context;
+  const [{ outlook }, { axes }] = [plan, hardware];
+  const { sizing, restsOnSizes } = hardware.needs.order;
+  const quota = currentQuota(context);
+  const need = highest(axes, (use) => use.databaseBytes() / quotaFullShare.value);
+  const outgrownDay = runsOutOn((use) => isNearQuota(use.databaseBytes(), quota.has), axes, forecast);
+  const state = worstState([outlookState(context), outgrownDay && outlook.state === 'fits' ? 'tight' : 'fits']);
+  const stepsDay = 'day' in outlook ? outlook.day : undefined;
+  const day =
+    state === 'fits'
+      ? null
+      : state === 'unknown'
+        ? forecast.today
+        : [stepsDay, outgrownDay].flatMap((one) => one ?? []).sort()[0]!;
+  const worstCase = highest(axes, ({ cluster, overhead }) => {
+    const usage = estimateUsage(cluster, overhead);
+    return (
+      Math.max(usage.databaseBytes.high, restsOnSizes ? worstDatabaseBytes(cluster, usage) : 0) / quotaFullShare.value
+    );
+  });
+  // An alarm, or history that nothing compacts, is a problem at any estimated size.
+  const hasAmounts = stepsDay === undefined || outgrownDay !== null;
+  const row: AnswerRow = {
+    resource: 'quotaBytes',
+    state,
+    ...quota,
+    today: hasAmounts && (day !== forecast.today || state === 'unknown' || outgrownDay === day) ? need(1) : null,
+    atHorizon: hasAmounts ? need(axes.horizon) : null,
+    ...(state === 'unknown' && { worstCase: { today: worstCase(1), atHorizon: worstCase(axes.horizon) } }),
+    day,
+  };
+  const isCondition = state === 'tight' && outlook.verdict === 'pass';
+  const meter = quotaMeter(
+    context,
+    isCondition || (quota.basis !== 'current' && outgrownDay) ? sizing.quotaBytes : quota.has,
+  );
+  return {
+    findings: [{ row, dueDay: day ?? forecast.today, meter }],
+    actions: listQuotaActions(context, quota.has, outgrownDay),
+    isCondition,
+  };
+}
+
+function currentQuota({ plan, hardware }: AnswerContext): Pick<AnswerRow, 'basis'> & { readonly has: number } {
+  const { outlook, current, file, managed, presentQuotaBytes } = plan;
+  const { sizing } = hardware.needs.order;
+  const isKnown = Boolean(sizing.currentQuotaBytes) || current!.alarms.value.includes('NOSPACE');
+  const has = isKnown ? outlook.quotaBytes : (configuredQuota(presentQuotaBytes) ?? current!.quotaBytes.value);
+  if (has > quotaMax.value && !managed) return { has: quotaMax.value, basis: 'limit' };
+  if (isKnown) return { has, basis: sizing.currentQuotaBytes ? 'current' : 'assumed' };
+  // A larger file proves that the quota is not the default.
+  if (sizing.isMeasured && file!.fileBytes > has) return { has: outlook.quotaBytes, basis: 'assumed' };
+  return { has, basis: has === current!.quotaBytes.value ? 'default' : 'current' };
+}
+
+/** A database that will exceed a quota that cannot be raised is short, unless that depends on an assumption. */
+function outlookState({ plan: { outlook }, hardware: { axes, needs } }: AnswerContext): State {
+  if (outlook.state === 'fits') return 'fits';
+  if (outlook.state === 'uncertain') return 'unknown';
+  if (outlook.state === 'full') return 'short';
+  const largestBytes = Math.max(outlook.quotaBytes, needs.order.sizing.quotaBytes);
+  const overflows = axes.growth(axes.horizon).some((use) => use.databaseBytes() > largestBytes);
+  return overflows && outlook.verdict !== 'pass' && outlook.assumption === undefined ? 'short' : 'tight';
+}
+
+/** The outlook's rules for another number of jobs, whose use at the horizon is given. */
+function quotaMeter({ hardware: { axes, needs } }: AnswerContext, quotaBytes: number): Meter {
+  const { sizing } = needs.order;
+  const fullBytes = sizing.currentQuotaBytes ? quotaBytes : Math.max(quotaBytes, quotaMax.value);
+  const state = (use: WorkloadUse): State => {
+    const { cluster, overhead } = use;
+    if (use.databaseBytes() >= alertThresholdBytes({ ...sizing, quotaBytes })) return 'tight';
+    const mayBeFull = databaseSize(scaleAll(cluster, 1 / axes.horizon), overhead).high >= fullBytes;
+    const { restsOnSizes } = checkAssumedSizes(cluster, estimateUsage(cluster, overhead), maxDatabaseBytes(sizing));
+    return mayBeFull || restsOnSizes ? 'unknown' : 'fits';
+  };
+  return { resource: 'quotaBytes', has: quotaBytes, basis: 'current', need: () => null, state };
+}
+
+/** The outlook's steps, and the settings that it assumed. */
+function listQuotaActions(context: AnswerContext, hasBytes: number, outgrownDay: string | null): Action[] {
+  const { plan, hardware, forecast } = context;
+  const [{ outlook }, { sizing, databaseBytes }] = [plan, hardware.needs.order];
+  const steps: readonly Remedy[] = outlook.steps;
+  const lacksStep = (...ids: Remedy['id'][]): boolean => !steps.some(({ id }) => ids.includes(id));
+  const at = (day: string, remedy: Remedy): Action => ({ id: 'free-space', resource: 'quotaBytes', day, remedy });
+  const actions = steps.map((step) => at('day' in outlook ? outlook.day : forecast.today, step));
+  const { autoCompaction, quotaBytes } = sizing;
+  if (autoCompaction && lacksStep('auto-compact', 'shorter-retention', 'repair')) {
+    const savesBytes = Math.max(0, (autoCompaction.replacedBytes ?? 0) - hardware.needs.databaseBytes.value);
+    const id = autoCompaction.replacedBytes === undefined ? 'auto-compact' : 'shorter-retention';
+    actions.unshift(at(forecast.today, { id, savesBytes, needed: autoCompaction.retentionS }));
+  }
+  const needsRaise = outgrownDay && quotaBytes > hasBytes && isNearQuota(databaseBytes.value, hasBytes);
+  if (needsRaise && !sizing.currentQuotaBytes && lacksStep('raise-quota', 'repair'))
+    actions.push(at(outgrownDay, { id: 'raise-quota', needed: quotaBytes, savesBytes: 0, isMinimum: true }));
+  if (!('assumption' in outlook) || outlook.assumption === undefined) return actions;
+  const measure = {
+    assumption: outlook.assumption,
+    parameters: openPipelineParameters(context),
+    isManaged: plan.managed !== undefined,
+  };
+  const measurement = { id: 'measure-database', resource: 'quotaBytes', day: forecast.today, ...measure } as const;
+  return outlook.state === 'uncertain' ? [measurement, ...actions] : [...actions, measurement];
+}

@@ -1,0 +1,41 @@
+/** The database size at which a host's memory runs short. */
+import { GIB, MIB } from '../../../common/base/byte-units.ts';
+import { MAX_DATABASE_BYTES } from '../../judge/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import type { Gauge } from '../../judge/plan/gauges.ts';
+import { firstTrue, roundNumbers } from '../../results/stats/index.ts';
+import { withMeasuredFile } from '../estimate/file-parts.ts';
+import { memoryUsage } from '../estimate/memory.ts';
+import type { Axes } from './reach.ts';
+import type { SizedWorkload } from '../order/sized-workload.ts';
+
+/**
+ * The largest --database-size with which the host has its margin today, if need be with a lower snapshot count. Infinity if the largest
+ * database fits, and 0 if even the current one does not.
+ */
+export function findMemoryLimit(workloads: readonly SizedWorkload[], axes: Axes, gauge: Gauge): number {
+  const uses = axes.growth(1);
+  const lacksWith = (fileBytes: number): boolean =>
+    uses.some((use, i) => {
+      const { cluster, overhead } = use;
+      const snapshotCount = Math.min(workloads[i]!.sizing.snapshotCount, DEFAULT_THRESHOLDS.snapshotCount.value);
+      const measured = { fileBytes, hasSizes: true, isGiven: true };
+      const plain = {
+        ...cluster,
+        fileBytes: 0,
+        unexplained: undefined,
+        sizeFactor: () => 1,
+        settings: { snapshotCount },
+      };
+      const memory = memoryUsage(withMeasuredFile({ ...plain, measured }, overhead), overhead);
+      return gauge.share!({ ...use, memory: () => memory }) > 1;
+    });
+  const todayBytes = Math.max(...uses.map((use) => use.disk().databaseBytes));
+  const sizes = [
+    ...roundNumbers(1, 999).map((count) => count * MIB),
+    ...roundNumbers(10, (10 * MAX_DATABASE_BYTES) / GIB).map((count) => (count * GIB) / 10),
+  ].filter((bytes) => bytes > todayBytes);
+  if (sizes.length === 0 || lacksWith(todayBytes)) return 0;
+  if (!lacksWith(sizes.at(-1)!)) return Infinity;
+  return sizes[firstTrue(0, sizes.length - 1, (i) => lacksWith(sizes[i]!)) - 1] ?? todayBytes;
+}

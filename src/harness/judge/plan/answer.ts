@@ -1,0 +1,59 @@
+/** The states of a plan's answer, and its actions and assumptions before they get their messages. */
+import { type Answer, type AnswerResource, type State, STATES } from '../../results/plan-answer.ts';
+import type { HostSize } from '../../results/plan-limits.ts';
+import type { Resources, Verdict } from '../../results/run/index.ts';
+import type { Ruling } from '../ruling.ts';
+import type { FitRuling } from './fit.ts';
+import type { Gauge, Use } from './gauges.ts';
+import type { Remedy } from './remedies.ts';
+
+export const STATE_VERDICTS: Readonly<Record<State, Verdict>> = {
+  fits: 'pass',
+  unknown: 'inconclusive',
+  tight: 'inconclusive',
+  short: 'fail',
+};
+
+export function isAtLeast(state: State, other: State): boolean {
+  return STATES.indexOf(state) >= STATES.indexOf(other);
+}
+
+export function worstState(states: readonly State[]): State {
+  return states.reduce((worst, state) => (isAtLeast(worst, state) ? worst : state), 'fits');
+}
+
+export function gaugeState({ findLack, fails }: Gauge, use: Use): State {
+  if (fails?.(use)) return 'short';
+  const lack = findLack(use);
+  return lack === undefined ? 'fits' : lack.isUnknown ? 'unknown' : 'tight';
+}
+
+/** What to do. Prices are for all members. */
+export type Step =
+  | Ruling<'free-space', { remedy: Remedy }>
+  | Ruling<'measure-database', { assumption: string; parameters: readonly string[]; isManaged: boolean }>
+  | Ruling<'snapshot-count', { needed: number }>
+  | Ruling<'upgrade-volume', { to: Partial<Resources>; diskName: string; addedPrice: number | undefined }>
+  | Ruling<'faster-volume', { to: Partial<Resources>; diskName: string }>
+  | Ruling<'replace-disk', { ruling: FitRuling; isOwned: boolean }>
+  | Ruling<'probe', { ruling: FitRuling; diskName: string; isProbed: boolean }>
+  | Ruling<'larger-host', { to: HostSize & { readonly type?: string | undefined }; addedPrice: number | undefined }>
+  | Ruling<
+      'shrink-file' | 'measure-control-plane' | 'check-durability' | 'repeat-search' | 'test-load' | 'split-cluster'
+    >
+  | Ruling<'test-network' | 'closer-members', { measured: number }>;
+
+export type Action = Step & { readonly resource: AnswerResource; readonly day: string };
+
+export type Assumption =
+  | Ruling<'dedicated-volume', { isGp3: boolean }>
+  | Ruling<'drive-class', { title: string }>
+  | Ruling<'job-duration' | 'growth' | 'quota', { measured: number }>
+  | Ruling<'no-custom-resources', { hasPipelines: boolean; isManaged: boolean }>
+  | Ruling<'object-size', { kind: string; measured: number }>
+  | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host'>;
+
+export interface DecidedAnswer extends Omit<Answer, 'actions' | 'assumptions'> {
+  readonly actions: readonly Action[];
+  readonly assumptions: readonly Assumption[];
+}

@@ -1,0 +1,180 @@
+/** Renders a plan's answer: as the terminal's summary, and as the first screen of its report. */
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
+import type { AnswerRow } from '../../../results/plan-answer.ts';
+import { formatBytes } from '../../../results/run/index.ts';
+import {
+  answer,
+  type AnswerBlock,
+  type Blocks,
+  blocksForFormat,
+  type CheckRow,
+  type DataTable,
+  type Fact,
+  facts,
+  flat,
+  htmlOnly,
+  list,
+  note,
+  only,
+  section,
+  table,
+} from '../../blocks.ts';
+import { toText } from '../../formats/text.ts';
+import { fractionOf, joined } from '../parts.ts';
+import { largestFact } from './contents.ts';
+import { comparisonTable, io2Text, probeFact, shownDisks } from './disks.ts';
+import { clusterLine, nameText } from './growth.ts';
+import { detailText, headlineText, isOrder, orderText } from './headline.ts';
+import { hostToOrderFact } from './host.ts';
+import { fileFact, isEmergency, stepsNote } from './outlook.ts';
+import { nextStep, workloadsFact } from './requirements.ts';
+import { actionText, columnTitles, isLatency, rowCells, STATES } from './rows.ts';
+import { summarySettings } from './settings.ts';
+
+export const SUBJECT = 'Capacity plan';
+
+function headline(plan: AnsweredPlan): AnswerBlock {
+  return {
+    subject: joined([SUBJECT, nameText(plan)]),
+    verdict: plan.verdict,
+    badge: STATES[plan.answer.state],
+    isEstimate: true,
+    text: headlineText(plan),
+  };
+}
+
+function rowsTable(plan: AnsweredPlan): DataTable {
+  const { has, today, atHorizon } = columnTitles(plan);
+  const rows = plan.answer.rows.map((row) => rowCells(plan, row));
+  const hasDates = rows.some(({ from }, i) => from !== '' && plan.answer.rows[i]!.day !== plan.horizon.from);
+  return {
+    columns: ['  Per member', has, today, atHorizon ?? [], hasDates ? 'From' : []].flat(),
+    rows: rows.map((cells) => [
+      { mark: cells.mark, text: cells.name },
+      ...[cells.has, cells.today, atHorizon ? cells.atHorizon : [], hasDates ? cells.from : []].flat(),
+    ]),
+  };
+}
+
+/** The bar shows the need at the horizon as a share of what a member has. */
+function rowWithBar(plan: AnsweredPlan, row: AnswerRow): CheckRow {
+  const { mark, name, has, today, atHorizon, from } = rowCells(plan, row);
+  if (isLatency(row))
+    return { mark, name, value: has, limit: `must be ${today}`, share: fractionOf(row.has, row.today ?? undefined) };
+  if (row.resource === 'disk') return { mark, name, value: has, limit: '' };
+  const state =
+    row.state !== 'fits' &&
+    joined([STATES[row.state].word.toLowerCase(), from !== 'now' && row.state !== 'unknown' && `from ${from}`], ' ');
+  return {
+    mark,
+    name,
+    value: today === atHorizon ? today : `${today} → ${atHorizon}`,
+    limit: joined([row.has === null ? 'not measured' : `of ${has}`, row.has !== null && state], ', '),
+    share: fractionOf(row.atHorizon, row.has ?? undefined),
+  };
+}
+
+function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean): Blocks {
+  const items = plan.answer.actions.map((action) => ({
+    text: actionText(plan, action),
+    code: hasCommands ? action.command : undefined,
+  }));
+  return items.length > 0 && section(title, list(items, 'steps'), hasCommands && note(stepsNote(plan)));
+}
+
+function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max = Infinity): Blocks {
+  const rows = assumptions.slice(0, max).map(({ text, flags }) => [text, flags]);
+  return table({ columns: ['Assumes', 'If not'], rows, words: true });
+}
+
+/** The top of the report. The page's first screen has no flags, so its commands follow below. */
+export function reportAnswer(plan: AnsweredPlan): Blocks {
+  const head = { ...headline(plan), second: { text: detailText(plan) } };
+  const about = joined([clusterLine(plan), plan.source, `planned on ${plan.horizon.from}`]);
+  const { today, atHorizon } = columnTitles(plan);
+  const label = `${today} per member${atHorizon ? ` → ${atHorizon.replace('By', 'by')}` : ''}, with margins`;
+  const assumed = plan.answer.assumptions.map(({ text }) => text);
+  const settings = flat([
+    actionsSection(plan, 'To do', false),
+    facts([hostFact(plan)]),
+    assumed.length > 0 && section('Assumes', list(assumed)),
+  ]);
+  return [
+    only(
+      ['text', 'markdown'],
+      [answer({ ...head, about, comparison: rowsTable(plan) }), actionsSection(plan, 'To do', true)],
+    ),
+    htmlOnly(
+      answer({
+        ...head,
+        about,
+        groups: [{ label, rows: plan.answer.rows.map((row) => rowWithBar(plan, row)) }],
+        settings,
+      }),
+      plan.answer.actions.some(({ command }) => command) && actionsSection(plan, 'Commands', true),
+    ),
+    section('Change an assumption', assumptionsTable(plan)),
+  ];
+}
+
+/** What to order if the headline does not say so. */
+function hostFact(plan: AnsweredPlan): Fact {
+  if (isEmergency(plan)) return ['Hosts', undefined];
+  if (!isOrder(plan)) return hostToOrderFact(plan);
+  const { type } = plan.answer.sharedHost ?? plan.host!;
+  return [
+    'Order',
+    plan.answer.state === 'fits' ? undefined : joined([type && `${plan.members} × ${type}.`, orderText(plan)], ' '),
+  ];
+}
+
+function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: AnsweredPlan): Fact {
+  const limit = limitBytes !== undefined && `The host is tight above a database of ${formatBytes(limitBytes)}.`;
+  return [
+    'Memory',
+    host && joined([`Reserve ${formatBytes(host.reserveBytes)} for etcd, with no container limit.`, limit], ' '),
+  ];
+}
+
+/** One screen of a terminal. */
+const MAX_SUMMARY_LINES = 30;
+
+/** A summary that is too long gives up what --details also has, from the least important on. */
+export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
+  const disks = shownDisks(plan);
+  const hasChoice = !isEmergency(plan) && currentVolume(plan) === undefined && disks.length > 1;
+  const essentials = [
+    answer({
+      ...headline(plan),
+      second: { text: detailText(plan) },
+      about: clusterLine(plan),
+      comparison: rowsTable(plan),
+    }),
+    actionsSection(plan, 'To do', true),
+    hasChoice && table(comparisonTable(plan, disks, true)),
+  ];
+  const main = [workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
+  const settings = plan.managed ? [] : [...summarySettings(plan), memoryFact(plan)];
+  const io2: Fact = ['Disk type', hasChoice ? io2Text(plan) : undefined];
+  const next = nextStep(plan);
+  const build = (rows: readonly Fact[], maxAssumptions: number, last?: Blocks): Blocks => [
+    essentials,
+    facts(rows),
+    assumptionsTable(plan, maxAssumptions),
+    section('Warnings', warnings),
+    last,
+  ];
+  const complete = build([io2, ...main, fileFact(plan), ...settings], Infinity, next);
+  if (plannedSize(plan).disks.length > 1 && hasChoice) return complete;
+  const shorter = [
+    build([...main, ...settings], Infinity, next),
+    build([...main, ...settings], Infinity),
+    build([...main, ...settings], 3),
+    build(main, 3),
+    build([], 2),
+  ];
+  const height = (blocks: Blocks): number =>
+    toText(blocksForFormat('text', blocks), { summary: true }).trimEnd().split('\n').length;
+  return [complete, ...shorter].find((blocks) => height(blocks) <= MAX_SUMMARY_LINES) ?? build([], 0);
+}

@@ -1,0 +1,126 @@
+/** The rows of a plan's answer as text. Every format shows these cells. */
+import type { AnswerAction, AnswerResource, AnswerRow, State } from '../../../results/plan-answer.ts';
+import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
+import {
+  formatBytes,
+  formatCount,
+  formatMonth,
+  formatMs,
+  formatNumber,
+  pluralize,
+} from '../../../results/run/index.ts';
+import type { Mark } from '../../blocks.ts';
+import { joined, midSentence } from '../parts.ts';
+import { formatMoney } from './cost.ts';
+import { growthFactor } from './growth.ts';
+import { formatAvailable, formatResource } from './volume.ts';
+
+export function hasAnswer<Of extends Plan>(plan: Of): plan is Of & AnsweredPlan {
+  return plan.answer !== undefined;
+}
+
+export const STATES: Readonly<Record<State, { readonly mark: Mark; readonly word: string }>> = {
+  fits: { mark: 'pass', word: 'Fits' },
+  tight: { mark: 'warning', word: 'Tight' },
+  unknown: { mark: 'inconclusive', word: 'Unknown' },
+  short: { mark: 'fail', word: 'Short' },
+};
+
+const ROW_NAMES: Readonly<Record<AnswerResource, string>> = {
+  quotaBytes: 'Quota',
+  sizeBytes: 'Volume',
+  iops: 'IOPS',
+  mibPerS: 'Throughput',
+  diskLoad: 'Disk',
+  diskDatabaseBytes: 'Probed database',
+  fsyncMs: 'fsync p99',
+  disk: 'Disk health',
+  memoryBytes: 'Host memory',
+  cpus: 'vCPUs',
+  nodes: 'Nodes',
+  pods: 'Pods',
+  runLoad: 'Tested load',
+  networkMs: 'Follower latency',
+};
+
+const BASES: Readonly<Record<AnswerRow['basis'], string | undefined>> = {
+  current: undefined,
+  default: 'default',
+  assumed: 'assumed',
+  recommended: 'to order',
+  instance: 'instance',
+  burst: 'burst',
+  probed: 'probed',
+  limit: 'maximum',
+};
+
+/** A latency must stay below its need. */
+export function isLatency({ resource }: AnswerRow): boolean {
+  return resource === 'fsyncMs' || resource === 'networkMs';
+}
+
+function amountText(plan: AnsweredPlan, { resource }: AnswerRow, value: number, format = formatResource): string {
+  const { jobs, nodes } = plan.answer.question;
+  if (resource === 'iops' || resource === 'mibPerS') return format(plan, resource, value);
+  if (resource === 'diskLoad' && (jobs ?? nodes) !== undefined) return pluralize(value, jobs ? 'job' : 'node');
+  if (resource === 'diskLoad' || resource === 'runLoad') return `${formatNumber(value)}× today`;
+  if (resource.endsWith('Bytes')) return formatBytes(value);
+  return resource.endsWith('Ms') ? formatMs(value) : formatCount(value);
+}
+
+export interface RowCells extends Readonly<Record<'name' | 'has' | 'today' | 'atHorizon' | 'from', string>> {
+  readonly mark: Mark;
+}
+
+export function rowCells(plan: AnsweredPlan, row: AnswerRow): RowCells {
+  const { resource, state, has, basis, worstCase, day } = row;
+  const needText = (when: 'today' | 'atHorizon'): string => {
+    const need = row[when];
+    if (need === null) return state === 'unknown' && resource !== 'disk' ? 'unknown' : '–';
+    const [low, high] = [need, worstCase?.[when] ?? need].map((value) => amountText(plan, row, value));
+    if (isLatency(row)) return `under ${low}`;
+    // A unit that both ends share is written once.
+    const unit = /\s\S+$/.exec(high!)?.[0] ?? '';
+    return low === high ? low! : `${unit && low!.endsWith(unit) ? low!.slice(0, -unit.length) : low} to ${high}`;
+  };
+  const missing = resource === 'disk' && state === 'short' ? 'failed' : 'unknown';
+  return {
+    mark: STATES[state].mark,
+    name: ROW_NAMES[resource],
+    has:
+      has === null
+        ? missing
+        : joined([amountText(plan, row, has, formatAvailable), BASES[basis] && `(${BASES[basis]})`], ' '),
+    today: needText('today'),
+    atHorizon: needText('atHorizon'),
+    from: day === null ? '' : day === plan.horizon.from ? nowText(plan) : formatMonth(day),
+  };
+}
+
+/** With --what-if, the first day of the plan is that of the change, unless the database is in trouble already. */
+function nowText({ target, isQuotaFull }: Plan): string {
+  return target && !isQuotaFull ? 'the change' : 'now';
+}
+
+/** The headings of the columns `has`, `today` and `atHorizon`. A plan without growth has no column for the horizon. */
+export function columnTitles(plan: AnsweredPlan): Record<'has' | 'today', string> & { atHorizon: string | undefined } {
+  const bases = plan.answer.rows.map(({ basis }) => basis);
+  return {
+    has: bases.includes('recommended') ? 'Available' : 'You have',
+    today: plan.target ? 'Needed then' : 'Needed now',
+    atHorizon: growthFactor(plan) > 1 ? `By ${formatMonth(plan.horizon.until)}` : undefined,
+  };
+}
+
+/** `By Nov 2027: move to m5.2xlarge. Adds $420 per month.` */
+export function actionText(plan: AnsweredPlan, { day, text, kind, addedPricePerMonth }: AnswerAction): string {
+  const isFirst = plan.target !== undefined && !plan.isQuotaFull;
+  const when =
+    day !== plan.horizon.from
+      ? `By ${formatMonth(day)}`
+      : isFirst && kind !== 'measurement'
+        ? 'Before the change'
+        : 'Now';
+  const cost = addedPricePerMonth && `This adds ${formatMoney(Math.ceil(addedPricePerMonth), plan, 0)} per month.`;
+  return joined([`${when}: ${midSentence(text)}`, cost || undefined], ' ');
+}

@@ -1,0 +1,96 @@
+/** A plan's answer. The headline, the summary, the top of the report and the CSV only render it. */
+import * as z from 'zod';
+import { flag, listOf, number, object, text } from './run/fields.ts';
+
+/** From best to worst. */
+export const STATES = ['fits', 'unknown', 'tight', 'short'] as const;
+export type State = (typeof STATES)[number];
+
+const state = z
+  .enum(STATES)
+  .describe(
+    'fits: meets the need, with its margin, through the horizon. tight: meets the minimum, but loses the margin. unknown: depends on a measurement. short: below the minimum.',
+  );
+
+const resource = z
+  .enum([
+    'quotaBytes',
+    'sizeBytes',
+    'iops',
+    'mibPerS',
+    'diskLoad',
+    'diskDatabaseBytes',
+    'fsyncMs',
+    'disk',
+    'memoryBytes',
+    'cpus',
+    'nodes',
+    'pods',
+    'runLoad',
+    'networkMs',
+  ])
+  .describe(
+    'The resource, and the unit of its amounts. diskLoad is the load that a probe covers, in jobs or else nodes, or as a multiple of today’s load if the question has neither. runLoad is such a multiple for a run. disk is a finding without amounts.',
+  );
+export type AnswerResource = z.infer<typeof resource>;
+
+const RowSchema = object({
+  resource,
+  state,
+  has: number.nullable().describe('What each member has. Null if unknown.'),
+  basis: z
+    .enum(['current', 'default', 'assumed', 'recommended', 'instance', 'burst', 'probed', 'limit'])
+    .describe(
+      'Where `has` comes from. instance: the instance’s limit is below the volume’s. burst: with burst credits. recommended: hardware to order.',
+    ),
+  today: number.nullable().describe('The need with its margin, after --what-if. Null if no amount describes it.'),
+  atHorizon: number.nullable().describe('The same at the horizon.'),
+  worstCase: object({ today: number, atHorizon: number })
+    .optional()
+    .describe('The upper end of a need that depends on something unmeasured.'),
+  day: text.nullable().describe('The day on which the state begins. Null if the row fits.'),
+});
+export type AnswerRow = z.infer<typeof RowSchema>;
+
+const ActionSchema = object({
+  id: text.describe('A code, such as raise-quota, upgrade-volume, larger-host or probe.'),
+  resource: resource.describe('The row that needs this action.'),
+  kind: z.enum(['setting', 'measurement', 'purchase']).describe('Only a tight or short row leads to a purchase.'),
+  day: text.describe('The day on which the action is due.'),
+  text: text.describe('The instruction.'),
+  command: text.optional().describe('The command or setting to copy.'),
+  addedPricePerMonth: number.optional().describe('For all members, in the currency of `prices`. Absent if unknown.'),
+});
+export type AnswerAction = z.infer<typeof ActionSchema>;
+
+export const AnswerSchema = object({
+  state: state.describe('The worst state of the rows, except for a quota that only needs to be raised.'),
+  question: object({
+    nodes: number.optional().describe('Absent if unknown.'),
+    jobs: number.optional().describe('Concurrent CI jobs. Absent if there are none.'),
+  }).describe('The load that the plan is for, after --what-if. `horizon` and `growthPerMonth` give its growth.'),
+  rows: listOf(RowSchema, 1).describe('One row per resource of a member.'),
+  actions: listOf(ActionSchema).describe('In order of date. Those of a plan that fits are the conditions of its pass.'),
+  assumptions: listOf(
+    object({ text: text.describe('What was assumed.'), flags: text.describe('The options that replace it.') }),
+  ).describe('What the user did not give, and could change the answer.'),
+  sharedHost: object({
+    cpus: number,
+    memoryBytes: number,
+    type: text.optional(),
+    pricePerMonth: number.optional().describe('For all members, without their volumes.'),
+  })
+    .optional()
+    .describe('The host to order for etcd and the rest of the control plane. `host` has the one for etcd alone.'),
+  jobLimit: object({
+    jobs: number,
+    resource: resource.describe('The row that sets the limit.'),
+    isLowerBound: flag.describe('More jobs may fit. The search ends at ten times the question’s jobs.'),
+  })
+    .optional()
+    .describe('The most concurrent jobs today with which the rows fit through the horizon.'),
+  memoryLimitDatabaseBytes: number
+    .optional()
+    .describe('The database size above which the user’s host loses its margin of memory, at today’s cluster size.'),
+});
+export type Answer = z.infer<typeof AnswerSchema>;

@@ -1,0 +1,165 @@
+/** Messages for the actions and assumptions of a plan. Texts have no flags, so that a report can open with them. */
+import { definedOf } from '../../common/base/defined.ts';
+import { parseVolumeName, throughputText } from '../../common/disk-models/index.ts';
+import type { Action, Assumption, Step } from '../judge/plan/answer.ts';
+import type { Remedy } from '../judge/plan/remedies.ts';
+import { type CommandTarget, etcdmarkCommand } from '../results/commands.ts';
+import type { Answer, AnswerAction } from '../results/plan-answer.ts';
+import {
+  formatBytes,
+  formatCount,
+  formatMs,
+  formatPercent,
+  formatSeconds,
+  pluralize,
+  type Resources,
+} from '../results/run/index.ts';
+import { fitText } from './disk-models.ts';
+import { toStoredRemedy } from './remedies.ts';
+import { lookUpWording, type Wording } from './wording.ts';
+
+const AND = new Intl.ListFormat('en-GB');
+
+function resourcesText({ sizeBytes, iops, mibPerS }: Partial<Resources>, diskName: string): string {
+  const amounts = [
+    sizeBytes && formatBytes(sizeBytes),
+    iops && `${formatCount(iops)} IOPS`,
+    mibPerS && throughputText(diskName, mibPerS),
+  ];
+  return AND.format(amounts.filter((amount) => typeof amount === 'string'));
+}
+
+const REMEDY_KINDS: Readonly<Partial<Record<Remedy['id'], AnswerAction['kind']>>> = {
+  'larger-tier': 'purchase',
+  'split-data': 'purchase',
+  'move-events': 'purchase',
+  'find-objects': 'measurement',
+};
+
+const PARAMETER_VALUES: Readonly<Partial<Record<string, string>>> = {
+  'job-duration': 'DURATION',
+  'keep-finished': 'DURATION',
+  tasks: 'N',
+};
+
+type Words = Pick<AnswerAction, 'kind' | 'text'> & Partial<Pick<AnswerAction, 'id' | 'command'>>;
+
+const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
+  'free-space': ({ remedy }, target) => {
+    const { text, command } = toStoredRemedy(remedy, target);
+    return { id: remedy.id, kind: REMEDY_KINDS[remedy.id] ?? 'setting', text, command };
+  },
+  'measure-database': ({ assumption, parameters, isManaged }) =>
+    parameters.length > 0
+      ? {
+          kind: 'measurement',
+          text: `Measure your pipelines, and plan again with their ${AND.format(parameters)}.`,
+          command: `--set ${parameters[0]}=${PARAMETER_VALUES[parameters[0]!] ?? 'SIZE'}${parameters.length > 1 ? ' --set ...' : ''}`,
+        }
+      : {
+          kind: 'measurement',
+          text: `Plan from the cluster’s own data, because the assumed ${assumption} could fill the quota.`,
+          command: isManaged ? '--database-size SIZE' : '--snapshot BACKUP',
+        },
+  'snapshot-count': ({ needed }) => ({
+    kind: 'setting',
+    text: `Set the snapshot count to ${formatCount(needed)}${needed === 10_000 ? ', the default since etcd 3.6' : ''}.`,
+    command: `--snapshot-count=${needed}`,
+  }),
+  'upgrade-volume': ({ to, diskName }) => ({
+    kind: 'purchase',
+    text:
+      parseVolumeName(diskName).product === 'gp2'
+        ? `Resize each volume to ${formatBytes(to.sizeBytes!)}, or switch to gp3. The speed of gp2 depends on its size.`
+        : `Increase each volume to ${resourcesText(to, diskName)}.`,
+  }),
+  'faster-volume': ({ to, diskName }) => ({
+    kind: 'purchase',
+    text:
+      (to.iops ?? to.mibPerS) === undefined
+        ? `Move etcd to faster volumes${to.sizeBytes ? ` of ${formatBytes(to.sizeBytes)}` : ''}, and probe them.`
+        : `Move etcd to volumes with at least ${resourcesText(to, diskName)}, and probe them.`,
+  }),
+  'replace-disk': ({ ruling, isOwned }) => ({
+    kind: 'purchase',
+    text: `${isOwned ? 'Move etcd to another disk' : 'Choose another disk'}: ${fitText(ruling)}.`,
+  }),
+  probe: ({ ruling, diskName, isProbed }) => ({
+    kind: 'measurement',
+    text: isProbed
+      ? `Probe an idle volume again with this plan, and plan with the saved model${ruling.verdict === 'pass' || ruling.id === 'unknown-savings' ? '' : ` (${fitText(ruling)})`}.`
+      : `Probe an idle ${diskName} volume with this plan, and plan again with the saved model.`,
+    command: 'etcdmark probe DIRECTORY --plan plan.json --save-model disk.json',
+  }),
+  'repeat-search': () => ({
+    kind: 'measurement',
+    text: 'Repeat the search for the volume’s capacity, which found only a lower bound.',
+    command: 'etcdmark probe DIRECTORY --find-knee --save-model disk.json',
+  }),
+  'check-durability': () => ({
+    kind: 'measurement',
+    text: 'Check that the storage is durable. Its probe could not confirm that fsync reaches stable storage, so it may lose data in a power failure.',
+  }),
+  'larger-host': ({ to }) => ({
+    kind: 'purchase',
+    text: `Move to ${to.type ?? `hosts with ${pluralize(to.cpus, 'vCPU')} and ${formatBytes(to.memoryBytes)} of memory`}.`,
+  }),
+  'shrink-file': (_, target) => ({
+    kind: 'setting',
+    text: 'Defragment etcd. The host is large enough if the file does not grow back.',
+    command: etcdmarkCommand('runbook defragment --run', target),
+  }),
+  'measure-control-plane': () => ({
+    kind: 'measurement',
+    text: 'Plan from kube-apiserver’s metrics, because no published sizing covers this many nodes.',
+    command: '--apiserver ~/.kube/config',
+  }),
+  'test-load': () => ({
+    kind: 'measurement',
+    text: 'Repeat the run on the planned hardware, because the load that it sustained does not cover this plan.',
+  }),
+  'split-cluster': () => ({
+    kind: 'purchase',
+    text: 'Split the cluster, because Kubernetes does not support this size.',
+  }),
+  'test-network': ({ measured }) => ({
+    kind: 'measurement',
+    text: `Test your workload with the peer RTT of ${formatMs(measured)}, because reads through a follower can be too slow.`,
+    command: `etcdmark run PROFILE --link-rtt-ms ${measured}`,
+  }),
+  'closer-members': ({ measured }) => ({
+    kind: 'setting',
+    text: `Place the members closer together. With a peer RTT of ${formatMs(measured)}, every write through a follower is too slow.`,
+  }),
+};
+
+export function toStoredAction(action: Action, target: CommandTarget | undefined): AnswerAction {
+  const { id = action.id, kind, text, command } = lookUpWording<Step, Words, typeof target>(STEPS, action, target);
+  const addedPricePerMonth = 'addedPrice' in action ? action.addedPrice : undefined;
+  return { id, resource: action.resource, kind, day: action.day, text, ...definedOf({ command, addedPricePerMonth }) };
+}
+
+const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> = {
+  'job-duration': ({ measured }) => [`A job lasts ${formatSeconds(measured)}`, '--set job-duration=6m'],
+  'plain-jobs': () => ['A job is one plain pod', '--set system=tekton or argo'],
+  'pipeline-sizes': () => ['Pipeline objects have typical sizes', '--set run-size, task-size, pod-size'],
+  'object-size': ({ kind, measured }) => [`Each of ${kind} has ${formatBytes(measured)}`, '--database-size'],
+  'dedicated-volume': ({ isGp3 }) => [
+    'etcd has its own volume',
+    isGp3 ? '--disk gp3:root' : '--disk with a probed model',
+  ],
+  'drive-class': ({ title }) => [title, 'etcdmark disks'],
+  'no-custom-resources': ({ hasPipelines, isManaged }) => [
+    hasPipelines ? 'No other custom resources' : 'No custom resources',
+    isManaged ? '--apiserver ~/.kube/config' : '--apiserver, or --snapshot',
+  ],
+  'only-workload': () => ['The cluster runs nothing else', '--nodes 100'],
+  quota: ({ measured }) => [`The quota is ${formatBytes(measured)}`, '--quota'],
+  growth: ({ measured }) => [`Growth of ${formatPercent(measured)} per month`, '--growth 10%/year'],
+  'shared-host': () => ['The host also runs the control plane', '--dedicated-host'],
+};
+
+export function toStoredAssumption(assumption: Assumption): Answer['assumptions'][number] {
+  const [text, flags] = lookUpWording(ASSUMPTIONS, assumption, undefined);
+  return { text, flags };
+}
