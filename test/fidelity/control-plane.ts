@@ -121,6 +121,10 @@ export class ControlPlane {
     });
   }
 
+  pidOf(part: Part): number | undefined {
+    return this.children.get(part)?.pid;
+  }
+
   async stop(part: Part, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     const child = this.children.get(part);
     this.children.delete(part);

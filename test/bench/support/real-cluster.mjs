@@ -32,7 +32,9 @@ const padded = (object) => {
   };
   return object;
 };
-const app = (i) => padded(deployment(`app-${i}`, REPLICAS, 1, `v${randomInt(1e9)}`));
+export const appWith = (replicas) => (i) => padded(deployment(`app-${i}`, replicas, 1, `v${randomInt(1e9)}`));
+const app = appWith(REPLICAS);
+export const nthNode = (i) => node(`node-${i}`);
 const secret = (i) => {
   // From 1 to 64 kB, most of them small.
   const data = { value: randomBytes(1000 * 2 ** (i % 7)).toString('base64') };
@@ -42,13 +44,13 @@ const some = (length, make) => Array.from({ length }, (_, i) => make(i));
 const drawn = (count, of) => [...new Set(some(count, () => randomInt(of)))];
 
 /** Calls `use` with a kube-apiserver on the etcd data in `directory`. `before` is a command that runs etcd, such as strace. */
-export async function withApiserver({ directory, before = [], apiserverFlags }, use) {
+export async function withApiserver({ directory, before = [], apiserverFlags, priority = PRIORITY }, use) {
   const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
   const urls = [`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`, `--listen-peer-urls=${peer}`];
   const [command, ...words] = [...before, ETCD, `--data-dir=${directory}`, '--quota-backend-bytes=8589934592', ...urls];
-  setPriority(PRIORITY.etcd);
+  setPriority(priority.etcd);
   const member = execa(command, words, { stdio: 'ignore', reject: false, detached: true });
-  setPriority(PRIORITY.kubernetes);
+  setPriority(priority.kubernetes);
   const control = connectControl({ endpoints: [client] });
   const plane = await ControlPlane.in(mkdtempSync(join(scratch, 'plane-')), {
     kubernetes,
@@ -112,10 +114,7 @@ function clusterOn({ plane, client, control }, { pods, secrets }) {
 export const limitsOf = (qps) => [`--kube-api-qps=${qps}`, `--kube-api-burst=${qps}`];
 
 export async function fillCluster(cluster, { nodes, pods, secrets }) {
-  await cluster.send(
-    'create',
-    some(nodes, (i) => node(`node-${i}`)),
-  );
+  await cluster.send('create', some(nodes, nthNode));
   await cluster.send('create', some(pods / REPLICAS, app));
   for (let done = 0; done < secrets; done += 1000)
     await cluster.send(
