@@ -318,7 +318,7 @@ const UNLISTED: readonly DiskModel[] = [
     ...local,
     ...productClassCaveat(),
     ...citeEvidence('sd-card'),
-    note: ONE_MEASUREMENT_NOTE,
+    note: 'Based on the mean latency of a single card, whose slowest fsync took over 400 ms. The p99 is assumed.',
     name: 'sd-card',
     title: 'SD card, high-speed',
     bytesPerS: 20e6,

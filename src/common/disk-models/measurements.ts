@@ -14,18 +14,18 @@ export interface PublishedMeasurement {
   readonly source: string;
 }
 
-const NO_LINK = 'on GitHub, repository not identified';
 const KOPS =
   'kOps, agent-sandbox benchmark, read 2026-12: https://github.com/kubernetes/kops/blob/master/tests/e2e/scenarios/agent-sandbox/README.md';
 const EBS_ARTICLE =
   'fio on gp2 and gp3, undated: https://www.besthub.dev/articles/why-upgrading-ebs-volumes-boosted-etcd-write-performance-and-what-still-limits-it-5d6d8d0fac94';
 const OPENSHIFT =
   'etcd-perf on EBS and on an instance store, undated: https://github.com/mtulio/mtulio.labs/blob/fab50d1e98e8/docs/playbooks/openshift/ocp-aws-disk-ephemeral.md';
-const RAFT_REPORT = `“Raft Storage / fsync — 3-Way Performance Report”, 2026-06 (${NO_LINK})`;
-const TERRAFORM = `“SWG Tatooine deployment”, Terraform variables, read 2026-12 (${NO_LINK})`;
+const RAFT_REPORT =
+  'fio on gp3, io2 and an instance store, 2026-06: https://github.com/hungchai/jraft_ledger/blob/1cad5226221c/docs/RAFT-STORAGE-FSYNC-RESULTS-2026-06-25.md';
+const TERRAFORM =
+  'Typhon, deployment note on gp3 and an instance store, read 2027-01: https://github.com/Log2n-io/Typhon/blob/5fd29ea85d93/deploy/aws/tatooine/variables.tf';
 const DRIVE9 =
   'drive9, benchmark against EFS and EBS, 2026-09: https://github.com/mem9-ai/drive9/blob/beeddb828b9c/workloads/AGENTS.md';
-const LODELINE = `Lodeline Proxy, status notes, 2026-11 (${NO_LINK})`;
 const INODEDB = 'InodeDB, development plan, read 2026-12: https://github.com/danthegoodman1/inodedb';
 const FSYNCPERF = 'fsyncperf, read 2026-12: https://github.com/lni/fsyncperf';
 const PROXMOX = 'SSDs in a Proxmox host, 2026-07: https://github.com/mitchross/talos-argocd-proxmox/pull/1612';
@@ -47,7 +47,6 @@ const MEASUREMENTS: readonly (readonly [products: readonly string[], PublishedMe
   [GP3_ROOT, { typicalMs: [2.8], pattern: 'unstated', method: 'fio with fdatasync on a root volume', source: RAFT_REPORT }],
   [GP3_ROOT, { typicalMs: [2.8, 3.4], pattern: 'append', method: 'fsync of new files on a root volume', source: DRIVE9 }],
   [['gp3'], { typicalMs: [2.77], pattern: 'unstated', method: 'fsync', source: TERRAFORM }],
-  [['gp3'], { typicalMs: [2.12], pattern: 'unstated', method: 'fsync of SQLite’s WAL', source: LODELINE }],
   [['gp3'], { typicalMs: [0.668], pattern: 'overwrite', method: 'synced writes', source: INODEDB }],
   [['gp3'], { typicalMs: [0.7], pattern: 'overwrite', method: 'fio with fdatasync, probably rerun on its old file', source: EBS_ARTICLE }],
   [['gp2'], { typicalMs: [1.42], p99Ms: 2.67, pattern: 'append', method: 'fio with fdatasync', source: EBS_ARTICLE }],

@@ -32,15 +32,23 @@ const SIZES_GIB = new Map(
   }),
 );
 
-/** Short names for local drive classes. */
+/** Short names for local drive classes, and the name of a root volume. */
 export const DISK_ALIASES: ReadonlyMap<string, string> = new Map([
   ['nvme', 'nvme-plp'],
   ['ssd', 'sata-ssd'],
+  ['gp3:root', 'gp3-busy'],
 ]);
 
-/** Replaces an alias with its model's name, so that `nvme:400GB` becomes `nvme-plp:400GB`. */
+/** Replaces an alias with its model's name, so that `nvme:400GB` becomes `nvme-plp:400GB`, and `gp3:50GiB:root` becomes `gp3-busy:50GiB`. */
 export function resolveDiskAlias(text: string): string {
-  return text.replace(/^[^:]*/, (product) => DISK_ALIASES.get(product.trim().toLowerCase()) ?? product);
+  const parts = text.split(':');
+  const words = parts.map((part) => part.trim().toLowerCase());
+  for (const [alias, name] of DISK_ALIASES) {
+    const [product, ...suffixes] = alias.split(':');
+    if (words[0] === product && suffixes.every((suffix) => words.includes(suffix)))
+      return [name, ...parts.filter((_, i) => i > 0 && !suffixes.includes(words[i]!))].join(':');
+  }
+  return text;
 }
 
 /** Parses a volume name into its product and the values that it specifies. */

@@ -66,3 +66,10 @@ it.each(MODELS)(
     expect(confidence === 'low').toBe(appends.length === 0);
   },
 );
+
+it.each(MODELS.filter(({ sources }) => sources.length > 0))(
+  '$name gives the address of every source',
+  ({ sources }) => {
+    for (const source of sources) expect(source).toMatch(/: https:\/\/\S+$/);
+  },
+);

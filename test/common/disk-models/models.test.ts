@@ -155,7 +155,7 @@ describe('disk models', () => {
     expect(slow / 100_000).toBeLessThan(0.12);
   });
 
-  it.each(['gp9', 'gp2:0GiB', 'io2:5000', '', 'io2:5k', 'gp3:9GiB:8GiB'])(
+  it.each(['gp9', 'gp2:0GiB', 'io2:5000', '', 'io2:5k', 'gp3:9GiB:8GiB', 'io2:root', 'gp3:rooted'])(
     'looking up the invalid model name %j fails with a list of valid names',
     (name) => {
       expect(() => findDiskModel(name)).toThrow(/unknown disk model .*: use one of .*gp3/);
@@ -169,6 +169,10 @@ describe('disk names', () => {
     [' SSD ', 'sata-ssd'],
     ['nvme:400GB', 'nvme-plp'],
     ['ssd:500iops', 'sata-ssd:500iops'],
+    ['gp3:root', 'gp3-busy'],
+    ['gp3-busy', 'gp3-busy'],
+    ['GP3:Root:50GiB', 'gp3-busy'],
+    ['gp3:50GiB:root:6000iops', 'gp3-busy:6000iops'],
   ])('resolves %j to %s', (alias, name) => {
     expect(findDiskModel(alias).name).toBe(name);
   });

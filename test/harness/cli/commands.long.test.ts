@@ -206,7 +206,11 @@ describe('the disks command', () => {
       'azure-p4': 'fail',
       hdd: 'fail',
     });
-    expect((await runCli(['disks'])).stdout).toMatch(/^ {2}hdd +24 ms +[\d.]+ ms +no /m);
+    const { stdout: table } = await runCli(['disks']);
+    expect(table).toMatch(/^ {2}hdd +24 ms +[\d.]+ ms +no /m);
+    expect(table).toMatch(/^ {2}sd-card .* ms +unknown /m);
+    expect(table).toMatch(/^ {2}gp3-busy, gp3:root .* ms +probably /m);
+    expect(table).toContain('gp3:root, is a root volume');
   });
 
   it('shows only the requested disk models, with their descriptions', async () => {

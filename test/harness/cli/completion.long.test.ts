@@ -25,7 +25,7 @@ describeWithPeers(['bash'], 'completion bash', () => {
     ],
     [
       ['run', '--disk-model', 'gp3'],
-      ['gp3', 'gp3-busy'],
+      ['gp3', 'gp3-busy', 'gp3:root'],
     ],
     [['run', '--cacert', ''], []],
     [['fleet', 'w'], ['watch']],

@@ -18,7 +18,7 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
     [disk.name, ...(disk.aliases ?? [])].join(', '),
     formatMs(disk.p50Ms),
     formatMs(disk.p99Ms),
-    disk.verdict === 'inconclusive' && disk.p99Ms < limitMs ? 'probably' : FAST_ENOUGH[disk.verdict],
+    fastEnoughText(disk, limitMs),
     joined([ifKnown(disk.writesPerS, formatCount) ?? '–', ifKnown(disk.burstWritesPerS, formatCount)], ', burst '),
     disk.confidence,
   ]);
@@ -36,8 +36,10 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
       columns: ['Model', 'fsync p50', 'fsync p99', 'Fast enough', 'IOPS', 'Confidence'],
       rows,
     }),
+    disks.some(({ name }) => name.startsWith('gp3-busy')) &&
+      paragraph('gp3-busy, or gp3:root, is a root volume that etcd shares with the system, images and logs.'),
     paragraph(
-      `etcd needs an fsync p99 below ${limit} and enough IOPS for write bursts. Latencies are modeled for a disk below its IOPS limit, so probe the actual disk. “Fast enough” assumes a small cluster. To check your own, run: etcdmark plan --nodes 300 --disk gp3`,
+      `etcd needs an fsync p99 below ${limit} and enough IOPS for write bursts. Latencies are modeled for a disk below its IOPS limit, so probe the actual disk. “Fast enough” assumes a small cluster, and says “probably” only if a published p99 supports it. To check your own, run: etcdmark plan --nodes 300 --disk gp3`,
     ),
     paragraph(
       'Confidence is high for disks with three or more published measurements, and medium with one or two. It is low for assumed latencies, which never decide a verdict. Measurements of overwrites do not count, because etcd’s appends are slower.',
@@ -47,6 +49,11 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
     details && quoted.length > 0 && section('Measurements', list(quoted)),
     sources.length > 0 && section('Sources', list(sources, 'steps')),
   ];
+}
+
+function fastEnoughText(disk: ResultOf<'disks'>['disks'][number], limitMs: number): string {
+  if (disk.verdict !== 'inconclusive' || disk.p99Ms >= limitMs) return FAST_ENOUGH[disk.verdict];
+  return withoutOverwrites(disk.measurements ?? []).some(({ p99Ms }) => p99Ms !== undefined) ? 'probably' : 'unknown';
 }
 
 function describeModel(disk: ResultOf<'disks'>['disks'][number], sources: readonly string[]): string {
