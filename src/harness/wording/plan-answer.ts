@@ -4,7 +4,7 @@ import { parseVolumeName, throughputText } from '../../common/disk-models/index.
 import type { Action, Assumption, Step } from '../judge/plan/answer.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
 import { type CommandTarget, etcdmarkCommand } from '../results/commands.ts';
-import type { Answer, AnswerAction } from '../results/plan-answer.ts';
+import type { Answer, AnswerAction, AnswerResource } from '../results/plan-answer.ts';
 import {
   formatBytes,
   formatCount,
@@ -40,6 +40,13 @@ const PARAMETER_VALUES: Readonly<Partial<Record<string, string>>> = {
   'job-duration': 'DURATION',
   'keep-finished': 'DURATION',
   tasks: 'N',
+};
+
+const HOST_RESOURCES: Readonly<Partial<Record<AnswerResource, string>>> = {
+  memoryBytes: 'memory',
+  cpus: 'vCPUs',
+  iops: 'disk IOPS',
+  mibPerS: 'disk throughput',
 };
 
 type Words = Pick<AnswerAction, 'kind' | 'text'> & Partial<Pick<AnswerAction, 'id' | 'command'>>;
@@ -100,9 +107,11 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'measurement',
     text: 'Check that the storage is durable. Its probe could not confirm that fsync reaches stable storage, so it may lose data in a power failure.',
   }),
-  'larger-host': ({ to }) => ({
+  'larger-host': ({ to, lacks }) => ({
     kind: 'purchase',
-    text: `Move to ${to.type ?? `hosts with ${pluralize(to.cpus, 'vCPU')} and ${formatBytes(to.memoryBytes)} of memory`}.`,
+    text: to.type
+      ? `Move to ${to.type} for more ${AND.format(lacks.map((resource) => HOST_RESOURCES[resource]!))}.`
+      : `Move to hosts with ${pluralize(to.cpus, 'vCPU')} and ${formatBytes(to.memoryBytes)} of memory.`,
   }),
   'shrink-file': (_, target) => ({
     kind: 'setting',

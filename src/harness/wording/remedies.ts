@@ -126,8 +126,8 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
   'split-data': ({ needed }) => [
     `Split the data across several clusters, or limit its growth. Removing objects cannot keep it below ${formatBytes(needed!)}.`,
   ],
-  'raise-quota': ({ needed, isConditional, isMinimum }) => [
-    `${isConditional ? 'If the file does not shrink, raise' : 'Raise'} the quota to ${formatBytes(needed!)} on each member${isMinimum ? ', unless it is already larger' : ''}. Give each volume the recommended size first, and restart one member at a time.`,
+  'raise-quota': ({ needed, isConditional, isMinimum, volumeBytes }) => [
+    `${isConditional ? 'If the file does not shrink, raise' : 'Raise'} the quota to ${formatBytes(needed!)}${isMinimum ? ', unless it is already larger' : ''}. Each volume needs ${volumeBytes ? formatBytes(volumeBytes) : 'the recommended size'} first. Restart one member at a time.`,
     `--quota-backend-bytes=${needed}`,
   ],
   // Source: AWS, EKS best practices guide.

@@ -33,7 +33,8 @@ export function findDiskRows(context: AnswerContext): DiskFindings {
   const { axes, needs } = hardware;
   const limited = limitedDisk(hardware)!;
   const isProbed = limited.volume.confidence === 'measured';
-  const isOwned = needs.order.present !== undefined || isProbed || needs.order.disk === null;
+  const isOwnDrive = needs.disks.length === 1 && limited.offer.iops === null;
+  const isOwned = needs.order.present !== undefined || isProbed || isOwnDrive || needs.order.disk === null;
   const disk: Disk = { ...limited, basis: isOwned ? 'current' : 'recommended' };
   const read = (meters: readonly Meter[]): Finding[] => meters.map((meter) => readMeter(meter, axes, forecast));
   const sized = read([...sizeMeters(context, disk), ...(probedMeters(context, disk) ?? speedMeters(context, disk))]);
@@ -108,7 +109,9 @@ function probedMeters({ hardware: { axes }, question }: AnswerContext, { volume 
   const isSearched = rulings.some(({ id }) => id === 'measured-limit' || id === 'unconfirmed-limit');
   const fits = later.every((use) => state(use) === 'fits');
   if (!isSearched && !(fits ? later : axes.growth(1)).every(isCovered)) return undefined;
-  const { size: factor } = findGrowth(axes, (use) => (fits ? !isCovered(use) : state(use) !== 'fits'));
+  const { size } = findGrowth(axes, (use) => (fits ? !isCovered(use) : state(use) !== 'fits'));
+  // An older model does not say which load its probe ran, only that it covers this one.
+  const factor = fits && !isSearched && volume.volume?.passedLoad === undefined ? axes.horizon : size;
   const count = question.jobs ?? question.nodes;
   const need = (by: number): number => (count === undefined ? by : wholeCount(by * count));
   // Rounding must not make a disk that falls short look sufficient.

@@ -86,5 +86,13 @@ function listMoves({ plan, hardware, host }: AnswerContext, lacking: readonly Fi
     return (instance && instancePricePerMonth(instance, hardware.prices)) ?? NaN;
   };
   const added = hardware.members * (priceOf(next!.type) - priceOf(host.type));
-  return [{ id: 'larger-host', to: next!, addedPrice: Number.isNaN(added) ? undefined : added, ...due }];
+  return [
+    {
+      id: 'larger-host',
+      lacks: lacking.map(({ row }) => row.resource),
+      to: next!,
+      addedPrice: Number.isNaN(added) ? undefined : added,
+      ...due,
+    },
+  ];
 }

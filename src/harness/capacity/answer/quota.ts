@@ -114,7 +114,12 @@ function listQuotaActions(context: AnswerContext, hasBytes: number, outgrownDay:
   const [{ outlook }, { sizing, databaseBytes }] = [plan, hardware.needs.order];
   const steps: readonly Remedy[] = outlook.steps;
   const lacksStep = (...ids: Remedy['id'][]): boolean => !steps.some(({ id }) => ids.includes(id));
-  const at = (day: string, remedy: Remedy): Action => ({ id: 'free-space', resource: 'quotaBytes', day, remedy });
+  const at = (day: string, remedy: Remedy): Action => ({
+    id: 'free-space',
+    resource: 'quotaBytes',
+    day,
+    remedy: { ...remedy, volumeBytes: sizing.volumeBytes },
+  });
   const actions = steps.map((step) => at('day' in outlook ? outlook.day : forecast.today, step));
   const { autoCompaction, quotaBytes } = sizing;
   if (autoCompaction && lacksStep('auto-compact', 'shorter-retention', 'repair')) {

@@ -37,7 +37,14 @@ export type Step =
   | Ruling<'faster-volume', { to: Partial<Resources>; diskName: string }>
   | Ruling<'replace-disk', { ruling: FitRuling; isOwned: boolean }>
   | Ruling<'probe', { ruling: FitRuling; diskName: string; isProbed: boolean }>
-  | Ruling<'larger-host', { to: HostSize & { readonly type?: string | undefined }; addedPrice: number | undefined }>
+  | Ruling<
+      'larger-host',
+      {
+        lacks: readonly AnswerResource[];
+        to: HostSize & { readonly type?: string | undefined };
+        addedPrice: number | undefined;
+      }
+    >
   | Ruling<
       'shrink-file' | 'measure-control-plane' | 'check-durability' | 'repeat-search' | 'test-load' | 'split-cluster'
     >

@@ -33,6 +33,8 @@ export type Remedy = Ruling<
     isSpread?: boolean;
     /** When a larger tier reaches its alert threshold; null if not within the horizon. */
     lastsUntil?: string | null;
+    /** The volume that a raised quota needs. */
+    volumeBytes?: number;
     /** The file size after a defragmentation. */
     leavesBytes?: number;
     /** The resource type to reduce, and by which share. */

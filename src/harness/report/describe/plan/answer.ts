@@ -1,6 +1,6 @@
 /** Renders a plan's answer: as the terminal's summary, and as the first screen of its report. */
 import type { AnsweredPlan } from '../../../results/plan.ts';
-import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
+import { currentVolume } from '../../../judge/plan/chosen.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import { formatBytes } from '../../../results/run/index.ts';
 import {
@@ -75,12 +75,12 @@ function rowWithBar(plan: AnsweredPlan, row: AnswerRow): CheckRow {
   };
 }
 
-function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean): Blocks {
+function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean, isSummary = false): Blocks {
   const items = plan.answer.actions.map((action) => ({
     text: actionText(plan, action),
     code: hasCommands ? action.command : undefined,
   }));
-  return items.length > 0 && section(title, list(items, 'steps'), hasCommands && note(stepsNote(plan)));
+  return items.length > 0 && section(title, list(items, 'steps'), hasCommands && note(stepsNote(plan, isSummary)));
 }
 
 function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max = Infinity): Blocks {
@@ -151,7 +151,7 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
       about: clusterLine(plan),
       comparison: rowsTable(plan),
     }),
-    actionsSection(plan, 'To do', true),
+    actionsSection(plan, 'To do', true, true),
     hasChoice && table(comparisonTable(plan, disks, true)),
   ];
   const main = [workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
@@ -166,7 +166,7 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
     last,
   ];
   const complete = build([io2, ...main, fileFact(plan), ...settings], Infinity, next);
-  if (plannedSize(plan).disks.length > 1 && hasChoice) return complete;
+  if (hasChoice) return complete;
   const shorter = [
     build([...main, ...settings], Infinity, next),
     build([...main, ...settings], Infinity),

@@ -107,16 +107,14 @@ export function databaseText(plan: Plan): string {
     ? !uncompactedFile && plan.databaseBytes.value > (plan.file?.fileBytes ?? Infinity)
     : plan.outlook.state === 'full' || order.sizing.autoCompaction !== undefined;
   const compacted = order.sizing.autoCompaction && !uncompactedFile ? ' with compaction' : '';
-  const parts = [
-    isFilling
-      ? `The database reaches ${now}${compacted}`
-      : `The database has ${order.sizing.isMeasured ? '' : 'about '}${now}`,
+  const sizes = [
+    `${now} ${isFilling ? `at this load${compacted}` : 'now'}`,
     plan.target && `${planned} after the change`,
     uncompactedFile || plan.outlook.byMonth
       ? `${sizeAfterSteps(plan)}${byHorizon} after the steps`
       : later !== planned && `${later}${byHorizon}`,
-  ].filter((part) => typeof part === 'string');
-  return `${[parts.slice(0, -1).join(', '), parts.at(-1)].filter(Boolean).join(', and ')}.`;
+  ];
+  return `Database: ${joined(sizes, ', ')}.`;
 }
 
 export function databaseGrowth(plan: Plan): Blocks {

@@ -40,7 +40,7 @@ export function isEmergency({ outlook }: Plan): boolean {
 }
 
 /** What applies to all steps that free space. */
-export function stepsNote(plan: Plan): string {
+export function stepsNote(plan: Plan, isSummary = false): string {
   const { outlook, managed, order, answer } = plan;
   const { id: lastFreeing = 'compact' } = outlook.steps.findLast(({ savesBytes }) => savesBytes > 0) ?? {};
   const leavesFreePages =
@@ -54,8 +54,8 @@ export function stepsNote(plan: Plan): string {
   const sentences = [
     uses('HOST:PORT') && 'Replace HOST:PORT with a member’s address, and add its certificates.',
     uses('plan.json') && 'To save the plan, repeat this command with --json > plan.json.',
-    ...(outlook.byMonth ? effectSentences(plan) : []),
-    shrinking,
+    ...(outlook.byMonth ? effectSentences(plan).slice(isSummary ? -1 : 0) : []),
+    (!isSummary || managed !== undefined) && shrinking,
   ];
   return joined(sentences, ' ');
 }

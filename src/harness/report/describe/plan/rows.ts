@@ -107,7 +107,7 @@ export function columnTitles(plan: AnsweredPlan): Record<'has' | 'today', string
   const bases = plan.answer.rows.map(({ basis }) => basis);
   return {
     has: bases.includes('recommended') ? 'Available' : 'You have',
-    today: plan.target ? 'Needed then' : 'Needed now',
+    today: plan.target ? 'Planned need' : 'Needed now',
     atHorizon: growthFactor(plan) > 1 ? `By ${formatMonth(plan.horizon.until)}` : undefined,
   };
 }
