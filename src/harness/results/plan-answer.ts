@@ -12,8 +12,8 @@ const state = z
     'fits: meets the need, with its margin, through the horizon. tight: meets the minimum, but loses the margin. unknown: depends on a measurement. short: below the minimum.',
   );
 
-const resource = z
-  .enum([
+/** In the order of the rows. */
+export const RESOURCES = [
     'quotaBytes',
     'sizeBytes',
     'iops',
@@ -28,7 +28,10 @@ const resource = z
     'pods',
     'runLoad',
     'networkMs',
-  ])
+] as const;
+
+const resource = z
+  .enum(RESOURCES)
   .describe(
     'The resource, and the unit of its amounts. diskLoad is the load that a probe covers, in jobs or else nodes, or as a multiple of today’s load if the question has neither. runLoad is such a multiple for a run. disk is a finding without amounts.',
   );

@@ -127,7 +127,7 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
     `Split the data across several clusters, or limit its growth. Removing objects cannot keep it below ${formatBytes(needed!)}.`,
   ],
   'raise-quota': ({ needed, isConditional, isMinimum, volumeBytes }) => [
-    `${isConditional ? 'If the file does not shrink, raise' : 'Raise'} the quota to ${formatBytes(needed!)}${isMinimum ? ', unless it is already larger' : ''}. Each volume needs ${volumeBytes ? formatBytes(volumeBytes) : 'the recommended size'} first. Restart one member at a time.`,
+    `${isConditional ? 'If the file does not shrink, raise' : 'Raise'} the quota to ${formatBytes(needed!)}${isMinimum ? ', unless it is already larger' : ''}. This requires volumes of ${volumeBytes ? `${formatBytes(volumeBytes)} or more` : 'the recommended size'}. Restart one member at a time.`,
     `--quota-backend-bytes=${needed}`,
   ],
   // Source: AWS, EKS best practices guide.

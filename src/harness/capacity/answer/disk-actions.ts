@@ -27,8 +27,8 @@ export function listDiskActions({ hardware }: AnswerContext, { volume: findings,
   // The plan's own upgrade of the current volume follows it in the list of disks.
   const upgraded = needs.order.present && needs.disks[1];
   return [
-    ...act(unknown, measure),
     ...act(lacking, () => (upgraded ? upgrade(offer, upgraded) : replace(offer, lacking))),
+    ...act(unknown, measure),
   ];
 }
 

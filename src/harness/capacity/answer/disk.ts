@@ -7,7 +7,7 @@ import { diskGauge, isDriveClass, type Use } from '../../judge/plan/gauges.ts';
 import { instanceDiskGauge } from '../../judge/plan/host.ts';
 import { wholeCount } from '../../judge/plan/limits.ts';
 import { MAX_BURST_BUCKET_S, isSufficient, speedNeed } from '../../judge/plan/need.ts';
-import type { AnswerRow, State } from '../../results/plan-answer.ts';
+import { type AnswerRow, RESOURCES, type State } from '../../results/plan-answer.ts';
 import { worstFirst } from '../../results/run/index.ts';
 import { limitedDisk, volumeBytes } from '../limits/hardware.ts';
 import { findGrowth } from '../limits/reach.ts';
@@ -39,7 +39,9 @@ export function findDiskRows(context: AnswerContext): DiskFindings {
   const read = (meters: readonly Meter[]): Finding[] => meters.map((meter) => readMeter(meter, axes, forecast));
   const sized = read([...sizeMeters(context, disk), ...(probedMeters(context, disk) ?? speedMeters(context, disk))]);
   const fault = findFault(context, disk, sized);
-  const volume = fault ? [...sized, faultFinding(context, fault, disk)] : sized;
+  // The speed of a disk that is unsuitable under any load does not matter.
+  const kept = fault?.verdict === 'fail' ? sized.filter(({ row }) => row.state !== 'fits') : sized;
+  const volume = fault ? [...kept, faultFinding(context, fault, disk)] : sized;
   const instance = read(instanceMeters(context, disk));
   const isHidden = ({ row }: Finding, others: readonly Finding[], losesTie: boolean): boolean =>
     others.some(
@@ -54,7 +56,7 @@ export function findDiskRows(context: AnswerContext): DiskFindings {
         !isHidden(finding, volume, false) &&
         (finding.row.state !== 'fits' || volume.some(({ row }) => row.resource === finding.row.resource)),
     ),
-  ];
+  ].sort((a, b) => RESOURCES.indexOf(a.row.resource) - RESOURCES.indexOf(b.row.resource));
   return { volume, instance, shown, fault };
 }
 

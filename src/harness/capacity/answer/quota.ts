@@ -15,6 +15,8 @@ import { highest, type Meter } from './meter.ts';
 
 const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
 
+const OUTLOOK_STATES = { fits: 'fits', uncertain: 'unknown', outgrows: 'tight', full: 'short' } as const;
+
 /** The parameters that decide how much Tekton and Argo store. */
 const PIPELINE_PARAMETERS = ['job-duration', 'tasks', 'keep-finished', 'run-size', 'task-size', 'pod-size'];
 
@@ -35,14 +37,11 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   const quota = currentQuota(context);
   const need = highest(axes, (use) => use.databaseBytes() / quotaFullShare.value);
   const outgrownDay = runsOutOn((use) => isNearQuota(use.databaseBytes(), quota.has), axes, forecast);
-  const state = worstState([outlookState(context), outgrownDay && outlook.state === 'fits' ? 'tight' : 'fits']);
+  const overflowDay = findOverflowDay(context);
+  const state = overflowDay ? 'short' : worstState([OUTLOOK_STATES[outlook.state], outgrownDay && outlook.state === 'fits' ? 'tight' : 'fits']);
   const stepsDay = 'day' in outlook ? outlook.day : undefined;
-  const day =
-    state === 'fits'
-      ? null
-      : state === 'unknown'
-        ? forecast.today
-        : [stepsDay, outgrownDay].flatMap((one) => one ?? []).sort()[0]!;
+  const dueDay = (state === 'unknown' ? undefined : [stepsDay, outgrownDay].flatMap((one) => one ?? []).sort()[0]) ?? forecast.today;
+  const day = state === 'fits' ? null : (overflowDay ?? dueDay);
   const worstCase = highest(axes, ({ cluster, overhead }) => {
     const usage = estimateUsage(cluster, overhead);
     return (
@@ -66,7 +65,7 @@ export function answerQuota(context: AnswerContext): QuotaPart {
     isCondition || (quota.basis !== 'current' && outgrownDay) ? sizing.quotaBytes : quota.has,
   );
   return {
-    findings: [{ row, dueDay: day ?? forecast.today, meter }],
+    findings: [{ row, dueDay, meter }],
     actions: listQuotaActions(context, quota.has, outgrownDay),
     isCondition,
   };
@@ -84,14 +83,11 @@ function currentQuota({ plan, hardware }: AnswerContext): Pick<AnswerRow, 'basis
   return { has, basis: has === current!.quotaBytes.value ? 'default' : 'current' };
 }
 
-/** A database that will exceed a quota that cannot be raised is short, unless that depends on an assumption. */
-function outlookState({ plan: { outlook }, hardware: { axes, needs } }: AnswerContext): State {
-  if (outlook.state === 'fits') return 'fits';
-  if (outlook.state === 'uncertain') return 'unknown';
-  if (outlook.state === 'full') return 'short';
+/** When the database will exceed a quota that cannot be raised. Null if it does not, or if that depends on an assumption. */
+function findOverflowDay({ plan: { outlook }, hardware: { axes, needs }, forecast }: AnswerContext): string | null {
+  if (outlook.state !== 'outgrows' || outlook.verdict === 'pass' || outlook.assumption !== undefined) return null;
   const largestBytes = Math.max(outlook.quotaBytes, needs.order.sizing.quotaBytes);
-  const overflows = axes.growth(axes.horizon).some((use) => use.databaseBytes() > largestBytes);
-  return overflows && outlook.verdict !== 'pass' && outlook.assumption === undefined ? 'short' : 'tight';
+  return runsOutOn((use) => use.databaseBytes() > largestBytes, axes, forecast);
 }
 
 /** The outlook's rules for another number of jobs, whose use at the horizon is given. */

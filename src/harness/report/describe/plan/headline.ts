@@ -180,7 +180,7 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
       : resourceText(plan, resource);
   const larger = isOrder(plan) && jobs > question.jobs! ? ', on larger hardware' : '';
   return isLowerBound
-    ? `${jobs < question.jobs! ? 'Only' : 'At least'} ${pluralize(jobs, 'job')} ${jobs < question.jobs! ? 'are sure to ' : ''}fit ${limit}${larger}.`
+    ? `At least ${pluralize(jobs, 'job')} fit ${limit}${larger}.`
     : `Up to ${pluralize(jobs, 'job')} fit, limited by ${limit}${larger}.`;
 }
 
