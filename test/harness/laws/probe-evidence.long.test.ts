@@ -73,7 +73,7 @@ it.each([
   [nodes(100), '--nodes=100'],
   [jobs(200), '--jobs=200'],
 ])('a failed probe quotes the need of its plan, and labels the worst case (%#)', async (load, size) => {
-  const [check] = (await probeOn(400, load)).checks;
+  const [check] = (await virtualProbe({ disk: limitedTo(400) }, load)).checks;
   const needOn = async (disk) => (await planned(size, '--months=0', `--disk=${disk}`)).disks[0].recommended.iops;
   expect(check.provision).toEqual({ iops: await needOn('gp3') });
   expect(check.next).toContain(
