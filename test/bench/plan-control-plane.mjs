@@ -56,7 +56,7 @@ async function grow(plane, fromPods, toPods) {
 const options = { directory: join(scratch, 'etcd'), priority: { etcd: 0, kubernetes: 0 } };
 await withApiserver(options, async ({ plane }) => {
   // On a busy host, late Leases would mark pods as not ready, and kwok never restores them.
-  plane.startControllers(['--leader-elect=false', '--node-monitor-grace-period=1h', ...limitsOf(QPS)]);
+  plane.startControllers(['--leader-elect=false', ...limitsOf(QPS)], ['--node-monitor-grace-period=1h']);
   plane.startKubelets();
   console.log(`| pods | ${PARTS.join(' | ')} | total MiB | line |\n|-|-|-|-|-|-|`);
   const steps = [];

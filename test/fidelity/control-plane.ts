@@ -75,8 +75,8 @@ export class ControlPlane {
     await this.until('kube-apiserver is ready', async () => (await this.api.send('GET', '/readyz')).status === 200);
   }
 
-  /** `limits`: flags for both, in place of limits that are too high to matter. */
-  startControllers(limits?: readonly string[]): void {
+  /** `limits`: flags for both, in place of limits that are too high to matter. `managerFlags` are for the controller manager only. */
+  startControllers(limits?: readonly string[], managerFlags: readonly string[] = []): void {
     const common = [`--kubeconfig=${this.kubeconfigPath}`, '--bind-address=127.0.0.1', ...(limits ?? CLIENT_RATE)];
     this.start('kube-controller-manager', [
       ...common,
@@ -85,6 +85,7 @@ export class ControlPlane {
       `--service-account-private-key-file=${this.file('account.key')}`,
       '--use-service-account-credentials=true',
       ...(limits === undefined ? ['--concurrent-job-syncs=20'] : []),
+      ...managerFlags,
     ]);
     this.start('kube-scheduler', [
       ...common,
