@@ -125,7 +125,8 @@ export const AWS_PRICES: PriceList = {
     'AWS, tiers of io2 (EBS:VolumeP-IOPS.io2.tier2 and tier3), as quoted by third parties, undated, read 2026-12: https://aws.amazon.com/ebs/pricing/',
     'AWS, on-demand instance prices as Karpenter lists them, 2026-01: https://github.com/aws/karpenter-provider-aws/blob/031e72b60996/pkg/providers/pricing/zz_generated.pricing_aws.go',
   ],
-  perCpuHour: { m7i: 0.0504, m6in: 0.069615 },
+  // prettier-ignore
+  perCpuHour: { m5: 0.048, m5a: 0.043, m6a: 0.0432, m6g: 0.0385, m6i: 0.048, m6in: 0.069615, m7a: 0.05796, m7g: 0.0408, m7i: 0.0504, r5: 0.063, r6i: 0.063 },
   disks: {
     gp2: { perGiB: 0.1 },
     gp3: { perGiB: 0.08, perIops: 0.005, perMiBPerS: 0.04 },

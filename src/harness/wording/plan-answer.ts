@@ -60,8 +60,8 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     parameters.length > 0
       ? {
           kind: 'measurement',
-          text: `Measure your pipelines, and plan again with their ${AND.format(parameters)}.`,
-          command: `--set ${parameters[0]}=${PARAMETER_VALUES[parameters[0]!] ?? 'SIZE'}${parameters.length > 1 ? ' --set ...' : ''}`,
+          text: 'Measure your pipelines, and plan again with their figures. The database size depends on them.',
+          command: parameters.slice(0, 3).map((name) => `--set ${name}=${PARAMETER_VALUES[name] ?? 'SIZE'}`).join(' '),
         }
       : {
           kind: 'measurement',

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { observedCluster, computeTrend, withTrend } from '../../../src/harness/capacity/index.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import type { History } from '../../../src/harness/cluster/metrics/history.ts';
-import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
+import { storedPlan } from './planned.ts';
 
 /** 10 % growth a month and 100 writes a second, with a daily rhythm, a restart, and one hour of six times the writes and the size. */
 function historyOf(days: number): History {
@@ -30,7 +30,7 @@ it('measures database growth and the peak write rate despite a spike and a resta
   const trend = computeTrend(historyOf(30));
   expect(trend.growthPerMonth).toBeCloseTo(0.1, 3);
   const cluster = observedCluster(withTrend(undefined, trend), { members: 3, compaction: APISERVER_COMPACTION });
-  const { order, databaseBytes } = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
+  const { order, databaseBytes } = storedPlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
   expect(order.burstWritesPerS).toBeCloseTo(600);
   expect(databaseBytes.value).toBeCloseTo(2e9);
 });

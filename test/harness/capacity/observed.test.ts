@@ -11,7 +11,7 @@ import { observeBackup, observeEtcd, observedCluster, observeProfile } from '../
 import { sampledRateSpread, mergeSmallKinds } from '../../../src/harness/capacity/sources/observed.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
-import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
+import { storedPlan } from './planned.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { fakeWatch, type FakeWrites } from './fake-watch.ts';
 
@@ -43,7 +43,7 @@ describe('the metrics of kube-apiserver', () => {
     const observed = observeMetrics(parseMetrics(METRICS), 5_000_000);
     const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
     expect(cluster).toMatchObject({ nodes: 10, pods: 200 });
-    const needs = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
+    const needs = storedPlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
     for (const { low, high } of [needs.databaseBytes, needs.memoryBytes, needs.walBytesPerS, needs.walSyncsPerS]) {
       expect(high / low).toBeLessThan(2);
     }
@@ -55,7 +55,7 @@ describe('the metrics of kube-apiserver', () => {
       members: 3,
       compaction: APISERVER_COMPACTION,
     });
-    const { databaseBytes, writesPerS, warnings } = makePlan({
+    const { databaseBytes, writesPerS, warnings } = storedPlan({
       cluster,
       source: '',
       disks: [],
@@ -242,7 +242,7 @@ describe('a backup that was never compacted', () => {
       { kinds, source: 'a backup', sizeSpread: 1, rateSpread: 1 },
       { members: 3, compaction: APISERVER_COMPACTION },
     );
-    const { writesPerS } = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
+    const { writesPerS } = storedPlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
     expect(writesPerS.value).toBeGreaterThan(10);
   });
 });

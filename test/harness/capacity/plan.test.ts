@@ -5,7 +5,7 @@ import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction
 import { assumed, estimate, measured } from '../../../src/harness/capacity/estimate/estimate.ts';
 import { indexBytes, estimateUsage } from '../../../src/harness/capacity/estimate/needs.ts';
 import { syncsPerS } from '../../../src/harness/judge/disk/writes.ts';
-import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
+import { storedPlan } from './planned.ts';
 
 const BARE = { nodes: 1, pods: 1, members: 3, compaction: APISERVER_COMPACTION };
 
@@ -19,7 +19,7 @@ function cluster(nodes: number, pods: number): Cluster {
 }
 
 function plan(nodes: number, pods: number, target?: { nodes: number; pods: number }) {
-  return makePlan({
+  return storedPlan({
     cluster: cluster(nodes, pods),
     source: 'a test',
     disks: ['gp3', 'hdd', 'azure-p4'].map(findDiskModel),
@@ -68,7 +68,7 @@ describe('makePlan', () => {
       ...findDiskModel('hdd'),
       limits: [{ unit: 'bytes', baselinePerS: 4e6, burstPerS: 4e6, credits: 0 } as const],
     };
-    const { disks } = makePlan({
+    const { disks } = storedPlan({
       cluster: cluster(5000, 150_000),
       source: '',
       disks: [slow],

@@ -3,13 +3,20 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect } from 'vitest';
-import type { Plan } from '../../../src/harness/results/plan.ts';
+import type { StoredPlan } from '../../../src/harness/results/plan.ts';
+import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
 import { runCli } from '../../support/cli.ts';
 
-export async function planned(...args: string[]): Promise<Plan> {
+/** The plan as it is stored, without the command line. */
+export function storedPlan(options: Parameters<typeof makePlan>[0]): StoredPlan {
+  const { plan, complete } = makePlan(options);
+  return complete(plan);
+}
+
+export async function planned(...args: string[]): Promise<StoredPlan> {
   const { stdout, stderr, exitCode } = await runCli(['plan', ...args, '--json']);
   expect(exitCode, stderr).toBe(0);
-  return JSON.parse(stdout) as Plan;
+  return JSON.parse(stdout) as StoredPlan;
 }
 
 /** Gives a function that saves a file until the tests end, and returns its path. */

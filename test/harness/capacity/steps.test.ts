@@ -4,10 +4,9 @@ import { type Observed, observedCluster, resolveCompaction } from '../../../src/
 import { mergeSmallKinds } from '../../../src/harness/capacity/sources/observed.ts';
 import { render } from '../../../src/harness/index.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
-import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
+import { storedPlan, planned } from './planned.ts';
 import { bytes, percent } from '../../../src/harness/tasks/options/value-kinds.ts';
 import { uncompactedText } from '../../../src/harness/wording/sizing.ts';
-import { planned } from './planned.ts';
 
 const GIB = 2 ** 30;
 const planOf = (line: string) => planned(...line.split(' '));
@@ -17,7 +16,7 @@ const kind = (name: string, count: number) => ({ name, count, valueBytes: 100_00
 function planObserved(seen: Pick<Observed, 'kinds' | 'present' | 'contents'>): Plan {
   const observed = { source: '', sizeSpread: 1, rateSpread: 1, ...seen };
   const cluster = observedCluster(observed, { members: 3, ...resolveCompaction(observed) });
-  return makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
+  return storedPlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
 }
 
 describe('an active or assumed etcd alarm', () => {

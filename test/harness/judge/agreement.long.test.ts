@@ -22,7 +22,7 @@ import {
   serializeRun,
   type Verdict,
 } from '../../../src/harness/results/run/index.ts';
-import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
+import { storedPlan } from '../capacity/planned.ts';
 import { GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
 import { checksOf, durations, findCause, timeline } from './diagnosis/support.ts';
 
@@ -108,7 +108,7 @@ it.each([
     const kinds = [{ name: 'pods', count: 10, updatesPerS: 0, createsPerS: 0 }];
     const observed = { kinds, source: '', sizeSpread: 1, rateSpread: 1, present: { fileBytes, quotaBytes } };
     const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
-    expect(makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 }).quotaBytes.value).toBe(
+    expect(storedPlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 }).quotaBytes.value).toBe(
       advised * GIB,
     );
     expect(diagnosed('room in the database', { databaseBytes: fileBytes, quotaBytes })).toBe(room);

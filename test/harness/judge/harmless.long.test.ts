@@ -18,7 +18,7 @@ import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/settings
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { type Run, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { writeRunbook } from '../../../src/harness/runbook/runbooks.ts';
-import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
+import { storedPlan } from '../capacity/planned.ts';
 import { runCli } from '../../support/cli.ts';
 import { timeline } from './diagnosis/support.ts';
 import { advise, GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
@@ -118,7 +118,7 @@ describe('advice never lowers a timeout or sets too small a quota', () => {
           `process_start_time_seconds 1\napiserver_storage_objects{resource="pods"} 9\netcd_requests_total 1\napiserver_storage_size_bytes ${fileBytes}\n`,
         );
         const cluster = observedCluster(observeMetrics(metrics, 1e6), { members: 3, compaction: APISERVER_COMPACTION });
-        const plan = makePlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
+        const plan = storedPlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
         expect(plan.quotaBytes.low).toBeGreaterThan(fileBytes);
         expect(active(planSettingsText(plan, as))).toEqual([]);
       }),

@@ -83,11 +83,13 @@ function currentQuota({ plan, hardware }: AnswerContext): Pick<AnswerRow, 'basis
   return { has, basis: has === current!.quotaBytes.value ? 'default' : 'current' };
 }
 
-/** When the database will exceed a quota that cannot be raised. Null if it does not, or if that depends on an assumption. */
+/** When the database exceeds its quota: at once, or later if no assumption decides and the quota cannot be raised. Otherwise null. */
 function findOverflowDay({ plan: { outlook }, hardware: { axes, needs }, forecast }: AnswerContext): string | null {
-  if (outlook.state !== 'outgrows' || outlook.verdict === 'pass' || outlook.assumption !== undefined) return null;
-  const largestBytes = Math.max(outlook.quotaBytes, needs.order.sizing.quotaBytes);
-  return runsOutOn((use) => use.databaseBytes() > largestBytes, axes, forecast);
+  if (outlook.state !== 'outgrows' || outlook.verdict === 'pass') return null;
+  const { currentQuotaBytes, quotaBytes } = needs.order.sizing;
+  const exceeds = (bytes: number) => (use: WorkloadUse) => use.databaseBytes() > bytes;
+  if (currentQuotaBytes && axes.growth(1).some(exceeds(outlook.quotaBytes))) return forecast.today;
+  return outlook.assumption ? null : runsOutOn(exceeds(Math.max(outlook.quotaBytes, quotaBytes)), axes, forecast);
 }
 
 /** The outlook's rules for another number of jobs, whose use at the horizon is given. */

@@ -130,7 +130,7 @@ function hostFact(plan: AnsweredPlan): Fact {
 }
 
 function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: AnsweredPlan): Fact {
-  const limit = limitBytes !== undefined && `The host is tight above a database of ${formatBytes(limitBytes)}.`;
+  const limit = limitBytes !== undefined && `Today, the host has room for a database of ${formatBytes(limitBytes)}.`;
   return [
     'Memory',
     host && joined([`Reserve ${formatBytes(host.reserveBytes)} for etcd, with no container limit.`, limit], ' '),

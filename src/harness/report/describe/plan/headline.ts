@@ -168,6 +168,7 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
   const { jobLimit, question } = plan.answer;
   if (jobLimit === undefined) return undefined;
   const { jobs, resource, isLowerBound } = jobLimit;
+  if (isLowerBound && jobs < question.jobs!) return undefined;
   if (isLowerBound && jobs >= 10 * question.jobs!)
     return isOrder(plan) ? undefined : 'Over ten times as many jobs fit.';
   const isRaised =
