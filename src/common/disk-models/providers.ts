@@ -127,7 +127,8 @@ export function findInstanceTypes(provider: ProviderName, need: InstanceResource
 const HOURS_PER_MONTH = 730;
 
 /** Returns null if the price list does not cover this family. */
-export function instancePricePerMonth({ family, cpus }: Instance, { perCpuHour }: PriceList): number | null {
-  const price = perCpuHour?.[family];
+export function instancePricePerMonth({ name, cpus }: Pick<Instance, 'name' | 'cpus'>, { perCpuHour }: PriceList): number | null {
+  // `m7i.large` and `n2-standard-2` end with their size.
+  const price = perCpuHour?.[name.replace(/[.-][^.-]+$/, '')];
   return price === undefined ? null : price * cpus * HOURS_PER_MONTH;
 }

@@ -40,17 +40,17 @@ it.each([
 it('reports quota usage, the date it fills up, the largest resource type and how to free space', async () => {
   const plan = await planned('--provider=gke', '--apiserver', REPORTS, '--database-size=4.5GB');
   const summary = (await render(plan, 'text', { summary: true })).replaceAll(/\s+/g, ' ');
-  expect(summary).toContain('75% of 5.59 GiB used');
-  expect(summary).toContain(`quota in ${formatMonth(plan.outlook.forecast!.full.value!)}`);
-  expect(summary).toMatch(/Resource type.* admissionreports.kyverno.io 1,550,000/);
+  expect(summary).toContain(`outgrow the 5.59 GiB GKE quota by ${formatMonth(plan.outlook.forecast!.full.value!)}`);
+  expect(summary).toMatch(/Database: 4.19 GiB now.* To do .*admissionreports.kyverno.io/);
+  expect(await render(plan, 'markdown')).toMatch(/Resource type.* admissionreports.kyverno.io \| 1,550,000/s);
   expect(plan.outlook.steps).toMatchObject([
     { id: 'fewer-objects', text: expect.stringContaining('admissionreports') },
   ]);
 });
 
-it('fits the resource types of the summary into 80 columns', async () => {
+it('names the largest resource type, within 80 columns', async () => {
   const summary = await render(await planned('--provider=eks', '--apiserver', REPORTS), 'text', { summary: true });
-  expect(summary).toMatch(/^ +admissionreports.kyverno.io +1,550,000 +3\sGiB +–$/m);
+  expect(summary).toMatch(/98.6% of the database is admissionreports.kyverno.io/);
   expect(summary.split('\n').filter((line) => line.length > 80)).toEqual([]);
 });
 

@@ -11,16 +11,16 @@ const RAISED = await planned(...GROWING, OWN);
 
 it('reports a sufficient volume with the last month of the planning period', async () => {
   const { text, order, disks, horizon } = await planned('--nodes=400', '--disk=gp3');
-  expect(text).toBe(`gp3 is sufficient through ${formatMonth(horizon.until)} (estimated, not measured).`);
+  expect(text).toBe(`400 nodes fit through ${formatMonth(horizon.until)} (estimated, not measured).`);
   expect([order.disk, disks.length, disks[0]!.iops, disks[0]!.mibPerS]).toEqual(['gp3', 1, 3000, 125]);
 });
 
 it('says when and how much to raise IOPS, and keeps the size and throughput of the volume', () => {
-  const { text, verdict, reason, order, disks, enoughUntil } = RAISED;
+  const { answer, verdict, reason, order, disks, enoughUntil } = RAISED;
   expect(reason).toBe('raise-disk');
-  expect(text).toContain(
-    `Increase the volume from 3,000 to ${order.iops.toLocaleString('en')} IOPS by ${formatMonth(enoughUntil!)}.`,
-  );
+  expect(answer!.actions.filter(({ kind }) => kind === 'purchase')).toMatchObject([
+    { day: enoughUntil, text: `Increase each volume to ${order.iops.toLocaleString('en')} IOPS.` },
+  ]);
   expect([verdict, order.today!.iops <= 3000]).toEqual(['inconclusive', true]);
   expect(disks[1]).toMatchObject({ name: order.disk, verdict: 'pass', sizeGiB: 100, iops: order.iops, mibPerS: 500 });
   expect(findDiskModel(order.disk!).limits[0]!.baselinePerS).toBe(order.iops);
@@ -64,14 +64,18 @@ it('presents the minimum IOPS as an estimate, and charts the IOPS to order only 
 
 it('plans for the --what-if node count, and also shows the current count', async () => {
   const text = await render(await planned('--nodes=120', '--what-if=nodes=400', '--disk=gp3'), 'markdown');
-  expect(text).toContain('400 nodes (120 nodes today) growing to 640');
+  expect(text).toContain('400 nodes (120 nodes today) growing to 643');
 });
 
-it('says how to choose another disk if the current disk cannot be upgraded', async () => {
-  expect(
-    await render(await planned('--nodes=3000', '--disk=azure-p20'), 'text', { summary: true, width: 200 }),
-  ).toMatch(/Probe azure-p20 first, and replace it by.*omit\s+--disk/s);
-  expect(await render(RAISED, 'markdown')).not.toContain('omit --disk');
+it('says what another disk needs if the current disk cannot be upgraded', async () => {
+  const { answer } = await planned('--nodes=3000', '--disk=azure-p20', '--quota=8GiB');
+  const iops = answer!.rows.find(({ resource }) => resource === 'iops')!;
+  // Its burst credits carry today's load, so the row shows no need that its baseline would miss.
+  expect(iops).toMatchObject({ state: 'tight', has: 2300, today: null });
+  expect(answer!.actions).toMatchObject([
+    { id: 'probe' },
+    { id: 'faster-volume', day: iops.day, text: expect.stringContaining(iops.atHorizon!.toLocaleString('en')) },
+  ]);
 });
 
 it.each(['--nodes=30', '--object=locks=200:500B:200/s'])(

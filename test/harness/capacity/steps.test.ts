@@ -162,13 +162,12 @@ it.each([3, 400])(
 );
 
 it('limits the reported number of concurrent CI jobs to what the recommended hardware supports', async () => {
-  const withJobs = (jobs: number) =>
-    planOf(`--nodes 150 --set jobs=${Math.floor(jobs)} --set job-duration=8m --disk gp3`);
-  const hardware = ({ order }: Plan) => [order.machine!.instance!.type, order.volume];
-  const first = await withJobs(200);
-  const { jobs } = first.jobsFit!.allowed!;
-  expect(hardware(await withJobs(jobs))).toEqual(hardware(first));
-  expect(hardware(await withJobs(1.2 * jobs))).not.toEqual(hardware(first));
+  const withJobs = (jobs: number, hardware: string) =>
+    planOf(`--nodes 150 --set jobs=${Math.floor(jobs)} --set job-duration=8m ${hardware}`);
+  const { jobsFit, order } = await withJobs(200, '--disk gp3');
+  const owned = `--disk ${order.volume} --instance ${order.machine!.instance!.type} --dedicated-host --etcd-version 3.6`;
+  expect((await withJobs(jobsFit!.allowed!.jobs, owned)).verdict).toBe('pass');
+  expect((await withJobs(1.5 * jobsFit!.allowed!.jobs, owned)).verdict).not.toBe('pass');
 });
 
 it('parses a large size without a unit as bytes, and rejects a small size without a unit', () => {

@@ -154,8 +154,9 @@ it('hard-codes no commands that connect to a cluster in src/harness messages, ex
   const mentions = [
     // These describe another tool's output, or an input file.
     /^(probe\/other-tools|tasks\/plan\/options|tasks\/run\/verify-timeouts)\.ts: /,
-    // These are about the etcd on the probed host.
+    // These are about the etcd on the host that runs the command.
     /^wording\/disk-checks\.ts: To check whether this still happens/,
+    /^report\/describe\/plan\/requirements\.ts: etcdmark diagnose$/,
     /^fleet\/probe-fleet\.ts: .* cannot monitor the etcd leader/,
   ];
   expect(found.filter((text) => !mentions.some((mention) => mention.test(text)))).toEqual([]);

@@ -96,16 +96,25 @@ it.each([
   expect(parse(await render(gate, 'csv'))[0].Reason).toContain(reason);
 });
 
-it('has the limits of a plan', async () => {
-  const plan = JSON.parse((await runCli(['plan', '--nodes=400', '--disk=gp3', '--json'])).stdout);
+it('has the answer of a plan, and then its limits up to a few years past the horizon', async () => {
+  const plan = JSON.parse((await runCli(['plan', '--nodes=400', '--disk=gp3', '--quota=512MiB', '--json'])).stdout);
   const rows = parse(await render(plan, 'csv'));
-  expect(rows.map((row) => [row.Resource, row['Max load (nodes)'], row['Runs out (UTC)']])).toEqual(
-    plan.limits.map(({ resource, nodes, day }) => [resource, nodes > 5000 ? '' : String(nodes), day]),
-  );
+  const [answer, limits] = [rows.slice(0, 3), rows.slice(3)];
+  expect(answer.map((row) => [row['Per member'], row.State, row.Action !== '', row.Resource])).toEqual([
+    ['Quota', 'tight', true, ''],
+    ['IOPS', 'fits', false, ''],
+    ['Throughput', 'fits', false, ''],
+  ]);
+  expect(limits.map((row) => row.Resource)).toEqual(plan.limits.map(({ resource }) => resource));
+  const [{ nodes, day }] = plan.limits;
+  expect(limits.map((row) => [row['Max load (nodes)'], row['Runs out (UTC)']])).toEqual([
+    [String(nodes), day],
+    ...limits.slice(1).map(() => ['', '']),
+  ]);
 });
 
 const PLAN = 'plan --nodes 3 --disk gp3';
-const [CSV, HTML] = [/^\w+,/, /^<!doctype/i];
+const [CSV, HTML] = [/^[\w ]+,/, /^<!doctype/i];
 
 it.each([
   ['report ROOT/a --output ROOT/1.csv', CSV, false],

@@ -91,7 +91,14 @@ function speedMeters({ hardware: { axes } }: AnswerContext, { offer, volume, bas
       if (lack.isAssumed || (isInDoubt && offer.verdict !== 'fail')) return 'unknown';
       return offer.verdict !== 'fail' || isSufficient(key, lack.has, use.disk(), savedS, false) ? 'tight' : 'short';
     };
-    return has === null ? [] : { ...amounts(key), has, basis: has === offer[key] ? basis : 'burst', state };
+    if (has === null) return [];
+    const meter = amounts(key);
+    // Burst credits can carry a lighter load than the horizon's, at a rate that `has` does not show.
+    const isOnCredits = (factor: number): boolean =>
+      has < meter.need(factor)! && axes.growth(factor).every((use) => !isAtLeast(state(use), 'tight'));
+    const need = (factor: number): number | null =>
+      volume.confidence !== 'measured' && isOnCredits(factor) ? null : meter.need(factor);
+    return { ...meter, need, has, basis: has === offer[key] ? basis : 'burst', state };
   });
 }
 

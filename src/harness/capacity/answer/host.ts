@@ -1,5 +1,5 @@
 /** The host's rows, and the host to move to or to order. */
-import { findInstanceTypes, instancePricePerMonth, PROVIDERS } from '../../../common/disk-models/index.ts';
+import { findInstanceTypes, instancePricePerMonth } from '../../../common/disk-models/index.ts';
 import { type Action, gaugeState } from '../../judge/plan/answer.ts';
 import type { Use } from '../../judge/plan/gauges.ts';
 import { hostNeed, lacksEvidence, memoryNeed } from '../../judge/plan/host.ts';
@@ -80,12 +80,9 @@ function listMoves({ plan, hardware, host }: AnswerContext, lacking: readonly Fi
   const { next, fitsDefragmented } = plan.host!;
   const due = { resource: lacking[0]!.row.resource, day: earliestDay(lacking) };
   if (fitsDefragmented) return [{ id: 'shrink-file', ...due }];
-  const types = Object.values(PROVIDERS).flatMap(({ families }) => families.flat());
-  const priceOf = (type: string | undefined): number => {
-    const instance = types.find(({ name }) => name === type);
-    return (instance && instancePricePerMonth(instance, hardware.prices)) ?? NaN;
-  };
-  const added = hardware.members * (priceOf(next!.type) - priceOf(host.type));
+  const priceOf = ({ type: name = '', cpus }: { type?: string | undefined; cpus: number }): number =>
+    instancePricePerMonth({ name, cpus }, hardware.prices) ?? NaN;
+  const added = hardware.members * (priceOf(next!) - priceOf(host));
   return [
     {
       id: 'larger-host',

@@ -25,7 +25,7 @@ import { fractionOf, joined } from '../parts.ts';
 import { largestFact } from './contents.ts';
 import { comparisonTable, io2Text, probeFact, shownDisks } from './disks.ts';
 import { clusterLine, nameText } from './growth.ts';
-import { detailText, headlineText, isOrder, orderText } from './headline.ts';
+import { detailText, headlineText, hostsText, isOrder, orderText } from './headline.ts';
 import { hostToOrderFact } from './host.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
@@ -122,11 +122,7 @@ export function reportAnswer(plan: AnsweredPlan): Blocks {
 function hostFact(plan: AnsweredPlan): Fact {
   if (isEmergency(plan)) return ['Hosts', undefined];
   if (!isOrder(plan)) return hostToOrderFact(plan);
-  const { type } = plan.answer.sharedHost ?? plan.host!;
-  return [
-    'Order',
-    plan.answer.state === 'fits' ? undefined : joined([type && `${plan.members} × ${type}.`, orderText(plan)], ' '),
-  ];
+  return ['Order', plan.answer.state === 'fits' ? undefined : joined([`${hostsText(plan)}.`, orderText(plan)], ' ')];
 }
 
 function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: AnsweredPlan): Fact {

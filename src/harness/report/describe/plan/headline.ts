@@ -117,9 +117,8 @@ function fitsText(plan: AnsweredPlan): string {
   );
   const disk = diskOf(plan);
   if (isOrder(plan)) {
-    const { type = `hosts of ${sizeText(orderedHost(plan))}` } = orderedHost(plan);
     const product = disk!.confidence === 'measured' ? disk!.name : parseVolumeName(disk!.name).product;
-    const order = `order ${plan.members} × ${type} with ${formatBytes(disk!.sizeGiB * GIB)} of ${product}`;
+    const order = `order ${hostsText(plan)} with ${formatBytes(disk!.sizeGiB * GIB)} of ${product}`;
     const until = horizonText(plan).startsWith('through') ? ` ${horizonText(plan)}` : '';
     return `For ${subject.replace(/^The/, 'the')}${until}, ${[order, ...(conditions.length > 0 ? [AND.format(conditions)] : [])].join(', and ')}.`;
   }
@@ -137,11 +136,10 @@ function basisText({ measuredLimit, order }: AnsweredPlan, disk: DiskOption | un
   return order.sizing.isMeasured ? ' (estimated)' : ' (estimated, not measured)';
 }
 
-function orderedHost({
-  answer,
-  host,
-}: AnsweredPlan): NonNullable<AnsweredPlan['host'] | AnsweredPlan['answer']['sharedHost']> {
-  return answer.sharedHost ?? host!;
+/** `3 × m7i.large`, or `3 hosts of 2 vCPUs and 8 GiB` */
+export function hostsText({ answer, host, members }: AnsweredPlan): string {
+  const ordered = answer.sharedHost ?? host!;
+  return ordered.type ? `${members} × ${ordered.type}` : `${pluralize(members, 'host')} of ${sizeText(ordered)}`;
 }
 
 /** The cost of an order, and the smaller host that etcd alone needs. Undefined unless the plan orders both hosts and volumes. */

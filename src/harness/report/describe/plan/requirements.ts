@@ -118,7 +118,7 @@ function findNextStep(plan: Plan): { title: string; commands: string[] } | undef
   if (planDiskVerdict(plan) === 'fail' && !currentVolume(plan) && command.includes('--disk'))
     return { title: 'Next: compare other disks', commands: [withOptions(command, { ...bare, '--disk': false })] };
   if (order.sizing.isMeasured)
-    return { title: 'Next: check the running cluster’s disks', commands: ['etcdmark diagnose'] };
+    return { title: 'Next: check the disks, on a member’s host', commands: ['etcdmark diagnose'] };
   if (order.sizing.isKubernetes && (host?.isGiven || order.sizing.currentQuotaBytes || plan.target))
     return { title: 'Next: plan from the cluster’s own data', commands: ['etcdmark plan --apiserver ~/.kube/config'] };
   const isProbed = (currentVolume(plan) ?? recommendedDisk(plan))?.confidence === 'measured';
