@@ -2,8 +2,7 @@
  * Starts a Kubernetes control plane for a test: the released kube-apiserver, kube-controller-manager and kube-scheduler, and
  * kwok, which simulates nodes. All files are in one directory that the caller provides.
  */
-import { execFile, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,8 +1,7 @@
 /** Each provider's disks, list prices and instance types, with the disk performance that the instances sustain without burst credits. */
-import type { PriceList, Volume } from './volume-types.ts';
+import { type PriceList, type Volume, AWS_PRICES, MIB_PER_UNIT, roundedDown, roundedUp } from './volume-types.ts';
 import { instanceTypesOf } from './instance-types.ts';
 import { parseVolumeName } from './volume-names.ts';
-import { AWS_PRICES, MIB_PER_UNIT, roundedDown, roundedUp } from './volume-types.ts';
 
 export const PROVIDER_NAMES = ['aws', 'gcp', 'azure', 'metal'] as const;
 export type ProviderName = (typeof PROVIDER_NAMES)[number];
@@ -14,7 +13,6 @@ export interface InstanceResources extends Omit<Volume, 'sizeGiB'> {
 
 interface Instance extends InstanceResources {
   readonly name: string;
-  readonly family: string;
 }
 
 interface Provider {
@@ -42,7 +40,6 @@ function family(name: string, diskName?: string): Instance[] {
     .filter(({ cpus }) => RECOMMENDED_CPUS.includes(cpus))
     .map(({ type, cpus, memoryBytes, iops, mibPerS }) => ({
       name: type,
-      family: name,
       cpus,
       memoryBytes,
       iops,
@@ -127,7 +124,10 @@ export function findInstanceTypes(provider: ProviderName, need: InstanceResource
 const HOURS_PER_MONTH = 730;
 
 /** Returns null if the price list does not cover this family. */
-export function instancePricePerMonth({ name, cpus }: Pick<Instance, 'name' | 'cpus'>, { perCpuHour }: PriceList): number | null {
+export function instancePricePerMonth(
+  { name, cpus }: Pick<Instance, 'name' | 'cpus'>,
+  { perCpuHour }: PriceList,
+): number | null {
   // `m7i.large` and `n2-standard-2` end with their size.
   const price = perCpuHour?.[name.replace(/[.-][^.-]+$/, '')];
   return price === undefined ? null : price * cpus * HOURS_PER_MONTH;

@@ -14,20 +14,20 @@ const state = z
 
 /** In the order of the rows. */
 export const RESOURCES = [
-    'quotaBytes',
-    'sizeBytes',
-    'iops',
-    'mibPerS',
-    'diskLoad',
-    'diskDatabaseBytes',
-    'fsyncMs',
-    'disk',
-    'memoryBytes',
-    'cpus',
-    'nodes',
-    'pods',
-    'runLoad',
-    'networkMs',
+  'quotaBytes',
+  'sizeBytes',
+  'iops',
+  'mibPerS',
+  'diskLoad',
+  'diskDatabaseBytes',
+  'fsyncMs',
+  'disk',
+  'memoryBytes',
+  'cpus',
+  'nodes',
+  'pods',
+  'runLoad',
+  'networkMs',
 ] as const;
 
 const resource = z

@@ -61,7 +61,10 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
       ? {
           kind: 'measurement',
           text: 'Measure your pipelines, and plan again with their figures. The database size depends on them.',
-          command: parameters.slice(0, 3).map((name) => `--set ${name}=${PARAMETER_VALUES[name] ?? 'SIZE'}`).join(' '),
+          command: parameters
+            .slice(0, 3)
+            .map((name) => `--set ${name}=${PARAMETER_VALUES[name] ?? 'SIZE'}`)
+            .join(' '),
         }
       : {
           kind: 'measurement',

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { nearestRank } from '../../../src/harness/results/stats/index.ts';
-import { readDiskModel } from '../../../src/common/disk-models/model-file.ts';
+import { readDiskModel, parseModel } from '../../../src/common/disk-models/model-file.ts';
 import {
   DISK_MODELS,
   findDiskModel,
@@ -11,10 +11,8 @@ import {
   serializeModel,
   type DiskModel,
 } from '../../../src/common/disk-models/index.ts';
-import { modelledVolume } from '../../../src/common/disk-models/modelled-volume.ts';
-import { parseModel } from '../../../src/common/disk-models/model-file.ts';
+import { modelledVolume, tokenBucket } from '../../../src/common/disk-models/modelled-volume.ts';
 import { lognormal } from '../../../src/common/disk-models/model.ts';
-import { tokenBucket } from '../../../src/common/disk-models/modelled-volume.ts';
 
 /** The syncs per second, for each second, of one writer that pauses only `otherMs` between its syncs. */
 function closedLoop(model: DiskModel, seconds: number, otherMs: number, bytes = 2300): number[] {

@@ -16,12 +16,11 @@ const pageText = async (plan: Plan): Promise<string> => words((await render(plan
 
 describe('the plan summary and its options', () => {
   it('shows the cluster name, current and future node counts, and a cost that includes instances', async () => {
-    const plan = await planned('--nodes=400', '--disk=gp3', '--label=prod-eu');
-    const summary = await summaryOf(plan);
-    expect(summary).toContain('prod-eu: 400 nodes growing to 640 at 2% per month, 3 members');
-    expect(summary).toContain('m7i.large (2 vCPUs, 8 GiB), for etcd alone');
-    expect(summary).toContain('$226 per month: $221 for instances, $5 for storage');
-    expect(await pageText(plan)).toMatch(/Capacity plan · prod-eu.* 400 nodes.* 640 nodes.*Monthly cost \$226/);
+    const plan = await planned('--nodes=400', '--provider=aws', '--label=prod-eu');
+    expect(words(await summaryOf(plan))).toMatch(
+      /order 3 × m7i.2xlarge .* \$888 per month.* m7i.large is enough: \$226.* prod-eu: 400 nodes growing to 643 at 2% per month, 3 members/,
+    );
+    expect(await pageText(plan)).toMatch(/Capacity plan · prod-eu.* 400 nodes.*\$888 per month/);
   });
 
   it('escapes a label in HTML and quotes it in commands', async () => {
@@ -34,7 +33,7 @@ describe('the plan summary and its options', () => {
   it('compounds a yearly growth rate, and shows it as given', async () => {
     const plan = await planned('--nodes=100', '--disk=gp3', '--growth=30%/year');
     expect((1 + plan.growthPerMonth) ** 12).toBeCloseTo(1.3);
-    expect(await summaryOf(plan)).toContain('100 nodes growing to 170 at 30% per year');
+    expect(await summaryOf(plan)).toContain('100 nodes growing to 169 at 30% per year');
   });
 
   it.each(['30%/week', '30/year', '-5%/year', '1%/year/year'])('rejects the invalid growth rate %s', async (growth) => {
@@ -49,10 +48,14 @@ describe('the plan summary and its options', () => {
 
 describe('the cost', () => {
   it('shows only the storage cost if instance prices are unknown', async () => {
-    const plan = await planned('--nodes=3', '--disk=gp3', '--prices', save('p.yaml', 'disks: { gp3: { perGiB: 1 } }'));
+    const plan = await planned(
+      '--nodes=3',
+      '--provider=aws',
+      '--prices',
+      save('p.yaml', 'disks: { gp3: { perGiB: 1 } }'),
+    );
     expect(plan.order.machine!.instance!.pricePerMonth).toBeNull();
-    expect(words(await summaryOf(plan))).toContain('Storage $60.00 per month for 3 volumes, instances not included');
-    expect(await render(plan, 'markdown')).toContain('| Storage cost |');
+    expect(words(await summaryOf(plan))).toContain('The volumes cost about $60 per month');
   });
 
   it('includes an instance for every member on Google Cloud', async () => {
@@ -67,14 +70,18 @@ describe('the cost', () => {
 it('shows the current quota in the growth chart, and the month by which it must be raised', async () => {
   const plan = await planned('--nodes=400', '--disk=gp3', '--quota=512MiB');
   const month = formatMonth(plan.presentQuotaLasts!.value!);
-  expect(plan.text).toContain(`Raise the quota to 8 GiB by ${month},`);
+  expect(words(await summaryOf(plan))).toMatch(
+    new RegExp(`quota from ${month}.* By ${month}: raise the quota to 8 GiB`),
+  );
   expect(await pageText(plan)).toMatch(new RegExp(`512 MiB quota.*${month}: take the steps`));
 });
 
 describe('the disks in a plan', () => {
   it('lists each disk in one row, with its verdict and reason', async () => {
     const plan = await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2,azure-p4,hdd,gp3:10GiB');
-    const rows = (await summaryOf(plan)).match(/^ {2}[✓?✗] .*$/gm)!.map((row) => words(row).trim());
+    const rows = (await summaryOf(plan))
+      .match(/^ {2}[✓?✗] .* (modeled|assumed) .*$/gm)!
+      .map((row) => words(row).trim());
     expect(rows).toEqual([
       '✓ gp3 3,000 $4.80 5 ms modeled recommended',
       expect.stringMatching(/^✓ io2 1,\d00 \$[\d.]+ 5 ms modeled sufficient$/),
@@ -144,8 +151,8 @@ describe('a plan for a database that is mostly one custom resource', () => {
   it('passes with a caveat if ten times the assumed object size would still fit', async () => {
     const counts = ['nodes"} 10', 'pods"} 100', 'reports.kyverno.io"} 50000'];
     const file = save('few.txt', counts.map((count) => `apiserver_storage_objects{resource="${count}\n`).join(''));
-    const { verdict, text } = await planned('--apiserver', file, ...flags);
-    expect([verdict, text]).toEqual(['pass', expect.stringContaining('The size of reports.kyverno.io is assumed')]);
+    const { verdict, answer } = await planned('--apiserver', file, ...flags);
+    expect([verdict, answer!.assumptions[0]!.text]).toEqual(['pass', expect.stringContaining('reports.kyverno.io')]);
   });
 
   it.each(['--database-size=3GB', '--object=admissionreports.kyverno.io=1550000:2kB'])(

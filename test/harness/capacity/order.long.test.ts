@@ -19,7 +19,7 @@ it('compares gp3 and io2 for 200 CI jobs, and recommends the cheaper gp3', async
   expect(plan.order.defragmentS.value).toBeGreaterThan(plan.order.databaseBytes.value / gp3.mibPerS! / 2 ** 20);
   const { stdout } = await runCli(['report', save('plan.json', JSON.stringify(plan)), '--format', 'text']);
   expect(stdout).toMatch(
-    /^✓ Recommended: gp3.*more\s+per\s+month\s+than\s+gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
+    /^✓ For 200 CI jobs .* of gp3.*more\s+per\s+month\s+than\s+gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
   );
 });
 
@@ -29,18 +29,18 @@ it('sizes the event-flood workload for one hour of retained Kubernetes Events', 
   expect(inputs.filter(({ origin }) => origin === 'measured')).toEqual([]);
 });
 
-it('projects growth over the planning period, and is inconclusive if the cluster outgrows one etcd', async () => {
+it('projects growth over the planning period, and fails if the cluster outgrows one etcd', async () => {
   const plan = await planned('--nodes=500', '--pods=20000', '--growth=10%', '--months=36');
   expect(plan.byMonth.at(-1)!.bytes / plan.databaseBytes.value / 1.1 ** 36).toBeCloseTo(1, 1);
   expect(plan.outlook.day! < plan.horizon.until).toBe(true);
   expect(plan.order.databaseBytes.value).toBeLessThan(plan.order.sizing.quotaBytes);
-  expect([plan.verdict, plan.reason]).toEqual(['inconclusive', 'beyond-limits']);
+  expect([plan.verdict, plan.reason]).toEqual(['fail', 'beyond-limits']);
 });
 
 it.each([
-  ['io2:280iops', /^✗ Increase the volume from 280 to [\d,]+ IOPS now/],
-  ['gp3:1GiB', /^✗ This volume \(1 GiB\) is too small for the recommended 8 GiB quota/],
-  ['azure-p4', /^✗ Replace the volume now/],
+  ['io2:280iops', /^✗ .* the volume’s IOPS.* Now: increase each volume to 1,800.IOPS\./s],
+  ['gp3:1GiB', /^✗ .* the volume’s size.* Now: increase each volume to 20.GiB/s],
+  ['azure-p4', /^✗ (?!.*probe an idle).* Now: move etcd to volumes with at least 1,800.IOPS/s],
   ['hdd', /^✗ hdd is not suitable for etcd/],
 ])('reports the disk %s as insufficient for 500 nodes', async (disk, answer) => {
   const { stdout } = await runCli(['plan', '--nodes=500', '--disk', disk]);

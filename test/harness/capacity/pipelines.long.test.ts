@@ -138,8 +138,8 @@ it.each([
   async (set, reason) => {
     expect((await plan(set)).reason).toBe(reason);
     const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
-    expect(stdout).toMatch(/Up to [\d,]+ jobs of \d/);
-    expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(40);
+    expect(stdout).toMatch(reason === 'beyond-limits' ? /8.GiB\smaximum\squota/ : /At\sleast\s[\d,]+\sjobs\sfit/);
+    expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(30);
   },
 );
 

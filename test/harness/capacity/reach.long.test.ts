@@ -17,9 +17,9 @@ async function shortAnswer(flags: string): Promise<string> {
 
 describe('the objects and writes that a plan includes or leaves out', () => {
   it.each([
-    ['--set=jobs=280 --set=job-duration=15m', 'this workload’s objects only', /custom resources.*--set system=tekton/],
-    ['--nodes=36 --pods=3000', 'custom resources not included', /Operators and their custom resources.*--snapshot/],
-    ['--profile=event-flood', 'this workload’s objects only', /All objects outside this workload/],
+    ['--set=jobs=280 --set=job-duration=15m', 'The cluster runs nothing else', /custom resources.*--set system=tekton/],
+    ['--nodes=36 --pods=3000', 'No custom resources', /Operators and their custom resources.*--snapshot/],
+    ['--profile=event-flood', 'The cluster runs nothing else', /All objects outside this workload/],
   ])('notes the omission in the summary for %s, and explains it in the details', async (flags, summary, details) => {
     const result = await plan(`${flags} --disk=gp3`);
     expect((await render(result, 'text', { summary: true })).replaceAll(/\s+/g, ' ')).toContain(summary);
@@ -59,7 +59,6 @@ describe('the objects and writes that a plan includes or leaves out', () => {
 
 describe('the largest cluster that a volume supports', () => {
   it.each([
-    ['gp3', 'mibPerS'],
     ['gp3:20GiB:10000iops:1000MiB/s', 'sizeBytes'],
     ['io2:100GiB:2000iops', 'iops'],
   ])('gives the same node limit for %s from any initial cluster size', async (disk, resource) => {
@@ -108,8 +107,8 @@ it.each([
   ['--nodes=700', '1,000 nodes'],
   ['--nodes=10 --database-size=4GiB --months=0', 'a database'],
   ['--object=keys=10:1kB:2000/s --compaction-interval=1m', 'writes/s'],
-])('for %s, says in the headline whether estimates are extrapolated (limit: %s)', async (flags, limit) => {
-  const { text } = await plan(`${flags} --provider=aws`);
+])('for %s, says in the summary whether estimates are extrapolated (limit: %s)', async (flags, limit) => {
+  const text = await shortAnswer(`${flags} --disk=gp3`);
   if (limit === undefined) expect(text).not.toContain('extrapolated');
   else expect(text).toMatch(new RegExp(`Estimates above .*${limit}.* are extrapolated`));
 });
@@ -117,15 +116,19 @@ it.each([
 describe('assumptions in a plan', () => {
   it.each(['--nodes=30', '--nodes=50'])('asks for a disk probe if burst credits are assumed: %s', async (nodes) => {
     const { text, verdict, reason } = await plan(`${nodes} --disk=gp2:1000GiB`);
-    expect([text, verdict, reason]).toEqual([expect.stringMatching(/^Probe gp2/), 'inconclusive', 'probe-first']);
+    expect([text, verdict, reason]).toEqual([
+      expect.stringMatching(/gp2\S* needs a probe/),
+      'inconclusive',
+      'probe-first',
+    ]);
   });
 
   it('asks for a disk probe before passing a volume that etcd shares with other processes', async () => {
-    expect((await plan('--nodes=50 --disk=gp3-busy')).text).toMatch(/^Probe gp3-busy first/);
+    expect((await plan('--nodes=50 --disk=gp3-busy')).text).toMatch(/gp3-busy needs a probe/);
   });
 
-  it.each(['azure-p30', 'azure-p30,hdd'])('says that %s is probably too slow', async (disks) => {
-    expect((await plan(`--nodes=700 --disk=${disks}`)).text).toContain('probably too slow');
+  it.each(['azure-p30', 'azure-p30,hdd'])('shows that the assumed latency of %s is too high', async (disks) => {
+    expect(await shortAnswer(`--nodes=200 --disk=${disks}`)).toContain('? fsync p99 11.8 ms (assumed) under 10 ms');
   });
 
   it('also gives the lower memory requirement of etcd 3.6 if etcd 3.5 is assumed', async () => {

@@ -12,20 +12,14 @@ import { fileSaver, planned } from './planned.ts';
 const save = fileSaver();
 
 it.each([
-  [
-    '--nodes=400 --disk=gp3:10GiB',
-    /^✗ This volume \(10 GiB\) is too small for the recommended 8 GiB quota. Resize it to 20 GiB/,
-  ],
-  ['--nodes=1000 --disk=gp3:50GiB --quota=2GiB', /fills the 2 GiB quota in \w{3} 20\d\d.* Raise from 2 GiB to 8 GiB/],
+  ['--nodes=400 --disk=gp3:10GiB', /^✗ .* increase each volume to 20 GiB.* Quota 8 GiB, on a 20 GiB volume/],
+  ['--nodes=1000 --disk=gp3:50GiB --quota=2GiB', /^✓ .* Quota 2 GiB .* Optional: 8 GiB/],
   [
     '--nodes=10 --disk=gp2:20GiB --months=0',
-    /Resize the volume from 20 to [4-6]0 GiB now, or switch to gp3.* burst credits/,
+    /Now: resize each volume to ([4-6]0) GiB, or switch to gp3.* probe an idle gp2:\1GiB/,
   ],
-  ['--nodes=300 --set=jobs=200 --disk=gp3', /20 s per job/],
-  [
-    '--nodes=50 --set=jobs=200 --what-if=jobs=500 --disk=gp3',
-    /50 nodes and 500 concurrent jobs \(200 concurrent jobs today\)/,
-  ],
+  ['--nodes=300 --set=jobs=200 --disk=gp3', /A job lasts 20 s/],
+  ['--nodes=50 --set=jobs=200 --what-if=jobs=500 --disk=gp3', /50 nodes and 500 jobs \(200 jobs today\)/],
   ['--nodes=6 --disk=hdd --format=openshift', /^# hdd fails this plan/],
   ['--nodes=6 --disk=hdd --format=flags', /^--.*etcdmark: hdd fails this plan/],
   ['--nodes=100 --disk=gp3 --format=k3s', /etcd-arg\+: - "quota-backend-bytes=8589934592" $/],
@@ -36,7 +30,7 @@ it.each([
   ['--nodes=100 --database-size=2GB --format=k3s', /^# quota-backend-bytes: at least 4294967296[^#]*higher. $/],
   ['--object=a=50:1kB --compaction-interval=5m --quota=256MiB --format=flags', /^--quota-backend-bytes=268435456 /],
   ['--object=big=10:2MB --disk=gp3', /--max-request-bytes/],
-  ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /Up to [\d,]+ jobs of 15 min/],
+  ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /At least [\d,]+ jobs fit/],
 ])('prints the expected advice for plan %s', async (flags, text) => {
   const { exitCode, stdout, stderr } = await runCli(['plan', ...flags.split(' ')]);
   expect([exitCode, (stdout + stderr).replace(/\s+/g, ' ')]).toEqual([0, expect.stringMatching(text)]);
@@ -70,7 +64,7 @@ it('assumes that Argo writes a Workflow at most every ten seconds', async () => 
 
 it('starts the HTML report with an "estimated" label, then limits, disks and settings', async () => {
   const page = await render(await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2'), 'html');
-  expect(page).toMatch(/estimated.*Needed today.*fsync p99.*nvme-plp.*modeled.*8589934592.*Database size by month/s);
+  expect(page).toMatch(/estimated.*Needed now.*fsync p99.*nvme-plp.*modeled.*8589934592.*Database size by month/s);
 });
 
 it.each([

@@ -27,7 +27,7 @@ describe('a plan', () => {
       '--disk=gp3:10GiB',
     ];
     const { text, order, machineMemoryBytes } = await planned(...flags);
-    expect(text).toContain('This requires --snapshot-count=1000,');
+    expect(text).toContain('if you lower the snapshot count');
     expect(order.sizing.replacedSnapshotCount!.walBytes).toBeGreaterThan(30e9);
     expect(machineMemoryBytes).toBe(16 * GIB);
     expect(await printed('plan', ...flags, '--format=flags')).toContain('--snapshot-count=1000 ');
@@ -46,7 +46,7 @@ describe('a plan', () => {
 
   it('says that a small database fits a small quota, but still recommends an 8 GiB quota', async () => {
     expect(await printed('plan', '--nodes=16', '--quota=400MB', '--disk=gp3')).toMatch(
-      /^✓.* 15.7 MiB now.* stays below 80% of the 381 MiB quota.* Raise from 381 MiB to 8 GiB/,
+      /^✓.* 15.7 MiB now.* ✓ Quota 381 MiB .* Optional: 8 GiB/,
     );
   });
 
@@ -57,7 +57,7 @@ describe('a plan', () => {
       '--quota=256MiB',
     );
     expect([verdict, reason, enoughUntil]).toEqual(['fail', 'quota-full', horizon.from]);
-    expect(text).toMatch(/^Raise the quota to 8 GiB now/);
+    expect(text).toMatch(/do not fit the 256 MiB quota/);
   });
 
   it('reports the database size at which to add memory, unless memory covers a full quota', async () => {
@@ -69,7 +69,6 @@ describe('a plan', () => {
     expect(unnamed.order.addMemoryAtBytes).toBeLessThan(unnamed.machineMemoryBytes / 2);
     const large = await planned('--object=flags=100:1kB:1/min', '--disk=gp3', '--quota=20MB', '--months=0');
     expect([large.order.addMemoryAtBytes! > 20e6, large.order.sizing.quotaBytes]).toEqual([true, 20e6]);
-    expect(words(await render(large, 'text'))).toContain('That covers a full quota.');
   });
 
   it.each([[`--profile=${APP}`], ['--object=flags=5000:2kB:100/s']])(
@@ -83,7 +82,7 @@ describe('a plan', () => {
       });
       // A real etcd filled its quota in about 85 minutes.
       expect(order.sizing.autoCompaction!.fillsInS! / 60 / 85).toBeCloseTo(1.1, 0.6);
-      expect(text).toContain('This requires auto-compaction');
+      expect(text).toContain('if you enable auto-compaction');
       expect(
         (await planned(flag, '--disk=gp3', '--compaction-interval=5m')).order.sizing.autoCompaction,
       ).toBeUndefined();

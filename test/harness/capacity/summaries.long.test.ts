@@ -31,11 +31,7 @@ const PLANS = {
 it.each(Object.entries(PLANS))('prints the summary %s', async (name, flags) => {
   const clock = { ...realClock(), wallMs: () => Date.UTC(2027, 0, 2) };
   const { stdout } = await runCli(['plan', ...flags.split(' ')], { clock });
-  expect(
-    stdout
-      .replace(/\nSteps\n[^]*(?=\n +Per member)/, '')
-      .trimEnd()
-      .split('\n').length,
-  ).toBeLessThanOrEqual(39);
+  const hasSeveralDisks = /^ +Disk +IOPS/m.test(stdout);
+  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(hasSeveralDisks ? 45 : 30);
   expectGolden(`plans/${name}.txt`, `$ etcdmark plan ${flags}\n${stdout}`);
 });

@@ -40,7 +40,8 @@ it('gives one set of times and one memory reserve in probe, assess and plan', as
   const cluster = ['--nodes=20', '--database-size=4GB'];
   const probe = await json('probe', folder, ...cluster, '--save-model', model);
   const assessment = await json('assess', folder, ...cluster, '--output', join(folder, 'results'));
-  const plan = await planFor('--disk', model);
+  // A probe assumes the snapshot count of etcd 3.6.
+  const plan = await planFor('--disk', model, '--etcd-version=3.6');
   expect(probe.maintenance.disk.isAssumed).toBeUndefined();
   for (const times of [assessment.disk.maintenance, plan.maintenance, plan.order.maintenance])
     expect(timesOf(times)).toEqual(timesOf(probe.maintenance));

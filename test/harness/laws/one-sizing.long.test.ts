@@ -72,10 +72,11 @@ it('recommends the same quota and volume size throughout a plan report', async (
   ];
   const law = fc.asyncProperty(plans, async (options) => {
     const result = await plan(options);
-    const text = await textOf(result);
+    // The answer's row has what the user has and needs, and no advice.
+    const text = (await textOf(result)).replaceAll(/[✓?!✗] Quota \S+ \S+/g, '');
     const quotaBytes = Number(result.settings.find(({ setting }) => setting === 'quota-backend-bytes')!.recommended);
     // The outlook compares the database, before any step, with the current quota or the one that it needs.
-    const known = [quotaBytes, result.outlook.quotaBytes];
+    const known = [quotaBytes, result.outlook.quotaBytes, result.answer.rows[0].has];
     // The table of limits also names the quota that follows once the recommended one has run out.
     const { day, next } = result.limits.find(({ resource }) => resource === 'quota');
     if (next.quotaBytes && (day === null || day > result.horizon.until)) known.push(next.quotaBytes);
@@ -83,7 +84,7 @@ it('recommends the same quota and volume size throughout a plan report', async (
     expect(quotasIn(text)).toContain(formatBytes(quotaBytes));
 
     const charts = chartsIn(flat(describe(result, {}))).filter(({ title }) => title.startsWith('Database'));
-    expect(charts.map((chart) => linesOf(chart).includes(quotaBytes / GIB))).toEqual([true, true]);
+    expect(charts.map((chart) => linesOf(chart).includes(quotaBytes / GIB))).toEqual([true]);
 
     const sizes = all(text, String.raw`Minimum (?:\S+ ){0,4}Volume ((?:(?:–|[\d.,]+ GiB) )+)IOPS`).map((row) =>
       all(row, SIZE).map(gibOf),
@@ -93,7 +94,8 @@ it('recommends the same quota and volume size throughout a plan report', async (
     expect(atHorizon / GIB).toBe(recommendedGiB);
     expect(minimumGiB).toBeGreaterThan((2 * quotaBytes) / GIB);
     expect(recommendedGiB).toBeGreaterThan(minimumGiB);
-    for (const size of all(text, `Resize (?:it|the volume) to ${SIZE}`)) expect(gibOf(size)).toBe(recommendedGiB);
+    for (const size of all(text, `(?:each volume to|requires volumes of) ${SIZE}`))
+      expect(gibOf(size)).toBe(recommendedGiB);
     if (result.verdict === 'pass') {
       expect(result.disks.find(({ name }) => name === result.order.disk)!.sizeGiB).toBeGreaterThan(minimumGiB);
       expect(result.databaseBytes.value).toBeLessThan(result.presentQuotaBytes ?? Infinity);

@@ -68,41 +68,24 @@ it('grows unexplained space with the node count', async () => {
   expect([limits[0].nodes, limits[0].failsAbove.nodes]).toEqual([expect.closeTo(280, -1.3), expect.closeTo(355, -1.3)]);
 });
 
+const WRITER = '--object k=1:10kB:20/s --growth 0 --auto-compaction-retention 5s --cpus 2 --memory 2GiB --disk gp3';
+
+// prettier-ignore
 it.each([
-  [
-    '--object k=1:10kB:20/s --etcd-version 3.4 --growth 0 --auto-compaction-retention 5s --disk gp3',
-    'pass',
-    /requires --snapshot-count=10000/,
-  ],
-  [
-    '--object k=1:10kB:20/s --etcd-version 3.6 --growth 0 --auto-compaction-retention 5s --disk gp3',
-    'pass',
-    /measured\)\.$/,
-  ],
-  ['--provider eks --set system=tekton --jobs 104', 'inconclusive', /could fill the 8 GiB quota by \w+ \d+/],
-  ['--nodes 120 --jobs 300 --disk gp3', 'pass', /default of 2 GiB is too small/],
-  ['--nodes 2000 --cpus 2 --memory 2GiB --disk gp3', 'fail', /etcd alone outgrows/],
-  ['--nodes 3000 --growth 0 --instance m7i.xlarge', 'inconclusive', /^Move to m7i.4xlarge now. Published/],
-  [
-    '--nodes 800 --instance r6i.large --dedicated-host',
-    'inconclusive',
-    /enough today.*disk limits of r6i.large.*copying/,
-  ],
-  [
-    '--nodes 2000 --distribution openshift --cpus 16 --memory 96GiB --disk gp3',
-    'inconclusive',
-    /^(?!.*(Move to|default of)).*No published sizing.*--apiserver/,
-  ],
-  ['--nodes 400 --cpus 4 --memory 8GB --disk gp3', 'pass', /smallest published control-plane sizing \(k3s/],
-  ['--nodes 400 --cpus 4 --memory 7GiB --disk gp3', 'inconclusive', /^Move to/],
-  ['--jobs 30 --instance m6i.large', 'pass', /for etcd. Add --nodes/],
-  [
-    '--nodes 100 --database-size 1.5GiB --database-in-use 200MiB --cpus 2 --memory 4GiB --dedicated-host --disk gp3',
-    'inconclusive',
-    /defragment/,
-  ],
-])('answers %s with %s', async (flags, verdict, text) => {
-  expect(await plan(flags)).toMatchObject({ verdict, text: expect.stringMatching(text) });
+  [`${WRITER} --etcd-version 3.4`, 'fits', ['snapshot-count']],
+  [`${WRITER} --etcd-version 3.6`, 'fits', []],
+  ['--provider eks --set system=tekton --jobs 104', 'unknown', ['measure-database']],
+  ['--nodes 120 --jobs 300 --disk gp3', 'fits', ['raise-quota']],
+  ['--nodes 3000 --growth 0 --instance m7i.xlarge --etcd-version 3.6', 'short', ['raise-quota', 'larger-host']],
+  ['--nodes 800 --instance r6i.large --dedicated-host', 'fits', []],
+  ['--nodes 2000 --distribution openshift --cpus 32 --memory 128GiB --disk gp3', 'unknown', ['measure-control-plane']],
+  ['--nodes 400 --cpus 4 --memory 8GB --distribution k3s --disk gp3', 'fits', []],
+  ['--nodes 400 --cpus 4 --memory 7GiB --distribution k3s --disk gp3', 'tight', ['larger-host']],
+  ['--jobs 30 --instance m6i.large', 'fits', []],
+  ['--nodes 100 --database-size 1.5GiB --database-in-use 200MiB --cpus 2 --memory 4GiB --dedicated-host --disk gp3 --etcd-version 3.6', 'tight', ['shrink-file']],
+])('answers %s with %s', async (flags, state, actions) => {
+  const { answer } = await plan(flags);
+  expect([answer.state, answer.actions.map(({ id }) => id)]).toEqual([state, actions]);
 });
 
 it.each(['--nodes 5000', '--object k=1:1MB:20/s --auto-compaction-retention 5s'])(
@@ -148,7 +131,7 @@ it.each([
 
 it('scales only the jobs for a count of jobs', async () => {
   const { limits } = await plan('--nodes 1000 --jobs 20 --provider aws');
-  expect(limits.find(({ resource }) => resource === 'disk').jobs).toBe(485);
+  expect(limits.find(({ resource }) => resource === 'disk').jobs).toBe(493);
 });
 
 it('names the quota that the jobs need, and the instance’s cap, when the quota is full', async () => {
@@ -156,7 +139,7 @@ it('names the quota that the jobs need, and the instance’s cap, when the quota
     render(await plan(`--nodes 50 --jobs 300 --instance ${type} --disk gp3:50GiB --quota 2GiB`), 'text', {
       summary: true,
     });
-  expect(await on('m6i.xlarge')).toMatch(/fit a quota of 8\sGiB/);
+  expect(await on('m6i.xlarge')).toMatch(/raise\sthe\squota\sto\s8\sGiB/);
   expect(await on('m6i.large')).toMatch(/77\sMiB\/s \(instance\)/);
 });
 

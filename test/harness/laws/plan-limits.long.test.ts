@@ -104,7 +104,7 @@ it('gives the month in which a growing cluster reaches the limit', async () => {
 it.each(['hdd', 'sd-card'])('lets %s carry nothing', async (disk) => {
   const result = await plan(`--nodes=150 --jobs=1000 --growth=0 --disk=${disk}`);
   expect([result.limits[0].jobs, result.jobsFit.allowed]).toEqual([0, { jobs: 0, limit: 'volume' }]);
-  expect(await summary(result)).toMatch(/is not suitable for etcd.* Next: compare other disks/);
+  expect(await summary(result)).toMatch(/^✗ .* Now: (choose another disk|move etcd to)/);
 });
 
 it.each(['gp3-busy', 'azure-p30'])('claims no limit for %s, whose latency is in doubt', async (disk) => {
@@ -121,14 +121,14 @@ it('gives a recommended volume the same limit as when the user has it', async ()
   expect(counts(owned)).toEqual(counts(ordered));
 });
 
-it('opens the report with the cost, the limits and the main assumption, followed by six sections', async () => {
+it('opens the report with the cost, the limits and the main assumption, and has a chart of the months', async () => {
   const page = await render(await plan('--nodes=150 --jobs=200 --provider=aws'), 'html');
   const header = /<header[^]*<\/header>/
     .exec(page)[0]
     .replaceAll(/<[^>]*>/g, '')
     .replaceAll(/\s+/g, ' ');
-  expect(header).toMatch(/gp3.*\$\d+.*Nothing runs out by.*job duration of 20 s/);
-  expect([page.match(/<h2>/g).length, page.includes('Drive wear')]).toEqual([6, false]);
+  expect(header).toMatch(/gp3.*\$\d+.*Up to \d+ jobs.*A job lasts 20 s/);
+  expect(page).not.toContain('Drive wear');
   expect(page).toContain('id="months-chart');
 });
 
@@ -165,7 +165,8 @@ describe('the parts of an order', () => {
     ['--peer-rtt-ms=80', 'fail'],
     ['--peer-rtt-ms=300 --members=1', 'pass'],
   ])('include the network: %s gives %s', async (flags, expected) => {
-    const { verdict, text } = await plan(`--nodes=150 --disk=gp3 ${flags}`);
+    const { verdict, answer } = await plan(`--nodes=150 --disk=gp3 ${flags}`);
+    const text = answer.actions.map((action) => action.text).join();
     const { stderr } = await runCli(`plan --nodes=150 --disk=gp3 --format=flags ${flags}`.split(' '));
     expect([verdict, ...[text, stderr].map((each) => each.includes('peer RTT'))]).toEqual([
       expected,
@@ -175,9 +176,9 @@ describe('the parts of an order', () => {
   });
 });
 
-it('keeps a needed volume upgrade in the headline beside an inconclusive peer RTT', async () => {
-  const { text } = await plan('--jobs=700 --growth=0 --disk=gp3 --peer-rtt-ms=45');
-  expect(text).toMatch(/peer RTT of 45 ms.* Increase the volume from 125 MiB\/s to 145 MiB\/s now/);
+it('keeps a needed volume upgrade beside an inconclusive peer RTT', async () => {
+  const { answer } = await plan('--jobs=900 --growth=0 --disk=gp3 --peer-rtt-ms=45');
+  expect(answer.actions.map(({ id }) => id)).toEqual(expect.arrayContaining(['upgrade-volume', 'test-network']));
 });
 
 it('names the volume that a larger quota needs, on which that quota then passes', async () => {
@@ -186,7 +187,8 @@ it('names the volume that a larger quota needs, on which that quota then passes'
   const { quotaBytes, sizeBytes } = row(small, 'quota').next;
   expect((await plan(`${cluster} --quota=${quotaBytes} --disk=gp3:12GiB`)).verdict).toBe('fail');
   expect((await plan(`${cluster} --quota=${quotaBytes} --disk=gp3:${sizeBytes / GIB}GiB`)).verdict).toBe('pass');
-  expect(await render(small, 'csv')).toMatch(/resize\s+the\s+volume\s+to\s+20\sGiB,\s+then\s+raise/);
+  const near = await plan('--nodes=20 --database-size=1GiB --growth=0 --quota=4GiB --disk=gp3:12GiB');
+  expect(await render(near, 'csv')).toMatch(/resize\s+the\s+volume\s+to\s+\d+\sGiB,\s+then\s+raise/);
 });
 
 it('does not call the best of several unsuitable disks the user’s own', async () => {

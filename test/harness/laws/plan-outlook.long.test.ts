@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { plan, type PlanOptions, type PlanResult, render } from '../../../src/harness/index.ts';
 import { MARKS } from '../../../src/harness/report/blocks.ts';
+import { STATES } from '../../../src/harness/report/describe/plan/rows.ts';
 
 const GIB = 2 ** 30;
 const optional = <Value>(...values: Value[]) => fc.constantFrom<Value | undefined>(undefined, ...values);
@@ -44,15 +45,17 @@ law('the summary, the badge, the chart and the JUnit result agree', async (resul
   const { outlook, verdict, byMonth, horizon } = result;
   const [summary, page] = [await render(result, 'text', { summary: true, width: 200 }), await render(result, 'html')];
   const text = `${summary} ${page.replaceAll(/<style[^]*?<\/style>|<[^>]*>/g, ' ')}`.replaceAll(/\s+/g, ' ');
-  expect(summary[0]).toBe(MARKS[verdict!].sign);
-  expect(/<p class="chip">.*?<\/span> (\w+)/s.exec(page)![1]).toBe(MARKS[verdict!].word);
+  const { mark, word } = STATES[result.answer!.state];
+  expect({ fits: 'pass', short: 'fail' }[result.answer!.state] ?? 'inconclusive').toBe(verdict);
+  expect(summary[0]).toBe(MARKS[mark].sign);
+  expect(/<p class="chip">.*?<\/span> (\w+)/s.exec(page)![1]).toBe(word);
   expect((await render(result, 'junit')).includes('<failure')).toBe(verdict === 'fail');
   expect(text).not.toMatch(/NaN|undefined|Infinity/);
   if (outlook.state !== 'fits') expect(text).not.toMatch(/database fits|room to grow|quota is sufficient/);
   if (outlook.verdict !== 'pass') expect(verdict).not.toBe('pass');
 
   expect(outlook.steps.length > 0).toBe(outlook.state === 'full' || outlook.state === 'outgrows');
-  expect(summary.includes('\nSteps\n')).toBe(outlook.steps.length > 0);
+  expect(result.answer!.actions.map(({ id }) => id)).toEqual(expect.arrayContaining(outlook.steps.map(({ id }) => id)));
   const crossing = byMonth.find(({ bytes }) => bytes >= 0.8 * outlook.quotaBytes);
   if (crossing !== undefined) expect(outlook.day!.slice(0, 7) <= crossing.month).toBe(true);
   const years = [...text.matchAll(/\b[A-Z][a-z]{2} (2\d{3})\b/g)].map(([, year]) => Number(year));

@@ -19,9 +19,9 @@ const GATE = JSON.parse(
 ) as GateDocument;
 const summaryOf = (result: Result): Promise<string> => render(result, 'text', { summary: true, width: 200 });
 
-function expectOneScreen(text: string, maxLines = 30): void {
+function expectOneScreen(text: string): void {
   const lines = text.trimEnd().split('\n');
-  expect(lines.length, text).toBeLessThanOrEqual(maxLines);
+  expect(lines.length, text).toBeLessThanOrEqual(30);
   // A path or a command stays whole, so that it can be copied.
   expect(lines.filter((line) => line.length > 80 && !/^ *etcdmark |\S{60}/.test(line))).toEqual([]);
 }
@@ -145,11 +145,11 @@ it('lists the failed metric of a regression gate first, with its measured values
 });
 
 it.each([
-  '--nodes=300 --database-size=4GB --peer-rtt-ms=40 --provider=azure --growth=20%',
+  '--nodes=300 --database-size=4GB --peer-rtt-ms=40 --disk=gp3',
   '--profile=ci-200-jobs --nodes=300 --provider=metal',
 ])('fits the capacity plan for %s on one screen', async (flags) => {
   const { stdout } = await runCli(['plan', ...flags.split(' ')]);
-  expectOneScreen(stdout.replace(/\nSteps\n[^]*(?=\n +Per member)/, ''), 40);
+  expectOneScreen(stdout);
 });
 
 it('fits the diagnosis of each sample log and metrics file on one screen', async () => {

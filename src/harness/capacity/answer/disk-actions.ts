@@ -9,7 +9,10 @@ import type { AnswerContext } from './context.ts';
 import type { DiskFindings } from './disk.ts';
 import { earliestDay, type Finding, isLacking } from './meter.ts';
 
-export function listDiskActions({ hardware }: AnswerContext, { volume: findings, fault }: DiskFindings): Action[] {
+export function listDiskActions(
+  { hardware, forecast }: AnswerContext,
+  { volume: findings, fault }: DiskFindings,
+): Action[] {
   const { needs } = hardware;
   const { offer, volume } = limitedDisk(hardware)!;
   const act = (rows: readonly Finding[], step: () => Step): Action[] =>
@@ -19,22 +22,27 @@ export function listDiskActions({ hardware }: AnswerContext, { volume: findings,
   const lacking = findings.filter(isLacking);
   const unknown = findings.filter(({ row }) => row.state === 'unknown');
   const ruling = fault ?? offer.ruling;
+  // The plan's own upgrade of the current volume follows it in the list of disks.
+  const upgraded = needs.order.present && needs.disks[1];
+  const isChangedFirst = lacking.length > 0 && earliestDay(lacking) === forecast.today;
   const measure = (): Step => {
     if (offer.isDurabilityInDoubt) return { id: 'check-durability' };
     if (ruling.id === 'unconfirmed-limit') return { id: 'repeat-search' };
-    return { id: 'probe', ruling, diskName: offer.name, isProbed: volume.confidence === 'measured' };
+    const diskName = isChangedFirst && upgraded ? upgraded.name : offer.name;
+    return { id: 'probe', ruling, diskName, isProbed: volume.confidence === 'measured' };
   };
-  // The plan's own upgrade of the current volume follows it in the list of disks.
-  const upgraded = needs.order.present && needs.disks[1];
+  const isReplacedFirst = isChangedFirst && !upgraded && lacking.some(({ row }) => row.resource !== 'sizeBytes');
   return [
-    ...act(lacking, () => (upgraded ? upgrade(offer, upgraded) : replace(offer, lacking))),
-    ...act(unknown, measure),
+    ...act(lacking, () => (upgraded ? upgrade(offer, upgraded, [...lacking, ...unknown]) : replace(offer, lacking))),
+    ...act(isReplacedFirst ? [] : unknown, measure),
   ];
 }
 
-function upgrade(from: JudgedDiskOption, to: JudgedDiskOption): Step {
+/** A speed that only follows from another figure, as io2's throughput does from its IOPS, is not named. */
+function upgrade(from: JudgedDiskOption, to: JudgedDiskOption, open: readonly Finding[]): Step {
+  const follows = (key: string): boolean => key === 'mibPerS' && open.every(({ row }) => row.resource !== key);
   const raised = (key: 'sizeGiB' | 'iops' | 'mibPerS', unit = 1): number | undefined =>
-    (to[key] ?? 0) > (from[key] ?? 0) ? unit * to[key]! : undefined;
+    (to[key] ?? 0) > (from[key] ?? 0) && !(follows(key) && to.iops !== from.iops) ? unit * to[key]! : undefined;
   const addedPrice = (to.pricePerMonth ?? NaN) - (from.pricePerMonth ?? NaN);
   return {
     id: 'upgrade-volume',

@@ -38,9 +38,13 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   const need = highest(axes, (use) => use.databaseBytes() / quotaFullShare.value);
   const outgrownDay = runsOutOn((use) => isNearQuota(use.databaseBytes(), quota.has), axes, forecast);
   const overflowDay = findOverflowDay(context);
-  const state = overflowDay ? 'short' : worstState([OUTLOOK_STATES[outlook.state], outgrownDay && outlook.state === 'fits' ? 'tight' : 'fits']);
+  const state = overflowDay
+    ? 'short'
+    : worstState([OUTLOOK_STATES[outlook.state], outgrownDay && outlook.state === 'fits' ? 'tight' : 'fits']);
   const stepsDay = 'day' in outlook ? outlook.day : undefined;
-  const dueDay = (state === 'unknown' ? undefined : [stepsDay, outgrownDay].flatMap((one) => one ?? []).sort()[0]) ?? forecast.today;
+  // The outlook compares the database with a larger quota unless the current one is known.
+  const days = quota.has === outlook.quotaBytes ? [stepsDay ?? outgrownDay] : [stepsDay, outgrownDay];
+  const dueDay = (state === 'unknown' ? undefined : days.flatMap((one) => one ?? []).sort()[0]) ?? forecast.today;
   const day = state === 'fits' ? null : (overflowDay ?? dueDay);
   const worstCase = highest(axes, ({ cluster, overhead }) => {
     const usage = estimateUsage(cluster, overhead);

@@ -140,7 +140,8 @@ export function assessHost(
     !shortfalls.some(({ resource }) => axes.defragmented(axes.horizon).some(host.gauges[resource].findLack));
   const reserveBytes = reserveWith('tuned');
   const unsetBytes = reserveWith('cluster') - reserveBytes;
-  const isTooSmallUnset = (use: Use): boolean => memoryNeed(use, sharing, memoryBytes) + unsetBytes > memoryBytes;
+  const isTooSmallUnset = (use: Use): boolean =>
+    memoryNeed(use, sharing, memoryBytes, unsetBytes) > Math.max(memoryBytes, memoryNeed(use, sharing, memoryBytes));
   const hostCoversBytes = findMemoryLimit(workloads, axes, host.gauges.memory);
   return {
     cpus,

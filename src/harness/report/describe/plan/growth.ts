@@ -69,7 +69,9 @@ function countsText(counts: readonly Count[], when: 'today' | 'planned' | 'later
 export function clusterLine(plan: Plan): string {
   const counts = clusterCounts(plan);
   const resized = counts.filter(({ today, planned }) => today !== planned);
-  const later = counts.some((count) => count.later !== count.planned) && `to ${AND.format(counts.map((count) => formatCount(count.later)))}`;
+  const later =
+    counts.some((count) => count.later !== count.planned) &&
+    `to ${AND.format(counts.map((count) => formatCount(count.later)))}`;
   const size = joined(
     [
       countsText(counts, 'planned') || (plan.profile === undefined && (nameText(plan) ? 'workload' : 'Workload')),

@@ -71,10 +71,17 @@ export function headlineText(plan: AnsweredPlan): string {
   if (state === 'unknown') return unknownText(plan, row);
   const emergency = row.resource === 'quotaBytes' && emergencyText(plan);
   if (emergency) return emergency;
-  if (row.resource === 'disk' || row.resource === 'fsyncMs') return `${diskOf(plan)!.name} is not suitable for etcd.`;
+  if (row.resource === 'disk' || row.resource === 'fsyncMs') {
+    const name = diskOf(plan)?.name;
+    return name ? `${name} is not suitable for etcd.` : 'None of these disks is suitable for etcd.';
+  }
   if (row.resource === 'networkMs') return 'The members are too far apart for etcd.';
   const [{ text: subject, verb }, resource] = [subjectOf(plan), resourceText(plan, row.resource)];
   const when = row.day === plan.horizon.from ? '' : ` from ${formatMonth(row.day!)}`;
+  const { quotaBytes } = plannedSize(plan).order.sizing;
+  const isShortNow = state === 'short' && when === '';
+  if (row.resource === 'quotaBytes' && !isShortNow && row.has! < quotaBytes && row.atHorizon! > quotaBytes)
+    return `${subject} ${verb('need')} more than the ${formatBytes(quotaBytes)} maximum quota by ${formatMonth(state === 'short' ? row.day! : plan.horizon.until)}.`;
   if (row.basis === 'limit' && row.resource !== 'quotaBytes') return `${subject} ${verb('exceed')} ${resource}${when}.`;
   const fitsToday = rows.every(({ day }) => day !== plan.horizon.from) && when !== '';
   const today = fitsToday ? `${verb('fit')}${plan.target ? ' at first' : ' today'}, but ` : '';
@@ -103,24 +110,26 @@ function unknownText(plan: AnsweredPlan, { resource }: AnswerRow): string {
   return `${subjectOf(plan).text} may fit ${horizonText(plan)}, but ${needs[resource] ?? probe}.`;
 }
 
-const CONDITIONS: Readonly<Partial<Record<string, string>>> = {
-  'raise-quota': 'raise the quota',
-  'snapshot-count': 'lower the snapshot count',
-  'auto-compact': 'enable auto-compaction',
-  'shorter-retention': 'shorten the history retention',
+/** The settings that a pass can depend on: what to do in an existing cluster, and what to set in a new one. */
+const CONDITIONS: Readonly<Partial<Record<string, readonly [change: string, setting: string]>>> = {
+  'raise-quota': ['raise the quota', 'the quota'],
+  'snapshot-count': ['lower the snapshot count', 'the snapshot count'],
+  'auto-compact': ['enable auto-compaction', 'auto-compaction'],
+  'shorter-retention': ['shorten the history retention', 'the history retention'],
 };
 
 function fitsText(plan: AnsweredPlan): string {
   const { text: subject, verb } = subjectOf(plan);
   const conditions = plan.answer.actions.map(({ id, day }) =>
-    joined([CONDITIONS[id], day !== plan.horizon.from && `by ${formatMonth(day)}`], ' '),
+    joined([CONDITIONS[id]![0], day !== plan.horizon.from && `by ${formatMonth(day)}`], ' '),
   );
   const disk = diskOf(plan);
   if (isOrder(plan)) {
     const product = disk!.confidence === 'measured' ? disk!.name : parseVolumeName(disk!.name).product;
     const order = `order ${hostsText(plan)} with ${formatBytes(disk!.sizeGiB * GIB)} of ${product}`;
     const until = horizonText(plan).startsWith('through') ? ` ${horizonText(plan)}` : '';
-    return `For ${subject.replace(/^The/, 'the')}${until}, ${[order, ...(conditions.length > 0 ? [AND.format(conditions)] : [])].join(', and ')}.`;
+    const settings = plan.answer.actions.map(({ id }) => CONDITIONS[id]![1]);
+    return `For ${subject.replace(/^The/, 'the')}${until}, ${order}${settings.length > 0 ? `, and set ${AND.format(settings)}` : ''}.`;
   }
   const where = plan.managed ? ` ${resourceText(plan, 'quotaBytes')}` : currentVolume(plan) ? '' : ` on ${disk!.name}`;
   const fits = `${subject} ${verb('fit')}${where} ${horizonText(plan)}`;
@@ -166,7 +175,7 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
   const { jobLimit, question } = plan.answer;
   if (jobLimit === undefined) return undefined;
   const { jobs, resource, isLowerBound } = jobLimit;
-  if (isLowerBound && jobs < question.jobs!) return undefined;
+  if (isLowerBound && jobs < question.jobs! && plan.answer.state !== 'unknown') return undefined;
   if (isLowerBound && jobs >= 10 * question.jobs!)
     return isOrder(plan) ? undefined : 'Over ten times as many jobs fit.';
   const isRaised =

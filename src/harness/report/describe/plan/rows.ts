@@ -115,12 +115,7 @@ export function columnTitles(plan: AnsweredPlan): Record<'has' | 'today', string
 /** `By Nov 2027: move to m5.2xlarge. Adds $420 per month.` */
 export function actionText(plan: AnsweredPlan, { day, text, addedPricePerMonth }: AnswerAction): string {
   const isFirst = plan.target !== undefined && !plan.isQuotaFull;
-  const when =
-    day !== plan.horizon.from
-      ? `By ${formatMonth(day)}`
-      : isFirst
-        ? 'Before the change'
-        : 'Now';
+  const when = day !== plan.horizon.from ? `By ${formatMonth(day)}` : isFirst ? 'Before the change' : 'Now';
   const cost = addedPricePerMonth && `This adds ${formatMoney(Math.ceil(addedPricePerMonth), plan, 0)} per month.`;
   return joined([`${when}: ${midSentence(text)}`, cost || undefined], ' ');
 }

@@ -59,7 +59,9 @@ export function quotaRow(quotaBytes: number, currentBytes: number | null | undef
 export function compactionRow(retention: string, sizing: Sizing | undefined, hasReason = false): Fact {
   const condition = sizing?.autoCompaction?.replacedBytes
     ? ', in periodic mode'
-    : ', unless a client already compacts this cluster';
+    : sizing?.autoCompaction?.isOff
+      ? ''
+      : ', unless a client already compacts this cluster';
   const action = `Set --auto-compaction-retention=${retention}${condition}. Older revisions can then no longer be read.`;
   return ['Compaction', joined([hasReason && sizing && `${uncompactedText(sizing)}.`, action], ' ')];
 }

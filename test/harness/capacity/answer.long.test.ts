@@ -1,0 +1,99 @@
+/** Plans whose right answer is known. The models are from probes of a virtual disk. */
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { render } from '../../../src/harness/index.ts';
+import { fileSaver, planned } from './planned.ts';
+
+const GIB = 2 ** 30;
+const save = fileSaver();
+const plan = (flags) =>
+  planned(...flags.split(' ').map((word) => word.replace(/^model-/, join(import.meta.dirname, 'cases/model-'))));
+const row = ({ answer }, name) => answer.rows.find(({ resource }) => resource === name);
+const ids = ({ answer }) => answer.actions.map(({ id }) => id);
+const summaryOf = async (result) => (await render(result, 'text', { summary: true })).replaceAll(/\s+/g, ' ');
+const CI = '--nodes 150 --jobs 60 --what-if jobs=200 --set job-duration=4m --instance m5.xlarge --distribution kubeadm';
+
+// prettier-ignore
+it.each([
+  ['a verified volume', '--nodes 120 --instance m6i.large --dedicated-host --disk model-verified.json', 'fits', []],
+  ['a volume with a measured capacity', '--nodes 100 --instance m6i.large --dedicated-host --disk model-n-clean.json', 'fits', []],
+  ['a slow copy of the database', '--nodes 10 --database-size 1GiB --quota 8GiB --dedicated-host --instance m5.large', 'fits', []],
+  ['an unknown burst allowance', '--nodes 50 --instance Standard_D2s_v3 --disk azure-p30 --months 0 --dedicated-host', 'unknown', ['probe']],
+  ['a free setting', '--nodes 3 --cpus 2 --memory 2GiB --disk gp3 --dedicated-host', 'fits', ['snapshot-count']],
+  ['a root volume', '--nodes 150 --instance m5.xlarge --disk gp3:root', 'unknown', ['probe']],
+  ['k3s on its own sizing', '--nodes 350 --months 0 --cpus 2 --memory 4GiB --distribution k3s --disk gp3', 'fits', []],
+  ['kubeadm on the sizing of k3s', '--nodes 350 --months 0 --cpus 2 --memory 4GiB --distribution kubeadm --disk gp3', 'tight', ['larger-host']],
+  ['400 nodes on 16 GiB today', '--nodes 400 --growth 0 --instance m6i.xlarge --disk gp3', 'fits', []],
+  ['5,000 nodes on 32 GiB', '--nodes 5000 --growth 0 --instance c5.4xlarge --disk gp3:50GiB:9000iops:500MiB/s --quota 8GiB --etcd-version 3.6', 'short', ['larger-host']],
+  ['less than one more node', '--nodes 24 --instance m5.xlarge --distribution openshift --disk gp3 --growth 1%/year', 'fits', []],
+  ['an instance below the minimum', '--nodes 5 --instance t3.nano --dedicated-host --disk gp3 --etcd-version 3.6 --months 0', 'short', ['larger-host']],
+  ['a host that fails later', '--nodes 500 --cpus 2 --memory 2GiB --dedicated-host --disk gp3 --growth 5% --etcd-version 3.6 --quota 8GiB', 'short', ['larger-host']],
+  ['plain CI jobs', `${CI} --disk gp3 --quota 2GiB`, 'fits', []],
+  ['Tekton jobs', `${CI} --disk gp3 --quota 2GiB --set system=tekton`, 'short', ['raise-quota', 'measure-database', 'larger-host']],
+])('answers for %s', async (_, flags, state, actions) => {
+  const result = await plan(flags);
+  const verdict = { fits: 'pass', short: 'fail' }[state] ?? 'inconclusive';
+  expect([result.answer.state, result.verdict, ids(result)]).toEqual([state, verdict, actions]);
+});
+
+it('marks an instance whose disk limits are below the minimum as short', async () => {
+  const result = await plan('--nodes 5 --instance t3.nano --dedicated-host --disk gp3 --etcd-version 3.6 --months 0');
+  expect(row(result, 'iops')).toMatchObject({ state: 'short', basis: 'instance', has: 250 });
+});
+
+it('grows a measured kube-apiserver with the nodes', async () => {
+  const counts = ['nodes"} 100', 'pods"} 3000'].map((count) => `apiserver_storage_objects{resource="${count}\n`);
+  const file = save('metrics.txt', `${counts.join('')}process_resident_memory_bytes 3e9\n`);
+  const flags = `--apiserver ${file} --cpus 4 --memory 8GiB --disk gp3 --growth 0 --etcd-version 3.6`;
+  const [today, grown] = [await plan(flags), await plan(`${flags} --what-if nodes=300,pods=3000`)];
+  expect([today, grown].map((result) => row(result, 'memoryBytes').state)).toEqual(['fits', 'tight']);
+});
+
+it('dates a host that is large enough today by the arrival of the next whole node', async () => {
+  const result = await plan('--nodes 24 --instance m6i.xlarge --distribution openshift --disk gp3:120GiB');
+  expect(result.answer.actions).toMatchObject([{ id: 'larger-host', text: expect.stringContaining('m6i.2xlarge') }]);
+  expect(result.answer.actions[0].day > result.horizon.from).toBe(true);
+  expect(result.answer.actions[0].addedPricePerMonth).toBeCloseTo(3 * 730 * 0.192);
+});
+
+describe('the need of a disk', () => {
+  it('is in the unit that a probe measured', async () => {
+    const verified = await plan('--nodes 120 --disk model-verified1000.json');
+    const searched = await plan('--nodes 50 --months 0 --disk model-750.json');
+    expect(row(verified, 'diskLoad')).toMatchObject({ state: 'fits', has: 193, today: 120, atHorizon: 193 });
+    expect(row(searched, 'diskLoad')).toMatchObject({ state: 'tight', has: 28, today: 50 });
+    expect([row(verified, 'iops'), row(searched, 'iops')]).toEqual([undefined, undefined]);
+  });
+
+  it('is that of gp3, with a worst case, if the burst allowance is unknown', async () => {
+    const [known, unknown] = [await plan('--nodes 100 --disk gp3'), await plan('--nodes 100 --disk nvme')];
+    expect(row(unknown, 'iops')).toMatchObject({ state: 'unknown', today: row(known, 'iops').today });
+    expect(row(unknown, 'iops').worstCase.today).toBeGreaterThan(1.5 * row(known, 'iops').today);
+  });
+});
+
+it('shows the default quota as what the user has, and names the assumptions with their options', async () => {
+  const result = await plan(`${CI} --disk gp3`);
+  expect(row(result, 'quotaBytes')).toMatchObject({ has: 2 * GIB, basis: 'default' });
+  expect(result.text).toMatch(/^150 nodes with 200 CI jobs fit through \w+ \d+ \(estimated, not measured\)\.$/);
+  expect(await summaryOf(result)).toMatch(/^(?!.*(k3s|\$))(?=.*--disk gp3:root)(?=.*--set system=tekton)/);
+});
+
+it.each([
+  ['--nodes 150 --instance m5.xlarge --disk gp3', 'plan --apiserver'],
+  ['--nodes 150 --database-size 500MiB --disk gp3', 'etcdmark diagnose'],
+  ['--nodes 150 --provider aws', '--require-mount'],
+])('gives %s the next step %s', async (flags, command) => {
+  const page = await render(await plan(flags), 'markdown');
+  expect(page.slice(page.lastIndexOf('Next: '))).toContain(command);
+});
+
+it('opens the report with the state, a bar per row and the actions, and without options', async () => {
+  const result = await plan(`${CI} --disk gp3 --quota 2GiB --set system=tekton`);
+  const [header] = /<header[^]*<\/header>/.exec(await render(result, 'html'));
+  const text = header.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
+  expect(text).toMatch(
+    /Short .* do not fit the 2 GiB quota.* To do .* raise the quota .* m5.2xlarge.* \$421 per month/,
+  );
+  expect(text).not.toMatch(/--\w/);
+});

@@ -1,0 +1,124 @@
+/** What must hold for the answer of every ordinary plan. */
+import { beforeAll, describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { serializeModel } from '../../../src/common/disk-models/model-file.ts';
+import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
+import { render } from '../../../src/harness/index.ts';
+import { rowCells } from '../../../src/harness/report/describe/plan/rows.ts';
+import { STATES } from '../../../src/harness/results/plan-answer.ts';
+import { describedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
+import { fileSaver, planned } from '../capacity/planned.ts';
+import { limitedTo, virtualProbe } from './virtual-probe.ts';
+
+const save = fileSaver();
+const random = seededRandom(Number(process.env['LAW_SEED'] ?? 126));
+const between = (low, high) => Math.round(low * (high / low) ** random.float());
+const oneOf = (...values) => values[Math.floor(random.float() * values.length)];
+const plan = (options) =>
+  planned(...Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`)));
+const isLacking = ({ state }) => state === 'tight' || state === 'short';
+const words = (text) => text.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
+
+const HARDWARE = [
+  { instance: 't3.medium', disk: 'gp3' },
+  { instance: 'm6i.large', disk: 'gp3:10GiB' },
+  { instance: 'm5.xlarge', disk: 'gp3' },
+  { instance: 'm6i.2xlarge', disk: 'io2:50GiB:1500iops' },
+  { instance: 'Standard_D4s_v3', disk: 'azure-p30' },
+  { instance: 'n2-standard-4', disk: 'pd-ssd:100GB' },
+  { cpus: 4, memory: '8GiB', disk: 'nvme' },
+  { provider: 'aws' },
+];
+const INPUTS = Array.from({ length: Number(process.env['LAW_RUNS'] ?? 10) }, (_, i) => ({
+  nodes: between(3, 900),
+  jobs: oneOf(undefined, between(10, 300)),
+  growth: oneOf(undefined, '0', '30%/year'),
+  quota: oneOf(undefined, '2GiB', '8GiB'),
+  distribution: oneOf(undefined, 'kubeadm', 'k3s', 'rke2'),
+  ...HARDWARE[i % HARDWARE.length],
+}));
+
+/** The options that describe the cluster after an action. Undefined for a measurement, whose result is unknown. */
+function optionsAfter({ id, text, command }, { order, host }) {
+  const { type, cpus, memoryBytes } = host.next ?? {};
+  return {
+    'raise-quota': { quota: command?.split('=')[1] },
+    'snapshot-count': { 'etcd-version': '3.6' },
+    'upgrade-volume': { disk: order.volume },
+    'larger-host': type && text.includes(type) ? { instance: type } : { cpus, memory: memoryBytes },
+  }[id];
+}
+
+describe.each(INPUTS)('the answer for %j', (options) => {
+  let result, rows, actions;
+  beforeAll(async () => {
+    result = await plan(options);
+    ({ rows, actions } = result.answer);
+  });
+
+  it('leads to a purchase only from a tight or short row, and has an action for every row that does not fit', () => {
+    const lacking = rows.filter(isLacking).map(({ resource }) => resource);
+    expect(actions.filter(({ kind, resource }) => kind === 'purchase' && !lacking.includes(resource))).toEqual([]);
+    if (rows.some(({ state }) => state !== 'fits')) expect(actions).not.toEqual([]);
+    expect(actions.map(({ day }) => day)).toEqual(actions.map(({ day }) => day).sort());
+  });
+
+  it('has marks and dates that agree with its numbers', () => {
+    for (const row of rows.filter(({ resource, has }) => has !== null && !resource.endsWith('Ms'))) {
+      const { state, has, today, atHorizon, day } = row;
+      if (state !== 'unknown') expect(Math.max(today, atHorizon) > has, JSON.stringify(row)).toBe(isLacking(row));
+      if (state === 'tight') expect(today > has, JSON.stringify(row)).toBe(day === result.horizon.from);
+    }
+  });
+
+  it('has the same rows in every format', async () => {
+    for (const [format, settings] of [['text', { summary: true, width: 200 }], ['markdown'], ['html'], ['csv']]) {
+      const text = words(await render(result, format, settings));
+      for (const { name, has, today, atHorizon } of rows.map((row) => rowCells(result, row)))
+        for (const cell of [name, has === 'unknown' ? '' : has, today, atHorizon])
+          expect(text, format).toContain(words(cell));
+    }
+  });
+
+  it('fits a screen, under a headline of one sentence without options', async () => {
+    const lines = (await render(result, 'text', { summary: true })).trimEnd().split('\n');
+    if (result.disks.length === 1) expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(30);
+    expect(result.text).toMatch(/^(?!.*(--|\. ))(\S+ ){3,29}\S+\.$/);
+  });
+
+  it('has no tight or short row after its actions', async () => {
+    const changes = actions.map((action) => optionsAfter(action, result));
+    const { answer, text } = await plan(Object.assign({ ...options }, ...changes));
+    if (actions.some(({ kind }, i) => kind !== 'measurement' && changes[i] === undefined)) return;
+    expect(answer.rows.filter(isLacking), text).toEqual([]);
+    if (!changes.includes(undefined)) expect(answer.state).toBe('fits');
+  });
+
+  it('is at its limits of jobs and of the database size when they are given back', async () => {
+    const { jobLimit, memoryLimitDatabaseBytes: limitBytes } = result.answer;
+    if (jobLimit && !jobLimit.isLowerBound) {
+      expect((await plan({ ...options, jobs: jobLimit.jobs })).answer.state).toBe('fits');
+      const { answer } = await plan({ ...options, jobs: Math.ceil(1.15 * jobLimit.jobs) });
+      expect(answer.rows.find(({ resource }) => resource === jobLimit.resource).state).not.toBe('fits');
+    }
+    // Near the maximum quota, the host is sized for the database after the steps that shrink it.
+    if (!(limitBytes < 5 * 2 ** 30)) return;
+    for (const share of [0.97, 1.1]) {
+      const sized = { ...options, months: 0, quota: '8GiB', 'database-size': `${Math.floor(share * limitBytes)}B` };
+      const { answer } = await plan(sized);
+      expect(answer.rows.find(({ resource }) => resource === 'memoryBytes').state === 'fits').toBe(share < 1);
+    }
+  });
+});
+
+it.each([
+  [40, { instance: 't3.medium', distribution: 'k3s' }],
+  [300, { instance: 'm6i.large', 'dedicated-host': true }],
+])('is no worse for %i nodes after a probe confirms the limits of gp3', async (nodes, host) => {
+  const options = { nodes, months: 0, ...host };
+  const load = describedLoad({ profile: [], set: [], nodes }, {});
+  const probe = await virtualProbe({ disk: limitedTo(3000) }, { ...load, durationS: 15 });
+  const disk = save('disk.json', serializeModel(modelFromProbe(probe, 'disk.json')));
+  const [modeled, probed] = [await plan({ ...options, disk: 'gp3' }), await plan({ ...options, disk })];
+  expect(STATES.indexOf(probed.answer.state)).toBeLessThanOrEqual(STATES.indexOf(modeled.answer.state));
+});
