@@ -100,6 +100,19 @@ export function parseQuantity(text: string, dimension: Dimension, where?: string
   return Number.isFinite(sum) ? sum : undefined;
 }
 
+/** Parses a quantity of any dimension, to order values of the same kind. Undefined if the text is not a quantity. */
+export function parseAnyQuantity(text: string): number | undefined {
+  for (const dimension of [DURATION_MS, NUMBER, SIZE_BYTES, RATE_PER_S, SHARE]) {
+    try {
+      const amount = parseQuantity(text, dimension);
+      if (amount !== undefined) return amount;
+    } catch {
+      // A unit that is ambiguous here, such as the M of a duration, can be clear in the next dimension.
+    }
+  }
+  return undefined;
+}
+
 /** Like `parseQuantity`, but `unit` is both the default and the result unit: for `ms`, `80` and `0.08s` both give 80. */
 export function parseInUnit(text: string, dimension: Dimension, unit: string, where?: string): number | undefined {
   const factor = dimension.factorOf(unit.toLowerCase()) ?? 1;

@@ -4,6 +4,7 @@ import { buildGrid } from '../judge/disk-grid.ts';
 import { workloadReasons } from '../judge/assessment.ts';
 import { assessmentDecision } from '../assemble/run.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
+import { findSweeps, judgeSweeps } from '../judge/run/sweep.ts';
 import type { Plan } from '../results/plan.ts';
 import { type Probe, type Run, worstFirst } from '../results/run/index.ts';
 import { flat, headlineText } from './blocks.ts';
@@ -36,6 +37,8 @@ function decidingReasonCode(result: Result): string {
     }
     case 'run':
       return runReason(result);
+    case 'runs':
+      return judgeSweeps(findSweeps(result.runs) ?? []).reason;
     case 'disk-comparison': {
       const { isComplete, probe, offer, cells } = worstFirst(buildGrid(result).rows)[0]!;
       if (result.verdict !== 'fail' && (result.notMeasured || !isComplete)) return 'partial';

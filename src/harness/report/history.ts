@@ -1,5 +1,6 @@
 /** Builds the history of runs or gates: each metric over time, and its change points. */
 import { definedOf } from '../../common/base/defined.ts';
+import { loadConditions, nameByDifferences } from '../results/run/conditions.ts';
 import { metricAt, type Run } from '../results/run/index.ts';
 import type { GateDocument, History, HistoryEntry, Series, Trend } from '../results/gate.ts';
 import { metricOf } from '../judge/gate/metrics.ts';
@@ -12,8 +13,9 @@ export type HistoryResult = Run | Gate;
 export function buildHistory(results: readonly HistoryResult[], warnings: readonly string[] = []): History {
   const sorted = results.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt));
   const gateNames = nameGateSeries(sorted.filter((result) => result.kind === 'gate'));
+  const runNames = nameRunSeries(sorted.filter((result) => result.kind === 'run'));
   const seriesName = (result: HistoryResult): string =>
-    result.kind === 'gate' ? gateNames.get(result.candidate.target)! : runSeriesName(result);
+    result.kind === 'gate' ? gateNames.get(result.candidate.target)! : runNames.get(result)!;
   const series = [...new Set(sorted.map(seriesName))].map((name): Series => {
     const own = sorted.filter((result) => seriesName(result) === name);
     const trends = [...new Set(own.flatMap(listMetrics))].map((metric) => buildTrend(metric, own));
@@ -22,8 +24,16 @@ export function buildHistory(results: readonly HistoryResult[], warnings: readon
   return { schemaVersion: 1, kind: 'history', series, warnings };
 }
 
-function runSeriesName({ profile, target }: Run): string {
-  return target.diskModel === undefined ? profile.name : `${profile.name} on ${target.diskModel}`;
+/** Runs with different parameters are different series. A new version or host continues a series, because that is the change to find. */
+function nameRunSeries(runs: readonly Run[]): Map<Run, string> {
+  const workloadOf = ({ profile, target }: Run): string =>
+    target.diskModel === undefined ? profile.name : `${profile.name} on ${target.diskModel}`;
+  const entries = [...new Set(runs.map(workloadOf))].flatMap((workload) => {
+    const own = runs.filter((run) => workloadOf(run) === workload);
+    const loads = nameByDifferences(own.map(loadConditions));
+    return own.map((run, i) => [run, loads[i] ? `${workload} (${loads[i]})` : workload] as const);
+  });
+  return new Map(entries);
 }
 
 /**

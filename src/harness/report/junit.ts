@@ -2,6 +2,7 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { isProbeReason, workloadReasons, missingWorkloadReasons } from '../judge/assessment.ts';
 import type { Run, Verdict } from '../results/run/index.ts';
+import { sum } from '../results/stats/index.ts';
 import { withHeadline } from './answer.ts';
 import type { Result, ResultOf } from '../results/result.ts';
 import { withNext } from '../wording/run/reasons.ts';
@@ -25,7 +26,10 @@ function buildSuites(result: Result): string[] {
     case 'run':
       return [runSuite(result, result.reasons ?? [])];
     case 'runs':
-      return result.runs.flatMap(buildSuites);
+      // A saturated point is no failure of a sweep.
+      return result.verdict === undefined
+        ? result.runs.flatMap(buildSuites)
+        : [suite('etcdmark sweep', 'etcdmark.sweep', [verdictCase(result)], sum(result.runs, durationOf))];
     case 'assessment':
       return assessmentSuites(result.runs);
     case 'disk-comparison': {

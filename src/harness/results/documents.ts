@@ -8,7 +8,28 @@ import { ProbeSchema } from './run/probe.ts';
 import { RunSchema } from './run/run.ts';
 
 const runs = listOf(RunSchema, 1);
-export const RunsSchema = documentSchema('runs', { runs });
+
+/** One point of a sweep. `value` is as written, and `amount` is in bytes, milliseconds or 1/s if the value has a unit. */
+const SweepPointSchema = object({
+  value: text,
+  ...fields(number, 'amount', 'ratePerS', 'errors'),
+  ...fields(number.nullable(), 'p50Ms', 'p99Ms', 'walFsyncP99Ms'),
+  /** False if the run stopped early or completed no request. */
+  isComplete: flag,
+  /** Whether the point met the SLO. Absent without one. */
+  slo: verdict.optional(),
+  limitedBy: z.enum(['cpu', 'generator']).optional(),
+});
+export type SweepPoint = z.infer<typeof SweepPointSchema>;
+
+/** Only `run --sweep` sets the optional fields. `points` is in the order of `runs`, and `error` says why a point could not run. */
+export const RunsSchema = documentSchema('runs', {
+  verdict: verdict.optional(),
+  parameter: text.optional(),
+  points: listOf(SweepPointSchema).optional(),
+  error: text.optional(),
+  runs,
+});
 export const AssessmentSchema = documentSchema('assessment', {
   verdict,
   decision: DecisionSchema.optional(),

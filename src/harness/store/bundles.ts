@@ -4,6 +4,7 @@ import { UsageError } from '../../common/base/errors.ts';
 import { withSizing, worstProbe } from '../assemble/probe.ts';
 import { assessmentDecision } from '../assemble/run.ts';
 import { combineRunSizings } from '../judge/assessment.ts';
+import { findSweeps, judgeSweeps } from '../judge/run/sweep.ts';
 import type { Result, ResultOf } from '../report/index.ts';
 import type { Plan } from '../results/plan.ts';
 import { plannedNeeds } from './capacity-inputs.ts';
@@ -30,6 +31,22 @@ export function bundleProbes(probes: readonly Probe[]): ResultOf<'probe' | 'prob
   // Scripts expect a fio file's metrics at the top level, however many jobs it has.
   const top = probes[0]?.recipe === 'fio' && worstProbe(probes);
   return { ...top, ...(top && { text: undefined }), schemaVersion: 1, kind: 'probes', verdict, probes };
+}
+
+/** Bundles the runs of --sweep. Fewer than `plannedCount` runs cannot pass. */
+export function bundleSweep(runs: readonly Run[], plannedCount: number, error?: string): ResultOf<'runs'> {
+  const sweeps = findSweeps(runs)!;
+  const ruling = judgeSweeps(sweeps);
+  const isCutShort = runs.length < plannedCount && ruling.reason !== 'audit';
+  return {
+    schemaVersion: 1,
+    kind: 'runs',
+    ...(isCutShort ? { verdict: 'inconclusive', reason: 'partial' } : ruling),
+    parameter: sweeps[0]!.parameter,
+    points: sweeps.flatMap(({ points }) => points.map(({ run: _run, ...point }) => point)),
+    ...(error !== undefined && { error }),
+    runs,
+  };
 }
 
 export function runsIn(result: Result): readonly Run[] {

@@ -36,8 +36,8 @@ export async function isHistory(path: string): Promise<boolean> {
   return text.trim().includes('\n') && GATE_LINE.test(text);
 }
 
-/** Throws UsageError if the path is not empty but contains no run or gate. */
-export async function readHistory(path: string): Promise<StoredHistory> {
+/** Throws UsageError if the path is not empty but contains no run or gate. Runs lose their per-second data, unless `isWhole`. */
+export async function readHistory(path: string, { isWhole = false } = {}): Promise<StoredHistory> {
   if (!existsSync(path))
     throw new UsageError(`${path} does not exist: pass the directory that etcdmark run --output writes to`);
   const parts: { name: string; read: (name: string) => Result | Promise<Result> }[] = isDirectoryPath(path)
@@ -55,7 +55,7 @@ export async function readHistory(path: string): Promise<StoredHistory> {
       const result = await read(name);
       // Drop the per-second data. It is most of a run's size, and a year of nightly runs would not fit into memory.
       const dated =
-        result.kind === 'gate' ? [result] : runsIn(result).map((run) => ({ ...run, series: [], samples: [] }));
+        result.kind === 'gate' ? [result] : runsIn(result).map((run) => (isWhole ? run : { ...run, series: [], samples: [] }));
       if (dated.length === 0) problems.push(`${name} is not a run or gate result`);
       for (const one of dated) results.set(`${one.startedAt} ${one.kind === 'run' ? one.id : one.command}`, one);
     } catch (error) {

@@ -27,8 +27,13 @@ export function createResultDirectory(
   result: ResultOf<'run' | 'assessment' | 'disk-comparison'>,
   root: string,
 ): Promise<string> {
-  const title = result.kind === 'run' ? `${result.profile.name} ${modelLabel(result.target.diskModel)}` : 'assess';
+  const title = result.kind === 'run' ? runTitle(result) : 'assess';
   return newRunDirectory(root, directoryName(runsIn(result)[0]!.startedAt, title));
+}
+
+function runTitle({ profile, target, sweep, cluster }: Run): string {
+  const point = sweep ? `${sweep.parameter} ${cluster?.parameters?.[sweep.parameter]}` : '';
+  return `${profile.name} ${modelLabel(target.diskModel)} ${point}`;
 }
 
 /**
@@ -52,9 +57,9 @@ export async function writeRunDirectory(
   return paths;
 }
 
-/** Writes the disk comparison into one run's directory, so that the root contains only runs. Resolves to its path. */
-export async function writeComparisonPage(comparison: ResultOf<'disk-comparison'>, directory: string): Promise<string> {
-  const page = join(directory, 'disks.html');
+/** Writes a disk comparison or a sweep into one run's directory, so that the root contains only runs. Resolves to its path. */
+export async function writeComparisonPage(comparison: ResultOf<'disk-comparison' | 'runs'>, directory: string): Promise<string> {
+  const page = join(directory, comparison.kind === 'runs' ? 'sweep.html' : 'disks.html');
   await writeNew(page, await render(comparison, 'html'));
   return page;
 }

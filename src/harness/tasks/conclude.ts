@@ -14,6 +14,7 @@ type Measured = ResultOf<
   | 'probes'
   | 'fleet'
   | 'run'
+  | 'runs'
   | 'assessment'
   | 'disk-comparison'
   | 'gate'
@@ -48,6 +49,8 @@ function withoutPass(result: Measured): Measured {
       return bundleProbes(mapLast(result.probes, (probe) => markInterrupted(probe, [])));
     case 'run':
       return interruptedRun(result);
+    case 'runs':
+      return { ...result, verdict, reason: 'partial' };
     case 'assessment':
       return bundleAssessment(mapLast(result.runs, interruptedRun), result.plan);
     case 'disk-comparison':

@@ -1,8 +1,11 @@
 /** `etcdmark report`: renders stored results again, without measuring. */
+import { statSync } from 'node:fs';
+import { attempt } from '../../host/tree.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { buildHistory } from '../../report/history.ts';
+import { buildHistory, type HistoryResult } from '../../report/history.ts';
 import type { Result } from '../../report/index.ts';
+import { sweepsToShow } from '../../report/sweeps.ts';
 import { combineResults } from '../../store/bundles.ts';
 import { isHistory, readHistory } from '../../store/history.ts';
 import { resultJsonSchema, SCHEMA_KINDS } from '../../store/json-schema.ts';
@@ -29,6 +32,7 @@ export const reportCommand = defineCommand({
   examples: [
     ['report reports/runs/2026-11-20T10-00-00Z-assess', 'Show a stored result (text on a terminal, otherwise HTML)'],
     ['report RUN-A RUN-B --report both.html', 'Show two runs side by side, or runs on several disks as a grid'],
+    ['report sweeps --report sweeps.html', 'Chart the sweeps in a directory, with one line for each'],
     ['report nights --report trend.html', 'Chart trends from a directory of runs or a gate --history file'],
     ['report history/probe-*.json --report disk.html', 'Chart one disk over time, or rank several disks'],
     ['report RUN --format markdown', 'Print a summary for a CI job'],
@@ -94,20 +98,34 @@ export const reportCommand = defineCommand({
   },
 });
 
-/** Runs that compare disks are `shown` as a grid. Programs still get the `result`, in JSON and JUnit. */
+/** Runs that compare disks are `shown` as a grid, and a directory of sweeps as sweeps. Programs still get the `result`, in JSON and JUnit. */
 async function loadResults(
   paths: readonly string[],
   warn: (text: string) => void,
 ): Promise<Record<'result' | 'shown', Result>> {
   if (paths.length > 1 || !(await isHistory(paths[0]!))) {
-    const result = combineResults(await Promise.all(paths.map(readResult)));
+    const result = combineResults(await Promise.all(paths.map(async (path) => (await readSweepDirectory(path)) ?? readResult(path))));
     return { result, shown: asDiskGrid(result) };
   }
   const { results, warnings } = await readHistory(paths[0]!);
   for (const warning of warnings) warn(warning);
   const result = results.length === 1 && results[0]?.kind === 'run' ? results[0] : buildHistory(results, warnings);
+  const sweeps = await readSweeps(paths[0]!, results);
+  if (sweeps !== undefined) return { result, shown: sweeps };
   const grid =
     results.every((one) => one.kind === 'run') && asDiskGrid({ schemaVersion: 1, kind: 'runs', runs: results });
   // Runs on real volumes stay a history, because a nightly job can move to another volume.
   return { result, shown: grid && grid.kind === 'disk-comparison' && grid.plan ? grid : result };
+}
+
+async function readSweepDirectory(path: string): Promise<Result | undefined> {
+  const isDirectory = attempt(() => statSync(path).isDirectory()) === true;
+  return isDirectory && (await isHistory(path)) ? readSweeps(path, (await readHistory(path)).results) : undefined;
+}
+
+/** If the `results` of a history are sweeps, reads them again with their per-second data, which shows what limited each point. */
+async function readSweeps(path: string, results: readonly HistoryResult[]): Promise<Result | undefined> {
+  if (!results.every((one) => one.kind === 'run') || sweepsToShow(results) === undefined) return undefined;
+  const whole = await readHistory(path, { isWhole: true });
+  return { schemaVersion: 1, kind: 'runs', runs: whole.results.filter((one) => one.kind === 'run') };
 }

@@ -15,6 +15,8 @@ import { assertNoVolumeFault } from '../../tasks/run/load-options.ts';
 import { toggle } from '../../tasks/options/options.ts';
 import { dryRunTask } from '../../tasks/run/dry-run.ts';
 import { RUN_OPTIONS, runTask } from '../../tasks/run/run.ts';
+import { SWEEP_OPTION } from '../../tasks/run/sweep-option.ts';
+import { sweepTask } from '../../tasks/run/sweep.ts';
 import { CONNECTION_OPTIONS } from '../../tasks/targets/target-options.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import {
@@ -38,6 +40,7 @@ export const runCommand = defineCommand({
   summary: SUMMARIES.run,
   examples: [
     ['run kubectl-apply-storm', 'Run a workload on a bundled three-member cluster'],
+    ['run mixed-read-write --sweep clients=1,10,100,1000', 'Chart latency against throughput'],
     ['run event-flood --slo "p99<50ms"', 'Fail with exit code 99 if latency misses the SLO'],
     ['run ci-200-jobs --etcd etcd --members 1', 'Start a real etcd for the run'],
     ['run ci-200-jobs --disk-model gp3,io2', 'Compare two disk models (see etcdmark disks)'],
@@ -46,6 +49,7 @@ export const runCommand = defineCommand({
   ],
   options: {
     ...RUN_OPTIONS,
+    sweep: SWEEP_OPTION,
     dryRun: {
       ...toggle('--dry-run', 'Show the planned requests without sending them'),
       rules: [
@@ -57,7 +61,7 @@ export const runCommand = defineCommand({
     report: UNSHARED_REPORT_OPTION,
     ...UNSHARED_CI_OPTIONS,
   },
-  common: ['--etcd', '--endpoints', '--duration', '--slo', '--dry-run', '--details', '--report', '--output'],
+  common: ['--etcd', '--endpoints', '--set', '--sweep', '--duration', '--slo', '--dry-run', '--details', '--report', '--output'],
   run: async (args, context) => {
     const { stdout, log } = context;
     if (args.dryRun) {
@@ -70,8 +74,11 @@ export const runCommand = defineCommand({
     // A run that cannot be stored yet is tried again at the end, which reports the error.
     const storeEarly = async (run: Run): Promise<void> =>
       void stored.set(run, await writeRunDirectory(run, { root: args.output }).catch(() => undefined));
-    const measured =
-      models.length > 1 ? await compareDisks(models, args, context, storeEarly) : await runTask(args, context);
+    const measured = args.sweep
+      ? await sweepTask(args.sweep, args, context, storeEarly)
+      : models.length > 1
+        ? await compareDisks(models, args, context, storeEarly)
+        : await runTask(args, context);
     const result = await conclude(measured, context);
     const runs = runsIn(result);
     // If this fails, so does storing the run, which reports the error.
@@ -86,14 +93,15 @@ export const runCommand = defineCommand({
         const { report, directory } =
           stored.get(run) ?? (await writeRunDirectory(run, { root: args.output, created: resultPath }));
         log.info('stored the run', { report });
-        printPath('Report', report, args, context);
-        if (result.kind !== 'disk-comparison' || run !== runs.at(-1)) return;
-        printPath('Disk comparison', await writeComparisonPage(result, directory), args, context);
+        if (result.kind !== 'runs') printPath('Report', report, args, context);
+        if (result.kind === 'run' || run !== runs.at(-1)) return;
+        printPath(result.kind === 'runs' ? 'Report' : 'Disk comparison', await writeComparisonPage(result, directory), args, context);
       });
     }
     await saveReports(result, args, context, { resultPath });
     assertNoVolumeFault(runs);
     if (result.kind === 'disk-comparison' && result.errors) throw new OperationError(result.errors[0]!.text);
-    return verdictExitCode(result.verdict);
+    if (result.kind === 'runs' && result.error !== undefined) throw new OperationError(result.error);
+    return verdictExitCode(result.verdict ?? 'inconclusive');
   },
 });

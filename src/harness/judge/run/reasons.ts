@@ -102,7 +102,7 @@ function workloadAndDiskRulings(run: MeasuredRun): RunRuling[] {
 }
 
 /** A met limit passes even with a busy load generator, because latency includes the generator's lag. */
-function thresholdRulings(run: MeasuredRun): RunRuling[] {
+export function thresholdRulings(run: MeasuredRun): RunRuling[] {
   const { minCompletedShare, maxErrorShare } = DEFAULT_THRESHOLDS;
   const own = run.profile.thresholds ?? [];
   const defaults: Threshold[] = [

@@ -3,9 +3,11 @@ import { workloadVerdict } from '../../judge/assessment.ts';
 import { buildGrid, type DiskRow } from '../../judge/disk-grid.ts';
 import type { DiskResult } from '../../results/documents.ts';
 import type { ResultOf } from '../../results/result.ts';
+import { nameByDifferences, runConditions } from '../../results/run/conditions.ts';
 import { type OperationStats, type Run, worstFirst } from '../../results/run/index.ts';
 import { percentileMs } from '../../results/run/percentile.ts';
 import { rowMark } from '../describe/disk/choice.ts';
+import { sweepsToShow } from '../sweeps.ts';
 import { reachAsHeadroom } from './plan.ts';
 import { HEADROOM_COLUMNS, probedFsyncP99Ms } from './probes.ts';
 import { type Columns, columnsOfPart, type CsvTable, tabulate } from './table.ts';
@@ -43,6 +45,13 @@ export function runTable(run: Run): CsvTable {
 }
 
 export function runsTable({ runs }: ResultOf<'runs'>): CsvTable {
+  const sweeps = sweepsToShow(runs) ?? [];
+  const points = new Map(sweeps.flatMap(({ name, points }) => points.map((point) => [point.run, { ...point, name }])));
+  const names = nameByDifferences(runs.map(runConditions));
+  const parameters = new Set(runs.flatMap(({ cluster }) => Object.keys(cluster?.parameters ?? {})));
+  const parameterColumns = [...parameters].map(
+    (name) => [`Parameter ${name}`, ({ cluster }: Run) => cluster?.parameters?.[name]] as const,
+  );
   return tabulate(runs, {
     Workload: ({ profile }) => profile.name,
     Verdict: ({ verdict }) => verdict,
@@ -50,6 +59,13 @@ export function runsTable({ runs }: ResultOf<'runs'>): CsvTable {
     Server: ({ target }) => `${target.kind} ${target.version}`,
     Disk: ({ target, disk }) => target.diskModel ?? disk?.path,
     ...TOTAL_COLUMNS,
+    ...(names.some(Boolean) && { Run: (run: Run) => names[runs.indexOf(run)] }),
+    ...Object.fromEntries(parameterColumns),
+    ...(sweeps.length > 1 && { Sweep: (run: Run) => points.get(run)?.name }),
+    ...(sweeps.length > 0 && {
+      SLO: (run: Run) => points.get(run)?.slo,
+      'Limited by': (run: Run) => points.get(run)?.limitedBy,
+    }),
   });
 }
 

@@ -512,6 +512,8 @@ export const RunSchema = storedObject({
   bottleneck: BottleneckSchema.optional(),
   audit: AuditSchema.optional(),
   knee: KneeSchema.optional(),
+  /** The --sweep that this run is a point of. The point's own value is in `cluster.parameters`. */
+  sweep: storedObject({ parameter: z.string(), values: z.array(z.string()), startedAt: z.iso.datetime() }).optional(),
   facts: FactsSchema.optional(),
   findings: z.array(FindingSchema),
   recommendations: z.array(RecommendationSchema),

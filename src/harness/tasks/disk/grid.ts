@@ -55,7 +55,7 @@ function planForModels(input: GridInput, findModel: FindModel): Plan | undefined
 export function asDiskGrid(result: Result): Result {
   const runs = result.kind === 'runs' ? result.runs : [];
   const names = nameComparedDisks(runs);
-  if (names === undefined) return result;
+  if (names === undefined || runs.some(({ sweep }) => sweep !== undefined)) return result;
   // A run stores only the name of a saved model, which can be that of a catalog model or of another file.
   const isSaved = (name: string): boolean => runs[names.indexOf(name)]!.target.diskModelConfidence === 'measured';
   const findModel: FindModel = (name) => (isSaved(name) ? undefined : attempt(() => parseCandidateDisk(name)));

@@ -4,8 +4,8 @@ import { jobLoadOf } from '../../capacity/index.ts';
 import type { TargetSpec } from '../../cluster/index.ts';
 import { placeGenerators, startGeneratorPods, type StartedAgents } from '../../fleet/index.ts';
 import type { Step } from '../../results/progress.ts';
-import type { Run, Sizing } from '../../results/run/index.ts';
-import { assertActionsAllowed, findLatencySlo, parseSlo, withSlo } from '../../runner/index.ts';
+import type { Facts, Run, Sizing } from '../../results/run/index.ts';
+import { assertActionsAllowed, findLatencySlo, parseSlo, type RunProfileOptions, withSlo } from '../../runner/index.ts';
 import { fitProfile, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
 import { runDurationS, searchBudgetS, searchKnee } from './knee.ts';
@@ -121,21 +121,42 @@ async function runWorkload(
   args: RunArguments,
   context: TaskContext,
 ): Promise<Run> {
-  const { clock, progress } = context;
+  const described = await describeLoad(profile, args, context);
+  await runPreflightChecks([profile], spec, args);
+  const search = args.findKnee ? kneeSearch(profile, args, context) : undefined;
+  const steps = loadSteps(profile.name, profile, spec, args);
+  context.progress.plan(orderSteps(steps, search?.step));
+  return withGenerators(isRemote, args, context, async (place) => {
+    const load = { profile, spec, steps, ...described, remote: await place() };
+    return measureWorkload({ ...load, findKnee: search?.find }, args, context);
+  });
+}
+
+/** What a workload takes from the options, besides its profile and its target. */
+export async function describeLoad(
+  profile: Profile,
+  args: RunArguments,
+  context: TaskContext,
+): Promise<{ facts: Facts; described: Sizing | undefined; prefix: string | undefined }> {
   const facts = {
     ...(await peerFacts(args, context)),
     ...(args.onlyThresholds && { onlyThresholds: true }),
   };
-  const described = clusterSizing(profile, args, context);
-  await runPreflightChecks([profile], spec, args);
-  const search = args.findKnee ? kneeSearch(profile, args, context) : undefined;
-  const steps = loadSteps(profile.name, profile, spec, args);
-  progress.plan(orderSteps(steps, search?.step));
+  return { facts, described: clusterSizing(profile, args, context), prefix: args.prefix };
+}
+
+/** Keeps the remote hosts, if any, connected while `use` runs. `place` compares their clocks, and assigns one workload's generators. */
+export async function withGenerators<Outcome>(
+  isRemote: boolean,
+  args: RunArguments,
+  context: TaskContext,
+  use: (place: () => Promise<RunProfileOptions['remote']>) => Promise<Outcome>,
+): Promise<Outcome> {
   const agents = isRemote ? await startGeneratorHosts(args, context) : undefined;
   try {
-    const remote = agents && (await placeGenerators(agents.agents, args.generators ?? agents.agents.length, clock));
-    const load = { profile, spec, steps, facts, described, prefix: args.prefix, remote };
-    return await measureWorkload({ ...load, findKnee: search?.find }, args, context);
+    return await use(
+      async () => agents && placeGenerators(agents.agents, args.generators ?? agents.agents.length, context.clock),
+    );
   } finally {
     await agents?.close();
   }

@@ -1,6 +1,8 @@
 /** Compares several runs, and includes the full report of each. */
 import { UsageError } from '../../../../common/base/errors.ts';
 import { buildHistory } from '../../history.ts';
+import { sweepsToShow } from '../../sweeps.ts';
+import { nameByDifferences, runConditions } from '../../../results/run/conditions.ts';
 import {
   metricAt,
   formatInstant,
@@ -30,10 +32,21 @@ import { describeHistory } from '../gate/history.ts';
 import { byPercentile, joined, formatLabels } from '../parts.ts';
 import { runHeadline } from './answer.ts';
 import { describeRun } from './run.ts';
+import { describeSweeps } from './sweep.ts';
 
-export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions = {}): Blocks {
+export function describeRuns(result: ResultOf<'runs'>, options: ReportOptions = {}): Blocks {
+  const { runs } = result;
   const [first] = runs;
   if (first === undefined) throw new UsageError('a report needs at least one run');
+  const differences = nameByDifferences(runs.map((run) => ({ ...runConditions(run), profile: undefined })));
+  const names = runs.map(({ profile }, i) => joined([`${i + 1}. ${profile.name}`, differences[i]]));
+  const individualRuns = (): Blocks => {
+    const each = runs.map((run, i) => collapsed(names[i]!, describeRun(run, {}, names[i]), `r${i + 1}-top`));
+    return htmlOnly(section('Individual runs', each));
+  };
+  const sweeps = sweepsToShow(runs);
+  // Each point of --sweep has its own page.
+  if (sweeps) return [describeSweeps(sweeps, result), !first.sweep && runs.length <= SERIES.length && individualRuns()];
   if (runs.length === 1) return describeRun(first, options);
   const history = buildHistory(runs);
   const hasRepeats = history.series.length < runs.length;
@@ -45,7 +58,7 @@ export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions 
   const text = verdict === 'pass' ? `All ${count} runs passed.` : `${count} of ${runs.length} runs ${outcome}.`;
   const answers = runs.map((run, i) => ({
     mark: run.verdict,
-    title: `${runName(run, i)}:`,
+    title: `${names[i]}:`,
     text: headlineText(runHeadline(run)),
     aside: joined(
       [
@@ -58,27 +71,22 @@ export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions 
     ),
     href: `#r${i + 1}-top`,
   }));
-  const responses = runs.map((run, i) => ({ label: runName(run, i), latency: run.total.responseMs }));
+  const responses = runs.map((run, i) => ({ label: names[i]!, latency: run.total.responseMs }));
   // Runs of one assessment share their disk probe.
   const syncs = runs.flatMap((run, i) => {
     const isFirst = runs.findIndex(({ disk }) => disk?.startedAt === run.disk?.startedAt) === i;
-    return run.disk && isFirst ? [{ label: runName(run, i), latency: run.disk.walFsyncMs }] : [];
+    return run.disk && isFirst ? [{ label: names[i]!, latency: run.disk.walFsyncMs }] : [];
   });
-  const each = runs.map((run, i) => collapsed(runName(run, i), describeRun(run, {}, runName(run, i)), `r${i + 1}-top`));
   return [
     answer({ subject: `${runs.length} runs compared`, verdict, text, partial: runs.some((run) => run.partial) }),
-    section('Comparison', list(answers), sideBySide(runs)),
+    section('Comparison', list(answers), sideBySide(runs, names, differences)),
     section(
       'Latency distribution',
       byPercentile('compare-response', 'Request latency by percentile', '', responses),
       byPercentile('compare-fsync', 'WAL fsync latency by percentile', 'Measured by each run’s disk probe.', syncs),
     ),
-    htmlOnly(section('Individual runs', each)),
+    individualRuns(),
   ];
-}
-
-function runName({ profile, target: { kind, diskModel } }: Run, index: number): string {
-  return joined([`${index + 1}. ${profile.name}`, kind, diskModel && `${diskModel} model`]);
 }
 
 const ROWS = [
@@ -96,7 +104,10 @@ const ROWS = [
 const RATIO_NOTE = 'Ratios are relative to the first run. Differences between single runs may be noise.';
 const PROFILE_NOTE = 'Ratios are omitted because the runs used different profiles.';
 
-function sideBySide(runs: readonly Run[]): Blocks {
+/** A terminal has room only for short headings, and the list above the table explains their numbers. */
+const MAX_HEADING_COLUMNS = 50;
+
+function sideBySide(runs: readonly Run[], names: readonly string[], differences: readonly string[]): Blocks {
   const isSameProfile = runs.every((run) => run.profile.name === runs[0]?.profile.name);
   const rows = ROWS.flatMap(({ label, path, unit }) => {
     const values = runs.map((run) => metricAt(run, path));
@@ -107,9 +118,11 @@ function sideBySide(runs: readonly Run[]): Blocks {
     });
     return values.some((value) => value !== undefined) ? [[label, ...cells]] : [];
   });
+  const isShort = differences.join('').length <= MAX_HEADING_COLUMNS;
+  const headings = differences.map((text, i) => joined([`${i + 1}`, isShort && text], '. '));
   return [
-    terminalOnly(table({ columns: ['Metric', ...runs.map((_, i) => `${i + 1}`)], rows })),
-    reportOnly(table({ columns: ['Metric', ...runs.map(runName)], rows })),
+    terminalOnly(table({ columns: ['Metric', ...headings], rows })),
+    reportOnly(table({ columns: ['Metric', ...names], rows })),
     note(isSameProfile ? RATIO_NOTE : PROFILE_NOTE),
   ];
 }

@@ -1,0 +1,102 @@
+/** Runs one profile once for each value of a parameter. */
+import { OperationError, UsageError } from '../../../common/base/errors.ts';
+import { splitList } from '../../../common/base/units.ts';
+import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
+import { hasLostData } from '../../judge/run/sweep.ts';
+import type { ResultOf } from '../../results/result.ts';
+import { type Run, volumeFaultText } from '../../results/run/index.ts';
+import { bundleSweep } from '../../store/bundles.ts';
+import type { TaskContext } from '../context.ts';
+import { protectLiveEtcd } from '../targets/live-etcd.ts';
+import { resolveMemberArguments, withSnapshot } from '../targets/started-members.ts';
+import { runPreflightChecks } from './load-checks.ts';
+import { measureWorkload, withLoadSetup } from './load-options.ts';
+import { loadSteps, orderSteps } from './load-steps.ts';
+import { describeLoad, resolveWorkload, RUN_OPTIONS, type RunArguments, withGenerators } from './run.ts';
+import type { SweepRequest } from './sweep-option.ts';
+
+/** Receives a finished point before the next one starts. */
+type OnRun = (run: Run) => Promise<void>;
+
+interface PlannedPoint extends ReturnType<typeof resolveWorkload> {
+  readonly name: string;
+  readonly args: RunArguments;
+}
+
+export async function sweepTask(
+  request: SweepRequest,
+  given: RunArguments,
+  context: TaskContext,
+  onRun: OnRun,
+): Promise<ResultOf<'runs'>> {
+  const { parameter } = request;
+  if (given.findKnee) throw new UsageError('--sweep and --find-knee both choose the load: remove one of them');
+  const set = given.set.filter(([name]) => name !== parameter);
+  if (set.length < given.set.length && !context.presetFlags?.includes(`--set ${parameter}`))
+    throw new UsageError(`--sweep and --set both set ${parameter}: remove one of them`);
+  return withLoadSetup({ ...given, set }, context, (ready, live) => {
+    const args = resolveMemberArguments(RUN_OPTIONS, ready, live);
+    return withSnapshot(args, args.dataRoot, live, (checked) => sweep(request, checked, live, onRun));
+  });
+}
+
+/** Loads the profile of every point, so that a bad value is reported before any load. Each disk model gets all points. */
+function planPoints({ parameter, values }: SweepRequest, shared: RunArguments, context: TaskContext): PlannedPoint[] {
+  const models = shared.diskModel === undefined ? [undefined] : splitList(shared.diskModel);
+  // The command line's value replaces that of the settings.
+  const presetFlags = (context.presetFlags ?? []).filter((flag) => flag !== `--set ${parameter}`);
+  try {
+    return models.flatMap((diskModel) =>
+      values.map((value) => {
+        const args = { ...shared, diskModel, set: [...shared.set, [parameter, value] as const] };
+        const name = `${models.length > 1 ? `${diskModel}, ` : ''}${parameter}=${value}`;
+        return { name, args, ...resolveWorkload(args, { ...context, presetFlags }) };
+      }),
+    );
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    throw new UsageError(error.message.replace(`--set ${parameter}`, `--sweep ${parameter}`));
+  }
+}
+
+async function sweep(
+  request: SweepRequest,
+  shared: RunArguments,
+  context: TaskContext,
+  onRun: OnRun,
+): Promise<ResultOf<'runs'>> {
+  const { clock, signal, progress } = context;
+  const points = planPoints(request, shared, context);
+  protectLiveEtcd([points[0]!.spec], shared);
+  for (const { profile, spec, args } of points) await runPreflightChecks([profile], spec, args);
+  const steps = points.map(({ name, profile, spec, args }) => loadSteps(name, profile, spec, args));
+  progress.plan(steps.flatMap((own) => orderSteps(own)));
+  const membership = { ...request, values: [...request.values], startedAt: new Date(clock.wallMs()).toISOString() };
+  const runs: Run[] = [];
+  let failure: string | undefined;
+  await withGenerators(points[0]!.isRemote, shared, context, async (place) => {
+    for (const [i, { name, profile, spec, args }] of points.entries()) {
+      const measure = async (): Promise<Run> => {
+        const load = { profile, spec, steps: steps[i]!, ...(await describeLoad(profile, args, context)) };
+        return measureWorkload({ ...load, remote: await place() }, args, context);
+      };
+      const measured = await unlessInterrupted(measure(), signal).catch((error: unknown) => {
+        if (runs.length === 0 || !(error instanceof OperationError || error instanceof UsageError)) throw error;
+        failure = `${name} could not run: ${error.message}`;
+      });
+      if (!measured) return;
+      const run = { ...measured, sweep: membership };
+      runs.push(run);
+      if (i === points.length - 1 || signal.aborted || mustStopAfter(run)) return;
+      await onRun(run);
+    }
+  });
+  if (runs.length === 0) signal.throwIfAborted();
+  return bundleSweep(runs, points.length, failure);
+}
+
+/** More load after a safety stop or lost data could harm the cluster, and keys that were left would affect the next point. */
+function mustStopAfter(run: Run): boolean {
+  const hasLeftKeys = run.warnings?.some(({ code }) => code === 'keys-left') === true;
+  return run.partial || hasLostData(run) || hasLeftKeys || volumeFaultText(run) !== undefined;
+}
