@@ -55,7 +55,9 @@ export async function readHistory(path: string, { isWhole = false } = {}): Promi
       const result = await read(name);
       // Drop the per-second data. It is most of a run's size, and a year of nightly runs would not fit into memory.
       const dated =
-        result.kind === 'gate' ? [result] : runsIn(result).map((run) => (isWhole ? run : { ...run, series: [], samples: [] }));
+        result.kind === 'gate'
+          ? [result]
+          : runsIn(result).map((run) => (isWhole ? run : { ...run, series: [], samples: [] }));
       if (dated.length === 0) problems.push(`${name} is not a run or gate result`);
       for (const one of dated) results.set(`${one.startedAt} ${one.kind === 'run' ? one.id : one.command}`, one);
     } catch (error) {

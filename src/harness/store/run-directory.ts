@@ -58,7 +58,10 @@ export async function writeRunDirectory(
 }
 
 /** Writes a disk comparison or a sweep into one run's directory, so that the root contains only runs. Resolves to its path. */
-export async function writeComparisonPage(comparison: ResultOf<'disk-comparison' | 'runs'>, directory: string): Promise<string> {
+export async function writeComparisonPage(
+  comparison: ResultOf<'disk-comparison' | 'runs'>,
+  directory: string,
+): Promise<string> {
   const page = join(directory, comparison.kind === 'runs' ? 'sweep.html' : 'disks.html');
   await writeNew(page, await render(comparison, 'html'));
   return page;

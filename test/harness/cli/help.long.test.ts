@@ -29,9 +29,10 @@ describe('the help and version output', () => {
   it('groups the commands under "Main jobs", "Operations" and "Utilities"', async () => {
     expect(outline((await runCli(['--help'])).stdout)).toEqual([
       'Main jobs:',
-      'Qualify disks: probe assess run fleet',
+      'Qualify disks: probe assess fleet',
       'Gate regressions: gate compare',
       'Plan capacity: plan learn disks',
+      'Benchmark a cluster: run',
       'Operations: diagnose advise backup runbook alerts',
       'Utilities: report profiles cluster serve completion',
     ]);

@@ -67,6 +67,10 @@ const STOPS: Record<string, readonly Stop[]> = {
     { step: 2, at: /^trial 1:/, keeps: { ...RUN, knee: { isUnfinished: true, points: [{ held: false }] } } },
     { step: 3, keeps: { ...RUN, knee: { maxRatePerS: null } } },
   ],
+  'run mixed-read-write --set keys=10 --sweep clients=1,2 --endpoints ENDPOINT --output OUTPUT --duration 1s': [
+    { step: 1, freezes: true },
+    { step: 4, at: /clients=2: mix/, keeps: { points: [{ isComplete: true }, { isComplete: false }] } },
+  ],
   [`run PROFILE --disk-model gp3,io2 --duration 1s ${MEMBER}`]: [
     { step: 1 },
     { step: 2 },

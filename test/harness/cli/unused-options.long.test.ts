@@ -62,7 +62,7 @@ const VALUES = new Map(
     HOST:PORT=${address} HOST:PORT,...=${address} URL,...=http://${address} URL=http://${address} HOST,...=seven NAME,...=seven
     NAME:PASSWORD=a:7 PREFIX=/seven IMAGE=seven LABEL=a=7 TAINT=seven PROFILE=event-flood MODEL=io2 MODEL,...=io2 RUN=@run BINARY=@text
     FLAG=--heartbeat-interval=70 BUDGET=7ms VERSION=3.5 SLO=p99<7ms REGEX=seven KIND=plan RECIPE=wal SIDE=@text FOLDER=@run
-    --set=jobs=7 --limit=peerRttP99=7ms --distribution=k3s --neighbour=log-writer --record-sizes=700:1 --client=grpc-js
+    --set=jobs=7 --sweep=jobs=7,8 --limit=peerRttP99=7ms --distribution=k3s --neighbour=log-writer --record-sizes=700:1 --client=grpc-js
     --plan=@plan.json --snapshot=@backup.db --previous=@backup.db --from-fio=@inputs/fio.txt --log=@inputs/etcd.log
     --metrics=@inputs/metrics.txt --apiserver=@inputs/apiserver.txt --prices=@prices.yaml --rules=@rules.yaml
     --accepted=@accepted.yaml --executable=@program --object=secrets=7000:7kB --what-if=nodes=70 --provider=gcp

@@ -160,6 +160,7 @@ describe('command-line error reporting', () => {
     [['cluster', '--port', '65534'], 2, /--port 65534 is too high: the last member would use port 65539/],
     [['run', 'event-flood', '--disk-model', 'gp3,io9'], 2, /unknown disk model 'io9'/],
     [['run', 'event-flood', '--disk-model', 'gp3,io2', '--find-knee'], 2, /--find-knee needs a single --disk-model/],
+    [['run', 'mixed-read-write', '--sweep', 'clients=1,many'], 2, /--sweep clients: 'many' is not a number/],
     [['disks', 'gp9'], 2, /unknown disk model 'gp9': use one of gp2:100GiB, gp3/],
     [['cluster', '--members', '99'], 2, /--members: '99' is not a whole number from 1 to 9/],
     [['run', 'event-flood', '--duration', '-5s'], 2, /--duration: '-5s' is not a duration/],

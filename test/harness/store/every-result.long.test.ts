@@ -37,6 +37,7 @@ describe('etcdmark report', () => {
   const lines = [
     `assess FOLDER --profile event-flood --probe-duration 1s ${load}`,
     `run event-flood --disk-model gp3,io2 ${load}`,
+    `run mixed-read-write --set keys=10 --sweep rate=200 ${load}`,
     'run event-flood --dry-run',
     'probe FOLDER --duration 1s',
     'disks',

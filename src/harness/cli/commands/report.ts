@@ -104,7 +104,9 @@ async function loadResults(
   warn: (text: string) => void,
 ): Promise<Record<'result' | 'shown', Result>> {
   if (paths.length > 1 || !(await isHistory(paths[0]!))) {
-    const result = combineResults(await Promise.all(paths.map(async (path) => (await readSweepDirectory(path)) ?? readResult(path))));
+    const result = combineResults(
+      await Promise.all(paths.map(async (path) => (await readSweepDirectory(path)) ?? readResult(path))),
+    );
     return { result, shown: asDiskGrid(result) };
   }
   const { results, warnings } = await readHistory(paths[0]!);

@@ -61,7 +61,18 @@ export const runCommand = defineCommand({
     report: UNSHARED_REPORT_OPTION,
     ...UNSHARED_CI_OPTIONS,
   },
-  common: ['--etcd', '--endpoints', '--set', '--sweep', '--duration', '--slo', '--dry-run', '--details', '--report', '--output'],
+  common: [
+    '--etcd',
+    '--endpoints',
+    '--set',
+    '--sweep',
+    '--duration',
+    '--slo',
+    '--dry-run',
+    '--details',
+    '--report',
+    '--output',
+  ],
   run: async (args, context) => {
     const { stdout, log } = context;
     if (args.dryRun) {
@@ -95,7 +106,12 @@ export const runCommand = defineCommand({
         log.info('stored the run', { report });
         if (result.kind !== 'runs') printPath('Report', report, args, context);
         if (result.kind === 'run' || run !== runs.at(-1)) return;
-        printPath(result.kind === 'runs' ? 'Report' : 'Disk comparison', await writeComparisonPage(result, directory), args, context);
+        printPath(
+          result.kind === 'runs' ? 'Report' : 'Disk comparison',
+          await writeComparisonPage(result, directory),
+          args,
+          context,
+        );
       });
     }
     await saveReports(result, args, context, { resultPath });

@@ -37,7 +37,7 @@ export function placeLabels(
   labels: readonly (Position & { readonly text: string })[],
   lines: readonly (readonly Position[])[],
   plot: { readonly width: number; readonly height: number },
-): (Position & { readonly edge: Position } | undefined)[] {
+): ((Position & { readonly edge: Position }) | undefined)[] {
   const square = (sidePx: number) => (at: Position) => ({ ...at, halfWidth: sidePx / 2, halfHeight: sidePx / 2 });
   const taken: Box[] = lines.flat().map(square(POINT_PX));
   const strokes = lines.flatMap(sampleLine).map(square(0));

@@ -41,7 +41,9 @@ export function sweepChart(sweeps: readonly NamedSweep[]): Chart | undefined {
       : sweeps.slice(0, SERIES.length).map((sweep) => toLine(sweep.name, sweep.points, quantile, true))
   ).filter((line) => line.length > 0);
   if (lines.length === 0) return undefined;
-  const values = lines.flatMap((line) => line.map((value, i) => ({ ...value, text: value.text || lines[0]![i]!.text })));
+  const values = lines.flatMap((line) =>
+    line.map((value, i) => ({ ...value, text: value.text || lines[0]![i]!.text })),
+  );
   const hollow = values.some(({ isLimited }) => isLimited)
     ? ' A hollow point was limited by this host’s CPUs or the load generator.'
     : '';

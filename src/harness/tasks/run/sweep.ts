@@ -4,7 +4,8 @@ import { splitList } from '../../../common/base/units.ts';
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { hasLostData } from '../../judge/run/sweep.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { type Run, volumeFaultText } from '../../results/run/index.ts';
+import { type Run, type SuiteTimes, volumeFaultText } from '../../results/run/index.ts';
+import { timeCpuSuite } from '../../runner/cpu-suite.ts';
 import { bundleSweep } from '../../store/bundles.ts';
 import type { TaskContext } from '../context.ts';
 import { protectLiveEtcd } from '../targets/live-etcd.ts';
@@ -65,7 +66,7 @@ async function sweep(
   context: TaskContext,
   onRun: OnRun,
 ): Promise<ResultOf<'runs'>> {
-  const { clock, signal, progress } = context;
+  const { clock, signal, progress, timeCpu = timeCpuSuite } = context;
   const points = planPoints(request, shared, context);
   protectLiveEtcd([points[0]!.spec], shared);
   for (const { profile, spec, args } of points) await runPreflightChecks([profile], spec, args);
@@ -74,11 +75,18 @@ async function sweep(
   const membership = { ...request, values: [...request.values], startedAt: new Date(clock.wallMs()).toISOString() };
   const runs: Run[] = [];
   let failure: string | undefined;
+  // The CPU speed after one point is also the speed before the next.
+  let speed: SuiteTimes | undefined;
+  const timeCpuOnce = (): SuiteTimes => {
+    const known = speed;
+    speed = undefined;
+    return known ?? timeCpu();
+  };
   await withGenerators(points[0]!.isRemote, shared, context, async (place) => {
     for (const [i, { name, profile, spec, args }] of points.entries()) {
       const measure = async (): Promise<Run> => {
         const load = { profile, spec, steps: steps[i]!, ...(await describeLoad(profile, args, context)) };
-        return measureWorkload({ ...load, remote: await place() }, args, context);
+        return measureWorkload({ ...load, remote: await place() }, args, { ...context, timeCpu: timeCpuOnce });
       };
       const measured = await unlessInterrupted(measure(), signal).catch((error: unknown) => {
         if (runs.length === 0 || !(error instanceof OperationError || error instanceof UsageError)) throw error;
@@ -87,6 +95,7 @@ async function sweep(
       if (!measured) return;
       const run = { ...measured, sweep: membership };
       runs.push(run);
+      speed = run.cpuSuite?.after;
       if (i === points.length - 1 || signal.aborted || mustStopAfter(run)) return;
       await onRun(run);
     }

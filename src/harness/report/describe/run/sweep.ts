@@ -21,7 +21,7 @@ import { AND, ifKnown, joined, reproduceSection } from '../parts.ts';
 const LIMITS = {
   cpu: {
     label: 'host CPU',
-    text: 'Host CPU: etcd waited for this host’s CPUs, so it may be faster on its own host (--endpoints).',
+    text: 'Host CPU: etcd waited for this host’s CPUs, so it may be faster on a host of its own.',
   },
   generator: {
     label: 'generator',

@@ -1,0 +1,227 @@
+/** `run --sweep` and the reports of sweeps, on simulated runs. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { OperationError } from '../../../src/common/base/errors.ts';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
+import { placeLabels } from '../../../src/harness/report/charts/labels.ts';
+import { buildHistory } from '../../../src/harness/report/history.ts';
+import { render, renderCsv } from '../../../src/harness/report/index.ts';
+import { sweepsToShow } from '../../../src/harness/report/sweeps.ts';
+import type { Run } from '../../../src/harness/results/run/index.ts';
+import { parseSweep } from '../../../src/harness/tasks/run/sweep-option.ts';
+import { runCli } from '../../support/cli.ts';
+import { buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'etcdmark-sweep-'));
+afterAll(() => rmSync(root, { recursive: true }));
+
+/** Throughput and latency p99 by the number of clients. */
+const CURVE: Record<string, [number, number]> = {
+  1: [1_000, 2],
+  10: [6_000, 5],
+  100: [12_000, 30],
+  1000: [11_000, 200],
+};
+let minute = 0;
+
+function point(clients: string, changes: Partial<Run> = {}, version = '3.6.16'): Run {
+  const base = buildRun({ name: 'mixed-read-write', kind: 'etcd', durationS: 2, events: [] });
+  const [ratePerS, p99] = CURVE[clients]!;
+  return runResult({
+    ...base,
+    id: `run-${++minute}`,
+    startedAt: new Date(Date.UTC(2026, 2, 14, 0, minute)).toISOString(),
+    disk: undefined,
+    audit: CLEAN_AUDIT,
+    target: { ...base.target, version },
+    cluster: { parameters: { clients } },
+    total: { ...base.total, ratePerS, responseMs: { ...base.total.responseMs, p50: p99 / 2, p99 } },
+    ...changes,
+  });
+}
+
+/** Runs the command. `change` alters the run of one point. */
+async function sweep(line: string, change: (clients: string) => Partial<Run> = () => ({}), signal?: AbortSignal) {
+  const output = mkdtempSync(join(root, 'runs-'));
+  const measured: string[] = [];
+  const outcome = await runCli(['run', 'mixed-read-write', '--members=1', '--output', output, ...line.split(' ')], {
+    signal,
+    measurers: {
+      workload: ({ profile: { name, thresholds, set } }) => {
+        measured.push(set.clients);
+        return Promise.resolve(point(set.clients, { profile: { name, thresholds }, ...change(set.clients) }));
+      },
+    },
+  });
+  return { ...outcome, measured, output, json: () => JSON.parse(outcome.stdout) };
+}
+
+describe('the list of values', () => {
+  it.each([
+    ['clients=1,10,100,1000', ['1', '10', '100', '1000']],
+    ['clients=1,100', ['1', '100']],
+    [' clients = 100 , 1,  10,', ['1', '10', '100']],
+    ['clients=1 10 100', ['1', '10', '100']],
+    ['clients=1k,1000,5,5', ['5', '1k']],
+    ['clients=7', ['7']],
+    ['value-size=1MB, 256 B, 4 KiB, 2M', ['256 B', '4 KiB', '1MB', '2M']],
+    ['rate=100/s,60/min,2k', ['60/min', '100/s', '2k']],
+    ['reads=90%,0,0.5,50%', ['0', '0.5', '90%']],
+    ['job-duration=2m,30s,1m30s', ['30s', '1m30s', '2m']],
+  ])('reads %s', (text, values) => expect(parseSweep(text, '--sweep').values).toEqual(values));
+
+  it.each([
+    ['--sweep clients', /not one parameter with a list/],
+    ['--sweep clients=', /not one parameter with a list/],
+    ['--sweep clients=1,2,keys=3', /not one parameter with a list/],
+    ['--sweep clients=1,many', /'many' is not a number/],
+    ['--sweep clients=1,-2', /'-2' is not a number/],
+    ['--sweep clients=10,1,000', /write 1,000 as 1000/],
+    ['--sweep client=1,2', /--sweep client: unknown parameter; did you mean clients/],
+    ['--sweep clients=1,1.5', /--sweep clients=1.5/],
+    [`--sweep clients=${Array.from({ length: 21 }, (_, i) => i + 1).join()}`, /21 points: use at most 20/],
+    ['--sweep clients=1,10 --set clients=5', /both set clients/],
+    ['--sweep clients=1,10 --find-knee', /--sweep and --find-knee/],
+  ])('rejects %s before any load', async (line, message) => {
+    const { exitCode, stderr, measured } = await sweep(line);
+    expect([exitCode, measured]).toEqual([2, []]);
+    expect(stderr).toMatch(message);
+  });
+});
+
+describe('run --sweep', () => {
+  it('passes despite saturation, and stores each point as a run', async () => {
+    const csv = join(root, 'points.csv');
+    const { exitCode, json, output } = await sweep(`--sweep clients=1000,10,100 --slo p99<20ms --json --report ${csv}`);
+    expect(exitCode).toBe(0);
+    expect(json()).toMatchObject({
+      kind: 'runs',
+      verdict: 'pass',
+      parameter: 'clients',
+      points: [
+        { value: '10', ratePerS: 6_000, p99Ms: 5, slo: 'pass' },
+        { value: '100', slo: 'fail' },
+        { value: '1000', slo: 'fail' },
+      ],
+    });
+    expect(json().text).toMatch(/12,000\/s at clients=100\b.*p99<20ms: 6,000\/s at clients=10\./);
+    expect(readFileSync(csv, 'utf8')).toMatch(/Parameter clients,SLO,Limited by\n.*,10,pass,\n.*\n.*,1000,fail,\n$/);
+    const directories = readdirSync(output).sort();
+    expect(directories.map((name) => name.replace(/.*write-/, ''))).toEqual([
+      'clients-10',
+      'clients-100',
+      'clients-1000',
+    ]);
+    expect(readFileSync(join(output, directories[2]!, 'sweep.html'), 'utf8')).toMatch(/>1000<\/text>/);
+  });
+
+  it('fails if no point met the SLO', async () => {
+    const { exitCode, json } = await sweep('--sweep clients=100 --slo p99<20ms --json');
+    expect([exitCode, json().reason]).toEqual([99, 'slo']);
+  });
+
+  it('does not count a point with errors as meeting the SLO', async () => {
+    const total = { ...point('1').total, errors: 3 };
+    expect((await sweep('--sweep clients=1 --slo p99<20ms', () => ({ total }))).exitCode).toBe(99);
+  });
+
+  it.each([
+    ['lost data', { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }, 99, 'audit'],
+    ['a safety stop', { partial: true, warnings: [{ code: 'no-room', text: 'no room' }] }, 3, 'partial'],
+    ['a failed cleanup', { warnings: [{ code: 'keys-left', text: 'keys may remain' }] }, 3, 'partial'],
+  ])('sends no more load after %s', async (_, changes, code, reason) => {
+    const { exitCode, json, measured } = await sweep('--sweep clients=1,10 --json', () => changes);
+    expect([exitCode, json().reason, measured]).toEqual([code, reason, ['1']]);
+  });
+
+  it('keeps the finished points if a later one cannot run', async () => {
+    const { exitCode, stdout, stderr, output } = await sweep('--sweep clients=1,10,100', (clients) => {
+      if (clients === '10') throw new OperationError('connection refused');
+      return {};
+    });
+    expect([exitCode, readdirSync(output).length]).toEqual([1, 1]);
+    expect(stdout).toContain('clients=10,100');
+    expect(stderr).toContain('clients=10 could not run: connection refused');
+  });
+
+  it('keeps the finished points after an interrupt, without a pass', async () => {
+    const controller = new AbortController();
+    const interrupt = (): object => (controller.abort(), {});
+    const { exitCode, json } = await sweep('--sweep clients=1,10 --json', interrupt, controller.signal);
+    expect(exitCode).toBe(130);
+    expect(json()).toMatchObject({ verdict: 'inconclusive', points: [{ value: '1' }] });
+  });
+});
+
+describe('reports', () => {
+  const byHand = (version?: string): Run[] => Object.keys(CURVE).map((clients) => point(clients, {}, version));
+  const bundle = (runs: Run[]) => ({ schemaVersion: 1, kind: 'runs', runs }) as const;
+  const store = (name: string, runs: Run[]): string => {
+    mkdirSync(join(root, name));
+    for (const run of runs) writeFileSync(join(root, name, `${run.id}.json`), JSON.stringify(run));
+    return join(root, name);
+  };
+
+  it('shows the sweeps of two versions, in one directory or in two', async () => {
+    const [older, newer] = [byHand(), byHand('3.7.3')];
+    const both = store('both', [...older, ...newer]);
+    for (const paths of [[both], [store('older', older), store('newer', newer)]]) {
+      const { stdout } = await runCli(['report', ...paths, '--format=markdown']);
+      expect(stdout).toMatch(/at clients=100 \\?\(etcd 3\.6\.16\\?\).*at clients=100 \\?\(etcd 3\.7\.3/);
+    }
+    expect(JSON.parse((await runCli(['report', both, '--json'])).stdout).kind).toBe('history');
+  });
+
+  it('names sweeps by their disk, or else by their time', () => {
+    const target = (diskModel: string) => ({ target: { ...point('1').target, diskModel } });
+    const disks = ['gp3', 'io2'].flatMap((model) => [point('1', target(model)), point('10', target(model))]);
+    expect(sweepsToShow(disks)!.map(({ name }) => name)).toEqual(['gp3 model', 'io2 model']);
+    const repeated = ['2026-03-01T00:00:00Z', '2026-03-02T00:00:00Z'].map((startedAt) =>
+      point('1', { startedAt, sweep: { parameter: 'clients', values: ['1'], startedAt } }),
+    );
+    expect(sweepsToShow(repeated)!.map(({ name }) => name)).toEqual(['2026-03-01 00:00:00', '2026-03-02 00:00:00']);
+  });
+
+  it('keeps nightly runs of two sizes apart', () => {
+    const nights = Array.from({ length: 10 }, (_, night) => point(night < 5 ? '1' : '100'));
+    expect(sweepsToShow(nights)).toBeUndefined();
+    const { series } = buildHistory(nights);
+    expect(series.map(({ name }) => name)).toEqual(['mixed-read-write (clients=1)', 'mixed-read-write (clients=100)']);
+    expect(series.flatMap(({ trends }) => trends.flatMap(({ changes }) => changes))).toEqual([]);
+  });
+
+  it('heads other runs with what differs between them', async () => {
+    const runs = bundle([point('1'), point('1', {}, '3.7.3')]);
+    expect(await render(runs, 'text')).toMatch(/Metric +1\. etcd 3\.6\.16 +2\. etcd 3\.7\.3/);
+    expect(renderCsv(runs)).toMatch(/,Run,Parameter clients\n.*,etcd 3\.6\.16,1\n/);
+  });
+
+  it('marks the points that this host or the load generator limited', () => {
+    const metrics = { cpuPercent: 30, usedCpus: 0.6, otherProgramsCpus: 1.1, idleCpus: 0, cpuDeniedPercent: 70 };
+    const runs = [
+      point('1'),
+      point('10', { generator: { ...point('1').generator, saturated: true } }),
+      point('100', { samples: [1, 2].map((t) => ({ t, member: 'm1', metrics })) }),
+    ];
+    expect(sweepsToShow(runs)![0]!.points.map(({ limitedBy }) => limitedBy)).toEqual([undefined, 'generator', 'cpu']);
+  });
+
+  it('keeps the labels of crowded points apart and inside the plot', () => {
+    const random = seededRandom(1);
+    const plot = { width: 270, height: 340 };
+    const points = Array.from({ length: 8 }, () => ({ x: 240 + 20 * random.float(), y: 100 + 60 * random.float() }));
+    const places = placeLabels(
+      points.map((at) => ({ ...at, text: '1000' })),
+      [points],
+      plot,
+    );
+    for (const [i, { x, y }] of places.entries()) {
+      expect(x + 15).toBeLessThanOrEqual(plot.width);
+      for (const other of places.slice(0, i))
+        expect(Math.abs(x - other.x) >= 30 || Math.abs(y - other.y) >= 14).toBe(true);
+    }
+  });
+});
