@@ -12,9 +12,7 @@ export interface NamedSweep extends Sweep {
 /** Undefined unless the runs are sweeps that fit one chart. More of them, such as nightly ones, are a history of each point. */
 export function sweepsToShow(runs: readonly Run[]): NamedSweep[] | undefined {
   const sweeps = findSweeps(runs);
-  if (sweeps === undefined) return undefined;
-  const isOneCommand = runs.every(({ sweep }) => sweep && sweep.startedAt === runs[0]!.sweep?.startedAt);
-  if (sweeps.length > SERIES.length && !isOneCommand) return undefined;
+  if (sweeps === undefined || sweeps.length > SERIES.length) return undefined;
   const firstRuns = sweeps.map(({ points }) => points[0].run);
   const names = nameByDifferences(sweeps.map((one, i) => ({ ...one.conditions, ...labelConditions(firstRuns[i]!) })));
   return sweeps.map((sweep, i) => {

@@ -33,7 +33,7 @@ export function bundleProbes(probes: readonly Probe[]): ResultOf<'probe' | 'prob
   return { ...top, ...(top && { text: undefined }), schemaVersion: 1, kind: 'probes', verdict, probes };
 }
 
-/** Bundles the runs of --sweep. Fewer than `plannedCount` runs cannot pass. */
+/** Bundles the runs of --sweep, which are sweeps by construction. Fewer than `plannedCount` runs cannot pass. */
 export function bundleSweep(runs: readonly Run[], plannedCount: number, error?: string): ResultOf<'runs'> {
   const sweeps = findSweeps(runs)!;
   const ruling = judgeSweeps(sweeps);

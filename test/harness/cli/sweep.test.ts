@@ -36,7 +36,7 @@ function point(clients: string, changes: Partial<Run> = {}, version = '3.6.16'):
     startedAt: new Date(Date.UTC(2026, 2, 14, 0, minute)).toISOString(),
     disk: undefined,
     audit: CLEAN_AUDIT,
-    target: { ...base.target, version },
+    target: { ...base.target, version, endpoints: [`127.0.0.1:${20_000 + minute}`] },
     cluster: { parameters: { clients } },
     total: { ...base.total, ratePerS, responseMs: { ...base.total.responseMs, p50: p99 / 2, p99 } },
     ...changes,

@@ -40,7 +40,7 @@ export function placeLabels(
 ): ((Position & { readonly edge: Position }) | undefined)[] {
   const square = (sidePx: number) => (at: Position) => ({ ...at, halfWidth: sidePx / 2, halfHeight: sidePx / 2 });
   const taken: Box[] = lines.flat().map(square(POINT_PX));
-  const strokes = lines.flatMap(sampleLine).map(square(0));
+  const strokes = lines.flatMap(sampleLine).map(square(SAMPLE_PX));
   return labels.map(({ x, y, text }) => {
     const [halfWidth, halfHeight] = [(text.length * CHARACTER_PX) / 2 + 1, LINE_PX / 2];
     const free = GAPS_PX.flatMap((gapPx) =>

@@ -38,7 +38,7 @@ export function sweepChart(sweeps: readonly NamedSweep[]): Chart | undefined {
   const lines = (
     isSingle
       ? [...new Set([quantile, 'p50'])].map((own, i) => toLine(`p${parsePercentile(own)}`, points, own, i === 0))
-      : sweeps.slice(0, SERIES.length).map((sweep) => toLine(sweep.name, sweep.points, quantile, true))
+      : sweeps.map((sweep) => toLine(sweep.name, sweep.points, quantile, true))
   ).filter((line) => line.length > 0);
   if (lines.length === 0) return undefined;
   const values = lines.flatMap((line) =>
@@ -47,10 +47,9 @@ export function sweepChart(sweeps: readonly NamedSweep[]): Chart | undefined {
   const hollow = values.some(({ isLimited }) => isLimited)
     ? ' A hollow point was limited by this host’s CPUs or the load generator.'
     : '';
-  const cut = sweeps.length > SERIES.length ? ` The chart shows the first ${SERIES.length} sweeps.` : '';
   return {
     title: isSingle ? 'Latency by throughput' : `Latency ${percentile} by throughput`,
-    caption: `Each point is one run, labeled with its value of ${parameter}. Lower and further right is better.${hollow} The latency axis uses a log scale.${cut}`,
+    caption: `Each point is one run, labeled with its value of ${parameter}. Lower and further right is better.${hollow} The latency axis uses a log scale.`,
     legend: linesLegend(
       lines.map((line) => line[0]!.series),
       limit?.limitMs,
@@ -89,7 +88,7 @@ function sweepSpec(lines: readonly (readonly Value[])[], limitMs: number | undef
   const allMs = [...values.map(({ ms }) => ms), limitMs ?? 0];
   const [lowMs, highMs] = logDomain(allMs.flatMap((ms) => [ms / ROOM.ms, ms * ROOM.ms]));
   const x = scaled('rate', [0, topPerS], {
-    tickCount: widthName === 'wide' ? 8 : 3,
+    ...(widthName === 'wide' ? { tickCount: 8 } : { values: [0, topPerS / 2, topPerS] }),
     labelExpr: "format(datum.value, ',') + '/s'",
     labelFlush: true,
   });

@@ -29,7 +29,8 @@ export function runConditions(run: Run): Conditions {
     server: target.kind === 'bundled' ? 'bundled' : `etcd ${target.version}`,
     members: pluralize(target.members, 'member'),
     disk: target.diskModel === undefined ? (disk?.path ?? target.volume?.mountPoint) : `${target.diskModel} model`,
-    endpoints: target.endpoints?.toSorted()[0],
+    // Started members get new ports each time.
+    endpoints: target.kind === 'endpoints' && target.endpoints?.toSorted()[0],
     tls: target.tls === true && 'TLS',
     links: target.links && `${formatMs(target.links.rttMs)} RTT`,
     neighbour: target.neighbour,

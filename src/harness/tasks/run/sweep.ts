@@ -3,6 +3,7 @@ import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { hasLostData } from '../../judge/run/sweep.ts';
+import { SERIES } from '../../report/charts/draw.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { type Run, type SuiteTimes, volumeFaultText } from '../../results/run/index.ts';
 import { timeCpuSuite } from '../../runner/cpu-suite.ts';
@@ -44,6 +45,8 @@ export async function sweepTask(
 /** Loads the profile of every point, so that a bad value is reported before any load. Each disk model gets all points. */
 function planPoints({ parameter, values }: SweepRequest, shared: RunArguments, context: TaskContext): PlannedPoint[] {
   const models = shared.diskModel === undefined ? [undefined] : splitList(shared.diskModel);
+  if (models.length > SERIES.length)
+    throw new UsageError(`--sweep charts at most ${SERIES.length} disk models: remove some from --disk-model`);
   // The command line's value replaces that of the settings.
   const presetFlags = (context.presetFlags ?? []).filter((flag) => flag !== `--set ${parameter}`);
   try {
@@ -72,7 +75,8 @@ async function sweep(
   for (const { profile, spec, args } of points) await runPreflightChecks([profile], spec, args);
   const steps = points.map(({ name, profile, spec, args }) => loadSteps(name, profile, spec, args));
   progress.plan(steps.flatMap((own) => orderSteps(own)));
-  const membership = { ...request, values: [...request.values], startedAt: new Date(clock.wallMs()).toISOString() };
+  const { parameter, values } = request;
+  let startedAt = '';
   const runs: Run[] = [];
   let failure: string | undefined;
   // The CPU speed after one point is also the speed before the next.
@@ -84,6 +88,8 @@ async function sweep(
   };
   await withGenerators(points[0]!.isRemote, shared, context, async (place) => {
     for (const [i, { name, profile, spec, args }] of points.entries()) {
+      // Each disk model has its own sweep.
+      if (i % values.length === 0) startedAt = new Date(clock.wallMs()).toISOString();
       const measure = async (): Promise<Run> => {
         const load = { profile, spec, steps: steps[i]!, ...(await describeLoad(profile, args, context)) };
         return measureWorkload({ ...load, remote: await place() }, args, { ...context, timeCpu: timeCpuOnce });
@@ -93,7 +99,7 @@ async function sweep(
         failure = `${name} could not run: ${error.message}`;
       });
       if (!measured) return;
-      const run = { ...measured, sweep: membership };
+      const run = { ...measured, sweep: { parameter, values: [...values], startedAt } };
       runs.push(run);
       speed = run.cpuSuite?.after;
       if (i === points.length - 1 || signal.aborted || mustStopAfter(run)) return;
