@@ -69,7 +69,9 @@ const STOPS: Record<string, readonly Stop[]> = {
   ],
   'run mixed-read-write --set keys=10 --sweep clients=1,2 --endpoints ENDPOINT --output OUTPUT --duration 1s': [
     { step: 1, freezes: true },
-    { step: 4, at: /clients=2: mix/, keeps: { points: [{ isComplete: true }, { isComplete: false }] } },
+    { step: 2 },
+    { step: 3, keeps: { points: [{ isComplete: true }] } },
+    { step: 4, at: /clients=2: warm/, keeps: { points: [{ isComplete: true }, { isComplete: false }] } },
   ],
   [`run PROFILE --disk-model gp3,io2 --duration 1s ${MEMBER}`]: [
     { step: 1 },

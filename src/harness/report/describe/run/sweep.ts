@@ -116,9 +116,9 @@ function pointTable(sweeps: readonly NamedSweep[]): DataTable {
   const hasSlo = all.some(({ slo }) => slo !== undefined);
   const hasLimits = all.some((point) => limitText(point) !== '');
   const ms = (value: number | null): string => ifKnown(value, formatMs) ?? '–';
-  const rows = sweeps.flatMap(({ name, parameter, points }) =>
-    points.map((point): Cell[] => [
-      { mark: hasSlo ? (point.slo ?? 'info') : undefined, text: name ? `${name}: ${point.value}` : `${parameter}=${point.value}` },
+  const rows = sweeps.flatMap((sweep) =>
+    sweep.points.map((point): Cell[] => [
+      { mark: hasSlo ? (point.slo ?? 'info') : undefined, text: pointName(sweep, point) },
       formatRate(point.ratePerS),
       ms(point.p50Ms),
       ms(point.p99Ms),
@@ -127,7 +127,7 @@ function pointTable(sweeps: readonly NamedSweep[]): DataTable {
       ...(hasLimits ? [limitText(point) || '–'] : []),
     ]),
   );
-  const columns = [sweeps.length === 1 ? 'Point' : sweeps[0]!.parameter, 'Throughput', 'p50', 'p99', 'Errors', 'WAL fsync p99'];
+  const columns = ['Point', 'Throughput', 'p50', 'p99', 'Errors', 'WAL fsync p99'];
   return { columns: hasLimits ? [...columns, 'Limited by'] : columns, rows };
 }
 
