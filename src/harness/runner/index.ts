@@ -34,7 +34,7 @@ export {
   type Slice,
   type Observer,
 } from './slices.ts';
-export { assertEndpointsSafe, detectKubernetesData } from './safety.ts';
+export { assertEndpointsSafe, chooseRunPrefix, detectKubernetesData } from './safety.ts';
 export {
   LOAD_PROCESS,
   startLocalGenerator,
@@ -47,7 +47,7 @@ export {
 export { warmUp } from './warm-up.ts';
 export type { Progress } from './live.ts';
 export { NoRoomError } from './quota/guard.ts';
-export { assertPreloadFits, type RunProfileOptions } from './run-profile.ts';
+export { assertPreloadFits, DEFAULT_PREFIX, type RunProfileOptions } from './run-profile.ts';
 export type { RunParts } from './summarize.ts';
 export { assertWatchesFit, hasLaggingWatches } from './watches.ts';
 export { chooseGeneratorCount } from './generator-count.ts';

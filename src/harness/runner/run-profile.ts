@@ -18,7 +18,7 @@ import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import { PARTIAL_EVERY_MS } from '../results/merged-series.ts';
 import type { Audit, Warning } from '../results/run/index.ts';
-import { type Profile, fitProfile, measuredMs } from '../workload/index.ts';
+import { type Profile, fitProfile, keySizeWarnings, measuredMs } from '../workload/index.ts';
 import { assertActionsAllowed, runActions } from './actions.ts';
 import type { ClientKind } from './client/index.ts';
 import { everySecond } from './every-second.ts';
@@ -45,7 +45,7 @@ import type { SecondRecord } from './worker/recorder.ts';
 import { retryWhile } from './retries.ts';
 import { GENERATOR_LOST, INTERRUPTED } from '../results/run/run.ts';
 
-const DEFAULT_PREFIX: ByteString = '/etcdmark/registry';
+export const DEFAULT_PREFIX: ByteString = '/etcdmark/registry';
 /** Grace period for operations still in flight at the end of the profile, such as a pod's lifecycle. Source: assumed. */
 const TAIL_MS = 60_000;
 /** Open-loop arrivals are skipped beyond this many in flight. Source: assumed; at 10,000/s the server has then stalled for 4 s. */
@@ -257,7 +257,7 @@ class ProfileRun {
     const noRoom = this.isOutOfRoom
       ? [noRoomWarning(reported.loads.length === 0, target.connection.commandTarget)]
       : [];
-    return { ...parts, warnings: [...parts.warnings, ...noRoom] };
+    return { ...parts, warnings: [...parts.warnings, ...noRoom, ...keySizeWarnings(this.profile, this.prefix)] };
   }
 
   /** Stops the generators and deletes the keys. Returns a warning if the cluster does not respond. */

@@ -32,7 +32,10 @@ import { etcdctlCommand } from '../results/commands.ts';
  * Returns the key prefix of a run. The prefix is unique on an external cluster or a backup, so that the cleanup and the
  * audit see only the run's own keys, and concurrent runs do not collide.
  */
-export function chooseRunPrefix(prefix: ByteString, { kind, snapshot }: Pick<Target, 'kind' | 'snapshot'>): ByteString {
+export function chooseRunPrefix(
+  prefix: ByteString,
+  { kind, snapshot }: Pick<Target, 'kind'> & { readonly snapshot?: unknown },
+): ByteString {
   return kind === 'endpoints' || snapshot !== undefined ? `${prefix}/${randomUUID().slice(0, 8)}` : prefix;
 }
 

@@ -27,7 +27,7 @@ export interface ClusterSize {
 export function composeProfile(profile: Profile, lookup: ProfileLookup, size: ClusterSize = {}): Profile {
   const composed = compose(profile, lookup, [profile.name], size);
   checkProfile(composed);
-  return resolvePhaseRates(composed);
+  return resolvePhaseRates({ ...composed, watches: composed.watches.filter(({ count }) => count > 0) });
 }
 
 function compose(written: Profile, lookup: ProfileLookup, includeChain: readonly string[], size: ClusterSize): Profile {
@@ -381,6 +381,17 @@ function checkSource(profile: Profile, source: Source, kindOf: KindLookup): void
   const model = modelDefinitionOf(source);
   if ('object' in source && kindOf(user, source.object, path).count === 0 && model.picks(source).isAmongCount) {
     throw new MistakeError(path, `${profile.name}: ${user} needs a count above 0 for object "${source.object}"`);
+  }
+  // Two key spaces of the same length would share their keys, which the consistency check cannot follow.
+  if (
+    source.model === 'mixed' &&
+    source.keyBytes !== undefined &&
+    profile.objects[source.object]!.keySize !== undefined
+  ) {
+    throw new MistakeError(
+      path,
+      `${profile.name}: ${user}: remove keyBytes, because object "${source.object}" has keySize`,
+    );
   }
   const wrong = model.check?.(source, (object) => void kindOf(user, object, path));
   if (wrong !== undefined) throw new MistakeError(path, `${profile.name}: ${user}: ${wrong}`);

@@ -3,6 +3,8 @@ import * as z from 'zod';
 import { fitProfile, measuredMs, preloadedObjects } from './compose.ts';
 import { toPodSource } from './jobs-model.ts';
 import { type Keyspace, buildBlankKeyspace } from './keyspace.ts';
+import type { Write } from './ledger.ts';
+import type { Operation } from './model.ts';
 import { modelDefinitionOf, type Source } from './models.ts';
 import { computePace, PaceSchema } from './pace.ts';
 import { planOperations, expectedOperations } from './plan.ts';
@@ -17,7 +19,17 @@ const number = z.number();
  * because its rate depends on latency.
  */
 const SourceSchema = z
-  .looseObject({ operations: number, requests: number, requestsPerS: number, writtenBytes: number, clients: number })
+  .looseObject({
+    operations: number,
+    requests: number,
+    requestsPerS: number,
+    writtenBytes: number,
+    clients: number,
+    /** Absent if no watch sees the source's writes. Excludes expired leases, and the history that a watch replays. */
+    watchEventsPerS: number,
+    /** Replaces `watchEventsPerS` for clients without a rate. */
+    watchEventsPerRequest: number,
+  })
   .partial()
   .extend({ source: z.string() })
   .refine(({ requests, clients }) => (requests ?? clients) !== undefined, 'requests or clients are missing');
@@ -51,6 +63,8 @@ const MAX_SAMPLES = 60_000;
  * with a 1% share.
  */
 const CLOSED_LOOP_OPERATIONS = 500;
+/** With watches, the share of writes matters too. This sample gives a share of 25% a relative standard error of 1%. */
+const WATCHED_LOOP_OPERATIONS = 30_000;
 
 export function dryRun(options: DryRunOptions): DryRun {
   const profile = fitProfile(options.profile, options);
@@ -101,6 +115,18 @@ interface Sums {
   operations: number;
   requests: number;
   writtenBytes: number;
+  watchEvents: number;
+}
+
+/** The number of watches that receive a write, as runner/watches.ts assigns their keys. */
+function countWatchers({ watches }: Profile, keyspace: Keyspace, { space, object }: Write): number {
+  const written = keyspace.spaces[space]!;
+  return watches.reduce((total, { object: name, scope, count }) => {
+    const watched = keyspace.of(name);
+    if (scope === 'all') return total + (written.resourcePrefix.startsWith(watched.resourcePrefix) ? count : 0);
+    const keys = watched.kind.count;
+    return total + (written === watched && object < keys ? Math.ceil((count - object) / keys) : 0);
+  }, 0);
 }
 
 /** Runs the scripts of the first operations against a simulated server on which every write succeeds. One sum per source. */
@@ -113,26 +139,31 @@ function simulate(
   operationsPerRound = 1,
 ): { sums: Sums[]; isWhole: boolean } {
   const simulateSteps = createSimulator(profile, keyspace);
-  const sums = profile.sources.map(() => ({ operations: 0, requests: 0, writtenBytes: 0 }));
+  const sums = profile.sources.map(() => ({ operations: 0, requests: 0, writtenBytes: 0, watchEvents: 0 }));
   const plan = planOperations(profile, seed);
-  for (const loop of plan.closed) {
-    for (let i = 0; i < CLOSED_LOOP_OPERATIONS; i++) {
-      const operation = loop.next((i * plan.durationMs) / CLOSED_LOOP_OPERATIONS);
-      for (const step of simulateSteps(operation)) if (step.kind === 'send') classes.add(step.call.class);
+  /** Returns the number of requests. */
+  const add = (operation: Operation): number => {
+    const sum = sums[operation.source]!;
+    const before = sum.requests;
+    sum.operations++;
+    for (const step of simulateSteps(operation)) {
+      if (step.kind !== 'send') continue;
+      sum.requests++;
+      classes.add(step.call.class);
+      sum.writtenBytes += valueBytes(step.call);
+      if (step.call.write !== undefined) sum.watchEvents += countWatchers(profile, keyspace, step.call.write);
     }
+    return sum.requests - before;
+  };
+  const loopOperations = profile.watches.length > 0 ? WATCHED_LOOP_OPERATIONS : CLOSED_LOOP_OPERATIONS;
+  for (const loop of plan.closed) {
+    for (let i = 0; i < loopOperations; i++) add(loop.next((i * plan.durationMs) / loopOperations));
   }
   let requests = 0;
   for (let operation = plan.next(); operation !== undefined; operation = plan.next()) {
     const sum = sums[operation.source]!;
     if (requests >= maxRequests && sum.operations % operationsPerRound === 0) return { sums, isWhole: false };
-    sum.operations++;
-    for (const step of simulateSteps(operation)) {
-      if (step.kind !== 'send') continue;
-      requests++;
-      sum.requests++;
-      classes.add(step.call.class);
-      sum.writtenBytes += valueBytes(step.call);
-    }
+    requests += add(operation);
   }
   return { sums, isWhole: true };
 }
@@ -146,17 +177,34 @@ function estimateLoad(profile: Profile, keyspace: Keyspace, seed: number, classe
     const round = modelDefinitionOf(source).starts?.(source).perArrival;
     const maxRequests = MAX_SAMPLES / profile.sources.length;
     const alone = simulate({ ...profile, sources: [source] }, keyspace, seed, classes, maxRequests, round);
-    const { operations, requests, writtenBytes } = alone.sums[0]!;
+    const { operations, requests, writtenBytes, watchEvents } = alone.sums[0]!;
     const factor = alone.isWhole ? 1 : expectedOperations(profile, source) / operations;
     const scaled = (count: number): number => Math.round(count * factor);
-    return { operations: scaled(operations), requests: scaled(requests), writtenBytes: scaled(writtenBytes) };
+    return {
+      operations: scaled(operations),
+      requests: scaled(requests),
+      writtenBytes: scaled(writtenBytes),
+      watchEvents: scaled(watchEvents),
+    };
   };
   const seconds = (profile.warmup + measuredMs(profile)) / 1_000;
   return profile.sources.map((source, i) => {
-    const { operations, requests, writtenBytes } = isWhole ? sums[i]! : extrapolated(source);
+    const { operations, requests, writtenBytes, watchEvents } = isWhole ? sums[i]! : extrapolated(source);
     if (source.arrivals.kind === 'closed') {
-      return { source: source.name, requestsPerS: source.arrivals.rate, clients: source.arrivals.clients };
+      const { rate, clients } = source.arrivals;
+      const events =
+        rate === undefined
+          ? { watchEventsPerRequest: watchEvents / requests }
+          : { watchEventsPerS: (rate * watchEvents) / operations };
+      return { source: source.name, requestsPerS: rate, clients, ...(watchEvents > 0 && events) };
     }
-    return { source: source.name, operations, requests, requestsPerS: requests / seconds, writtenBytes };
+    return {
+      source: source.name,
+      operations,
+      requests,
+      requestsPerS: requests / seconds,
+      writtenBytes,
+      ...(watchEvents > 0 && { watchEventsPerS: watchEvents / seconds }),
+    };
   });
 }

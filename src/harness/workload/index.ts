@@ -55,4 +55,4 @@ export { minJobsDurationS } from './shorten-jobs.ts';
 export { hasPacedWrites, MAX_CHAINS, writeChains, type WriteChain } from './write-chains.ts';
 export { invalidSloText, parsePercentile, readSlo, RESPONSE_METRIC, sloThresholds } from './slo.ts';
 export type { ErrorSlo, Slo } from './slo.ts';
-export { profileWarnings } from './warnings.ts';
+export { keySizeWarnings, profileWarnings } from './warnings.ts';

@@ -50,8 +50,10 @@ interface KeyspaceProfile {
   }[];
 }
 
-/** Caps the key cache at about 20 MB of strings. */
-const MAX_CACHED_KEYS = 200_000;
+/** Caps the key cache of each object. */
+const MAX_CACHED_BYTES = 20_000_000;
+/** Assumed: an upper bound for a key that is not padded. */
+const TYPICAL_KEY_BYTES = 100;
 
 /** Builds a profile's keyspace. `prefix` has no trailing slash, such as `/etcdmark/registry`. */
 export function buildKeyspace(profile: KeyspaceProfile, prefix: ByteString, seed: number): Keyspace {
@@ -102,18 +104,20 @@ function objectSpace(number: number, name: string, kind: ObjectKind, prefix: Byt
     return opening;
   };
   const withoutNamespace = bytesFrom(`${resourcePrefix}${name}-`);
+  const { keySize } = kind;
   const format: KeyFormat = {
     prefixOf: (object) =>
       kind.namespaces === 0 ? withoutNamespace : namespacePrefix(mix(own, object) % kind.namespaces),
-    minDigits: 1,
+    minBytes: keySize ?? 0,
     // The suffix is similar in length to that of a pod created by a ReplicaSet.
-    suffixOf: (object) => mix(own ^ 0x2545f491, object),
+    suffixOf: keySize === undefined ? (object) => mix(own ^ 0x2545f491, object) : undefined,
   };
   const makeKey = keyText(format);
   // Cache the keys of objects that are used repeatedly.
   const keys: ByteString[] = [];
+  const cachedKeys = Math.min(kind.count, MAX_CACHED_BYTES / Math.max(TYPICAL_KEY_BYTES, keySize ?? 0));
   const keyOf = (object: number): ByteString =>
-    object < kind.count && object < MAX_CACHED_KEYS ? (keys[object] ??= makeKey(object)) : makeKey(object);
+    object < cachedKeys ? (keys[object] ??= makeKey(object)) : makeKey(object);
   return {
     number,
     name,
@@ -124,7 +128,7 @@ function objectSpace(number: number, name: string, kind: ObjectKind, prefix: Byt
     classes: Object.fromEntries(VERBS.map((verb) => [verb, `${verb} ${kind.resource}`])) as Record<Verb, string>,
     keyOf,
     newKey: () => new ObjectKey(format),
-    objectOf: (key) => parseObjectNumber(key, /-(\d+)-[^-]*$/, keyOf),
+    objectOf: (key) => parseObjectNumber(key, keySize === undefined ? /-(\d+)-[^-]*$/ : /-(\d+)$/, keyOf),
   };
 }
 
@@ -145,8 +149,7 @@ function paddedKeys(
   keyBytes: number,
 ): Pick<ObjectSpace, 'keyOf' | 'newKey' | 'objectOf'> {
   const opening = bytesFrom(`${resourcePrefix}${name}-`);
-  const minDigits = Math.max(1, keyBytes - opening.length);
-  const format: KeyFormat = { prefixOf: () => opening, minDigits, suffixOf: undefined };
+  const format: KeyFormat = { prefixOf: () => opening, minBytes: keyBytes, suffixOf: undefined };
   const keyOf = keyText(format);
   return { keyOf, newKey: () => new ObjectKey(format), objectOf: (key) => parseObjectNumber(key, /-(\d+)$/, keyOf) };
 }
@@ -168,8 +171,8 @@ export function hashText(text: string): number {
 /** A key consists of a prefix, the object number, and optionally a hyphen and a seven-character suffix. */
 interface KeyFormat {
   prefixOf(object: number): Uint8Array;
-  /** The object number is padded with zeros to this length. */
-  readonly minDigits: number;
+  /** The object number is padded with zeros until the key has this length, without its suffix. */
+  readonly minBytes: number;
   /** Returns the suffix as a 32-bit number, which is written in base 36. */
   readonly suffixOf: ((object: number) => number) | undefined;
 }
@@ -200,7 +203,7 @@ export class ObjectKey implements ByteSource {
     const { format } = this;
     this.object = object;
     this.prefixBytes = format.prefixOf(object);
-    this.digits = Math.max(format.minDigits, decimalDigits(object));
+    this.digits = Math.max(format.minBytes - this.prefixBytes.length, decimalDigits(object));
     this.length = this.prefixBytes.length + this.digits + (format.suffixOf === undefined ? 0 : 1 + SUFFIX_DIGITS);
   }
 

@@ -19,7 +19,7 @@ import {
   type Script,
   type Step,
 } from './model.ts';
-import { getCall } from './read-models.ts';
+import { CONSISTENCY, getCall, withConsistency } from './read-models.ts';
 import { type Stamp, StampedValue } from './value.ts';
 import { PositiveSchema, ShareSchema } from './quantities.ts';
 
@@ -34,13 +34,16 @@ export const mixedModel = objectModel({
     /** Pads keys to this length. */
     keyBytes: PositiveSchema.optional(),
     pick: PickSchema,
+    ...CONSISTENCY,
   },
   picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : NEW_OBJECT),
   start: (source, context) => {
     const space = context.keyspace.of(source.object, source.keyBytes);
     const puts = new PlainPuts(context, space);
     return (operation) =>
-      operation.chance < source.reads ? once(getCall('range', space.keyOf(operation.object))) : puts.start(operation);
+      operation.chance < source.reads
+        ? once(withConsistency(getCall('range', space.keyOf(operation.object)), source))
+        : puts.start(operation);
   },
 });
 

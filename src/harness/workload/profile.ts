@@ -6,7 +6,7 @@ import { DURATION_MS, NUMBER, parseInUnit, RATE_PER_S, SHARE, SIZE_BYTES } from 
 import { SourceSchema } from './models.ts';
 import { substituteParameters, isRecord, type ProfileError, ParametersSchema, REFERENCE } from './parameters.ts';
 import { NameSchema, ObjectSchema, PhaseSchema } from './schema.ts';
-import { DurationSchema, numeric, PositiveSchema, parseTransform, SizeSchema } from './quantities.ts';
+import { CountSchema, DurationSchema, numeric, PositiveSchema, parseTransform, SizeSchema } from './quantities.ts';
 import { invalidSloText, readSlo, sloThresholds } from './slo.ts';
 
 const PROFILE_SCHEMA_VERSION = 1;
@@ -15,7 +15,8 @@ const PROFILE_SCHEMA_VERSION = 1;
 const WatchSchema = z.strictObject({
   name: NameSchema,
   object: NameSchema,
-  count: PositiveSchema.default(1),
+  /** With 0, the entry has no effect, so that a parameter can turn it on. */
+  count: CountSchema.default(1),
   /** `all`: each watches the whole resource, as a watch cache does. `one`: each watches one key, as a kubelet does. */
   scope: z.enum(['all', 'one']).default('all'),
   /** Set to false for a direct watch on objects that kube-apiserver does not cache, such as events. */

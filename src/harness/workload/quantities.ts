@@ -31,6 +31,23 @@ export const ShareSchema = numeric(z.number().min(0).max(1), {
 export const PositiveSchema = numeric(z.int().positive(), COUNT);
 export const CountSchema = numeric(z.int().nonnegative(), COUNT);
 
+/** A size in whole bytes, whose unit is optional. */
+export const BytesSchema = numeric(z.int().positive(), {
+  factorOf: (unit) => (unit === '' ? 1 : SIZE_BYTES.factorOf(unit)),
+});
+
+/** An option that is off by default. Parameters supply it as text. `false` is dropped, so that it equals an omitted key. */
+export const SwitchSchema = z
+  .union([z.boolean(), z.string().transform(parseTransform(parseSwitch, (text) => `"${text}" is not true or false`))], {
+    error: 'must be true or false',
+  })
+  .transform((isOn) => isOn || undefined)
+  .optional();
+
+function parseSwitch(text: string): boolean | undefined {
+  return /^(true|false)$/i.test(text) ? text.toLowerCase() === 'true' : undefined;
+}
+
 /**
  * Accepts a number, or a string such as `20k`. Use `prefault` to give it a default, because the JSON Schema omits
  * `default`.

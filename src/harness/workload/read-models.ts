@@ -19,14 +19,14 @@ import {
   send,
   type Model,
 } from './model.ts';
-import { CountSchema } from './quantities.ts';
+import { CountSchema, SwitchSchema } from './quantities.ts';
 
-const CONSISTENCY = {
+export const CONSISTENCY = {
   /**
    * The member responds from its local data, which can be stale, without contacting the leader. kube-apiserver never
    * does this.
    */
-  serializable: z.boolean().optional(),
+  serializable: SwitchSchema,
 };
 
 interface Consistency {
@@ -34,7 +34,7 @@ interface Consistency {
 }
 
 /** Applies the consistency option. Serializable reads get their own request class, because they are much faster. */
-function withConsistency(call: Call, { serializable }: Consistency): Call {
+export function withConsistency(call: Call, { serializable }: Consistency): Call {
   if (!serializable || call.method !== 'range') return call;
   return { ...call, class: `serializable ${call.class}`, request: { ...call.request, serializable } };
 }

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../common/api/index.ts';
 import { NUMBER, parseQuantity, RATE_PER_S } from '../../common/base/units.ts';
 import {
+  BytesSchema,
   CountSchema,
   DurationSchema,
   parseTransform,
@@ -147,6 +148,9 @@ const MeasuredSizeSchema = z
     { error: 'size must satisfy min <= p10 <= p25 <= p50 <= p75 <= p90 <= p99 <= max' },
   );
 
+/** Assumed: far above the keys of Kubernetes, and of etcd's published benchmarks. */
+const MAX_KEY_BYTES = 4_096;
+
 /** Defines a kind of object: its key location, count, value size and entropy. */
 export const ObjectSchema = z.strictObject({
   /** The resource in the key: `pods` in /registry/pods/default/x. */
@@ -163,6 +167,10 @@ export const ObjectSchema = z.strictObject({
   /** How many of those objects are written before the workload starts. */
   preload: CountSchema.prefault(0),
   per: PerSchema,
+  /** Pads each key to this length, which includes the run's prefix. */
+  keySize: BytesSchema.refine((bytes) => bytes <= MAX_KEY_BYTES, {
+    error: `the key size must be at most ${MAX_KEY_BYTES} B`,
+  }).optional(),
   size: z.union([
     valueSize,
     z.strictObject({ p50: valueSize, p99: valueSize, max: valueSize }).refine((s) => s.p50 <= s.p99 && s.p99 <= s.max, {

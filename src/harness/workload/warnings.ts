@@ -1,12 +1,13 @@
 /** Finds the parts of a valid profile that probably do not do what its author meant. */
 import { fitProfile } from './compose.ts';
+import { buildBlankKeyspace } from './keyspace.ts';
 import { NO_OBJECT } from './model.ts';
 import { hasRounds, modelDefinitionOf, type Source } from './models.ts';
 import { baseRatePerS } from './phase-rates.ts';
 import { expectedOperations, peakLevel } from './plan.ts';
 import type { Profile } from './profile.ts';
 
-type ProfileWarning = Readonly<{ code: 'missing-objects' | 'implausible-level'; text: string }>;
+type ProfileWarning = Readonly<{ code: 'missing-objects' | 'implausible-level' | 'longer-keys'; text: string }>;
 type ObjectSource = Extract<Source, { object: string }>;
 
 /** A profile with the options of its run. */
@@ -31,6 +32,17 @@ export function profileWarnings(load: PlannedLoad): ProfileWarning[] {
     ...missing.map((text): ProfileWarning => ({ code: 'missing-objects', text })),
     ...checkLevels(load.profile).map((text): ProfileWarning => ({ code: 'implausible-level', text })),
   ];
+}
+
+/** A key cannot be shorter than its prefix and its number. */
+export function keySizeWarnings(profile: Profile, prefix: string): ProfileWarning[] {
+  if (Object.values(profile.objects).every(({ keySize }) => keySize === undefined)) return [];
+  return buildBlankKeyspace(profile, prefix, 1).objects.flatMap((space) => {
+    const { keySize = Infinity, count } = space.kind;
+    const key = space.keyOf(Math.max(0, count - 1));
+    const text = `The keys have up to ${key.length} B instead of ${keySize} B, because they include the run’s prefix. Raise the key size, or use a shorter --prefix.`;
+    return key.length > keySize ? { code: 'longer-keys', text } : [];
+  });
 }
 
 const LIST_MODELS: readonly Source['model'][] = ['list', 'list-keys', 'count'];

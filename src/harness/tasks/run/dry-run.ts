@@ -1,9 +1,9 @@
 /** Shows what a run would send, and whether its preload fits a running cluster. Writes nothing. */
 import { errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { startTarget, type TargetSpec } from '../../cluster/index.ts';
-import { assertPreloadFits, NoRoomError, withCompaction } from '../../runner/index.ts';
+import { assertPreloadFits, chooseRunPrefix, DEFAULT_PREFIX, NoRoomError, withCompaction } from '../../runner/index.ts';
 import type { DryRun } from '../../workload/estimate.ts';
-import { dryRun, fitProfile, type Profile } from '../../workload/index.ts';
+import { dryRun, fitProfile, keySizeWarnings, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
 import { resolveMemberArguments, withSnapshot } from '../targets/started-members.ts';
 import { resolveWorkload, RUN_OPTIONS, type RunArguments } from './run.ts';
@@ -15,7 +15,10 @@ export async function dryRunTask(args: RunArguments, context: TaskContext): Prom
     Promise.resolve(dryRun({ ...args, profile: withCompaction(profile, databaseBytes) })),
   );
   const warning = await preloadWarning(fitProfile(profile, args), spec, args, context);
-  return warning === undefined ? plan : { ...plan, warnings: [warning, ...(plan.warnings ?? [])] };
+  const prefix = chooseRunPrefix(args.prefix ?? DEFAULT_PREFIX, { kind: spec.kind, snapshot: usable.snapshot });
+  const keys = keySizeWarnings(profile, prefix).map(({ text }) => text);
+  const warnings = [...(warning === undefined ? [] : [warning]), ...keys, ...(plan.warnings ?? [])];
+  return warnings.length === 0 ? plan : { ...plan, warnings };
 }
 
 async function preloadWarning(

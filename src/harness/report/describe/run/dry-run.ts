@@ -1,5 +1,6 @@
 /** Describes the output of `run --dry-run`. */
 import { pluralize, formatBytes, formatCount, formatRate, formatSeconds } from '../../../results/run/index.ts';
+import { sum } from '../../../results/stats/index.ts';
 import { answer, type Blocks, facts, list, note, paragraph, section, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { coverageText, notIncludedText, paceText } from './pace.ts';
@@ -31,6 +32,7 @@ export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
       facts([
         ['Preload', `${pluralize(plan.preloadedKeys, 'key')} (${formatBytes(plan.preloadedBytes)})`],
         ['Watches', formatCount(plan.watches)],
+        ['Watch events', plan.watches > 0 ? watchEventsText(plan) : undefined],
       ]),
     ),
     section(
@@ -41,4 +43,14 @@ export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
     section('Faults', table({ columns: ['Action', 'Time after warm-up', 'Duration'], rows: actions })),
     note(notIncludedText(plan.leavesOut)),
   ];
+}
+
+/** The estimates come from a sample, so they get two significant digits. */
+function watchEventsText({ sources }: ResultOf<'dry-run'>): string | undefined {
+  const round = (value: number): number => Number(value.toPrecision(2));
+  const perS = sum(sources, ({ watchEventsPerS = 0 }) => watchEventsPerS);
+  const unpaced = sources.flatMap(({ source, watchEventsPerRequest: events }) =>
+    events === undefined ? [] : `about ${formatRate(round(1_000 * events))} for every 1,000 requests/s of ${source}`,
+  );
+  return joined([perS > 0 && `about ${formatRate(round(perS))}`, ...unpaced], ', plus ') || undefined;
 }
