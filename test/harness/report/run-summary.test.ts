@@ -5,6 +5,10 @@ import { isGenericBenchmark } from '../../../src/harness/judge/run/benchmark.ts'
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { runChecks } from '../../../src/harness/report/describe/run/checks.ts';
+import { runFigures } from '../../../src/harness/report/describe/run/figures.ts';
+import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
+import { stoppedRun } from '../../../src/harness/tasks/conclude.ts';
+import { INTERRUPTED } from '../../../src/harness/results/run/run.ts';
 import { buildSnippets, combineAdvice, render } from '../../../src/harness/report/index.ts';
 import { actionDurations } from '../../../src/harness/results/run/actions.ts';
 import { parseSlo, withSlo } from '../../../src/harness/runner/objective.ts';
@@ -20,7 +24,15 @@ const summary = (result) => render(result, 'text', { summary: true });
 it('lists the measurements, then the thresholds, then one row for the built-in checks', async () => {
   const text = await summary(judged(['p99<1s', 'p90<1s']));
   const labels = [...text.matchAll(/^ {2}(\S.*?) {2}/gm)].map(([, label]) => label);
-  expect(labels.slice(0, 4)).toEqual(['Throughput', 'Latency p50', 'Errors', 'Watch latency p50']);
+  expect(labels.slice(0, 7)).toEqual([
+    'Throughput',
+    'Latency p50',
+    'Errors',
+    'Reads',
+    'Writes',
+    'Watch events',
+    'Watch latency p50',
+  ]);
   expect(labels.filter((label) => label.startsWith('✓'))).toEqual([
     '✓ Latency p99',
     '✓ Latency p90',
@@ -28,6 +40,46 @@ it('lists the measurements, then the thresholds, then one row for the built-in c
     expect.stringContaining('built-in'),
   ]);
   expect(text.match(/29\.3 ms/g)).toHaveLength(1);
+});
+
+it('shows reads, writes and watch events separately, unless the totals say the same', () => {
+  const stats = (ratePerS, ms, errors = 0) => ({
+    ...RUN.total,
+    ratePerS,
+    errors,
+    responseMs: latencyFromDurations([ms]),
+  });
+  const rows = (operations, events = 0) =>
+    runFigures({ ...RUN, operations, durationS: 10, watch: { ...RUN.watch, events } })
+      .filter(({ label }) => /Reads|Writes|events/.test(label))
+      .map(({ label, value, note }) => [label, value, note]);
+  const writes = { put: stats(10, 20, 3), 'delete pods': stats(5, 40) };
+  expect(rows({ ...writes, 'serializable range': stats(300, 2), compact: stats(1, 900) }, 5_000)).toEqual([
+    ['Reads', '300/s', 'p50 2 ms, p99 2 ms'],
+    ['Writes', '15/s', 'p50 20 ms, p99 40 ms, 3 errors'],
+    ['Watch events', '500/s', '5,000 received'],
+  ]);
+  expect(rows(writes)).toEqual([]);
+});
+
+describe('an interrupted search', () => {
+  const knee = { slo: 'p99<50ms', maxRatePerS: null, intervalPerS: null, points: [], isUnfinished: true };
+  const interrupted = (slos, finding?) => stoppedRun({ ...judged(slos), knee: { ...knee, finding } }, INTERRUPTED);
+  const marks = (run) =>
+    runChecks(run)
+      .checks.filter(({ mark }) => mark !== 'pass')
+      .map(({ mark, name }) => `${mark} ${name}`);
+
+  it('fails only with a failed check', () => {
+    const run = interrupted([], { verdict: 'fail', factor: 1, miss: 'Latency p99: 80 ms' });
+    expect([run.verdict, marks(run)]).toEqual(['fail', ['info Errors', 'fail Capacity']]);
+  });
+
+  it('questions only the thresholds that were missed', () => {
+    const run = interrupted(['p99<1ms', 'p90<1s']);
+    expect(run.verdict).toBe('inconclusive');
+    expect(marks(run)).toEqual(['inconclusive Latency p99', 'info Latency p90', 'info Errors']);
+  });
 });
 
 it('lists a category as passed only if all its checks passed, and mentions CPU contention once', () => {

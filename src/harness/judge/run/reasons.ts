@@ -101,31 +101,42 @@ function workloadAndDiskRulings(run: MeasuredRun): RunRuling[] {
   ];
 }
 
-/** A met limit passes even with a busy load generator, because latency includes the generator's lag. */
-function thresholdRulings(run: MeasuredRun): RunRuling[] {
+/** The thresholds of the profile and the user, and the built-in ones that they do not replace. */
+function listThresholds(run: MeasuredRun): Threshold[] {
   const { minCompletedShare, maxErrorShare } = DEFAULT_THRESHOLDS;
   const own = run.profile.thresholds ?? [];
   const defaults: Threshold[] = [
     { metric: 'total.completedShare', comparison: '>=', value: minCompletedShare.value },
     { metric: 'total.errorShare', comparison: '<=', value: maxErrorShare.value },
   ];
-  return [...own, ...defaults.filter(({ metric }) => !own.some((ruling) => ruling.metric === metric))].map(
-    (threshold) => {
-      const measured = metricAt(run, threshold.metric);
-      const found = { id: 'limit', metric: threshold.metric, measured, needed: threshold.value, threshold } as const;
-      if (measured === undefined) return { ...found, verdict: 'inconclusive' };
-      // If the run ended early, the remaining requests could have missed the limit.
-      if (meetsThreshold(measured, threshold)) return { ...found, verdict: run.partial ? 'inconclusive' : 'pass' };
-      // Limits apply to the whole workload, and the first seconds have too few requests to fail one.
-      if (run.isInterrupted) return { ...found, verdict: 'inconclusive' };
-      // A planned restart fails the requests in flight.
-      if (run.partial && gracefulLeaders(run).length > 0) return { ...found, verdict: 'inconclusive' };
-      // The requests of a lost generator are missing, which is no fault of the target.
-      if (run.warnings?.some(({ code }) => code === GENERATOR_LOST)) return { ...found, verdict: 'inconclusive' };
-      const confounder = findMissConfounder(run, threshold, measured);
-      return { ...found, verdict: confounder ? 'inconclusive' : 'fail', doubt: confounder?.doubt, confounder };
-    },
-  );
+  return [...own, ...defaults.filter(({ metric }) => !own.some((ruling) => ruling.metric === metric))];
+}
+
+/** True for a threshold that is inconclusive only because the run ended early. */
+export function isMetSoFar({ metric, verdict }: JudgedMetric, run: MeasuredRun): boolean {
+  if (!run.partial || verdict !== 'inconclusive') return false;
+  const thresholds = listThresholds(run).filter((threshold) => threshold.metric === metric);
+  const measured = thresholds.length > 0 ? metricAt(run, metric) : undefined;
+  return measured !== undefined && thresholds.every((threshold) => meetsThreshold(measured, threshold));
+}
+
+/** A met limit passes even with a busy load generator, because latency includes the generator's lag. */
+function thresholdRulings(run: MeasuredRun): RunRuling[] {
+  return listThresholds(run).map((threshold) => {
+    const measured = metricAt(run, threshold.metric);
+    const found = { id: 'limit', metric: threshold.metric, measured, needed: threshold.value, threshold } as const;
+    if (measured === undefined) return { ...found, verdict: 'inconclusive' };
+    // If the run ended early, the remaining requests could have missed the limit.
+    if (meetsThreshold(measured, threshold)) return { ...found, verdict: run.partial ? 'inconclusive' : 'pass' };
+    // Limits apply to the whole workload, and the first seconds have too few requests to fail one.
+    if (run.isInterrupted) return { ...found, verdict: 'inconclusive' };
+    // A planned restart fails the requests in flight.
+    if (run.partial && gracefulLeaders(run).length > 0) return { ...found, verdict: 'inconclusive' };
+    // The requests of a lost generator are missing, which is no fault of the target.
+    if (run.warnings?.some(({ code }) => code === GENERATOR_LOST)) return { ...found, verdict: 'inconclusive' };
+    const confounder = findMissConfounder(run, threshold, measured);
+    return { ...found, verdict: confounder ? 'inconclusive' : 'fail', doubt: confounder?.doubt, confounder };
+  });
 }
 
 /** The leaders of a running cluster that handed over and shut down. */

@@ -25,6 +25,24 @@ const COMPONENT_BY_CAUSE: Readonly<Record<string, Place>> = {
 
 const ROW_HEIGHT = 36;
 
+type Bar = Readonly<{ name: string; ms?: number; measuredMs?: number; colorName: string }>;
+
+/** The part of a component's time that is attributed to other components. */
+function overlapMs({ ms = 0, measuredMs = 0 }: Bar): number {
+  return Math.max(0, measuredMs - ms);
+}
+
+function timeText(bar: Bar): string {
+  if (bar.ms === undefined) return 'not measured';
+  return bar.ms === 0 && overlapMs(bar) > 0 ? 'in other rows' : formatMs(bar.ms);
+}
+
+function barText(bar: Bar): string {
+  if (overlapMs(bar) === 0) return timeText(bar);
+  const overlap = `${formatMs(overlapMs(bar))} in other rows`;
+  return bar.ms === 0 ? overlap : `${timeText(bar)} + ${overlap}`;
+}
+
 /** Draws one bar for a slow request's latency, and one for each of its components. */
 export function latencyBreakdownChart(run: Run, reasons: readonly Reason[]): Blocks {
   const spent = estimateWaits(
@@ -38,26 +56,21 @@ export function latencyBreakdownChart(run: Run, reasons: readonly Reason[]): Blo
   const places = Object.entries(COMPONENT_NAMES)
     .filter(([place]) => place !== 'network' || run.target.members !== 1)
     .map(([place, name]) => ({ name, ...shares.find((share) => share.place === place) }));
-  const bars: { name: string; ms?: number; measuredMs?: number; colorName: string }[] = [
+  const bars: Bar[] = [
     { name: 'Total', ms: slowMs, colorName: COLOR.fail },
     ...places.map((place) => ({ ...place, colorName: COLOR.accent })),
     { name: 'Unexplained', ms: Math.max(0, slowMs - sum(shares, ({ ms }) => ms)), colorName: COLOR.axis },
   ];
-  const timeText = (ms: number | undefined): string => (ms === undefined ? 'not measured' : formatMs(ms));
   const title = 'Latency breakdown of a slow request';
   const data = {
     columns: ['Latency component', 'Time', 'Overlap with other rows'],
-    rows: bars.map(({ name, ms, measuredMs = 0 }) => [
-      name,
-      timeText(ms),
-      ms !== undefined && measuredMs > ms ? formatMs(measuredMs - ms) : '',
-    ]),
+    rows: bars.map((bar) => [bar.name, timeText(bar), overlapMs(bar) > 0 ? formatMs(overlapMs(bar)) : '']),
   };
-  const values = bars.map(({ name, ms, colorName }) => ({
-    name,
-    colorName,
-    ms: ms ?? 0,
-    label: `${name} · ${timeText(ms)}`,
+  const values = bars.map((bar) => ({
+    name: bar.name,
+    colorName: bar.colorName,
+    ms: bar.ms ?? 0,
+    label: `${bar.name} · ${barText(bar)}`,
   }));
   // Names are above their bars, because a narrow screen has no room beside the plot.
   const y = { field: 'name', type: 'nominal', sort: null, axis: null };

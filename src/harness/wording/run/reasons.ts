@@ -80,10 +80,15 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   }),
   'search-miss': ({ verdict }, { knee }) => {
     const { factor, miss } = knee!.finding!;
-    if (verdict === 'fail')
-      return {
-        note: `The workload is over the measured capacity. A trial at ${formatNumber(factor)}× its request rate failed: ${miss}.`,
+    if (verdict === 'fail') {
+      const note = `The workload is over the measured capacity. A trial at ${formatNumber(factor)}× its request rate failed: ${miss}.`;
+      const row = {
+        name: 'Capacity',
+        value: `below ${formatNumber(factor)}×`,
+        limit: 'must be at least 1× the request rate',
       };
+      return { row, note, text: note };
+    }
     return {
       note: `A trial at ${formatNumber(factor)}× the request rate stalled, although a similar load passed: ${miss}.`,
       next: 'To check the disk for stalls, run: etcdmark probe DIRECTORY --duration 30m',

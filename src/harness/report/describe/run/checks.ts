@@ -1,6 +1,6 @@
 /** The check rows of a run: the thresholds of the user and the profile, then the built-in checks. */
 import { DISK_METRICS } from '../../../judge/run/disks.ts';
-import { isMiss } from '../../../judge/run/reasons.ts';
+import { isMetSoFar, isMiss } from '../../../judge/run/reasons.ts';
 import { metricAt, pluralize, type Reason, type Run } from '../../../results/run/index.ts';
 import { type CheckRow, type Item, type Mark, worstMarksFirst } from '../../blocks.ts';
 import { fractionOf } from '../parts.ts';
@@ -26,7 +26,8 @@ export function runChecks(run: Run, isSummary = false): RunChecks {
   const own = reasons.filter((reason) => hasThreshold(reason, run));
   const builtIn = reasons.filter((reason) => !own.includes(reason));
   const passed = builtIn.filter(({ mark }) => mark === 'pass');
-  const listed = [...own, ...builtIn.filter((reason) => reason.mark !== 'pass' && !isRedundant(reason, run))];
+  const open = builtIn.filter((reason) => reason.mark !== 'pass' && !isMetSoFar(reason, run));
+  const listed = [...own, ...open.filter((reason) => !isRedundant(reason, run))];
   // The headline reports an interrupt.
   const noted = reasons.filter(
     (reason) => !passed.includes(reason) && !(run.isInterrupted && reason.metric === 'partial'),
@@ -46,6 +47,7 @@ function hasThreshold({ metric }: Reason, { profile: { thresholds = [] } }: Run)
 /** A met threshold does not repeat a value from the figures above it. */
 function checkRow(reason: MarkedReason, run: Run): CheckRow | undefined {
   const { mark, metric, row } = reason;
+  if (row && isMetSoFar(reason, run)) return { mark: 'info', ...row, limit: `${row.limit} (met so far)` };
   const isShown = mark === 'pass' && FIGURE_METRICS.includes(metric);
   return row && { mark, ...row, ...(isShown && { value: '' }), share: limitUtilization(reason, run) };
 }

@@ -1,4 +1,6 @@
-/** What a run measured: throughput, latency, errors, watch latency and the duration of its actions. */
+/** What a run measured: throughput, latency, errors, reads, writes, watch events and the duration of its actions. */
+import { splitReadsAndWrites } from '../../../judge/run/request-mix.ts';
+import { combineLatencies } from '../../../results/histogram.ts';
 import { ACTION_LABELS, actionDurations } from '../../../results/run/actions.ts';
 import {
   formatCount,
@@ -8,10 +10,12 @@ import {
   isMeasured,
   type Knee,
   metricAt,
+  type OperationStats,
   pluralize,
   RESPONSE_METRIC,
   type Run,
 } from '../../../results/run/index.ts';
+import { sum } from '../../../results/stats/index.ts';
 import type { Figure } from '../../blocks.ts';
 import { ifKnown, joined } from '../parts.ts';
 import { budgetOf } from '../disk/probe-answer.ts';
@@ -29,12 +33,21 @@ export const FIGURE_METRICS = [
 export function runFigures(run: Run): Figure[] {
   const {
     total,
-    watch: { deliveryMs },
+    watch: { events, deliveryMs },
+    durationS,
     knee,
     disk,
   } = run;
   const figures: (Figure | false | undefined)[] = [
     ...(total.scheduled > 0 ? requestFigures(run) : []),
+    ...readAndWriteFigures(run),
+    // Both the count and the duration include the warm-up.
+    events > 0 &&
+      durationS > 0 && {
+        label: 'Watch events',
+        value: formatRate(events / durationS),
+        note: `${formatCount(events)} received`,
+      },
     isMeasured(deliveryMs) && {
       label: 'Watch latency p50',
       value: formatMs(deliveryMs.p50),
@@ -78,6 +91,29 @@ function requestFigures(run: Run): Figure[] {
       ),
     },
   ];
+}
+
+/** A workload that only reads, or only writes, is described by its totals. */
+function readAndWriteFigures(run: Run): Figure[] {
+  const { reads, writes } = splitReadsAndWrites(run);
+  return reads.length > 0 && writes.length > 0 ? [classFigure('Reads', reads), classFigure('Writes', writes)] : [];
+}
+
+function classFigure(label: string, classes: readonly OperationStats[]): Figure {
+  const parts = classes.map(({ responseMs }) => responseMs);
+  const latency = parts.every(({ count, hdr }) => count === 0 || hdr !== null) ? combineLatencies(parts) : undefined;
+  const errors = sum(classes, (stats) => stats.errors);
+  return {
+    label,
+    value: formatRate(sum(classes, ({ ratePerS }) => ratePerS)),
+    note: joined(
+      [
+        isMeasured(latency) && `p50 ${formatMs(latency.p50)}, p99 ${formatMs(latency.p99)}`,
+        errors > 0 && pluralize(errors, 'error'),
+      ],
+      ', ',
+    ),
+  };
 }
 
 /** The p50, p95, p99 and maximum of all requests. */
