@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { MessageInput } from '../../common/api/index.ts';
 import { FreeList } from '../../common/base/allocation.ts';
+import type { ByteString } from '../../common/base/bytes.ts';
 import type { ObjectKey, ObjectSpace } from './keyspace.ts';
 import type { Write } from './ledger.ts';
 import {
@@ -40,10 +41,16 @@ export const mixedModel = objectModel({
   start: (source, context) => {
     const space = context.keyspace.of(source.object, source.keyBytes);
     const puts = new PlainPuts(context, space);
+    const { serializable } = source;
+    // These reads set the load generator's maximum throughput, so their class is built once.
+    const name = withConsistency(getCall('range', ''), source).class;
+    const get = (key: ByteString): Call => ({
+      class: name,
+      method: 'range',
+      request: serializable ? { key, limit: 1, serializable } : { key, limit: 1 },
+    });
     return (operation) =>
-      operation.chance < source.reads
-        ? once(withConsistency(getCall('range', space.keyOf(operation.object)), source))
-        : puts.start(operation);
+      operation.chance < source.reads ? once(get(space.keyOf(operation.object))) : puts.start(operation);
   },
 });
 
