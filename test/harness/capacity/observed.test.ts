@@ -10,6 +10,7 @@ import { measureCompactionS } from '../../../src/harness/capacity/sources/compac
 import { observeBackup, observeEtcd, observedCluster, observeProfile } from '../../../src/harness/capacity/index.ts';
 import { sampledRateSpread, mergeSmallKinds } from '../../../src/harness/capacity/sources/observed.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
+import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
 import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
@@ -255,6 +256,15 @@ describe('collecting plan inputs from a workload profile', () => {
     });
     const growth = Object.fromEntries(kinds.map(({ name, growsWith }) => [name, growsWith]));
     expect(growth).toMatchObject({ leases: 'nodes', 'secrets and configmaps': 'pods', pods: 'pods' });
+  });
+
+  it('plans for the padded keys of a profile', () => {
+    const keyBytes = (parameters) => {
+      const [profile] = loadProfiles(['mixed-read-write'], { parameters: { rate: '100', ...parameters } });
+      return observedCluster(observeProfile(profile), { members: 3, compaction: APISERVER_COMPACTION }).kinds[0]
+        .keyBytes;
+    };
+    expect([keyBytes({ 'key-size': '2kB' }), keyBytes({})]).toEqual([2_000, undefined]);
   });
 
   it('derives the write rate from the request rate and the read/write mix', () => {

@@ -193,6 +193,7 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
       name: resource,
       count,
       ...sizes,
+      ...(kind.keySize !== undefined && { keyBytes: kind.keySize }),
       ...(stored?.size !== undefined && { valueBytes: stored.size, writeBytes: sizes.valueBytes }),
       updatesPerS,
       createsPerS,
@@ -296,8 +297,10 @@ function mergeByResource(kinds: Kinds, compactEveryS: number): Kinds {
     const parts = kinds.filter((kind) => kind.name === name);
     const stored = sum(parts, storedRevisionCount);
     if (parts.length === 1 || stored === 0) return parts[0]!;
+    const keyBytes = Math.max(...parts.map((kind) => kind.keyBytes ?? 0));
     return {
       ...parts[0]!,
+      ...(keyBytes > 0 && { keyBytes }),
       count: sum(parts, (kind) => kind.count),
       valueBytes: sum(parts, (kind) => kind.valueBytes * storedRevisionCount(kind)) / stored,
       sizeSigma: sum(parts, (kind) => kind.sizeSigma * storedRevisionCount(kind)) / stored,

@@ -29,6 +29,7 @@ export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most'> {
   /** The mean size of written values. */
   readonly writeBytes?: number | undefined;
   readonly sizeSigma?: number;
+  readonly keyBytes?: number | undefined;
   /** Overrides `Observed.sizeSpread` for this resource type. */
   readonly sizeSpread?: number | undefined;
   readonly assumedInputs?: readonly AssumedInput[] | undefined;
@@ -219,6 +220,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
         count: withAssumed('count', () => count),
         valueBytes: (read) => bytes.value * (read(varied) / varied.value),
         sizeSigma,
+        ...(kind.keyBytes !== undefined && { keyBytes: kind.keyBytes }),
         keptShare,
         revokedShare: kind.revokedShare,
         writeFactor: writeBytes && writeBytes / bytes.value,

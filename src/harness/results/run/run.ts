@@ -356,6 +356,8 @@ const LoadKindSchema = storedObject({
   count,
   valueBytes: z.number().nonnegative(),
   sizeSigma: z.number().nonnegative(),
+  /** The length of a key. Set only if the profile pads its keys. */
+  keyBytes: z.number().positive().optional(),
   updatesPerS: z.number().nonnegative(),
   createsPerS: z.number().nonnegative(),
   /** The workload never deletes the objects that it creates. */
