@@ -9,13 +9,13 @@ export function parameterKey(name: string): string {
   return `parameter ${name}`;
 }
 
-/** What the user set to shape the load. */
-export function loadConditions({ cluster = {} }: Run): Conditions {
+/** What the user set to shape the load. The size of a backup is not set, and changes from night to night. */
+export function loadConditions({ cluster = {}, target }: Run): Conditions {
   const { nodes, pods, databaseBytes, parameters = {} } = cluster;
   return {
     nodes: nodes !== undefined && pluralize(nodes, 'node'),
     pods: pods !== undefined && pluralize(pods, 'pod'),
-    database: databaseBytes !== undefined && `${formatBytes(databaseBytes)} database`,
+    database: databaseBytes !== undefined && target.snapshot === undefined && `${formatBytes(databaseBytes)} database`,
     ...asPairs(parameters, parameterKey),
   };
 }
@@ -26,6 +26,7 @@ export function runConditions(run: Run): Conditions {
   return {
     profile: profile.name,
     ...loadConditions(run),
+    backup: target.snapshot && `${formatBytes(target.snapshot.sizeBytes)} backup`,
     server: target.kind === 'bundled' ? 'bundled' : `etcd ${target.version}`,
     members: pluralize(target.members, 'member'),
     disk: target.diskModel === undefined ? (disk?.path ?? target.volume?.mountPoint) : `${target.diskModel} model`,
