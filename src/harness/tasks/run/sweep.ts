@@ -22,7 +22,7 @@ type OnRun = (run: Run) => Promise<void>;
 
 interface PlannedPoint extends ReturnType<typeof resolveWorkload> {
   readonly name: string;
-  readonly args: RunArguments;
+  readonly own: Pick<RunArguments, 'diskModel' | 'set'>;
 }
 
 export async function sweepTask(
@@ -38,7 +38,10 @@ export async function sweepTask(
     throw new UsageError(`--sweep and --set both set ${parameter}: remove one of them`);
   return withLoadSetup({ ...given, set }, context, (ready, live) => {
     const args = resolveMemberArguments(RUN_OPTIONS, ready, live);
-    return withSnapshot(args, args.dataRoot, live, (checked) => sweep(request, checked, live, onRun));
+    const points = planPoints(request, args, live);
+    // A compressed backup is unpacked onto the members' disk.
+    protectLiveEtcd([points[0]!.spec], args);
+    return withSnapshot(args, args.dataRoot, live, (checked) => sweep(request, points, checked, live, onRun));
   });
 }
 
@@ -52,9 +55,9 @@ function planPoints({ parameter, values }: SweepRequest, shared: RunArguments, c
   try {
     return models.flatMap((diskModel) =>
       values.map((value) => {
-        const args = { ...shared, diskModel, set: [...shared.set, [parameter, value] as const] };
+        const own = { diskModel, set: [...shared.set, [parameter, value] as const] };
         const name = `${models.length > 1 ? `${diskModel}, ` : ''}${parameter}=${value}`;
-        return { name, args, ...resolveWorkload(args, { ...context, presetFlags }) };
+        return { name, own, ...resolveWorkload({ ...shared, ...own }, { ...context, presetFlags }) };
       }),
     );
   } catch (error) {
@@ -65,13 +68,13 @@ function planPoints({ parameter, values }: SweepRequest, shared: RunArguments, c
 
 async function sweep(
   request: SweepRequest,
+  planned: readonly PlannedPoint[],
   shared: RunArguments,
   context: TaskContext,
   onRun: OnRun,
 ): Promise<ResultOf<'runs'>> {
   const { clock, signal, progress, timeCpu = timeCpuSuite } = context;
-  const points = planPoints(request, shared, context);
-  protectLiveEtcd([points[0]!.spec], shared);
+  const points = planned.map(({ own, ...point }) => ({ ...point, args: { ...shared, ...own } }));
   for (const { profile, spec, args } of points) await runPreflightChecks([profile], spec, args);
   const steps = points.map(({ name, profile, spec, args }) => loadSteps(name, profile, spec, args));
   progress.plan(steps.flatMap((own) => orderSteps(own)));
