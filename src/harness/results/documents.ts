@@ -14,7 +14,7 @@ const SweepPointSchema = object({
   value: text,
   ...fields(number, 'amount', 'ratePerS', 'errors'),
   ...fields(number.nullable(), 'p50Ms', 'p99Ms', 'walFsyncP99Ms'),
-  /** False if the run stopped early or completed no request. */
+  /** False if the run stopped early, completed no request, or its volume failed. */
   isComplete: flag,
   /** Whether the point met the SLO. Absent without one. */
   slo: verdict.optional(),

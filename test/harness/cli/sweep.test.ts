@@ -6,11 +6,15 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { OperationError } from '../../../src/common/base/errors.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
+import { judgeSweeps } from '../../../src/harness/judge/run/sweep.ts';
 import { placeLabels } from '../../../src/harness/report/charts/labels.ts';
 import { buildHistory } from '../../../src/harness/report/history.ts';
+import { withHeadline } from '../../../src/harness/report/answer.ts';
 import { render, renderCsv } from '../../../src/harness/report/index.ts';
 import { sweepsToShow } from '../../../src/harness/report/sweeps.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
+import { GENERATOR_LOST } from '../../../src/harness/results/run/run.ts';
+import { parseSlo, withSlo } from '../../../src/harness/runner/objective.ts';
 import { parseSweep } from '../../../src/harness/tasks/run/sweep-option.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';
@@ -90,6 +94,12 @@ describe('the list of values', () => {
     expect([exitCode, measured]).toEqual([2, []]);
     expect(stderr).toMatch(message);
   });
+
+  it('is checked before a backup is unpacked', async () => {
+    const backup = join(root, 'backup.db');
+    writeFileSync(backup, 'not a backup');
+    expect((await sweep(`--sweep client=1,2 --snapshot ${backup}`)).stderr).toMatch(/unknown parameter/);
+  });
 });
 
 describe('run --sweep', () => {
@@ -135,6 +145,32 @@ describe('run --sweep', () => {
   ])('sends no more load after %s', async (_, changes, code, reason) => {
     const { exitCode, json, measured } = await sweep('--sweep clients=1,10 --json', () => changes);
     expect([exitCode, json().reason, measured]).toEqual([code, reason, ['1']]);
+  });
+
+  it.each([
+    ['lost data', { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }, 99],
+    ['stopped early', { partial: true, warnings: [{ code: 'no-room', text: 'no room' }] }, 3],
+  ])('gives no credit to a last point that %s', async (_, changes, code) => {
+    const { exitCode, json } = await sweep('--sweep clients=1,10 --slo p99<20ms --json', (clients) =>
+      clients === '10' ? changes : {},
+    );
+    expect(exitCode).toBe(code);
+    expect(json().text).toContain('p99<20ms: 1,000/s at clients=1.');
+  });
+
+  it('is inconclusive if no point is known to have met or missed the SLO', async () => {
+    const warnings = [{ code: GENERATOR_LOST, text: 'a load generator was lost' }];
+    const { exitCode, json } = await sweep('--sweep clients=100 --slo p99<20ms --json', () => ({ warnings }));
+    expect([exitCode, json().reason]).toEqual([3, 'slo']);
+  });
+
+  it('does not count a last point whose volume failed', async () => {
+    const warnings = [{ code: 'volume-failed', text: 'the volume is read-only' }];
+    const { exitCode, json } = await sweep('--sweep clients=1,10 --slo p99<20ms --json', (clients) =>
+      clients === '10' ? { warnings } : {},
+    );
+    expect([exitCode, json().verdict, json().points[1].slo]).toEqual([1, 'inconclusive', 'inconclusive']);
+    expect(json().text).not.toContain('clients=10');
   });
 
   it('keeps the finished points if a later one cannot run', async () => {
@@ -191,6 +227,36 @@ describe('reports', () => {
     const { series } = buildHistory(nights);
     expect(series.map(({ name }) => name)).toEqual(['mixed-read-write (clients=1)', 'mixed-read-write (clients=100)']);
     expect(series.flatMap(({ trends }) => trends.flatMap(({ changes }) => changes))).toEqual([]);
+  });
+
+  it('keeps nightly runs on a growing backup in one series', () => {
+    const nights = [1, 2, 3].map((night) => {
+      const [run, sizeBytes] = [point('1'), night * 1e8];
+      const target = { ...run.target, snapshot: { sizeBytes } };
+      return { ...run, target, cluster: { ...run.cluster, databaseBytes: sizeBytes } };
+    });
+    expect(buildHistory(nights).series.map(({ name }) => name)).toEqual(['mixed-read-write']);
+  });
+
+  const withLimit = (clients: string, slo: string): Run =>
+    point(clients, { profile: withSlo({ name: 'mixed-read-write', thresholds: [] }, parseSlo(slo)) });
+
+  it('credits a separate run only with its own SLO', () => {
+    const { text } = withHeadline(bundle([withLimit('10', 'p99<20ms'), withLimit('100', 'p99<1s')]));
+    expect(text).toMatch(/p99<20ms: 6,000\/s at clients=10\..*p99<1s: 12,000\/s at clients=100\./);
+  });
+
+  it('does not turn a separate run that failed into a pass', async () => {
+    const heading = async (clients: string) =>
+      (await render(bundle([withLimit('1', 'p99<20ms'), withLimit(clients, 'p99<20ms')]), 'text')).split('\n\n')[0];
+    expect(await heading('10')).toMatch(/✓ Peak/);
+    expect(await heading('100')).not.toMatch(/✓ Peak/);
+    expect(await heading('100')).toMatch(/clients=100\s+did\s+not\s+pass/);
+  });
+
+  it('does not pass a stored sweep that lacks a point', () => {
+    const sweep = { parameter: 'clients', values: ['1', '10'], startedAt: '2026-03-01T00:00:00Z' };
+    expect(judgeSweeps(sweepsToShow([point('1', { sweep })]))).toEqual({ verdict: 'inconclusive', reason: 'partial' });
   });
 
   it('heads other runs with what differs between them', async () => {

@@ -2,7 +2,7 @@
 import { parseAnyQuantity } from '../../../common/base/units.ts';
 import type { SweepPoint } from '../../results/documents.ts';
 import { type Conditions, nameByDifferences, parameterKey, runConditions } from '../../results/run/conditions.ts';
-import { firstResponseLimit, listViolations, worstVerdict } from '../../results/run/index.ts';
+import { firstResponseLimit, listViolations, volumeFaultCode, worstVerdict } from '../../results/run/index.ts';
 import type { Run, Threshold, Verdict } from '../../results/run/index.ts';
 import { cpuShortage, originOf } from '../cpu-waits.ts';
 import { thresholdRulings } from './reasons.ts';
@@ -75,10 +75,15 @@ function toPoint(run: Run, parameter: string): Point {
     p99Ms: total.responseMs.p99,
     errors: total.errors,
     walFsyncP99Ms: server.walFsyncMs.p99,
-    isComplete: !run.partial && total.completed > 0,
+    isComplete: !run.partial && isValid(run),
     slo: judgeSlo(run),
     limitedBy: findOwnLimit(run),
   };
+}
+
+/** Nothing is known about a target that completed no request, or whose volume failed. */
+function isValid(run: Run): boolean {
+  return run.total.completed > 0 && volumeFaultCode(run) === undefined;
 }
 
 export function hasLostData({ audit }: Run): boolean {
@@ -94,6 +99,7 @@ export function givenThresholds({ profile }: Run): Threshold[] {
 function judgeSlo(run: Run): Verdict | undefined {
   if (givenThresholds(run).length === 0 && firstResponseLimit(run.profile.thresholds) === undefined) return undefined;
   if (hasLostData(run)) return 'fail';
+  if (!isValid(run)) return 'inconclusive';
   const isAsMeasured = run.facts?.onlyThresholds === true;
   return worstVerdict(
     thresholdRulings(run).flatMap((ruling) => {

@@ -33,14 +33,15 @@ export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'
   const [{ parameter, points }] = sweeps as [NamedSweep];
   const { run } = points[0];
   const ruling = judgeSweeps(sweeps);
+  const ownVerdicts = ownVerdictTexts(sweeps);
   const verdict = result.verdict ?? ruling.verdict;
   const partial = result.reason === 'partial' || ruling.reason === 'partial';
   const commands = [...new Set(sweeps.flatMap((sweep) => sweep.points.map((point) => point.run.command)))].join('\n');
-  const [text, ...details] = [...lostDataTexts(sweeps), ...headlineTexts(sweeps)];
+  const [text, ...details] = [...lostDataTexts(sweeps), ...headlineTexts(sweeps), ...ownVerdicts];
   return [
     answer({
       subject: `Sweep of ${parameter}`,
-      verdict,
+      verdict: verdict === 'pass' && ownVerdicts.length > 0 ? undefined : verdict,
       partial,
       text: text!,
       detail: details.join(' ') || undefined,
@@ -72,18 +73,28 @@ function lostDataTexts(sweeps: readonly NamedSweep[]): string[] {
   return names.length === 0 ? [] : [`The consistency check failed at ${AND.format(names)}.`];
 }
 
+/** A run without --sweep has already given its own verdict, which its place in a sweep must not turn into a pass. */
+function ownVerdictTexts(sweeps: readonly NamedSweep[]): string[] {
+  const names = sweeps.flatMap((sweep) =>
+    sweep.points.filter(({ run }) => !run.sweep && run.verdict !== 'pass').map((point) => pointName(sweep, point)),
+  );
+  return names.length === 0 ? [] : [`The ${names.length === 1 ? 'run' : 'runs'} at ${AND.format(names)} did not pass.`];
+}
+
 function headlineTexts(sweeps: readonly NamedSweep[]): string[] {
   const at = ({ parameter }: NamedSweep, point: Point): string =>
     `${formatRate(point.ratePerS)} at ${parameter}=${point.value}`;
   const each = (some: readonly NamedSweep[], textOf: (sweep: NamedSweep) => string): string =>
     some.map((sweep) => joined([textOf(sweep), sweep.name && `(${sweep.name})`], ' ')).join('; ');
   const peaks = each(sweeps, (sweep) => ifKnown(findPeak(sweep.points), (peak) => at(sweep, peak)) ?? 'not measured');
-  const sloOf = ({ points }: NamedSweep): string => sloText(points[0].run);
-  const met = [...new Set(sweeps.map(sloOf))].filter(Boolean).map((slo) => {
-    const own = sweeps.filter((sweep) => sloOf(sweep) === slo);
-    if (own.every(({ points }) => points.every((point) => point.slo !== 'pass'))) return `No point met ${slo}.`;
+  // Separate runs can each have their own SLO.
+  const slosOf = ({ points }: NamedSweep): string[] => points.map(({ run }) => sloText(run));
+  const met = [...new Set(sweeps.flatMap(slosOf))].filter(Boolean).map((slo) => {
+    const own = sweeps.filter((sweep) => slosOf(sweep).includes(slo));
+    const hasMet = (point: Point): boolean => point.slo === 'pass' && sloText(point.run) === slo;
+    if (!own.some(({ points }) => points.some(hasMet))) return `No point met ${slo}.`;
     const highest = each(own, (sweep) => {
-      const passed = sweep.points.filter((point) => point.slo === 'pass');
+      const passed = sweep.points.filter(hasMet);
       const [last, fastest] = [passed.at(-1), findPeak(passed)];
       if (last === undefined || fastest === undefined) return 'none';
       const isKnown = fastest === last || fastest === findPeak(sweep.points);
@@ -144,7 +155,7 @@ function limitNotes(sweeps: readonly NamedSweep[]): Item[] {
 function unfinishedNotes(sweeps: readonly NamedSweep[], { error }: ResultOf<'runs'>): Item[] {
   const texts = sweeps.flatMap((sweep) => {
     const { name, parameter, points, notMeasured } = sweep;
-    const empty = points.filter(({ run, isComplete }) => !isComplete && !run.partial);
+    const empty = points.filter(({ run }) => run.total.completed === 0 && !run.partial);
     return [
       ...empty.map((point) => `No request was completed at ${pointName(sweep, point)}.`),
       notMeasured.length > 0 && `Not measured: ${joined([name, `${parameter}=${notMeasured.join(',')}`], ', ')}.`,
