@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { MessageInput } from '../../common/api/index.ts';
 import { FreeList } from '../../common/base/allocation.ts';
+import type { ByteString } from '../../common/base/bytes.ts';
 import type { ObjectKey, ObjectSpace } from './keyspace.ts';
 import type { Write } from './ledger.ts';
 import {
@@ -19,7 +20,7 @@ import {
   type Script,
   type Step,
 } from './model.ts';
-import { getCall } from './read-models.ts';
+import { CONSISTENCY, getCall, withConsistency } from './read-models.ts';
 import { type Stamp, StampedValue } from './value.ts';
 import { PositiveSchema, ShareSchema } from './quantities.ts';
 
@@ -34,13 +35,22 @@ export const mixedModel = objectModel({
     /** Pads keys to this length. */
     keyBytes: PositiveSchema.optional(),
     pick: PickSchema,
+    ...CONSISTENCY,
   },
   picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : NEW_OBJECT),
   start: (source, context) => {
     const space = context.keyspace.of(source.object, source.keyBytes);
     const puts = new PlainPuts(context, space);
+    const { serializable } = source;
+    // These reads set the load generator's maximum throughput, so their class is built once.
+    const name = withConsistency(getCall('range', ''), source).class;
+    const get = (key: ByteString): Call => ({
+      class: name,
+      method: 'range',
+      request: serializable ? { key, limit: 1, serializable } : { key, limit: 1 },
+    });
     return (operation) =>
-      operation.chance < source.reads ? once(getCall('range', space.keyOf(operation.object))) : puts.start(operation);
+      operation.chance < source.reads ? once(get(space.keyOf(operation.object))) : puts.start(operation);
   },
 });
 

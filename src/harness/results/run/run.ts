@@ -356,6 +356,8 @@ const LoadKindSchema = storedObject({
   count,
   valueBytes: z.number().nonnegative(),
   sizeSigma: z.number().nonnegative(),
+  /** The length of a key. Set only if the profile pads its keys. */
+  keyBytes: z.number().positive().optional(),
   updatesPerS: z.number().nonnegative(),
   createsPerS: z.number().nonnegative(),
   /** The workload never deletes the objects that it creates. */
@@ -512,6 +514,8 @@ export const RunSchema = storedObject({
   bottleneck: BottleneckSchema.optional(),
   audit: AuditSchema.optional(),
   knee: KneeSchema.optional(),
+  /** The --sweep that this run is a point of. The point's own value is in `cluster.parameters`. */
+  sweep: storedObject({ parameter: z.string(), values: z.array(z.string()), startedAt: z.iso.datetime() }).optional(),
   facts: FactsSchema.optional(),
   findings: z.array(FindingSchema),
   recommendations: z.array(RecommendationSchema),
