@@ -5,6 +5,7 @@ import { type Conditions, nameByDifferences, parameterKey, runConditions } from 
 import { firstResponseLimit, listViolations, volumeFaultCode, worstVerdict } from '../../results/run/index.ts';
 import type { Run, Threshold, Verdict } from '../../results/run/index.ts';
 import { cpuShortage, originOf } from '../cpu-waits.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { thresholdRulings } from './reasons.ts';
 import { runWaits } from './timeline.ts';
 
@@ -66,6 +67,7 @@ function countValues(runs: readonly Run[], parameter: string): number {
 
 function toPoint(run: Run, parameter: string): Point {
   const { total, server } = run;
+  const slo = judgeSlo(run);
   return {
     run,
     value: run.cluster!.parameters![parameter]!,
@@ -76,8 +78,8 @@ function toPoint(run: Run, parameter: string): Point {
     errors: total.errors,
     walFsyncP99Ms: server.walFsyncMs.p99,
     isComplete: !run.partial && isValid(run),
-    slo: judgeSlo(run),
-    limitedBy: findOwnLimit(run),
+    slo,
+    limitedBy: findOwnLimit(run, slo),
   };
 }
 
@@ -111,15 +113,38 @@ function judgeSlo(run: Run): Verdict | undefined {
 }
 
 /** What limited the point, other than the target. A member's own CPU limit or single thread is part of the target. */
-function findOwnLimit(run: Run): SweepPoint['limitedBy'] {
-  const shortage = cpuShortage(runWaits(run));
-  if (originOf(shortage) === 'host' || shortage?.id === 'crowded') return 'cpu';
+function findOwnLimit(run: Run, slo: Verdict | undefined): SweepPoint['limitedBy'] {
+  if ((slo ?? 'pass') === 'pass' && hasDeliveredRate(run)) return undefined;
+  if (isLimitedByHostCpu(run, slo)) return 'cpu';
   return run.generator.saturated ? 'generator' : undefined;
+}
+
+/** False for a workload without a rate. */
+function hasDeliveredRate({ schedule, profile, total }: Run): boolean {
+  const plannedPerS = schedule?.plannedPerS ?? profile.ratePerS ?? 0;
+  return plannedPerS > 0 && total.ratePerS >= DEFAULT_THRESHOLDS.minCompletedShare.value * plannedPerS;
+}
+
+/** A small shortage can raise a p99, but does not limit throughput. */
+function isLimitedByHostCpu(run: Run, slo: Verdict | undefined): boolean {
+  const shortage = cpuShortage(runWaits(run));
+  if (shortage === undefined || (originOf(shortage) !== 'host' && shortage.id !== 'crowded')) return false;
+  if (100 * shortage.share >= DEFAULT_THRESHOLDS.cpuDenied.value) return true;
+  return slo === 'inconclusive' && thresholdRulings(run).some(({ doubt }) => doubt === 'cpu');
 }
 
 /** The complete point with the highest throughput. */
 export function findPeak(points: readonly Point[]): Point | undefined {
   return points.filter(({ isComplete }) => isComplete).sort((a, b) => b.ratePerS - a.ratePerS)[0];
+}
+
+/** Source: assumed; a smaller gain between two single runs may be noise. */
+const RISING_FACTOR = 1.1;
+
+/** True if throughput peaked at the last complete point and was still rising, so that the real peak may be higher. */
+export function isStillRising(points: readonly Point[]): boolean {
+  const [last, before] = points.filter(({ isComplete }) => isComplete).reverse();
+  return before !== undefined && last === findPeak(points) && last!.ratePerS > RISING_FACTOR * before.ratePerS;
 }
 
 export interface SweepRuling {
