@@ -63,6 +63,7 @@ export function runsTable({ runs }: ResultOf<'runs'>): CsvTable {
     ...Object.fromEntries(parameterColumns),
     ...(sweeps.length > 1 && { Sweep: (run: Run) => points.get(run)?.name }),
     ...(sweeps.length > 0 && {
+      'Swept value': (run: Run) => points.get(run)?.amount,
       SLO: (run: Run) => points.get(run)?.slo,
       'Limited by': (run: Run) => points.get(run)?.limitedBy,
     }),

@@ -1,5 +1,12 @@
 /** Describes one or more sweeps: a row per point, and latency against throughput. */
-import { findPeak, givenThresholds, hasLostData, judgeSweeps, type Point } from '../../../judge/run/sweep.ts';
+import {
+  findPeak,
+  givenThresholds,
+  hasLostData,
+  isStillRising,
+  judgeSweeps,
+  type Point,
+} from '../../../judge/run/sweep.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import {
   capitalize,
@@ -29,6 +36,11 @@ const LIMITS = {
   },
 } as const;
 
+const LEGEND: readonly Item[] = [
+  { mark: 'inconclusive', text: 'marks an incomplete point, or a miss that the test setup could explain.' },
+  { mark: 'fail', text: 'marks a point that missed the SLO.' },
+];
+
 export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'runs'>): Blocks {
   const [{ parameter, points }] = sweeps as [NamedSweep];
   const { run } = points[0];
@@ -48,7 +60,7 @@ export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'
       about: aboutText(sweeps),
       startedAt: run.startedAt,
       comparison: pointTable(sweeps),
-      notes: [...unfinishedNotes(sweeps, result), ...pointNotes(sweeps), ...limitNotes(sweeps)],
+      notes: [...unfinishedNotes(sweeps, result), ...pointNotes(sweeps), ...tableNotes(sweeps)],
     }),
     htmlOnly(
       section(
@@ -82,11 +94,15 @@ function ownVerdictTexts(sweeps: readonly NamedSweep[]): string[] {
 }
 
 function headlineTexts(sweeps: readonly NamedSweep[]): string[] {
+  if (sweeps.every(({ points }) => points.every(({ run }) => run.partial))) return ['No point finished.'];
   const at = ({ parameter }: NamedSweep, point: Point): string =>
     `${formatRate(point.ratePerS)} at ${parameter}=${point.value}`;
   const each = (some: readonly NamedSweep[], textOf: (sweep: NamedSweep) => string): string =>
     some.map((sweep) => joined([textOf(sweep), sweep.name && `(${sweep.name})`], ' ')).join('; ');
-  const peaks = each(sweeps, (sweep) => ifKnown(findPeak(sweep.points), (peak) => at(sweep, peak)) ?? 'not measured');
+  const peaks = each(sweeps, (sweep) => {
+    const peak = findPeak(sweep.points);
+    return peak ? joined([isStillRising(sweep.points) && 'at least', at(sweep, peak)], ' ') : 'not measured';
+  });
   // Separate runs can each have their own SLO.
   const slosOf = ({ points }: NamedSweep): string[] => points.map(({ run }) => sloText(run));
   const met = [...new Set(sweeps.flatMap(slosOf))].filter(Boolean).map((slo) => {
@@ -98,11 +114,25 @@ function headlineTexts(sweeps: readonly NamedSweep[]): string[] {
       const [last, fastest] = [passed.at(-1), findPeak(passed)];
       if (last === undefined || fastest === undefined) return 'none';
       const isKnown = fastest === last || fastest === findPeak(sweep.points);
-      return joined([at(sweep, last), !isKnown && `after ${at(sweep, fastest)}`], ', ');
+      const bound = upperBoundText(sweep, last);
+      return joined(
+        [`${bound ? '' : 'at least '}${at(sweep, last)}`, !isKnown && `after ${at(sweep, fastest)}`, bound],
+        ', ',
+      );
     });
     return `Highest point that met ${slo}: ${highest}.`;
   });
   return [`Peak throughput: ${peaks}.`, ...met];
+}
+
+/** The limit lies between the last point that met the SLO and the next. Undefined if no later point tested that SLO. */
+function upperBoundText({ parameter, points }: NamedSweep, last: Point): string | undefined {
+  const next = points
+    .slice(points.indexOf(last) + 1)
+    .find(({ run, isComplete }) => isComplete && sloText(run) === sloText(last.run));
+  if (next === undefined) return undefined;
+  const where = next.ratePerS > last.ratePerS ? formatRate(next.ratePerS) : `${parameter}=${next.value}`;
+  return `${next.slo === 'fail' ? 'missed' : 'inconclusive'} at ${where}`;
 }
 
 /** Empty without an SLO. */
@@ -147,9 +177,15 @@ function limitText({ run, limitedBy }: Point): string {
   return limitedBy === undefined ? '' : LIMITS[limitedBy].label;
 }
 
-function limitNotes(sweeps: readonly NamedSweep[]): Item[] {
-  const limits = new Set(sweeps.flatMap(({ points }) => points.flatMap(({ limitedBy }) => limitedBy ?? [])));
-  return [...limits].map((limit) => ({ mark: 'info', text: LIMITS[limit].text }));
+/** How to read the table. */
+function tableNotes(sweeps: readonly NamedSweep[]): Item[] {
+  const all = sweeps.flatMap(({ points }) => points);
+  const limits = new Set(all.flatMap(({ limitedBy }) => (limitedBy ? LIMITS[limitedBy].text : [])));
+  const noise = sweeps.length > 1 ? ['Each point is a single run, so a small difference may be noise.'] : [];
+  return [
+    ...LEGEND.filter(({ mark }) => all.some(({ slo }) => slo === mark)),
+    ...[...limits, ...noise].map((text): Item => ({ mark: 'info', text })),
+  ];
 }
 
 function unfinishedNotes(sweeps: readonly NamedSweep[], { error }: ResultOf<'runs'>): Item[] {
