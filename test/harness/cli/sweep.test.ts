@@ -42,6 +42,8 @@ function point(clients: string, changes: Partial<Run> = {}, version = '3.6.16'):
     audit: CLEAN_AUDIT,
     target: { ...base.target, version, endpoints: [`127.0.0.1:${20_000 + minute}`] },
     cluster: { parameters: { clients } },
+    profile: { ...base.profile, ratePerS: undefined },
+    schedule: undefined,
     total: { ...base.total, ratePerS, responseMs: { ...base.total.responseMs, p50: p99 / 2, p99 } },
     ...changes,
   });
@@ -90,9 +92,25 @@ describe('the list of values', () => {
     ['--sweep clients=1,10 --set clients=5', /both set clients/],
     ['--sweep clients=1,10 --find-knee', /--sweep and --find-knee/],
   ])('rejects %s before any load', async (line, message) => {
-    const { exitCode, stderr, measured } = await sweep(line);
-    expect([exitCode, measured]).toEqual([2, []]);
-    expect(stderr).toMatch(message);
+    for (const mode of ['', ' --dry-run']) {
+      const { exitCode, stderr, measured } = await sweep(line + mode);
+      expect([exitCode, measured]).toEqual([2, []]);
+      expect(stderr).toMatch(message);
+    }
+  });
+
+  it('is checked and summed up by a dry run, which previews the last point', async () => {
+    const run = (list: string) =>
+      runCli(`run mixed-read-write --dry-run --duration 10s --json --sweep ${list}`.split(' '));
+    const { stdout, stderr } = await run('clients=10,1,50');
+    expect(stderr).toBe('');
+    expect(JSON.parse(stdout)).toMatchObject({
+      kind: 'dry-run',
+      durationS: 11,
+      sources: [{ clients: 50 }],
+      warnings: [expect.stringMatching(/only clients=50\..*clients=1,10,50 .* 33 s in total/)],
+    });
+    expect((await run('clients=1.5,10')).exitCode).toBe(2);
   });
 
   it('is checked before a backup is unpacked', async () => {
@@ -117,8 +135,10 @@ describe('run --sweep', () => {
         { value: '1000', slo: 'fail' },
       ],
     });
-    expect(json().text).toMatch(/12,000\/s at clients=100\b.*p99<20ms: 6,000\/s at clients=10\./);
-    expect(readFileSync(csv, 'utf8')).toMatch(/Parameter clients,SLO,Limited by\n.*,10,pass,\n.*\n.*,1000,fail,\n$/);
+    expect(json().text).toMatch(/12,000\/s at clients=100\b.*p99<20ms: 6,000\/s at clients=10, missed at 12,000\/s\./);
+    expect(readFileSync(csv, 'utf8')).toMatch(
+      /Parameter clients,Swept value,SLO,Limited by\n.*,10,10,pass,\n.*\n.*,1000,1000,fail,\n$/,
+    );
     const directories = readdirSync(output).sort();
     expect(directories.map((name) => name.replace(/.*write-/, ''))).toEqual([
       'clients-10',
@@ -148,14 +168,44 @@ describe('run --sweep', () => {
   });
 
   it.each([
-    ['lost data', { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }, 99],
-    ['stopped early', { partial: true, warnings: [{ code: 'no-room', text: 'no room' }] }, 3],
-  ])('gives no credit to a last point that %s', async (_, changes, code) => {
+    ['lost data', { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }, 99, '1,000/s at clients=1, missed at 6,000/s.'],
+    [
+      'stopped early',
+      { partial: true, warnings: [{ code: 'no-room', text: 'no room' }] },
+      3,
+      'at least 1,000/s at clients=1.',
+    ],
+  ])('gives no credit to a last point that %s', async (_, changes, code, text) => {
     const { exitCode, json } = await sweep('--sweep clients=1,10 --slo p99<20ms --json', (clients) =>
       clients === '10' ? changes : {},
     );
     expect(exitCode).toBe(code);
-    expect(json().text).toContain('p99<20ms: 1,000/s at clients=1.');
+    expect(json().text).toContain(`p99<20ms: ${text}`);
+  });
+
+  it.each([
+    ['1,10', 'at least 6,000/s at clients=10. Highest point that met p99<50ms: at least 6,000/s at clients=10.'],
+    [
+      '100,1000',
+      '12,000/s at clients=100. Highest point that met p99<50ms: 12,000/s at clients=100, missed at clients=1000.',
+    ],
+  ])('says what clients=%s leaves open', async (values, text) => {
+    const { json } = await sweep(`--sweep clients=${values} --slo p99<50ms --json`);
+    expect(json().text).toBe(`Peak throughput: ${text}`);
+  });
+
+  it('does not expect a higher peak once throughput has leveled off', async () => {
+    const total = { ...point('1').total, ratePerS: 6_500 };
+    const { json } = await sweep('--sweep clients=10,100 --json', (clients) => (clients === '100' ? { total } : {}));
+    expect(json().text).toBe('Peak throughput: 6,500/s at clients=100.');
+  });
+
+  it('says that no point finished if the first one is interrupted', async () => {
+    const { json } = await sweep('--sweep clients=1,10 --slo p99<50ms --json', () => ({
+      partial: true,
+      isInterrupted: true,
+    }));
+    expect(json().text).toMatch(/No point finished\.$/);
   });
 
   it('is inconclusive if no point is known to have met or missed the SLO', async () => {
@@ -207,6 +257,7 @@ describe('reports', () => {
     for (const paths of [[both], [store('older', older), store('newer', newer)]]) {
       const { stdout } = await runCli(['report', ...paths, '--format=markdown']);
       expect(stdout).toMatch(/at clients=100 \\?\(etcd 3\.6\.16\\?\).*at clients=100 \\?\(etcd 3\.7\.3/);
+      expect(stdout).toContain('Each point is a single run');
     }
     expect(JSON.parse((await runCli(['report', both, '--json'])).stdout).kind).toBe('history');
   });
@@ -243,7 +294,7 @@ describe('reports', () => {
 
   it('credits a separate run only with its own SLO', () => {
     const { text } = withHeadline(bundle([withLimit('10', 'p99<20ms'), withLimit('100', 'p99<1s')]));
-    expect(text).toMatch(/p99<20ms: 6,000\/s at clients=10\..*p99<1s: 12,000\/s at clients=100\./);
+    expect(text).toMatch(/p99<20ms: at least 6,000\/s at clients=10\..*p99<1s: at least 12,000\/s at clients=100\./);
   });
 
   it('does not turn a separate run that failed into a pass', async () => {
@@ -273,6 +324,32 @@ describe('reports', () => {
       point('100', { samples: [1, 2].map((t) => ({ t, member: 'm1', metrics })) }),
     ];
     expect(sweepsToShow(runs)![0]!.points.map(({ limitedBy }) => limitedBy)).toEqual([undefined, 'generator', 'cpu']);
+  });
+
+  it.each([
+    ['a small shortage', 10, 'p99<1s', undefined, undefined],
+    ['a small shortage that could explain a miss', 10, 'p99<29ms', undefined, 'cpu'],
+    ['a large shortage', 70, 'p99<1s', undefined, 'cpu'],
+    ['a large shortage at the requested rate', 70, 'p99<1s', 12_000, undefined],
+    ['a large shortage below the requested rate', 70, 'p99<1s', 20_000, 'cpu'],
+  ])('judges whether host CPU is the limit with %s', (_, cpuDeniedPercent, slo, ratePerS, limit) => {
+    const metrics = { cpuPercent: 30, usedCpus: 0.6, otherProgramsCpus: 1.1, idleCpus: 0, cpuDeniedPercent };
+    const profile = { ...withLimit('100', slo).profile, ratePerS };
+    const run = point('100', { profile, samples: [1, 2].map((t) => ({ t, member: 'm1', metrics })) });
+    expect(sweepsToShow([withLimit('1', slo), run])![0]!.points[1]!.limitedBy).toBe(limit);
+  });
+
+  it('explains the marks that the table has', async () => {
+    const met = [withLimit('1', 'p99<20ms'), withLimit('10', 'p99<20ms')];
+    const doubtful = { ...withLimit('100', 'p99<20ms'), warnings: [{ code: GENERATOR_LOST, text: 'lost' }] };
+    expect(await render(bundle(met), 'text')).not.toMatch(/marks|single run/);
+    const text = await render(bundle([...met, doubtful, withLimit('1000', 'p99<20ms')]), 'text');
+    expect(text).toMatch(/inconclusive\s+at\s+12,000\/s[^]*\? marks an incomplete.*\n +✗ marks a point that missed/);
+  });
+
+  it('gives the swept value as a number in CSV', () => {
+    const runs = ['256B', '4kB'].map((size) => point('1', { cluster: { parameters: { 'value-size': size } } }));
+    expect(renderCsv(bundle(runs))).toMatch(/,256B,256,.*\n.*,4kB,4000,/);
   });
 
   it('keeps the labels of crowded points apart and inside the plot', () => {

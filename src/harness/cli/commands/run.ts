@@ -13,7 +13,7 @@ import {
 import { compareDisks } from '../../tasks/disk/comparison.ts';
 import { assertNoVolumeFault } from '../../tasks/run/load-options.ts';
 import { toggle } from '../../tasks/options/options.ts';
-import { dryRunTask } from '../../tasks/run/dry-run.ts';
+import { dryRunSweepTask, dryRunTask } from '../../tasks/run/dry-run.ts';
 import { RUN_OPTIONS, runTask } from '../../tasks/run/run.ts';
 import { SWEEP_OPTION } from '../../tasks/run/sweep-option.ts';
 import { sweepTask } from '../../tasks/run/sweep.ts';
@@ -31,7 +31,7 @@ import {
 import { SUMMARIES } from '../summaries.ts';
 import { conclude } from '../../tasks/conclude.ts';
 
-const SCHEDULE_FLAGS = ['profile', '--set', '--nodes', '--pods', '--duration', '--rate-scale', '--seed'];
+const SCHEDULE_FLAGS = ['profile', '--set', '--sweep', '--nodes', '--pods', '--duration', '--rate-scale', '--seed'];
 /** A dry run checks whether the preload fits a running cluster. */
 const RUNNING_CLUSTER_FLAGS = [...Object.values(CONNECTION_OPTIONS).map(({ flag }) => flag), '--prefix'];
 
@@ -76,7 +76,7 @@ export const runCommand = defineCommand({
   run: async (args, context) => {
     const { stdout, log } = context;
     if (args.dryRun) {
-      const plan = await dryRunTask(args, context);
+      const plan = await (args.sweep ? dryRunSweepTask(args.sweep, args, context) : dryRunTask(args, context));
       await print({ schemaVersion: 1, kind: 'dry-run', ...plan }, args, context);
       return EXIT.done;
     }

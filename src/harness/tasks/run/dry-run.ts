@@ -1,16 +1,47 @@
 /** Shows what a run would send, and whether its preload fits a running cluster. Writes nothing. */
 import { errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { startTarget, type TargetSpec } from '../../cluster/index.ts';
+import { formatSeconds } from '../../results/run/index.ts';
+import { sum } from '../../results/stats/index.ts';
 import { assertPreloadFits, chooseRunPrefix, DEFAULT_PREFIX, NoRoomError, withCompaction } from '../../runner/index.ts';
 import type { DryRun } from '../../workload/estimate.ts';
 import { dryRun, fitProfile, keySizeWarnings, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
 import { resolveMemberArguments, withSnapshot } from '../targets/started-members.ts';
+import { runDurationS } from './knee.ts';
 import { resolveWorkload, RUN_OPTIONS, type RunArguments } from './run.ts';
+import type { SweepRequest } from './sweep-option.ts';
+import { planPoints, sharedArguments } from './sweep.ts';
 
 export async function dryRunTask(args: RunArguments, context: TaskContext): Promise<DryRun> {
   const usable = resolveMemberArguments(RUN_OPTIONS, args, context);
-  const { profile, spec } = resolveWorkload(args, context);
+  return preview(resolveWorkload(args, context), args, usable, context);
+}
+
+/** Checks every point of a sweep, and previews the last one. */
+export async function dryRunSweepTask(
+  request: SweepRequest,
+  given: RunArguments,
+  context: TaskContext,
+): Promise<DryRun> {
+  const { parameter, values } = request;
+  const shared = sharedArguments(request, given, context);
+  const usable = resolveMemberArguments(RUN_OPTIONS, shared, context);
+  // A dry run does not use disk models.
+  const points = planPoints(request, { ...shared, diskModel: undefined }, context);
+  const last = points.at(-1)!;
+  const plan = await preview(last, { ...shared, ...last.own }, usable, context);
+  const total = formatSeconds(sum(points, ({ profile }) => runDurationS(profile, shared.durationS)));
+  const scope = `This shows only ${last.name}. The sweep of ${parameter}=${values.join(',')} would send load for ${total} in total.`;
+  return { ...plan, warnings: [scope, ...(plan.warnings ?? [])] };
+}
+
+async function preview(
+  { profile, spec }: ReturnType<typeof resolveWorkload>,
+  args: RunArguments,
+  usable: RunArguments,
+  context: TaskContext,
+): Promise<DryRun> {
   const plan = await withSnapshot(usable, args.dataRoot, context, ({ databaseBytes = 0 }) =>
     Promise.resolve(dryRun({ ...args, profile: withCompaction(profile, databaseBytes) })),
   );

@@ -31,12 +31,7 @@ export async function sweepTask(
   context: TaskContext,
   onRun: OnRun,
 ): Promise<ResultOf<'runs'>> {
-  const { parameter } = request;
-  if (given.findKnee) throw new UsageError('--sweep and --find-knee both choose the load: remove one of them');
-  const set = given.set.filter(([name]) => name !== parameter);
-  if (set.length < given.set.length && !context.presetFlags?.includes(`--set ${parameter}`))
-    throw new UsageError(`--sweep and --set both set ${parameter}: remove one of them`);
-  return withLoadSetup({ ...given, set }, context, (ready, live) => {
+  return withLoadSetup(sharedArguments(request, given, context), context, (ready, live) => {
     const args = resolveMemberArguments(RUN_OPTIONS, ready, live);
     const points = planPoints(request, args, live);
     // A compressed backup is unpacked onto the members' disk.
@@ -45,8 +40,21 @@ export async function sweepTask(
   });
 }
 
+/** The arguments that all points share. Throws UsageError for one that conflicts with the sweep. */
+export function sharedArguments({ parameter }: SweepRequest, given: RunArguments, context: TaskContext): RunArguments {
+  if (given.findKnee) throw new UsageError('--sweep and --find-knee both choose the load: remove one of them');
+  const set = given.set.filter(([name]) => name !== parameter);
+  if (set.length < given.set.length && !context.presetFlags?.includes(`--set ${parameter}`))
+    throw new UsageError(`--sweep and --set both set ${parameter}: remove one of them`);
+  return { ...given, set };
+}
+
 /** Loads the profile of every point, so that a bad value is reported before any load. Each disk model gets all points. */
-function planPoints({ parameter, values }: SweepRequest, shared: RunArguments, context: TaskContext): PlannedPoint[] {
+export function planPoints(
+  { parameter, values }: SweepRequest,
+  shared: RunArguments,
+  context: TaskContext,
+): PlannedPoint[] {
   const models = shared.diskModel === undefined ? [undefined] : splitList(shared.diskModel);
   if (models.length > SERIES.length)
     throw new UsageError(`--sweep charts at most ${SERIES.length} disk models: remove some from --disk-model`);
