@@ -130,7 +130,9 @@ function isLimitedByHostCpu(run: Run, slo: Verdict | undefined): boolean {
   const shortage = cpuShortage(runWaits(run));
   if (shortage === undefined || (originOf(shortage) !== 'host' && shortage.id !== 'crowded')) return false;
   if (100 * shortage.share >= DEFAULT_THRESHOLDS.cpuDenied.value) return true;
-  return slo === 'inconclusive' && thresholdRulings(run).some(({ doubt }) => doubt === 'cpu');
+  return (
+    slo === 'inconclusive' && thresholdRulings(run).some((ruling) => ruling.id === 'limit' && ruling.doubt === 'cpu')
+  );
 }
 
 /** The complete point with the highest throughput. */
