@@ -98,6 +98,21 @@ const CORRECTED: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
+/** Paths that these calls printed only because the time to copy the database limited a volume. Plans with a real limit still print them. */
+const COPY_TIME_LIMITS: Readonly<Record<string, readonly string[]>> = {
+  '--run ../9d54da1/run': ['limits[].next.mibPerS'],
+  '--profile event-flood': ['limits[].next.mibPerS'],
+  '--set jobs=300': ['limits[].next.mibPerS'],
+  '--nodes 5000': ['limits[].next.mibPerS', 'disks[name=gp3:30GiB:3200iops:210MiB/s]'],
+  '--nodes 100': ['carries.limit = disk'],
+  '--nodes 100 --quota 2GiB': ['carries.limit = disk'],
+  '--nodes 400 --instance m6i.large': ['carries.limit = disk'],
+  '--object secrets=40000:5kB:10/min': ['carries.limit = disk'],
+  '--apiserver inputs/counts.txt': ['order.present.growthFactor', 'order.present.lacks', 'order.volumeLimit'],
+  '--profile learned.yaml': ['order.present.growthFactor', 'order.volumeLimit'],
+  '--nodes 100 --database-size 7GiB --quota 8GiB': ['disks[name=gp3:30GiB:3000iops:210MiB/s]'],
+};
+
 /** The ratings that changed when 1.5.0 refitted the disk models. */
 const REFITTED = [
   'disks[].confidence = medium',
@@ -109,6 +124,7 @@ const REFITTED = [
 
 /** The fields that a call prints on every host, even a busy one. The codes of a measurement depend on the host. */
 export function stableFields(call: string, fields: readonly string[]): string[] {
-  const kept = without(unstablePaths(call) ?? [...REFITTED, ...(CORRECTED[call] ?? [])], fields);
+  const copyTimePaths = COPY_TIME_LIMITS[call.replace(/^plan (.*) --disk gp3 --json --quiet$/, '$1')] ?? [];
+  const kept = without(unstablePaths(call) ?? [...REFITTED, ...(CORRECTED[call] ?? []), ...copyTimePaths], fields);
   return isMeasurement(call) ? kept.filter((field) => !isCode(field)) : kept;
 }

@@ -98,7 +98,9 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'measurement',
     text: isProbed
       ? `Probe an idle volume again with this plan, and plan with the saved model${ruling.verdict === 'pass' || ruling.id === 'unknown-savings' ? '' : ` (${fitText(ruling)})`}.`
-      : `Probe an idle ${diskName} volume with this plan, and plan again with the saved model.`,
+      : diskName.startsWith('gp3-busy')
+        ? 'Give etcd its own volume, or probe a root volume while its usual writers run, and plan again with the saved model.'
+        : `Probe an idle ${diskName} volume with this plan, and plan again with the saved model.`,
     command: 'etcdmark probe DIRECTORY --plan plan.json --save-model disk.json',
   }),
   'repeat-search': () => ({
@@ -165,6 +167,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     hasPipelines ? 'No other custom resources' : 'No custom resources',
     isManaged ? '--apiserver ~/.kube/config' : '--apiserver, or --snapshot',
   ],
+  alarm: () => ['etcd has raised its NOSPACE alarm', '--endpoints, or --snapshot'],
   'only-workload': () => ['The cluster runs nothing else', '--nodes 100'],
   quota: ({ measured }) => [`The quota is ${formatBytes(measured)}`, '--quota'],
   growth: ({ measured }) => [`Growth of ${formatPercent(measured)} per month`, '--growth 10%/year'],

@@ -1,4 +1,5 @@
 /** Plans whose right answer is known. The models are from probes of a virtual disk. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { render } from '../../../src/harness/index.ts';
@@ -28,6 +29,8 @@ it.each([
   ['less than one more node', '--nodes 24 --instance m5.xlarge --distribution openshift --disk gp3 --growth 1%/year', 'fits', []],
   ['an instance below the minimum', '--nodes 5 --instance t3.nano --dedicated-host --disk gp3 --etcd-version 3.6 --months 0', 'short', ['larger-host']],
   ['a host that fails later', '--nodes 500 --cpus 2 --memory 2GiB --dedicated-host --disk gp3 --growth 5% --etcd-version 3.6 --quota 8GiB', 'short', ['larger-host']],
+  ['a slow link', '--nodes 100 --disk gp3 --peer-rtt-ms 40', 'unknown', ['test-network']],
+  ['a volume without a margin of space', '--nodes 100 --disk gp3:18GiB --quota 8GiB', 'tight', ['upgrade-volume']],
   ['plain CI jobs', `${CI} --disk gp3 --quota 2GiB`, 'fits', []],
   ['Tekton jobs', `${CI} --disk gp3 --quota 2GiB --set system=tekton`, 'short', ['raise-quota', 'measure-database', 'larger-host']],
 ])('answers for %s', async (_, flags, state, actions) => {
@@ -39,6 +42,24 @@ it.each([
 it('marks an instance whose disk limits are below the minimum as short', async () => {
   const result = await plan('--nodes 5 --instance t3.nano --dedicated-host --disk gp3 --etcd-version 3.6 --months 0');
   expect(row(result, 'iops')).toMatchObject({ state: 'short', basis: 'instance', has: 250 });
+});
+
+it('marks too few vCPUs for the writes as short', async () => {
+  const result = await plan('--object x=1000:100B:3000/s --cpus 1 --memory 64GiB --disk io2 --months 0 --quota 8GiB');
+  expect(row(result, 'cpus').state).toBe('short');
+});
+
+it('asks only for space if a probed volume is fast but small', async () => {
+  const model = readFileSync(join(import.meta.dirname, 'cases/model-n-clean.json'), 'utf8');
+  const result = await plan(`--nodes 50 --disk ${save('small.json', model.replace('100000000000', '16000000000'))}`);
+  expect([row(result, 'sizeBytes').state, row(result, 'diskLoad').state]).toEqual(['short', 'fits']);
+  expect(ids(result)).toEqual(['upgrade-volume']);
+});
+
+it('orders no hosts for an existing database, and says if it assumes an alarm', async () => {
+  const flags = '--nodes 80 --database-in-use 600MiB --quota 2GiB --database-size';
+  expect((await plan(`${flags} 600MiB`)).text).not.toContain('order');
+  expect((await plan(`${flags} 1.95GiB`)).answer.assumptions[0].text).toContain('NOSPACE');
 });
 
 it('grows a measured kube-apiserver with the nodes', async () => {

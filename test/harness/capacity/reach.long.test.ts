@@ -17,7 +17,11 @@ async function shortAnswer(flags: string): Promise<string> {
 
 describe('the objects and writes that a plan includes or leaves out', () => {
   it.each([
-    ['--set=jobs=280 --set=job-duration=15m', 'The cluster runs nothing else', /custom resources.*--set system=tekton/s],
+    [
+      '--set=jobs=280 --set=job-duration=15m',
+      'The cluster runs nothing else',
+      /--set system=tekton.*custom resources/s,
+    ],
     ['--nodes=36 --pods=3000', 'No custom resources', /Operators and their custom resources.*--snapshot/],
     ['--profile=event-flood', 'The cluster runs nothing else', /All objects outside this workload/],
   ])('notes the omission in the summary for %s, and explains it in the details', async (flags, summary, details) => {

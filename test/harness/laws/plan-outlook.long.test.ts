@@ -51,7 +51,8 @@ law('the summary, the badge, the chart and the JUnit result agree', async (resul
   expect(/<p class="chip">.*?<\/span> (\w+)/s.exec(page)![1]).toBe(word);
   expect((await render(result, 'junit')).includes('<failure')).toBe(verdict === 'fail');
   expect(text).not.toMatch(/NaN|undefined|Infinity/);
-  if (outlook.state !== 'fits') expect(text).not.toMatch(/database fits|room to grow|quota is sufficient/);
+  if (outlook.state !== 'fits')
+    expect(text).not.toMatch(/database fits(?! today| at first)|room to grow|quota is sufficient/);
   if (outlook.verdict !== 'pass') expect(verdict).not.toBe('pass');
 
   expect(outlook.steps.length > 0).toBe(outlook.state === 'full' || outlook.state === 'outgrows');

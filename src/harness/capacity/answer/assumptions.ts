@@ -18,6 +18,7 @@ export function listAssumptions(context: AnswerContext, quota: AnswerRow, isGrow
   const { offer, volume } = limitedDisk(hardware) ?? {};
   const product = volume && volume.confidence !== 'measured' ? parseVolumeName(volume.name).product : undefined;
   const all: (Assumption | false | undefined)[] = [
+    plan.current?.alarms.origin === 'assumed' && plan.current.alarms.value.includes('NOSPACE') && { id: 'alarm' },
     jobs?.durationS !== undefined &&
       !givenParameters.includes('job-duration') && { id: 'job-duration', measured: jobs.durationS },
     jobs && !hasPipelines && !givenParameters.includes('system') && { id: 'plain-jobs' },

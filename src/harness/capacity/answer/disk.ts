@@ -37,7 +37,15 @@ export function findDiskRows(context: AnswerContext): DiskFindings {
   const isOwned = needs.order.present !== undefined || isProbed || isOwnDrive || needs.order.disk === null;
   const disk: Disk = { ...limited, basis: isOwned ? 'current' : 'recommended' };
   const read = (meters: readonly Meter[]): Finding[] => meters.map((meter) => readMeter(meter, axes, forecast));
-  const sized = read([...sizeMeters(context, disk), ...(probedMeters(context, disk) ?? speedMeters(context, disk))]);
+  // A probe's model includes the volume's size, which has its own row.
+  const { volume: measured } = limited.volume;
+  const unsized = measured
+    ? { ...disk, volume: { ...disk.volume, volume: { ...measured, sizeBytes: Infinity } } }
+    : disk;
+  const sized = read([
+    ...sizeMeters(context, disk),
+    ...(probedMeters(context, unsized) ?? speedMeters(context, unsized)),
+  ]);
   const fault = findFault(context, disk, sized);
   // The speed of a disk that is unsuitable under any load does not matter.
   const kept = fault?.verdict === 'fail' ? sized.filter(({ row }) => row.state !== 'fits') : sized;

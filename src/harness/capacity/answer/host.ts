@@ -53,8 +53,8 @@ export function answerHost(context: AnswerContext, instance: readonly Finding[],
       state: (use) => (host.isGiven ? gaugeState(host.gauges.cpu, use) : 'fits'),
     },
   ];
-  // A user who has a volume but names no host is not asked to buy one.
-  const isNew = needs.order.present === undefined && needs.order.disk !== null;
+  // A user who has a volume or a database, but names no host, is not asked to buy one.
+  const isNew = needs.order.present === undefined && needs.order.disk !== null && !needs.order.sizing.isMeasured;
   const findings = host.isGiven || isNew ? meters.map((meter) => readMeter(meter, axes, forecast)) : [];
   const measure = findings.length > 0 && axes.growth(axes.horizon).some(isUnknown);
   const actions: Action[] = [

@@ -58,7 +58,7 @@ export type Assumption =
   | Ruling<'job-duration' | 'growth' | 'quota', { measured: number }>
   | Ruling<'no-custom-resources', { hasPipelines: boolean; isManaged: boolean }>
   | Ruling<'object-size', { kind: string; measured: number }>
-  | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host'>;
+  | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm'>;
 
 export interface DecidedAnswer extends Omit<Answer, 'actions' | 'assumptions'> {
   readonly actions: readonly Action[];

@@ -96,6 +96,7 @@ export function reportAnswer(plan: AnsweredPlan): Blocks {
   const label = `${today} per member${atHorizon ? ` → ${atHorizon.replace('By', 'by')}` : ''}, with margins`;
   const assumed = plan.answer.assumptions.map(({ text }) => text);
   const settings = flat([
+    note(legendText(plan)),
     actionsSection(plan, 'To do', false),
     facts([hostFact(plan)]),
     assumed.length > 0 && section('Assumes', list(assumed)),
@@ -116,6 +117,20 @@ export function reportAnswer(plan: AnsweredPlan): Blocks {
     ),
     section('Change an assumption', assumptionsTable(plan)),
   ];
+}
+
+/** Answers what a reader asks first about the rows. */
+function legendText({ answer: { rows }, order }: AnsweredPlan): string {
+  const isTight = (name?: string): boolean =>
+    rows.some(({ state, resource }) => state === 'tight' && resource === (name ?? resource));
+  const sentences = [
+    isTight() && 'Tight means that etcd runs, but with less than the recommended margin, or until a setting is raised.',
+    isTight('cpus') && 'The vCPUs are a recommendation, and etcd itself uses fewer.',
+    order.sizing.isKubernetes &&
+      rows.some(({ resource }) => resource === 'iops') &&
+      'IOPS cover the burst of a rollout, so they grow little with the cluster.',
+  ];
+  return joined(sentences, ' ');
 }
 
 /** What to order if the headline does not say so. */

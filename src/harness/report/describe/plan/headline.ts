@@ -81,7 +81,7 @@ export function headlineText(plan: AnsweredPlan): string {
   const { quotaBytes } = plannedSize(plan).order.sizing;
   const isShortNow = state === 'short' && when === '';
   if (row.resource === 'quotaBytes' && !isShortNow && row.has! < quotaBytes && row.atHorizon! > quotaBytes)
-    return `${subject} ${verb('need')} more than the ${formatBytes(quotaBytes)} maximum quota by ${formatMonth(state === 'short' ? row.day! : plan.horizon.until)}.`;
+    return `${subject} ${verb('need')} more than the ${formatBytes(quotaBytes)} maximum quota${row.today! > quotaBytes ? '' : ` by ${formatMonth(state === 'short' ? row.day! : plan.horizon.until)}`}.`;
   if (row.basis === 'limit' && row.resource !== 'quotaBytes') return `${subject} ${verb('exceed')} ${resource}${when}.`;
   const fitsToday = rows.every(({ day }) => day !== plan.horizon.from) && when !== '';
   const today = fitsToday ? `${verb('fit')}${plan.target ? ' at first' : ' today'}, but ` : '';
@@ -173,7 +173,8 @@ export function orderText(plan: AnsweredPlan): string | undefined {
 
 function jobLimitText(plan: AnsweredPlan): string | undefined {
   const { jobLimit, question } = plan.answer;
-  if (jobLimit === undefined) return undefined;
+  // A probed disk's row has its number of jobs.
+  if (jobLimit === undefined || jobLimit.resource === 'diskLoad') return undefined;
   const { jobs, resource, isLowerBound } = jobLimit;
   if (isLowerBound && jobs < question.jobs! && plan.answer.state !== 'unknown') return undefined;
   if (isLowerBound && jobs >= 10 * question.jobs!)
