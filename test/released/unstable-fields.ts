@@ -99,18 +99,17 @@ const CORRECTED: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Paths that these calls printed only because the time to copy the database limited a volume. Plans with a real limit still print them. */
+const COPY_TIME_LIMIT = ['limits[].next.mibPerS'];
 const COPY_TIME_LIMITS: Readonly<Record<string, readonly string[]>> = {
-  '--run ../9d54da1/run': ['limits[].next.mibPerS'],
-  '--profile event-flood': ['limits[].next.mibPerS'],
-  '--set jobs=300': ['limits[].next.mibPerS'],
-  '--nodes 5000': ['limits[].next.mibPerS', 'disks[name=gp3:30GiB:3200iops:210MiB/s]'],
-  '--nodes 100': ['carries.limit = disk'],
-  '--nodes 100 --quota 2GiB': ['carries.limit = disk'],
-  '--nodes 400 --instance m6i.large': ['carries.limit = disk'],
-  '--object secrets=40000:5kB:10/min': ['carries.limit = disk'],
-  '--apiserver inputs/counts.txt': ['order.present.growthFactor', 'order.present.lacks', 'order.volumeLimit'],
-  '--profile learned.yaml': ['order.present.growthFactor', 'order.volumeLimit'],
-  '--nodes 100 --database-size 7GiB --quota 8GiB': ['disks[name=gp3:30GiB:3000iops:210MiB/s]'],
+  '--run ../9d54da1/run': COPY_TIME_LIMIT,
+  '--profile event-flood': COPY_TIME_LIMIT,
+  '--set jobs=300': COPY_TIME_LIMIT,
+  '--nodes 100': COPY_TIME_LIMIT,
+  '--nodes 100 --quota 2GiB': COPY_TIME_LIMIT,
+  '--nodes 400 --instance m6i.large': COPY_TIME_LIMIT,
+  '--object secrets=40000:5kB:10/min': COPY_TIME_LIMIT,
+  '--nodes 5000': [...COPY_TIME_LIMIT, 'disks[name=gp3:30GiB:3200iops:210MiB/s]'],
+  '--nodes 100 --database-size 7GiB --quota 8GiB': [...COPY_TIME_LIMIT, 'disks[name=gp3:30GiB:3000iops:210MiB/s]'],
 };
 
 /** The ratings that changed when 1.5.0 refitted the disk models. */

@@ -10,7 +10,11 @@ import { type Hardware, limitedDisk, volumeGauge, type Resource } from './limits
 import { jobsFit } from './limits/jobs-fit.ts';
 import { legacyAllowedJobs, legacyClusterSize, legacyDiskGrowth, legacyVolumeLimit } from './limits/legacy-limits.ts';
 import { computeLimits, listResources } from './limits/limits.ts';
-import { findReach } from './limits/reach.ts';
+import { findGrowth, findReach } from './limits/reach.ts';
+import type { SizedDisk } from './order/disks.ts';
+import { diskSpeed } from '../judge/plan/fit.ts';
+import type { Gauge } from '../judge/plan/gauges.ts';
+import { copyMiBPerS } from '../judge/plan/need.ts';
 import { listRequirements } from './limits/requirements.ts';
 import { computeSizeCurve } from './limits/scaling.ts';
 import { maxBy, maxOfEach } from './order/covering.ts';
@@ -81,7 +85,15 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
       ...order,
       quota: legacyOrderQuota(order.sizing, cluster, disk && disk.sizeGiB * GIB),
       ...definedOf({
-        volumeLimit: (order.present ?? volumes.length === 1) ? legacyVolumeLimit(gauges[0]!, axes, nodes) : undefined,
+        present: order.present && {
+          ...order.present,
+          growthFactor: findGrowth(axes, recommendationGauge(gauges[0]!, volumes[0]!).findLack).size,
+          lacks: [...order.present.lacks, ...copyShortfall(needs)],
+        },
+        volumeLimit:
+          (order.present ?? volumes.length === 1)
+            ? legacyVolumeLimit(recommendationGauge(gauges[0]!, volumes[0]!), axes, nodes)
+            : undefined,
         memoryLimitBytes,
         newerMemoryLimitBytes,
         addMemoryAtBytes: addMemoryAt(memoryLimitBytes),
@@ -91,13 +103,30 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
   };
 }
 
+/** These fields compare a volume with the recommendation for a new one, which includes the throughput to copy the database. */
+function recommendationGauge(gauge: Gauge, volume: SizedDisk): Gauge {
+  const mibPerS = volume.confidence === 'measured' ? Infinity : diskSpeed(volume).mibPerS;
+  return {
+    findLack: (use) => gauge.findLack(use) ?? (mibPerS < copyMiBPerS(use.disk()) ? { resource: 'mibPerS' } : undefined),
+  };
+}
+
+function copyShortfall({ order, disks }: ClusterNeeds): NonNullable<ClusterNeeds['order']['present']>['lacks'] {
+  const { mibPerS: has, confidence, recommended = order } = disks[0]!;
+  const isListed = order.present!.lacks.some(({ resource }) => resource === 'mibPerS');
+  return has === null || has >= recommended.mibPerS || isListed || confidence === 'measured'
+    ? []
+    : [{ resource: 'mibPerS', has, needs: recommended.mibPerS, isAssumed: false }];
+}
+
 function largestCluster(
   needs: StoredNeeds,
   hardware: Hardware,
   workloads: readonly SizedWorkload[],
 ): StoredPlan['carries'] {
-  const gauge = limitedDisk(hardware)?.gauge;
-  const volumeLimit = gauge && legacyVolumeLimit(gauge, hardware.axes, needs.nodes);
+  const disk = limitedDisk(hardware);
+  const volumeLimit =
+    disk && legacyVolumeLimit(recommendationGauge(disk.gauge, disk.volume), hardware.axes, needs.nodes);
   // Without --nodes, each profile has its own node count, and limits in nodes are not comparable.
   const sizes = workloads
     .filter(({ cluster }) => cluster.nodes === needs.nodes)

@@ -80,7 +80,10 @@ function planReason(plan: Plan): string {
   if (restsOnSizes || plan.outlook.state === 'uncertain') return 'measure-first';
   if (plan.outlook.verdict !== 'pass') return 'shrink-database';
   if (plan.host && plan.host.verdict === plan.verdict) return 'raise-host';
-  return present?.lacks.some(({ isAssumed }) => !isAssumed) ? 'raise-disk' : 'probe-first';
+  const needsUpgrade =
+    plan.answer?.actions.some(({ id }) => id === 'upgrade-volume' || id === 'faster-volume') ??
+    present?.lacks.some(({ isAssumed }) => !isAssumed);
+  return needsUpgrade ? 'raise-disk' : 'probe-first';
 }
 
 function probeReason({ warnings, decidedBy = 'wal-fsync' }: Probe): string {

@@ -51,7 +51,9 @@ it('marks too few vCPUs for the writes as short', async () => {
 
 it('asks only for space if a probed volume is fast but small', async () => {
   const model = readFileSync(join(import.meta.dirname, 'cases/model-n-clean.json'), 'utf8');
-  const result = await plan(`--nodes 50 --disk ${save('small.json', model.replace('100000000000', '16000000000'))}`);
+  const result = await plan(
+    `--nodes 50 --disk ${save('small.json', model.replace(/"sizeBytes": ?\d+/, '"sizeBytes": 16e9'))}`,
+  );
   expect([row(result, 'sizeBytes').state, row(result, 'diskLoad').state]).toEqual(['short', 'fits']);
   expect(ids(result)).toEqual(['upgrade-volume']);
 });

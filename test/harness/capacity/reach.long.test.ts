@@ -63,6 +63,7 @@ describe('the objects and writes that a plan includes or leaves out', () => {
 
 describe('the largest cluster that a volume supports', () => {
   it.each([
+    ['gp3', 'mibPerS'],
     ['gp3:20GiB:10000iops:1000MiB/s', 'sizeBytes'],
     ['io2:100GiB:2000iops', 'iops'],
   ])('gives the same node limit for %s from any initial cluster size', async (disk, resource) => {

@@ -68,7 +68,7 @@ it('grows unexplained space with the node count', async () => {
   expect([limits[0].nodes, limits[0].failsAbove.nodes]).toEqual([expect.closeTo(280, -1.3), expect.closeTo(355, -1.3)]);
 });
 
-const WRITER = '--object k=1:10kB:20/s --growth 0 --auto-compaction-retention 5s --cpus 2 --memory 2GiB --disk gp3';
+const WRITER = '--object k=1:10kB:20/s --growth 0 --auto-compaction-retention 5s --cpus 2 --memory 2.5GiB --disk gp3';
 
 // prettier-ignore
 it.each([

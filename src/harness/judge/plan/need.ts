@@ -66,7 +66,7 @@ export function withMargin({ iops, mibPerS }: Speed): Speed {
   return { iops: Math.max(SAFETY_FACTOR * iops, MIN_RECOMMENDED_IOPS), mibPerS: SAFETY_FACTOR * mibPerS };
 }
 
-function copyMiBPerS({ databaseBytes, walBytesPerS }: DiskLoad): number {
+export function copyMiBPerS({ databaseBytes, walBytesPerS }: DiskLoad): number {
   const forCopy = Math.max(
     Math.min(databaseBytes / COPY_TARGETS.targetS, COPY_TARGETS.enoughBytesPerS),
     databaseBytes / COPY_TARGETS.longestS,

@@ -1,4 +1,5 @@
 /** The rows of a plan's answer as text. Every format shows these cells. */
+import { currentVolume } from '../../../judge/plan/chosen.ts';
 import type { AnswerAction, AnswerResource, AnswerRow, State } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import {
@@ -106,7 +107,7 @@ function nowText({ target, isQuotaFull }: Plan): string {
 export function columnTitles(plan: AnsweredPlan): Record<'has' | 'today', string> & { atHorizon: string | undefined } {
   const bases = plan.answer.rows.map(({ basis }) => basis);
   return {
-    has: bases.includes('recommended') ? 'Available' : 'You have',
+    has: bases.includes('recommended') || (plan.disks.length > 1 && !currentVolume(plan)) ? 'Available' : 'You have',
     today: plan.target ? 'Planned need' : 'Needed now',
     atHorizon: growthFactor(plan) > 1 ? `By ${formatMonth(plan.horizon.until)}` : undefined,
   };
