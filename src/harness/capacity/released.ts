@@ -87,7 +87,7 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
       ...definedOf({
         present: order.present && {
           ...order.present,
-          growthFactor: findGrowth(axes, recommendationGauge(gauges[0]!, volumes[0]!).findLack).size,
+          growthFactor: earlierLimit(order.present.growthFactor, findGrowth(axes, copyLack(volumes[0]!)).size),
           lacks: [...order.present.lacks, ...copyShortfall(needs)],
         },
         volumeLimit:
@@ -105,10 +105,18 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
 
 /** These fields compare a volume with the recommendation for a new one, which includes the throughput to copy the database. */
 function recommendationGauge(gauge: Gauge, volume: SizedDisk): Gauge {
+  const findCopyLack = copyLack(volume);
+  return { findLack: (use) => gauge.findLack(use) ?? findCopyLack(use) };
+}
+
+function copyLack(volume: SizedDisk): Gauge['findLack'] {
   const mibPerS = volume.confidence === 'measured' ? Infinity : diskSpeed(volume).mibPerS;
-  return {
-    findLack: (use) => gauge.findLack(use) ?? (mibPerS < copyMiBPerS(use.disk()) ? { resource: 'mibPerS' } : undefined),
-  };
+  return (use) => (mibPerS < copyMiBPerS(use.disk()) ? { resource: 'mibPerS' } : undefined);
+}
+
+/** Null means no limit. */
+function earlierLimit(one: number | null, other: number | null): number | null {
+  return one === null || other === null ? (one ?? other) : Math.min(one, other);
 }
 
 function copyShortfall({ order, disks }: ClusterNeeds): NonNullable<ClusterNeeds['order']['present']>['lacks'] {
