@@ -43,7 +43,7 @@ export function withReleasedFields(
     tested: headroom && { headroom, writesPerS: computeWriteLoad(cluster).writesPerS },
   });
   const limits = computeLimits(resources, hardware.axes, forecast);
-  const days = workloads.map((workload) => enoughUntil(workload, needs, hardware.axes.horizon));
+  const days = workloads.map((workload) => enoughUntil(workload, target ?? plan, hardware.axes.horizon));
   return {
     ...plan,
     ...now,

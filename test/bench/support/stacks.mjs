@@ -69,11 +69,16 @@ export function etcdmarkOnStacks([first, ...others], command, ...words) {
   return onStack(first, ...nested, process.execPath, MAIN, command, '--json', '--quiet', ...words);
 }
 
-/** Returns the settings after the remedy that a probe printed, or undefined if the stack has no setting for it. */
+/**
+ * Returns the settings after the remedy that a probe printed, or undefined if the stack has no setting for it. The stacks' throttles have
+ * little burst allowance, so they get the remedy's worst case.
+ */
 export function applyRemedy(settings, { next, checks: [{ remedy }] }) {
   if (remedy === 'own-disk') return { ...settings, NEIGHBOR_MIB: undefined };
   if (remedy === 'faster-syncs') return settings.DELAY_MS && { ...settings, DELAY_MS: 0 };
-  const [iops, mibPerS] = [/([\d,]+) IOPS/, /([\d,]+) MiB\/s/].map((unit) => unit.exec(next)?.[1].replaceAll(',', ''));
+  const [iops, mibPerS] = [/.* ([\d,]+) IOPS/, /.* ([\d,]+) MiB\/s/].map((unit) =>
+    unit.exec(next)?.[1].replaceAll(',', ''),
+  );
   const raised = {
     ...(iops && { IOPS: iops, BURST_IOPS: undefined }),
     ...(mibPerS && { MIB_PER_S: mibPerS, BURST_MIB_PER_S: undefined }),

@@ -63,8 +63,8 @@ describe('a plan', () => {
       databaseBytes: 4e9,
       leastWriteMs: expect.closeTo(42, -0.6) as number,
     });
-    const { stdout } = await runCli(['plan', '--disk=gp3'], { env: DESCRIBED });
-    expect(stdout.replace(/\s+/g, ' ')).toMatch(/300 nodes growing .* Database 3.73 GiB now.* at least 4\d/);
+    const { stdout } = await runCli(['plan', '--disk=gp3', '--details'], { env: DESCRIBED });
+    expect(stdout.replace(/\s+/g, ' ')).toMatch(/Database: 3.73 GiB now.* 300 nodes growing .* at least 4\d/);
   });
 
   it('scales the part of --database-size that objects do not account for only in the upper estimate', async () => {

@@ -44,8 +44,8 @@ describe('a comparison table of simulated disks and workloads', () => {
   it('shows what each disk carries, when gp3 needs more, and no digits of host noise', async () => {
     const result = compare(MODELS, simulated);
     const text = summary(result).replaceAll(/\s+/g, ' ');
-    expect(text).toMatch(/✓ nvme (✓ < 4 ms ){3}at least 1,\d00 jobs .*✓ gp3 (✓ < 4 ms ){3}6\d0 jobs/);
-    expect(text).toMatch(/• nvme, ssd: performance varies by product.* Above about 6\d0 jobs .* on gp3, upgrade to/);
+    expect(text).toMatch(/✓ nvme (✓ < 4 ms ){3}at least 1,\d00 jobs .*✓ gp3 (✓ < 4 ms ){3}7\d0 jobs/);
+    expect(text).toMatch(/• nvme, ssd: performance varies by product.* Above about 7\d0 jobs .* on gp3, upgrade to/);
     expect(text).toMatch(/jobs at 3,000 IOPS.*io2 would not help: .* same fsync latency/);
     expect(await render(result, 'html')).toMatch(/class="highlighted">\s*<th.*gp3[^]*WAL fsync latency/);
   });

@@ -152,7 +152,7 @@ it('asks for another search, and not for IOPS, after a failure that no trial con
   expect(JSON.stringify([probe.knee.remedy, probe.causeCode, probeSummary(probe)])).not.toMatch(/iops/i);
   const planned = await plan(save(probe), 100);
   expect([planned.verdict, gridVerdict(planned)]).toEqual(['inconclusive', 'inconclusive']);
-  expect(planned.text).toMatch(/^Repeat the search/);
+  expect(planned.answer.actions.map(({ id }) => id)).toEqual(['repeat-search']);
 });
 
 it('does not pass a disk that sleeps on its burst credits', async () => {

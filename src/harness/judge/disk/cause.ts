@@ -200,7 +200,9 @@ function sizeProvision(
   const keys = lacksOther ? [binding, other] : [binding];
   return {
     provision: Object.fromEntries(keys.map((key) => [key, amount(key)])),
-    worstCase: Object.fromEntries(keys.filter((key) => worst[key] > amount(key)).map((key) => [key, worst[key]])),
+    worstCase: Object.fromEntries(
+      keys.filter((key) => worst[key] > amount(key)).map((key) => [key, roundUp(worst[key])]),
+    ),
   };
 }
 
