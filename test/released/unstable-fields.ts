@@ -86,6 +86,8 @@ export function isMeasurement(call: string): boolean {
 const CORRECTED: Readonly<Record<string, readonly string[]>> = {
   // Expiring events are no WAL syncs, so the default volume is sufficient and no larger one is offered.
   'plan --profile event-flood --disk gp3 --json --quiet': ['disks[name=gp3:30GiB:3500iops]', 'order.present.lacks'],
+  // The upgraded volume no longer gets throughput only to copy the database.
+  'plan --nodes 5000 --disk gp3 --json --quiet': ['disks[name=gp3:30GiB:3200iops:210MiB/s]'],
   // A container's memory limit is not a hardware limit.
   'plan --set jobs=300 --disk gp3 --json --quiet': ['jobsFit.allowed.limit = memory'],
   // The p99 of a few commits is too little evidence for a warning.
@@ -93,23 +95,11 @@ const CORRECTED: Readonly<Record<string, readonly string[]>> = {
   // Since 1.4.0, the disk and quota are sized for the database after the steps. The `compact` step also defragments.
   'plan --nodes 100 --database-size 7GiB --quota 8GiB --disk gp3 --json --quiet': [
     'disks[name=gp3:30GiB:3000iops:385MiB/s]',
+    // The time to copy the database is no reason to upgrade a volume.
+    'disks[name=gp3:30GiB:3000iops:210MiB/s]',
     'order.quota.id = maximum',
     'outlook.steps[].id = defragment',
   ],
-};
-
-/** Paths that these calls printed only because the time to copy the database limited a volume. Plans with a real limit still print them. */
-const COPY_TIME_LIMIT = ['limits[].next.mibPerS'];
-const COPY_TIME_LIMITS: Readonly<Record<string, readonly string[]>> = {
-  '--run ../9d54da1/run': COPY_TIME_LIMIT,
-  '--profile event-flood': COPY_TIME_LIMIT,
-  '--set jobs=300': COPY_TIME_LIMIT,
-  '--nodes 100': COPY_TIME_LIMIT,
-  '--nodes 100 --quota 2GiB': COPY_TIME_LIMIT,
-  '--nodes 400 --instance m6i.large': COPY_TIME_LIMIT,
-  '--object secrets=40000:5kB:10/min': COPY_TIME_LIMIT,
-  '--nodes 5000': [...COPY_TIME_LIMIT, 'disks[name=gp3:30GiB:3200iops:210MiB/s]'],
-  '--nodes 100 --database-size 7GiB --quota 8GiB': [...COPY_TIME_LIMIT, 'disks[name=gp3:30GiB:3000iops:210MiB/s]'],
 };
 
 /** The ratings that changed when 1.5.0 refitted the disk models. */
@@ -123,7 +113,6 @@ const REFITTED = [
 
 /** The fields that a call prints on every host, even a busy one. The codes of a measurement depend on the host. */
 export function stableFields(call: string, fields: readonly string[]): string[] {
-  const copyTimePaths = COPY_TIME_LIMITS[call.replace(/^plan (.*) --disk gp3 --json --quiet$/, '$1')] ?? [];
-  const kept = without(unstablePaths(call) ?? [...REFITTED, ...(CORRECTED[call] ?? []), ...copyTimePaths], fields);
+  const kept = without(unstablePaths(call) ?? [...REFITTED, ...(CORRECTED[call] ?? [])], fields);
   return isMeasurement(call) ? kept.filter((field) => !isCode(field)) : kept;
 }

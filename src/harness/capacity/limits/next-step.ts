@@ -1,4 +1,5 @@
 /** What to do when a resource runs out, and what that adds to the monthly cost. */
+import { diskNeed } from '../../judge/plan/need.ts';
 import { GIB } from '../../../common/base/byte-units.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { InstanceResources } from '../../../common/disk-models/index.ts';
@@ -31,7 +32,8 @@ export function nextDiskStep(hardware: Hardware, reach: Reach): NextStep {
     ...axes.growth(UPGRADE_FACTOR * Math.max(1, reach.growthFactor ?? 1)),
     ...(reach.jobs ? axes.jobs(UPGRADE_FACTOR * reach.jobs) : []),
   ].map((use) => use.disk());
-  const larger = coveringUpgrade(volume, loads);
+  // The step after the plan is sized like a new volume.
+  const larger = coveringUpgrade(volume, loads, diskNeed);
   const key = reach.limitedBy === 'sizeBytes' ? 'sizeGiB' : reach.limitedBy;
   if (larger === undefined || larger.sized[key] <= volume.sized[key]) return requirementStep(hardware, volume, loads);
   const { iops, mibPerS } = coveringNeed(loads, volume.savedS);

@@ -77,9 +77,11 @@ export function provisionVolume(disk: SizedDisk, wanted: Volume): SizedDisk | un
   return { ...withVolume(disk, { sizeGiB, iops, mibPerS }), name: volumeName(product, type, namedValues) };
 }
 
+export type NeedOf = (load: DiskLoad, savedS: number) => Speed;
+
 /** Upgrades a volume to what the load needs, without lowering any of its values. Faster copies are no reason to upgrade. */
-export function upgradeVolume(disk: SizedDisk, load: DiskLoad): SizedDisk | undefined {
-  const { iops, mibPerS } = speedNeed(load, disk.savedS ?? 0);
+export function upgradeVolume(disk: SizedDisk, load: DiskLoad, needOf: NeedOf = speedNeed): SizedDisk | undefined {
+  const { iops, mibPerS } = needOf(load, disk.savedS ?? 0);
   const { sized } = disk;
   if (productOfDisk(disk).product === 'gp2') return enlargedGp2(sized.sizeGiB, load);
   return provisionVolume(disk, {
