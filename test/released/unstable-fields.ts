@@ -87,7 +87,7 @@ const CORRECTED: Readonly<Record<string, readonly string[]>> = {
   // Expiring events are no WAL syncs, so the default volume is sufficient and no larger one is offered.
   'plan --profile event-flood --disk gp3 --json --quiet': ['disks[name=gp3:30GiB:3500iops]', 'order.present.lacks'],
   // The upgraded volume no longer gets throughput only to copy the database.
-  'plan --nodes 5000 --disk gp3 --json --quiet': ['disks[name=gp3:30GiB:3200iops:210MiB/s]'],
+  'plan --nodes 5000 --disk gp3 --json --quiet': ['disks[name=gp3:30GiB:3200iops:210MiB/s]', 'limits[].next.mibPerS'],
   // A container's memory limit is not a hardware limit.
   'plan --set jobs=300 --disk gp3 --json --quiet': ['jobsFit.allowed.limit = memory'],
   // The p99 of a few commits is too little evidence for a warning.
@@ -97,6 +97,7 @@ const CORRECTED: Readonly<Record<string, readonly string[]>> = {
     'disks[name=gp3:30GiB:3000iops:385MiB/s]',
     // The time to copy the database is no reason to upgrade a volume.
     'disks[name=gp3:30GiB:3000iops:210MiB/s]',
+    'disks[name=gp3].reason = below-recommended',
     'order.quota.id = maximum',
     'outlook.steps[].id = defragment',
   ],

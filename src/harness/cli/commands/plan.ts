@@ -73,7 +73,6 @@ export const planCommand = defineCommand({
     '--apiserver',
     '--details',
     '--report',
-    '--format',
   ],
   run: async (args, context) => {
     const { stdout } = context;
