@@ -89,7 +89,9 @@ describe('a plan for several workloads', () => {
     const { order } = await planned('--nodes=150', '--disk=gp3:10GiB', ...flagsFor(THREE));
     for (const name of THREE) {
       const alone = await planned('--nodes=150', `--disk=${order.volume}`, `--profile=${name}`);
-      expect(alone.order.present!.lacks).toEqual([]);
+      expect(alone.answer!.rows.filter(({ resource, state }) => resource !== 'quotaBytes' && state !== 'fits')).toEqual(
+        [],
+      );
     }
   });
 
