@@ -6,7 +6,7 @@ import { alertThresholdBytes, MAX_DATABASE_BYTES } from '../judge/sizing.ts';
 import type { ClusterNeeds, Plan, StoredNeeds, StoredPlan } from '../results/plan.ts';
 import { worstFirst } from '../results/run/index.ts';
 import { largestKind } from './estimate/assumed-size.ts';
-import { type Hardware, limitedDisk, volumeGauge, type Resource } from './limits/hardware.ts';
+import { type Hardware, limitedDisk, offerGauge, type Resource } from './limits/hardware.ts';
 import { jobsFit } from './limits/jobs-fit.ts';
 import { legacyAllowedJobs, legacyClusterSize, legacyDiskGrowth, legacyVolumeLimit } from './limits/legacy-limits.ts';
 import { computeLimits, listResources } from './limits/limits.ts';
@@ -66,7 +66,7 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
   const { volumes, axes } = hardware;
   const { order, nodes } = needs;
   const { cluster } = maxBy(workloads, currentBytes);
-  const gauges = volumes.map((volume, i) => volumeGauge(volume, order.present !== undefined && i === 0));
+  const gauges = hardware.needs.disks.map((offer) => offerGauge(hardware, offer));
   const { memoryLimitBytes, newerMemoryLimitBytes } = maxOfEach(workloads.map(({ memory }) => memory.limits));
   const addMemoryAt = (limitBytes = Infinity, version?: string): number | undefined => {
     const bytes = Math.min(...workloads.map(({ memory }) => memory.maxDatabaseBytesWith(limitBytes, version)));

@@ -16,9 +16,7 @@ import {
 } from '../results/run/index.ts';
 import { fitText } from './disk-models.ts';
 import { toStoredRemedy } from './remedies.ts';
-import { lookUpWording, type Wording } from './wording.ts';
-
-const AND = new Intl.ListFormat('en-GB');
+import { listText, lookUpWording, type Wording } from './wording.ts';
 
 function resourcesText({ sizeBytes, iops, mibPerS }: Partial<Resources>, diskName: string): string {
   const amounts = [
@@ -26,7 +24,7 @@ function resourcesText({ sizeBytes, iops, mibPerS }: Partial<Resources>, diskNam
     iops && `${formatCount(iops)} IOPS`,
     mibPerS && throughputText(diskName, mibPerS),
   ];
-  return AND.format(amounts.filter((amount) => typeof amount === 'string'));
+  return listText(amounts.filter((amount) => typeof amount === 'string'));
 }
 
 const REMEDY_KINDS: Readonly<Partial<Record<Remedy['id'], AnswerAction['kind']>>> = {
@@ -115,7 +113,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
   'larger-host': ({ to, lacks }) => ({
     kind: 'purchase',
     text: to.type
-      ? `Move to ${to.type} for more ${AND.format(lacks.map((resource) => HOST_RESOURCES[resource]!))}.`
+      ? `Move to ${to.type} for more ${listText(lacks.map((resource) => HOST_RESOURCES[resource]!))}.`
       : `Move to hosts with ${pluralize(to.cpus, 'vCPU')} and ${formatBytes(to.memoryBytes)} of memory.`,
   }),
   'shrink-file': (_, target) => ({

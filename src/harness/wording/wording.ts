@@ -12,3 +12,8 @@ export function lookUpWording<Of extends Ruling, Words, Context>(
 ): Words {
   return table[ruling.id as Of['id']](ruling, context);
 }
+
+/** `a, b and c` */
+export function listText(items: readonly string[]): string {
+  return new Intl.ListFormat('en-GB').format(items);
+}

@@ -48,14 +48,18 @@ export function limitedDisk(
     recommendedDisk(needs) ??
     (needs.disks.length > 1 ? maxBy(needs.disks, (each) => carriedGrowth(hardware, each) ?? 0) : needs.disks[0]);
   if (offer === undefined) return undefined;
-  const volume = volumes[needs.disks.indexOf(offer)]!;
-  return { offer, volume, gauge: volumeGauge(volume, needs.order.present !== undefined) };
+  return { offer, volume: volumes[needs.disks.indexOf(offer)]!, gauge: offerGauge(hardware, offer) };
+}
+
+/** Only the first of the disks can be the current volume. */
+export function offerGauge({ needs, volumes }: Hardware, offer: ComputedNeeds['disks'][number]): Gauge {
+  const i = needs.disks.indexOf(offer);
+  return volumeGauge(volumes[i]!, needs.order.present !== undefined && i === 0);
 }
 
 /** How far the cluster can grow until the disk loses its margin. Null if there is no limit. */
-export function carriedGrowth({ needs, volumes, axes }: Hardware, offer: JudgedDiskOption): number | null {
-  const i = needs.disks.indexOf(offer);
-  return findGrowth(axes, volumeGauge(volumes[i]!, needs.order.present !== undefined && i === 0).findLack).size;
+export function carriedGrowth(hardware: Hardware, offer: JudgedDiskOption): number | null {
+  return findGrowth(hardware.axes, offerGauge(hardware, offer).findLack).size;
 }
 
 export function hostResources({ order, machineMemoryBytes }: ComputedNeeds): Record<'cpus' | 'memoryBytes', number> {

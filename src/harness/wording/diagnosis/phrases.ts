@@ -1,4 +1,5 @@
 /** Sentences and formats that several causes share. */
+import { listText } from '../wording.ts';
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import type { DiagnosisContext, ObservedMember } from '../../judge/diagnosis/context.ts';
 import type { SlowCalls } from '../../judge/diagnosis/slow-calls.ts';
@@ -95,5 +96,5 @@ export function timesText(count: number): string {
 
 /** Lists distinct names as `a, b and c`. */
 export function namesText(names: readonly string[]): string {
-  return new Intl.ListFormat('en-GB').format([...new Set(names)].sort());
+  return listText([...new Set(names)].sort());
 }
