@@ -89,7 +89,7 @@ describe.each(INPUTS)('the answer for %j', (options) => {
   it('has no tight or short row after its actions', async () => {
     const changes = actions.map((action) => optionsAfter(action, result));
     const { answer, text } = await plan(Object.assign({ ...options }, ...changes));
-    if (actions.some(({ kind }, i) => kind !== 'measurement' && changes[i] === undefined)) return;
+    expect(actions.filter(({ kind }, i) => kind !== 'measurement' && changes[i] === undefined)).toEqual([]);
     expect(answer.rows.filter(isLacking), text).toEqual([]);
     if (!changes.includes(undefined)) expect(answer.state).toBe('fits');
   });

@@ -110,7 +110,7 @@ it.each(['hdd', 'sd-card'])('lets %s carry nothing', async (disk) => {
 it.each(['gp3-busy', 'azure-p30'])('claims no limit for %s, whose latency is in doubt', async (disk) => {
   const result = await plan(`--nodes=5 --disk=${disk}`);
   expect(result.limits[0]).toMatchObject({ nodes: 0, isLowerBound: true, next: { id: 'measure' } });
-  expect(await summary(result)).not.toContain('Nothing runs out');
+  expect(await summary(result)).toMatch(/^\? .* needs a probe\./);
 });
 
 it('gives a recommended volume the same limit as when the user has it', async () => {
