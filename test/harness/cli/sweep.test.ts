@@ -262,6 +262,15 @@ describe('reports', () => {
     expect(JSON.parse((await runCli(['report', both, '--json'])).stdout).kind).toBe('history');
   });
 
+  it('keeps the history columns in the CSV of separate runs, but not in that of --sweep', async () => {
+    const file = join(root, 'separate.csv');
+    const { stdout } = await runCli(['report', store('separate', byHand()), '--format=csv', '--report', file]);
+    for (const csv of [stdout, readFileSync(file, 'utf8')]) expect(csv).toMatch(/^Series,Started[^]*clients=100/);
+    const sweep = { parameter: 'clients', values: ['1', '10'], startedAt: '2026-03-01T00:00:00Z' };
+    const swept = store('swept', [point('1', { sweep }), point('10', { sweep })]);
+    expect((await runCli(['report', swept, '--format=csv'])).stdout).toContain('Swept value');
+  });
+
   it('names sweeps by their disk, or else by their time', () => {
     const target = (diskModel: string) => ({ target: { ...point('1').target, diskModel } });
     const disks = ['gp3', 'io2'].flatMap((model) => [point('1', target(model)), point('10', target(model))]);

@@ -78,7 +78,11 @@ export const reportCommand = defineCommand({
     if (paths.length === 0)
       throw new UsageError('missing argument: etcdmark report <run...> (a result directory or JSON file)');
     const output = json ? undefined : args.output;
-    const { result, shown } = await loadResults(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
+    const {
+      result,
+      shown,
+      table = shown,
+    } = await loadResults(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
     // `details` in the settings applies to all commands, and must not switch `report RUN > page.html` to text.
     const details = args.details && !context.presetFlags?.includes('--details');
     const prefersText =
@@ -87,13 +91,17 @@ export const reportCommand = defineCommand({
     const links = await linksToRuns(result, paths[0], output ?? '.');
     // A pipe cannot be read again.
     const resultPath = paths.length === 1 && !/^(-|\/dev\/(stdin|fd\/\d+))$/.test(paths[0]!) ? paths[0] : undefined;
-    await printOrSave(json ? result : shown, { json, format, output }, context, {
+    await printOrSave(json ? result : format === 'csv' ? table : shown, { json, format, output }, context, {
       links,
       resultPath,
       details: args.details,
     });
     await saveReports(result, { junit: args.junit }, context);
-    await saveReports(shown, { ...args, junit: undefined }, context, { directory: paths[0], resultPath });
+    const place = { directory: paths[0], resultPath };
+    const tables = args.report.filter((file) => formatForFile(file, 'html') === 'csv');
+    const pages = args.report.filter((file) => !tables.includes(file));
+    await saveReports(shown, { ...args, report: pages, junit: undefined }, context, place);
+    await saveReports(table, { report: tables }, context, place);
     return EXIT.done;
   },
 });
@@ -102,7 +110,7 @@ export const reportCommand = defineCommand({
 async function loadResults(
   paths: readonly string[],
   warn: (text: string) => void,
-): Promise<Record<'result' | 'shown', Result>> {
+): Promise<Record<'result' | 'shown', Result> & { readonly table?: Result }> {
   if (paths.length > 1 || !(await isHistory(paths[0]!))) {
     const result = combineResults(
       await Promise.all(paths.map(async (path) => (await readSweepDirectory(path)) ?? readResult(path))),
@@ -113,7 +121,9 @@ async function loadResults(
   for (const warning of warnings) warn(warning);
   const result = results.length === 1 && results[0]?.kind === 'run' ? results[0] : buildHistory(results, warnings);
   const sweeps = await readSweeps(paths[0]!, results);
-  if (sweeps !== undefined) return { result, shown: sweeps };
+  // Programs read the CSV of a directory of separate runs by its history columns.
+  const isSwept = results.some((one) => one.kind === 'run' && one.sweep !== undefined);
+  if (sweeps !== undefined) return { result, shown: sweeps, table: isSwept ? sweeps : result };
   const grid =
     results.every((one) => one.kind === 'run') && asDiskGrid({ schemaVersion: 1, kind: 'runs', runs: results });
   // Runs on real volumes stay a history, because a nightly job can move to another volume.
