@@ -106,7 +106,7 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
 /** These fields compare a volume with the recommendation for a new one, which includes the throughput to copy the database. */
 function recommendationGauge(gauge: Gauge, volume: SizedDisk): Gauge {
   const findCopyLack = copyLack(volume);
-  return { findLack: (use) => gauge.findLack(use) ?? findCopyLack(use) };
+  return { ...gauge, findLack: (use) => gauge.findLack(use) ?? findCopyLack(use) };
 }
 
 function copyLack(volume: SizedDisk): Gauge['findLack'] {
