@@ -59,18 +59,24 @@ function sizeParts(options: PlanOptions): PlanParts {
   return { workloads, hardwareNow, hardware, host: resolveHost(hardware, hardwareNow.needs, options.host), headroom };
 }
 
-/** A lower snapshot count is free, so it comes before a host with more memory. */
+/** Settings are free, so a lower snapshot count comes before more memory, and the user's own quota before a larger volume. */
 function withFreeSettings(parts: PlanParts, options: PlanOptions): PlanParts {
   const { workloads, hardware, host } = parts;
+  const { sizing, present } = hardware.needs.order;
   const canSave = ({ planned: { cluster, sizing } }: WorkloadPlan): boolean =>
     isBefore36(cluster.version) && sizing.snapshotCount > DEFAULT_THRESHOLDS.snapshotCount.value;
-  const lacksMemory =
-    host.isGiven &&
-    workloads.some(canSave) &&
-    hardware.axes.growth(hardware.axes.horizon).some((use) => host.gauges.memory.share!(use) > 1);
-  if (!lacksMemory) return parts;
-  const otherWorkloads = (options.otherWorkloads ?? []).map((cluster) => ({ ...cluster, lacksMemory }));
-  return sizeParts({ ...options, cluster: { ...options.cluster, lacksMemory }, otherWorkloads });
+  const lacks = {
+    lacksMemory:
+      host.isGiven &&
+      workloads.some(canSave) &&
+      hardware.axes.growth(hardware.axes.horizon).some((use) => host.gauges.memory.share!(use) > 1),
+    lacksSpace:
+      sizing.quotaBytes > (sizing.currentQuotaBytes ?? Infinity) &&
+      Boolean(present?.lacks.some(({ resource }) => resource === 'sizeBytes')),
+  };
+  if (!lacks.lacksMemory && !lacks.lacksSpace) return parts;
+  const otherWorkloads = (options.otherWorkloads ?? []).map((cluster) => ({ ...cluster, ...lacks }));
+  return sizeParts({ ...options, cluster: { ...options.cluster, ...lacks }, otherWorkloads });
 }
 
 export function computePlan(options: PlanOptions): { plan: ComputedPlan; parts: PlanParts } {

@@ -39,6 +39,8 @@ export interface SizingInput
   /** The size of the file before that. A new quota must hold it, because it may be set first. */
   readonly currentFileBytes?: number | undefined;
   readonly autoCompaction?: Sizing['autoCompaction'];
+  /** Leaves no room in the quota for custom resources that the user did not mention. */
+  readonly savesSpace?: boolean | undefined;
 }
 
 export function sizeEtcd(input: SizingInput): Sizing {
@@ -88,7 +90,7 @@ export function sizeDatabase(databaseBytes: number, isMeasured: boolean): Sizing
 
 /**
  * Chooses the recommended quota, which keeps the database below the alert threshold, up to the maximum quota. An unmeasured Kubernetes
- * cluster always gets the maximum, because custom resources can be most of a database. The current quota is never lowered, and the current
+ * cluster gets the maximum, because custom resources can be most of a database. The current quota is never lowered, and the current
  * file always fits. A managed etcd keeps its quota.
  */
 function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReason'> {
@@ -102,7 +104,7 @@ function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReas
   if (present?.managed && present.quotaBytes) return { quotaBytes: present.quotaBytes, quotaReason: 'fixed' };
   const bytes = Math.max(input.peakBytes, fileBytes);
   const neededBytes = Math.min(quotaMax.value, minQuotaFor(bytes, { quotaBytes: present?.quotaBytes }));
-  const targetBytes = Math.max(neededBytes, isKubernetes && !isMeasured ? quotaMax.value : 0);
+  const targetBytes = Math.max(neededBytes, isKubernetes && !isMeasured && !input.savesSpace ? quotaMax.value : 0);
   const currentBytes = present?.quotaBytes ?? 0;
   const heldBytes = Math.max(fileBytes, targetBytes > currentBytes ? currentFileBytes : 0);
   const leastBytes = Math.max(targetBytes, currentBytes);

@@ -132,6 +132,8 @@ export interface AnswerBlock {
   readonly groups?: readonly CheckGroup[];
   /** The main settings. HTML shows them beside the checks, and an overlong summary in place of `settings`. */
   readonly panel?: FigurePanel | undefined;
+  /** What HTML shows beside the checks and the settings. */
+  readonly aside?: readonly Block[];
   /** Replaces `checks` when rows have several values. */
   readonly comparison?: DataTable | undefined;
   /** Recommended etcd settings. */

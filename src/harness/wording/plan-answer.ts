@@ -92,13 +92,13 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'purchase',
     text: `${isOwned ? 'Move etcd to another disk' : 'Choose another disk'}: ${fitText(ruling)}.`,
   }),
-  probe: ({ ruling, diskName, isProbed }) => ({
+  probe: ({ ruling, diskName, isProbed, isChanged }) => ({
     kind: 'measurement',
     text: isProbed
       ? `Probe an idle volume again with this plan, and plan with the saved model${ruling.verdict === 'pass' || ruling.id === 'unknown-savings' ? '' : ` (${fitText(ruling)})`}.`
       : diskName.startsWith('gp3-busy')
         ? 'Give etcd its own volume, or probe a root volume while its usual writers run, and plan again with the saved model.'
-        : `Probe an idle ${diskName} volume with this plan, and plan again with the saved model.`,
+        : `Probe an idle ${isChanged ? `${diskName} ` : ''}volume with this plan, and plan again with the saved model.`,
     command: 'etcdmark probe DIRECTORY --plan plan.json --save-model disk.json',
   }),
   'repeat-search': () => ({
@@ -160,6 +160,10 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     'etcd has its own volume',
     isGp3 ? '--disk gp3:root' : '--disk with a probed model',
   ],
+  'volume-size': ({ needed, product }) => [
+    `The volumes have ${formatBytes(needed)} or more`,
+    `--disk ${product ?? 'TYPE'}:SIZE`,
+  ],
   'drive-class': ({ title }) => [title, 'etcdmark disks'],
   'no-custom-resources': ({ hasPipelines, isManaged }) => [
     hasPipelines ? 'No other custom resources' : 'No custom resources',
@@ -168,6 +172,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
   alarm: () => ['etcd has raised its NOSPACE alarm', '--endpoints, or --snapshot'],
   'only-workload': () => ['The cluster runs nothing else', '--nodes 100'],
   quota: ({ measured }) => [`The quota is ${formatBytes(measured)}`, '--quota'],
+  'recommended-quota': ({ measured }) => [`The volume must hold a quota of ${formatBytes(measured)}`, '--quota 2GiB'],
   growth: ({ measured }) => [`Growth of ${formatPercent(measured)} per month`, '--growth 10%/year'],
   'shared-host': () => ['The host also runs the control plane', '--dedicated-host'],
 };

@@ -8,8 +8,6 @@ import { type Wording, lookUpWording } from './wording.ts';
 
 const saving = ({ savesBytes, isUpperBound }: Remedy): string =>
   `${isUpperBound ? 'up to' : 'about'} ${formatBytes(savesBytes)}`;
-const remaining = ({ leavesBytes, isUpperBound }: Remedy): string =>
-  `${isUpperBound ? 'as little as' : 'about'} ${formatBytes(leavesBytes!)}`;
 const share = (remedy: Remedy): string => `${Math.ceil(100 * (remedy.share ?? 1))}%`;
 
 /** Source: Argo's manual, "Running at Massive Scale" and "Environment Variables". */
@@ -36,6 +34,16 @@ function pruneText(remedy: Remedy, how: string): string {
     : `Delete finished runs after ${formatSeconds(remedy.needed)} to free ${saving(remedy)}: ${how}`;
 }
 
+/** Leads with the certain result if that is most of the saving. */
+function shrinkText({ savesBytes, leavesBytes = 0, unexplainedBytes = 0, isLater }: Remedy): string {
+  const [before, least, most] = [savesBytes, 0, unexplainedBytes].map((bytes) => formatBytes(leavesBytes + bytes));
+  const file = isLater ? `the file, by then ${before},` : 'the file';
+  if (least === most) return `shrink ${file} by about ${formatBytes(savesBytes)}, to about ${least}`;
+  return savesBytes > 2 * unexplainedBytes
+    ? `shrink ${file} to ${most} or less`
+    : `shrink ${file} by up to ${formatBytes(savesBytes)}, depending on how much of it is live data`;
+}
+
 function retentionFlags({ needed }: Remedy): string {
   return `--auto-compaction-mode=periodic --auto-compaction-retention=${formatRetention(needed!)}`;
 }
@@ -43,11 +51,11 @@ function retentionFlags({ needed }: Remedy): string {
 /** A step's text, and its command or setting if it has one. */
 const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], CommandTarget | undefined> = {
   compact: (remedy, target) => [
-    `Compact and defragment to shrink the file by ${saving(remedy)}, to ${remaining(remedy)}.${remedy.disarms ? ' This also disarms the NOSPACE alarm.' : ''} Clients can then no longer read or watch old revisions.`,
+    `Compact and defragment to ${shrinkText(remedy)}.${remedy.disarms ? ' This also disarms the NOSPACE alarm.' : ''} Clients can then no longer read or watch old revisions.`,
     etcdmarkCommand('runbook recover-space --run', target),
   ],
   defragment: (remedy, target) => [
-    `Defragment to shrink the file by ${saving(remedy)}, to ${remaining(remedy)}.`,
+    `Defragment to ${shrinkText(remedy)}.`,
     etcdmarkCommand('runbook defragment --run', target),
   ],
   disarm: (_, target) => [

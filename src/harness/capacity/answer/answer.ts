@@ -1,6 +1,7 @@
 /** Computes a plan's answer: a row per resource, the actions that the rows need, and the assumptions. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { type DecidedAnswer, worstState } from '../../judge/plan/answer.ts';
+import type { AnswerRow } from '../../results/plan-answer.ts';
 import { listAssumptions } from './assumptions.ts';
 import type { AnswerContext } from './context.ts';
 import { listDiskActions } from './disk-actions.ts';
@@ -19,17 +20,22 @@ export function computeAnswer(context: AnswerContext, isGrowthAssumed: boolean):
   const host = disk && answerHost(context, disk.instance, sharedHost);
   const others = answerOtherLimits(context);
   const rest = [...(host?.findings ?? []), ...others.findings];
-  const rows = [...quota.findings, ...(disk?.shown ?? []), ...rest].map(({ row }) => row);
+  // The owner of a full database has hardware, and needs no order.
+  const isShown = ({ basis, state }: AnswerRow): boolean =>
+    basis !== 'recommended' || state !== 'fits' || plan.outlook.state !== 'full' || !plan.order.sizing.isMeasured;
+  const rows = [...quota.findings, ...(disk?.shown ?? []), ...rest].map(({ row }) => row).filter(isShown);
   const all = [...quota.findings, ...(disk?.volume ?? []), ...(disk?.instance ?? []), ...rest];
-  const actions = [quota.actions, disk ? listDiskActions(context, disk) : [], host?.actions ?? [], others.actions];
+  const actions = [quota.actions, disk ? listDiskActions(context, disk) : [], host?.actions ?? [], others.actions]
+    .flat()
+    .sort((a, b) => a.day.localeCompare(b.day));
   const { isGiven, hostCoversBytes = 0 } = plan.host ?? {};
   const hasMemoryLimit = isGiven && hostCoversBytes > 0 && hostCoversBytes < hardware.needs.order.sizing.quotaBytes;
   return {
     state: worstState(rows.slice(quota.isCondition ? 1 : 0).map(({ state }) => state)),
     question,
     rows,
-    actions: actions.flat().sort((a, b) => a.day.localeCompare(b.day)),
-    assumptions: listAssumptions(context, rows[0]!, isGrowthAssumed),
+    actions,
+    assumptions: listAssumptions(context, { rows, actions }, isGrowthAssumed),
     ...definedOf({
       sharedHost,
       jobLimit: question.jobs ? findJobLimit(question.jobs, all, hardware.axes) : undefined,

@@ -29,7 +29,13 @@ export function listDiskActions(
     if (offer.isDurabilityInDoubt) return { id: 'check-durability' };
     if (ruling.id === 'unconfirmed-limit') return { id: 'repeat-search' };
     const diskName = isChangedFirst && upgraded ? upgraded.name : offer.name;
-    return { id: 'probe', ruling, diskName, isProbed: volume.confidence === 'measured' };
+    return {
+      id: 'probe',
+      ruling,
+      diskName,
+      isProbed: volume.confidence === 'measured',
+      isChanged: diskName !== offer.name || (needs.disks.length > 1 && !needs.order.present),
+    };
   };
   const isReplacedFirst = isChangedFirst && !upgraded && lacking.some(({ row }) => row.resource !== 'sizeBytes');
   return [

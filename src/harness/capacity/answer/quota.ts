@@ -6,7 +6,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { AnswerRow, State } from '../../results/plan-answer.ts';
 import { checkAssumedSizes, worstDatabaseBytes } from '../estimate/assumed-size.ts';
 import { scaleAll } from '../estimate/cluster.ts';
-import { hasAssumedSizes } from '../estimate/job-objects.ts';
+import { hasAssumedSizes, hasPipelines } from '../estimate/job-objects.ts';
 import { databaseSize, estimateUsage } from '../estimate/needs.ts';
 import { runsOutOn } from '../limits/host.ts';
 import type { WorkloadUse } from '../limits/reach.ts';
@@ -21,8 +21,9 @@ const OUTLOOK_STATES = { fits: 'fits', uncertain: 'unknown', outgrows: 'tight', 
 const PIPELINE_PARAMETERS = ['job-duration', 'tasks', 'keep-finished', 'run-size', 'task-size', 'pod-size'];
 
 export function openPipelineParameters({ workloads, givenParameters }: AnswerContext): string[] {
-  const hasPipelines = workloads.some(({ cluster }) => hasAssumedSizes(cluster));
-  return hasPipelines ? PIPELINE_PARAMETERS.filter((name) => !givenParameters.includes(name)) : [];
+  const isAssumed = (name: string): boolean =>
+    workloads.some(({ cluster }) => (name.endsWith('-size') ? hasAssumedSizes(cluster) : hasPipelines(cluster)));
+  return PIPELINE_PARAMETERS.filter((name) => !givenParameters.includes(name) && isAssumed(name));
 }
 
 export interface QuotaPart extends Part {
@@ -37,7 +38,7 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   const quota = currentQuota(context);
   const need = highest(axes, (use) => use.databaseBytes() / quotaFullShare.value);
   const outgrownDay = runsOutOn((use) => isNearQuota(use.databaseBytes(), quota.has), axes, forecast);
-  const overflowDay = findOverflowDay(context);
+  const overflowDay = findOverflowDay(context, quota.has);
   const state = overflowDay
     ? 'short'
     : worstState([OUTLOOK_STATES[outlook.state], outgrownDay && outlook.state === 'fits' ? 'tight' : 'fits']);
@@ -87,13 +88,18 @@ function currentQuota({ plan, hardware }: AnswerContext): Pick<AnswerRow, 'basis
   return { has, basis: has === current!.quotaBytes.value ? 'default' : 'current' };
 }
 
-/** When the database exceeds its quota: at once, or later if no assumption decides and the quota cannot be raised. Otherwise null. */
-function findOverflowDay({ plan: { outlook }, hardware: { axes, needs }, forecast }: AnswerContext): string | null {
+/** When the database exceeds `hasBytes`. Null if it never does, or if a larger quota can be set in time. */
+function findOverflowDay(
+  { plan: { outlook }, hardware: { axes, needs }, forecast }: AnswerContext,
+  hasBytes: number,
+): string | null {
   if (outlook.state !== 'outgrows' || outlook.verdict === 'pass') return null;
   const { currentQuotaBytes, quotaBytes } = needs.order.sizing;
   const exceeds = (bytes: number) => (use: WorkloadUse) => use.databaseBytes() > bytes;
-  if (currentQuotaBytes && axes.growth(1).some(exceeds(outlook.quotaBytes))) return forecast.today;
-  return outlook.assumption ? null : runsOutOn(exceeds(Math.max(outlook.quotaBytes, quotaBytes)), axes, forecast);
+  const isShort =
+    (currentQuotaBytes && axes.growth(1).some(exceeds(outlook.quotaBytes))) ||
+    axes.growth(axes.horizon).some(exceeds(Math.max(outlook.quotaBytes, quotaBytes)));
+  return isShort ? runsOutOn(exceeds(hasBytes), axes, forecast) : null;
 }
 
 /** The outlook's rules for another number of jobs, whose use at the horizon is given. */
@@ -120,7 +126,7 @@ function listQuotaActions(context: AnswerContext, hasBytes: number, outgrownDay:
     id: 'free-space',
     resource: 'quotaBytes',
     day,
-    remedy: { ...remedy, volumeBytes: sizing.volumeBytes },
+    remedy: { ...remedy, volumeBytes: sizing.volumeBytes, isLater: day !== forecast.today },
   });
   const actions = steps.map((step) => at('day' in outlook ? outlook.day : forecast.today, step));
   const { autoCompaction, quotaBytes } = sizing;

@@ -87,6 +87,8 @@ export interface Cluster {
   readonly settings?: Settings;
   /** The user's host is too small with the current snapshot count. */
   readonly lacksMemory?: boolean;
+  /** The user’s volume is too small for an optional larger quota. */
+  readonly lacksSpace?: boolean;
   /** The peak write rate as a multiple of the average. */
   readonly burstFactor?: number | undefined;
   readonly measured?: MeasuredFile | undefined;

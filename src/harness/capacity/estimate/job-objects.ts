@@ -8,6 +8,10 @@ export function hasAssumedSizes({ jobs }: Cluster): boolean {
   return jobs?.parts.some(({ sizeSpread }) => sizeSpread !== undefined) ?? false;
 }
 
+export function hasPipelines(cluster: Cluster): boolean {
+  return hasAssumedSizes(cluster) || Boolean(cluster.jobs?.keptS);
+}
+
 export function withFewerFinished(cluster: Cluster, share: number): Cluster {
   const kinds = cluster.kinds.map((kind): ObjectKind =>
     kind.isFinished ? { ...kind, count: (read) => share * kind.count(read) } : kind,

@@ -49,6 +49,7 @@ export function reclaimStep(
   return {
     id: compactedBytes > 0 || disarms ? 'compact' : 'defragment',
     isUpperBound: file.unexplainedBytes > 0,
+    unexplainedBytes: file.unexplainedBytes,
     disarms,
     ...sizes,
   };

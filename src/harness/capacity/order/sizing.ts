@@ -41,6 +41,7 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
     version: cluster.version,
     snapshotCount: cluster.settings?.snapshotCount,
     savesMemory: cluster.lacksMemory,
+    savesSpace: cluster.lacksSpace,
   });
   const sizing = present?.quotaBytes ? needed : keepTestedQuota(needed, cluster.testedQuotaBytes);
   const { replacedCompaction: compaction } = cluster;

@@ -36,7 +36,7 @@ export type Step =
   | Ruling<'upgrade-volume', { to: Partial<Resources>; diskName: string; addedPrice: number | undefined }>
   | Ruling<'faster-volume', { to: Partial<Resources>; diskName: string }>
   | Ruling<'replace-disk', { ruling: FitRuling; isOwned: boolean }>
-  | Ruling<'probe', { ruling: FitRuling; diskName: string; isProbed: boolean }>
+  | Ruling<'probe', { ruling: FitRuling; diskName: string; isProbed: boolean; isChanged: boolean }>
   | Ruling<
       'larger-host',
       {
@@ -54,8 +54,9 @@ export type Action = Step & { readonly resource: AnswerResource; readonly day: s
 
 export type Assumption =
   | Ruling<'dedicated-volume', { isGp3: boolean }>
+  | Ruling<'volume-size', { needed: number; product: string | undefined }>
   | Ruling<'drive-class', { title: string }>
-  | Ruling<'job-duration' | 'growth' | 'quota', { measured: number }>
+  | Ruling<'job-duration' | 'growth' | 'quota' | 'recommended-quota', { measured: number }>
   | Ruling<'no-custom-resources', { hasPipelines: boolean; isManaged: boolean }>
   | Ruling<'object-size', { kind: string; measured: number }>
   | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm'>;

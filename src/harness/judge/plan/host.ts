@@ -84,7 +84,7 @@ export function cpuGauge(cpus: number, sharing: Sharing | undefined): Gauge {
   return {
     share(use) {
       const needed = hostNeed(use, sharing).cpus;
-      return (needed > cpus ? needed : use.cpu().targetCpus) / cpus;
+      return (needed > Math.min(cpus, MIN_RECOMMENDED_CPUS) ? needed : use.cpu().targetCpus) / cpus;
     },
     findLack: (use) => (hostNeed(use, sharing).cpus > cpus ? {} : undefined),
     fails: (use) => use.cpu().usedCpus > cpus,

@@ -35,6 +35,10 @@ export type Remedy = Ruling<
     lastsUntil?: string | null;
     /** The volume that a raised quota needs. */
     volumeBytes?: number;
+    /** The sizes are those of a later day. */
+    isLater?: boolean;
+    /** The part of `savesBytes` that is freed only if it is not live data. */
+    unexplainedBytes?: number;
     /** The file size after a defragmentation. */
     leavesBytes?: number;
     /** The resource type to reduce, and by which share. */

@@ -167,6 +167,11 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     checksHtml(block),
     comparison && (comparison.title ? titledTableHtml(comparison) : tableHtml(comparison)),
   ];
+  const inner = { ...place, within: 'Settings' };
+  const { aside = [] } = block;
+  const asideHtml = aside.length > 0 && html`<aside class="settings">${await blocksHtml(aside, inner)}</aside>`;
+  const settingsHtml = settings.length > 0 && html`<div class="settings">${await blocksHtml(settings, inner)}</div>`;
+  const overview = panel ? html`<div class="overview">${results}${figurePanelHtml(panel)}</div>` : results;
   const figureTiles =
     figures.length > 0 &&
     html`<ul class="tiles">
@@ -178,10 +183,16 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     ${isFirst ? html`<h1>${prose(headline)}</h1>` : html`<h3 class="h1">${prose(headline)}</h3>`}
     ${detail && html`<p class="second">${prose(detail)}</p>`}
     ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${figureTiles}
-    ${panel ? html`<div class="overview">${results}${figurePanelHtml(panel)}</div>` : results}
+    ${
+      asideHtml
+        ? html`<div class="columns">
+            <div>${overview}</div>
+            ${asideHtml}${settingsHtml}
+          </div>`
+        : overview
+    }
     ${notes.length > 0 && listHtml(notes)} ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
-    ${settings.length > 0 && html`<div class="settings">${await blocksHtml(settings, { ...place, within: 'Settings' })}</div>`}
-    ${about && html`<p class="target">${prose(about)}</p>`}
+    ${!asideHtml && settingsHtml} ${about && html`<p class="target">${prose(about)}</p>`}
   </header>`;
 }
 

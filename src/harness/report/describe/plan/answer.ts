@@ -1,7 +1,8 @@
 /** Renders a plan's answer: as the terminal's summary, and as the first screen of its report. */
 import type { AnsweredPlan } from '../../../results/plan.ts';
-import { currentVolume } from '../../../judge/plan/chosen.ts';
-import type { AnswerRow } from '../../../results/plan-answer.ts';
+import { isAtLeast } from '../../../judge/plan/answer.ts';
+import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
+import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
 import { formatBytes } from '../../../results/run/index.ts';
 import {
   answer,
@@ -57,15 +58,20 @@ function rowsTable(plan: AnsweredPlan): DataTable {
   };
 }
 
+/** A quota is only a setting, so it is tight until it is raised, however far the need exceeds it. */
+function stateText({ answer: { actions } }: AnsweredPlan, { resource, state }: AnswerRow, from: string): string {
+  if (resource === 'quotaBytes' && state === 'tight' && actions.some(({ id }) => id === 'raise-quota'))
+    return `raise it ${from === 'now' ? 'now' : `by ${from}`}`;
+  return joined([STATES[state].word.toLowerCase(), from !== 'now' && state !== 'unknown' && `from ${from}`], ' ');
+}
+
 /** The bar shows the need at the horizon as a share of what a member has. */
 function rowWithBar(plan: AnsweredPlan, row: AnswerRow): CheckRow {
   const { mark, name, has, today, atHorizon, from } = rowCells(plan, row);
   if (isLatency(row))
     return { mark, name, value: has, limit: `must be ${today}`, share: fractionOf(row.has, row.today ?? undefined) };
   if (row.resource === 'disk') return { mark, name, value: has, limit: '' };
-  const state =
-    row.state !== 'fits' &&
-    joined([STATES[row.state].word.toLowerCase(), from !== 'now' && row.state !== 'unknown' && `from ${from}`], ' ');
+  const state = row.state !== 'fits' && stateText(plan, row, from);
   return {
     mark,
     name,
@@ -75,12 +81,27 @@ function rowWithBar(plan: AnsweredPlan, row: AnswerRow): CheckRow {
   };
 }
 
+/** Explains an action that is due before the date in its row. */
+function earlyText({ answer: { rows, actions } }: AnsweredPlan): string | false {
+  const isEarly = ({ resource, day, kind }: AnswerAction): boolean =>
+    kind !== 'measurement' &&
+    rows.some((row) => row.resource === resource && row.state === 'short' && row.day!.slice(0, 7) > day.slice(0, 7));
+  return actions.some(isEarly) && 'A step is due when the margin ends, which is before the shortage begins.';
+}
+
 function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean, isSummary = false): Blocks {
   const items = plan.answer.actions.map((action) => ({
     text: actionText(plan, action),
     code: hasCommands ? action.command : undefined,
   }));
-  return items.length > 0 && section(title, list(items, 'steps'), hasCommands && note(stepsNote(plan, isSummary)));
+  return (
+    items.length > 0 &&
+    section(
+      title,
+      list(items, 'steps'),
+      note(joined([earlyText(plan), hasCommands && stepsNote(plan, isSummary)], ' ')),
+    )
+  );
 }
 
 function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max = Infinity): Blocks {
@@ -95,12 +116,8 @@ export function reportAnswer(plan: AnsweredPlan): Blocks {
   const { today, atHorizon } = columnTitles(plan);
   const label = `${today} per member${atHorizon ? ` → ${atHorizon.replace('By', 'by')}` : ''}, with margins`;
   const assumed = plan.answer.assumptions.map(({ text }) => text);
-  const settings = flat([
-    note(legendText(plan)),
-    actionsSection(plan, 'To do', false),
-    facts([hostFact(plan)]),
-    assumed.length > 0 && section('Assumes', list(assumed)),
-  ]);
+  const aside = flat([actionsSection(plan, 'To do', false), facts([hostFact(plan)])]);
+  const settings = flat([note(legendText(plan)), assumed.length > 0 && section('Assumes', list(assumed))]);
   return [
     only(
       ['text', 'markdown'],
@@ -111,6 +128,7 @@ export function reportAnswer(plan: AnsweredPlan): Blocks {
         ...head,
         about,
         groups: [{ label, rows: plan.answer.rows.map((row) => rowWithBar(plan, row)) }],
+        aside,
         settings,
       }),
       plan.answer.actions.some(({ command }) => command) && actionsSection(plan, 'Commands', true),
@@ -120,14 +138,22 @@ export function reportAnswer(plan: AnsweredPlan): Blocks {
 }
 
 /** Answers what a reader asks first about the rows. */
-function legendText({ answer: { rows }, order }: AnsweredPlan): string {
-  const isTight = (name?: string): boolean =>
-    rows.some(({ state, resource }) => state === 'tight' && resource === (name ?? resource));
+function legendText(plan: AnsweredPlan): string {
+  const [{ rows }, { order, host }] = [plan.answer, plan];
+  const find = (name: AnswerRow['resource']): AnswerRow | undefined => rows.find(({ resource }) => resource === name);
+  const isLacking = (row: AnswerRow | undefined): boolean => row !== undefined && isAtLeast(row.state, 'tight');
   const sentences = [
-    isTight() && 'Tight means that etcd runs, but with less than the recommended margin, or until a setting is raised.',
-    isTight('cpus') && 'The vCPUs are a recommendation, and etcd itself uses fewer.',
+    'The tick marks what a member has. The needs include safety margins, so a bar that ends at the tick still fits.',
+    find('sizeBytes') &&
+      `The volume needs room for a quota of ${formatBytes(plannedSize(plan).order.sizing.quotaBytes)}, a second copy of it, and the log.`,
+    host?.isShared &&
+      isLacking(find('memoryBytes')) &&
+      `etcd needs up to ${formatBytes(host.reserveBytes)} of the memory, and the system and the control plane need the rest.`,
+    host?.isShared &&
+      find('cpus')?.state === 'tight' &&
+      'The need for vCPUs is a published recommendation for the whole control plane, so fewer are tight, not short, while they carry etcd’s own load.',
     order.sizing.isKubernetes &&
-      rows.some(({ resource }) => resource === 'iops') &&
+      find('iops') &&
       'IOPS cover the burst of a rollout, so they grow little with the cluster.',
   ];
   return joined(sentences, ' ');

@@ -26,7 +26,9 @@ const EXTRAPOLATION_TEXTS: Wording<ValidatedLimit, string> = {
 /** Says that the plan is extrapolated. Undefined if the cluster stays within the validated sizes. */
 export function extrapolationText(plan: Plan): string | undefined {
   const { nodes, databaseBytes, writesPerS } = plannedSize(plan);
-  const today = { nodes, databaseBytes: databaseBytes.value, writesPerS: writesPerS.value };
+  // Free pages do not grow with the cluster.
+  const largestBytes = Math.max(databaseBytes.value, plan.byMonth.at(-1)!.bytes);
+  const today = { nodes, databaseBytes: largestBytes / growthFactor(plan), writesPerS: writesPerS.value };
   const limit = exceededValidatedLimit(today, growthFactor(plan));
   return limit && lookUpWording(EXTRAPOLATION_TEXTS, limit, undefined);
 }

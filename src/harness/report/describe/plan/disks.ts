@@ -35,8 +35,10 @@ export function comparesAllDisks(plan: Plan): boolean {
 /** The disks to show, best first. If the user named none, these are the recommended disk and the alternatives that have a price. */
 export function shownDisks(plan: Plan): DiskOption[] {
   const chosen = recommendedDisk(plan);
-  const isAlternative = ({ meetsOrder, pricePerMonth: price }: DiskOption): boolean =>
-    meetsOrder && price !== null && price !== chosen?.pricePerMonth;
+  // A disk whose burst allowance is unknown is sized and priced for the worst case.
+  const hasKnownBursts = plannedSize(plan).disks.some(({ meetsOrder, savedS }) => meetsOrder && savedS !== undefined);
+  const isAlternative = ({ meetsOrder, pricePerMonth: price, savedS }: DiskOption): boolean =>
+    meetsOrder && (savedS !== undefined || !hasKnownBursts) && price !== null && price !== chosen?.pricePerMonth;
   const others = plannedSize(plan).disks.filter(
     (disk) => disk !== chosen && (!comparesAllDisks(plan) || isAlternative(disk)),
   );

@@ -107,7 +107,9 @@ export function databaseText(plan: Plan): string {
   const byHorizon = growthFactor(plan) > 1 ? ` by ${formatMonth(plan.horizon.until)}` : '';
   const isFilling = order.sizing.isMeasured
     ? !uncompactedFile && plan.databaseBytes.value > (plan.file?.fileBytes ?? Infinity)
-    : plan.outlook.state === 'full' || order.sizing.autoCompaction !== undefined;
+    : plan.outlook.state === 'full' ||
+      plan.databaseBytes.value > (plan.answer?.rows[0]?.has ?? Infinity) ||
+      order.sizing.autoCompaction !== undefined;
   const compacted = order.sizing.autoCompaction && !uncompactedFile ? ' with compaction' : '';
   const sizes = [
     `${now} ${isFilling ? `at this load${compacted}` : 'now'}`,

@@ -4,13 +4,14 @@ import { GIB } from '../../../../common/base/byte-units.ts';
 import { parseVolumeName } from '../../../../common/disk-models/index.ts';
 import { MIN_FULL_PROBE_S } from '../../../judge/disk/stored.ts';
 import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
+import { wholeCount } from '../../../judge/plan/limits.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import { formatBytes, formatCount, formatMonth, pluralize } from '../../../results/run/index.ts';
 import { AND, joined } from '../parts.ts';
 import { extrapolationText } from './caveats.ts';
 import { formatMoney } from './cost.ts';
-import { databaseText, horizonText } from './growth.ts';
+import { databaseText, growthFactor, horizonText } from './growth.ts';
 import { sizeText } from './host.ts';
 import { emergencyText } from './outlook.ts';
 
@@ -80,8 +81,13 @@ export function headlineText(plan: AnsweredPlan): string {
   const when = row.day === plan.horizon.from ? '' : ` from ${formatMonth(row.day!)}`;
   const { quotaBytes } = plannedSize(plan).order.sizing;
   const isShortNow = state === 'short' && when === '';
-  if (row.resource === 'quotaBytes' && !isShortNow && row.has! < quotaBytes && row.atHorizon! > quotaBytes)
-    return `${subject} ${verb('need')} more than the ${formatBytes(quotaBytes)} maximum quota${row.today! > quotaBytes ? '' : ` by ${formatMonth(state === 'short' ? row.day! : plan.horizon.until)}`}.`;
+  if (
+    row.resource === 'quotaBytes' &&
+    (!isShortNow || row.today! > quotaBytes) &&
+    row.has! < quotaBytes &&
+    row.atHorizon! > quotaBytes
+  )
+    return `${subject} ${verb('need')} more than the ${formatBytes(quotaBytes)} maximum quota${row.today! > quotaBytes ? '' : ` by ${formatMonth(plan.horizon.until)}`}.`;
   if (row.basis === 'limit' && row.resource !== 'quotaBytes') return `${subject} ${verb('exceed')} ${resource}${when}.`;
   const fitsToday = rows.every(({ day }) => day !== plan.horizon.from) && when !== '';
   const today = fitsToday ? `${verb('fit')}${plan.target ? ' at first' : ' today'}, but ` : '';
@@ -105,8 +111,7 @@ function unknownText(plan: AnsweredPlan, { resource }: AnswerRow): string {
     runLoad: 'the tested load does not cover that',
     networkMs: 'the network needs a test',
   };
-  const probe =
-    disk?.confidence === 'measured' ? 'the disk needs another probe' : `${disk?.name ?? 'the disk'} needs a probe`;
+  const probe = `the disk needs ${disk?.confidence === 'measured' ? 'another' : 'a'} probe`;
   return `${subjectOf(plan).text} may fit ${horizonText(plan)}, but ${needs[resource] ?? probe}.`;
 }
 
@@ -161,8 +166,12 @@ export function orderText(plan: AnsweredPlan): string | undefined {
     (price) => (price ?? NaN) + storage,
   );
   const money = (amount: number): string => formatMoney(Math.round(amount), plan, 0);
+  const { nodes, jobs } = plan.answer.question;
+  const [count, noun] = jobs ? [jobs, 'job'] : [nodes ?? 0, 'node'];
+  const later = wholeCount(growthFactor(plan) * count);
+  const covers = later > count ? `covers growth to ${pluralize(later, noun)}, and ` : '';
   const cost = !Number.isNaN(total)
-    ? `That costs about ${money(total!)} per month.`
+    ? `That ${covers}costs about ${money(total!)} per month.`
     : !Number.isNaN(storage) && `The volumes cost about ${money(storage)} per month.`;
   const host = plan.host!;
   if (sharedHost === undefined) return joined([cost, host.controlPlane && 'The hosts are sized for etcd alone.'], ' ');

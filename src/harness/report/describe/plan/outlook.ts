@@ -72,7 +72,7 @@ function effectSentences({ outlook, horizon }: Plan): (string | false)[] {
       `The amounts are for ${formatMonth(day)}.`,
     formatBytes(afterBytes) !== formatBytes(beforeBytes) &&
       `The steps reduce the database from ${formatBytes(beforeBytes)} to ${bound}${formatBytes(afterBytes)}.`,
-    `The quota then lasts ${lastsUntil === null ? `through ${formatMonth(horizon.until)}` : `until ${formatMonth(lastsUntil)}`}.`,
+    `${outlook.assumption ? 'If the assumptions hold, the steps make' : 'The steps make'} the quota last ${lastsUntil === null ? `through ${formatMonth(horizon.until)}` : `until ${formatMonth(lastsUntil)}`}.`,
   ];
 }
 

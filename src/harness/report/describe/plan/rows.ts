@@ -107,7 +107,10 @@ function nowText({ target, isQuotaFull }: Plan): string {
 export function columnTitles(plan: AnsweredPlan): Record<'has' | 'today', string> & { atHorizon: string | undefined } {
   const bases = plan.answer.rows.map(({ basis }) => basis);
   return {
-    has: bases.includes('recommended') || (plan.disks.length > 1 && !currentVolume(plan)) ? 'Available' : 'You have',
+    has:
+      bases.includes('recommended') || (plan.disks.length > 1 && bases.length > 1 && !currentVolume(plan))
+        ? 'Available'
+        : 'You have',
     today: plan.target ? 'Planned need' : 'Needed now',
     atHorizon: growthFactor(plan) > 1 ? `By ${formatMonth(plan.horizon.until)}` : undefined,
   };
