@@ -69,9 +69,9 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
           text: `Plan from the cluster’s own data, because the assumed ${assumption} could fill the quota.`,
           command: isManaged ? '--database-size SIZE' : '--snapshot BACKUP',
         },
-  'snapshot-count': ({ needed }) => ({
+  'snapshot-count': ({ needed, saves }) => ({
     kind: 'setting',
-    text: `Set the snapshot count to ${formatCount(needed)}${needed === 10_000 ? ', the default since etcd 3.6' : ''}.`,
+    text: `Set the snapshot count to ${formatCount(needed)}${needed === 10_000 ? ', the default since etcd 3.6,' : ''} to save ${saves}.`,
     command: `--snapshot-count=${needed}`,
   }),
   'upgrade-volume': ({ to, diskName }) => ({
@@ -92,13 +92,13 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'purchase',
     text: `${isOwned ? 'Move etcd to another disk' : 'Choose another disk'}: ${fitText(ruling)}.`,
   }),
-  probe: ({ ruling, diskName, isProbed, isChanged }) => ({
+  probe: ({ ruling, diskName, isProbed, isGiven }) => ({
     kind: 'measurement',
     text: isProbed
       ? `Probe an idle volume again with this plan, and plan with the saved model${ruling.verdict === 'pass' || ruling.id === 'unknown-savings' ? '' : ` (${fitText(ruling)})`}.`
       : diskName.startsWith('gp3-busy')
         ? 'Give etcd its own volume, or probe a root volume while its usual writers run, and plan again with the saved model.'
-        : `Probe an idle ${isChanged ? `${diskName} ` : ''}volume with this plan, and plan again with the saved model.`,
+        : `Probe an idle ${isGiven ? '' : `${diskName} `}volume with this plan, and plan again with the saved model.`,
     command: 'etcdmark probe DIRECTORY --plan plan.json --save-model disk.json',
   }),
   'repeat-search': () => ({

@@ -56,14 +56,16 @@ it('chooses the cheapest Google Cloud disk, regardless of the order in --disk', 
 it('reports a tie between equally ranked disks, and leaves unknown prices null', async () => {
   const plan = await planned('--nodes=1', '--disk=azure-p20,azure-p30');
   expect([plan.order.disk, plan.order.tiedWith]).toEqual(['azure-p20', ['azure-p30']]);
-  expect(plan.text).toMatch(/azure-p20 needs a probe/);
+  expect(plan.text).toMatch(/the disk needs a probe/);
   expect(plan.disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([null, null]);
 });
 
 it('names power-loss protection and endurance for bare metal, and asks for a probe', async () => {
   const plan = await planned('--profile=ci-200-jobs', '--provider=metal');
   expect(plan.order.machine!.enduranceBytes).toBeGreaterThan(5 * plan.diskBytesPerS.value * 365 * 86_400);
-  expect(await render(plan, 'text', { summary: true })).toMatch(/^\? .* nvme-plp needs a probe.*3 hosts of 2.vCPUs/s);
+  expect(await render(plan, 'text', { summary: true })).toMatch(
+    /^\? .* the disk needs a probe.*probe an idle nvme-plp volume.*3 hosts of 2.vCPUs/s,
+  );
   expect(await render(plan, 'markdown')).toMatch(/power-loss protection.*\sTBW/s);
 });
 

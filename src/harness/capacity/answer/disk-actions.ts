@@ -34,7 +34,7 @@ export function listDiskActions(
       ruling,
       diskName,
       isProbed: volume.confidence === 'measured',
-      isChanged: diskName !== offer.name || (needs.disks.length > 1 && !needs.order.present),
+      isGiven: diskName === offer.name && volume.given !== undefined && (needs.disks.length === 1 || isOwned),
     };
   };
   const isReplacedFirst = isChangedFirst && !upgraded && lacking.some(({ row }) => row.resource !== 'sizeBytes');

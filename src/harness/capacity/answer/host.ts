@@ -70,9 +70,9 @@ function listSettings({ plan, hardware, forecast }: AnswerContext, memory: Findi
   const { replacedSnapshotCount, snapshotCount, quotaBytes, volumeBytes } = hardware.needs.order.sizing;
   if (replacedSnapshotCount === undefined) return [];
   const step = { id: 'snapshot-count', needed: snapshotCount, day: forecast.today } as const;
-  if (plan.host!.needsSnapshotCount && memory) return [{ ...step, resource: 'memoryBytes' }];
+  if (plan.host!.needsSnapshotCount && memory) return [{ ...step, resource: 'memoryBytes', saves: 'memory' }];
   const wouldOverflow = minVolumeFor(quotaBytes, replacedSnapshotCount.walBytes) > volumeBytes;
-  return wouldOverflow ? [{ ...step, resource: 'sizeBytes' }] : [];
+  return wouldOverflow ? [{ ...step, resource: 'sizeBytes', saves: 'disk space' }] : [];
 }
 
 function listMoves({ plan, hardware, host }: AnswerContext, lacking: readonly Finding[]): Action[] {

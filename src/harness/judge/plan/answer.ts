@@ -32,11 +32,11 @@ export function gaugeState({ findLack, fails }: Gauge, use: Use): State {
 export type Step =
   | Ruling<'free-space', { remedy: Remedy }>
   | Ruling<'measure-database', { assumption: string; parameters: readonly string[]; isManaged: boolean }>
-  | Ruling<'snapshot-count', { needed: number }>
+  | Ruling<'snapshot-count', { needed: number; saves: 'memory' | 'disk space' }>
   | Ruling<'upgrade-volume', { to: Partial<Resources>; diskName: string; addedPrice: number | undefined }>
   | Ruling<'faster-volume', { to: Partial<Resources>; diskName: string }>
   | Ruling<'replace-disk', { ruling: FitRuling; isOwned: boolean }>
-  | Ruling<'probe', { ruling: FitRuling; diskName: string; isProbed: boolean; isChanged: boolean }>
+  | Ruling<'probe', { ruling: FitRuling; diskName: string; isProbed: boolean; isGiven: boolean }>
   | Ruling<
       'larger-host',
       {
