@@ -31,6 +31,9 @@ it.each([
   ['a host that fails later', '--nodes 500 --cpus 2 --memory 2GiB --dedicated-host --disk gp3 --growth 5% --etcd-version 3.6 --quota 8GiB', 'short', ['larger-host']],
   ['a slow link', '--nodes 100 --disk gp3 --peer-rtt-ms 40', 'unknown', ['test-network']],
   ['a volume without a margin of space', '--nodes 100 --disk gp3:18GiB --quota 8GiB', 'tight', ['upgrade-volume']],
+  ['a small volume that holds the user’s quota', '--nodes 100 --disk gp3:10GiB --quota 2GiB', 'fits', []],
+  ['a volume too small for the user’s quota', '--nodes 100 --disk gp3:10GiB --quota 8GiB', 'short', ['upgrade-volume']],
+  ['a small volume and an unknown quota', '--nodes 100 --disk gp3:10GiB', 'short', ['upgrade-volume']],
   ['plain CI jobs', `${CI} --disk gp3 --quota 2GiB`, 'fits', []],
   ['Tekton jobs', `${CI} --disk gp3 --quota 2GiB --set system=tekton`, 'short', ['raise-quota', 'measure-database', 'larger-host']],
 ])('answers for %s', async (_, flags, state, actions) => {
@@ -62,6 +65,38 @@ it('orders no hosts for an existing database, and says if it assumes an alarm', 
   const flags = '--nodes 80 --database-in-use 600MiB --quota 2GiB --database-size';
   expect((await plan(`${flags} 600MiB`)).text).not.toContain('order');
   expect((await plan(`${flags} 1.95GiB`)).answer.assumptions[0].text).toContain('NOSPACE');
+});
+
+it('recommends no quota that the volume cannot hold, unless the database needs it', async () => {
+  const quotaOf = (result) => result.settings.find(({ setting }) => setting === 'quota-backend-bytes').recommended;
+  const [small, large] = await Promise.all(
+    [100, 3000].map((nodes) => plan(`--nodes ${nodes} --disk gp3:10GiB --quota 2GiB --etcd-version 3.6`)),
+  );
+  expect([quotaOf(small), quotaOf(large)]).toEqual([2 * GIB, 8 * GIB]);
+  expect(ids(large)).toEqual(expect.arrayContaining(['raise-quota', 'upgrade-volume']));
+});
+
+it('is short from today if the database exceeds the default quota now, and the maximum later', async () => {
+  const sizes = '--set run-size=80kB --set task-size=25kB --set pod-size=50kB';
+  const result = await plan(`--set system=tekton --set jobs=300 --set job-duration=6m ${sizes}`);
+  expect(row(result, 'quotaBytes')).toMatchObject({ state: 'short', has: 2 * GIB, day: result.horizon.from });
+  expect(await summaryOf(result)).toMatch(
+    /maximum quota\. Database: \S+ GiB at this load.*--set tasks=N --set keep-finished=DURATION.*If the assumptions hold/,
+  );
+});
+
+it.each([
+  ['--nodes 80 --database-size 1.9GiB --database-in-use 600MiB', 'shrink the file to 600 MiB or less'],
+  ['--nodes 350 --database-size 1.4GiB --growth 3%', 'shrink the file, by then 1.6 GiB, by up to 1.3 GiB'],
+])('says what a compaction achieves for %s', async (flags, text) => {
+  expect(await summaryOf(await plan(`${flags} --quota 2GiB`))).toContain(text);
+});
+
+it('lists the size of a volume as assumed if a raised quota depends on it', async () => {
+  const assumed = async (disk) =>
+    (await plan(`${CI} --disk ${disk} --quota 2GiB --set system=tekton`)).answer.assumptions.map(({ flags }) => flags);
+  expect(await assumed('gp3')).toContain('--disk gp3:SIZE');
+  expect(await assumed('gp3:50GiB')).not.toContain('--disk gp3:SIZE');
 });
 
 it('grows a measured kube-apiserver with the nodes', async () => {

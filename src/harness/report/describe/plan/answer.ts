@@ -1,7 +1,6 @@
 /** Renders a plan's answer: as the terminal's summary, and as the first screen of its report. */
 import type { AnsweredPlan } from '../../../results/plan.ts';
-import { isAtLeast } from '../../../judge/plan/answer.ts';
-import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
+import { currentVolume } from '../../../judge/plan/chosen.ts';
 import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
 import { formatBytes } from '../../../results/run/index.ts';
 import {
@@ -28,6 +27,7 @@ import { comparisonTable, io2Text, probeFact, shownDisks } from './disks.ts';
 import { clusterLine, nameText } from './growth.ts';
 import { detailText, headlineText, hostsText, isOrder, orderText } from './headline.ts';
 import { hostToOrderFact } from './host.ts';
+import { legendText } from './legend.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
 import { actionText, columnTitles, isLatency, rowCells, STATES } from './rows.ts';
@@ -61,7 +61,7 @@ function rowsTable(plan: AnsweredPlan): DataTable {
 /** A quota is only a setting, so it is tight until it is raised, however far the need exceeds it. */
 function stateText({ answer: { actions } }: AnsweredPlan, { resource, state }: AnswerRow, from: string): string {
   if (resource === 'quotaBytes' && state === 'tight' && actions.some(({ id }) => id === 'raise-quota'))
-    return `raise it ${from === 'now' ? 'now' : `by ${from}`}`;
+    return from === 'now' ? 'act now' : `act ${from === 'the change' ? 'before' : 'by'} ${from}`;
   return joined([STATES[state].word.toLowerCase(), from !== 'now' && state !== 'unknown' && `from ${from}`], ' ');
 }
 
@@ -135,28 +135,6 @@ export function reportAnswer(plan: AnsweredPlan): Blocks {
     ),
     section('Change an assumption', assumptionsTable(plan)),
   ];
-}
-
-/** Answers what a reader asks first about the rows. */
-function legendText(plan: AnsweredPlan): string {
-  const [{ rows }, { order, host }] = [plan.answer, plan];
-  const find = (name: AnswerRow['resource']): AnswerRow | undefined => rows.find(({ resource }) => resource === name);
-  const isLacking = (row: AnswerRow | undefined): boolean => row !== undefined && isAtLeast(row.state, 'tight');
-  const sentences = [
-    'The tick marks what a member has. The needs include safety margins, so a bar that ends at the tick still fits.',
-    find('sizeBytes') &&
-      `The volume needs room for a quota of ${formatBytes(plannedSize(plan).order.sizing.quotaBytes)}, a second copy of it, and the log.`,
-    host?.isShared &&
-      isLacking(find('memoryBytes')) &&
-      `etcd needs up to ${formatBytes(host.reserveBytes)} of the memory, and the system and the control plane need the rest.`,
-    host?.isShared &&
-      find('cpus')?.state === 'tight' &&
-      'The need for vCPUs is a published recommendation for the whole control plane, so fewer are tight, not short, while they carry etcd’s own load.',
-    order.sizing.isKubernetes &&
-      find('iops') &&
-      'IOPS cover the burst of a rollout, so they grow little with the cluster.',
-  ];
-  return joined(sentences, ' ');
 }
 
 /** What to order if the headline does not say so. */

@@ -120,6 +120,7 @@ export function columnTitles(plan: AnsweredPlan): Record<'has' | 'today', string
 export function actionText(plan: AnsweredPlan, { day, text, addedPricePerMonth }: AnswerAction): string {
   const isFirst = plan.target !== undefined && !plan.isQuotaFull;
   const when = day !== plan.horizon.from ? `By ${formatMonth(day)}` : isFirst ? 'Before the change' : 'Now';
-  const cost = addedPricePerMonth && `This adds ${formatMoney(Math.ceil(addedPricePerMonth), plan, 0)} per month.`;
+  const cost =
+    addedPricePerMonth && `This adds ${formatMoney(Math.ceil(addedPricePerMonth), plan, 0)} per month in total.`;
   return joined([`${when}: ${midSentence(text)}`, cost || undefined], ' ');
 }

@@ -1,0 +1,55 @@
+/** Answers what a reader asks first about the rows of a plan. */
+import { isAtLeast } from '../../../judge/plan/answer.ts';
+import { plannedSize } from '../../../judge/plan/chosen.ts';
+import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import { formatBytes, formatMonth } from '../../../results/run/index.ts';
+import { joined } from '../parts.ts';
+
+function findRow({ answer }: AnsweredPlan, name: AnswerResource): AnswerRow | undefined {
+  return answer.rows.find(({ resource }) => resource === name);
+}
+
+export function legendText(plan: AnsweredPlan): string {
+  const tick =
+    'The tick marks what a member has. Needs include safety margins, so a bar that ends at the tick still fits.';
+  return joined([tick, volumeText(plan), iopsText(plan), ...(plan.host?.isShared ? hostTexts(plan) : [])], ' ');
+}
+
+function volumeText(plan: AnsweredPlan): string | undefined {
+  const { quotaBytes, walBytes } = plannedSize(plan).order.sizing;
+  const isRaised = plan.answer.actions.some(({ id }) => id === 'raise-quota');
+  if (plan.managed || !(isRaised || findRow(plan, 'sizeBytes'))) return undefined;
+  const room =
+    !isRaised &&
+    quotaBytes > plan.answer.rows[0]!.has! &&
+    `The quota is enough, but this size lets you raise it to ${formatBytes(quotaBytes)} later.`;
+  return joined(
+    [`A volume must hold twice the quota and ${formatBytes(walBytes)} of log, and is sized in steps of 10 GiB.`, room],
+    ' ',
+  );
+}
+
+function iopsText(plan: AnsweredPlan): string | undefined {
+  const row = findRow(plan, 'iops');
+  if (row === undefined || !plan.order.sizing.isKubernetes) return undefined;
+  const range = row.worstCase && 'The higher figure is for a disk that allows no short bursts.';
+  return joined(
+    ['Most IOPS go to the burst of a single rollout, so a small cluster needs nearly as many as a large one.', range],
+    ' ',
+  );
+}
+
+function hostTexts(plan: AnsweredPlan): (string | false)[] {
+  const { reserveBytes, controlPlane } = plan.host!;
+  const [memory, cpus] = [findRow(plan, 'memoryBytes'), findRow(plan, 'cpus')];
+  const [guide] = controlPlane?.published ?? [];
+  return [
+    isAtLeast(memory!.state, 'tight') &&
+      `Of the memory for ${formatMonth(plan.horizon.until)}, etcd needs ${formatBytes(reserveBytes)}, and the system and the control plane the rest.`,
+    cpus!.state === 'tight' &&
+      guide !== undefined &&
+      guide.cpus === cpus!.atHorizon &&
+      `The vCPUs follow ${guide.name}’s guide for a whole control plane. etcd itself has enough, so the row is only tight.`,
+  ];
+}
