@@ -1,6 +1,6 @@
 /** Renders a plan's answer: as the terminal's summary, and as the first screen of its report. */
 import type { AnsweredPlan } from '../../../results/plan.ts';
-import { currentVolume } from '../../../judge/plan/chosen.ts';
+import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
 import { formatBytes } from '../../../results/run/index.ts';
 import {
@@ -58,11 +58,14 @@ function rowsTable(plan: AnsweredPlan): DataTable {
   };
 }
 
-/** A quota is only a setting, so it is tight until it is raised, however far the need exceeds it. */
-function stateText({ answer: { actions } }: AnsweredPlan, { resource, state }: AnswerRow, from: string): string {
-  if (resource === 'quotaBytes' && state === 'tight' && actions.some(({ id }) => id === 'raise-quota'))
-    return from === 'now' ? 'act now' : `act ${from === 'the change' ? 'before' : 'by'} ${from}`;
-  return joined([STATES[state].word.toLowerCase(), from !== 'now' && state !== 'unknown' && `from ${from}`], ' ');
+/** A tight row's need can far exceed what a member has, so it shows why it is not short. */
+function stateText(plan: AnsweredPlan, { resource, state }: AnswerRow, from: string): string {
+  const { sizing, minimum } = plannedSize(plan).order;
+  if (resource === 'quotaBytes' && state === 'tight' && plan.answer.actions.some(({ id }) => id === 'raise-quota'))
+    return `or ${formatBytes(sizing.quotaBytes)} once raised`;
+  const when = from !== 'now' && state !== 'unknown' && `from ${from}`;
+  const least = resource === 'cpus' && state === 'tight' && minimum.cpus && `(minimum ${minimum.cpus})`;
+  return joined([STATES[state].word.toLowerCase(), when, least || undefined], ' ');
 }
 
 /** The bar shows the need at the horizon as a share of what a member has. */

@@ -17,7 +17,7 @@ export function legendText(plan: AnsweredPlan): string {
 }
 
 function volumeText(plan: AnsweredPlan): string | undefined {
-  const { quotaBytes, walBytes } = plannedSize(plan).order.sizing;
+  const { quotaBytes } = plannedSize(plan).order.sizing;
   const isRaised = plan.answer.actions.some(({ id }) => id === 'raise-quota');
   if (plan.managed || !(isRaised || findRow(plan, 'sizeBytes'))) return undefined;
   const room =
@@ -25,7 +25,7 @@ function volumeText(plan: AnsweredPlan): string | undefined {
     quotaBytes > plan.answer.rows[0]!.has! &&
     `The quota is enough, but this size lets you raise it to ${formatBytes(quotaBytes)} later.`;
   return joined(
-    [`A volume must hold twice the quota and ${formatBytes(walBytes)} of log, and is sized in steps of 10 GiB.`, room],
+    ['A volume holds twice the quota, the log and a backup of the database, rounded up to a multiple of 10 GiB.', room],
     ' ',
   );
 }
@@ -50,6 +50,6 @@ function hostTexts(plan: AnsweredPlan): (string | false)[] {
     cpus!.state === 'tight' &&
       guide !== undefined &&
       guide.cpus === cpus!.atHorizon &&
-      `The vCPUs follow ${guide.name}’s guide for a whole control plane. etcd itself has enough, so the row is only tight.`,
+      `The vCPUs are what ${guide.name}’s guide recommends for a whole control plane. The minimum is etcd’s own use.`,
   ];
 }
