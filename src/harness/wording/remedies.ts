@@ -128,14 +128,14 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
           `etcdmark plan --provider ${remedy.managed} --apiserver ~/.kube/config`,
         ]
       : [
-          `${remedy.isConditional ? 'If the file does not shrink, find' : 'Find'} the largest resource types in a backup, and remove ${saving(remedy)}.`,
+          `${remedy.isConditional ? 'Unless the compaction frees most of the file, find' : 'Find'} the largest resource types in a backup, and remove ${saving(remedy)}.`,
           'etcdmark plan --snapshot BACKUP --details',
         ],
   'split-data': ({ needed }) => [
     `Split the data across several clusters, or limit its growth. Removing objects cannot keep it below ${formatBytes(needed!)}.`,
   ],
   'raise-quota': ({ needed, isConditional, isMinimum, volumeBytes }) => [
-    `${isConditional ? 'If the file does not shrink, raise' : 'Raise'} the quota to ${formatBytes(needed!)}${isMinimum ? ', unless it is already larger' : ''}. This requires volumes of ${volumeBytes ? `${formatBytes(volumeBytes)} or more` : 'the recommended size'}. Restart one member at a time.`,
+    `${isConditional ? 'Unless the compaction frees most of the file, raise' : 'Raise'} the quota to ${formatBytes(needed!)}${isMinimum ? ', unless it is already larger' : ''}. This requires volumes of ${volumeBytes ? `${formatBytes(volumeBytes)} or more` : 'the recommended size'}. Restart one member at a time.`,
     `--quota-backend-bytes=${needed}`,
   ],
   // Source: AWS, EKS best practices guide.

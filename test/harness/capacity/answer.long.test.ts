@@ -33,7 +33,9 @@ it.each([
   ['a volume without a margin of space', '--nodes 100 --disk gp3:18GiB --quota 8GiB', 'tight', ['upgrade-volume']],
   ['a small volume that holds the user’s quota', '--nodes 100 --disk gp3:10GiB --quota 2GiB', 'fits', []],
   ['a volume too small for the user’s quota', '--nodes 100 --disk gp3:10GiB --quota 8GiB', 'short', ['upgrade-volume']],
-  ['a small volume and an unknown quota', '--nodes 100 --disk gp3:10GiB', 'short', ['upgrade-volume']],
+  ['a small volume and an unknown quota', '--nodes 100 --disk gp3:10GiB', 'unknown', ['check-quota']],
+  ['a volume too small for the default quota', '--nodes 100 --disk gp3:4GiB', 'short', ['upgrade-volume']],
+  ['a volume too small for OpenShift’s default quota', '--nodes 20 --distribution openshift --disk gp3:10GiB', 'short', ['upgrade-volume']],
   ['plain CI jobs', `${CI} --disk gp3 --quota 2GiB`, 'fits', []],
   ['Tekton jobs', `${CI} --disk gp3 --quota 2GiB --set system=tekton`, 'short', ['raise-quota', 'measure-database', 'larger-host']],
 ])('answers for %s', async (_, flags, state, actions) => {
@@ -55,7 +57,7 @@ it('marks too few vCPUs for the writes as short', async () => {
 it('asks only for space if a probed volume is fast but small', async () => {
   const model = readFileSync(join(import.meta.dirname, 'cases/model-n-clean.json'), 'utf8');
   const result = await plan(
-    `--nodes 50 --disk ${save('small.json', model.replace(/"sizeBytes": ?\d+/, '"sizeBytes": 16e9'))}`,
+    `--nodes 50 --quota 8GiB --disk ${save('small.json', model.replace(/"sizeBytes": ?\d+/, '"sizeBytes": 16e9'))}`,
   );
   expect([row(result, 'sizeBytes').state, row(result, 'diskLoad').state]).toEqual(['short', 'fits']);
   expect(ids(result)).toEqual(['upgrade-volume']);
@@ -90,6 +92,11 @@ it.each([
   ['--nodes 350 --database-size 1.4GiB --growth 3%', 'shrink the file, by then 1.6 GiB, by up to 1.3 GiB'],
 ])('says what a compaction achieves for %s', async (flags, text) => {
   expect(await summaryOf(await plan(`${flags} --quota 2GiB`))).toContain(text);
+});
+
+it('enlarges a volume before a defragmentation or a larger quota needs the space', async () => {
+  const flags = '--nodes 200 --database-size 7.5GiB --database-in-use 4GiB --quota 8GiB --disk gp3:10GiB';
+  expect(ids(await plan(flags)).slice(0, 2)).toEqual(['upgrade-volume', 'compact']);
 });
 
 it('lists the size of a volume as assumed if a raised quota depends on it', async () => {

@@ -122,14 +122,14 @@ describe('assumptions in a plan', () => {
   it.each(['--nodes=30', '--nodes=50'])('asks for a disk probe if burst credits are assumed: %s', async (nodes) => {
     const { text, verdict, reason } = await plan(`${nodes} --disk=gp2:1000GiB`);
     expect([text, verdict, reason]).toEqual([
-      expect.stringMatching(/gp2\S* needs a probe/),
+      expect.stringMatching(/the disk needs a probe/),
       'inconclusive',
       'probe-first',
     ]);
   });
 
   it('asks for a disk probe before passing a volume that etcd shares with other processes', async () => {
-    expect((await plan('--nodes=50 --disk=gp3-busy')).text).toMatch(/gp3-busy needs a probe/);
+    expect((await plan('--nodes=50 --disk=gp3-busy')).text).toMatch(/the disk needs a probe/);
   });
 
   it.each(['azure-p30', 'azure-p30,hdd'])('shows that the assumed latency of %s is too high', async (disks) => {

@@ -1,6 +1,6 @@
 /** Computes a plan's answer: a row per resource, the actions that the rows need, and the assumptions. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { type DecidedAnswer, worstState } from '../../judge/plan/answer.ts';
+import { type Action, type DecidedAnswer, worstState } from '../../judge/plan/answer.ts';
 import type { AnswerRow } from '../../results/plan-answer.ts';
 import { listAssumptions } from './assumptions.ts';
 import type { AnswerContext } from './context.ts';
@@ -15,7 +15,7 @@ export function computeAnswer(context: AnswerContext, isGrowthAssumed: boolean):
   const { plan, question, hardware } = context;
   const quota = answerQuota(context);
   // A managed cluster has only its quota.
-  const disk = plan.host && findDiskRows(context);
+  const disk = plan.host && findDiskRows(context, quota.defaultQuotaBytes);
   const sharedHost = chooseSharedHost(context);
   const host = disk && answerHost(context, disk.instance, sharedHost);
   const others = answerOtherLimits(context);
@@ -27,7 +27,7 @@ export function computeAnswer(context: AnswerContext, isGrowthAssumed: boolean):
   const all = [...quota.findings, ...(disk?.volume ?? []), ...(disk?.instance ?? []), ...rest];
   const actions = [quota.actions, disk ? listDiskActions(context, disk) : [], host?.actions ?? [], others.actions]
     .flat()
-    .sort((a, b) => a.day.localeCompare(b.day));
+    .sort((a, b) => a.day.localeCompare(b.day) || Number(addsSpace(b)) - Number(addsSpace(a)));
   const { isGiven, hostCoversBytes = 0 } = plan.host ?? {};
   const hasMemoryLimit = isGiven && hostCoversBytes > 0 && hostCoversBytes < hardware.needs.order.sizing.quotaBytes;
   return {
@@ -42,4 +42,9 @@ export function computeAnswer(context: AnswerContext, isGrowthAssumed: boolean):
       memoryLimitDatabaseBytes: hasMemoryLimit ? hostCoversBytes : undefined,
     }),
   };
+}
+
+/** A defragmentation and a larger quota need the space, so it comes first. */
+function addsSpace({ id, resource }: Action): boolean {
+  return resource === 'sizeBytes' && (id === 'upgrade-volume' || id === 'faster-volume');
 }

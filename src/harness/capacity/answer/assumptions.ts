@@ -30,13 +30,6 @@ export function listAssumptions(
     openPipelineParameters(context).some((name) => name.endsWith('-size')) && { id: 'pipeline-sizes' },
     assumedSize && !runsPipelines && { id: 'object-size', kind: assumedSize.kind, measured: assumedSize.valueBytes },
     isRaised && present?.isSizeKnown === false && { id: 'volume-size', needed: sizing.volumeBytes, product },
-    quota.basis === 'default' &&
-      !isRaised &&
-      sizing.quotaBytes > quota.has! &&
-      actions.some(({ resource }) => resource === 'sizeBytes') && {
-        id: 'recommended-quota',
-        measured: sizing.quotaBytes,
-      },
     offer && isDriveClass({ ...offer, reason: offer.ruling.id }) && { id: 'drive-class', title: offer.title },
     product !== undefined &&
       product !== 'gp3-busy' &&

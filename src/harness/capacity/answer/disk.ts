@@ -7,6 +7,7 @@ import { diskGauge, isDriveClass, type Use } from '../../judge/plan/gauges.ts';
 import { instanceDiskGauge } from '../../judge/plan/host.ts';
 import { wholeCount } from '../../judge/plan/limits.ts';
 import { MAX_BURST_BUCKET_S, isSufficient, speedNeed } from '../../judge/plan/need.ts';
+import { withVolumeSizes } from '../../judge/sizing.ts';
 import { type AnswerRow, RESOURCES, type State } from '../../results/plan-answer.ts';
 import { worstFirst } from '../../results/run/index.ts';
 import { limitedDisk, volumeBytes } from '../limits/hardware.ts';
@@ -28,7 +29,8 @@ export interface DiskFindings {
 
 type Disk = NonNullable<ReturnType<typeof limitedDisk>> & Pick<AnswerRow, 'basis'>;
 
-export function findDiskRows(context: AnswerContext): DiskFindings {
+/** `defaultQuotaBytes` is set if the user's quota is unknown, and the default one is enough. */
+export function findDiskRows(context: AnswerContext, defaultQuotaBytes: number | undefined): DiskFindings {
   const { hardware, forecast } = context;
   const { axes, needs } = hardware;
   const limited = limitedDisk(hardware)!;
@@ -43,7 +45,7 @@ export function findDiskRows(context: AnswerContext): DiskFindings {
     ? { ...disk, volume: { ...disk.volume, volume: { ...measured, sizeBytes: Infinity } } }
     : disk;
   const sized = read([
-    ...sizeMeters(context, disk),
+    ...sizeMeters(context, disk, defaultQuotaBytes),
     ...(probedMeters(context, unsized) ?? speedMeters(context, unsized)),
   ]);
   const fault = findFault(context, disk, sized);
@@ -68,14 +70,22 @@ export function findDiskRows(context: AnswerContext): DiskFindings {
   return { volume, instance, shown, fault };
 }
 
-function sizeMeters({ hardware }: AnswerContext, { volume, basis }: Disk): Meter[] {
+function sizeMeters(
+  { hardware }: AnswerContext,
+  { volume, basis }: Disk,
+  defaultQuotaBytes: number | undefined,
+): Meter[] {
   const { sizing, present } = hardware.needs.order;
   const has = volumeBytes(volume, present !== undefined);
   if (!Number.isFinite(has)) return [];
   // The quota is set today, so the volume must hold it from today on. A probe measures free space, which needs no allowance.
-  const needed = volume.confidence === 'measured' ? sizing.minVolumeBytes : sizing.volumeBytes;
-  const state = has < sizing.minVolumeBytes ? 'short' : has < needed ? 'tight' : 'fits';
-  return [{ resource: 'sizeBytes', has, basis, need: () => needed, state: () => state }];
+  const key = volume.confidence === 'measured' ? 'minVolumeBytes' : 'volumeBytes';
+  const row = { resource: 'sizeBytes', has, basis } as const;
+  if (has >= sizing[key]) return [{ ...row, need: () => sizing[key], state: () => 'fits' }];
+  const least = defaultQuotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: defaultQuotaBytes }) : sizing;
+  const state = has < least.minVolumeBytes ? 'short' : has < least[key] ? 'tight' : 'unknown';
+  const worstCase = least[key] < sizing[key] ? () => sizing[key] : undefined;
+  return [{ ...row, need: () => least[key], worstCase, state: () => state }];
 }
 
 function speedMeters({ hardware: { axes } }: AnswerContext, { offer, volume, basis }: Disk): Meter[] {
@@ -162,8 +172,12 @@ function findFault(
     .filter(({ basis, ruling }) => (basis === 'estimated' || ruling.id === 'sleeps') && ruling.verdict !== 'pass');
   const isShown = rows.some(({ row }) => row.has === null && row.resource === 'iops');
   if (own.length > 0 && !isShown) return worstFirst(own.map(({ ruling }) => ruling))[0];
-  // A cluster that is too large for any disk has its own row.
-  const verdict = offer.ruling.id === 'beyond-limits' ? 'pass' : planDiskVerdict(needs);
+  // A cluster that is too large for any disk has its own row, and so has a volume that is too small.
+  const isTooSmall =
+    offer.ruling.id === 'below-minimum' &&
+    offer.ruling.check.id === 'size' &&
+    rows.some(({ row }) => row.resource === 'sizeBytes' && row.state !== 'fits');
+  const verdict = offer.ruling.id === 'beyond-limits' || isTooSmall ? 'pass' : planDiskVerdict(needs);
   const shownVerdict = STATE_VERDICTS[worstState(rows.map(({ row }) => row.state))];
   const isUnexplained =
     verdict !== 'pass' && (shownVerdict === 'pass' || (verdict === 'fail' && shownVerdict !== 'fail'));

@@ -29,6 +29,8 @@ export function openPipelineParameters({ workloads, givenParameters }: AnswerCon
 export interface QuotaPart extends Part {
   /** The row is tight only until a free raise of the quota, which does not keep the plan from passing. */
   readonly isCondition: boolean;
+  /** Set if the user's quota is unknown, and the default one is enough. */
+  readonly defaultQuotaBytes: number | undefined;
 }
 
 export function answerQuota(context: AnswerContext): QuotaPart {
@@ -73,6 +75,7 @@ export function answerQuota(context: AnswerContext): QuotaPart {
     findings: [{ row, dueDay, meter }],
     actions: listQuotaActions(context, quota.has, outgrownDay),
     isCondition,
+    defaultQuotaBytes: quota.basis === 'default' && state === 'fits' ? quota.has : undefined,
   };
 }
 
@@ -138,12 +141,12 @@ function listQuotaActions(context: AnswerContext, hasBytes: number, outgrownDay:
   const needsRaise = outgrownDay && quotaBytes > hasBytes && isNearQuota(databaseBytes.value, hasBytes);
   if (needsRaise && !sizing.currentQuotaBytes && lacksStep('raise-quota', 'repair'))
     actions.push(at(outgrownDay, { id: 'raise-quota', needed: quotaBytes, savesBytes: 0, isMinimum: true }));
-  if (!('assumption' in outlook) || outlook.assumption === undefined) return actions;
-  const measure = {
-    assumption: outlook.assumption,
-    parameters: openPipelineParameters(context),
-    isManaged: plan.managed !== undefined,
-  };
+  const parameters = openPipelineParameters(context);
+  // A quota that is too small at any estimate does not show that the raised one is enough.
+  const isOpen = outlook.state === 'full' && !sizing.isMeasured && parameters.length > 0;
+  const assumption = 'assumption' in outlook ? outlook.assumption : isOpen ? plan.mainAssumption : undefined;
+  if (assumption === undefined) return actions;
+  const measure = { assumption, parameters, isManaged: plan.managed !== undefined };
   const measurement = { id: 'measure-database', resource: 'quotaBytes', day: forecast.today, ...measure } as const;
   return outlook.state === 'uncertain' ? [measurement, ...actions] : [...actions, measurement];
 }

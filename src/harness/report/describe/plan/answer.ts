@@ -64,7 +64,7 @@ function stateText(plan: AnsweredPlan, { resource, state }: AnswerRow, from: str
   if (resource === 'quotaBytes' && state === 'tight' && plan.answer.actions.some(({ id }) => id === 'raise-quota'))
     return `or ${formatBytes(sizing.quotaBytes)} once raised`;
   const when = from !== 'now' && state !== 'unknown' && `from ${from}`;
-  const least = resource === 'cpus' && state === 'tight' && minimum.cpus && `(minimum ${minimum.cpus})`;
+  const least = resource === 'cpus' && state === 'tight' && minimum?.cpus && `(minimum ${minimum.cpus})`;
   return joined([STATES[state].word.toLowerCase(), when, least || undefined], ' ');
 }
 

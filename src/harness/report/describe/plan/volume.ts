@@ -70,7 +70,7 @@ function volumeCells(plan: Plan, disk: DiskOption, isSizeKnown: boolean): string
     if (cap && disk === (currentVolume(plan) ?? recommendedDisk(plan)))
       return `${formatAvailable(plan, key, cap)} (instance)`;
     const [baseline, burst = 0] = [formatAvailable(plan, key, disk[key]), disk.withCredits?.[key]];
-    return burst > (disk[key] ?? Infinity) ? `${baseline} (burst ${formatCount(burst)})` : baseline;
+    return burst > (disk[key] ?? Infinity) ? `${baseline} (burst ${formatAvailable(plan, key, burst)})` : baseline;
   });
   return [isSizeKnown ? formatBytes(disk.sizeGiB * GIB) : '–', ...speeds];
 }
