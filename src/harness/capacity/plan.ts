@@ -17,7 +17,7 @@ import type { Plan } from '../results/plan.ts';
 import { assumedQuotaWarnings, currentState } from './estimate/current-state.ts';
 import { judgeNetwork } from '../judge/plan/network.ts';
 import { splitFile } from './estimate/file-parts.ts';
-import type { Hardware } from './limits/hardware.ts';
+import { type Hardware, volumeBytes } from './limits/hardware.ts';
 import { assessHost, resolveHost, type PlannedHost } from './limits/host.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
@@ -72,7 +72,7 @@ function withFreeSettings(parts: PlanParts, options: PlanOptions): PlanParts {
       hardware.axes.growth(hardware.axes.horizon).some((use) => host.gauges.memory.share!(use) > 1),
     lacksSpace:
       sizing.quotaBytes > (sizing.currentQuotaBytes ?? Infinity) &&
-      Boolean(present?.lacks.some(({ resource }) => resource === 'sizeBytes')),
+      hardware.volumes.some((volume) => volumeBytes(volume, present !== undefined) < sizing.volumeBytes),
   };
   if (!lacks.lacksMemory && !lacks.lacksSpace) return parts;
   const otherWorkloads = (options.otherWorkloads ?? []).map((cluster) => ({ ...cluster, ...lacks }));

@@ -39,8 +39,8 @@ export interface SizingInput
   /** The size of the file before that. A new quota must hold it, because it may be set first. */
   readonly currentFileBytes?: number | undefined;
   readonly autoCompaction?: Sizing['autoCompaction'];
-  /** Leaves no room in the quota for custom resources that the user did not mention. */
-  readonly savesSpace?: boolean | undefined;
+  /** The current quota is enough for the estimate, and the volume has no room for a larger one. */
+  readonly keepsQuota?: boolean | undefined;
 }
 
 export function sizeEtcd(input: SizingInput): Sizing {
@@ -102,9 +102,10 @@ function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReas
     currentFileBytes = fileBytes,
   } = input;
   if (present?.managed && present.quotaBytes) return { quotaBytes: present.quotaBytes, quotaReason: 'fixed' };
+  if (input.keepsQuota) return { quotaBytes: present!.quotaBytes!, quotaReason: 'database' };
   const bytes = Math.max(input.peakBytes, fileBytes);
   const neededBytes = Math.min(quotaMax.value, minQuotaFor(bytes, { quotaBytes: present?.quotaBytes }));
-  const targetBytes = Math.max(neededBytes, isKubernetes && !isMeasured && !input.savesSpace ? quotaMax.value : 0);
+  const targetBytes = Math.max(neededBytes, isKubernetes && !isMeasured ? quotaMax.value : 0);
   const currentBytes = present?.quotaBytes ?? 0;
   const heldBytes = Math.max(fileBytes, targetBytes > currentBytes ? currentFileBytes : 0);
   const leastBytes = Math.max(targetBytes, currentBytes);

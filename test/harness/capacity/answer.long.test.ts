@@ -32,6 +32,9 @@ it.each([
   ['a slow link', '--nodes 100 --disk gp3 --peer-rtt-ms 40', 'unknown', ['test-network']],
   ['a volume without a margin of space', '--nodes 100 --disk gp3:18GiB --quota 8GiB', 'tight', ['upgrade-volume']],
   ['a small volume that holds the user’s quota', '--nodes 100 --disk gp3:10GiB --quota 2GiB', 'fits', []],
+  ['a small volume, and a quota that only the high estimate exceeds', '--nodes 1000 --disk gp3:10GiB --quota 2GiB --etcd-version 3.6', 'fits', []],
+  ['two small volumes that hold the user’s quota', '--nodes 100 --disk gp3:10GiB,io2:10GiB --quota 2GiB --dedicated-host', 'fits', []],
+  ['a quota that can be raised in time', '--nodes 350 --database-size 1.4GiB --growth 3% --quota 2GiB --disk gp3 --etcd-version 3.6', 'tight', ['compact', 'raise-quota']],
   ['a volume too small for the user’s quota', '--nodes 100 --disk gp3:10GiB --quota 8GiB', 'short', ['upgrade-volume']],
   ['a small volume and an unknown quota', '--nodes 100 --disk gp3:10GiB', 'unknown', ['check-quota']],
   ['a volume too small for the default quota', '--nodes 100 --disk gp3:4GiB', 'short', ['upgrade-volume']],
@@ -52,6 +55,37 @@ it('marks an instance whose disk limits are below the minimum as short', async (
 it('marks too few vCPUs for the writes as short', async () => {
   const result = await plan('--object x=1000:100B:3000/s --cpus 1 --memory 64GiB --disk io2 --months 0 --quota 8GiB');
   expect(row(result, 'cpus').state).toBe('short');
+});
+
+it.each([
+  ['kubeadm', 450, 4],
+  ['kubeadm', 451, 5],
+  ['kubeadm', 1300, 8],
+  ['rke2', 451, 8],
+])('needs vCPUs for %s with %i nodes that only its own table doubles', async (distribution, nodes, cpus) => {
+  const host = '--cpus 4 --memory 64GiB --disk gp3 --months 0';
+  expect(row(await plan(`--nodes ${nodes} --distribution ${distribution} ${host}`), 'cpus').today).toBe(cpus);
+});
+
+it('dates a short quota by the day on which the database exceeds it', async () => {
+  const result = await plan(
+    '--nodes 150 --jobs 200 --set system=tekton --set job-duration=4m --growth 8% --quota 8GiB',
+  );
+  expect([row(result, 'quotaBytes').state, row(result, 'quotaBytes').day > result.horizon.from]).toEqual([
+    'short',
+    true,
+  ]);
+});
+
+it('shows the user’s volume beside a full quota, but no volume to order', async () => {
+  const flags = '--nodes 80 --database-size 2GiB --quota 2GiB';
+  expect(row(await plan(`${flags} --disk gp3:50GiB`), 'iops').state).toBe('fits');
+  expect((await plan(flags)).answer.rows).toHaveLength(1);
+});
+
+it('says when a tight quota fills if nothing is done', async () => {
+  const result = await plan('--nodes 350 --database-size 1.4GiB --quota 2GiB --growth 3% --disk gp3');
+  expect(await summaryOf(result)).toMatch(/If nothing is done, it fills the quota in \w+ \d{4}\./);
 });
 
 it('asks only for space if a probed volume is fast but small', async () => {
@@ -75,6 +109,7 @@ it('recommends no quota that the volume cannot hold, unless the database needs i
     [100, 3000].map((nodes) => plan(`--nodes ${nodes} --disk gp3:10GiB --quota 2GiB --etcd-version 3.6`)),
   );
   expect([quotaOf(small), quotaOf(large)]).toEqual([2 * GIB, 8 * GIB]);
+  expect(quotaOf(await plan('--nodes 100 --disk gp3:50GiB --quota 2GiB'))).toBe(8 * GIB);
   expect(ids(large)).toEqual(expect.arrayContaining(['raise-quota', 'upgrade-volume']));
 });
 

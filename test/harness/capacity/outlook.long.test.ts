@@ -24,7 +24,7 @@ it.each<[string, string, string, string[]]>([
   ['--nodes 400 --database-size 4.8GiB --quota 8GiB', 'inconclusive', 'outgrows', ['compact', 'find-objects']],
   ['--nodes 300 --database-size 1.2GiB --quota 2GiB', 'inconclusive', 'outgrows', ['compact', 'raise-quota']],
   [TEKTON, 'inconclusive', 'uncertain', []],
-  [`${TEKTON} --set keep-finished=24h`, 'inconclusive', 'outgrows', ['prune-tekton']],
+  [`${TEKTON} --set keep-finished=24h`, 'fail', 'outgrows', ['prune-tekton']],
   [`${PATRONI} --disk gp2:10GiB`, 'pass', 'fits', []],
   [`${PATRONI} --database-size 2.1GB --quota 2GiB`, 'fail', 'full', ['compact', 'auto-compact', 'raise-quota']],
   [`${PATRONI} --database-size 200kB --quota 2GiB`, 'inconclusive', 'outgrows', ['auto-compact']],

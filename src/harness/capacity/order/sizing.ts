@@ -1,6 +1,6 @@
 /** Applies the sizing rules to a cluster. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { chooseRetention, cappedHighEstimate, keepTestedQuota, sizeEtcd } from '../../judge/sizing.ts';
+import { chooseRetention, cappedHighEstimate, isNearQuota, keepTestedQuota, sizeEtcd } from '../../judge/sizing.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { scaleAll, type Cluster } from '../estimate/cluster.ts';
 import { readValue } from '../estimate/estimate.ts';
@@ -41,7 +41,9 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
     version: cluster.version,
     snapshotCount: cluster.settings?.snapshotCount,
     savesMemory: cluster.lacksMemory,
-    savesSpace: cluster.lacksSpace,
+    keepsQuota:
+      cluster.lacksSpace &&
+      !isNearQuota(Math.max(expectedDatabaseBytes(atHorizon, overhead), cluster.fileBytes ?? 0), present!.quotaBytes!),
   });
   const sizing = present?.quotaBytes ? needed : keepTestedQuota(needed, cluster.testedQuotaBytes);
   const { replacedCompaction: compaction } = cluster;

@@ -6,7 +6,7 @@ import { APISERVER_SHARE, controlPlaneBytes } from './control-plane.ts';
 import type { Gauge, Use } from './gauges.ts';
 import { instanceSize, memoryToReserve, MIN_RECOMMENDED_CPUS, SYSTEM_BYTES } from './instance.ts';
 import { isSufficient, MAX_BURST_BUCKET_S } from './need.ts';
-import { hasOwnSizing, publishedSizing } from './published-sizings.ts';
+import { controlPlaneCpus, hasOwnSizing, publishedSizing } from './published-sizings.ts';
 
 /** What is known about the rest of the control plane. */
 export interface Sharing {
@@ -54,9 +54,9 @@ export function memoryNeed(use: Use, sharing: Sharing | undefined, hostBytes = I
 
 /** The smallest host that has the recommended margin. */
 export function hostNeed(use: Use, sharing: Sharing | undefined): HostSize {
-  const published = sharing && publishedSizing(use.nodes, sharing.distribution);
+  const sharedCpus = sharing ? controlPlaneCpus(use.nodes, sharing.distribution) : 0;
   return {
-    cpus: Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(use.cpu().targetCpus), published?.cpus ?? 0),
+    cpus: Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(use.cpu().targetCpus), sharedCpus),
     memoryBytes: memoryNeed(use, sharing),
   };
 }

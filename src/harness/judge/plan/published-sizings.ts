@@ -48,3 +48,13 @@ export function publishedSizing(nodes: number, distribution?: string): Published
   const [maxNodes, cpus, memoryGiB] = rows.reduce((row, next) => (nodes <= row[0] ? row : next));
   return { name, cpus, memoryBytes: memoryGiB * GIB, source, isBeyondTable: nodes > maxNodes };
 }
+
+/** The vCPUs for the whole control plane. A borrowed table is interpolated, so that one more node does not double the need. */
+export function controlPlaneCpus(nodes: number, distribution?: string): number {
+  if (hasOwnSizing(distribution)) return publishedSizing(nodes, distribution).cpus;
+  const { rows } = TABLES['rke2']!;
+  const i = rows.findIndex(([maxNodes]) => nodes <= maxNodes);
+  if (i <= 0) return rows.at(i)![1];
+  const [[fromNodes, fromCpus], [toNodes, toCpus]] = [rows[i - 1]!, rows[i]!];
+  return Math.ceil(fromCpus + ((toCpus - fromCpus) * (nodes - fromNodes)) / (toNodes - fromNodes));
+}

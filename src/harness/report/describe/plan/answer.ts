@@ -58,14 +58,13 @@ function rowsTable(plan: AnsweredPlan): DataTable {
   };
 }
 
-/** A tight row's need can far exceed what a member has, so it shows why it is not short. */
+/** A tight quota's need can far exceed it, so it shows why it is not short. */
 function stateText(plan: AnsweredPlan, { resource, state }: AnswerRow, from: string): string {
-  const { sizing, minimum } = plannedSize(plan).order;
+  const { sizing } = plannedSize(plan).order;
   if (resource === 'quotaBytes' && state === 'tight' && plan.answer.actions.some(({ id }) => id === 'raise-quota'))
     return `or ${formatBytes(sizing.quotaBytes)} once raised`;
   const when = from !== 'now' && state !== 'unknown' && `from ${from}`;
-  const least = resource === 'cpus' && state === 'tight' && minimum?.cpus && `(minimum ${minimum.cpus})`;
-  return joined([STATES[state].word.toLowerCase(), when, least || undefined], ' ');
+  return joined([STATES[state].word.toLowerCase(), when], ' ');
 }
 
 /** The bar shows the need at the horizon as a share of what a member has. */

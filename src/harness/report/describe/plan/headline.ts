@@ -80,7 +80,7 @@ export function headlineText(plan: AnsweredPlan): string {
   const [{ text: subject, verb }, resource] = [subjectOf(plan), resourceText(plan, row.resource)];
   const when = row.day === plan.horizon.from ? '' : ` from ${formatMonth(row.day!)}`;
   const { quotaBytes } = plannedSize(plan).order.sizing;
-  const isShortNow = state === 'short' && when === '';
+  const isShortNow = state === 'short' && when === '' && row.basis === 'current';
   if (
     row.resource === 'quotaBytes' &&
     (!isShortNow || row.today! > quotaBytes) &&
@@ -203,11 +203,19 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
     : `Up to ${pluralize(jobs, 'job')} fit, limited by ${limit}${larger}.`;
 }
 
+/** A quota that is only tight still stops etcd if nobody acts. */
+function fillText({ answer, outlook, horizon }: AnsweredPlan): string | undefined {
+  const [{ state, has }, day] = [answer.rows[0]!, outlook.forecast?.full.value];
+  return state === 'tight' && has === outlook.quotaBytes && day && day > horizon.from && day <= horizon.until
+    ? `If nothing is done, it fills the quota in ${formatMonth(day)}.`
+    : undefined;
+}
+
 /** The cost of an order, the database's size, and the number of jobs that fit. */
 export function detailText(plan: AnsweredPlan): string {
   const isUnfinished = plan.answer.state !== 'fits' && isOrder(plan);
   return joined(
-    [!isUnfinished && orderText(plan), databaseText(plan), jobLimitText(plan), extrapolationText(plan)],
+    [!isUnfinished && orderText(plan), databaseText(plan), fillText(plan), jobLimitText(plan), extrapolationText(plan)],
     ' ',
   );
 }

@@ -33,7 +33,8 @@ export function controlPlaneFact({ host, horizon, answer }: Plan): Fact {
       `kube-apiserver uses ${formatBytes(apiserverBytes)} (measured), which is assumed to grow with the cluster.`,
     nodes === 0
       ? 'The node count is unknown, and a large cluster needs more.'
-      : answer && `The vCPUs follow the sizing that ${published[0]!.name} publishes for ${pluralize(nodes, 'node')}.`,
+      : answer &&
+        `The vCPUs derive from the sizing that ${published[0]!.name} publishes for ${pluralize(nodes, 'node')}.`,
   ];
   return [host.isGiven ? 'Sizing' : 'If shared', joined(sentences, ' ')];
 }

@@ -22,6 +22,7 @@ function volumeText(plan: AnsweredPlan): string | undefined {
   if (plan.managed || !(isRaised || findRow(plan, 'sizeBytes'))) return undefined;
   const room =
     !isRaised &&
+    findRow(plan, 'sizeBytes')!.state === 'fits' &&
     quotaBytes > plan.answer.rows[0]!.has! &&
     `The quota is enough, but this size lets you raise it to ${formatBytes(quotaBytes)} later.`;
   return joined(
@@ -34,8 +35,15 @@ function iopsText(plan: AnsweredPlan): string | undefined {
   const row = findRow(plan, 'iops');
   if (row === undefined || !plan.order.sizing.isKubernetes) return undefined;
   const range = row.worstCase && 'The higher figure is for a disk that allows no short bursts.';
+  const doubt =
+    row.has === null &&
+    'etcd waits for every write to be durable, which a drive’s rated IOPS do not show, so only a probe can tell.';
   return joined(
-    ['Most IOPS go to the burst of a single rollout, so a small cluster needs nearly as many as a large one.', range],
+    [
+      'Most IOPS go to the burst of a single rollout, so a small cluster needs nearly as many as a large one.',
+      range,
+      doubt,
+    ],
     ' ',
   );
 }
@@ -43,13 +51,14 @@ function iopsText(plan: AnsweredPlan): string | undefined {
 function hostTexts(plan: AnsweredPlan): (string | false)[] {
   const { reserveBytes, controlPlane } = plan.host!;
   const [memory, cpus] = [findRow(plan, 'memoryBytes'), findRow(plan, 'cpus')];
+  const { order } = plannedSize(plan);
   const [guide] = controlPlane?.published ?? [];
   return [
     isAtLeast(memory!.state, 'tight') &&
       `Of the memory for ${formatMonth(plan.horizon.until)}, etcd needs ${formatBytes(reserveBytes)}, and the system and the control plane the rest.`,
     cpus!.state === 'tight' &&
       guide !== undefined &&
-      guide.cpus === cpus!.atHorizon &&
-      `The vCPUs are what ${guide.name}’s guide recommends for a whole control plane. The minimum is etcd’s own use.`,
+      cpus!.atHorizon! > order.cpus &&
+      `The vCPUs are for the whole control plane, and derive from ${guide.name}’s sizing guide.`,
   ];
 }
