@@ -71,7 +71,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
         },
   'snapshot-count': ({ needed, saves }) => ({
     kind: 'setting',
-    text: `Set the snapshot count to ${formatCount(needed)}${needed === 10_000 ? ', the default since etcd 3.6,' : ''} to save ${saves}.`,
+    text: `Set the snapshot count to ${formatCount(needed)}${needed === 10_000 ? ', as in etcd 3.6,' : ''} to save ${saves}.`,
     command: `--snapshot-count=${needed}`,
   }),
   'check-quota': ({ needed }) => ({

@@ -154,7 +154,7 @@ function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: 
   ];
 }
 
-/** One screen of a terminal. */
+/** One screen of a terminal. A comparison of disks may take half as much again. */
 const MAX_SUMMARY_LINES = 30;
 
 /** A summary that is too long gives up what --details also has, from the least important on. */
@@ -171,9 +171,9 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
     actionsSection(plan, 'To do', true, true),
     hasChoice && table(comparisonTable(plan, disks, true)),
   ];
-  const main = [workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
-  const settings = plan.managed ? [] : [...summarySettings(plan), memoryFact(plan)];
   const io2: Fact = ['Disk type', hasChoice ? io2Text(plan) : undefined];
+  const main = [io2, workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
+  const settings = plan.managed ? [] : [...summarySettings(plan), memoryFact(plan)];
   const next = nextStep(plan);
   const build = (rows: readonly Fact[], maxAssumptions: number, last?: Blocks): Blocks => [
     essentials,
@@ -182,8 +182,7 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
     section('Warnings', warnings),
     last,
   ];
-  const complete = build([io2, ...main, fileFact(plan), ...settings], Infinity, next);
-  if (hasChoice) return complete;
+  const complete = build([...main, fileFact(plan), ...settings], Infinity, next);
   const shorter = [
     build([...main, ...settings], Infinity, next),
     build([...main, ...settings], Infinity),
@@ -193,5 +192,7 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   ];
   const height = (blocks: Blocks): number =>
     toText(blocksForFormat('text', blocks), { summary: true }).trimEnd().split('\n').length;
-  return [complete, ...shorter].find((blocks) => height(blocks) <= MAX_SUMMARY_LINES) ?? build([], 0);
+  return (
+    [complete, ...shorter].find((blocks) => height(blocks) <= (hasChoice ? 1.5 : 1) * MAX_SUMMARY_LINES) ?? build([], 0)
+  );
 }
