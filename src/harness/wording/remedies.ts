@@ -37,11 +37,11 @@ function pruneText(remedy: Remedy, how: string): string {
 /** Leads with the certain result if that is most of the saving. */
 function shrinkText({ savesBytes, leavesBytes = 0, unexplainedBytes = 0, isLater }: Remedy): string {
   const [before, least, most] = [savesBytes, 0, unexplainedBytes].map((bytes) => formatBytes(leavesBytes + bytes));
-  const file = isLater ? `the file, by then ${before},` : 'the file';
-  if (least === most) return `shrink ${file} by about ${formatBytes(savesBytes)}, to about ${least}`;
+  const saved = `${formatBytes(savesBytes)}${isLater ? ` (of ${before} by then)` : ''}`;
+  if (least === most) return `shrink the file by about ${saved}, to about ${least}`;
   return savesBytes > 2 * unexplainedBytes
-    ? `shrink ${file} to ${most} or less`
-    : `shrink ${file} by up to ${formatBytes(savesBytes)}, depending on how much of it is live data`;
+    ? `shrink the file to ${most} or less`
+    : `shrink the file by up to ${saved}, depending on how much of it is live data`;
 }
 
 function retentionFlags({ needed }: Remedy): string {

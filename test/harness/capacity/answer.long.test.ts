@@ -83,6 +83,10 @@ it('shows the user’s volume beside a full quota, but no volume to order', asyn
   expect((await plan(flags)).answer.rows).toHaveLength(1);
 });
 
+it('does not count the room for an optional quota as a need', async () => {
+  expect(row(await plan('--nodes 400 --provider aws'), 'sizeBytes')).toMatchObject({ has: 20 * GIB, today: 10 * GIB });
+});
+
 it('says when a tight quota fills if nothing is done', async () => {
   const result = await plan('--nodes 350 --database-size 1.4GiB --quota 2GiB --growth 3% --disk gp3');
   expect(await summaryOf(result)).toMatch(/If nothing is done, it fills the quota in \w+ \d{4}\./);
@@ -124,7 +128,7 @@ it('is short from today if the database exceeds the default quota now, and the m
 
 it.each([
   ['--nodes 80 --database-size 1.9GiB --database-in-use 600MiB', 'shrink the file to 600 MiB or less'],
-  ['--nodes 350 --database-size 1.4GiB --growth 3%', 'shrink the file, by then 1.6 GiB, by up to 1.3 GiB'],
+  ['--nodes 350 --database-size 1.4GiB --growth 3%', 'shrink the file by up to 1.3 GiB (of 1.6 GiB by then)'],
 ])('says what a compaction achieves for %s', async (flags, text) => {
   expect(await summaryOf(await plan(`${flags} --quota 2GiB`))).toContain(text);
 });

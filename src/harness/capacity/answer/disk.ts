@@ -29,8 +29,8 @@ export interface DiskFindings {
 
 type Disk = NonNullable<ReturnType<typeof limitedDisk>> & Pick<AnswerRow, 'basis'>;
 
-/** `defaultQuotaBytes` is set if the user's quota is unknown, and the default one is enough. */
-export function findDiskRows(context: AnswerContext, defaultQuotaBytes: number | undefined): DiskFindings {
+/** `keptQuotaBytes` is the user's quota, or else the default one, if that is enough. */
+export function findDiskRows(context: AnswerContext, keptQuotaBytes: number | undefined): DiskFindings {
   const { hardware, forecast } = context;
   const { axes, needs } = hardware;
   const limited = limitedDisk(hardware)!;
@@ -45,7 +45,7 @@ export function findDiskRows(context: AnswerContext, defaultQuotaBytes: number |
     ? { ...disk, volume: { ...disk.volume, volume: { ...measured, sizeBytes: Infinity } } }
     : disk;
   const sized = read([
-    ...sizeMeters(context, disk, defaultQuotaBytes),
+    ...sizeMeters(context, disk, keptQuotaBytes),
     ...(probedMeters(context, unsized) ?? speedMeters(context, unsized)),
   ]);
   const fault = findFault(context, disk, sized);
@@ -70,22 +70,17 @@ export function findDiskRows(context: AnswerContext, defaultQuotaBytes: number |
   return { volume, instance, shown, fault };
 }
 
-function sizeMeters(
-  { hardware }: AnswerContext,
-  { volume, basis }: Disk,
-  defaultQuotaBytes: number | undefined,
-): Meter[] {
+function sizeMeters({ hardware }: AnswerContext, { volume, basis }: Disk, keptQuotaBytes: number | undefined): Meter[] {
   const { sizing, present } = hardware.needs.order;
   const has = volumeBytes(volume, present !== undefined);
   if (!Number.isFinite(has)) return [];
   // The quota is set today, so the volume must hold it from today on. A probe measures free space, which needs no allowance.
   const key = volume.confidence === 'measured' ? 'minVolumeBytes' : 'volumeBytes';
-  const row = { resource: 'sizeBytes', has, basis } as const;
-  if (has >= sizing[key]) return [{ ...row, need: () => sizing[key], state: () => 'fits' }];
-  const least = defaultQuotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: defaultQuotaBytes }) : sizing;
-  const state = has < least.minVolumeBytes ? 'short' : has < least[key] ? 'tight' : 'unknown';
-  const worstCase = least[key] < sizing[key] ? () => sizing[key] : undefined;
-  return [{ ...row, need: () => least[key], worstCase, state: () => state }];
+  const least = keptQuotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptQuotaBytes }) : sizing;
+  const state =
+    has < least.minVolumeBytes ? 'short' : has < least[key] ? 'tight' : has < sizing[key] ? 'unknown' : 'fits';
+  const worstCase = state !== 'fits' && least[key] < sizing[key] ? () => sizing[key] : undefined;
+  return [{ resource: 'sizeBytes', has, basis, need: () => least[key], worstCase, state: () => state }];
 }
 
 function speedMeters({ hardware: { axes } }: AnswerContext, { offer, volume, basis }: Disk): Meter[] {

@@ -29,8 +29,8 @@ export function openPipelineParameters({ workloads, givenParameters }: AnswerCon
 export interface QuotaPart extends Part {
   /** The row is tight only until a free raise of the quota, which does not keep the plan from passing. */
   readonly isCondition: boolean;
-  /** Set if the user's quota is unknown, and the default one is enough. */
-  readonly defaultQuotaBytes: number | undefined;
+  /** The quota that the user has, if a larger one is optional. */
+  readonly keptQuotaBytes: number | undefined;
 }
 
 export function answerQuota(context: AnswerContext): QuotaPart {
@@ -75,7 +75,12 @@ export function answerQuota(context: AnswerContext): QuotaPart {
     findings: [{ row, dueDay, meter }],
     actions: listQuotaActions(context, quota.has, outgrownDay),
     isCondition,
-    defaultQuotaBytes: quota.basis === 'default' && state === 'fits' ? quota.has : undefined,
+    keptQuotaBytes:
+      state === 'fits' &&
+      quota.has < sizing.quotaBytes &&
+      (quota.basis === 'default' || Boolean(sizing.currentQuotaBytes))
+        ? quota.has
+        : undefined,
   };
 }
 

@@ -63,7 +63,7 @@ function stateText(plan: AnsweredPlan, { resource, state }: AnswerRow, from: str
   const { sizing } = plannedSize(plan).order;
   if (resource === 'quotaBytes' && state === 'tight' && plan.answer.actions.some(({ id }) => id === 'raise-quota'))
     return `or ${formatBytes(sizing.quotaBytes)} once raised`;
-  const when = from !== 'now' && state !== 'unknown' && `from ${from}`;
+  const when = from !== 'now' && state !== 'unknown' && `${from === 'the change' ? 'after' : 'from'} ${from}`;
   return joined([STATES[state].word.toLowerCase(), when], ' ');
 }
 

@@ -94,7 +94,7 @@ export function clusterLine(plan: Plan): string {
 function sizeAfterSteps(plan: Plan): string {
   const { low, value } = plannedSize(plan).order.databaseBytes;
   const isOpen = plan.outlook.steps.some(({ isUpperBound }) => isUpperBound);
-  return isOpen ? `${formatBytes(low)} to ${formatBytes(value)}` : formatBytes(value);
+  return isOpen ? `between ${formatBytes(low)} and ${formatBytes(value)}` : formatBytes(value);
 }
 
 /** How the database grows, as a sentence. */

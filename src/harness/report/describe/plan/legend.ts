@@ -17,14 +17,10 @@ export function legendText(plan: AnsweredPlan): string {
 }
 
 function volumeText(plan: AnsweredPlan): string | undefined {
-  const { quotaBytes } = plannedSize(plan).order.sizing;
+  const row = findRow(plan, 'sizeBytes');
   const isRaised = plan.answer.actions.some(({ id }) => id === 'raise-quota');
-  if (plan.managed || !(isRaised || findRow(plan, 'sizeBytes'))) return undefined;
-  const room =
-    !isRaised &&
-    findRow(plan, 'sizeBytes')!.state === 'fits' &&
-    quotaBytes > plan.answer.rows[0]!.has! &&
-    `The quota is enough, but this size lets you raise it to ${formatBytes(quotaBytes)} later.`;
+  if (plan.managed || !(isRaised || row)) return undefined;
+  const room = row?.basis === 'recommended' && row.has! > row.today! && 'The order leaves room for a larger quota.';
   return joined(
     ['A volume holds twice the quota, the log and a backup of the database, rounded up to a multiple of 10 GiB.', room],
     ' ',
@@ -37,7 +33,7 @@ function iopsText(plan: AnsweredPlan): string | undefined {
   const range = row.worstCase && 'The higher figure is for a disk that allows no short bursts.';
   const doubt =
     row.has === null &&
-    'etcd waits for every write to be durable, which a drive’s rated IOPS do not show, so only a probe can tell.';
+    'Unlike a cloud volume, your drive has no known figure: its model, controller and hypervisor decide how fast writes become durable.';
   return joined(
     [
       'Most IOPS go to the burst of a single rollout, so a small cluster needs nearly as many as a large one.',
