@@ -33,7 +33,7 @@ function iopsText(plan: AnsweredPlan): string | undefined {
   const range = row.worstCase && 'The higher figure is for a disk that allows no short bursts.';
   const doubt =
     row.has === null &&
-    'Unlike a cloud volume, your drive has no known figure: its model, controller and hypervisor decide how fast writes become durable.';
+    'The kind of drive is only assumed. A probe checks yours, because its model, controller or hypervisor can make durable writes far slower.';
   return joined(
     [
       'Most IOPS go to the burst of a single rollout, so a small cluster needs nearly as many as a large one.',
