@@ -36,6 +36,8 @@ export interface SideOptions extends Readonly<Record<Side, TargetSpec>> {
   readonly allowKubernetes: boolean;
   readonly clock: Clock;
   readonly signal: AbortSignal;
+  /** Called whenever both sides are up, before a workload runs. */
+  readonly onOpen?: (versions: SideLog['versions']) => void;
 }
 
 /** A fault on one side that aborts the current pair or round. */
@@ -104,6 +106,7 @@ export class BothSides {
     // Time the backups sequentially, so that neither side disturbs the other.
     for (const side of SIDES) await this.timeBackup(side);
     await this.each((side) => this.openSide(side));
+    this.options.onOpen?.(this.log.versions);
   }
 
   interrupt(): void {

@@ -26,7 +26,7 @@ export function coverageNotes(
 ): string[] {
   const measured = results.filter(({ obstacle }) => !obstacle);
   const limited = results
-    .filter(({ obstacle }) => obstacle === 'generator')
+    .filter(({ obstacle, action }) => obstacle === 'generator' && action === 'fail')
     .map(({ metric }) => scenarioOf.get(metric));
   const subjects: CoverageItem[] = [
     ...plan.scenarios.map((each) => ({
@@ -48,10 +48,10 @@ export function coverageNotes(
   const warnOnly = textsWith('warn');
   const missing = [...plan.leftOut, ...textsWith(undefined)];
   if (covered.length === 0) return [];
+  const reported = warnOnly.length === 0 ? '' : ` Measured, but cannot fail the gate: ${warnOnly.join('; ')}.`;
   return [
-    `Covered: ${covered.join('; ')}. ${databaseText(plan)}`,
+    `Covered: ${covered.join('; ')}.${reported} ${databaseText(plan)}`,
     ...(missing.length === 0 ? [] : [`Not covered: ${missing.join('; ')}.`]),
-    ...(warnOnly.length === 0 ? [] : [`Warn-only: ${warnOnly.join('; ')}.`]),
   ];
 }
 

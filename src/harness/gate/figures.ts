@@ -3,10 +3,10 @@ import type { Clock } from '../../common/base/clock.ts';
 import { addBuckets, latencyFromBuckets } from '../results/run/buckets.ts';
 import { shareOfTime, sum, nearestRank } from '../results/stats/index.ts';
 import type { Syncs } from '../judge/gate/faults.ts';
-import type { METRICS, MetricName } from '../judge/gate/metrics.ts';
+import { generatorFigure, type METRICS, type MetricName } from '../judge/gate/metrics.ts';
 import type { Slice, SliceTarget } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
-import { DUTY_CYCLE } from './turns.ts';
+import { DUTY_CYCLE, takesTurns } from './turns.ts';
 
 type MetricValue = number | undefined;
 export type MetricValues<Name extends MetricName = MetricName> = Partial<Record<Name, MetricValue>>;
@@ -129,10 +129,19 @@ export function writeCosts(slice: Slice): Record<string, MetricValue> {
   return { cpuMsPerWrite: per(slice.use.cpuMs, slice.total.completed), ...allocationMetrics(slice, 'Write') };
 }
 
-export function writeRate({ durationMs, total, generatorCpuShare }: Slice): Record<string, MetricValue> {
+export function writeRate(slice: Slice): Record<string, MetricValue> {
+  return throughput('maxRatePerS', slice, DUTY_CYCLE);
+}
+
+/** `dutyCycle` is the share of the slice in which the side was loaded. */
+function throughput(
+  metric: MetricName,
+  { durationMs, total, generatorCpuShare }: Slice,
+  dutyCycle: number,
+): Record<string, MetricValue> {
   return {
-    maxRatePerS: per(total.completed, (DUTY_CYCLE * durationMs) / 1_000),
-    generatorCpuShare: shareOfTime(generatorCpuShare, DUTY_CYCLE),
+    [metric]: per(total.completed, (dutyCycle * durationMs) / 1_000),
+    [generatorFigure(metric)!]: shareOfTime(generatorCpuShare, dutyCycle),
   };
 }
 
@@ -142,8 +151,12 @@ export function writeRate({ durationMs, total, generatorCpuShare }: Slice): Reco
  */
 const MIN_REQUESTS_FOR_HEAP = 400;
 
-export function customProfileExtractor(name: string, withMemory: boolean): MetricExtractor {
+export function customProfileExtractor(profile: Profile, withMemory: boolean): MetricExtractor {
+  const { name, sources } = profile;
+  // In an open loop, the profile sets the throughput.
+  const isClosedLoop = sources.some(({ arrivals }) => arrivals.kind === 'closed');
   return (slice) => ({
+    ...(isClosedLoop && throughput(`${name}.ratePerS`, slice, takesTurns(profile) ? DUTY_CYCLE : 1)),
     ...Object.fromEntries(Object.keys(slice.operations).map((kind) => [`${name}.${kind}.p50Ms`, p50(slice, kind)])),
     [`${name}.p99Ms`]: slice.total.responseMs.p99,
     [`${name}.watchP50Ms`]: slice.deliveryMs.p50,

@@ -268,11 +268,12 @@ function collectScenarios({ profile: names, loads }: GateRequest): Map<string, S
     // Without a rate limit, the faster side does more work and uses more memory from then on.
     isSameWork &&= profile.sources.every(({ arrivals }) => arrivals.kind !== 'closed' || arrivals.rate !== undefined);
     const subject = `workload ${profile.name}`;
+    const condensed = condenseProfile(profile);
     scenarios.set(name, {
       name: typed[i] ?? name,
       subject,
-      profile: condenseProfile(profile),
-      figuresOf: customProfileExtractor(profile.name, isSameWork),
+      profile: condensed,
+      figuresOf: customProfileExtractor(condensed, isSameWork),
       streaming: 'preferred',
     });
   }

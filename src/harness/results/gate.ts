@@ -67,7 +67,7 @@ export type MetricResult = z.infer<typeof MetricResultSchema>;
 
 /** One measurement of both sides. */
 const PairSchema = object({
-  /** Values by metric, plus `generatorCpuShare` at max throughput. Metrics that were not measured are absent. */
+  /** Values by metric, plus `generatorCpuShare` at max throughput and `generatorCpuShare:NAME` for a custom workload. Metrics that were not measured are absent. */
   ...fields(z.record(text, number.optional()), ...SIDES),
   /** The latency of a small write plus fsync, sampled just before the pair. Absent without a shared local disk. */
   diskMs: number.optional(),
@@ -178,6 +178,8 @@ export const GateSchema = documentSchema('gate', {
   isSkipped: flag.optional(),
   /** The preset selected with `--rules`, such as `upgrade`. */
   preset: text.optional(),
+  /** Set if `--rules` names a file. */
+  hasRulesFile: flag.optional(),
   explanation: ExplanationSchema.optional(),
   /** The raw measurements, so that other tools can reanalyze them. */
   pairs: listOf(PairSchema).default([]),

@@ -146,10 +146,18 @@ const STEP_MESSAGES: Wording<NextStep, string> = {
   'one-sided': ({ metrics }) =>
     `Make both sides report the same metrics, or set action: off for ${ruleKeys(metrics)} in --rules`,
   quieter: ({ metrics }) => `Use a quieter host, or set a wider margin for ${ruleKeys(metrics)} in --rules`,
-  'more-time': ({ minutes }) => `A verdict needs more time. Rerun with --time-budget ${minutes}m`,
-  narrower: ({ command, profiles, leftOut }) =>
-    `To stay within the time budget, test less. This command leaves out ${leftOut.join(', ')}: ${withOptions(command, { '--profile': false, ...(WRITES_FILE.test(command) && { '--force': true }) })} ${profiles.map((name) => `--profile ${shellWord(name)}`).join(' ')}`,
+  'more-time': ({ minutes, rules }) =>
+    `A verdict needs more time. Rerun with --time-budget ${minutes}m${rules ? ` --rules ${rules}` : ''}`,
+  narrower: ({ command, profiles, leftOut, rules }) =>
+    `To stay within the time budget, test less. This command leaves out ${leftOut.join(', ')}: ${withOptions(command, { '--profile': false, ...(rules && { '--rules': rules }), ...(WRITES_FILE.test(command) && { '--force': true }) })} ${profiles.map((name) => `--profile ${shellWord(name)}`).join(' ')}`,
 };
+
+export const UPGRADE_ADVICE =
+  'The minor versions differ. To fail only on user-visible regressions, use --rules upgrade';
+
+export function tlsAdviceText(names: readonly string[]): string {
+  return `To test ${names.join(', ')}, add --tls. The gate applies TLS settings only to members that use TLS.`;
+}
 
 /** The first gate has already written these files. */
 const WRITES_FILE = / --(report|junit|markdown)\b/;

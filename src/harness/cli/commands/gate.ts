@@ -45,7 +45,7 @@ export const gateCommand = defineCommand({
     ...CI_OPTIONS,
     history: writes('lines', option('--history', text('FILE'), 'Append the result to this file as one line of JSON')),
   },
-  common: ['--baseline', '--candidate', '--snapshot', '--time-budget', '--details', '--report'],
+  common: ['--baseline', '--candidate', '--snapshot', '--rules', '--time-budget', '--details', '--report'],
   run: async (args, context) => {
     const warnings = args.history === undefined ? [] : await checkGateHistory(args.history);
     for (const warning of warnings) context.stderr.write(`etcdmark: ${warning}\n`);

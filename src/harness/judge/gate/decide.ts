@@ -8,7 +8,7 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { judgeDiskStability, type DiskRuling } from './disk-noise.ts';
 import { judgeFaults, type FaultRuling, type SideFault } from './faults.ts';
 import { MIN_PAIRS, SCREENING_PAIRS, significanceLevels, type Stage } from './levels.ts';
-import { metricOf, type Rule } from './metrics.ts';
+import { generatorFigure, metricOf, type Rule } from './metrics.ts';
 import { findMissingEvidence, type MissingEvidence } from './missing-evidence.ts';
 import { isBelowFloor, type MetricFigures } from './ranking.ts';
 import { MIN_ROUNDS } from './rounds.ts';
@@ -87,7 +87,8 @@ export function testMetric(rule: Rule & PairedMetric, pairs: readonly Pair[], st
       Boolean(sideMedian(pairs, 'baseline', rule.metric)) && sideMedian(pairs, 'candidate', rule.metric) === 0;
     if (!hasVanished) return { verdict, count, obstacle: 'one-sided' };
   }
-  if (rule.metric === 'maxRatePerS' && isGeneratorBound(pairs, verdict)) {
+  const generator = generatorFigure(rule.metric);
+  if (generator !== undefined && isGeneratorBound(pairs, generator, verdict)) {
     return { verdict: 'inconclusive', count, obstacle: 'generator' };
   }
   return { verdict, count, ...(verdict === 'pass' && { ruledOut: narrowestRuledOut(rule, alpha) }) };
@@ -164,9 +165,9 @@ function sideMedian(pairs: readonly Pair[], side: Side, figure: string): number 
  * Whether the throughput verdict reflects the load generator instead of etcd. A candidate with a saturated generator could have
  * done more, so it can pass but not fail, and only if the baseline's generator was not saturated.
  */
-function isGeneratorBound(pairs: readonly Pair[], verdict: Verdict): boolean {
+function isGeneratorBound(pairs: readonly Pair[], figure: string, verdict: Verdict): boolean {
   const isLimited = (side: Side): boolean =>
-    (sideMedian(pairs, side, 'generatorCpuShare') ?? 0) > DEFAULT_THRESHOLDS.generatorCpu.value;
+    (sideMedian(pairs, side, figure) ?? 0) > DEFAULT_THRESHOLDS.generatorCpu.value;
   return isLimited('candidate') && (isLimited('baseline') || verdict === 'fail');
 }
 

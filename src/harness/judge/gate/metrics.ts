@@ -97,7 +97,7 @@ export const METRICS = {
 export type MetricName = string;
 export const METRIC_NAMES = Object.keys(METRICS) as (keyof typeof METRICS)[];
 
-/** The metrics that a summary always shows, if they were measured. */
+/** The built-in metrics that a summary always shows, if they were measured. */
 export const KEY_METRICS: readonly MetricName[] = ['writeP50Ms', 'writeP99Ms', 'maxRatePerS', 'readP50Ms'];
 
 const PROFILE_METRICS: ReadonlyMap<string, Metric> = new Map([
@@ -107,6 +107,7 @@ const PROFILE_METRICS: ReadonlyMap<string, Metric> = new Map([
   ['memoryBytes', cost('Memory', 0.2, { unit: 'bytes' })],
   ['watchP50Ms', cost('Watch latency p50', 0.25, { dependsOnDisk: true })],
   ['p99Ms', cost('Latency p99', 0.5, { dependsOnDisk: true, action: 'warn' })],
+  ['ratePerS', cost('Throughput', 0.1, { better: 'higher', dependsOnDisk: true, unit: 'perS', action: 'warn' })],
 ]);
 
 /** Short requests that can be the first step of a rare operation, so a slice may contain only one. */
@@ -159,9 +160,27 @@ export function metricOf(key: MetricName): Metric {
   return knownMetric(key) ?? cost(key, 0.25, { unit: 'count' });
 }
 
+export function isKeyMetric(key: MetricName): boolean {
+  return KEY_METRICS.includes(key) || key.endsWith('.ratePerS');
+}
+
+/** The name under which a pair stores the load generator's CPU use during a throughput metric. Undefined for other metrics. */
+export function generatorFigure(key: MetricName): string | undefined {
+  if (key === 'maxRatePerS') return 'generatorCpuShare';
+  return key.endsWith('.ratePerS') ? `generatorCpuShare:${key.split('.')[0]}` : undefined;
+}
+
+/** Counters of etcd's internal work. */
+const WORK_COUNTS = ['syncsPerWrite', 'commitsPerS', 'diskBytesPerWrite', 'writeCallsPerWrite', 'peerBytesPerWrite'];
+
+/** True for latency, throughput, stalls, start time, memory and storage. The other metrics affect users only through these. */
+export function isUserVisible(key: MetricName): boolean {
+  return !isAllocation(key) && !isCpuTime(key) && !WORK_COUNTS.includes(key);
+}
+
 /** The metrics by which candidates are compared with each other: latency, throughput, CPU time and memory. */
 export function isHeadlineMetric(key: MetricName): boolean {
-  return KEY_METRICS.includes(key) || /(^|\.)(p99Ms|watchP50Ms|cpuMsPerWrite|cpuMsPerRequest|memoryBytes)$/.test(key);
+  return isKeyMetric(key) || /(^|\.)(p99Ms|watchP50Ms|cpuMsPerWrite|cpuMsPerRequest|memoryBytes)$/.test(key);
 }
 
 export function isMemory(key: MetricName): boolean {

@@ -3,17 +3,22 @@ import type { GateDocument, MetricResult } from '../../results/gate.ts';
 import type { Ruling } from '../ruling.ts';
 import { isUndecided } from './decide.ts';
 import { DEFAULT_BUDGET_S } from './rounds.ts';
+import { needsUpgradeRules, UPGRADE_PRESET, type UpgradeEvidence } from './upgrade.ts';
 
 /** Longer time budgets are too impractical to suggest. */
 const MAX_SUGGESTED_BUDGET_S = 2 * 3_600;
 
-type Gate = Pick<GateDocument, 'verdict' | 'durationS' | 'budgetS' | 'partial' | 'results' | 'narrower' | 'command'>;
+type Gate = UpgradeEvidence &
+  Pick<GateDocument, 'verdict' | 'durationS' | 'budgetS' | 'partial' | 'results' | 'narrower' | 'command'>;
 type Remedy = 'run-again' | 'look' | 'bisect' | 'generator' | 'one-sided' | 'quieter';
+
+/** `rules` is the preset that the next gate should add. */
+type Rerun = { readonly rules?: string };
 
 export type NextStep =
   | Ruling<Remedy, { metrics: string[]; profile: string | undefined }>
-  | Ruling<'more-time', { minutes: number }>
-  | Ruling<'narrower', NonNullable<Gate['narrower']> & { command: string }>;
+  | Ruling<'more-time', Rerun & { minutes: number }>
+  | Ruling<'narrower', Rerun & NonNullable<Gate['narrower']> & { command: string }>;
 
 /** Lists the next steps, without duplicates. */
 export function nextSteps(gate: Gate): NextStep[] {
@@ -31,8 +36,11 @@ export function nextSteps(gate: Gate): NextStep[] {
   );
   // An interrupted gate did not use up its time.
   if (undecided.length === 0 || gate.partial) return [...steps.values()];
-  const narrower: NextStep[] = gate.narrower ? [{ id: 'narrower', ...gate.narrower, command: gate.command }] : [];
-  return [...steps.values(), moreTime(gate, undecided), ...narrower];
+  const rerun = needsUpgradeRules(gate) ? { rules: UPGRADE_PRESET } : {};
+  const narrower: NextStep[] = gate.narrower
+    ? [{ id: 'narrower', ...gate.narrower, command: gate.command, ...rerun }]
+    : [];
+  return [...steps.values(), moreTime(gate, undecided, rerun), ...narrower];
 }
 
 function remedyFor({ metric, verdict, action, obstacle, configuration }: MetricResult, gate: Gate): Remedy | undefined {
@@ -45,9 +53,13 @@ function remedyFor({ metric, verdict, action, obstacle, configuration }: MetricR
 }
 
 /** Suggests twice the time budget, and at least the default. Earlier releases stored only the duration. */
-function moreTime({ durationS, budgetS = durationS }: Gate, undecided: readonly MetricResult[]): NextStep {
+function moreTime(
+  { durationS, budgetS = durationS }: Gate,
+  undecided: readonly MetricResult[],
+  rerun: Rerun,
+): NextStep {
   const neededS = Math.max(DEFAULT_BUDGET_S, 2 * budgetS);
   return neededS > MAX_SUGGESTED_BUDGET_S
     ? { id: 'quieter', metrics: undecided.map(({ metric }) => metric), profile: undefined }
-    : { id: 'more-time', minutes: Math.ceil(neededS / 60) };
+    : { id: 'more-time', minutes: Math.ceil(neededS / 60), ...rerun };
 }

@@ -4,10 +4,10 @@
  *
  * Source: Hahn and Meeker, "Statistical Intervals", on the prediction of a single future observation.
  */
-import { betainc } from '../../vendor/stdlib.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import { changePoints, holmAdjusted, sum, type ChangePoint } from '../../results/stats/index.ts';
 import { ERROR_RATES } from './regression-test.ts';
+import { studentTail } from './student.ts';
 
 /** Assumed: fewer runs are too few to estimate the variation. */
 export const MIN_EARLIER_RUNS = 5;
@@ -43,12 +43,6 @@ export function judgeAgainstHistory(metrics: readonly SeriesMetric[]): Verdict[]
     if (pWorse[i]! <= ERROR_RATES.falseAlarms) return 'fail';
     return pWithinStep <= ERROR_RATES.missed ? 'pass' : 'inconclusive';
   });
-}
-
-/** P(T ≥ t). */
-function studentTail(t: number, degrees: number): number {
-  const half = betainc(degrees / (degrees + t * t), degrees / 2, 0.5) / 2;
-  return t > 0 ? half : 1 - half;
 }
 
 /** With fewer values, the rank-sum test of `findSustainedChanges` cannot reach its significance. */

@@ -1,20 +1,22 @@
-import type { Verdict } from '../../results/run/index.ts';
+import { type Mark, MARKS } from '../blocks.ts';
 import { LABEL, COLOR_FROM_DATA, scaled } from './axes.ts';
 import { type Chart, COLOR, type ColorName, type LegendEntry, MARGINS, WIDTHS } from './draw.ts';
 
 export interface Change {
   readonly label: string;
-  readonly verdict: Verdict;
+  readonly mark: Mark;
   readonly ratio: number;
   readonly interval: readonly [low: number, high: number];
-  /** The threshold, as a ratio. */
+  /** The limit that decided, as a ratio. */
   readonly limit: number;
 }
 
-const STYLES: Readonly<Record<Verdict, { label: string; colorName: ColorName }>> = {
-  pass: { label: '✓ passed', colorName: 'accent' },
-  fail: { label: '✗ regressed', colorName: 'fail' },
-  inconclusive: { label: '? inconclusive', colorName: 'text' },
+const STYLES: Readonly<Record<Mark, { meaning: string; colorName: ColorName }>> = {
+  fail: { meaning: 'regressed', colorName: 'fail' },
+  inconclusive: { meaning: 'inconclusive', colorName: 'text' },
+  warning: { meaning: 'warning, does not fail the gate', colorName: 'second' },
+  pass: { meaning: 'within its limit', colorName: 'accent' },
+  info: { meaning: 'undecided, cannot fail the gate', colorName: 'sixth' },
 };
 
 const LIMIT = '◆';
@@ -28,8 +30,8 @@ const TICKS = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 1, 1.05, 1.1, 1.25, 1.5, 2
 /** Charts the change in each gate metric, with its confidence interval. `table` has one row per change. */
 export function changesChart(changes: readonly Change[], table: Chart['table']): Chart | undefined {
   if (changes.length === 0) return undefined;
-  const values = changes.map(({ label, verdict, ratio, interval: [low, high], limit }, row) => {
-    const colorName = COLOR[STYLES[verdict].colorName];
+  const values = changes.map(({ label, mark, ratio, interval: [low, high], limit }, row) => {
+    const colorName = COLOR[STYLES[mark].colorName];
     return { label, ratio, low, high, limit, same: 1, row, colorName };
   });
   const bounds = changes.flatMap(({ interval, limit }) => [...interval, limit]);
@@ -40,13 +42,18 @@ export function changesChart(changes: readonly Change[], table: Chart['table']):
     CHARACTER_PX * Math.max(...changes.map(({ label }) => label.length)) - MARGINS.left / 2,
   );
   const color = COLOR_FROM_DATA;
+  const marks = (Object.keys(STYLES) as Mark[]).filter((mark) => changes.some((change) => change.mark === mark));
   return {
     title: 'Change vs. baseline, by metric (%)',
     caption:
-      'Dots show the measured change, and bars the 95% CI (or the range, with fewer than six pairs or rounds). The tick marks 0%. Log scale.',
+      'Dots show the measured change, and bars the 95% CI (or the range, with fewer than six pairs or rounds). The tick marks 0%, and a change toward the limit is for the worse. Log scale.',
     legend: [
-      ...Object.values(STYLES).map((style): LegendEntry => ({ ...style, mark: 'line' })),
-      { label: 'threshold', letter: LIMIT, mark: 'letter', colorName: 'fail' },
+      ...marks.map((mark): LegendEntry => ({
+        label: `${MARKS[mark].sign} ${STYLES[mark].meaning}`,
+        colorName: STYLES[mark].colorName,
+        mark: 'line',
+      })),
+      { label: 'limit', letter: LIMIT, mark: 'letter', colorName: 'fail' },
     ],
     description: changes.map(({ label }) => label).join('; '),
     height: { wide: 19 * changes.length, half: 38 * changes.length, narrow: 38 * changes.length },

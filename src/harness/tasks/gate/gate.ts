@@ -44,6 +44,7 @@ import { MEMBER_OPTIONS, memberSpec } from '../targets/target-options.ts';
 import { loadSelectedProfiles, statedCluster, withDefaults } from '../options/your-cluster.ts';
 import { admit } from '../../cluster/admission.ts';
 import { PROGRAM } from '../../gate/differences.ts';
+import { adviseTls, upgradeAdviser } from './advice.ts';
 import { loadRules } from './rules.ts';
 import {
   blameCandidate,
@@ -218,11 +219,13 @@ async function prepareGate(
   assertMeasurable(rulesFor(METRIC_NAMES), parsed);
   const comparison = accept(await compareSides(sides, args, context));
   const { differences, refusals } = comparison;
+  const advice = await adviseTls(sides, comparison, (others) => compareSides(others, args, context));
+  const notes = [...advice, ...comparison.notes];
   if (args.isSelfTest && refusals.baseline)
     throw new OperationError(`etcd does not start with ${sides.baseline.file!.path}: ${refusals.baseline}`);
   const maySkip = sides.baseline.file && sides.candidate.file && !args.isSelfTest;
   if (Object.keys(refusals).length > 0 || (maySkip && differences?.every(({ isTested }) => !isTested)))
-    return () => Promise.resolve(skipGate(comparison, sides, args, context));
+    return () => Promise.resolve(skipGate({ ...comparison, notes }, sides, args, context));
   assertSpace(parsed, plan);
   const generators = args.generators ?? chooseGeneratorCount(plan.scenarios.map(({ profile }) => profile));
   assertOpenFileLimit(generators);
@@ -236,10 +239,12 @@ async function prepareGate(
   };
   const baseline = await ready(sides.baseline);
   const candidate = await ready(sides.candidate).catch(blameCandidate);
-  const notes = [...comparison.notes, ...ruleNotes];
   const changes = listChanges((sides.baseline.file ?? sides.candidate.file) && differences, args);
-  const setup = { changes, baseline, candidate, plan, generators, rulesFor, loads, notes, isUpgrade, differences };
-  return (progress) => runGate({ ...setup, replan }, args, { ...context, progress });
+  const setup = { changes, baseline, candidate, plan, generators, rulesFor, loads, isUpgrade, differences };
+  return (progress) => {
+    for (const text of advice) progress.note(text);
+    return runGate({ ...setup, replan, notes: [...notes, ...ruleNotes] }, args, { ...context, progress });
+  };
 }
 
 function skipGate(
@@ -285,10 +290,12 @@ async function runGate(
 ): Promise<GateDocument> {
   const { clock, signal, progress } = context;
   const startedAt = new Date(clock.wallMs()).toISOString();
+  const rules = isUpgrade ? { preset: UPGRADE_PRESET } : args.rules === undefined ? {} : { hasRulesFile: true };
   const { versions, snapshots, explained, decision, coverage, warnings, times, ...measured } = await measureGate({
     ...options,
     allowKubernetes: args.allowKubernetes,
     isExhaustive: isUpgrade || args.hasRivals,
+    onOpen: upgradeAdviser(rules, context),
     mayExplain: args.explain !== false,
     isExplainAsked: args.explain === true,
     clock,
@@ -315,7 +322,7 @@ async function runGate(
     baseline: describeSide('baseline'),
     candidate: describeSide('candidate'),
     ...definedOf({ changes, differences, narrower: narrowGate(decision, options.plan, times, replan) }),
-    ...(isUpgrade && { preset: UPGRADE_PRESET }),
+    ...rules,
     startedAt,
     budgetS: options.plan.budgetS,
     notes: [

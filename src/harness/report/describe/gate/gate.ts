@@ -1,4 +1,5 @@
 /** Describes a gate, and the self-test that counts false alarms. */
+import { directionOf, findClearChanges } from '../../../judge/gate/clear-changes.ts';
 import { decidingResult } from '../../../judge/gate/ranking.ts';
 import { isClusterMetric, metricOf } from '../../../judge/gate/metrics.ts';
 import { applyFloor, maxAllowedCost } from '../../../judge/gate/regression-test.ts';
@@ -26,10 +27,11 @@ import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../options.ts';
 import { acceptSection, profileDiffSection } from './cause.ts';
 import {
-  effectText,
+  decidingLimit,
   formatSides,
   hasValues,
   intervalText,
+  limitText,
   fullThresholdText,
   metricChangeText,
   metricMark,
@@ -65,10 +67,10 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   if (summary) return head;
   if (gate.isSkipped) return [head, reproduceSection(gate.command, environment)];
   const results = worstMetricsFirst(gate.results).filter(hasValues);
-  const columns = ['Metric', 'Change', '95% CI', 'Baseline', 'Candidate', 'Threshold', 'Within', 'Min. detectable'];
+  const columns = ['Metric', 'Change', '95% CI', 'Baseline', 'Candidate', 'Threshold', 'Limit', 'Min. detectable'];
   const rows = results.map(tableRow);
   const note =
-    'Baseline and Candidate are geometric means, or medians if one is below the metric’s noise floor. Within is the bound that a passing metric was shown to meet. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
+    'Baseline and Candidate are geometric means, or medians if one is below the metric’s noise floor. Limit is what decided the metric: its threshold, or its wider margin if the noise allowed no more. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
   const all = table({ columns, rows, note });
   const coverage = gate.notes.filter((_, i) => i === gate.coverageNoteIndex);
   const labels = formatLabels(environment).join(', ');
@@ -84,7 +86,12 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
       terminalOnly(all),
       collapsed(`All ${pluralize(rows.length, 'metric')}`, all),
       chart('changes', () => {
-        const changes = results.map((result) => toChartChange(result, rounds, result === decidingResult(gate)));
+        const clear = findClearChanges(results);
+        const changes = results.map((result) =>
+          toChartChange(result, rounds, result === decidingResult(gate)).map((change) =>
+            clear.includes(result) ? { ...change, label: `${change.label} (${directionOf(result)})` } : change,
+          ),
+        );
         const charted = rows.filter((_, i) => changes[i]!.length > 0);
         return changesChart(changes.flat(), {
           columns,
@@ -126,7 +133,7 @@ function tableRow(result: MetricResult): Cell[] {
     intervalText(result) ?? '–',
     ...formatSides(result),
     fullThresholdText(result) ?? '–',
-    ifKnown(result.ruledOut, (effect) => effectText(result.metric, effect)) ?? '–',
+    limitText(result),
     seen,
   ];
 }
@@ -149,9 +156,10 @@ export function toChartChange(result: MetricResult, rounds: readonly Round[], is
     maxAllowedCost(base, {
       ...known,
       acceptedMax: result.acceptedMax,
-      smallestEffect: result.smallestEffect ?? known.smallestEffect,
+      smallestEffect: decidingLimit(result) ?? known.smallestEffect,
     }) / base;
   const change = known.floor === undefined ? metricChangeText(result) : formatSides(result).join(' → ');
-  const label = `${MARKS[verdict === 'pass' ? metricMark(result) : verdict].sign} ${metricLabel(result)}: ${change}`;
-  return [{ label, verdict, ratio, interval, limit: known.better === 'lower' ? worse : 1 / worse }];
+  const mark = metricMark(result);
+  const label = `${MARKS[mark].sign} ${metricLabel(result)}: ${change}`;
+  return [{ label, mark, ratio, interval, limit: known.better === 'lower' ? worse : 1 / worse }];
 }

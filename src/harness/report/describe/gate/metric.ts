@@ -67,6 +67,25 @@ export function worstMetricsFirst(results: readonly MetricResult[]): MetricResul
   return results.toSorted((a, b) => ORDER.indexOf(metricMark(a)) - ORDER.indexOf(metricMark(b)) || bySeverity(a, b));
 }
 
+/**
+ * The limit that decided a metric. A pass has ruled out the threshold or only the margin, and a fail exceeds the threshold. An
+ * undecided metric is waiting to fail if it is over its threshold, and otherwise to rule out its margin.
+ */
+export function decidingLimit(result: MetricResult): number | undefined {
+  const { verdict, smallestEffect, margin = smallestEffect, ruledOut = margin } = result;
+  if (verdict === 'pass') return ruledOut;
+  return verdict === 'fail' || isOverThreshold(result) ? smallestEffect : margin;
+}
+
+/** Formats the limit that decided, as a value if the metric is judged by its value. */
+export function limitText(result: MetricResult): string {
+  const limited = { ...result, smallestEffect: decidingLimit(result) };
+  if (limited.smallestEffect === undefined) return '–';
+  return hasAbsoluteThreshold(limited)
+    ? `max ${shownMetric(result.metric).format(absoluteThreshold(limited))}`
+    : effectText(result.metric, limited.smallestEffect);
+}
+
 export function metricLabel({ metric, verdict, member }: MetricResult): string {
   return metricOf(metric).name + (member === undefined || verdict === 'pass' ? '' : ` (${member})`);
 }

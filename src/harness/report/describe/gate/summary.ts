@@ -1,22 +1,23 @@
-/** The summary of a gate: the verdict, key metrics, regressions, improvements and next steps. */
-import { isClusterMetric, KEY_METRICS, metricOf } from '../../../judge/gate/metrics.ts';
+/** The summary of a gate: the verdict, what changed, the key metrics and the next steps. */
+import { directionOf, findClearChanges } from '../../../judge/gate/clear-changes.ts';
+import { isClusterMetric, isKeyMetric, KEY_METRICS, metricOf } from '../../../judge/gate/metrics.ts';
 import { findMissingEvidence } from '../../../judge/gate/missing-evidence.ts';
 import { nextSteps } from '../../../judge/gate/next-step.ts';
 import { findShortStage } from '../../../judge/gate/out-of-time.ts';
 import { decidingResult, isBelowFloor, isFaultOrIncomparable, likelyRegressions } from '../../../judge/gate/ranking.ts';
-import { differInMinorVersion, UPGRADE_PRESET } from '../../../judge/gate/upgrade.ts';
+import { needsUpgradeRules } from '../../../judge/gate/upgrade.ts';
 import type { MetricResult } from '../../../results/gate.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { pluralize, formatNumber, formatPercent, formatClusterAssumptions } from '../../../results/run/index.ts';
-import { missingEvidenceText, nextStepText } from '../../../wording/gate.ts';
+import { missingEvidenceText, nextStepText, UPGRADE_ADVICE } from '../../../wording/gate.ts';
 import type { AnswerBlock, Cell, Item } from '../../blocks.ts';
 import { shownMetric } from '../../metric.ts';
+import { clearChangesText } from './changes.ts';
 import {
-  absoluteThreshold,
   boundsText,
   effectText,
   formatSides,
-  hasAbsoluteThreshold,
+  limitText,
   metricChangeText,
   showsDifference,
   hasValues,
@@ -36,17 +37,30 @@ const MAX_NOTABLE_ROWS = 7;
 /** Unless the gate failed, a shorter table is padded with the metrics closest to their thresholds. */
 const MIN_ROWS = 3;
 
-const COLUMNS = ['Metric', 'Baseline', 'Candidate', 'Change (95% CI)', 'Threshold'];
+const COLUMNS = ['Metric', 'Baseline', 'Candidate', 'Change (95% CI)', 'Limit'];
 
-export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 'comparison' | 'notes' | 'next'> {
+export function gateSummary(
+  gate: Gate,
+): Pick<AnswerBlock, 'verdict' | 'text' | 'detail' | 'comparison' | 'notes' | 'next'> {
   const deciding = leadingResult(gate);
   const measured = worstMetricsFirst(gate.results).filter(hasValues);
   const marked = (mark: string): MetricResult[] => measured.filter((result) => metricMark(result) === mark);
   const [failed, undecided, warnings] = [marked('fail'), marked('inconclusive'), marked('warning')];
   const improved = marked('pass').filter((result) => result.improved);
+  const changed = findClearChanges(measured);
+  const [worse, better] = ['worse', 'better'].map((way) => changed.filter((result) => directionOf(result) === way));
   // A fail stops the gate, so most other metrics are inconclusive only for lack of time.
-  const notable = [...failed, ...(gate.verdict === 'fail' ? [] : undecided), ...warnings, ...improved.toReversed()];
-  const keyMetrics = KEY_METRICS.flatMap((key) => measured.filter(({ metric }) => metric === key));
+  const notable = [
+    ...failed,
+    ...(gate.verdict === 'fail' ? [] : undecided),
+    ...worse!,
+    ...warnings,
+    ...better!,
+    ...improved.toReversed(),
+  ];
+  const keyMetrics = measured
+    .filter(({ metric }) => isKeyMetric(metric))
+    .sort((a, b) => KEY_METRICS.indexOf(a.metric) - KEY_METRICS.indexOf(b.metric));
   const leading = isTooShort(gate) ? [...likelyRegressions(measured), ...keyMetrics] : [];
   const rows = new Set([...[...new Set([...leading, ...notable])].slice(0, MAX_NOTABLE_ROWS), ...keyMetrics]);
   for (const one of measured) if (gate.verdict !== 'fail' && rows.size < MIN_ROWS) rows.add(one);
@@ -57,36 +71,45 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
   const outliers = measured.filter((result) => hasOutliers(result) && (result !== deciding || gate.verdict !== 'fail'));
   const open = undecided.filter((result) => rows.has(result));
   const notes = [
-    ...problems.map((result): Item => ({ mark: result.verdict, text: result.text })),
+    ...problems.map((result): Item => ({ mark: metricMark(result), text: result.text })),
     ...toItems([named('Also regressed', failed)], 'fail'),
     ...toItems(missingEvidenceTexts(open), 'inconclusive'),
     ...toItems([gate.verdict === 'fail' && notCompletedText(open)], 'inconclusive'),
-    ...toItems([named('More warnings', warnings), ...outliers.map(outlierText)], 'warning'),
-    ...toItems([named('Also improved', improved)], 'pass'),
+    ...toItems(
+      [named('More warnings', warnings), ...warnings.map(overThresholdText), ...outliers.map(outlierText)],
+      'warning',
+    ),
+    ...toItems(
+      [
+        named(
+          'Also improved',
+          improved.filter((result) => !changed.includes(result)),
+        ),
+      ],
+      'pass',
+    ),
     ...toItems([
       otherMetricsText(hidden(marked('pass')).length - hidden(improved).length, hidden(undecided).length, gate),
       gate.verdict === 'pass' && widestMarginText(gate.results),
       gate.verdict === 'inconclusive' && deciding && noiseText(deciding),
       gate.disk.verdict !== 'pass' && gate.disk.text,
       formatClusterAssumptions(gate.cluster),
-      warnOnlyText([...rows]),
+      warnOnlyText([...rows], hidden(warnings)),
       [...rows].some(mediansDiffer) &&
         'Change is computed per pair, so it can differ from the ratio of the two medians.',
       // The coverage list is long, so it only appears in the details.
       ...gate.notes.filter((_, i) => i !== gate.coverageNoteIndex),
     ]),
   ];
-  const isUpgrade = gate.preset === undefined && differInMinorVersion(gate.baseline.version, gate.candidate.version);
   // Releases have no commit to bisect.
   const steps = nextSteps(gate).filter(({ id }) => id !== 'bisect' || gate.preset === undefined);
   const next = [
-    ...(isUpgrade
-      ? [`The minor versions differ. To fail only on user-visible regressions, use --rules ${UPGRADE_PRESET}`]
-      : []),
+    ...(needsUpgradeRules(gate) ? [UPGRADE_ADVICE] : []),
     ...steps.map((step) => nextStepText(step, gate.changes)),
   ];
   const comparison = rows.size === 0 ? undefined : { columns: COLUMNS, rows: [...rows].map(summaryRow) };
-  return { verdict: gate.verdict, text: headline(gate, deciding, warnings.length), comparison, notes, next };
+  const detail = clearChangesText(gate, gate.verdict === 'fail' ? deciding : undefined);
+  return { verdict: gate.verdict, text: headline(gate, deciding, warnings.length), detail, comparison, notes, next };
 }
 
 function isTooShort({ verdict, results }: Gate): boolean {
@@ -107,7 +130,7 @@ function toItems(texts: readonly (string | false | undefined)[], mark?: Item['ma
 
 function headline({ verdict, results }: Gate, deciding: MetricResult | undefined, warnings: number): string {
   if (verdict === 'pass')
-    return `No regressions beyond the margins${warnings > 0 ? `, ${pluralize(warnings, 'warning')}` : ''}.`;
+    return `No regressions beyond the limits${warnings > 0 ? `, apart from ${pluralize(warnings, 'warning')}` : ''}.`;
   if (deciding === undefined) {
     const stage = findShortStage(results);
     return stage
@@ -135,6 +158,17 @@ function regressionText(result: MetricResult): string {
 
 export function warningText(result: MetricResult): string {
   return hasOutliers(result) ? outlierText(result) : `${metricLabel(result)} changed by ${metricChangeText(result)}.`;
+}
+
+/** Explains the warning of a row whose change is within the limit that it shows. */
+function overThresholdText(result: MetricResult): string | false {
+  const { metric, verdict, smallestEffect = 0, ruledOut = 0 } = result;
+  return (
+    verdict === 'pass' &&
+    ruledOut > smallestEffect &&
+    isOverThreshold(result) &&
+    `${metricLabel(result)} is within its limit, but over its threshold of ${effectText(metric, smallestEffect)}.`
+  );
 }
 
 function outlierText(result: MetricResult): string {
@@ -201,9 +235,10 @@ function mediansDiffer({ metric, baseline = 0, candidate = 0, ratio }: MetricRes
   );
 }
 
-/** Explains the rows that look like regressions but cannot fail the gate. */
-function warnOnlyText(rows: readonly MetricResult[]): string | false {
-  const names = rows.filter((result) => result.action === 'warn' && metricMark(result) !== 'pass').map(metricLabel);
+/** Explains the results that look like regressions but cannot fail the gate. `unlisted` are the warnings below the table. */
+function warnOnlyText(rows: readonly MetricResult[], unlisted: readonly MetricResult[]): string | false {
+  const isWarnOnly = (result: MetricResult): boolean => result.action === 'warn' && metricMark(result) !== 'pass';
+  const names = [...rows, ...unlisted].filter(isWarnOnly).map(metricLabel);
   return names.length > 0 && `Warn-only (cannot fail the gate): ${names.join('; ')}.`;
 }
 
@@ -217,19 +252,5 @@ function summaryRow(result: MetricResult): Cell[] {
   const range = boundsText(result) ?? (worseIn ? `${worseIn}/${count}` : count);
   const hasRange = Boolean(worseIn) || !showsDifference(result);
   const change = joined([metricChangeText(result), hasRange && `(${range})`], ' ');
-  return [
-    { mark: metricMark(result), text: metricLabel(result) },
-    ...formatSides(result),
-    change,
-    thresholdText(result),
-  ];
-}
-
-function thresholdText(result: MetricResult): string {
-  const { metric, smallestEffect, improved } = result;
-  if (improved) return 'improved';
-  if (smallestEffect === undefined) return '–';
-  return hasAbsoluteThreshold(result)
-    ? `max ${shownMetric(metric).format(absoluteThreshold(result))}`
-    : effectText(metric, smallestEffect);
+  return [{ mark: metricMark(result), text: metricLabel(result) }, ...formatSides(result), change, limitText(result)];
 }

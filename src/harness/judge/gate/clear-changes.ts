@@ -1,0 +1,54 @@
+/** Finds the user-visible metrics that clearly changed, better or worse, whatever their thresholds. Never affects a verdict. */
+import { holmAdjusted } from '../../results/stats/index.ts';
+import { isKeyMetric, isUserVisible, metricOf } from './metrics.ts';
+import type { MetricFigures } from './ranking.ts';
+import { studentTail } from './student.ts';
+
+/**
+ * The chance that noise is named as a change, for the key metrics and again for all others, so that dozens of other metrics do not
+ * hide a change in a key metric. Together they stay under one gate in ten: see test/harness/gate/error-rates.long.test.ts.
+ */
+const FALSE_CHANGES = 0.04;
+/** The smallest default threshold. Assumed: nobody acts on a smaller change. */
+const MIN_CHANGE = 0.02;
+
+export type Direction = 'worse' | 'better';
+
+/** The results in which a change can be found: those of user-visible metrics with enough pairs or rounds to know their noise. */
+export function testableResults<Result extends MetricFigures>(results: readonly Result[]): Result[] {
+  return results.filter(({ metric, noise, obstacle }) => isUserVisible(metric) && noise !== undefined && !obstacle);
+}
+
+/** Lists the key metrics first, and then the largest change first. */
+export function findClearChanges<Result extends MetricFigures>(results: readonly Result[]): Result[] {
+  return [true, false].flatMap((isKey) => {
+    const family = testableResults(results).filter(({ metric }) => isKeyMetric(metric) === isKey);
+    const pValues = holmAdjusted(family.map(pUnchanged));
+    return family
+      .filter(({ verdict, improved }, i) => pValues[i]! <= FALSE_CHANGES || verdict === 'fail' || improved)
+      .filter(isNoticeable)
+      .sort((a, b) => logSize(b) - logSize(a));
+  });
+}
+
+export function directionOf({ metric, ratio = 1 }: MetricFigures): Direction {
+  return ratio > 1 === (metricOf(metric).better === 'lower') ? 'worse' : 'better';
+}
+
+function logSize({ ratio = 1 }: MetricFigures): number {
+  return Math.abs(Math.log(ratio));
+}
+
+/** A two-sided t-test, because the randomization test cannot go below 3% with six pairs, which is too high for several metrics. */
+function pUnchanged(result: MetricFigures): number {
+  const { noise = Infinity, pairs } = result;
+  return logSize(result) === 0 ? 1 : 2 * studentTail((logSize(result) * Math.sqrt(pairs)) / noise, pairs - 1);
+}
+
+/** The confidence interval in the metric's row must agree, and values that the gate ignores as too small do not count. */
+function isNoticeable(result: MetricFigures): boolean {
+  const { metric, baseline = 0, candidate = 0, interval: [low, high] = [1, 1] } = result;
+  const { floor = 0, limitMs = 0 } = metricOf(metric);
+  const isLargeEnough = Math.max(baseline, candidate) > Math.max(floor, limitMs);
+  return isLargeEnough && logSize(result) >= Math.log1p(MIN_CHANGE) && (low > 1 || high < 1);
+}
