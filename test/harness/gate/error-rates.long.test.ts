@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
+import { findClearChanges } from '../../../src/harness/judge/gate/clear-changes.ts';
 import { defaultRules, type Rule } from '../../../src/harness/judge/gate/metrics.ts';
 import { BUSY, IDLE, RECORDED_METRICS, simulateGate, type Candidate, type Machine } from './simulated-gate.ts';
 
@@ -49,10 +50,12 @@ describe.each([
 ])('simulated regression gates on the $name machine', ({ machine, column, minPassShare }) => {
   const simulate = simulator(machine, column);
 
-  it('fail at most 1% of unchanged candidates, and pass at least nine in ten', async () => {
-    const { pass, fail } = await simulate('Equal', 100, always('cpuMsPerWrite', 1));
+  it('fail at most 1% of unchanged candidates, pass at least nine in ten, and name a change in at most one in ten', async () => {
+    const { pass, fail, decisions } = await simulate('Equal', 100, always('cpuMsPerWrite', 1));
     expect(fail).toBeLessThanOrEqual(0.01);
     expect(pass).toBeGreaterThanOrEqual(minPassShare);
+    const named = decisions.filter(({ results }) => findClearChanges(results).length > 0);
+    expect(named.length / decisions.length).toBeLessThanOrEqual(0.1);
   });
 
   it('fail at most 5% of candidates whose regression equals the threshold', async () => {

@@ -18,7 +18,7 @@ vi.mock(import('../../../src/common/platform/clock.ts'), async (load) => {
 });
 vi.mock('../../../src/harness/cluster/index.ts', async (load) => ({
   ...(await load<object>()),
-  startTarget: () => ({}),
+  startTarget: ({ flags = [] }) => ({ version: flags.includes('--max-wals=7') ? '3.7.3' : '3.6.16' }),
 }));
 vi.mock('../../../src/harness/runner/slice-loads.ts', () => ({
   SliceLoads: class {
@@ -122,6 +122,8 @@ function simulate(baseline: Fault[], candidate: Fault[], { seed = 1, healthyMemb
     return Promise.resolve({
       target: { members: [] },
       prepare,
+      supportsRangeStream: () => false,
+      renew() {},
       clear() {},
       interrupt() {},
       close() {},
@@ -210,6 +212,39 @@ it('with --rules upgrade, only warns about allocations and continues after the f
   expect([verdict, preset]).toEqual(['fail', 'upgrade']);
   expect(failed).toEqual(expect.arrayContaining(['allocationsPerWrite warn', 'writeP50Ms fail', 'maxRatePerS fail']));
 });
+
+it.each([
+  [['--candidate=bundled --max-wals=7'], 1],
+  [['--candidate=bundled --max-wals=7', '--rules=upgrade'], 0],
+  [['--candidate=bundled'], 0],
+])('advises --rules upgrade once, before it measures, if the minor versions differ: %j', async (flags, count) => {
+  const stderr = new TextStream();
+  const write = vi.spyOn(stderr, 'write');
+  const countAdvice = (): number =>
+    write.mock.calls.filter(([text]) => String(text).includes('--rules upgrade')).length;
+  const counts = new Set<number>();
+  simulate([() => (counts.add(countAdvice()), {})], []);
+  await runCli(['gate', '--baseline=bundled', '--profile=gate/one-writer', ...flags], { stderr });
+  expect([...counts]).toEqual([count]);
+});
+
+it.each<[string, Fault, object | undefined]>([
+  [
+    'mixed-read-write',
+    () => ({ writes: 5_000 }),
+    { action: 'warn', verdict: 'fail', baseline: expect.closeTo(10_000) },
+  ],
+  ['mixed-read-write', limited, { obstacle: 'generator' }],
+  ['event-flood', () => ({ writes: 5_000 }), undefined],
+])(
+  'reports the throughput of a closed-loop profile, and never fails for it: %s (%#)',
+  async (name, fault, expected) => {
+    simulate(fault === limited ? [limited] : [], [fault]);
+    const { verdict, results } = await gate({ ...OPTIONS, profile: [name] });
+    const throughput = results.find(({ metric }) => metric === `${name}.ratePerS`);
+    expect([verdict, throughput]).toEqual(['pass', expected && expect.objectContaining(expected)]);
+  },
+);
 
 it('does not pass after Ctrl-C', async () => {
   const interrupt = new AbortController();

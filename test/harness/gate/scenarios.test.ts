@@ -82,14 +82,16 @@ describe('the benchmark scenarios that a regression gate selects', () => {
       ['writeP50Ms', plan.scenarios[2]!],
     ]);
     const result = { verdict: 'pass', text: '', pairs: 9 } as const;
-    const [covered, missing, warnOnly] = coverageNotes(plan, scenarioOf, [
+    const [covered, missing, ...others] = coverageNotes(plan, scenarioOf, [
       { ...result, metric: 'watchP50Ms', action: 'warn' },
       { ...result, metric: 'writeP50Ms', action: 'fail' },
     ]);
-    expect(covered).toBe('Covered: single-client writes. The database was not prefilled.');
+    expect(covered).toMatch(
+      /^Covered: single-client writes\. Measured, but cannot fail the gate: [^;]*watch delivery[^;]*\. The database was not prefilled\.$/,
+    );
     expect(missing).toMatch(/lists \(.*--allow-fill.*compaction.*memory/);
     expect(missing).not.toContain('watch delivery');
-    expect(warnOnly).toMatch(/^Warn-only: [^;]*watch delivery[^;]*$/);
+    expect(others).toEqual([]);
   });
 
   it('pin baseline and candidate to one CPU to measure write cost, if the gate starts them and can pin', () => {

@@ -13,6 +13,7 @@ import { describeDecision } from '../../../src/harness/assemble/gate.ts';
 import { expectGolden } from '../../support/golden.ts';
 import { markdownOf } from '../../support/reports.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
+import { upgradeRules } from '../../../src/harness/judge/gate/upgrade.ts';
 import { buildRun } from '../../support/run-builder.ts';
 import type { Pair } from '../../../src/harness/results/gate.ts';
 
@@ -250,14 +251,86 @@ describe('the summary of a performance regression gate', () => {
 
   it('shows the key metrics and clear improvements after a fail', async () => {
     const text = await summaryOf(documentOf(pairsWith(10, () => ({ cpuMsPerWrite: 1.3, keysOnlyP50Ms: 3 }))));
-    expect(text).toContain('✓ Keys-only list p50 12 ms 3 ms -75% (-75 to -75) improved');
+    expect(text).toContain('✓ Keys-only list p50 12 ms 3 ms -75% (-75 to -75) +25%');
+    expect(text).toMatch(/regressed by 30%\. Better: Keys-only list p50 fell by 75%\./);
     expect(text).toMatch(/Write latency p50 .* Write latency p99 .* Max write throughput .* Read latency p50/);
   });
 
   it('passes with a warning if a metric’s change is over its threshold but within its margin', async () => {
     const text = await summaryOf(documentOf(pairsWith(6, (i) => ({ cpuMsPerWrite: i % 2 ? 1.01 : 1.06 }))));
-    expect(text).toMatch(/^✓ PASS No regressions beyond the margins, 1 warning\..* ! CPU time per write .* \+3\.5%/);
+    expect(text).toMatch(
+      /^✓ PASS No regressions beyond the limits, apart from 1 warning\..* ! CPU time per write .* \+3\.5% \S+ to \S+ \+10% /,
+    );
+    expect(text).toContain('over its threshold of +2%');
   });
+
+  it('names the clear changes that users feel after the verdict, also within a threshold', async () => {
+    const pairs = pairsWith(8, (i) => ({ maxRatePerS: i % 2 ? 4_400 : 4_500, keysOnlyP50Ms: 10, cpuMsPerWrite: 1.2 }));
+    const gate = documentOf(pairs, describeDecision(decide({ pairs }, upgradeRules()), pairs.length));
+    const changes = 'Worse: Max write throughput fell by 11%. Better: Keys-only list p50 fell by 17%.';
+    expect(await summaryOf(gate)).toMatch(/^✓ PASS [^.]+\. Worse/);
+    for (const format of ['text', 'markdown', 'html'] as const)
+      expect((await render(gate, format)).replaceAll(/<\/?span[^>]*>/g, '').replaceAll(/\s+/g, ' ')).toContain(changes);
+  });
+
+  it.each([
+    [12, true],
+    [2, false],
+  ])('says that nothing changed only after a pass (%i pairs)', async (count, isSaid) => {
+    const text = await summaryOf(documentOf(pairsWith(count, (i) => ({ readP50Ms: i % 2 ? 0.48 : 0.53 }))));
+    expect([text.includes('No user-visible metric clearly changed'), text.includes('Worse')]).toEqual([isSaid, false]);
+  });
+
+  it('gives a metric one mark in the tables, the notes, the chart and the pull request comment', async () => {
+    const pairs = pairsWith(12, (i) => ({
+      writeP50Ms: 2,
+      cpuMsPerWrite: 1.3,
+      readP50Ms: i % 2 ? 0.25 : 1,
+      writeP99Ms: i === 0 ? 12 : i % 2 ? 2.5 : 6,
+    }));
+    const gate = documentOf(pairs, describeDecision(decide({ pairs }, upgradeRules()), pairs.length));
+    const page = await render(gate, 'html');
+    const outputs = [
+      await render(gate, 'text', PLAIN),
+      await render(gate, 'markdown', { summary: true }),
+      page.match(/<svg[^]*?<\/svg>/g)!.join(),
+    ];
+    const marks = {
+      'Write latency p50': '✗',
+      'Read latency p50': '?',
+      'CPU time per write': '!',
+      'Max write throughput': '✓',
+      'Write latency p99': '•',
+    };
+    for (const output of outputs) {
+      for (const [name, mark] of Object.entries(marks))
+        expect(new Set(output.match(new RegExp(`[✓✗?!•](?= ${name})`, 'g'))), name).toEqual(new Set([mark]));
+    }
+    expect(outputs[0]!.match(/warn-only/gi)).toHaveLength(1);
+  });
+
+  it.each([
+    ['a pass within the threshold', [1, 1], '+5%'],
+    ['a pass within the margin', [0.93, 1.1], '+20%'],
+    ['a fail', [2, 2], '+5%'],
+    ['too much noise', [0.5, 2], '+20%'],
+  ])('shows the limit that decided %s', async (_, [even, odd], limit) => {
+    const text = await summaryOf(documentOf(pairsWith(10, (i) => ({ writeP50Ms: i % 2 ? odd : even }))));
+    expect(/ Write latency p50 1 ms [^)]+\) (\S+)/.exec(text)![1]).toBe(limit);
+  });
+
+  it.each([
+    [{}, 3],
+    [{ hasRulesFile: true }, 0],
+  ])(
+    'keeps --rules upgrade in the printed commands, unless it would replace a rules file: %j',
+    async (rules, count) => {
+      const narrower = { profiles: ['gate/reads'], leftOut: ['gate/watches'] };
+      const gate = documentOf(pairsOf(2, 1), { candidate: { target: './new', version: '3.7.3' }, narrower, ...rules });
+      const text = await render(gate, 'text', { ...PLAIN, width: 200, summary: true });
+      expect(text.split(/--rules[\s\\]+upgrade/).length - 1).toBe(count);
+    },
+  );
 
   it('states the value of an outlier, and no ratio, if the medians are below the noise floor', async () => {
     const gate = documentOf(pairsOf(12, 1));

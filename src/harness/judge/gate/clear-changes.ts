@@ -5,12 +5,15 @@ import type { MetricFigures } from './ranking.ts';
 import { studentTail } from './student.ts';
 
 /**
- * The chance that noise is named as a change, for the key metrics and again for all others, so that dozens of other metrics do not
- * hide a change in a key metric. Together they stay under one gate in ten: see test/harness/gate/error-rates.long.test.ts.
+ * The key metrics are tested apart from the dozens of others, which would hide their changes. `falseChanges` is the chance of naming
+ * noise. Together they stay under one gate in ten: see test/harness/gate/error-rates.long.test.ts.
  */
-const FALSE_CHANGES = 0.04;
-/** The smallest default threshold. Assumed: nobody acts on a smaller change. */
-const MIN_CHANGE = 0.02;
+const FAMILIES = [
+  // The smallest default threshold.
+  { isKey: true, falseChanges: 0.04, minChange: 0.02 },
+  // Source: in gates of etcd against itself, some of these differed by up to 9% in every pair (test/golden/gate/noise.json).
+  { isKey: false, falseChanges: 0.02, minChange: 0.1 },
+];
 
 export type Direction = 'worse' | 'better';
 
@@ -21,12 +24,12 @@ export function testableResults<Result extends MetricFigures>(results: readonly 
 
 /** Lists the key metrics first, and then the largest change first. */
 export function findClearChanges<Result extends MetricFigures>(results: readonly Result[]): Result[] {
-  return [true, false].flatMap((isKey) => {
+  return FAMILIES.flatMap(({ isKey, falseChanges, minChange }) => {
     const family = testableResults(results).filter(({ metric }) => isKeyMetric(metric) === isKey);
     const pValues = holmAdjusted(family.map(pUnchanged));
     return family
-      .filter(({ verdict, improved }, i) => pValues[i]! <= FALSE_CHANGES || verdict === 'fail' || improved)
-      .filter(isNoticeable)
+      .filter(({ verdict, improved }, i) => pValues[i]! <= falseChanges || verdict === 'fail' || improved)
+      .filter((result) => logSize(result) >= Math.log1p(minChange) && isNoticeable(result))
       .sort((a, b) => logSize(b) - logSize(a));
   });
 }
@@ -50,5 +53,5 @@ function isNoticeable(result: MetricFigures): boolean {
   const { metric, baseline = 0, candidate = 0, interval: [low, high] = [1, 1] } = result;
   const { floor = 0, limitMs = 0 } = metricOf(metric);
   const isLargeEnough = Math.max(baseline, candidate) > Math.max(floor, limitMs);
-  return isLargeEnough && logSize(result) >= Math.log1p(MIN_CHANGE) && (low > 1 || high < 1);
+  return isLargeEnough && (low > 1 || high < 1);
 }

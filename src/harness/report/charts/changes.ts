@@ -46,7 +46,7 @@ export function changesChart(changes: readonly Change[], table: Chart['table']):
   return {
     title: 'Change vs. baseline, by metric (%)',
     caption:
-      'Dots show the measured change, and bars the 95% CI (or the range, with fewer than six pairs or rounds). The tick marks 0%, and a change toward the limit is for the worse. Log scale.',
+      'Dots show the measured change, and bars the 95% CI (or the range, with fewer than six pairs or rounds). A bar that crosses the tick at 0% may be noise. A change toward the limit is for the worse. Log scale.',
     legend: [
       ...marks.map((mark): LegendEntry => ({
         label: `${MARKS[mark].sign} ${STYLES[mark].meaning}`,

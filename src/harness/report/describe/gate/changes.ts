@@ -10,15 +10,13 @@ export function clearChangesText(
   inHeadline: MetricResult | undefined,
 ): string | undefined {
   const changes = findClearChanges(results).filter((result) => result !== inHeadline);
-  if (changes.length === 0) {
-    const isKnown = verdict === 'pass' && testableResults(results).length > 0;
-    return isKnown ? 'No user-visible metric clearly changed.' : undefined;
-  }
+  const isRestKnown = verdict === 'pass' && testableResults(results).length > changes.length;
+  const rest = `No ${changes.length > 0 ? 'other ' : ''}user-visible metric clearly changed.`;
   const sentence = (title: string, direction: string): string | false => {
     const listed = changes.filter((result) => directionOf(result) === direction);
     return listed.length > 0 && `${title}: ${listed.map(changeClause).join('; ')}.`;
   };
-  return joined([sentence('Worse', 'worse'), sentence('Better', 'better')], ' ');
+  return joined([sentence('Worse', 'worse'), sentence('Better', 'better'), isRestKnown && rest], ' ') || undefined;
 }
 
 function changeClause(result: MetricResult): string {

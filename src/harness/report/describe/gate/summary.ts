@@ -75,10 +75,8 @@ export function gateSummary(
     ...toItems([named('Also regressed', failed)], 'fail'),
     ...toItems(missingEvidenceTexts(open), 'inconclusive'),
     ...toItems([gate.verdict === 'fail' && notCompletedText(open)], 'inconclusive'),
-    ...toItems(
-      [named('More warnings', warnings), ...warnings.map(overThresholdText), ...outliers.map(outlierText)],
-      'warning',
-    ),
+    ...toItems([named('More warnings', warnings), ...warnings.map(overThresholdText)], 'warning'),
+    ...outliers.map((result): Item => ({ mark: metricMark(result), text: outlierText(result) })),
     ...toItems(
       [
         named(
