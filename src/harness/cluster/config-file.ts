@@ -6,10 +6,13 @@ import { type Detail, type Entry, isComputed } from '../host/config/config.ts';
 import { explicitSettings, settingDetails } from '../host/config/settings.ts';
 import { type ConfigFile, parseImage, readConfigFile } from '../host/config/read-file.ts';
 import {
+  isDeployment,
   isDuration,
+  isLocation,
   isRuntimeVariable,
   isSetting,
   isTuning,
+  listDefaults,
   stableName,
   variableSetting,
 } from '../host/config/setting-names.ts';
@@ -26,6 +29,8 @@ export interface ConfiguredSpec {
   readonly spec: StartedSpec;
   /** Every value of the file. */
   readonly details: readonly Detail[];
+  /** The file's keys and variables that this etcd ignores. */
+  readonly ignored?: readonly string[];
 }
 
 export const IMAGE_TAG = 'image tag';
@@ -50,8 +55,10 @@ export function splitConfigPath(given: StartedSpec): { spec: StartedSpec; path: 
 
 /** Like `applyConfigFile`, but asks the binary which settings it has. Throws UsageError if the file would keep it from starting. */
 export async function configure({ spec, file }: LoadedSpec): Promise<ConfiguredSpec> {
-  const unsupported = await findIgnoredKeys({ spec, file });
-  while (file !== undefined && spec.kind === 'etcd') {
+  if (file === undefined) return applyConfigFile({ spec, file });
+  const isSince36 = await hasFlag(spec, 'feature-gates');
+  const unsupported = await findIgnoredKeys(spec, file, isSince36);
+  while (spec.kind === 'etcd') {
     const settings = selectSettings(spec, file, unsupported);
     const rejected = await findRejectedFlag(spec.binary, formatFlags(settings));
     if (rejected === undefined || !settings.has(rejected.name)) break;
@@ -63,14 +70,20 @@ export async function configure({ spec, file }: LoadedSpec): Promise<ConfiguredS
       );
     unsupported.push(name);
   }
-  return applyConfigFile({ spec, file }, unsupported);
+  return applyConfigFile({ spec, file }, unsupported, isSince36);
 }
 
-/** Before 3.6, which added feature gates, etcd's YAML has no default compaction mode. Source: etcd#14894. */
-async function findIgnoredKeys({ spec, file }: LoadedSpec): Promise<string[]> {
-  const keys = new Map(file?.keys);
+/** Finds the keys and variables that are not applied, and that this etcd ignores too. */
+async function findIgnoredKeys(spec: StartedSpec, file: ConfigFile, isSince36: boolean): Promise<string[]> {
+  const keys = new Map(file.keys);
+  // Before 3.6, etcd's YAML has no default compaction mode. Source: etcd#14894.
   const lacksMode = keys.has('auto-compaction-retention') && !keys.get('auto-compaction-mode');
-  return lacksMode && !(await hasFlag(spec, 'feature-gates')) ? ['auto-compaction-retention'] : [];
+  const ignored = lacksMode && !isSince36 ? ['auto-compaction-retention'] : [];
+  for (const [name, value] of explicitSettings({ ...file, args: [] })) {
+    if (isTuning(name) || isLocation(name) || listDefaults(name, isSince36).includes(value)) continue;
+    if (!(await hasFlag(spec, name))) ignored.push(name);
+  }
+  return ignored;
 }
 
 export async function hasFlag(spec: StartedSpec, name: string): Promise<boolean> {
@@ -78,13 +91,22 @@ export async function hasFlag(spec: StartedSpec, name: string): Promise<boolean>
 }
 
 /** The spec's own flags and variables override the file, which overrides its distribution's defaults. */
-export function applyConfigFile({ spec, file }: LoadedSpec, unsupported: readonly string[] = []): ConfiguredSpec {
+export function applyConfigFile(
+  { spec, file }: LoadedSpec,
+  unsupported: readonly string[] = [],
+  isSince36 = false,
+): ConfiguredSpec {
   if (file === undefined) return { spec, details: settingDetails({}) };
   const applied = selectSettings(spec, file, unsupported);
   const variables = (file.variables ?? []).filter(([name]) => !isSetting(variableSetting(name)));
   const runtime = [...new Map(variables.map((variable) => [variable[0], variable])).values()].filter(
     ([name, value]) => isRuntimeVariable(name) && !isComputed(value) && spec.kind === 'etcd' && !spec.env?.[name],
   );
+  // A distribution has its own defaults for certificates and addresses.
+  const isDefault = ([name, value]: Entry): boolean =>
+    unsupported.includes(name) ||
+    (!(file.listeners && isDeployment(name)) &&
+      listDefaults(name, isSince36).some((each) => formatFlag([name, each]) === formatFlag([name, value])));
   const { repository, tag } = parseImage(file.image);
   const [, registry = '', image = ''] = /^([^/]*[.:][^/]*\/)?(.*)$/s.exec(repository)!;
   return {
@@ -93,8 +115,9 @@ export function applyConfigFile({ spec, file }: LoadedSpec, unsupported: readonl
       flags: [...formatFlags(applied), ...(spec.flags ?? [])],
       env: { ...Object.fromEntries(runtime), ...spec.env },
     },
+    ignored: unsupported.filter((name) => explicitSettings(file).has(name)),
     details: [
-      ...settingDetails(file, applied),
+      ...settingDetails(file, applied, isDefault),
       ...variables.map((variable) => ({
         name: variable[0],
         value: variable[1] || '""',
@@ -128,11 +151,12 @@ function selectSettings(spec: StartedSpec, file: ConfigFile, unsupported: readon
 
 /** Gives equal settings the same spelling and order. */
 function formatFlags(settings: ReadonlyMap<string, string>): string[] {
-  const format = ([name, value]: Entry): string => {
-    const ms = isDuration(name) ? parseGoDurationMs(value) : undefined;
-    if (ms === undefined) return `--${name}=${/^(true|false)$/i.test(value) ? value.toLowerCase() : value}`;
-    const roundedMs = Number(ms.toFixed(6));
-    return `--${name}=${roundedMs % 1_000 === 0 ? `${roundedMs / 1_000}s` : `${roundedMs}ms`}`;
-  };
-  return [...settings].map(format).sort();
+  return [...settings].map(formatFlag).sort();
+}
+
+function formatFlag([name, value]: Entry): string {
+  const ms = isDuration(name) ? parseGoDurationMs(value) : undefined;
+  if (ms === undefined) return `--${name}=${/^(true|false)$/i.test(value) ? value.toLowerCase() : value}`;
+  const roundedMs = Number(ms.toFixed(6));
+  return `--${name}=${roundedMs % 1_000 === 0 ? `${roundedMs / 1_000}s` : `${roundedMs}ms`}`;
 }

@@ -1,4 +1,4 @@
-/** Lists what differs between two sides that the gate starts. A difference is measured, harmless, out of scope, or else not tested. */
+/** Lists what differs between two sides that the gate starts. If a difference can affect performance, it is measured or else not tested. */
 import { definedOf } from '../../common/base/defined.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { admit } from '../cluster/admission.ts';
@@ -10,8 +10,8 @@ import { stableName } from '../host/config/setting-names.ts';
 import { mergeFlags, settingDetails } from '../host/config/settings.ts';
 import type { Difference } from '../results/gate.ts';
 import { formatBytes } from '../results/run/index.ts';
-import { isHarmless } from './harmless.ts';
 import { canonicalValue } from './quantities.ts';
+import { isUncheckedSetting } from './unchecked.ts';
 
 export const PROGRAM = 'etcd';
 
@@ -22,7 +22,7 @@ const COMPONENT_FLAG = /extra(Kernel)?Args[.[]/i;
 /** kubeadm v1beta4 lists the flags that v1beta3 maps. */
 const LISTED_FLAG = /(extraArgs)\[([^\]]+)\]\.value/i;
 
-type Kind = 'untested' | 'harmless' | 'outOfScope';
+type Kind = 'untested' | 'unchecked' | 'outOfScope';
 
 /** The values that each side has under one name. */
 interface Change {
@@ -33,17 +33,18 @@ interface Change {
 }
 
 export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredSpec): Difference[] {
-  const tested = findChanges(appliedDetails(baseline.spec), appliedDetails(candidate.spec));
+  const tested = findChanges(appliedDetails(baseline), appliedDetails(candidate));
   const others = [
     ...findChanges(baseline.details, candidate.details),
     ...findChanges(ignoredDetails(baseline.spec), ignoredDetails(candidate.spec)),
-  ].filter(({ before, after }) => ![...before, ...after].every(({ isApplied }) => isApplied));
+  ].filter(({ before, after }) => ![...before, ...after].every(({ isApplied, isDefault }) => isApplied || isDefault));
   const list = (kind: Kind): Difference[] => {
     const changes = others.filter((change) => classify(change) === kind);
     return groupByField(changes, baseline.details, candidate.details).map(({ partOf = [], ...change }) => ({
       ...describe(change),
       isTested: false,
       affectsPerformance: kind === 'untested',
+      ...compactionWarning(change),
       ...(kind === 'outOfScope' && { isOutOfScope: true }),
       ...(kind === 'untested' && partOf.length > 0 && { partOf: partOf.map((name) => withoutSecrets(name)) }),
     }));
@@ -54,19 +55,22 @@ export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredS
       isTested: true,
       affectsPerformance: true,
       ...quotaWarning(change),
+      ...compactionWarning(change),
     })),
     ...list('untested'),
-    ...list('harmless'),
+    ...list('unchecked'),
     ...list('outOfScope'),
   ];
 }
 
 function classify({ name, before, after }: Change): Kind {
-  if (isHarmless(name, before.length === after.length)) return 'harmless';
-  return [...before, ...after].every(({ isOutOfScope }) => isOutOfScope) ? 'outOfScope' : 'untested';
+  const details = [...before, ...after];
+  if (details.every(({ isUnchecked }) => isUnchecked) || isUncheckedSetting(name, before.length === after.length))
+    return 'unchecked';
+  return details.every(({ isOutOfScope }) => isOutOfScope) ? 'outOfScope' : 'untested';
 }
 
-function appliedDetails(spec: StartedSpec): Detail[] {
+function appliedDetails({ spec, details }: ConfiguredSpec): Detail[] {
   const { flags, env, dataRoot, walRoot } = admit(spec);
   const values: Record<string, string | number | boolean | undefined> = {
     [PROGRAM]: spec.kind === 'etcd' ? spec.binary : spec.kind,
@@ -79,7 +83,13 @@ function appliedDetails(spec: StartedSpec): Detail[] {
     'wal-dir': walRoot,
     'disk-model': spec.kind === 'bundled' ? spec.diskModel : undefined,
   };
-  return Object.entries(values).map(([name, value = '']) => ({ name, value: String(value), isPublic: true }));
+  const defaults = details.filter(({ isApplied, isDefault }) => isApplied && isDefault).map(({ name }) => name);
+  return Object.entries(values).map(([name, value = '']) => ({
+    name,
+    value: String(value),
+    isPublic: true,
+    isDefault: defaults.includes(name),
+  }));
 }
 
 function ignoredDetails(spec: StartedSpec): Detail[] {
@@ -98,7 +108,8 @@ function findChanges(baseline: readonly Detail[], candidate: readonly Detail[]):
   const changes = [...new Set([...before.keys(), ...after.keys()])]
     .map((key) => ({ before: before.get(key) ?? [], after: after.get(key) ?? [] }))
     .map((sides) => ({ ...sides, name: (sides.after[0] ?? sides.before[0])!.name }))
-    .filter((change) => compared(change.before) !== compared(change.after));
+    .filter((change) => compared(change.before) !== compared(change.after))
+    .filter((change) => ![...change.before, ...change.after].every(({ isDefault }) => isDefault));
   // A list's order is a difference only if its flags are the same.
   const editedLists = new Set(
     changes.filter(({ name }) => !name.endsWith(ORDER)).map((change) => firstDetail(change).list),
@@ -153,6 +164,19 @@ function quotaWarning({ name, before, after }: Change): Pick<Difference, 'warnin
   return toBytes! < fromBytes!
     ? {
         warning: `The quota is lowered from ${from} to ${formatBytes(toBytes!)}. etcd rejects writes if its database is larger.`,
+      }
+    : {};
+}
+
+/** Nor does a short benchmark show history that is never compacted. Unlike etcd, the API server compacts by default. */
+function compactionWarning({ name, before, after }: Change): Pick<Difference, 'warning'> {
+  const isOwn = name === 'auto-compaction-retention';
+  if (!isOwn && !name.includes('etcd-compaction-interval')) return {};
+  const isOff = (side: readonly Detail[]): boolean =>
+    side.length === 0 ? isOwn : /^(0+[a-z]*)+$/.test(side.at(-1)!.value);
+  return isOff(after) && !isOff(before)
+    ? {
+        warning: `${isOwn ? 'Automatic' : "The API server's"} compaction is turned off. Unless something else compacts the history, the database grows until etcd rejects writes.`,
       }
     : {};
 }

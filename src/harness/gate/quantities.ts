@@ -22,6 +22,7 @@ const QUANTITY = /(?<=^|[=<])((?:\d+(?:\.\d+)?|\.\d+)(?:e\d+)?)([a-z]*)(?=,|$)/g
 const EXACT_DIGITS = 15;
 
 export function canonicalValue(name: string, value: string): string {
+  if (/^(true|false)$/i.test(value)) return value.toLowerCase();
   const ms = DURATION_FIELD.test(name) ? parseGoDurationMs(value) : undefined;
   if (ms !== undefined && /[smh]$/.test(value)) return `${ms}ms`;
   const factors = UNITS.find(([field]) => field.test(name))?.[1];

@@ -6,7 +6,6 @@ import { explicitSettings } from '../host/config/settings.ts';
 import type { Difference } from '../results/gate.ts';
 import { listDifferences } from './differences.ts';
 
-const MISTAKE = /^(shared port|listen address)$|\(overridden\)$/;
 /** Only etcd can confirm that it refuses one spelling of a value, and starts with the other. */
 const UNCONFIRMED_REPAIR: Difference = {
   name: 'repair without a real etcd',
@@ -32,7 +31,7 @@ export function splitRepair(
   const repair = all.filter((each) => {
     const { name } = each;
     const isUnknown = unknownFlags.includes(name) || refusal.includes(`not defined: -${name}`);
-    if (isRemoved(each) && (isUnknown || MISTAKE.test(name))) return true;
+    if (isRemoved(each) && (isUnknown || name.endsWith('(overridden)'))) return true;
     return isTuning(name) && isNamed(each) && (name !== 'unsafe-no-fsync' || isRemoved(each));
   });
   const others = all.filter((each) => !repair.includes(each)).map((each) => ({ ...each, isTested: false }));

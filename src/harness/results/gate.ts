@@ -135,7 +135,7 @@ const DifferenceSchema = object({
   onlyIn: z.enum(SIDES).optional(),
   /** False if the members did not get the setting, as with a CPU limit or an address. */
   isTested: flag,
-  /** False only if the difference is on the list of harmless ones, or is out of scope. */
+  /** False if the difference cannot affect etcd's performance. The gate does not check it in any other way. */
   affectsPerformance: flag,
   /** Set if the setting belongs to another program, so that the gate does not judge it. */
   isOutOfScope: flag.optional(),

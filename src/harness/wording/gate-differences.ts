@@ -34,6 +34,13 @@ export const BOTH_REFUSED_TEXT =
 export const BUNDLED_SYNTAX_TEXT =
   'The file was only checked for common syntax errors. To check that etcd starts with it, replace bundled with an etcd binary or version.';
 
+export const NOT_VALIDATED_TEXT =
+  'The gate judges only performance. Names, addresses, probes and permissions are not validated.';
+
+export function ignoredSettingText(name: string): string {
+  return `The candidate's etcd ignores ${name} in its file.`;
+}
+
 export function notStartedText(reason: string): string {
   return `Both files give etcd the same input, but whether etcd starts was not checked: ${reason}`;
 }

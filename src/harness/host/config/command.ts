@@ -1,7 +1,7 @@
 /** Reads etcd's flags from a command line or a shell script, without running anything. The rest of a script is kept as text. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { assertCommandSize, type Entry, type EtcdConfig, unreadFileText } from './config.ts';
-import { isRuntimeVariable, isSetting, variableSetting } from './setting-names.ts';
+import { isBoolean, isRuntimeVariable, isSetting, variableSetting } from './setting-names.ts';
 
 const FLAG = /^--?([a-z][^=\s]*)(?:=(.*))?$/is;
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
@@ -133,11 +133,14 @@ export function readCommand(
   words: readonly string[],
   environment: readonly Entry[],
   surroundings: string,
-): Required<Pick<EtcdConfig, 'args' | 'variables' | 'uncertain' | 'details' | 'unread'>> {
+): Required<Pick<EtcdConfig, 'args' | 'variables' | 'uncertain' | 'details' | 'unread' | 'isPartial'>> {
   assertCommandSize([...words, ...environment.flat()]);
   const { shell, commands } = listCommands(words);
   const command = commands.findLast(isEtcdCommand);
-  if (command === undefined) throw new UsageError('the command does not start etcd directly, so its flags are unknown');
+  if (command === undefined)
+    throw new UsageError(
+      "the command does not start etcd directly, so its flags are unknown: pass the file with etcd's settings, such as k3s' config.yaml or an environment file",
+    );
   const start = command.words.findIndex((word) => ETCD.test(word)) + 1;
   const before = [
     ...commands.slice(0, commands.indexOf(command)).map((each) => each.words),
@@ -172,6 +175,7 @@ export function readCommand(
   return {
     args,
     variables: variables.filter((variable) => !inlined.has(variable)),
+    isPartial: unread.length > 0,
     uncertain: script.match(/(?<![\w${(])\w+/g)?.filter(isReadByEtcd) ?? [],
     unread: before.flatMap((each) => {
       const at = each.findIndex((word, i) => SOURCE.test(word) && (i === 0 || /^(then|else|do)$/.test(each[i - 1]!)));
@@ -188,11 +192,12 @@ function readArguments(
   expand: (text: string) => string,
 ): Record<'args' | 'unread', string[]> {
   const [args, unread]: [string[], string[]] = [[], []];
+  const awaitsValue = (word: string): boolean => /^-[^=]+$/.test(word) && !isBoolean(word.replace(/^-+/, ''));
   for (const [i, word] of [...words.entries()].slice(start)) {
     const expanded = word.startsWith('$') ? splitWords(expand(word)) : [expand(word)];
     if ((expanded.length > 1 && !/^\$\w+$/.test(quoted[i]!)) || /['\\][^']*\$/.test(quoted[i]!))
       unread.push(quoted[i]!);
-    for (const arg of expanded) (/^[$`]/.test(arg) && !/^-[^=]+$/.test(args.at(-1) ?? '') ? unread : args).push(arg);
+    for (const arg of expanded) (/^[$`]/.test(arg) && !awaitsValue(args.at(-1) ?? '') ? unread : args).push(arg);
   }
   const stray = joinFlags(args).findIndex((word) => !FLAG.test(word));
   // The argument can hold a secret.

@@ -17,11 +17,15 @@ export interface Detail {
   readonly list?: string;
   /** Set if the value configures another program, and does not concern etcd. */
   readonly isOutOfScope?: boolean;
+  /** Set if the value is about etcd, but cannot affect its performance. */
+  readonly isUnchecked?: boolean;
+  /** Set if the file would mean the same without the value. */
+  readonly isDefault?: boolean;
   /** Set if the members get the value. */
   readonly isApplied?: boolean;
 }
 
-/** Every value of a file is in one of these fields, so that no difference between two files is lost. */
+/** Every value of a file that has an effect is in one of these fields, so that no difference between two files is lost. */
 export interface EtcdConfig {
   /** etcd's arguments as they are written. etcd rejects a flag that it does not know. */
   readonly args?: readonly string[];
@@ -43,6 +47,8 @@ export interface EtcdConfig {
   readonly warnings?: readonly string[];
   /** Messages about other files and objects that etcd gets settings from, and that are not read. */
   readonly unread?: readonly string[];
+  /** Set if etcd can get more flags or variables than the file shows. */
+  readonly isPartial?: boolean;
   /** The reason why the distribution does not start etcd. */
   readonly refusal?: string | undefined;
   /** The reason why the settings are not where etcd gets them from. An error in a gate, and a warning in a run. */

@@ -114,7 +114,7 @@ function findWrongShape(apiVersion: string, extraArgs: unknown): string | undefi
 export function readRancher(document: Mapping): EtcdConfig | undefined {
   const names = Object.keys(document);
   if (!names.some((name) => RANCHER_KEY.test(name))) return undefined;
-  if (document['datastore-endpoint'] || document['disable-etcd'] === 'true') {
+  if (document['datastore-endpoint'] || /^true$/i.test(asText(document['disable-etcd']))) {
     const setting = document['datastore-endpoint'] ? 'datastore-endpoint' : 'disable-etcd';
     throw new UsageError(
       `${setting} is set, so this server does not run etcd: pass the configuration of a server that does`,
@@ -140,9 +140,10 @@ export function readRancher(document: Mapping): EtcdConfig | undefined {
     listeners: RANCHER_LISTENERS,
     image: asText(document['etcd-image']),
     details: [
-      ...read.flatMap(({ details }) => details),
-      ...listDetails({ ...Object.fromEntries(others), 'etcd-arg without a value': dropped }),
-      ...ignored.map(([name, value]) => ({ name: `${name} (ignored by etcd)`, value })),
+      ...listDetails(Object.fromEntries(others)).map((each) => ({
+        ...each,
+        isDefault: each.value === 'false' && !each.list,
+      })),
       // The suffix decides whether the lists of other files still apply.
       ...names.filter((name) => /^etcd-(arg|extra-env)\+$/.test(name)).map((name) => ({ name, value: 'set' })),
     ],

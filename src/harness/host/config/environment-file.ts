@@ -2,6 +2,7 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { parseAssignments, readCommand, splitWords } from './command.ts';
 import { assertCommandSize, type Entry, type EtcdConfig, unreadFileText } from './config.ts';
+import { GENERATED_FILE_TEXT } from './other-formats.ts';
 import { isRuntimeVariable, variableSetting } from './setting-names.ts';
 
 const ASSIGNMENT = /^(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(.*)$/;
@@ -31,7 +32,8 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
     const [, name, value = ''] = ASSIGNMENT.exec(line) ?? [];
     if (FLAGS.test(line)) flags.push(...splitWords(line));
     else if (SHELL_COMMAND.test(line)) directives.push(['shell commands', line]);
-    else if (name === undefined) throw new UsageError(`line ${number} is not of the form NAME=VALUE`);
+    else if (name === undefined)
+      throw new UsageError(`line ${number} is not of the form NAME=VALUE. ${GENERATED_FILE_TEXT}`);
     else if (!DIRECTIVE.test(name) && section !== 'Service') variables.push([name, unquote(value)]);
     else if (section !== undefined && section !== 'Service') directives.push([`${section}.${name}`, value]);
     else if (name !== 'Environment') directives.push([name, value]);
@@ -60,6 +62,7 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
   const unread = files.slice(files.lastIndexOf('') + 1).map((path) => unreadFileText(`EnvironmentFile=${path}`));
   return {
     ...read,
+    isPartial: read.isPartial || (!start && lines.some(({ section }) => section === 'Service')),
     unread: [...unread, ...read.unread],
     warnings: [
       ...(hasExports ? ['lines with export are applied, but systemd would skip them in an EnvironmentFile'] : []),

@@ -1,7 +1,6 @@
 /** Reads the file that etcd's --config-file takes. Source: etcd server/embed/config.go. */
 import { nearest } from '../../../common/base/errors.ts';
 import { asMapping, asText, type Entry, type EtcdConfig, type Mapping } from './config.ts';
-import { documentDetails, listDetails } from './details.ts';
 import { isDuration, isSetting, SETTING_NAMES, stableName } from './setting-names.ts';
 
 /** Each section, and the prefix of its flags. */
@@ -34,16 +33,14 @@ export function isEtcdYaml(documents: readonly Mapping[]): boolean {
 /** etcd reads only the first document, whose `literals` are given. */
 export function readEtcdYaml([first = {}, ...later]: readonly Mapping[], literals: Mapping): EtcdConfig {
   const read = readKeys(first);
-  const details = later.flatMap(documentDetails).map(({ name, value }) => ({ name: `later document: ${name}`, value }));
   return {
     literals,
     keys: read.keys,
-    details: [...read.details, ...details],
     warnings: [...read.warnings, ...(later.length > 0 ? ['etcd ignores all YAML documents after the first'] : [])],
   };
 }
 
-export function readKeys(document: Mapping): Required<Pick<EtcdConfig, 'keys' | 'details' | 'warnings'>> {
+export function readKeys(document: Mapping): Required<Pick<EtcdConfig, 'keys' | 'warnings'>> {
   const all = Object.entries(document).flatMap(([key, value]) => {
     const prefix = SECTIONS.get(key);
     const isMisplaced = IN_SECTION.test(key) || ONLY_FLAG.test(key);
@@ -57,9 +54,6 @@ export function readKeys(document: Mapping): Required<Pick<EtcdConfig, 'keys' | 
   const isIgnored = ({ isMisplaced, entry }: (typeof all)[number]): boolean => isMisplaced && isSetting(entry[0]);
   return {
     keys: all.filter((key) => !isIgnored(key)).map(({ entry }) => entry),
-    details: all
-      .filter(isIgnored)
-      .flatMap(({ path, entry }) => listDetails({ [`${path} (ignored by etcd)`]: entry[1] })),
     warnings: all.filter(isIgnored).map(({ path }) => `etcd ignores the key ${path}`),
   };
 }

@@ -1,47 +1,45 @@
-/** Finds two listeners on one port. The trial start cannot, because it replaces the file's addresses. */
-import { type EtcdConfig, isComputed } from './config.ts';
+/** Finds the addresses with which etcd starts on no host. The trial start cannot, because it replaces the file's addresses. */
+import type { EtcdConfig } from './config.ts';
 
 const ETCD_LISTENERS = { 'listen-client-urls': 'http://localhost:2379', 'listen-peer-urls': 'http://localhost:2380' };
-/** The defaults of the API server, kubelet, controller manager and scheduler. Source: Kubernetes, "Ports and Protocols". */
-const KUBERNETES_PORTS = [6443, 10250, 10257, 10259];
 const WILDCARD = /^(0\.0\.0\.0|\[::\]|)$/;
+/** Any other character can belong to a placeholder. */
+const LITERAL = /^[a-z\d.:/[\]-]+$/;
+/** Source: etcd client/pkg/types/urls.go, and checkBindURLs in server/embed/config.go. */
+const ADVERTISED_URL = /^unixs?:|^https?:\/\/[^/]*:\d*$/;
+const LISTEN_URL = /^unixs?:|^https?:\/\/([\d.]*|\[.+\]|localhost):\d*$/;
 
-interface Listener {
-  readonly setting: string;
-  readonly host: string;
-  readonly port: number;
-}
+type Settings = ReadonlyMap<string, string>;
 
-interface PortConflicts {
-  /** Set if etcd cannot bind its addresses on any host. */
-  readonly refusal?: string;
-  /** The ports on which that depends on the host. */
-  readonly ports: readonly number[];
-}
-
-export function findPortConflicts({ listeners }: EtcdConfig, settings: ReadonlyMap<string, string>): PortConflicts {
-  const all = Object.entries({ ...ETCD_LISTENERS, ...listeners, ...Object.fromEntries(settings) })
-    .filter(([setting]) => setting.startsWith('listen-'))
-    .flatMap(([setting, urls]) => urls.split(',').flatMap((url) => parseListener(setting, url)));
-  const ports = new Set(all.map(({ port }) => port).filter((port) => listeners && KUBERNETES_PORTS.includes(port)));
-  const mayShare = settings.has('socket-reuse-port') && settings.get('socket-reuse-port') !== 'false';
-  for (const [i, a] of all.entries()) {
-    for (const b of all.slice(i + 1).filter(({ port }) => port === a.port)) {
-      const [hosts, isSameSetting] = [[a.host, b.host], a.setting === b.setting];
+export function findAddressRefusal(config: EtcdConfig, settings: Settings): string | undefined {
+  const urls = Object.entries({ ...ETCD_LISTENERS, ...config.listeners, ...Object.fromEntries(settings) })
+    .filter(([setting]) => setting.endsWith('-urls'))
+    .flatMap(([setting, list]) => list.split(',').map((url) => ({ setting, url: url.trim() })));
+  for (const { setting, url } of urls.filter((each) => LITERAL.test(each.url))) {
+    const [pattern, host] = setting.startsWith('listen-') ? [LISTEN_URL, 'IP'] : [ADVERTISED_URL, 'HOST'];
+    if (!pattern.test(url)) return `${setting} needs URLs of the form http(s)://${host}:PORT`;
+  }
+  if (lacksAdvertisedUrl(config, settings)) return 'advertise-client-urls is required when listen-client-urls is set';
+  if (settings.has('socket-reuse-port') && settings.get('socket-reuse-port') !== 'false') return undefined;
+  const listeners = urls.flatMap(({ setting, url }) => {
+    const [, host = '', port] = /^https?:\/\/(.*):(\d+)$/.exec(url.replace('//localhost:', '//127.0.0.1:')) ?? [];
+    // Port 0 selects a free port.
+    return setting.startsWith('listen-') && Number(port) > 0 ? { setting, host, port: Number(port) } : [];
+  });
+  for (const [i, a] of listeners.entries()) {
+    for (const b of listeners.slice(i + 1).filter(({ port }) => port === a.port)) {
+      const subject = a.setting === b.setting ? `two addresses in ${a.setting}` : `${a.setting} and ${b.setting}`;
       // etcd serves HTTP and HTTPS clients of one address with a single listener.
-      const overlaps = a.host === b.host ? !isSameSetting : hosts.some((host) => WILDCARD.test(host));
-      if (overlaps && !mayShare) {
-        const subject = isSameSetting ? `two addresses in ${a.setting}` : `${a.setting} and ${b.setting}`;
-        return { refusal: `${subject} both use port ${a.port}`, ports: [a.port] };
-      }
-      if (overlaps || (!isSameSetting && hosts.some(isComputed))) ports.add(a.port);
+      if (a.host === b.host ? a.setting !== b.setting : [a, b].some(({ host }) => WILDCARD.test(host)))
+        return `${subject} both use port ${a.port}`;
     }
   }
-  return { ports: [...ports].sort((a, b) => a - b) };
+  return undefined;
 }
 
-/** Port 0 selects a free port. */
-function parseListener(setting: string, url: string): Listener[] {
-  const [, host = '', port] = /^https?:\/\/(.*):(\d+)$/.exec(url.trim()) ?? [];
-  return Number(port) > 0 ? [{ setting, host: host === 'localhost' ? '127.0.0.1' : host, port: Number(port) }] : [];
+/** etcd's YAML and the distributions have a default, and a proxy needs none. Source: etcd server/etcdmain/config.go. */
+function lacksAdvertisedUrl({ literals, listeners, isPartial, unread = [] }: EtcdConfig, settings: Settings): boolean {
+  if (literals || listeners || isPartial || unread.length > 0) return false;
+  const mayBeProxy = (settings.get('proxy') ?? 'off') !== 'off' || settings.has('discovery');
+  return settings.has('listen-client-urls') && !settings.has('advertise-client-urls') && !mayBeProxy;
 }

@@ -11,46 +11,48 @@ import {
   type Mapping,
 } from './config.ts';
 import { listDetails } from './details.ts';
+import { markWorkload } from './objects.ts';
 import { variableSetting } from './setting-names.ts';
 
 const ETCD_IMAGE = /(^|[/-])etcd(-(amd64|arm64))?([:@][^/]*)?$/;
+/** The variables that etcd, Go or the loader can read. */
+const PROCESS_VARIABLE = /^(ETCD_|GO|GRPC_|LD_|PATH$)|_PROXY$/i;
 const ENV_FROM_TEXT = 'the variables from envFrom are not applied: pass them in an environment file instead';
 
 export function readManifest({ kind, spec, ...header }: Mapping): EtcdConfig | undefined {
   const { template, ...outer } = asMapping(spec);
-  const { containers, volumes, ...pod } = template ? asMapping(asMapping(template)['spec']) : outer;
+  const { containers, ...pod } = template ? asMapping(asMapping(template)['spec']) : outer;
   const all = asList(containers).map(asMapping);
   const container =
     all.find(({ command, args }) => startsEtcd([command, args].flatMap(asList).map(asText))) ??
     all.find(({ command, image }) => command === undefined && ETCD_IMAGE.test(asText(image))) ??
     all.find(({ name }) => name === 'etcd');
   if (container === undefined) return undefined;
-  const { command, args, env, image, resources, volumeMounts, ...fields } = container;
+  const { command, args, env, image, resources, ...fields } = container;
   assertSpelling(Object.keys(fields), ['command', 'args', 'env', 'image', 'resources']);
   const words = [command, args].flatMap(asList).map(asText);
   const declared = readVariables(env, 'env');
   const isImplicit = (words[0] ?? '-').startsWith('-');
   const read = readCommand(isImplicit ? ['etcd', ...words] : words, declared.variables, asText(fields));
-  const storage = splitVolumes([...read.variables, ...parseFlags(read.args)], volumeMounts, volumes);
-  const rest = {
-    ...pod,
-    volumes: storage.volumes,
-    containers: all.map((each) => (each === container ? { name: 'etcd' } : each)),
-  };
+  const rest = { ...pod, containers: all.map((each) => (each === container ? { name: 'etcd' } : each)) };
   const ownSpec = template ? { ...outer, template: { ...asMapping(template), spec: rest } } : rest;
   // Without a command, the image's entrypoint decides what the arguments mean.
   const entrypoint = command === undefined || isImplicit ? `${typeof command} ${isImplicit}` : undefined;
+  const startup = [...read.details, ...listDetails({ 'startup command': entrypoint })];
+  const isUnused = ([name]: Entry): boolean => startup.length === 0 && !PROCESS_VARIABLE.test(name);
+  const idle = listIdleVolumes(container, rest, [...read.variables, ...parseFlags(read.args)], asText(startup));
+  const ownFields = listDetails({ container: fields, [asText(kind) || 'manifest']: { ...header, spec: ownSpec } });
   return {
     ...read,
+    variables: read.variables.filter((variable) => !isUnused(variable)),
     image: asText(image),
+    isPartial: read.isPartial || words.length === 0,
     unread: [...(asList(fields['envFrom']).length > 0 ? [ENV_FROM_TEXT] : []), ...read.unread],
     details: [
-      ...read.details,
-      ...declared.details,
-      ...listDetails(asMapping(resources), 'resources.'),
-      ...listDetails({ certificates: storage.certificates, 'startup command': entrypoint }),
-      ...listDetails({ container: { ...fields, volumeMounts: storage.mounts } }),
-      ...listDetails({ [asText(kind) || 'manifest']: { ...header, spec: ownSpec } }),
+      ...startup,
+      ...read.variables.filter(isUnused).map(([name, value]) => ({ name, value, isUnchecked: true })),
+      ...listDetails(asMapping(resources), 'resources.').map((each) => ({ ...each, isDefault: each.value === '{}' })),
+      ...markWorkload([...declared.details, ...ownFields], idle),
     ],
   };
 }
@@ -64,28 +66,31 @@ export function readVariables(list: unknown, field: string): Required<Pick<EtcdC
   };
 }
 
-/** Sets apart the volumes that hold certificates and no data. If no data directory is known, only a Secret cannot hold it. */
-function splitVolumes(
-  settings: readonly Entry[],
-  mountList: unknown,
-  volumeList: unknown,
-): Record<'mounts' | 'volumes' | 'certificates', unknown[]> {
+/** The volumes that hold neither etcd's data or logs, nor anything that a script or another container may use. */
+function listIdleVolumes(container: Mapping, pod: Mapping, settings: readonly Entry[], script: string): string[] {
   const paths = (pattern: RegExp): string[] =>
-    settings.filter(([name]) => pattern.test(variableSetting(name) || name)).map(([, path]) => `${path}/`);
-  const [files, directories] = [paths(/(cert|key|ca)-file$/), paths(/^(data-dir|wal-dir)$/)];
-  const isDataKnown = paths(/^data-dir$/).length > 0 && directories.every((path) => /^\/[^$]*$/.test(path));
-  const [mounts, volumes] = [asList(mountList).map(asMapping), asList(volumeList).map(asMapping)];
-  const holding = (held: readonly string[]): unknown[] =>
-    mounts
-      .filter(({ mountPath }) => held.some((path) => path.startsWith(asText(mountPath).replace(/\/?$/, '/'))))
-      .map(({ name }) => name);
-  const names = new Set(holding(files));
-  for (const name of holding(directories)) names.delete(name);
-  for (const { name, secret } of volumes) if (!isDataKnown && !secret) names.delete(name);
-  const isOther = ({ name }: Mapping): boolean => !names.has(name);
-  return {
-    mounts: mounts.filter(isOther),
-    volumes: volumes.filter(isOther),
-    certificates: [...mounts, ...volumes].filter((item) => !isOther(item)),
-  };
+    settings.filter(([name]) => pattern.test(variableSetting(name) || name)).flatMap(([, path]) => path.split(','));
+  const isDataKnown =
+    paths(/^data-dir$/).length > 0 && paths(/^(data|wal)-dir$/).every((path) => /^\/[^$]*$/.test(path));
+  const used = [
+    ...paths(/^((data|wal)-dir|log-outputs?)$/),
+    ...(script.match(/\/[\w./-]+/g) ?? []),
+    '/usr/local/bin/etcd',
+  ];
+  const mounts = (...containers: unknown[]): Mapping[] =>
+    containers.flatMap(asList).flatMap((each) => asList(asMapping(each)['volumeMounts']).map(asMapping));
+  const isWithin = (path: string, parent: string): boolean => `${path}/`.startsWith(parent.replace(/\/?$/, '/'));
+  const holds = (volume: unknown, held: readonly string[]): boolean =>
+    mounts(container).some(
+      ({ name, mountPath }) =>
+        name === volume && held.some((path) => isWithin(path, asText(mountPath)) || isWithin(asText(mountPath), path)),
+    );
+  const shared = mounts(pod['containers'], pod['initContainers']).map(({ name }) => name);
+  return asList(pod['volumes'])
+    .map(asMapping)
+    .flatMap(({ name, secret, projected, downwardAPI }) => {
+      const isSpare = holds(name, paths(/(cert|key|ca)-file$/)) || (script === '' && !shared.includes(name));
+      const isIdle = Boolean(secret ?? downwardAPI) || (isSpare && (isDataKnown || Boolean(projected)));
+      return isIdle && !holds(name, used) ? asText(name) : [];
+    });
 }

@@ -1,6 +1,8 @@
 /** Names the files from which another tool generates etcd's configuration, and says what to pass instead. */
 import { asList, asMapping, asText, type Mapping } from './config.ts';
 
+export const GENERATED_FILE_TEXT =
+  "If the file generates etcd's configuration, pass the result instead: a systemd unit, an environment file, etcd's YAML or a pod manifest";
 const FLAG_LIST = 'pass a file with its etcd flags or ETCD_ variables, one per line';
 const KUBEADM = 'pass the output of kubectl -n kube-system get configmap kubeadm-config -o yaml';
 /** Source: the Talos configuration reference, EtcdConfig. */
@@ -24,7 +26,7 @@ const FORMATS: readonly (readonly [matches: (document: Mapping) => boolean, name
   [
     hasKey(/^(talosVersion|talosImageURL)$/),
     'a talhelper configuration',
-    'pass a control plane file from talhelper genconfig',
+    'pass the patch with cluster.etcd, or a control plane file from talhelper genconfig',
   ],
   [
     ({ op, path }) => Boolean(op && path),
@@ -32,7 +34,7 @@ const FORMATS: readonly (readonly [matches: (document: Mapping) => boolean, name
     'pass the patched file, such as the output of talosctl machineconfig patch',
   ],
   [({ services, nodes }) => Boolean(services && nodes), 'an RKE configuration', FLAG_LIST],
-  [hasKey(/^services$/), 'a Compose file', FLAG_LIST],
+  [hasKey(/^services$/), 'a Compose file', "move etcd's settings to an env_file, and pass that file"],
   [hasKey(/^etcd_/), 'Kubespray or Ansible variables', 'pass the generated environment file, such as /etc/etcd.env'],
   [isHelmValues, 'Helm values', 'pass the output of helm template'],
 ];
@@ -48,6 +50,16 @@ function isHelmValues(document: Mapping): boolean {
     hasSubchart ||
     asList(etcd).some((own) => !hasKey(/^(local|external)$/)(asMapping(own))) ||
     fields.some((name) => !TALOS_ETCD_FIELD.test(name))
+  );
+}
+
+/** Whether a file that does not parse starts like YAML or JSON, or at least half of its lines do. */
+export function resemblesYaml(text: string): boolean {
+  const lines = text.split('\n').filter((line) => !/^\s*(#|[[{]?\s*$)/.test(line));
+  const isYaml = (line: string): boolean => /^[\s[{]*(---|%YAML|- |["']?[\w./<+-]+["']?\s*:(?![:=]))/.test(line);
+  return (
+    isYaml(lines[0] ?? '---') ||
+    lines.filter((line) => isYaml(line) && !/[,;{]\s*$/.test(line)).length >= lines.length / 2
   );
 }
 

@@ -1,15 +1,17 @@
 /** Detects the format of a configuration file. */
 import { UsageError } from '../../../common/base/errors.ts';
-import type { EtcdConfig, Mapping } from './config.ts';
+import { BrokenFileError, type EtcdConfig, type Mapping } from './config.ts';
 import { documentDetails } from './details.ts';
 import { readKubeadm, readRancher, readTalos, readTalosPatch } from './distribution-files.ts';
 import { listAmbiguousMerges, parseDocuments, parseFirstLiterals } from './documents.ts';
 import { isEnvironmentFile, readEnvironmentFile } from './environment-file.ts';
 import { isEtcdYaml, readEtcdYaml } from './etcd-yaml.ts';
 import { readManifest } from './manifest.ts';
-import { describeOtherFormat } from './other-formats.ts';
-import { type Format, markOutOfScope } from './scope.ts';
+import { markOtherObjects } from './objects.ts';
+import { describeOtherFormat, GENERATED_FILE_TEXT, resemblesYaml } from './other-formats.ts';
+import { type Distribution, markOutOfScope } from './scope.ts';
 
+type Format = Distribution | 'manifest';
 type Reader = (document: Mapping) => EtcdConfig | undefined;
 
 const READERS: readonly (readonly [Format, Reader])[] = [
@@ -26,13 +28,20 @@ export class OtherFormatError extends UsageError {}
 export function parseConfig(text: string): EtcdConfig {
   const config = isEnvironmentFile(text) ? readEnvironmentFile(text) : readYaml(text);
   if (config !== undefined) return config;
-  throw new UsageError(
+  throw new OtherFormatError(
     "no etcd settings found: pass etcd's YAML, an environment file, a pod manifest, or a kubeadm, k3s, RKE2 or Talos configuration",
   );
 }
 
 function readYaml(text: string): EtcdConfig | undefined {
-  const config = readFormat(parseDocuments(text), text);
+  let documents: Mapping[];
+  try {
+    documents = parseDocuments(text);
+  } catch (error) {
+    if (!(error instanceof BrokenFileError) || resemblesYaml(text)) throw error;
+    throw new UsageError(`etcdmark does not read this format. ${GENERATED_FILE_TEXT}`);
+  }
+  const config = readFormat(documents, text);
   return config && { ...config, details: [...(config.details ?? []), ...listAmbiguousMerges(text)] };
 }
 
@@ -52,6 +61,8 @@ function readDocuments(documents: readonly Mapping[], format: Format, read: Read
   if (configs.length > 1 && read === readManifest)
     throw new UsageError(`found ${configs.length} etcd pods: pass a file with only one`);
   const images = configs.flatMap(({ image }) => image || []);
+  const details = documents.map((document, i) => results[i]?.details ?? documentDetails(document));
+  const [own = [], others] = [configs[0]!.details, details.filter((_, i) => !results[i])];
   return {
     ...configs[0],
     args: configs.flatMap(({ args = [] }) => args),
@@ -61,10 +72,7 @@ function readDocuments(documents: readonly Mapping[], format: Format, read: Read
     variables: configs.flatMap(({ variables = [] }) => variables),
     image: images.at(-1),
     details: [
-      ...markOutOfScope(
-        documents.flatMap((document, i) => results[i]?.details ?? documentDetails(document)),
-        format,
-      ),
+      ...(format === 'manifest' ? [...own, ...markOtherObjects(own, others)] : markOutOfScope(details.flat(), format)),
       ...images.slice(0, -1).map((value) => ({ name: 'image (overridden)', value })),
     ],
     warnings: configs.flatMap(({ warnings = [] }) => warnings),

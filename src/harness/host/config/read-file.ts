@@ -4,7 +4,7 @@ import { INPUT_LIMITS } from '../../../common/base/input-limits.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
 import { parseFlags } from './command.ts';
 import { assertCommandSize, assertSpelling, BrokenFileError, type Entry, type EtcdConfig } from './config.ts';
-import { findPortConflicts } from './listeners.ts';
+import { findAddressRefusal } from './listeners.ts';
 import { OtherFormatError, parseConfig } from './parse.ts';
 import { explicitSettings } from './settings.ts';
 import { isSetting, isTuning, SETTING_NAMES, variableSetting } from './setting-names.ts';
@@ -27,8 +27,10 @@ export function readConfigFile(path: string, isBaseline = false): ConfigFile {
     assertRendered(config);
     assertKnownSettings(config);
     if (explicitSettings(config).has('config-file'))
-      throw new UsageError('etcd takes all its settings from the file that config-file names: pass that file instead');
-    const refusal = config.refusal ?? findPortConflicts(config, explicitSettings(config)).refusal;
+      throw new UsageError(
+        'etcd takes all its settings from the file that config-file names: pass that file instead, or extract it from its ConfigMap',
+      );
+    const refusal = config.refusal ?? findAddressRefusal(config, explicitSettings(config));
     return { ...config, path, refusal, warnings: [...(config.warnings ?? []), ...describeUnknownVariables(config)] };
   } catch (error) {
     if (error instanceof BrokenFileError) throw new BrokenFileError(`${path}: ${error.message}`, config);

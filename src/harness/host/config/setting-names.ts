@@ -46,6 +46,24 @@ const INTEGRATIONS = words(`auth-token cors host-whitelist enable-pprof enable-v
   socket-reuse-port enable-distributed-tracing distributed-tracing-address distributed-tracing-instance-id
   distributed-tracing-sampling-rate distributed-tracing-service-name`);
 
+/** The defaults that 3.4 to 3.7 share, whether etcd reads flags or YAML. For some settings, 0 selects the default. */
+const DEFAULTS = [
+  ...words(`heartbeat-interval=100 election-timeout=1000 max-snapshots=5 max-wals=5 max-txn-ops=128 max-request-bytes=1572864
+    quota-backend-bytes=0 quota-backend-bytes=2147483648 backend-batch-limit=0 backend-batch-limit=10000 backend-batch-interval=0
+    backend-batch-interval=100ms auto-compaction-retention=0 auto-compaction-mode=periodic compaction-batch-limit=1000
+    grpc-keepalive-min-time=5s grpc-keepalive-interval=2h grpc-keepalive-timeout=20s watch-progress-notify-interval=10m
+    warning-apply-duration=100ms corrupt-check-time=0 auth-token=simple auth-token-ttl=300 bcrypt-cost=10 metrics=basic log-level=info
+    log-format=json log-outputs=default tls-min-version=TLS1.2 tls-max-version=TLS1.3 self-signed-cert-validity=1 proxy=off proxy=false
+    cors=* host-whitelist=* initial-cluster-state=new initial-election-tick-advance=true strict-reconfig-check=true`),
+  ...[
+    ...withPeer('auto-tls client-cert-auth'),
+    ...words(`debug force-new-cluster unsafe-no-fsync memory-mlock initial-corrupt-check compact-hash-check-enabled enable-v2
+      enable-pprof enable-log-rotation enable-distributed-tracing enable-lease-checkpoint enable-lease-checkpoint-persist
+      stop-grpc-service-on-defrag socket-reuse-address socket-reuse-port peer-skip-client-san-verification`),
+  ].map((name) => `${name}=false`),
+];
+const DEFAULTS_SINCE_3_6 = words('snapshot-count=10000 pre-vote=true logger=zap backend-bbolt-freelist-type=map');
+
 export const SETTING_NAMES: readonly string[] = [...TUNING, ...INTEGRATIONS, ...DEPLOYMENT];
 
 /** etcd 3.6 dropped the prefix of most experimental flags. */
@@ -58,6 +76,14 @@ export const isTuning = (name: string): boolean => TUNING.includes(stableName(na
 export const isDeployment = (name: string): boolean => DEPLOYMENT.includes(stableName(name));
 export const isLocation = (name: string): boolean => LOCATIONS.includes(stableName(name));
 export const isDuration = (name: string): boolean => DURATIONS.includes(stableName(name));
+export const isBoolean = (name: string): boolean =>
+  name === 'enable-grpc-gateway' || /^(true|false)$/.test(listDefaults(name, true).join());
+
+/** The spellings of a setting's default, if that is known. */
+export function listDefaults(name: string, isSince36: boolean): string[] {
+  const all = [...DEFAULTS, ...(isSince36 ? DEFAULTS_SINCE_3_6 : [])].map((entry) => entry.split('='));
+  return all.flatMap(([other, value]) => (other === stableName(name) ? value! : []));
+}
 
 /** `ETCD_DATA_DIR` sets `data-dir`. Returns an empty string for a variable without the prefix. */
 export function variableSetting(variable: string): string {

@@ -1,7 +1,6 @@
 /** Works out which value etcd uses for each setting of a configuration. */
 import { parseFlags } from './command.ts';
 import type { Detail, Entry, EtcdConfig } from './config.ts';
-import { findPortConflicts } from './listeners.ts';
 import { isSetting, isTuning, stableName, variableSetting } from './setting-names.ts';
 
 /** The settings that have a value, by flag name and without the defaults. The last value wins. */
@@ -10,7 +9,11 @@ export function explicitSettings(config: EtcdConfig): Map<string, string> {
 }
 
 /** Lists every value, and what the addresses say about the cluster. */
-export function settingDetails(config: EtcdConfig, applied: ReadonlyMap<string, string> = new Map()): Detail[] {
+export function settingDetails(
+  config: EtcdConfig,
+  applied: ReadonlyMap<string, string> = new Map(),
+  isDefault?: (entry: Entry) => boolean,
+): Detail[] {
   const [all, settings] = [listSettings(config), explicitSettings(config)];
   const last = new Map(all.map((entry) => [stableName(entry[0]), entry]));
   const flags = new Map(parseFlags(config.args ?? []));
@@ -23,10 +26,10 @@ export function settingDetails(config: EtcdConfig, applied: ReadonlyMap<string, 
       value: value === '' && flags.has(name) ? '""' : value,
       isPublic: (isTuning(name) && !/\s/.test(value)) || value === 'true' || value === 'false',
       isApplied: isUsed && applied.get(name) === value,
+      isDefault: isUsed && isDefault?.(entry) === true,
     };
   });
-  const shared = { name: 'shared port', value: findPortConflicts(config, settings).ports.join(), isPublic: true };
-  return [...details, ...topologyDetails(settings), shared];
+  return [...details, ...topologyDetails(settings)];
 }
 
 /** etcd merges repeated --feature-gates, in which the order of different gates has no meaning. */
@@ -44,49 +47,19 @@ function listSettings({ variables = [], keys = [], args = [] }: EtcdConfig): Ent
   return [...fromVariables.filter(([name]) => isSetting(name)), ...keys, ...mergeFlags(args)];
 }
 
-/** Source: etcd client/pkg/types/urls.go, and checkBindURLs in server/embed/config.go. A host can be a variable. */
-const ADVERTISED_URL = /^([^=]+=)?https?:\/\/[^/]+:([1-6]?\d{1,4}|\$.+)$/;
-const LISTEN_URL = /^https?:\/\/([\d.]+|\[.+\]|localhost|[$%].+):([1-6]?\d{1,4}|\$.+)$/;
-
-/** An address does not affect performance, but the number of peers and the use of TLS do, and etcd can refuse an unusual URL. */
+/** An address does not affect performance, but the number of peers and the use of TLS do. */
 function topologyDetails(settings: ReadonlyMap<string, string>): Detail[] {
-  const urls = (name: string): string[] =>
-    settings
-      .get(name)
-      ?.split(',')
-      .map((url) => url.trim()) ?? [];
+  const urls = (name: string): string[] => settings.get(name)?.split(',') ?? [];
   const tls = (...names: string[]): string => {
     const all = names.flatMap(urls);
     const count = all.filter((url) => url.includes('https:')).length;
     return count === 0 ? '' : count === all.length ? 'on' : 'mixed';
   };
-  const [peers, ownName = '', [ownUrl = '']] = [
-    urls('initial-cluster'),
-    settings.get('name'),
-    urls('initial-advertise-peer-urls'),
-  ];
-  const isListed = peers.some((peer) => peer.endsWith(ownUrl) && (ownName === '' || peer.startsWith(`${ownName}=`)));
-  const listeners = [...settings.keys()].filter((name) => name.startsWith('listen-')).flatMap(urls);
   const values = {
-    'own entry in initial-cluster': isListed || (peers.length === 0 && ownUrl === '') ? '' : 'missing',
-    'listen address': new Set(listeners).size < listeners.length ? 'used twice' : '',
-    'member count': String(new Set(urls('initial-cluster').map((peer) => peer.split('=')[0])).size || 1),
+    'member count': String(new Set(urls('initial-cluster').map((peer) => peer.split('=')[0]!.trim())).size || 1),
     'client TLS': tls('listen-client-urls', 'listen-client-http-urls', 'advertise-client-urls'),
     'peer TLS': tls('listen-peer-urls', 'initial-advertise-peer-urls', 'initial-cluster'),
     'metrics TLS': tls('listen-metrics-urls'),
-    'required advertise-client-urls':
-      settings.has('listen-client-urls') && !settings.has('advertise-client-urls') ? 'missing' : '',
   };
-  const unusual = [...settings.keys()]
-    .filter((name) => /-urls$|^initial-cluster$/.test(name))
-    .map((name) => {
-      const usual = name.startsWith('listen') ? LISTEN_URL : ADVERTISED_URL;
-      return {
-        name: `unusual URL in ${name}`,
-        value: urls(name)
-          .filter((url) => !usual.test(url))
-          .join(),
-      };
-    });
-  return [...Object.entries(values).map(([name, value]) => ({ name, value, isPublic: true })), ...unusual];
+  return Object.entries(values).map(([name, value]) => ({ name, value, isPublic: true }));
 }

@@ -22,6 +22,7 @@ import type { Difference, Side } from '../../results/gate.ts';
 import {
   BUNDLED_SYNTAX_TEXT,
   differencesText,
+  ignoredSettingText,
   notStartedText,
   UNREADABLE_BASELINE_TEXT,
 } from '../../wording/gate-differences.ts';
@@ -129,17 +130,20 @@ export async function compareSides(
   if (baseline.refusal)
     return { refusals, ...(candidate.isEdit ? compareRepair(baseline, candidate, baseline.refusal) : { notes: [] }) };
   const configured = async (side: LoadedSpec): Promise<ConfiguredSpec> => {
-    const { spec, details } = await configure(side.file ? await withBinary(side, downloads, context) : side);
+    const { spec, ...others } = await configure(side.file ? await withBinary(side, downloads, context) : side);
     // A release is listed by its version, and not by its path in the cache.
-    return { spec: side.spec.kind === 'etcd' ? { ...spec, kind: 'etcd', binary: side.spec.binary } : spec, details };
+    return { spec: side.spec.kind === 'etcd' ? { ...spec, kind: 'etcd', binary: side.spec.binary } : spec, ...others };
   };
   const [before, after] = [startedImageVersion(baseline), startedImageVersion(candidate)];
   const isImageTested = before !== undefined && after !== undefined && before !== after;
-  const differences = listDifferences(await configured(baseline), await configured(candidate)).filter(
-    ({ name }) => name !== IMAGE_TAG || !isImageTested,
-  );
+  const sides = [await configured(baseline), await configured(candidate)] as const;
+  const differences = listDifferences(...sides).filter(({ name }) => name !== IMAGE_TAG || !isImageTested);
   const isListed = (baseline.file ?? candidate.file) !== undefined || differences.some(({ isTested }) => !isTested);
-  const notes = [...unread, ...(candidate.file && candidate.spec.kind === 'bundled' ? [BUNDLED_SYNTAX_TEXT] : [])];
+  const notes = [
+    ...unread,
+    ...(sides[1].ignored ?? []).map(ignoredSettingText),
+    ...(candidate.file && candidate.spec.kind === 'bundled' ? [BUNDLED_SYNTAX_TEXT] : []),
+  ];
   return { ...(isListed && { differences }), refusals, notes };
 }
 

@@ -2,7 +2,7 @@
 import { type Difference, type GateDocument, untestedDifferences } from '../../../results/gate.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { pluralize } from '../../../results/run/index.ts';
-import { differencesText, IMPLIED_VERSION_TEXT } from '../../../wording/gate-differences.ts';
+import { differencesText, IMPLIED_VERSION_TEXT, NOT_VALIDATED_TEXT } from '../../../wording/gate-differences.ts';
 import type { Item } from '../../blocks.ts';
 import { gateSummary } from './summary.ts';
 
@@ -42,7 +42,9 @@ export function needsOtherTest({ verdict, differences }: Pick<GateDocument, 'ver
 }
 
 /** An accepted difference has its own note, with the reason. */
-export function differenceNotes({ differences = [] }: Pick<GateDocument, 'differences'>): Item[] {
+export function differenceNotes({ verdict, differences }: Pick<GateDocument, 'verdict' | 'differences'>): Item[] {
+  if (differences === undefined) return [];
+  const unchecked = differences.filter(({ affectsPerformance }) => !affectsPerformance);
   const note = (title: string, listed: readonly Difference[], mark?: Item['mark']): Item[] =>
     listed.length === 0 ? [] : [{ mark, text: differencesText(title, listed) }];
   return [
@@ -55,14 +57,8 @@ export function differenceNotes({ differences = [] }: Pick<GateDocument, 'differ
     ...untestedDifferences(differences).flatMap(({ name }) =>
       name === 'kubernetesVersion' ? { text: IMPLIED_VERSION_TEXT } : [],
     ),
-    ...note(
-      'Harmless',
-      differences.filter(({ affectsPerformance, isOutOfScope }) => !affectsPerformance && !isOutOfScope),
-    ),
-    ...note(
-      "Outside the gate's scope",
-      differences.filter(({ isOutOfScope }) => isOutOfScope),
-    ),
+    ...note('Not checked', unchecked),
+    ...(verdict === 'pass' || unchecked.length > 0 ? [{ text: NOT_VALIDATED_TEXT }] : []),
   ];
 }
 

@@ -1,0 +1,85 @@
+/** The fields of Kubernetes objects that can affect etcd's performance. Their schemas are closed, so no other field can. */
+import type { Detail } from './config.ts';
+import { namePattern } from './details.ts';
+
+/** Source: the Kubernetes API reference. The resources, the data volume, the placement, the runtime, and what runs beside etcd. */
+const POD_FIELD = namePattern([
+  'replicas resources resizePolicy resourceClaims overhead volumes volumeMounts volumeDevices volumeClaimTemplates workingDir',
+  'nodeName nodeSelector affinity tolerations topologySpreadConstraints schedulerName',
+  'runtimeClassName hostNetwork hostUsers securityContext.sysctls',
+  'containers initContainers image command args env envFrom lifecycle.postStart',
+]);
+/** What another workload asks of etcd, and how often. */
+const CLIENT_FIELD = namePattern([
+  'replicas schedule suspend parallelism command args env envFrom volumes[*].configMap',
+]);
+/** The path to a field of a workload, its pod or one of its containers. */
+const PATH = /^\w+(\[[^\]]*\])?\.((spec|template|jobTemplate|(initC|c)ontainers\[[^\]]*\])\.)*/;
+const DEFAULT =
+  /\.(replicas=1|schedulerName=default-scheduler|volumeMode=Filesystem|hostUsers=true|(hostNetwork|readOnly|suspend)=false|(resources|limits|requests|affinity|nodeSelector|securityContext|metadata|annotations)=\{\})$/;
+
+const WORKLOAD = /^(Pod|StatefulSet|Deployment|DaemonSet|ReplicaSet|ReplicationController|Job|CronJob)\b/;
+/** These apply to a pod that does not name them. */
+const AMBIENT = /^(StorageClass|PersistentVolume|LimitRange)\b/;
+const REFERENCED = /^(ConfigMap|Secret|PersistentVolumeClaim|RuntimeClass|VolumeAttributesClass)\b/;
+/** Addresses, monitors and permissions. */
+const UNRELATED =
+  /^(Service|Ingress|\w+Monitor|PrometheusRule|PodDisruptionBudget|PriorityClass|Namespace|ServiceAccount|(Cluster)?(Role|RoleBinding|Issuer)|Certificate|\w*NetworkPolicy|PodSecurityPolicy)\b/;
+const CREDENTIAL = /^(?!ETCD_AUTH_).*(password|token|secret|[-_.](key|crt|pem)$)/i;
+
+/** Other programs act on annotations, whose keys then have a domain. These domains only keep records or grant permissions. */
+const ANNOTATION =
+  /\.annotations\.(?!checksum\/|.*(description|change-cause|kubernetes\.io\/config|(prometheus|argoproj|kubeadm\.kubernetes|kubectl\.kubernetes|security\.\w+\.kubernetes)\.io\/|helm\.sh\/))[^/]*\./;
+const SIDECAR_LABEL = /\.labels\..*(inject|istio\.io\/)/;
+
+/** Marks the fields of etcd's own workload. A custom resource can define any field around its pod template. */
+export function markWorkload(details: readonly Detail[], idleVolumes: readonly string[]): Detail[] {
+  return details.map((detail) => {
+    const volume = /\.volume(?:s|Mounts)\[([^\]]*)\]/.exec(detail.name)?.[1] ?? '';
+    const isOpen = !WORKLOAD.test(detail.name) && /^(?!env\b)\w+\.spec\.(?!template\.|selector\.)/.test(detail.name);
+    const isUnchecked = idleVolumes.includes(volume) || !canMatter(detail, isOpen ? /^/ : POD_FIELD);
+    return { ...detail, isUnchecked, isDefault: DEFAULT.test(`${detail.name}=${detail.value}`) };
+  });
+}
+
+/** Marks the objects beside etcd's workload, each of which is given as its details. */
+export function markOtherObjects(own: readonly Detail[], objects: readonly (readonly Detail[])[]): Detail[] {
+  const ownName = own.find(({ name }) => /^\w+\.metadata\.name$/.test(name))?.value;
+  const mentionsEtcd = ({ name, value }: Detail): boolean =>
+    !/\.metadata\.(?!name$)/.test(name) && (/etcd|:2379/i.test(name + value) || value === ownName);
+  const clients = objects
+    .filter((details) => WORKLOAD.test(details[0]?.name ?? '') && details.some(mentionsEtcd))
+    .flatMap((details) =>
+      details.filter((detail) => !detail.name.includes('.metadata.') && canMatter(detail, CLIENT_FIELD)),
+    );
+  const references = new Set(
+    [...own.filter(({ isUnchecked }) => !isUnchecked), ...clients, ...objects.flat().filter(isClassName)]
+      .filter(({ name }) => /Ref\.name$|envFrom|\.volumes\b|ClassName$/.test(name))
+      .flatMap(({ value }) => value.match(/[\w.-]+/g) ?? []),
+  );
+  const matters = (detail: Detail, isAboutEtcd: boolean): boolean => {
+    const { name } = detail;
+    if (WORKLOAD.test(name)) return clients.includes(detail);
+    if (UNRELATED.test(name)) return name.startsWith('Namespace') && /inject|istio\.io\//.test(name);
+    const isUsed = REFERENCED.test(name) ? references.has(/\[(.*?)\]/.exec(name)?.[1] ?? '') : isAboutEtcd;
+    return (isUsed || AMBIENT.test(name)) && canMatter(detail, /^/);
+  };
+  return objects.flatMap((details) => {
+    const isAboutEtcd = details.some(mentionsEtcd);
+    return details.map((detail) => ({ ...detail, isOutOfScope: !matters(detail, isAboutEtcd) }));
+  });
+}
+
+function isClassName({ name }: Detail): boolean {
+  return name.startsWith('PersistentVolumeClaim') && name.endsWith('ClassName');
+}
+
+function canMatter({ name, value }: Detail, fields: RegExp): boolean {
+  // The metadata of a workload does not reach its pods.
+  if (/^(?!Pod\b)\w+\.metadata\b/.test(name) && WORKLOAD.test(name)) return false;
+  if (/\.metadata\b/.test(name)) return ANNOTATION.test(name) || SIDECAR_LABEL.test(name);
+  const field = name.replace(PATH, '');
+  const [, variable, key] = /^(?:env\[(.*?)\]|(?:data|stringData)\.(.*))/.exec(field) ?? [];
+  const isOwnAddress = name.includes('.fieldRef.') && !value.includes('[');
+  return fields.test(field) && !isOwnAddress && !CREDENTIAL.test(variable ?? key ?? '');
+}
