@@ -42,7 +42,8 @@ const ETCD_ONLY_GATE = 'CompactHashCheck=true,';
 /** Reads the file that `--config-file` or `ETCD_CONFIG_FILE` names, and removes that setting. */
 export function loadConfigFile(given: StartedSpec, isBaseline = false): LoadedSpec {
   const { spec, path } = splitConfigPath(given);
-  return { spec, file: path ? readConfigFile(path, isBaseline) : undefined };
+  const advertised = spec.flags?.filter((flag) => flag.startsWith('--advertise-client-urls='));
+  return { spec, file: path ? readConfigFile(path, isBaseline, advertised) : undefined };
 }
 
 export function splitConfigPath(given: StartedSpec): { spec: StartedSpec; path: string | undefined } {

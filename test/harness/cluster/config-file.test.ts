@@ -144,6 +144,9 @@ it.each([
   ['apiVersion: kind.x-k8s.io/v1alpha4\nkind: Cluster', 'kubeadm-config'],
   ['apiVersion: k0s.k0sproject.io/v1beta1\nkind: ClusterConfig', 'k0s'],
   ['clusterName: a\ntalosVersion: v1.11.0', 'talhelper genconfig'],
+  ['resource "a" "etcd" {\n  values = { b: 1 }\n  c = "d: e"\n}', 'pass the result instead'],
+  ['[etcd]\nname = "a"\nmax-wals = 1', 'pass the result instead'],
+  ['packages: "{{ list }}"', 'no etcd settings'],
   ['- { op: add, path: /cluster/etcd, value: {} }', 'a JSON patch'],
 ])('names the format of %j', (text, message) => expect(() => read(text)).toThrow(message));
 
@@ -188,38 +191,29 @@ it.each([
   ['ETCD_MAX_WALS=3', 'ETCD_MAX_WALS=3 # tuned', { 'comment after ETCD_MAX_WALS': 'relevant' }],
   ['ETCD_MAX_WALS=3 # old', 'ETCD_MAX_WALS=3 # new', {}],
   ['ETCD_MAX_WALS=3', 'export ETCD_MAX_WALS=3', {}],
-  [
-    'name: a\ninitial-cluster: a=http://a:1',
-    'name: b\ninitial-cluster: a=http://a:1',
-    { name: 'harmless', 'own entry in initial-cluster': 'relevant' },
-  ],
+  ['name: a\ninitial-cluster: a=http://a:1', 'name: b\ninitial-cluster: a=http://a:1', { name: 'unchecked' }],
   ['max-wals: 1', 'max-wals: 2', { 'max-wals': 'tested' }],
-  ['token: a', 'token: s3cret', { token: 'harmless' }],
-  ['initial-cluster: a=http://a:1', 'initial-cluster: a=http://s3cret:1', { 'initial-cluster': 'harmless' }],
+  ['token: a', 'token: s3cret', { token: 'unchecked' }],
+  ['initial-cluster: a=http://a:1', 'initial-cluster: a=http://s3cret:1', { 'initial-cluster': 'unchecked' }],
   [
     'initial-cluster: a=http://a:1',
     'initial-cluster: a=http://a:1,b=http://b:1',
-    { 'initial-cluster': 'harmless', 'member count': 'relevant' },
+    { 'initial-cluster': 'unchecked', 'member count': 'relevant' },
   ],
   [
     'listen-peer-urls: http://[::]:1',
     'listen-peer-urls: https://[::]:1',
-    { 'listen-peer-urls': 'harmless', 'peer TLS': 'relevant' },
+    { 'listen-peer-urls': 'unchecked', 'peer TLS': 'relevant' },
   ],
   ['name: a', 'name: a\nwal-dir: /mnt', { 'wal-dir': 'relevant' }],
   ['name: a', 'name: a\ncipher-suites: [A]', { 'cipher-suites': 'relevant' }],
   [POD, `${POD}    resources: { limits: { cpu: 1 } }`, { 'resources.limits.cpu': 'relevant' }],
-  [POD, `${POD}    livenessProbe: { periodSeconds: 1 }`, { 'container.livenessProbe.periodSeconds': 'harmless' }],
+  [POD, `${POD}    livenessProbe: { periodSeconds: 1 }`, { 'container.livenessProbe.periodSeconds': 'unchecked' }],
   [POD, POD.replace('3.6.16', '3.7.3'), { 'image tag': 'relevant' }],
-  [
-    '--listen-peer-urls=http://10.0.0.1:1',
-    '--listen-peer-urls=10.0.0.1:1',
-    { 'listen-peer-urls': 'harmless', 'unusual URL in listen-peer-urls': 'relevant' },
-  ],
   ['--max-wals=1 --max-wals=3', '--max-wals=2 --max-wals=3', { 'max-wals (overridden)': 'relevant' }],
   [
     POD,
-    `${POD}  - { name: backup, image: a, args: [s3cret], tty: true }`,
+    `${POD}  - { name: backup, image: a, args: [s3cret], workingDir: /a }`,
     { 'Pod.spec.containers[backup]': 'relevant' },
   ],
   [script('exec etcd'), script('# Start.\n\n/usr/bin/etcd'), {}],
@@ -231,7 +225,7 @@ it.each([
   [
     script('N=1; nice -n $N etcd --name=$N'),
     script('N=9; nice -n $N etcd --name=$N'),
-    { N: 'relevant', name: 'harmless' },
+    { N: 'relevant', name: 'unchecked' },
   ],
   [
     'kind: ClusterConfiguration',
@@ -242,12 +236,12 @@ it.each([
   ['ETCD_NAME=a', 'ETCD_NAME=a\nDAEMON_ARGS="--max-wals 1"', { 'max-wals': 'tested' }],
   ['ExecStart=/opt/a/etcd', 'ExecStart=/opt/b/etcd', { 'startup command': 'relevant' }],
 ])(
-  'classifies each difference between the configs %j and %j as benchmarked, not benchmarked but relevant, or harmless',
+  'classifies each difference between the configs %j and %j as benchmarked, not benchmarked but relevant, or not checked',
   (before, after, expected) => {
     const differences = listDifferences(apply(before), apply(after));
     const kinds = differences.map(({ name, isTested, affectsPerformance }) => [
       name,
-      isTested ? 'tested' : affectsPerformance ? 'relevant' : 'harmless',
+      isTested ? 'tested' : affectsPerformance ? 'relevant' : 'unchecked',
     ]);
     expect(Object.fromEntries(kinds)).toEqual(expected);
     expect(JSON.stringify(differences)).not.toContain('s3cret');

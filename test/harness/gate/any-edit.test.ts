@@ -1,4 +1,4 @@
-/** The gate skips with a pass only for the lines that a sample marks as harmless or outside its scope, or as editable if the line stays. */
+/** The gate skips with a pass only for the lines that a sample marks as unchecked or outside its scope, or as editable if the line stays. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +13,9 @@ import { acceptedFile } from '../../../src/harness/report/describe/gate/cause.ts
 
 const SAMPLES = join(import.meta.dirname, 'samples');
 const IN_OTHER_PROGRAM = /event-ttl=|oidc-|etcd-compaction|kube-scheduler|KubeletConfiguration|cpuManager|maxPods/;
+/** The lines whose unknown sibling is in no field that can matter. */
+const IN_POD_SCHEMA =
+  /^(apiVersion|kind: [PS]| {2}name)|namespace|tier:|app:|kubernetes.io|hostNetwork|priority|replicas|image:|Seconds:|: \/(etc\/)?pki|Directory|^ {8}name: data/;
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-any-edit-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
@@ -42,21 +45,22 @@ describe.each(readdirSync(SAMPLES))('%s', (name) => {
   const replaced = (i: number, ...others: string[]) => `${lines.toSpliced(i, 1, ...others).join('\n')}\n`;
   const linesWhere = (holds: (i: number) => boolean) => values.filter(holds).map((i) => marked[i]);
 
-  it('passes an edited value only if it is harmless or out of scope', () => {
+  it('passes an edited value only if it cannot affect performance', () => {
     const edited = (i: number) => replaced(i, lines[i].replace(/'?$/, '1$&'));
     expect(linesWhere((i) => passesUnmeasured(text, edited(i)))).toEqual(linesWhere((i) => marked[i] !== lines[i]));
   });
 
-  it('passes a removed or restored value only if it is harmless or out of scope', () => {
-    const harmless = linesWhere((i) => /# (harmless|outside)$/.test(marked[i]));
-    expect(linesWhere((i) => passesUnmeasured(text, replaced(i)))).toEqual(harmless);
-    expect(linesWhere((i) => passesUnmeasured(replaced(i), text))).toEqual(harmless);
+  it('passes a removed or restored value only if it cannot affect performance', () => {
+    const unchecked = linesWhere((i) => /# (unchecked|outside)$/.test(marked[i]));
+    expect(linesWhere((i) => passesUnmeasured(text, replaced(i)))).toEqual(unchecked);
+    expect(linesWhere((i) => passesUnmeasured(replaced(i), text))).toEqual(unchecked);
   });
 
-  it('passes an unknown value only among labels, probes, certificate names and the settings of other programs', () => {
+  it('passes an unknown value only in the closed schema of a pod, among names and in the settings of other programs', () => {
+    const isInSchema = (i: number) => /^(pod|statefulset)/.test(name) && IN_POD_SCHEMA.test(lines[i]);
     const sibling = (line: string) => line.replace(/^([ -]*).*?(: |=|$).*/, '$1Unknown$21');
     expect(linesWhere((i) => passesUnmeasured(text, replaced(i, lines[i], sibling(lines[i]))))).toEqual(
-      linesWhere((i) => /tier:|app:|Seconds:|- a.example/.test(lines[i]) || IN_OTHER_PROGRAM.test(lines[i])),
+      linesWhere((i) => isInSchema(i) || /- a.example|WantedBy/.test(lines[i]) || IN_OTHER_PROGRAM.test(lines[i])),
     );
   });
 

@@ -44,7 +44,7 @@ function gate(program: string, [baseline, ...candidates]: string[], ...more: str
 }
 
 it.each([
-  [manifest({ ...BASE, 'initial-cluster-token': 's3cret2' }), 0, 'Harmless: initial-cluster-token'],
+  [manifest({ ...BASE, 'initial-cluster-token': 's3cret2' }), 0, 'Not checked: initial-cluster-token'],
   [`${manifest(BASE)}    resources: { limits: { cpu: 500m } }`, 3, 'resources.limits.cpu unset → 500m'],
 ])('skips measuring if the configs differ only in untestable settings (%#)', async (candidate, expected, text) => {
   const outputs = ['report', 'markdown', 'junit', 'history'].map((flag) => [
@@ -95,7 +95,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     expect([exitCode, stdout]).toEqual([99, expect.stringContaining('backend-batch-limit unset → 5')]);
   });
 
-  it('passes a harmless config change, taking the etcd versions from the image tags', async () => {
+  it('passes a config change without a regression, taking the etcd versions from the image tags', async () => {
     for (const version of ['3.6.16', '3.6.17']) {
       mkdirSync(join(folder, 'etcdmark/etcd', version), { recursive: true });
       symlinkSync(resolve(etcd), join(folder, 'etcdmark/etcd', version, 'etcd'));

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
+import { applyConfigFile, loadConfigFile } from '../../../src/harness/cluster/config-file.ts';
+import { listDifferences } from '../../../src/harness/gate/differences.ts';
 import { runCli } from '../../support/cli.ts';
 import { describeWithPeers, findPeer } from '../../support/peers.ts';
 
@@ -13,7 +15,7 @@ vi.mock('../../../src/harness/gate/measure.ts', async (original) => ({
   measureGate: ({ candidate }) => Promise.reject(new UsageError(`measures [${candidate.flags.join(' ')}]`)),
 }));
 
-const [CONFIGS, SAMPLES] = ['configs', 'samples'].map((name) => join(import.meta.dirname, name));
+const [CONFIGS, EDITS, SAMPLES] = ['configs', 'edits', 'samples'].map((name) => join(import.meta.dirname, name));
 
 async function gate(program: string, baseline: string, candidate: string, flags = '') {
   const sides = [`--baseline=${program} config="${baseline}"`, `--candidate=${program} config=${candidate} ${flags}`];
@@ -27,13 +29,16 @@ async function gate(program: string, baseline: string, candidate: string, flags 
   return [exitCode, (stdout || stderr).replace(/\s+/g, ' ')];
 }
 
-const pair = (name: string) =>
+const pair = (name: string, folder = CONFIGS) =>
   ['old', 'new'].map((age) =>
     join(
-      CONFIGS,
-      readdirSync(CONFIGS).find((file) => file.startsWith(`${name}.${age}.`)),
+      folder,
+      readdirSync(folder).find((file) => file.startsWith(`${name}.${age}.`)),
     ),
   );
+
+const UNCHANGED = /^(?!.*Not checked).*settings are unchanged.*not validated/;
+const LISTEN = '--listen-client-urls=http://127.0.0.1:2379';
 
 const REFUSED = [
   ['10-port-in-use', 99, /listen-client-urls and listen-metrics-urls both use port 2379/],
@@ -60,6 +65,9 @@ it.each([
   ['compaction-batch-limit: "9"', 'compaction-batch-limit: 9\nbackend-batch-limit: 1', 3, /Not tested: backend/],
   ['--unsafe-no-fsync false', '--unsafe-no-fsync', 3, /Not tested: unsafe-no-fsync/],
   ['max-wals: "3"', 'max-wals: 3', 3, /Not tested: repair without a real etcd/],
+  [`${LISTEN} --advertise-client-urls=http://a:2379`, LISTEN, 99, /advertise-client-urls is required/],
+  [LISTEN, `${LISTEN} --advertise-client-urls=http://a:2379`, 0, /Like a new file.*Not checked: advertise/],
+  ['--listen-peer-urls=http://10.0.0.1:1', '--listen-peer-urls=10.0.0.1:1', 99, /listen-peer-urls needs URLs/],
   ['--max-walls=3', '--max-walls=4', 2, /did you mean max-wals/],
   ['--max-walls=3', 'max-wals: "3"', 99, /must not be quoted/],
   ['max-walls: 3', 'max-wals: 3', 2, /measures .*max-wals=3/],
@@ -73,6 +81,40 @@ it.each([
   expect(await gate('bundled', join(folder, 'old'), join(folder, 'new'))).toEqual([
     exitCode,
     expect.stringMatching(message),
+  ]);
+});
+
+it.each([
+  ['01-probe-port', 0, /Not checked: listen-metrics-urls\..*probes and permissions are not validated/],
+  ['02-startup-deadline', 0, /Not checked: container.startupProbe.failureThreshold/],
+  ['03-kubeadm-timeout', 0, /Not checked: InitConfiguration.timeouts/],
+  ['04-unreachable-peer', 0, /Not checked: listen-peer-urls/],
+  ['05-name-selects-data', 0, /Not checked: name/],
+  ['06-quorum-objects', 0, /Not checked: PodDisruptionBudget/],
+  ['07-open-listener', 0, /Not checked: listen-client-urls/],
+  ['08-garbage-collection', 3, /Not tested: .*enable-garbage-collector/],
+  ['09-write-limits', 3, /Not tested: .*priority-and-fairness.*max-mutating-requests-inflight/],
+  ['10-talos-port', 0, /Not checked: listen-metrics-urls/],
+  ['12-generated-secret', 0, /Not checked: .*checksum.*Secret\[store\].data.password/],
+  ['13-other-workload', 0, /Not checked: Deployment\[web\]/],
+  ['14-hardening', 0, /Not checked: container.securityContext/],
+  ['15-certificate-volume', 0, /Not checked: .*peer-tls/],
+  ['16-default-value', 0, UNCHANGED],
+  ['18-bare-boolean', 0, UNCHANGED],
+  ['20-not-yaml', 2, /does not read this format.*a systemd unit/],
+  ['31-probe-moves-too', 0, /Not checked: listen-metrics-urls/],
+  ['32-name-with-data-dir', 0, /Not checked: name/],
+  ['33-other-controller', 0, /Not checked: kube-controller-manager-arg\[bind-address\]/],
+])('judges only the performance of %s', async (name, exitCode, message) => {
+  expect(await gate('bundled', ...pair(name, EDITS))).toEqual([exitCode, expect.stringMatching(message)]);
+});
+
+it('warns if an edit turns compaction off', () => {
+  const [before, after] = pair('11-compaction-removed', EDITS).map((path) =>
+    applyConfigFile(loadConfigFile({ kind: 'bundled', members: 1, flags: [`--config-file=${path}`] })),
+  );
+  expect(listDifferences(before, after)).toMatchObject([
+    { isTested: true, warning: expect.stringContaining('turned off') },
   ]);
 });
 
@@ -110,16 +152,16 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     ['09-cluster-api', 2, /Cluster API/],
     ['14-k3s-bare-arg', 2, /measures (?!.*unsafe-no-fsync)/],
     ['14-rke2-variable', 2, /measures (?!.*quota-backend-bytes=8589934592)/],
-    ['01-other-image', 0, /settings are unchanged.*scope: cluster.scheduler.image/],
-    ['02-api-server', 0, /scope: cluster.apiServer.extraArgs.oidc-client-id/],
-    ['03-add-ons', 0, /scope: disable; disable-helm-controller/],
-    ['04-other-document', 0, /scope: Service/],
-    ['05-pod-policy', 0, /Harmless: .*allowPrivilegeEscalation/],
+    ['01-other-image', 0, /settings are unchanged.*Not checked: cluster.scheduler.image/],
+    ['02-api-server', 0, /Not checked: cluster.apiServer.extraArgs.oidc-client-id/],
+    ['03-add-ons', 0, /Not checked: disable; disable-helm-controller/],
+    ['04-other-document', 0, /Not checked: Service/],
+    ['05-pod-policy', 0, /Not checked: .*allowPrivilegeEscalation/],
     ['06-first-etcd-setting', 2, /measures .*snapshot-count=20000/],
     ['07-repair', 0, /Like a new file.*write 30000000000/],
-    ['08-metrics-address', 0, /Harmless: etcd-expose-metrics/],
+    ['08-metrics-address', 0, /Not checked: etcd-expose-metrics/],
     ['09-same-quantity', 0, /settings are unchanged/],
-    ['11-wrapped-string', 0, /Harmless: advertise-client-urls/],
+    ['11-wrapped-string', 0, /Not checked: advertise-client-urls/],
     ['12-merge-key', 2, /measures .*snapshot-count=30000/],
     ['31-compaction-off', 3, /Not tested: .*etcd-compaction-interval 5m → 0s/],
     ['32-implied-version', 3, /Not tested: kubernetesVersion/],
@@ -138,6 +180,13 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
   ])('judges %s with etcd 3.6', async ([name, exitCode, message], { skip }) => {
     if (!hasFeatureGates()) skip();
     expect(await gate(etcd, ...pair(name))).toEqual([exitCode, expect.stringMatching(message)]);
+  });
+
+  it('finds no difference in a key that this etcd ignores', async ({ skip }) => {
+    if (!hasFeatureGates()) skip();
+    const [obsolete, without] = pair('17-obsolete-key', EDITS);
+    expect(await gate(etcd, obsolete, without)).toEqual([0, expect.stringMatching(UNCHANGED)]);
+    expect(await gate(etcd, without, obsolete)).toEqual([0, expect.stringContaining('ignores enable-v2')]);
   });
 
   it.each(readdirSync(SAMPLES))('starts with the sample %s', async (name) => {

@@ -13,9 +13,14 @@ import { CONFIG_FORMATS } from '../../support/config-files.ts';
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-scope-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function load(text: string) {
+function load(text: string, ...flags: string[]) {
   writeFileSync(join(folder, 'file'), text);
-  return loadConfigFile({ kind: 'etcd', binary: 'etcd', members: 1, flags: [`--config-file=${folder}/file`] });
+  return loadConfigFile({
+    kind: 'etcd',
+    binary: 'etcd',
+    members: 1,
+    flags: [`--config-file=${folder}/file`, ...flags],
+  });
 }
 const compare = (before: string, after: string) =>
   listDifferences(applyConfigFile(load(before)), applyConfigFile(load(after)));
@@ -37,7 +42,7 @@ describe.each([
     ],
     outside: 'oidc-client-id enable-admission-plugins:DefaultStorageClass feature-gates:ImageVolume=',
     untested: `etcd-servers etcd-compaction-interval storage-media-type watch-cache default-watch-cache-size event-ttl
-      encryption-provider-config lease-reuse-duration-seconds feature-gates:ConsistentListFromCache=`,
+      encryption-provider-config lease-reuse-duration-seconds max-requests-inflight enable-priority-and-fairness feature-gates:ConsistentListFromCache=`,
   },
   {
     program: 'the kubelet',
@@ -48,8 +53,9 @@ describe.each([
       [KUBEADM, '---\nkind: InitConfiguration\nnodeRegistration: { kubeletExtraArgs: { FLAG: VALUE } }'],
       [K3S, 'kubelet-arg: [FLAG=VALUE]'],
     ],
-    outside: 'max-pods cgroupDriver serverTLSBootstrap',
-    untested: 'system-reserved kubeReserved cpu-manager-policy staticPodPath config mount:/var/lib/etcd',
+    outside: 'max-pods cgroupDriver serverTLSBootstrap registry-qps image-gc-high-threshold',
+    untested: `system-reserved kubeReserved cpu-manager-policy staticPodPath config mount:/var/lib/etcd
+      node-status-update-frequency nodeStatusReportFrequency event-qps eventRecordQPS`,
   },
   {
     program: 'another component',
@@ -78,8 +84,40 @@ describe.each([
   {
     program: 'another document',
     places: [[POD, '---\nkind: FLAG\nmetadata: { name: etcd }\nspec: { a: VALUE }']],
-    outside: 'Service ServiceMonitor PodDisruptionBudget',
-    untested: 'ConfigMap Secret NetworkPolicy StorageClass CronJob ServiceEntry',
+    outside: 'Service ServiceMonitor PodDisruptionBudget NetworkPolicy ConfigMap Secret',
+    untested: 'StorageClass LimitRange ServiceEntry',
+  },
+  {
+    program: 'a document that the pod reads',
+    places: [
+      [
+        `${POD}    envFrom: [{ secretRef: { name: a } }]\n`,
+        '---\nkind: Secret\nmetadata: { name: a }\ndata: { FLAG: VALUE }',
+      ],
+      [
+        `${POD}  volumes: [{ name: b, configMap: { name: a } }]\n`,
+        '---\nkind: ConfigMap\nmetadata: { name: a }\ndata: { FLAG: VALUE }',
+      ],
+    ],
+    outside: 'etcd-root-password jwt-token.pem',
+    untested: 'GOGC ETCD_AUTH_TOKEN setup.sh',
+  },
+  {
+    program: 'a job that uses etcd',
+    places: [[POD, '---\nkind: CronJob\nmetadata: { name: etcd-defrag }\nspec: { FLAG: VALUE }']],
+    outside: 'successfulJobsHistoryLimit',
+    untested: 'schedule suspend',
+  },
+  {
+    program: 'the controller manager',
+    places: [
+      [TALOS, 'cluster: { controllerManager: { extraArgs: { FLAG: VALUE } } }'],
+      [KUBEADM, 'controllerManager: { extraArgs: [{ name: FLAG, value: VALUE }] }'],
+      [K3S, 'kube-controller-manager-arg: [FLAG=VALUE]'],
+      [K3S, 'kube-controller-arg: [FLAG=VALUE]'],
+    ],
+    outside: 'bind-address cluster-signing-duration',
+    untested: 'enable-garbage-collector terminated-pod-gc-threshold controllers kube-api-qps concurrent-gc-syncs',
   },
 ])('a setting of $program', ({ places, outside, untested }) => {
   it.each(places)('passes only if it is out of scope, in %j with %j', (head, place) => {
@@ -104,6 +142,9 @@ it.each([
   [`${POD}    resources: { limits: { cpu: VALUE } }`, '0.7', '700m', '700M'],
   ['kubelet-arg: kube-reserved=cpu=VALUE,memory=1Gi', '1', '1000m', '100m'],
   ['kube-apiserver-arg: event-ttl=VALUE', '1h', '60m', '1m'],
+  ['secrets-encryption: VALUE', 'true', 'True', 'false'],
+  ['secrets-encryption: VALUE', 'true', 'yes', 'no'],
+  ['kube-apiserver-arg: watch-cache=VALUE', 'false', 'False', 'off'],
   ['ETCD_NAME=a\nGOMEMLIMIT=VALUE', '1GiB', '1024MiB', '1Gi'],
   [`${TALOS}machine: { install: { extraKernelArgs: [VALUE] } }`, 'a=1, b', '"a=1", b', 'b, a=1'],
 ])('finds in %j that %s equals %s, but not %s', (text, ...values) => {
@@ -111,10 +152,63 @@ it.each([
   expect([compare(first, equal).length, compare(first, other).length]).toEqual([0, 1]);
 });
 
-it('does not pass a change to the Service through which the members find each other', () => {
-  const text = `kind: StatefulSet\nspec: { serviceName: peers, template: { spec: { containers: [{ name: etcd }] } } }
----\nkind: Service\nmetadata: { name: peers }\n`;
-  expect(blocking(compare(`${text}spec: { clusterIP: None }`, text))).toEqual(['Service[peers].spec.clusterIP']);
+it.each([
+  ['name: a', 'heartbeat-interval: 100\nquota-backend-bytes: 2147483648\nbackend-batch-interval: 100000000', 0],
+  ['name: a', 'client-transport-security: { client-cert-auth: False, max-wals: 1 }', 0],
+  ['--name=a', '--enable-pprof=false --grpc-keepalive-interval=2h0m0s', 0],
+  ['--name=a', '--snapshot-count=10000', 1],
+  ['etcd-arg: [max-wals=3]', 'secrets-encryption: false', 0],
+  ['token: a', 'etcd-arg: [heartbeat-interval=100]', 1],
+  [KUBEADM, 'etcd: { local: { extraArgs: { client-cert-auth: "false" } } }', 1],
+  [POD, '    resources: { limits: {} }\n  hostNetwork: false', 0],
+])('finds that after %j, the line %j makes %i differences', (text, added, count) => {
+  expect(compare(text, `${text}\n${added}`)).toHaveLength(count);
+});
+
+describe('a pod', () => {
+  const pod = (container = '', spec = '', metadata = '') =>
+    `{ kind: Pod, metadata: { name: a, ${metadata} }, spec: { containers: [{ name: etcd, command: [etcd, --data-dir=/data], ${container} }], ${spec} } }`;
+  const volume = (path, source) =>
+    pod(`volumeMounts: [{ name: a, mountPath: ${path} }]`, `volumes: [{ name: a, ${source} }]`);
+  const job = (container) =>
+    `${pod()}\n---\n{ kind: Job, metadata: { name: a }, spec: { template: { spec: { containers: [{ name: a, ${container} }] } } } }`;
+
+  it.each([
+    ...words('nodeName schedulerName runtimeClassName').map((field) => [pod('', `${field}: VALUE`), true]),
+    ...words('serviceAccountName priorityClassName terminationGracePeriodSeconds').map((field) => [
+      pod('', `${field}: VALUE`),
+      false,
+    ]),
+    [pod('', 'securityContext: { sysctls: [{ name: a, value: VALUE }] }'), true],
+    [pod('securityContext: { runAsUser: VALUE, capabilities: { drop: [ALL] } }'), false],
+    [pod('lifecycle: { postStart: { exec: { command: [ionice, -cVALUE] } } }'), true],
+    [pod('', 'initContainers: [{ name: a, command: [tune, VALUE] }]'), true],
+    [pod('', 'initContainers: [{ name: a, imagePullPolicy: VALUE }]'), false],
+    [pod('', '', 'annotations: { cpu-quota.crio.io: VALUE }'), true],
+    [pod('', '', 'labels: { sidecar.istio.io/inject: VALUE }'), true],
+    [pod('', '', 'annotations: { rollme: VALUE, checksum/a.yaml: VALUE, prometheus.io/port: VALUE }'), false],
+    [pod('env: [{ name: TZ, value: VALUE }]'), false],
+    [
+      pod('env: [{ name: DISK, value: VALUE }], volumeMounts: [{ name: a, mountPath: /data, subPathExpr: $(DISK) }]'),
+      true,
+    ],
+    [pod('env: [{ name: LD_PRELOAD, value: VALUE }]'), true],
+    [pod('env: [{ name: ETCD_ROOT_PASSWORD, valueFrom: { secretKeyRef: { name: VALUE } } }]'), false],
+    [pod('env: [{ name: GOGC, valueFrom: { secretKeyRef: { name: VALUE } } }]'), true],
+    [volume('/tmp', 'emptyDir: { sizeLimit: VALUE }'), false],
+    [volume('/data/member/wal', 'hostPath: { path: /VALUE }'), true],
+    [volume('/tmp', 'hostPath: { path: /VALUE }').replace(', --data-dir=/data', ''), true],
+    [
+      `${volume('/data', 'persistentVolumeClaim: { claimName: b }')}\n---\n{ kind: PersistentVolumeClaim, metadata: { name: b }, spec: { storageClassName: VALUE } }`,
+      true,
+    ],
+    [`${pod()}\n---\n{ kind: PersistentVolumeClaim, metadata: { name: b }, spec: { storageClassName: VALUE } }`, false],
+    [job('image: etcd:VALUE, command: [etcdctl, defrag]'), false],
+    [job('command: [etcdctl, compact, VALUE]'), true],
+  ])('%j is blocked by an edit: %s', (text, isBlocked) => {
+    const differences = compare(text.replaceAll('VALUE', '1'), text.replaceAll('VALUE', '2'));
+    expect([differences.length > 0, blocking(differences).length > 0]).toEqual([true, isBlocked]);
+  });
 });
 
 it.each([
@@ -149,8 +243,11 @@ it.each([
     `${KUBEADM}apiServer:\n  extraArgs: { encryption-provider-config: /a/b }\n  extraVolumes: [{ name: a, mountPath: /a, hostPath: /VALUE }]`,
     true,
   ],
-  [`${POD}---\nkind: Service\nmetadata: { name: a, namespace: nVALUE }\nspec: { ports: [{ port: 2380 }] }`, true],
-  [`${POD}---\nkind: Secret\nmetadata: { name: sysctls }\nstringData: { pin: "4821VALUE" }`, true],
+  [`${POD}---\nkind: Service\nmetadata: { name: a, namespace: nVALUE }\nspec: { ports: [{ port: 2380 }] }`, false],
+  [
+    `${POD}    envFrom: [{ secretRef: { name: sysctls } }]\n---\nkind: Secret\nmetadata: { name: sysctls }\nstringData: { pin: "4821VALUE" }`,
+    true,
+  ],
   [`${TALOS}cluster: { inlineManifests: [{ name: a, contents: "cilium:VALUE\\ncommon-etcd-client.key" }] }`, false],
   [`${TALOS}cluster: { inlineManifests: [{ name: a, contents: "VALUE\\n- etcd\\n- defrag" }] }`, true],
   [`${TALOS}cluster: { inlineManifests: [{ name: a, contents: "every: VALUE\\netcdctl defrag" }] }`, true],
@@ -205,10 +302,13 @@ it.each([
   ['manifest', '0.0.0.0:2379', 'refused'],
   ['manifest', '127.0.0.1:2380', 'refused'],
   ['manifest', '10.0.0.1:2379', 'free'],
+  ['manifest', 'a.example:2381', 'refused'],
+  ['manifest', '10.0.0.1', 'refused'],
+  ['manifest', 'NODE_IP:2381', 'free'],
   ['talos', '10.0.0.1:2380', 'refused'],
-  ['talos', '0.0.0.0:6443', 'untested'],
+  ['talos', '0.0.0.0:6443', 'free'],
   ['k3s', '[::]:2382', 'refused'],
-  ['kubeadmV1beta4', '10.0.0.1:2379', 'untested'],
+  ['kubeadmV1beta4', '10.0.0.1:2379', 'free'],
   ['kubeadmV1beta4', '0.0.0.0:2381', 'free'],
 ])('finds that in a %s file, the metrics address %s is %s', (format, address, expected) => {
   const [before, after] = ['127.0.0.1:2381', address].map((each) =>
@@ -216,6 +316,35 @@ it.each([
   );
   const kind = blocking(compare(before, after)).length > 0 ? 'untested' : 'free';
   expect(load(after).file.refusal ? 'refused' : kind).toBe(expected);
+});
+
+it.each([
+  ['ETCD_LISTEN_CLIENT_URLS=URL', true],
+  ['ExecStart=etcd --listen-client-urls=URL', true],
+  [CONFIG_FORMATS.script({ 'listen-client-urls': 'URL' }), true],
+  ['listen-client-urls: URL', false],
+  [CONFIG_FORMATS.kubeadmV1beta4({ 'listen-client-urls': 'URL' }), false],
+  ['[Service]\nEnvironment=ETCD_LISTEN_CLIENT_URLS=URL', false],
+  ['ExecStart=etcd --listen-client-urls=URL $MORE', false],
+  ['EnvironmentFile=/a\nExecStart=etcd --listen-client-urls=URL', false],
+  [CONFIG_FORMATS.podVariables({ 'listen-client-urls': 'URL' }), false],
+])('finds that %j lacks an advertised URL: %s', (text, isRefused) => {
+  expect(load(text.replace(/\bURL\b/, 'http://127.0.0.1:2379')).file.refusal !== undefined).toBe(isRefused);
+});
+
+it("takes an advertised URL from the side's own flags", () => {
+  const text = 'ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:2379';
+  expect(load(text, '--advertise-client-urls=http://a:2379').file.refusal).toBeUndefined();
+});
+
+it.each([
+  ['--auto-compaction-retention=1h', '--auto-compaction-retention=0', true],
+  ['--auto-compaction-retention=1h', '--auto-compaction-retention=2h', false],
+  ['--auto-compaction-retention=0', '--auto-compaction-retention=1h', false],
+  [K3S, `${K3S}kube-apiserver-arg: etcd-compaction-interval=0s`, true],
+  [`${K3S}kube-apiserver-arg: etcd-compaction-interval=1m`, K3S, false],
+])('warns that the edit from %j to %j turns compaction off: %s', (before, after, isOff) => {
+  expect(compare(before, after).map(({ warning }) => warning !== undefined)).toEqual([isOff]);
 });
 
 it.each([

@@ -35,24 +35,25 @@ export function namePattern(lines: readonly string[]): RegExp {
   return new RegExp(`^(${names.replace(/\s+/g, '|')})(?=$|[.[+])`);
 }
 
-function flatten(value: unknown, name: string, parents: readonly string[]): Detail[] {
+function flatten(value: unknown, name: string, parents: readonly string[], isFlag = false): Detail[] {
   if (value === undefined || value === null) return [];
   const flags = splitArguments(value, name);
-  if (flags !== undefined) return flags.map(([flag, text]) => ({ ...leaf(text, flag, parents), list: name }));
+  if (flags !== undefined)
+    return flags.flatMap(([flag, text]) => flatten(text, flag, parents, true)).map((flag) => ({ ...flag, list: name }));
   const inside = [...parents, name];
   // An empty list of taints removes kubeadm's default taint.
   if (Array.isArray(value) && value.every(nameOf) && !name.endsWith('.taints'))
     return value.flatMap((item) => flatten(withoutName(item), `${name}[${nameOf(item)}]`, inside));
   if (Object.keys(asMapping(value)).length > 0) return listDetails(asMapping(value), `${name}.`, inside);
   // Kubernetes and k3s read YAML 1.1, in which `yes` is a boolean.
-  const word = typeof value === 'string' ? /^(?:(true|yes|on)|false|no|off)$/i.exec(value) : null;
-  return [leaf(word ? String(word[1] !== undefined) : value, name, parents)];
-}
-
-function leaf(value: unknown, name: string, parents: readonly string[]): Detail {
-  const text = typeof value === 'string' && value !== '' ? value : canonicalText(value, name);
+  const word = typeof value === 'string' && !isFlag ? /^(?:(true|yes|on)|false|no|off)$/i.exec(value) : null;
+  const text = word
+    ? String(word[1] !== undefined)
+    : typeof value === 'string' && value !== ''
+      ? value
+      : canonicalText(value, name);
   const isPublic = PUBLIC.test(name) || (NUMERIC_FIELD.test(name) && NUMERIC_VALUE.test(text));
-  return { name, value: text, parents, isPublic };
+  return [{ name, value: text, parents, isPublic }];
 }
 
 function withoutName(item: unknown): Mapping {

@@ -11,8 +11,7 @@ import {
   type Mapping,
 } from './config.ts';
 import { listDetails } from './details.ts';
-import { markWorkload } from './objects.ts';
-import { variableSetting } from './setting-names.ts';
+import { listIdleVolumes, markWorkload } from './objects.ts';
 
 const ETCD_IMAGE = /(^|[/-])etcd(-(amd64|arm64))?([:@][^/]*)?$/;
 /** The variables that etcd, Go or the loader can read. */
@@ -39,7 +38,9 @@ export function readManifest({ kind, spec, ...header }: Mapping): EtcdConfig | u
   // Without a command, the image's entrypoint decides what the arguments mean.
   const entrypoint = command === undefined || isImplicit ? `${typeof command} ${isImplicit}` : undefined;
   const startup = [...read.details, ...listDetails({ 'startup command': entrypoint })];
-  const isUnused = ([name]: Entry): boolean => startup.length === 0 && !PROCESS_VARIABLE.test(name);
+  const mentioned = new Set(asText(fields).match(/\w+/g));
+  const isUnused = ([name]: Entry): boolean =>
+    startup.length === 0 && !PROCESS_VARIABLE.test(name) && !mentioned.has(name);
   const idle = listIdleVolumes(container, rest, [...read.variables, ...parseFlags(read.args)], asText(startup));
   const ownFields = listDetails({ container: fields, [asText(kind) || 'manifest']: { ...header, spec: ownSpec } });
   return {
@@ -64,33 +65,4 @@ export function readVariables(list: unknown, field: string): Required<Pick<EtcdC
     variables: asEntries(list, field).map(([name, value], i) => [name, items[i]?.['valueFrom'] ? `$(${name})` : value]),
     details: items.flatMap(({ name, value: _value, ...others }) => listDetails(others, `${field}[${asText(name)}].`)),
   };
-}
-
-/** The volumes that hold neither etcd's data or logs, nor anything that a script or another container may use. */
-function listIdleVolumes(container: Mapping, pod: Mapping, settings: readonly Entry[], script: string): string[] {
-  const paths = (pattern: RegExp): string[] =>
-    settings.filter(([name]) => pattern.test(variableSetting(name) || name)).flatMap(([, path]) => path.split(','));
-  const isDataKnown =
-    paths(/^data-dir$/).length > 0 && paths(/^(data|wal)-dir$/).every((path) => /^\/[^$]*$/.test(path));
-  const used = [
-    ...paths(/^((data|wal)-dir|log-outputs?)$/),
-    ...(script.match(/\/[\w./-]+/g) ?? []),
-    '/usr/local/bin/etcd',
-  ];
-  const mounts = (...containers: unknown[]): Mapping[] =>
-    containers.flatMap(asList).flatMap((each) => asList(asMapping(each)['volumeMounts']).map(asMapping));
-  const isWithin = (path: string, parent: string): boolean => `${path}/`.startsWith(parent.replace(/\/?$/, '/'));
-  const holds = (volume: unknown, held: readonly string[]): boolean =>
-    mounts(container).some(
-      ({ name, mountPath }) =>
-        name === volume && held.some((path) => isWithin(path, asText(mountPath)) || isWithin(asText(mountPath), path)),
-    );
-  const shared = mounts(pod['containers'], pod['initContainers']).map(({ name }) => name);
-  return asList(pod['volumes'])
-    .map(asMapping)
-    .flatMap(({ name, secret, projected, downwardAPI }) => {
-      const isSpare = holds(name, paths(/(cert|key|ca)-file$/)) || (script === '' && !shared.includes(name));
-      const isIdle = Boolean(secret ?? downwardAPI) || (isSpare && (isDataKnown || Boolean(projected)));
-      return isIdle && !holds(name, used) ? asText(name) : [];
-    });
 }

@@ -1,6 +1,7 @@
 /** The fields of Kubernetes objects that can affect etcd's performance. Their schemas are closed, so no other field can. */
-import type { Detail } from './config.ts';
+import { asList, asMapping, asText, type Detail, type Entry, type Mapping } from './config.ts';
 import { namePattern } from './details.ts';
+import { variableSetting } from './setting-names.ts';
 
 /** Source: the Kubernetes API reference. The resources, the data volume, the placement, the runtime, and what runs beside etcd. */
 const POD_FIELD = namePattern([
@@ -14,7 +15,7 @@ const CLIENT_FIELD = namePattern([
   'replicas schedule suspend parallelism command args env envFrom volumes[*].configMap',
 ]);
 /** The path to a field of a workload, its pod or one of its containers. */
-const PATH = /^\w+(\[[^\]]*\])?\.((spec|template|jobTemplate|(initC|c)ontainers\[[^\]]*\])\.)*/;
+const PATH = /^(?!env\[)\w+(\[[^\]]*\])?\.((spec|template|jobTemplate|(initC|c)ontainers\[[^\]]*\])\.)*/;
 const DEFAULT =
   /\.(replicas=1|schedulerName=default-scheduler|volumeMode=Filesystem|hostUsers=true|(hostNetwork|readOnly|suspend)=false|(resources|limits|requests|affinity|nodeSelector|securityContext|metadata|annotations)=\{\})$/;
 
@@ -32,11 +33,46 @@ const ANNOTATION =
   /\.annotations\.(?!checksum\/|.*(description|change-cause|kubernetes\.io\/config|(prometheus|argoproj|kubeadm\.kubernetes|kubectl\.kubernetes|security\.\w+\.kubernetes)\.io\/|helm\.sh\/))[^/]*\./;
 const SIDECAR_LABEL = /\.labels\..*(inject|istio\.io\/)/;
 
+/** The volumes that hold neither etcd's data or logs, nor anything that a script or another container may use. */
+export function listIdleVolumes(
+  container: Mapping,
+  pod: Mapping,
+  settings: readonly Entry[],
+  script: string,
+): string[] {
+  const paths = (pattern: RegExp): string[] =>
+    settings.filter(([name]) => pattern.test(variableSetting(name) || name)).flatMap(([, path]) => path.split(','));
+  const mounts = (...containers: unknown[]): Mapping[] =>
+    containers.flatMap(asList).flatMap((each) => asList(asMapping(each)['volumeMounts']).map(asMapping));
+  const isWithin = (path: string, parent: string): boolean => `${path}/`.startsWith(parent.replace(/\/?$/, '/'));
+  const holding = (held: readonly string[]): Set<unknown> => {
+    const overlaps = (mount: string): boolean => held.some((path) => isWithin(path, mount) || isWithin(mount, path));
+    return new Set(mounts(container).flatMap(({ name, mountPath }) => (overlaps(asText(mountPath)) ? [name] : [])));
+  };
+  const [data, certificates] = [
+    holding(paths(/^((data|wal)-dir|log-outputs?)$/)),
+    holding(paths(/(cert|key|ca)-file$/)),
+  ];
+  const files = (script.match(/\/[\w./-]+/g) ?? []).filter((path) => !/\.(crt|key|pem)$/.test(path));
+  const programs = holding(['/usr/local/bin/etcd', ...files]);
+  const shared = new Set(mounts(pod['containers'], pod['initContainers']).map(({ name }) => name));
+  const isDataKnown =
+    paths(/^data-dir$/).length > 0 && paths(/^(data|wal)-dir$/).every((path) => /^\/[^$]*$/.test(path));
+  const isIdle = ({ name, secret, projected, downwardAPI }: Mapping): boolean => {
+    const mayHoldData = data.has(name) || !(isDataKnown || secret || projected || downwardAPI);
+    const isUnused = !programs.has(name) && (Boolean(secret) || (script === '' && !shared.has(name)));
+    return !mayHoldData && (isUnused || certificates.has(name));
+  };
+  return asList(pod['volumes'])
+    .map(asMapping)
+    .flatMap((volume) => (isIdle(volume) ? asText(volume['name']) : []));
+}
+
 /** Marks the fields of etcd's own workload. A custom resource can define any field around its pod template. */
 export function markWorkload(details: readonly Detail[], idleVolumes: readonly string[]): Detail[] {
   return details.map((detail) => {
     const volume = /\.volume(?:s|Mounts)\[([^\]]*)\]/.exec(detail.name)?.[1] ?? '';
-    const isOpen = !WORKLOAD.test(detail.name) && /^(?!env\b)\w+\.spec\.(?!template\.|selector\.)/.test(detail.name);
+    const isOpen = !WORKLOAD.test(detail.name) && /^\w+\.spec\.(?!template\.|selector\.)/.test(detail.name);
     const isUnchecked = idleVolumes.includes(volume) || !canMatter(detail, isOpen ? /^/ : POD_FIELD);
     return { ...detail, isUnchecked, isDefault: DEFAULT.test(`${detail.name}=${detail.value}`) };
   });
@@ -47,19 +83,21 @@ export function markOtherObjects(own: readonly Detail[], objects: readonly (read
   const ownName = own.find(({ name }) => /^\w+\.metadata\.name$/.test(name))?.value;
   const mentionsEtcd = ({ name, value }: Detail): boolean =>
     !/\.metadata\.(?!name$)/.test(name) && (/etcd|:2379/i.test(name + value) || value === ownName);
-  const clients = objects
-    .filter((details) => WORKLOAD.test(details[0]?.name ?? '') && details.some(mentionsEtcd))
-    .flatMap((details) =>
-      details.filter((detail) => !detail.name.includes('.metadata.') && canMatter(detail, CLIENT_FIELD)),
-    );
+  const clients = new Set(
+    objects
+      .filter((details) => WORKLOAD.test(details[0]?.name ?? '') && details.some(mentionsEtcd))
+      .flat()
+      .filter((detail) => !detail.name.includes('.metadata.') && canMatter(detail, CLIENT_FIELD)),
+  );
+  const claims = objects.flat().filter(({ name }) => name.startsWith('PersistentVolumeClaim'));
   const references = new Set(
-    [...own.filter(({ isUnchecked }) => !isUnchecked), ...clients, ...objects.flat().filter(isClassName)]
+    [...own.filter(({ isUnchecked }) => !isUnchecked), ...clients, ...claims]
       .filter(({ name }) => /Ref\.name$|envFrom|\.volumes\b|ClassName$/.test(name))
       .flatMap(({ value }) => value.match(/[\w.-]+/g) ?? []),
   );
   const matters = (detail: Detail, isAboutEtcd: boolean): boolean => {
     const { name } = detail;
-    if (WORKLOAD.test(name)) return clients.includes(detail);
+    if (WORKLOAD.test(name)) return clients.has(detail);
     if (UNRELATED.test(name)) return name.startsWith('Namespace') && /inject|istio\.io\//.test(name);
     const isUsed = REFERENCED.test(name) ? references.has(/\[(.*?)\]/.exec(name)?.[1] ?? '') : isAboutEtcd;
     return (isUsed || AMBIENT.test(name)) && canMatter(detail, /^/);
@@ -68,10 +106,6 @@ export function markOtherObjects(own: readonly Detail[], objects: readonly (read
     const isAboutEtcd = details.some(mentionsEtcd);
     return details.map((detail) => ({ ...detail, isOutOfScope: !matters(detail, isAboutEtcd) }));
   });
-}
-
-function isClassName({ name }: Detail): boolean {
-  return name.startsWith('PersistentVolumeClaim') && name.endsWith('ClassName');
 }
 
 function canMatter({ name, value }: Detail, fields: RegExp): boolean {

@@ -17,8 +17,8 @@ export interface ConfigFile extends EtcdConfig {
 const PLACEHOLDER = /\{\{|\{%|<%|%\{/;
 const SPELLINGS = SETTING_NAMES.flatMap((name) => [name, `experimental-${name}`]);
 
-/** Throws UsageError for a misspelled setting, an unrendered template or a file without etcd. */
-export function readConfigFile(path: string, isBaseline = false): ConfigFile {
+/** Throws UsageError for a misspelled setting, an unrendered template or a file without etcd. `flags` can complete the file. */
+export function readConfigFile(path: string, isBaseline = false, flags: readonly string[] = []): ConfigFile {
   const text = readUserText(path, 'the configuration file', INPUT_LIMITS.yamlFile);
   let config: EtcdConfig | undefined;
   try {
@@ -30,7 +30,8 @@ export function readConfigFile(path: string, isBaseline = false): ConfigFile {
       throw new UsageError(
         'etcd takes all its settings from the file that config-file names: pass that file instead, or extract it from its ConfigMap',
       );
-    const refusal = config.refusal ?? findAddressRefusal(config, explicitSettings(config));
+    const refusal =
+      config.refusal ?? findAddressRefusal(config, new Map([...parseFlags(flags), ...explicitSettings(config)]));
     return { ...config, path, refusal, warnings: [...(config.warnings ?? []), ...describeUnknownVariables(config)] };
   } catch (error) {
     if (error instanceof BrokenFileError) throw new BrokenFileError(`${path}: ${error.message}`, config);

@@ -1,7 +1,7 @@
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: v1.34.4
-controlPlaneEndpoint: api.example:6443 # harmless
+controlPlaneEndpoint: api.example:6443 # unchecked
 apiServer:
   extraArgs:
     - name: event-ttl
@@ -11,7 +11,7 @@ etcd:
     dataDir: /mnt/etcd
     imageTag: 3.6.16-0
     serverCertSANs:
-      - a.example # harmless
+      - a.example # unchecked
     extraArgs:
       - name: max-wals
         value: '3'

@@ -1,26 +1,26 @@
-apiVersion: v1
+apiVersion: v1 # unchecked
 kind: Pod
 metadata:
-  name: etcd # editable
-  namespace: kube-system
+  name: etcd # unchecked
+  namespace: kube-system # unchecked
   labels:
-    tier: control-plane # harmless
+    tier: control-plane # unchecked
   annotations:
-    kubernetes.io/description: The database # harmless
+    kubernetes.io/description: The database # unchecked
     kubernetes.io/egress-bandwidth: 100M
 spec:
   hostNetwork: true
-  priorityClassName: system-node-critical
+  priorityClassName: system-node-critical # unchecked
   containers:
-    - name: etcd # editable
+    - name: etcd # unchecked
       image: registry.k8s.io/etcd:3.6.16-0
       command:
         - etcd
-        - --name=a # harmless
+        - --name=a # unchecked
         - --data-dir=/var/lib/etcd
         - --cert-file=/pki/a.crt # editable
         - --client-cert-auth=true
-        - --initial-cluster-token=s3cret # harmless
+        - --initial-cluster-token=s3cret # unchecked
         - --snapshot-count=10000
       env:
         - name: GOGC
@@ -29,18 +29,18 @@ spec:
         requests:
           cpu: 100m
       livenessProbe:
-        periodSeconds: 10 # harmless
-        timeoutSeconds: 15 # harmless
+        periodSeconds: 10 # unchecked
+        timeoutSeconds: 15 # unchecked
       volumeMounts:
         - name: data
           mountPath: /var/lib/etcd
         - name: certs
-          mountPath: /pki
+          mountPath: /pki # editable
   volumes:
     - name: data
       hostPath:
         path: /mnt/nvme
-    - name: certs
+    - name: certs # editable
       hostPath:
-        path: /etc/pki # editable
-        type: Directory
+        path: /etc/pki # unchecked
+        type: Directory # unchecked

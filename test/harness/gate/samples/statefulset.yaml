@@ -1,13 +1,13 @@
-apiVersion: apps/v1
+apiVersion: apps/v1 # unchecked
 kind: StatefulSet
 metadata:
-  name: etcd
+  name: etcd # unchecked
 spec:
   replicas: 3
   template:
     metadata:
       labels:
-        app: etcd # harmless
+        app: etcd # unchecked
     spec:
       tolerations:
         - key: dedicated
@@ -46,4 +46,4 @@ metadata:
   name: tuning
 data:
   limit: '10000'
-  password: s3cret
+  password: s3cret # outside

@@ -1,11 +1,11 @@
 version: v1alpha1
 machine:
   type: controlplane
-  token: s3cret # harmless
+  token: s3cret # unchecked
   install:
     disk: /dev/nvme0n1
 cluster:
-  clusterName: a # harmless
+  clusterName: a # unchecked
   scheduler:
     image: kube-scheduler:v1.35.1 # outside
   apiServer:
