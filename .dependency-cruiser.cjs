@@ -3,7 +3,7 @@ const folders = (part, names) => names.split(' ').map((name) => `src/${part}/${n
 
 const COMMON = folders('common', 'base/ api/ bolt/ platform/ disk-models/ wire/');
 const SERVER = folders('server', 'raft/ mvcc/ auth/ config/ disk/ metrics/ peer/ member/ api/ start/');
-const CORE = folders('harness', 'vendor/ workload/ profiles/ results/ judge/');
+const CORE = folders('harness', 'vendor/ stats/ format/ progress/ workload/ profiles/ results/ judge/');
 const MEASURING = folders(
   'harness',
   'host/ cluster/ backup/ probe/ runner/ capacity/ learn/ fleet/ gate/ diagnose/ runbook/',

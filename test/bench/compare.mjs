@@ -21,7 +21,7 @@ import { parseArgs, promisify } from 'node:util';
 import { realClock } from '../../dist/common/platform/clock.js';
 import { connectControl } from '../../dist/harness/cluster/control/index.js';
 import { startTarget } from '../../dist/harness/cluster/index.js';
-import { ascending, median, quantileRanks } from '../../dist/harness/results/stats/index.js';
+import { ascending, median, quantileRanks } from '../../dist/harness/stats/index.js';
 import { loadProfile, warmUp } from '../../dist/harness/runner/index.js';
 import { runProfile } from '../../dist/harness/runner/run-profile.js';
 import { etcdOf, LOAD_TOOL } from '../peers/peers.mjs';

@@ -16,7 +16,7 @@ import { fileURLToPath, URL } from 'node:url';
 import { seededRandom } from '../../dist/common/base/random.js';
 import { connectControl } from '../../dist/harness/cluster/control/index.js';
 import { httpGet, startTarget } from '../../dist/harness/cluster/index.js';
-import { ascending, nearestRank } from '../../dist/harness/results/stats/index.js';
+import { ascending, nearestRank } from '../../dist/harness/stats/index.js';
 import { realClock } from '../../dist/common/platform/clock.js';
 import { nodeDisk } from '../../dist/common/platform/node-disk.js';
 import { findDiskModel, modelledDisk } from '../../dist/common/disk-models/index.js';

@@ -7,7 +7,7 @@ import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { runFio } from '../../dist/harness/probe/fio.js';
 import { fio2300 } from '../../dist/harness/probe/recipes/fio.js';
-import { median } from '../../dist/harness/results/stats/index.js';
+import { median } from '../../dist/harness/stats/index.js';
 import { etcdmark, scratch } from './support/etcdmark.mjs';
 
 const { values: args, positionals } = parseArgs({

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { maintenanceSeconds } from '../../dist/harness/judge/maintenance.js';
-import { formatBytes } from '../../dist/harness/results/run/index.js';
+import { formatBytes } from '../../dist/harness/format/figures.js';
 import { scratch } from './support/etcdmark.mjs';
 import { onStack, STACKS } from './support/stacks.mjs';
 

@@ -8,7 +8,7 @@ import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { changeBetween } from '../../dist/harness/cluster/metrics/readings.js';
 import { latencyFromBuckets } from '../../dist/harness/results/run/buckets.js';
-import { formatBytes } from '../../dist/harness/results/run/index.js';
+import { formatBytes } from '../../dist/harness/format/figures.js';
 import { etcdmark } from './support/etcdmark.mjs';
 import { fillCluster, limitsOf, withPlane } from './support/real-cluster.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';

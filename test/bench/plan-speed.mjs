@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import process from 'node:process';
-import { median } from '../../dist/harness/results/stats/index.js';
+import { median } from '../../dist/harness/stats/index.js';
 
 const MAX_ADDED_MS = 200;
 const PLANS = ['--nodes 400 --disk gp3', '--nodes 400', '--nodes 400 --set jobs=200 --disk nvme,ssd,gp3,io2'];

@@ -8,7 +8,7 @@ import process from 'node:process';
 import { realClock } from '../../dist/common/platform/clock.js';
 import { withControl } from '../../dist/harness/cluster/control/index.js';
 import { startTarget } from '../../dist/harness/cluster/index.js';
-import { median } from '../../dist/harness/results/stats/index.js';
+import { median } from '../../dist/harness/stats/index.js';
 import { connectLoadClient } from '../../dist/harness/runner/client/index.js';
 import { etcdOf } from '../peers/peers.mjs';
 

@@ -5,9 +5,9 @@ import type { NightNote, NightReason } from '../judge/gate/newest.ts';
 import { comparedFigures } from '../judge/gate/run-figures.ts';
 import type { Comparison, Reason } from '../results/gate.ts';
 import { combineLatencies } from '../results/histogram.ts';
-import { pluralize } from '../results/run/figures.ts';
+import { pluralize } from '../format/figures.ts';
 import { formatInstant, type Latency, type Run } from '../results/run/index.ts';
-import { median } from '../results/stats/index.ts';
+import { median } from '../stats/index.ts';
 import { type AnyReason, type AnyNote, runText, COMPARISON_MESSAGES } from '../wording/comparison.ts';
 import { lookUpWording } from '../wording/wording.ts';
 

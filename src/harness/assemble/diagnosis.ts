@@ -20,7 +20,7 @@ import {
 import type { ClusterFacts } from '../results/diagnosis/facts.ts';
 import type { Answer, Diagnosis } from '../results/diagnosis/schema.ts';
 import type { Timeline } from '../results/diagnosis/timeline.ts';
-import { pluralize, formatMs } from '../results/run/index.ts';
+import { pluralize, formatMs } from '../format/figures.ts';
 import { explain } from '../wording/diagnosis/answer.ts';
 import { wordCheck } from '../wording/diagnosis/checks.ts';
 import { cacheChecksText, plannedRestartsText, slowTailText, unloggedListsText } from '../wording/diagnosis/notes.ts';

@@ -5,7 +5,8 @@ import { type FioJob, judgeFioJob, p99Of, type JudgedFio, selectFioJobs } from '
 import { findWalDifference } from '../judge/disk/fio-workload.ts';
 import { classifyBand, DEFAULT_CONFIDENCE } from '../judge/disk/percentile.ts';
 import { isStall, stallLimitMs } from '../judge/disk/stalls.ts';
-import { type Probe, PROBE_SCHEMA_VERSION, formatMs, type Warning } from '../results/run/index.ts';
+import { formatMs } from '../format/figures.ts';
+import { type Probe, PROBE_SCHEMA_VERSION, type Warning } from '../results/run/index.ts';
 import { toStoredCheck } from '../wording/disk-checks.ts';
 import { etcdPerfP999Text, MAX_NAMED_JOBS, obstacleText, originText, walDifferenceText } from '../wording/fio.ts';
 import { untestedText } from '../wording/probe.ts';

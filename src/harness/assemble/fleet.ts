@@ -4,9 +4,10 @@ import { isHostCheck } from '../judge/disk/host.ts';
 import { diskFsyncMs, judgedLatency } from '../judge/disk/stored.ts';
 import { hostVerdict, judgeFleet, storageClassVerdict } from '../judge/fleet.ts';
 import type { MemberRtt, FleetHost, Fleet, RoundTrip, FleetMeasurement, MeasuredHost } from '../results/fleet.ts';
-import { checksOf, formatMs, isMeasured, type Probe, VERDICTS } from '../results/run/index.ts';
+import { formatMs } from '../format/figures.ts';
+import { checksOf, isMeasured, type Probe, VERDICTS } from '../results/run/index.ts';
 import { writeWaits } from '../judge/fleet-write-latency.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 import { peerTimeouts } from './advice.ts';
 
 export interface FleetLimits {

@@ -9,8 +9,8 @@ import { BOTTLENECKS, judgeFindings } from '../judge/findings.ts';
 import { explainMiss } from '../judge/run/cause.ts';
 import { judgeByThresholds, isMiss, judgeRun } from '../judge/run/reasons.ts';
 import { NEVER_LOWERED_DEFAULTS } from '../judge/settings.ts';
+import { formatMs } from '../format/figures.ts';
 import {
-  formatMs,
   volumeFaultText,
   type Bottleneck,
   type Decision,

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { BoltDamage } from '../../common/bolt/reader.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import type { BackupEvidence } from '../judge/backup.ts';
-import type { ProgressReporter, Step } from '../results/progress.ts';
+import type { ProgressReporter, Step } from '../progress/progress.ts';
 import { inspectBackup } from './inspect.ts';
 import { estimateFilePassS } from './time-estimate.ts';
 import { restoreBackup, type RestoreOptions, type RestorePhase } from './restore.ts';

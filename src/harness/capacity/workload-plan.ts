@@ -4,15 +4,8 @@ import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import type { ComputedPlan } from '../judge/plan/computed.ts';
 import type { SizeLimit } from '../judge/plan/limits.ts';
 import { isNearQuota } from '../judge/sizing.ts';
-import {
-  formatBytes,
-  formatMs,
-  formatNumber,
-  formatSeconds,
-  pluralize,
-  type Headroom,
-  type Sizing,
-} from '../results/run/index.ts';
+import { formatBytes, formatMs, formatNumber, formatSeconds, pluralize } from '../format/figures.ts';
+import type { Headroom, Sizing } from '../results/run/index.ts';
 import { assertPlannable } from './estimate/bounds.ts';
 import { scaleAll, resizeCluster, type Cluster, type Size } from './estimate/cluster.ts';
 import type { Candidate } from './order/disks.ts';

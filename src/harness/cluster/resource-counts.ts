@@ -6,7 +6,7 @@ import { prefixEnd } from '../../common/base/bytes.ts';
 import type { ControlClient } from './control/index.ts';
 import { inferKubernetesPrefix, objectRoots } from './key-prefix.ts';
 import { hasNonSensitiveNames, resourceFromPath } from './resources.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 
 export interface Kind {
   /** The resource type as it appears in keys, such as `pods` or `cert-manager.io/certificates`. */

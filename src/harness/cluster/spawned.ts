@@ -10,9 +10,9 @@ import { freePorts, consecutivePorts } from './ports.ts';
 import { awaitHealthy, READY_TIMEOUT_MS, type ReadyOptions, fetchVersion } from './http.ts';
 import { copyData } from './copy-data.ts';
 import type { MemberData, MemberFaults, StartedSpec, Target } from './target.ts';
+import { formatBytes } from '../format/figures.ts';
 import {
   DIRECTORY_REMOVED,
-  formatBytes,
   type Settings,
   VOLUME_FAILED,
   VOLUME_FULL,

@@ -2,7 +2,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../host/tree.ts';
-import { largest, sum } from '../results/stats/index.ts';
+import { largest, sum } from '../stats/index.ts';
 import type { Member } from './target.ts';
 
 /**

@@ -4,7 +4,7 @@ import { parseAlarms } from '../cluster/members.ts';
 import { changeBetween, type Reading } from '../cluster/metrics/readings.ts';
 import { type KernelCounters, processCounterIncrease } from '../host/processes.ts';
 import type { MemberSample } from '../results/diagnosis/timeline.ts';
-import { formatMs } from '../results/run/index.ts';
+import { formatMs } from '../format/figures.ts';
 import { ElectionCounter } from '../judge/elections.ts';
 
 type ToSample = (reading: Reading, t: number) => MemberSample;

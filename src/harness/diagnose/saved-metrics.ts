@@ -14,7 +14,7 @@ import { otherToolText } from '../probe/index.ts';
 import type { Buckets } from '../results/run/buckets.ts';
 import type { Gap, MemberSample, Timeline } from '../results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
-import { pluralize } from '../results/run/index.ts';
+import { pluralize } from '../format/figures.ts';
 import { sampleBetween } from './changes.ts';
 import { explainReadError, type InputEntry, listEntries, unreadGap } from './input-entries.ts';
 import { ReadError, readLineBatches } from './lines.ts';

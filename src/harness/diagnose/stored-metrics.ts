@@ -4,7 +4,7 @@ import type { History, MemberHistory } from '../cluster/metrics/history.ts';
 import { quantile } from '../judge/diagnosis/context.ts';
 import type { MemberEvent } from '../results/diagnosis/events.ts';
 import type { Gap, MemberSample, Timeline } from '../results/diagnosis/timeline.ts';
-import { formatSeconds } from '../results/run/index.ts';
+import { formatSeconds } from '../format/figures.ts';
 import { unseenPeers } from '../judge/diagnosis/without-cause.ts';
 import { sampleBetween } from './changes.ts';
 

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import type { Subprocess } from 'execa';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
-import type { ProgressReporter } from '../results/progress.ts';
+import type { ProgressReporter } from '../progress/progress.ts';
 import type { Probe } from '../results/run/index.ts';
 import type { AgentCalls, AgentMessage, AgentRequest } from './agent.ts';
 import { attempt } from '../host/tree.ts';

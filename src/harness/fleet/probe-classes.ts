@@ -8,7 +8,7 @@ import { pause } from '../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { expectedProbeS } from '../probe/index.ts';
 import type { Leftover, MeasuredHost } from '../results/fleet.ts';
-import type { Step } from '../results/progress.ts';
+import type { Step } from '../progress/progress.ts';
 import type { HostProbeOptions } from './agent.ts';
 import type { FleetEnvironment } from './channel.ts';
 import {

@@ -5,7 +5,7 @@ import { pause } from '../../common/platform/clock.ts';
 import { interruptible, unlessInterrupted } from '../../common/platform/interrupt.ts';
 import { expectedProbeS } from '../probe/index.ts';
 import type { FailedLink, FleetMeasurement, MeasuredHost, RoundTrip } from '../results/fleet.ts';
-import type { Step } from '../results/progress.ts';
+import type { Step } from '../progress/progress.ts';
 import type { HostProbeOptions, MemberState } from './agent.ts';
 import type { Agent, FleetEnvironment } from './channel.ts';
 import { findSharedStorage, sharedStorageStep } from './shared-storage.ts';

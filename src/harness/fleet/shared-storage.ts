@@ -6,8 +6,8 @@
  */
 import { errorMessage } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
-import type { Step } from '../results/progress.ts';
-import { median } from '../results/stats/index.ts';
+import type { Step } from '../progress/progress.ts';
+import { median } from '../stats/index.ts';
 import type { Agent, FleetEnvironment } from './channel.ts';
 
 export interface Round {

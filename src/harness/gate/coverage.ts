@@ -9,7 +9,7 @@ import {
   CLUSTER_METRICS,
   type MetricName,
 } from '../judge/gate/metrics.ts';
-import { formatBytes } from '../results/run/index.ts';
+import { formatBytes } from '../format/figures.ts';
 import type { GatePlan, Scenario } from './scenarios.ts';
 
 /** A part of the gate's plan, and the metrics that measure it. */

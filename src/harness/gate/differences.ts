@@ -9,7 +9,7 @@ import type { Detail } from '../host/config/config.ts';
 import { stableName } from '../host/config/setting-names.ts';
 import { mergeFlags, settingDetails } from '../host/config/settings.ts';
 import type { Difference } from '../results/gate.ts';
-import { formatBytes } from '../results/run/index.ts';
+import { formatBytes } from '../format/figures.ts';
 import { canonicalValue } from './quantities.ts';
 import { isUncheckedSetting } from './unchecked.ts';
 

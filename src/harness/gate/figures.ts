@@ -1,7 +1,7 @@
 /** Extracts the gate's metrics from a slice: one short run of a scenario on one side. */
 import type { Clock } from '../../common/base/clock.ts';
 import { addBuckets, latencyFromBuckets } from '../results/run/buckets.ts';
-import { shareOfTime, sum, nearestRank } from '../results/stats/index.ts';
+import { shareOfTime, sum, nearestRank } from '../stats/index.ts';
 import type { Syncs } from '../judge/gate/faults.ts';
 import { generatorFigure, type METRICS, type MetricName } from '../judge/gate/metrics.ts';
 import type { Slice, SliceTarget } from '../runner/index.ts';

@@ -3,7 +3,7 @@ import { UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { decide, type Decision } from '../judge/gate/decide.ts';
 import { SIDES, type GateDocument, type Pair, type Round } from '../results/gate.ts';
-import type { ProgressReporter } from '../results/progress.ts';
+import type { ProgressReporter } from '../progress/progress.ts';
 import { isCausedBySide } from '../judge/gate/faults.ts';
 import { isClusterMetric, METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
 import { failedMetrics } from '../judge/gate/ranking.ts';

@@ -5,7 +5,7 @@ import { KEY_METRICS } from '../judge/gate/metrics.ts';
 import { findShortStage } from '../judge/gate/out-of-time.ts';
 import { likelyRegressions } from '../judge/gate/ranking.ts';
 import type { GateDocument } from '../results/gate.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 import { isBuiltInScenario, type GatePlan, type Scenario } from './scenarios.ts';
 import { groupByStart } from './schedule.ts';
 

@@ -14,7 +14,7 @@ import { measuresDisk, type Scenario } from './scenarios.ts';
 import { groupByStart } from './schedule.ts';
 import { splitIntoTurns, takesTurns } from './turns.ts';
 import type { Clock } from '../../common/base/clock.ts';
-import { median } from '../results/stats/index.ts';
+import { median } from '../stats/index.ts';
 
 export interface PairOptions extends SideOptions {
   readonly random: Random;

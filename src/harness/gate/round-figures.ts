@@ -4,7 +4,7 @@ import type { Reading } from '../cluster/metrics/readings.ts';
 import type { CLUSTER_METRICS } from '../judge/gate/metrics.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import type { Round, Side } from '../results/gate.ts';
-import { largest, median, smallest, sum } from '../results/stats/index.ts';
+import { largest, median, smallest, sum } from '../stats/index.ts';
 import type { SecondRecord, Slice } from '../runner/index.ts';
 import { measuredMs, type Profile } from '../workload/index.ts';
 import { p50, countWrites } from './figures.ts';

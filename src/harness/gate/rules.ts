@@ -4,7 +4,7 @@ import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
 import { type Dimension, DURATION_MS, parseQuantity, SHARE, SIZE_BYTES } from '../../common/base/units.ts';
 import { type Difference, untestedDifferences } from '../results/gate.ts';
-import { formatPercent } from '../results/run/index.ts';
+import { formatPercent } from '../format/figures.ts';
 import {
   defaultLimits,
   knownMetric,

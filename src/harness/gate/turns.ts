@@ -7,7 +7,7 @@
  */
 import { fitProfile, measuredMs, type Profile, type Source, withPlainSources } from '../workload/index.ts';
 import { hasCompaction, hasLaggingWatches } from '../runner/index.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 
 /**
  * How long one side is loaded before the other takes over. Shorter turns would be dominated by requests left over from the

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { realClock } from '../../common/platform/clock.ts';
 import { compiledEntry } from '../../common/platform/process.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 
 /** Times are on the monotonic clock of `realClock`, which all threads share. */
 export interface WakeUp {

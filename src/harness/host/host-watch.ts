@@ -5,7 +5,7 @@ import { MAX_LISTED_WRITERS } from './activity.ts';
 import { countersBetween, diskCounters, otherWriters, processWrites, type Tree } from './index.ts';
 import type { MachineSample } from '../results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
-import { shareOfTime } from '../results/stats/index.ts';
+import { shareOfTime } from '../stats/index.ts';
 
 const INTERVAL_MS = 1_000;
 /** Reading the write counters of all processes takes milliseconds, so it is done less often. */

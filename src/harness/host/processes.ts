@@ -1,7 +1,7 @@
 /** Kernel statistics for a local member: CPU time, memory and CPU contention. Source: proc(5). */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
-import { sum, sumIfKnown } from '../results/stats/index.ts';
+import { sum, sumIfKnown } from '../stats/index.ts';
 import { throttledSeconds } from './cgroup-limits.ts';
 import { hostTree, numberAfter, type Tree } from './tree.ts';
 

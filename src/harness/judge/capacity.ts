@@ -1,5 +1,6 @@
 /** The quota, auto-compaction retention and snapshot count that a run recommends. All three follow from its sizing. */
-import { formatRetention, type Sizing } from '../results/run/index.ts';
+import { formatRetention } from '../format/figures.ts';
+import type { Sizing } from '../results/run/index.ts';
 import type { AdviceInput } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';

@@ -1,6 +1,6 @@
 /** Measures how long members were waiting for CPU, and why. The result does not depend on the host's CPU count. */
 import type { MemberSample } from '../results/diagnosis/timeline.ts';
-import { largest, sum } from '../results/stats/index.ts';
+import { largest, sum } from '../stats/index.ts';
 import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 

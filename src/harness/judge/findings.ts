@@ -9,7 +9,7 @@ import {
   SEVERITIES,
 } from '../results/run/index.ts';
 import { type Warning, worstFirst, listViolations } from '../results/run/index.ts';
-import { changePoints, median } from '../results/stats/index.ts';
+import { changePoints, median } from '../stats/index.ts';
 import type { CauseRuling } from './diagnosis/cause.ts';
 import { isHostCheck } from './disk/host.ts';
 import { classifyBand } from './disk/percentile.ts';

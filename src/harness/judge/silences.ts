@@ -4,7 +4,7 @@ import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { LEADER_READ_EVERY_MS, MAX_SILENCE_MS, type MemberSample } from '../results/diagnosis/timeline.ts';
 import { latencyFromBuckets } from '../results/run/buckets.ts';
 import type { MeasuredRun } from '../results/run/index.ts';
-import { largest } from '../results/stats/index.ts';
+import { largest } from '../stats/index.ts';
 import { longestMs } from './disk/bounds.ts';
 import { runSamples } from './run/timeline.ts';
 import { timeoutsOf, type Timeouts } from './settings.ts';

@@ -18,7 +18,7 @@ import { compareValues, type SettingAdvice, type Timeouts, timeoutsOf } from './
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 import { isOutage, runSilences, type Silence } from './silences.ts';
 import { MAX_SILENCE_MS } from '../results/diagnosis/timeline.ts';
-import { largest } from '../results/stats/index.ts';
+import { largest } from '../stats/index.ts';
 
 const { heartbeatDefault, heartbeatPerRttMin, electionDefault, electionMax } = DEFAULT_THRESHOLDS;
 const { electionPerRtt, electionPerHeartbeat, electionPerStall, keptElectionPerStall } = DEFAULT_THRESHOLDS;

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../common/base/random.ts';
 import { COMPACT_EVERY_S, type Observed } from '../capacity/index.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 import { splitGrantedTtl } from '../workload/index.ts';
 import { anonymizeResourceTypes } from './neutral-names.ts';
 

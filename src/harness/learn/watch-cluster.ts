@@ -14,7 +14,7 @@ import {
 } from '../capacity/index.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import { Learner, type ReadRates } from './learner.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 
 export interface LearnOptions {
   readonly control: Pick<ControlClient, 'range' | 'watch' | 'leaseTimeToLive'>;

@@ -7,7 +7,7 @@ import { unseenDelayMs } from '../judge/disk/host-split.ts';
 import { type CpuUse, isSaturated, worstStealShare } from '../judge/disk/host.ts';
 import { WINDOW_S } from '../judge/disk/windows.ts';
 import type { HostDelays } from '../results/run/index.ts';
-import { shareOfTime, sum } from '../results/stats/index.ts';
+import { shareOfTime, sum } from '../stats/index.ts';
 
 type CpuCounters = Pick<HostDelays, 'stealByCpu' | 'throttledShare'> & { readonly cpuUse?: CpuUse };
 

@@ -2,7 +2,7 @@
 import type { WakeUp } from '../host/control.ts';
 import type { Delays } from '../judge/disk/host-split.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { firstTrue } from '../results/stats/index.ts';
+import { firstTrue } from '../stats/index.ts';
 
 export interface DelayLog extends Delays {
   /** Adds the next wake-up, or replaces the last one if it was due at the same time. */

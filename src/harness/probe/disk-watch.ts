@@ -5,7 +5,7 @@ import { usesDiskOf } from '../host/activity.ts';
 import type { Mount } from '../host/mounts.ts';
 import { numberAfter } from '../host/tree.ts';
 import type { ActivitySample, DiskActivity } from '../judge/disk/activity.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 
 export interface DiskWatch {
   /** Counts the probe's own fsyncs and commits. */

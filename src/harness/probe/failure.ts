@@ -1,7 +1,7 @@
 /** Converts probe failures into actionable errors. */
 import { DiskError } from '../../common/base/disk.ts';
 import { asError, errorMessage, OperationError } from '../../common/base/errors.ts';
-import { formatBytes } from '../results/run/index.ts';
+import { formatBytes } from '../format/figures.ts';
 
 interface FailedProbe {
   readonly path: string;

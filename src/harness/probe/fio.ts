@@ -3,7 +3,7 @@ import { execa } from 'execa';
 import { OperationError, UsageError, errorCode, errorMessage } from '../../common/base/errors.ts';
 import { percentileMs } from '../judge/disk/fio-times.ts';
 import type { Latency, Probe } from '../results/run/index.ts';
-import { median, ratioOf, sum } from '../results/stats/index.ts';
+import { median, ratioOf, sum } from '../stats/index.ts';
 import { parseFioOutput } from './fio-output.ts';
 import { findRecipe } from './recipes/index.ts';
 import { measureProbe } from './run-probe.ts';

@@ -8,7 +8,7 @@ import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { latencyFrom, newHistogram, recordMs } from '../results/histogram.ts';
 import { MergedSeries } from '../results/merged-series.ts';
 import type { HostDelays } from '../results/run/index.ts';
-import { shareOfTime } from '../results/stats/index.ts';
+import { shareOfTime } from '../stats/index.ts';
 import { delayLog } from './delay-log.ts';
 import { type HostEvidence, windowLog } from './load/window-log.ts';
 import { type OnsetLog, onsetLog } from './onset-log.ts';

@@ -2,7 +2,7 @@
 import type { WakeUp } from '../host/control.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import type { Onsets } from '../results/run/host-delays.ts';
-import { firstTrue } from '../results/stats/index.ts';
+import { firstTrue } from '../stats/index.ts';
 
 export interface OnsetLog {
   /** Adds the next wake-up. It counts as without I/O until a call covers it. */

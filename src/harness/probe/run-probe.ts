@@ -11,7 +11,7 @@ import { MAX_LISTED_WRITERS } from '../host/activity.ts';
 import { attempt, type Tree } from '../host/tree.ts';
 import type { MeasuredProbe } from '../judge/disk/probe.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { shareOfTime, sum } from '../results/stats/index.ts';
+import { shareOfTime, sum } from '../stats/index.ts';
 import type { Latency, Probe } from '../results/run/index.ts';
 import { explainFailure } from './failure.ts';
 import { measure, type Measurement } from './load/measurement.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type Disk, DiskError } from '../../common/base/disk.ts';
 import { OperationError, UsageError, errorCode } from '../../common/base/errors.ts';
-import { formatBytes } from '../results/run/index.ts';
+import { formatBytes } from '../format/figures.ts';
 import { makeTempDirectory, removeStaleDirectories, type TempDirectory } from '../host/temp-directory.ts';
 import { attempt } from '../host/tree.ts';
 

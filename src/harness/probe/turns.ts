@@ -3,7 +3,7 @@
  * writes heavily.
  */
 import type { Disk } from '../../common/base/disk.ts';
-import { median } from '../results/stats/index.ts';
+import { median } from '../stats/index.ts';
 import type { LoadSpec, RunningLoad } from './load/load.ts';
 import { fixedSize } from './load/record-sizes.ts';
 import { workerRunner } from './load/worker-runner.ts';

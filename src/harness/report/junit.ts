@@ -2,7 +2,7 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { isProbeReason, workloadReasons, missingWorkloadReasons } from '../judge/assessment.ts';
 import type { Run, Verdict } from '../results/run/index.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 import { withHeadline } from './answer.ts';
 import type { Result, ResultOf } from '../results/result.ts';
 import { withNext } from '../wording/run/reasons.ts';

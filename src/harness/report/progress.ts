@@ -2,8 +2,8 @@
 import stringWidth from 'string-width';
 import type { Clock, Timer } from '../../common/base/clock.ts';
 import type { Logger } from '../../common/platform/log.ts';
-import { trackSteps, type LiveFigures, type Position, type ProgressReporter } from '../results/progress.ts';
-import { pluralize, formatCount, formatMs, formatSeconds } from '../results/run/index.ts';
+import { trackSteps, type LiveFigures, type Position, type ProgressReporter } from '../progress/progress.ts';
+import { pluralize, formatCount, formatMs, formatSeconds } from '../format/figures.ts';
 import { printable, truncate } from './formats/characters.ts';
 
 interface ProgressOptions {

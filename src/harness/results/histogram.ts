@@ -7,7 +7,7 @@ import type { Histogram, JsHistogram } from 'hdr-histogram-js';
 import { OperationError, assert, errorMessage } from '../../common/base/errors.ts';
 import { bucketIndex, bucketLowerBoundUs } from './histogram-layout.ts';
 import { emptyLatency, isMeasured, type Latency } from './run/latency.ts';
-import { largest, smallest, sum } from './stats/index.ts';
+import { largest, smallest, sum } from '../stats/index.ts';
 
 export type { Histogram } from 'hdr-histogram-js';
 

@@ -7,7 +7,7 @@ import { pause } from '../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { connectControl, type ControlClient, type ControlOptions, ignoreCompacted } from '../cluster/control/index.ts';
 import { parseAlarms } from '../cluster/members.ts';
-import { pluralize, formatBytes, formatCount, formatMs } from '../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatMs } from '../format/figures.ts';
 import { stepsText } from '../results/runbook.ts';
 import { LONG_TIMEOUTS, fetchStatus, type ClusterMember, type ClusterState } from './cluster-state.ts';
 import { CHECK_KEY, runbookCommand, type Action, type NewMember, type Runbook, type Step } from './steps.ts';

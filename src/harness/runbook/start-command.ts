@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { shellWord } from '../../common/base/shell.ts';
 import { minQuotaFor } from '../judge/sizing.ts';
-import { formatBytes } from '../results/run/index.ts';
+import { formatBytes } from '../format/figures.ts';
 import type { ClusterMember, ClusterState, Directories } from './cluster-state.ts';
 import type { NewMember } from './steps.ts';
 

@@ -3,7 +3,7 @@
  * checks and a vendor link.
  */
 import { DISTRIBUTIONS, type DistributionId } from '../host/distributions.ts';
-import { formatBytes } from '../results/run/index.ts';
+import { formatBytes } from '../format/figures.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
 import { leavingMembers } from './membership.ts';
 import { describeRestoreImpact, chooseSurvivor } from './recovery.ts';

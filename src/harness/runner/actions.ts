@@ -8,7 +8,8 @@ import { OperationError, UsageError, errorMessage } from '../../common/base/erro
 import { connectControl, type ControlClient, ignoreCompacted } from '../cluster/control/index.ts';
 import type { Member, MemberFaults, Target } from '../cluster/index.ts';
 import { AlarmAction } from '../../common/api/index.ts';
-import { pluralize, type RunEvent } from '../results/run/index.ts';
+import { pluralize } from '../format/figures.ts';
+import type { RunEvent } from '../results/run/index.ts';
 import type { Action, Profile } from '../workload/index.ts';
 import { compactHistory } from './safety.ts';
 import { pause } from '../../common/platform/clock.ts';

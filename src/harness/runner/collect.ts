@@ -3,7 +3,7 @@ import { type Histogram, latencyFrom, newHistogram } from '../results/histogram.
 import type { Latency, OperationStats, Operations, Phase } from '../results/run/index.ts';
 import { oversampledClasses, type Profile, timedPhases } from '../workload/index.ts';
 import type { ClassRecord, SparseCounts } from './worker/recorder.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 
 export interface Collected {
   readonly operations: Operations;

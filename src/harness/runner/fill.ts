@@ -11,7 +11,7 @@ import { connectControl, type ControlClient } from '../cluster/control/index.ts'
 import { parseMemberSettings, type Target } from '../cluster/index.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { isNearQuota } from '../judge/sizing.ts';
-import { formatBytes } from '../results/run/index.ts';
+import { formatBytes } from '../format/figures.ts';
 import { buildKeyspace, measuredMs, type Profile } from '../workload/index.ts';
 import { connectLoadClient } from './client/index.ts';
 import { buildConnectOptions } from './generators.ts';

@@ -10,7 +10,7 @@ import type { Audit } from '../results/run/index.ts';
 import { type FoundKey, KeyAudit, type Keyspace, MAX_VIOLATION_LINES, type ObjectSpace } from '../workload/index.ts';
 import { auditWatches } from './watches.ts';
 import type { Reports } from './generators.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 
 /** Keys per Range request, similar to the paged lists of kube-apiserver's watch cache. */
 const PAGE_KEYS = 2_000;

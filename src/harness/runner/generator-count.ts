@@ -1,7 +1,7 @@
 /** Chooses the number of generator processes for a workload, within the limits of this host and its cgroup. */
 import { MIB } from '../../common/base/byte-units.ts';
 import { hostFacts } from '../host/environment.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 import { dryRun, buildLevels, peakLevel, type Profile } from '../workload/index.ts';
 
 /** Request rate per generator, which uses about a third of a CPU. Source: `npm run bench -- peers`. */

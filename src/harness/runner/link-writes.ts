@@ -5,7 +5,7 @@
 import type { Clock } from '../../common/base/clock.ts';
 import { withControl } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
-import { median } from '../results/stats/index.ts';
+import { median } from '../stats/index.ts';
 import { findLeader } from './actions.ts';
 
 /** Assumed: enough samples that the first write, which opens the connection, does not affect the median. */

@@ -2,9 +2,9 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { changeBetween } from '../cluster/metrics/readings.ts';
 import { newHistogram } from '../results/histogram.ts';
-import type { LiveFigures, RequestCounts } from '../results/progress.ts';
+import type { LiveFigures, RequestCounts } from '../progress/progress.ts';
 import { quantileMs } from '../results/run/buckets.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 import { buildLevels, measuredMs, type Profile, timedPhases } from '../workload/index.ts';
 import { addCounts } from './collect.ts';
 import type { MemberLog } from './metrics/member-log.ts';

@@ -1,6 +1,7 @@
 /** Derives rollout and job timing from the results of a run. */
-import { formatSeconds, type Facts, type Run, type Warning } from '../results/run/index.ts';
-import { sum } from '../results/stats/index.ts';
+import { formatSeconds } from '../format/figures.ts';
+import type { Facts, Run, Warning } from '../results/run/index.ts';
+import { sum } from '../stats/index.ts';
 import { measuredMs, type Pace, computePace, type Profile } from '../workload/index.ts';
 
 /**

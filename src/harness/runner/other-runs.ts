@@ -1,7 +1,8 @@
 /** Finds keys that a killed run has left in a cluster. */
 import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import type { ControlClient, ControlOptions } from '../cluster/control/index.ts';
-import { pluralize, type Warning } from '../results/run/index.ts';
+import { pluralize } from '../format/figures.ts';
+import type { Warning } from '../results/run/index.ts';
 import { readStamp } from '../workload/index.ts';
 import { buildDeleteCommand } from './safety.ts';
 

@@ -1,7 +1,7 @@
 /** Flattens a profile for storing with a run, so that `compare` can name what was edited. */
 import { createHash } from 'node:crypto';
 import { mapDefined } from '../../common/base/defined.ts';
-import { pluralize } from '../results/run/index.ts';
+import { pluralize } from '../format/figures.ts';
 import type { Profile } from '../workload/index.ts';
 
 type Entry = [path: string, value: string | number];

@@ -8,7 +8,7 @@ import { type ControlClient, withControl } from '../cluster/control/index.ts';
 import { volumeFault, type ListedRange, type StartedSpec, type Target } from '../cluster/index.ts';
 import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import type { Snapshot } from '../results/run/index.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 import type { Profile } from '../workload/index.ts';
 import { compactHistory } from './safety.ts';
 

@@ -3,7 +3,7 @@ import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { combineLatencies } from '../results/histogram.ts';
 import { MergedSeries } from '../results/merged-series.ts';
 import type { Run, SeriesPoint } from '../results/run/index.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 import { latencyFromCounts, sumByName } from './collect.ts';
 import type { SecondRecord } from './worker/recorder.ts';
 

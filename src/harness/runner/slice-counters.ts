@@ -7,7 +7,7 @@ import { changeBetween, parseReading, type Change, type Reading } from '../clust
 import { parseMetrics, sumMetric } from '../cluster/metrics/text.ts';
 import { hostTree } from '../host/index.ts';
 import { processTreeCounters, processCounterIncrease, type ProcessCounters } from '../host/processes.ts';
-import { sumIfKnown } from '../results/stats/index.ts';
+import { sumIfKnown } from '../stats/index.ts';
 
 /** Resource usage of all members of a target. A field is undefined if the target does not report it. */
 export interface ServerUsage {

@@ -2,7 +2,7 @@
  * Aggregates the generators' counts for a slice. Skips the histograms that a run uses, because building them would take
  * as long as a short slice.
  */
-import { ascending, sum, nearestRank } from '../results/stats/index.ts';
+import { ascending, sum, nearestRank } from '../stats/index.ts';
 import type { Reports } from './generators.ts';
 import type { ClassRecord, SparseCounts } from './worker/recorder.ts';
 

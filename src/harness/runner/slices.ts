@@ -9,7 +9,7 @@ import type { ValueName } from '../cluster/metrics/names.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 import { sampleMembers } from '../cluster/metrics/sampler.ts';
 import { estimatePreloadedBytes, measuredMs, preloadedObjects, type Profile } from '../workload/index.ts';
-import { sum } from '../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 import { findLeader } from './actions.ts';
 import { timeDefragmentation } from './defrag-stall.ts';
 import { fillDatabase, planFill } from './fill.ts';

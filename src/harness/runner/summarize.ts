@@ -4,18 +4,16 @@ import { definedOf } from '../../common/base/defined.ts';
 import { membersWithMetrics, walSizeBytes, type Target } from '../cluster/index.ts';
 import { type Saturation, saturation } from '../judge/saturation.ts';
 import { combineLatencies } from '../results/histogram.ts';
-import {
-  type Audit,
-  formatMs,
-  formatRate,
-  type GeneratorStats,
-  type Run,
-  type SeriesPoint,
-  type Target as TargetInfo,
-  pluralize,
-  type MeasuredRun,
+import { formatMs, formatRate, pluralize } from '../format/figures.ts';
+import type {
+  Audit,
+  GeneratorStats,
+  Run,
+  SeriesPoint,
+  Target as TargetInfo,
+  MeasuredRun,
 } from '../results/run/index.ts';
-import { shareOfTime, steadyState, sum } from '../results/stats/index.ts';
+import { shareOfTime, steadyState, sum } from '../stats/index.ts';
 import { measuredMs, type Profile, timedPhases } from '../workload/index.ts';
 import { collectClasses, latencyFromCounts } from './collect.ts';
 import { CONNECT_DEFAULTS } from './generators.ts';

@@ -6,9 +6,9 @@ import { connectControl, type ControlClient } from '../cluster/control/index.ts'
 import { type StartedSpec, startTarget, type Target } from '../cluster/index.ts';
 import type { Timeouts } from '../judge/settings.ts';
 import type { TriedTimeouts } from '../results/documents.ts';
-import { median } from '../results/stats/index.ts';
+import { median } from '../stats/index.ts';
 import { retryWhile } from './retries.ts';
-import { formatMs } from '../results/run/index.ts';
+import { formatMs } from '../format/figures.ts';
 
 export interface TrialConditions {
   readonly spec: StartedSpec;

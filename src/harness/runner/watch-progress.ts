@@ -4,7 +4,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
-import { median } from '../results/stats/index.ts';
+import { median } from '../stats/index.ts';
 import { connectLoadClient } from './client/index.ts';
 import { buildConnectOptions } from './generators.ts';
 

@@ -6,8 +6,8 @@ import type { Clock } from '../../common/base/clock.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import type { Interrupt } from '../../common/platform/interrupt.ts';
-import { formatCount } from '../results/run/index.ts';
-import { sum } from '../results/stats/index.ts';
+import { formatCount } from '../format/figures.ts';
+import { sum } from '../stats/index.ts';
 import {
   iterateEntries,
   entryOf,

@@ -5,7 +5,8 @@ import { largerQuota } from '../judge/plan/remedies.ts';
 import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, minVolumeFor, withVolumeSizes } from '../judge/sizing.ts';
 import { defaultSnapshotCount } from '../judge/wal.ts';
 import type { StoredNeeds, Outlook, StoredPlan } from '../results/plan.ts';
-import { formatBytes, type Sizing } from '../results/run/index.ts';
+import { formatBytes } from '../format/figures.ts';
+import type { Sizing } from '../results/run/index.ts';
 import type { ResultOf } from '../results/result.ts';
 import { toStoredRemedy } from '../wording/remedies.ts';
 

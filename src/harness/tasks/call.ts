@@ -7,7 +7,7 @@ import { realClock } from '../../common/platform/clock.ts';
 import { silentLogger } from '../../common/platform/log.ts';
 import { projectText } from '../../common/platform/process.ts';
 import type { Result } from '../report/index.ts';
-import { trackSteps } from '../results/progress.ts';
+import { trackSteps } from '../progress/progress.ts';
 import type { TaskOptions, TaskProgress } from './options/api-options.ts';
 import type { TaskContext } from './context.ts';
 import {

@@ -7,7 +7,7 @@ import type { CliContext } from '../../common/platform/process.ts';
 import type { ProbeEnvironment } from '../probe/index.ts';
 import type { Result } from '../report/index.ts';
 import type { LiveMetrics } from '../report/live-metrics.ts';
-import type { ProgressReporter } from '../results/progress.ts';
+import type { ProgressReporter } from '../progress/progress.ts';
 import type { Probe, Run, SuiteTimes } from '../results/run/index.ts';
 import type { Profile } from '../workload/index.ts';
 import { definedOf } from '../../common/base/defined.ts';

@@ -1,13 +1,7 @@
 /** Messages for backup verdicts. */
 import type { BackupRuling } from '../judge/backup.ts';
-import {
-  pluralize,
-  formatBytes,
-  formatCount,
-  formatSeconds,
-  formatPercent,
-  type Verdict,
-} from '../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatSeconds, formatPercent } from '../format/figures.ts';
+import type { Verdict } from '../results/run/index.ts';
 import { lookUpWording, type Wording } from './wording.ts';
 
 const BACKUP: Wording<BackupRuling, string> = {

@@ -3,7 +3,7 @@ import type { PairNote, PairReason } from '../judge/gate/compare.ts';
 import type { Disturbance } from '../judge/gate/disturbances.ts';
 import type { NightNote, NightReason } from '../judge/gate/newest.ts';
 import { DISK_METRICS } from '../judge/run/disks.ts';
-import { pluralize, formatBytes, formatCount, formatMs, formatSeconds, formatPercent } from '../results/run/figures.ts';
+import { pluralize, formatBytes, formatCount, formatMs, formatSeconds, formatPercent } from '../format/figures.ts';
 import {
   formatCluster,
   formatInstant,

@@ -16,14 +16,12 @@ import { WINDOW_S } from '../judge/disk/windows.ts';
 import {
   formatNearLimit,
   uncapitalize,
-  formatCheck,
   formatCount,
   formatNumber,
-  type Check,
   formatSeconds,
   formatPercent,
-  type Reason,
-} from '../results/run/index.ts';
+} from '../format/figures.ts';
+import { formatCheck, type Check, type Reason } from '../results/run/index.ts';
 import { smallVolumeText } from './sizing.ts';
 
 interface CheckNames {

@@ -2,7 +2,8 @@
 import { type PublishedMeasurement, withoutOverwrites } from '../../common/disk-models/index.ts';
 import type { SlowerDisk } from '../judge/disk-models.ts';
 import type { FitRuling } from '../judge/plan/fit.ts';
-import { formatBytes, formatCheck, formatCount, formatMs } from '../results/run/index.ts';
+import { formatBytes, formatCount, formatMs } from '../format/figures.ts';
+import { formatCheck } from '../results/run/index.ts';
 import { checkText } from './disk-checks.ts';
 import { jobDurationSuffix } from './probe-knee.ts';
 import { lookUpWording, type Wording } from './wording.ts';

@@ -1,7 +1,7 @@
 /** Messages for imported fio results. */
 import type { FioJob, FioObstacle } from '../judge/disk/fio.ts';
 import type { WalDifference } from '../judge/disk/fio-workload.ts';
-import { formatBytes, formatMs } from '../results/run/index.ts';
+import { formatBytes, formatMs } from '../format/figures.ts';
 import { remedyText } from './disk-checks.ts';
 
 /** Source: errno(3). */

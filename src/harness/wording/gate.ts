@@ -8,7 +8,7 @@ import type { MissingEvidence } from '../judge/gate/missing-evidence.ts';
 import type { NextStep } from '../judge/gate/next-step.ts';
 import type { PairedMetric } from '../judge/gate/regression-test.ts';
 import type { MetricResult, Side } from '../results/gate.ts';
-import { pluralize, formatBytes, formatMs, formatNumber, formatRate, formatPercent } from '../results/run/index.ts';
+import { pluralize, formatBytes, formatMs, formatNumber, formatRate, formatPercent } from '../format/figures.ts';
 import { lookUpWording, type Wording } from './wording.ts';
 
 export const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {

@@ -1,15 +1,8 @@
 /** Messages for the headroom search and for load generator saturation. */
 import type { Saturation } from '../judge/saturation.ts';
 import type { Miss } from '../judge/headroom-trial.ts';
-import {
-  formatNumber,
-  formatSeconds,
-  pluralize,
-  type Evidence,
-  type Headroom,
-  type JobLoad,
-  type Run,
-} from '../results/run/index.ts';
+import { formatNumber, formatSeconds, pluralize } from '../format/figures.ts';
+import type { Evidence, Headroom, JobLoad, Run } from '../results/run/index.ts';
 import { rowText } from './disk-checks.ts';
 
 /** Describes the checks that have no row. */

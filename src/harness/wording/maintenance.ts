@@ -1,7 +1,8 @@
 /** Messages about maintenance times, and about the memory that keeps the database cached. */
 import { type SlowRestart, STARTUP_DEADLINE_S } from '../judge/maintenance.ts';
 import type { MemoryShortage } from '../judge/memory.ts';
-import { formatBytes, formatCount, type Warning } from '../results/run/index.ts';
+import { formatBytes, formatCount } from '../format/figures.ts';
+import type { Warning } from '../results/run/index.ts';
 import { roughTimeText } from '../results/run/maintenance.ts';
 
 export const MAINTENANCE_ERROR_TEXT = 'maintenance model (measured: back-test on etcd 3.6.16)';

@@ -5,15 +5,8 @@ import type { Action, Assumption, Step } from '../judge/plan/answer.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
 import { type CommandTarget, etcdmarkCommand } from '../results/commands.ts';
 import type { Answer, AnswerAction, AnswerResource } from '../results/plan-answer.ts';
-import {
-  formatBytes,
-  formatCount,
-  formatMs,
-  formatPercent,
-  formatSeconds,
-  pluralize,
-  type Resources,
-} from '../results/run/index.ts';
+import { formatBytes, formatCount, formatMs, formatPercent, formatSeconds, pluralize } from '../format/figures.ts';
+import type { Resources } from '../results/run/index.ts';
 import { fitText } from './disk-models.ts';
 import { toStoredRemedy } from './remedies.ts';
 import { listText, lookUpWording, type Wording } from './wording.ts';

@@ -1,7 +1,7 @@
 /** Messages about how large a cluster a resource carries. */
 import { KUBERNETES_LIMITS, VALIDATED_SIZES } from '../judge/plan/limits.ts';
 import type { Reach } from '../results/plan-limits.ts';
-import { formatNumber, pluralize } from '../results/run/index.ts';
+import { formatNumber, pluralize } from '../format/figures.ts';
 import { roundDown } from './load.ts';
 
 type Size = Pick<Reach, 'growthFactor'> & Partial<Reach>;

@@ -2,7 +2,8 @@
 import type { Speed } from '../../common/disk-models/index.ts';
 import type { DiskCause } from '../judge/disk/cause.ts';
 import type { HostCause } from '../judge/disk/host.ts';
-import { formatBytes, formatCheck, formatCount, formatMs, formatPercent, formatSeconds } from '../results/run/index.ts';
+import { formatBytes, formatCount, formatMs, formatPercent, formatSeconds } from '../format/figures.ts';
+import { formatCheck } from '../results/run/index.ts';
 import { remedyText } from './disk-checks.ts';
 import { lookUpWording, type Wording } from './wording.ts';
 

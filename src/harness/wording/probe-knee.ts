@@ -1,15 +1,6 @@
 /** Messages about the largest load that a disk carries. */
-import {
-  type Check,
-  checksOf,
-  formatCount,
-  formatMs,
-  formatNumber,
-  formatSeconds,
-  pluralize,
-  type Probe,
-  type ProbeKnee,
-} from '../results/run/index.ts';
+import { formatCount, formatMs, formatNumber, formatSeconds, pluralize } from '../format/figures.ts';
+import { type Check, checksOf, type Probe, type ProbeKnee } from '../results/run/index.ts';
 import { checkNames } from './disk-checks.ts';
 import { roundDown } from './load.ts';
 

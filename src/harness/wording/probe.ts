@@ -3,17 +3,8 @@ import { shellWord } from '../../common/base/shell.ts';
 import { type JudgedProbe, type MeasuredProbe, LONG_PROBE_S } from '../judge/disk/probe.ts';
 import type { DurabilityProblem } from '../judge/disk/types.ts';
 import type { Observations, ProbeWarning } from '../judge/disk/warnings.ts';
-import {
-  pluralize,
-  formatBytes,
-  formatMs,
-  formatNumber,
-  type Check,
-  formatPercent,
-  type Probe,
-  type Warning,
-  checksOf,
-} from '../results/run/index.ts';
+import { pluralize, formatBytes, formatMs, formatNumber, formatPercent } from '../format/figures.ts';
+import { type Check, type Probe, type Warning, checksOf } from '../results/run/index.ts';
 import { joinSentences } from './sentences.ts';
 import { checkNames, flushesText, describeDurabilityProblem, remedyText } from './disk-checks.ts';
 

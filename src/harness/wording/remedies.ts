@@ -3,7 +3,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
 import { type CommandTarget, etcdctlCommand, etcdmarkCommand } from '../results/commands.ts';
 import type { Outlook } from '../results/plan.ts';
-import { formatBytes, formatMonth, formatRetention, formatSeconds } from '../results/run/index.ts';
+import { formatBytes, formatMonth, formatRetention, formatSeconds } from '../format/figures.ts';
 import { type Wording, lookUpWording } from './wording.ts';
 
 const saving = ({ savesBytes, isUpperBound }: Remedy): string =>

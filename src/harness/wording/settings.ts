@@ -11,10 +11,9 @@ import {
   formatMs,
   formatNumber,
   formatSeconds,
-  type Evidence,
-  type Recommendation,
   capitalize,
-} from '../results/run/index.ts';
+} from '../format/figures.ts';
+import type { Evidence, Recommendation } from '../results/run/index.ts';
 import { QUOTA_REASONS, quotaCostText, uncompactedText, walText } from './sizing.ts';
 import { lookUpWording, type Wording } from './wording.ts';
 

@@ -2,14 +2,8 @@
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { SNAPSHOT_COUNT_BEFORE_3_6 } from '../judge/wal.ts';
 import type { Plan } from '../results/plan.ts';
-import {
-  formatBytes,
-  formatCount,
-  formatSeconds,
-  formatPercent,
-  type Sizing,
-  formatNumber,
-} from '../results/run/index.ts';
+import { formatBytes, formatCount, formatSeconds, formatPercent, formatNumber } from '../format/figures.ts';
+import type { Sizing } from '../results/run/index.ts';
 
 const { quotaMax } = DEFAULT_THRESHOLDS;
 

@@ -10,7 +10,7 @@ import { plan as planOf, probe as probeOf, render } from '../../../src/harness/i
 import { assertOwnMount } from '../../../src/harness/probe/own-mount.ts';
 import { plannedChains } from '../../../src/harness/probe/recipes/member.ts';
 import { withHeadline } from '../../../src/harness/report/index.ts';
-import { sum } from '../../../src/harness/results/stats/index.ts';
+import { sum } from '../../../src/harness/stats/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { buildProbe } from '../../support/run-builder.ts';

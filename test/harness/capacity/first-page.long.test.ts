@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
 import { render } from '../../../src/harness/index.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
-import { formatMonth } from '../../../src/harness/results/run/index.ts';
+import { formatMonth } from '../../../src/harness/format/figures.ts';
 import { runCli } from '../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
 

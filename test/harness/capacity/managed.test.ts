@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { render } from '../../../src/harness/index.ts';
-import { formatMonth } from '../../../src/harness/results/run/index.ts';
+import { formatMonth } from '../../../src/harness/format/figures.ts';
 import { runCli } from '../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
 import { render } from '../../../src/harness/index.ts';
-import { formatMonth } from '../../../src/harness/results/run/index.ts';
+import { formatMonth } from '../../../src/harness/format/figures.ts';
 import { planned } from './planned.ts';
 
 const OWN = '--disk=gp3:3000iops:500MiB/s:100GiB';

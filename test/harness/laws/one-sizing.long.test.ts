@@ -9,7 +9,7 @@ import { type Block, flat } from '../../../src/harness/report/blocks.ts';
 import type { Chart } from '../../../src/harness/report/charts/draw.ts';
 import type { Result } from '../../../src/harness/report/index.ts';
 import { describe } from '../../../src/harness/report/render.ts';
-import { formatBytes } from '../../../src/harness/results/run/index.ts';
+import { formatBytes } from '../../../src/harness/format/figures.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { buildRun } from '../../support/run-builder.ts';
 

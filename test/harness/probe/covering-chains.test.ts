@@ -5,7 +5,7 @@ import {
   countWrites,
   coveringChains,
 } from '../../../src/harness/probe/recipes/covering-chains.ts';
-import { sum } from '../../../src/harness/results/stats/index.ts';
+import { sum } from '../../../src/harness/stats/index.ts';
 
 const CYCLE_MS = 60_000;
 const steady = (perS: number, bytes: number, endsWithRevocation = false) =>

@@ -4,7 +4,7 @@ import type { LoadRunner, LoadSpec } from '../../../src/harness/probe/load/load.
 import { fixedSize } from '../../../src/harness/probe/load/record-sizes.ts';
 import { measure, type MeasureOptions } from '../../../src/harness/probe/load/measurement.ts';
 import { sampleStore } from '../../../src/harness/probe/load/sample-store.ts';
-import { lognormalSeries } from '../results/stats/series.ts';
+import { lognormalSeries } from '../stats/series.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { simulatedRunner } from './support/simulated-runner.ts';
 

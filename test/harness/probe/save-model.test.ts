@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { emptyLatency, type Probe } from '../../../src/harness/results/run/index.ts';
-import { nearestRank } from '../../../src/harness/results/stats/index.ts';
+import { nearestRank } from '../../../src/harness/stats/index.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { modelQuantileMs } from '../../../src/common/disk-models/index.ts';

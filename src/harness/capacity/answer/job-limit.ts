@@ -1,6 +1,6 @@
 /** How many jobs fit, by the rules of the rows. */
 import type { Answer } from '../../results/plan-answer.ts';
-import { firstTrue, roundNumbers } from '../../results/stats/index.ts';
+import { firstTrue, roundNumbers } from '../../stats/index.ts';
 import type { Axes } from '../limits/reach.ts';
 import type { Finding, Meter } from './meter.ts';
 

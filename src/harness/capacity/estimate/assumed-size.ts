@@ -1,6 +1,6 @@
 /** Detects whether a plan depends on unmeasured object sizes. */
 import type { ClusterNeeds, KindNeeds, Needs, StoredPlan } from '../../results/plan.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import type { Cluster } from './cluster.ts';
 import type { Figure } from './estimate.ts';
 import { hasAssumedSizes } from './job-objects.ts';

@@ -1,8 +1,8 @@
 /** Rejects implausibly large plans before any simulation. Such inputs are mistakes, such as a yearly growth rate given as a monthly one. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS, limitText } from '../../../common/base/input-limits.ts';
-import { formatPercent } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { formatPercent } from '../../format/figures.ts';
+import { sum } from '../../stats/index.ts';
 import { resizeCluster, type Cluster, type Size } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import type { GivenObjects } from '../sources/given-objects.ts';

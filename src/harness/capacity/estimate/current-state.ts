@@ -4,7 +4,7 @@ import { resolveTimeouts } from '../../judge/settings.ts';
 import { isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { type CurrentState, resolveKnown } from '../../results/current-state.ts';
-import { formatBytes, formatPercent } from '../../results/run/index.ts';
+import { formatBytes, formatPercent } from '../../format/figures.ts';
 import type { Cluster } from './cluster.ts';
 
 const { quotaDefault } = DEFAULT_THRESHOLDS;

@@ -6,7 +6,7 @@
  */
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { Contents, Needs, FileParts } from '../../results/plan.ts';
-import { formatBytes, formatPercent } from '../../results/run/index.ts';
+import { formatBytes, formatPercent } from '../../format/figures.ts';
 import { readValue, measured } from './estimate.ts';
 import { type Overhead, modelSizes } from './needs.ts';
 import type { Cluster } from './cluster.ts';

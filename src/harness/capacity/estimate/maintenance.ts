@@ -5,7 +5,7 @@ import type { Speed } from '../../../common/disk-models/index.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { ASSUMED_DISK, MAINTENANCE_ERROR, maintenanceSeconds, type Operation } from '../../judge/maintenance.ts';
 import type { DiskSpeed, MaintainedDatabase, Maintenance } from '../../results/run/maintenance.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import type { Cluster } from './cluster.ts';
 import type { SizedDisk } from '../order/disks.ts';
 import { estimate, measured, type Read, readValue } from './estimate.ts';

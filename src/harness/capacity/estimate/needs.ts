@@ -2,7 +2,7 @@
 import { normalQuantile } from '../../../common/base/normal-quantile.ts';
 import { type Random, seededRandom } from '../../../common/base/random.ts';
 import { BACKEND_COMMITS_PER_S, PAGE_BYTES, syncsPerS } from '../../judge/disk/writes.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { assumed, estimate, type Figure, measured, readValue, type Read } from './estimate.ts';
 import {
   COMPACT_EVERY_S,

@@ -7,7 +7,7 @@
 import { COMPACTION_BATCH_REVISIONS } from '../../../common/api/limits.ts';
 import type { Random } from '../../../common/base/random.ts';
 import { BACKEND_COMMITS_PER_S, PAGE_BYTES } from '../../judge/disk/writes.ts';
-import { firstTrue, sum } from '../../results/stats/index.ts';
+import { firstTrue, sum } from '../../stats/index.ts';
 
 const PAGE_HEADER_BYTES = 16;
 /** An element's header plus its key, which is a 17-byte revision. */

@@ -3,7 +3,7 @@ import { GIB, MIB } from '../../../common/base/byte-units.ts';
 import { MAX_DATABASE_BYTES } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Gauge } from '../../judge/plan/gauges.ts';
-import { firstTrue, roundNumbers } from '../../results/stats/index.ts';
+import { firstTrue, roundNumbers } from '../../stats/index.ts';
 import { withMeasuredFile } from '../estimate/file-parts.ts';
 import { memoryUsage } from '../estimate/memory.ts';
 import type { Axes } from './reach.ts';

@@ -7,7 +7,7 @@ import { cpuUse } from '../../judge/plan/instance.ts';
 import { type WriteLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
 import { minSnapshotCount } from '../../judge/wal.ts';
 import type { Reach } from '../../results/plan-limits.ts';
-import { firstTrue } from '../../results/stats/index.ts';
+import { firstTrue } from '../../stats/index.ts';
 import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from '../estimate/cluster.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { memoryUsage } from '../estimate/memory.ts';

@@ -18,7 +18,7 @@ import type { JudgedDiskOption } from '../../judge/plan/computed.ts';
 import { diskNeed, speedNeed } from '../../judge/plan/need.ts';
 import { judgeFit, shortfalls, diskSpeed, speedUnderLoad } from '../../judge/plan/fit.ts';
 import type { DiskLoad } from '../../judge/plan/load.ts';
-import { firstTrue } from '../../results/stats/index.ts';
+import { firstTrue } from '../../stats/index.ts';
 
 /** `given` holds the values fixed by the disk's name, as in `gp3:100GiB`. It is set only for disks that the user named. */
 export type Candidate = DiskModel & { readonly given?: Partial<Volume> };

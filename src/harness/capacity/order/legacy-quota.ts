@@ -3,7 +3,8 @@ import { GIB } from '../../../common/base/byte-units.ts';
 import { DATABASE_COPIES, minQuotaFor, alertThresholdBytes } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { StoredNeeds, Estimate, StoredPlan } from '../../results/plan.ts';
-import { formatPercent, type Sizing } from '../../results/run/index.ts';
+import { formatPercent } from '../../format/figures.ts';
+import type { Sizing } from '../../results/run/index.ts';
 import type { Cluster } from '../estimate/cluster.ts';
 import type { Forecast } from '../limits/forecast.ts';
 

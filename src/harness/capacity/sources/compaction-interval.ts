@@ -5,7 +5,7 @@
 import { ApiError, type KeyValue } from '../../../common/api/index.ts';
 import { byteStringFrom } from '../../../common/base/bytes.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
-import { largest } from '../../results/stats/index.ts';
+import { largest } from '../../stats/index.ts';
 import { prefixRange } from './store.ts';
 
 export const MASTERLEASES = 'masterleases';

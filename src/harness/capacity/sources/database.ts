@@ -7,7 +7,7 @@ import type { ControlClient, ControlOptions } from '../../cluster/control/index.
 import type { Kind } from '../../cluster/resource-counts.ts';
 import type { ValueName } from '../../cluster/metrics/names.ts';
 import { parseReading } from '../../cluster/metrics/readings.ts';
-import { formatSeconds } from '../../results/run/index.ts';
+import { formatSeconds } from '../../format/figures.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from '../estimate/cluster.ts';
 import { measureCompactionS } from './compaction-interval.ts';
 import {

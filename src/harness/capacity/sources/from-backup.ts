@@ -8,7 +8,7 @@ import { storedRevisions } from '../../../common/bolt/revisions.ts';
 import { storedAlarms } from '../../backup/for-workload.ts';
 import { inferKubernetesPrefix } from '../../cluster/key-prefix.ts';
 import { isBuiltInResource } from '../../cluster/resources.ts';
-import { formatSeconds } from '../../results/run/index.ts';
+import { formatSeconds } from '../../format/figures.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from '../estimate/cluster.ts';
 import { COMPACTION_KEY, compactionTarget, MASTERLEASES, elapsedFromRenewalsS } from './compaction-interval.ts';
 import { summarizeContents } from './contents/summary.ts';

@@ -4,8 +4,8 @@ import type { History } from '../../cluster/metrics/history.ts';
 import type { ValueName } from '../../cluster/metrics/names.ts';
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
 import type { CurrentDatabase } from '../../judge/sizing.ts';
-import { formatSeconds } from '../../results/run/index.ts';
-import { largest, sum } from '../../results/stats/index.ts';
+import { formatSeconds } from '../../format/figures.ts';
+import { largest, sum } from '../../stats/index.ts';
 import { EVENTS } from '../estimate/cluster.ts';
 import type { Observed } from './observed.ts';
 

@@ -1,6 +1,7 @@
 /** Derives the objects and write rates of a workload profile that runs continuously. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { formatSeconds, type LoadObjects } from '../../results/run/index.ts';
+import { formatSeconds } from '../../format/figures.ts';
+import type { LoadObjects } from '../../results/run/index.ts';
 import {
   toPodSource,
   buildBlankKeyspace,
@@ -15,7 +16,7 @@ import {
   type Values,
 } from '../../workload/index.ts';
 import { BURST } from '../../judge/disk/writes.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { listAssumedInputs, assumedParameters } from './assumed-parameters.ts';
 import { COMPACT_EVERY_S, EVENTS, NODE_LEASES } from '../estimate/cluster.ts';
 import type { Input } from '../estimate/estimate.ts';

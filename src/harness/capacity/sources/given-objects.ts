@@ -1,5 +1,5 @@
 /** Objects specified with --object, which override all other sources. */
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { isWorkloadKind, isWorkloadOnly, none, type Cluster, type ObjectKind } from '../estimate/cluster.ts';
 import { readValue } from '../estimate/estimate.ts';
 import { computeOverhead } from '../estimate/needs.ts';

@@ -1,5 +1,5 @@
 /** Builds a cluster model from observations of kube-apiserver metrics, a running etcd, or a backup. */
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import type { AssumedInput } from './assumed-parameters.ts';
 import { assumed, type Figure, type Input, measured, type Origin } from '../estimate/estimate.ts';
 import {

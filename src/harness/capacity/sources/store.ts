@@ -5,7 +5,7 @@ import { OperationError } from '../../../common/base/errors.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
 import { findKubernetesPrefix, objectRoots } from '../../cluster/key-prefix.ts';
 import { countObjectsByType, type Kind, resourceTypePrefix } from '../../cluster/resource-counts.ts';
-import { formatSeconds } from '../../results/run/index.ts';
+import { formatSeconds } from '../../format/figures.ts';
 import type { Observed } from './observed.ts';
 import { areKubernetesPaths, resourceFromPath, decodeKey } from '../../cluster/resources.ts';
 import { RETENTIONS_S } from '../../judge/plan/compaction.ts';

@@ -13,7 +13,7 @@ import { fetchMetrics } from '../../cluster/metrics/source.ts';
 import { parseMetrics } from '../../cluster/metrics/text.ts';
 import { learnProfile } from '../../learn/watch-cluster.ts';
 import { printable } from '../../report/formats/characters.ts';
-import { formatBytes } from '../../results/run/index.ts';
+import { formatBytes } from '../../format/figures.ts';
 import { parseProfile } from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { option } from '../../tasks/options/options.ts';

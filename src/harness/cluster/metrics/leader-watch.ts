@@ -6,7 +6,7 @@ import type { ByteString } from '../../../common/base/bytes.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import { watchLag } from './lag.ts';
 import type { Reading } from './readings.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { LEADER_READ_EVERY_MS, MAX_SILENCE_MS } from '../../results/diagnosis/timeline.ts';
 import { type ControlClient, EndpointError, isTransient } from '../control/index.ts';

@@ -5,7 +5,7 @@ import { COUNTERS, GAUGES, HISTOGRAMS, COUNTED_METHODS, type HistogramName, type
 import { bucketsBetween, extractBuckets, byLabel, parseMetrics, sumMetric, type Metrics } from './text.ts';
 import type { KernelCounters } from '../../host/processes.ts';
 import type { Buckets } from '../../results/run/buckets.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 
 /** A metric that the member does not export is absent. */
 export interface Figures extends Readonly<Partial<Record<HistogramName, Buckets | undefined>>> {

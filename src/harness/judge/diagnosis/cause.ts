@@ -1,6 +1,6 @@
 /** Finds and ranks the causes of the problems in a timeline or a run. */
 import type { Verdict } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { buildDiagnosisContext, type DiagnosisContext, type CauseKind, type Place } from './context.ts';
 import { absentMember, exitedMember, memberWasDown, restartedMember, stoppedMember } from './causes/absence.ts';
 import { floodingClient, largeReads, slowLogins, slowWatcher } from './causes/clients.ts';

@@ -1,7 +1,7 @@
 /** Prepares a timeline for the rules that look for a cause. */
 import { instantMs } from '../../../common/base/instant.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { median, sum } from '../../results/stats/index.ts';
+import { median, sum } from '../../stats/index.ts';
 import type { MeasuredRun, RunSample } from '../../results/run/index.ts';
 import type { CpuWait } from '../cpu-waits.ts';
 import type { DiskCheck } from '../disk/types.ts';

@@ -3,7 +3,7 @@
  * fsyncs or elections.
  */
 import type { SeenTime, Timeline } from '../../results/diagnosis/timeline.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 
 /** kube-apiserver's compactions add a line to etcd's log every five minutes. Two rotated files can be twice that far apart. */
 const MAX_SILENCE_S = 600;

@@ -1,6 +1,6 @@
 /** Merges the timelines of several sources. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { reclassifyCacheChecks } from './cache-checks.ts';
 import { seenTimes } from './coverage.ts';
 import { withoutPlanned } from './planned.ts';

@@ -1,6 +1,6 @@
 /** Detects members that commit writes without WAL fsyncs, as etcd does with --unsafe-no-fsync. */
 import { filterByKind, type MemberEvent } from '../../results/diagnosis/events.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import type { ObservedMember } from './context.ts';
 
 /** A new member syncs its WAL and its directory before it applies the flag. Source: etcd's wal.Create. */

@@ -7,7 +7,7 @@ import {
   type MemberEvent,
   type ProblemKind,
 } from '../../results/diagnosis/events.ts';
-import { largest } from '../../results/stats/index.ts';
+import { largest } from '../../stats/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { TIMESTAMP_RESOLUTION_S } from './stops.ts';
 

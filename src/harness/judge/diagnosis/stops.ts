@@ -6,7 +6,7 @@ import {
   countOccurrences,
   type MemberEvent,
 } from '../../results/diagnosis/events.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 /** Assumed: a planned restart, even a reboot, finishes within this time. */

@@ -1,7 +1,7 @@
 /** Collects what a diagnosis saw of the peer RTT and the leader's silences, and applies the timeout rule to it. */
 import { countOccurrences } from '../../results/diagnosis/events.ts';
 import { latencyFromBuckets } from '../../results/run/buckets.ts';
-import { largest } from '../../results/stats/index.ts';
+import { largest } from '../../stats/index.ts';
 import { type Bounds, listLatencyBins, longestMs } from '../disk/bounds.ts';
 import { isNetworkDelay } from '../peer-rtt.ts';
 import { decidingStallMs, handoverTimes, loggedSilences, sampledSilences, sampledSyncMs } from '../silences.ts';

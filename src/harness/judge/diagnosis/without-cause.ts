@@ -9,7 +9,7 @@ import {
   type ProblemKind,
 } from '../../results/diagnosis/events.ts';
 import type { DiskCheck } from '../disk/types.ts';
-import { median, sum } from '../../results/stats/index.ts';
+import { median, sum } from '../../stats/index.ts';
 import { earlierChanges, isWatched, names, type DiagnosisContext, type ClusterFinding } from './context.ts';
 import { hasPeerTraffic, lastError, STALL_MS, unresponsiveS, type UnresponsiveMember } from './causes/absence.ts';
 import { MAX_HANDSHAKE_ROUND_TRIPS } from '../peer-rtt.ts';

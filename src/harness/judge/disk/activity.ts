@@ -1,7 +1,7 @@
 /** What the kernel's disk counters show about a probe: other processes' I/O, burst credits, and cgroup limits that were reached. */
 import { spanEndS } from '../../results/merged-series.ts';
 import type { Volume } from '../../results/run/index.ts';
-import { largest, median, sum } from '../../results/stats/index.ts';
+import { largest, median, sum } from '../../stats/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import type { UnjudgedProbe } from './types.ts';
 import { MIN_MEASURED_SHARE } from './volume.ts';

@@ -1,7 +1,7 @@
 /** Bounds on the slow samples of a latency distribution. Individually timed samples give exact values; etcd's histograms give only bounds. */
 import { nonEmptyBuckets, histogramFrom } from '../../results/histogram.ts';
 import type { Latency } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 
 export type Bounds = readonly [atLeast: number, atMost: number];
 

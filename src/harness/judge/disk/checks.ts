@@ -1,7 +1,7 @@
 /** The disk checks shared by all commands and data sources. The worst check in the worst window determines the verdict. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { type Check, type HeldUp, type Latency, type Verdict, worstFirst } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Limit, type Thresholds } from '../thresholds.ts';
 import { type Bounds, slowCount, totalMs } from './bounds.ts';
 import { judgeWithoutHost } from './host-split.ts';

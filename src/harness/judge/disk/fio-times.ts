@@ -1,6 +1,6 @@
 /** fio's latency statistics for one type of call. */
 import type { Latency } from '../../results/run/index.ts';
-import { quantileRanks } from '../../results/stats/index.ts';
+import { quantileRanks } from '../../stats/index.ts';
 
 interface Percentile {
   /** The percentile, from 0 to 100. */

@@ -1,5 +1,5 @@
 /** Finds slow periods that a probe's p99 can hide: those during a compaction, and those with few but long fsyncs. */
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { listLatencyBins, slowCount } from './bounds.ts';
 import { diskCause } from './cause.ts';
 import { type DiskLimits, judgeDisk, likelyVerdict } from './checks.ts';

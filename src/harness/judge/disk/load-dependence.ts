@@ -1,7 +1,7 @@
 /** Decides whether a probe's finding depends on its load. Only then can a lighter load pass on the same disk. */
 import { type Check, checksOf, type Probe, type ProbeKnee } from '../../results/run/index.ts';
 import type { SlowStep } from '../../results/run/knee.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { slowWakeUpMs } from './cause.ts';
 import { lacksSamples } from './checks.ts';

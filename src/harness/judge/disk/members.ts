@@ -1,7 +1,7 @@
 /** Applies the disk checks to the metrics that members report. Runs and diagnoses share this code. */
 import { addBuckets, type Buckets, latencyFromBuckets } from '../../results/run/buckets.ts';
 import type { HeldUp, Latency } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { cpuShortage, longestWaitMs, type CpuWait, peakWaitShare, waitedMs } from '../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type Bounds, blockedTimeMs, totalMs } from './bounds.ts';

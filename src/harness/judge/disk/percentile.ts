@@ -1,6 +1,6 @@
 /** The rule for all p99 checks: count the samples at or above the limit, and compare their share with 1%. */
 import type { Band, Latency, Verdict } from '../../results/run/index.ts';
-import { quantileRanks, shareConfidence, sum } from '../../results/stats/index.ts';
+import { quantileRanks, shareConfidence, sum } from '../../stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { type Bounds, slowCount, listLatencyBins, totalMs } from './bounds.ts';
 

@@ -1,6 +1,6 @@
 /** Compares pairs of stored runs: which metrics changed, and whether the change stands out from noise. */
 import { metricAt, worstVerdict, type Run, type Verdict } from '../../results/run/index.ts';
-import { logRatios, ratioOf } from '../../results/stats/index.ts';
+import { logRatios, ratioOf } from '../../stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { differences, workloadDifferences, HOST_CONDITIONS, type Difference } from './conditions.ts';
 import { disturbanceNotes, type DisturbanceNote } from './disturbances.ts';

@@ -1,7 +1,7 @@
 /** The conditions that runs must share for a difference between them to be attributable to etcd. */
 import type { Run, Volume } from '../../results/run/index.ts';
 import { formatProfileValues } from '../../results/run/profile-values.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 
 /** Maps the name of each condition to its getter. Values are compared as JSON. */

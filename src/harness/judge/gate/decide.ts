@@ -2,7 +2,7 @@
 import { normalQuantile } from '../../../common/base/normal-quantile.ts';
 import { SIDES, type Pair, type Side } from '../../results/gate.ts';
 import { worstVerdict, type Verdict } from '../../results/run/index.ts';
-import { geometricMean, logRatios, median, ratioOf, type PairedFigure } from '../../results/stats/index.ts';
+import { geometricMean, logRatios, median, ratioOf, type PairedFigure } from '../../stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { judgeDiskStability, type DiskRuling } from './disk-noise.ts';

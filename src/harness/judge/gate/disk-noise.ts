@@ -1,6 +1,6 @@
 /** Checks whether disk latency was stable during a gate. */
 import type { Pair } from '../../results/gate.ts';
-import { ascending, interpolatedQuantile } from '../../results/stats/index.ts';
+import { ascending, interpolatedQuantile } from '../../stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { metricOf, type Rule } from './metrics.ts';
 

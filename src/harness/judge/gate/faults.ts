@@ -1,6 +1,6 @@
 /** Detects and judges sporadic faults in a gate. Faults have no magnitude to compare, so they are counted. */
 import type { Latency, Verdict } from '../../results/run/index.ts';
-import { binomialUpperTail } from '../../results/stats/index.ts';
+import { binomialUpperTail } from '../../stats/index.ts';
 import { longestMs } from '../disk/bounds.ts';
 import { judgeDisk } from '../disk/checks.ts';
 import type { Ruling } from '../ruling.ts';

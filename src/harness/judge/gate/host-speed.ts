@@ -3,7 +3,7 @@
  * on others.
  */
 import type { Run, SuiteTimes } from '../../results/run/index.ts';
-import { median, sum } from '../../results/stats/index.ts';
+import { median, sum } from '../../stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { differences, haveSameConditions, HOST_CONDITIONS, type Conditions } from './conditions.ts';
 import { MIN_EARLIER_RUNS } from './prediction-interval.ts';

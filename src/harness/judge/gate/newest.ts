@@ -1,6 +1,6 @@
 /** Compares the latest run with earlier runs of the same workload. */
 import { metricAt, worstVerdict, type Run, type Verdict } from '../../results/run/index.ts';
-import { median } from '../../results/stats/index.ts';
+import { median } from '../../stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import type { ComparedRuns } from './compare.ts';
 import {

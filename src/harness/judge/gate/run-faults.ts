@@ -1,6 +1,6 @@
 /** Finds faults that the candidate's stored runs have and the baseline's do not. The metrics of such runs can look healthy. */
 import { metricAt, worstFirst, listViolations, type Run, type Verdict } from '../../results/run/index.ts';
-import { median } from '../../results/stats/index.ts';
+import { median } from '../../stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { judgeRun } from '../run/reasons.ts';
 import type { RunRuling } from '../run/rulings.ts';

@@ -4,7 +4,7 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { modelQuantileMs, type DiskModel, type Speed } from '../../../common/disk-models/index.ts';
 import { INSTANT_BYTES_PER_S } from '../../../common/disk-models/model.ts';
 import { type Resources, type Verdict, worstFirst } from '../../results/run/index.ts';
-import { firstTrue } from '../../results/stats/index.ts';
+import { firstTrue } from '../../stats/index.ts';
 import { judgeModel } from '../disk-models.ts';
 import { judgeDisk } from '../disk/checks.ts';
 import type { Doubt } from '../disk/types.ts';

@@ -2,7 +2,7 @@
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
 import type { Resources } from '../../results/run/index.ts';
-import { firstTrue } from '../../results/stats/index.ts';
+import { firstTrue } from '../../stats/index.ts';
 import { isWithinLimits } from '../disk/checks.ts';
 import { DEVICE_WRITES_PER_SYNC } from '../disk/writes.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';

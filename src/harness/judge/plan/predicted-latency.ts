@@ -7,7 +7,7 @@
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
 import { emptyLatency, type Latency } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { WAIT_TICK_MS } from '../disk/checks.ts';
 import { ALLOWED_SLOW_SHARE } from '../disk/percentile.ts';
 import { type Window, WINDOW_S } from '../disk/windows.ts';

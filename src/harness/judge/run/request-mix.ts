@@ -1,6 +1,6 @@
 /** Derives a run's mix of reads, writes and watch traffic from its operations table. */
 import type { MeasuredRun, OperationStats, RunSample } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 
 /** The request classes that etcd answers with a Range or a RangeStream. Source: workload/keyspace.ts and mixed-model.ts. */
 const RANGES = /^(?:serializable )?(?:get|range|list(?:-\w+)?|count|revision|health)(?: |$)/;

@@ -1,5 +1,5 @@
 /** Estimates where a run's slow requests spent their time. Excuses, causes and the latency breakdown chart share these estimates. */
-import { median } from '../../results/stats/index.ts';
+import { median } from '../../stats/index.ts';
 import { spanEndS } from '../../results/merged-series.ts';
 import { metricAt, type MeasuredRun, type RunSample, type SeriesPoint } from '../../results/run/index.ts';
 import { longestWaitMs, type CpuWait, waitedMs, waitsByMember } from '../cpu-waits.ts';

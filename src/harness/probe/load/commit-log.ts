@@ -1,6 +1,6 @@
 /** Records the latency of backend commits and the duration of compactions. */
 import { countBatchWrites } from '../../judge/disk/writes.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { type WeightedLatency, createWeightedLatency } from './compaction-weight.ts';
 import type { Compaction, OnCall, SampleBatch } from './load.ts';
 import { slowStepLog, type SlowStepLog } from './slow-steps.ts';

@@ -11,7 +11,7 @@ import {
   recordMs,
 } from '../../results/histogram.ts';
 import type { Latency } from '../../results/run/index.ts';
-import { ascending } from '../../results/stats/index.ts';
+import { ascending } from '../../stats/index.ts';
 import { sampleStore } from './sample-store.ts';
 
 const INTERVAL_MS = 1000 * DEFAULT_THRESHOLDS.apiserverCompaction.value;

@@ -16,7 +16,7 @@ import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { latencyFrom, newHistogram, recordMs } from '../../results/histogram.ts';
 import { mergeFsyncStats, MergedSeries, PARTIAL_EVERY_MS } from '../../results/merged-series.ts';
 import type { HostDelays, HostSplit, Latency, Probe, Verdict } from '../../results/run/index.ts';
-import { ascending, nearestRank } from '../../results/stats/index.ts';
+import { ascending, nearestRank } from '../../stats/index.ts';
 import type { HostLog } from '../host-log.ts';
 import { commitLog } from './commit-log.ts';
 import { compactionWeight, createWeightedLatency, recurringWeight } from './compaction-weight.ts';

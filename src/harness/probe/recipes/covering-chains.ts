@@ -1,6 +1,6 @@
 /** Builds one write schedule that is as demanding as each of several, without adding them up. */
 import { BURST } from '../../judge/disk/writes.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import type { WriteChain } from '../../workload/index.ts';
 
 type Chains = readonly WriteChain[];

@@ -6,7 +6,8 @@
  */
 import { isRateSustained, judgedRung } from '../../judge/disk/steps.ts';
 import { findBounds, nextScale, type Outcome } from '../../judge/knee-search.ts';
-import { formatRate, type Probe } from '../../results/run/index.ts';
+import { formatRate } from '../../format/figures.ts';
+import type { Probe } from '../../results/run/index.ts';
 import type { Measurement } from '../load/measurement.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext } from './recipe.ts';
 

@@ -1,7 +1,7 @@
 /** Handles the pauses in a light workload. They could hide a stall, and they let a disk go to sleep. */
 import { ALLOWED_SLOW_SHARE } from '../../judge/disk/percentile.ts';
 import { BACKEND_COMMITS_PER_S } from '../../judge/disk/writes.ts';
-import { ascending, nearestRank } from '../../results/stats/index.ts';
+import { ascending, nearestRank } from '../../stats/index.ts';
 import type { WriteChain } from '../../workload/index.ts';
 
 const MAX_GAP_MS = 100;

@@ -9,7 +9,7 @@ import { minQuotaFor } from '../../judge/sizing.ts';
 import { slowCount } from '../../judge/disk/bounds.ts';
 import { WINDOW_S } from '../../judge/disk/windows.ts';
 import type { Latency, Probe, PlannedNeeds } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { writeChains, type WriteChain, MAX_CHAINS } from '../../workload/index.ts';
 import { loadProfile, STEADY_PROFILE } from '../../profiles/load.ts';
 import { estimateCompaction, historyBytes, BURST } from '../../judge/disk/writes.ts';

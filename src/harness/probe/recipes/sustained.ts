@@ -8,7 +8,7 @@
 import type { Window } from '../../judge/disk/windows.ts';
 import { latencyFromDurations } from '../../results/histogram.ts';
 import type { Latency, Probe } from '../../results/run/index.ts';
-import { changePoints, type ChangePoint, sum } from '../../results/stats/index.ts';
+import { changePoints, type ChangePoint, sum } from '../../stats/index.ts';
 import type { Measurement, Second } from '../load/measurement.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe } from './recipe.ts';
 

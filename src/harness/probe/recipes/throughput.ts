@@ -1,5 +1,5 @@
 /** Derives the sustained throughput from equal steps that ran back to back. */
-import { median, sum } from '../../results/stats/index.ts';
+import { median, sum } from '../../stats/index.ts';
 import type { Measurement } from '../load/measurement.ts';
 
 export interface Throughput {

@@ -13,7 +13,7 @@ import { BACKEND_COMMITS_PER_S } from '../../judge/disk/writes.ts';
 import { NEIGHBOUR_FILE_BYTES, neighbourSpec } from '../load/neighbour-load.ts';
 import { BACKEND_BYTES, backendShape } from './backend.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext, type Step } from './recipe.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 
 /** The WAL of a heavily loaded cluster: etcd's hardware recommendations name a few hundred IOPS. */
 const WAL_RATE_PER_S = 200;

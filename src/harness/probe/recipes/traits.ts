@@ -3,7 +3,7 @@ import { MIB } from '../../../common/base/byte-units.ts';
 import { DiskError } from '../../../common/base/disk.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Probe } from '../../results/run/index.ts';
-import { ascending, nearestRank } from '../../results/stats/index.ts';
+import { ascending, nearestRank } from '../../stats/index.ts';
 import type { Window } from '../../judge/disk/windows.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { PAGES_PER_SCATTERED_STEP } from '../load/database-load.ts';

@@ -1,5 +1,5 @@
 import type { Frame, Suspect } from '../../results/gate.ts';
-import { formatPercent } from '../../results/run/index.ts';
+import { formatPercent } from '../../format/figures.ts';
 import { COLOR_FROM_DATA } from './axes.ts';
 import { type Chart, COLOR, MARGINS, type WidthName, WIDTHS } from './draw.ts';
 

@@ -3,7 +3,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { alertThresholdBytes } from '../../judge/sizing.ts';
 import type { Plan } from '../../results/plan.ts';
-import { pluralize, formatBytes, formatMonth, formatPercent } from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatMonth, formatPercent } from '../../format/figures.ts';
 import { layer, limitEntry, linearTop, scaled } from './axes.ts';
 import { type Chart, COLOR } from './draw.ts';
 import { type TimeMark, withMarks } from './time.ts';

@@ -1,4 +1,4 @@
-import { formatMs } from '../../results/run/index.ts';
+import { formatMs } from '../../format/figures.ts';
 import type { HistoryRow } from '../probe-history.ts';
 import { latencyLines, linesLegend, verticalLines, scaled } from './axes.ts';
 import type { Chart } from './draw.ts';

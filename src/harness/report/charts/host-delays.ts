@@ -1,5 +1,6 @@
-import { formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
-import { largest } from '../../results/stats/index.ts';
+import { formatMs, formatSeconds } from '../../format/figures.ts';
+import type { Probe } from '../../results/run/index.ts';
+import { largest } from '../../stats/index.ts';
 import { latencyLines, linesLegend, timeX } from './axes.ts';
 import type { Chart } from './draw.ts';
 import { groupSeconds, intervalValues, MAX_POINTS, midpointS, spanOf, withMarks } from './time.ts';

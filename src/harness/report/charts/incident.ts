@@ -1,6 +1,6 @@
 import { type Diagnosis, type Incident, MARK_KINDS, type MarkKind } from '../../results/diagnosis/schema.ts';
 import { clockText } from '../../wording/diagnosis/phrases.ts';
-import { pluralize, formatMs } from '../../results/run/index.ts';
+import { pluralize, formatMs } from '../../format/figures.ts';
 import { type Chart, COLOR, type ColorName, type WidthName } from './draw.ts';
 import { EVENT_MARKS, TABLE_ROWS, withMarks } from './time.ts';
 import { LABEL, layer, scaled } from './axes.ts';

@@ -1,6 +1,6 @@
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Plan } from '../../results/plan.ts';
-import { formatCount, formatMs } from '../../results/run/index.ts';
+import { formatCount, formatMs } from '../../format/figures.ts';
 import { DOTTED, horizontalLine, latencyLines, layer, limitEntry, linesLegend, logX } from './axes.ts';
 import { type Chart, COLOR } from './draw.ts';
 

@@ -1,4 +1,5 @@
-import { formatMs, formatNumber, formatRate, isMeasured, type Knee, type Probe } from '../../results/run/index.ts';
+import { formatMs, formatNumber, formatRate } from '../../format/figures.ts';
+import { isMeasured, type Knee, type Probe } from '../../results/run/index.ts';
 import { byValue, latencyLines, linearTop, linesLegend, logDomain, logX, scaled } from './axes.ts';
 import { LABEL, layer, limitEntry, numeric, verticalLines } from './axes.ts';
 import type { Chart, WidthName } from './draw.ts';

@@ -1,5 +1,6 @@
 /** Plots one check of the trials of `probe --find-knee` against the cluster's size. */
-import { capitalize, formatMs, type ProbeKnee } from '../../results/run/index.ts';
+import { capitalize, formatMs } from '../../format/figures.ts';
+import type { ProbeKnee } from '../../results/run/index.ts';
 import { checkNames } from '../../wording/disk-checks.ts';
 import { carriedText, loadText } from '../../wording/probe-knee.ts';
 import { byValue, LABEL, latencyLines, layer, linearTop, linesLegend, numeric, scaled, verticalLines } from './axes.ts';

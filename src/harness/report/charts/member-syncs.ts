@@ -1,6 +1,6 @@
 import type { Diagnosis } from '../../results/diagnosis/schema.ts';
 import { clockText } from '../../wording/diagnosis/phrases.ts';
-import { formatMs } from '../../results/run/index.ts';
+import { formatMs } from '../../format/figures.ts';
 import { latencyLines, linesLegend } from './axes.ts';
 import { type Chart, SERIES } from './draw.ts';
 import { clockX } from './incident.ts';

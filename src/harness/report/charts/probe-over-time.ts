@@ -1,8 +1,9 @@
 import { judgedLatency } from '../../judge/disk/stored.ts';
 import { BURST } from '../../judge/disk/writes.ts';
 import { mergeFsyncStats } from '../../results/merged-series.ts';
-import { checksOf, formatCount, formatMs, formatRate, formatSeconds, type Probe } from '../../results/run/index.ts';
-import { largest } from '../../results/stats/index.ts';
+import { formatCount, formatMs, formatRate, formatSeconds } from '../../format/figures.ts';
+import { checksOf, type Probe } from '../../results/run/index.ts';
+import { largest } from '../../stats/index.ts';
 import { horizontalLine, latencyLines, linesLegend, rateArea, timeX } from './axes.ts';
 import { type Chart, COLOR } from './draw.ts';
 import {

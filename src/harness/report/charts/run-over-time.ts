@@ -1,11 +1,8 @@
 import { combineLatencies, histogramFrom } from '../../results/histogram.ts';
 import { spanEndS, MAX_SERIES_POINTS } from '../../results/merged-series.ts';
+import { formatCount, formatMs, formatNumber, formatSeconds } from '../../format/figures.ts';
 import {
   firstResponseLimit,
-  formatCount,
-  formatMs,
-  formatNumber,
-  formatSeconds,
   isMeasured,
   parsePercentile,
   type Run,
@@ -40,7 +37,7 @@ import {
   spanOf,
   withMarks,
 } from './time.ts';
-import { largest, sum, sumIfKnown } from '../../results/stats/index.ts';
+import { largest, sum, sumIfKnown } from '../../stats/index.ts';
 
 /** One or more seconds of a run. */
 export interface Slice extends SeriesPoint {

@@ -1,6 +1,7 @@
 /** Plots each member's WAL fsync p99, on the same time axis as the run's other charts. */
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { formatMs, type Run } from '../../results/run/index.ts';
+import { formatMs } from '../../format/figures.ts';
+import type { Run } from '../../results/run/index.ts';
 import { latencyLines, linesLegend, timeX } from './axes.ts';
 import { type Chart, SERIES } from './draw.ts';
 import { groupSeconds, intervalValues, MAX_POINTS, midpointS, runMarks, spanOf, withMarks } from './time.ts';

@@ -1,5 +1,6 @@
 /** Compares the latency histograms in etcd's metrics. Only their bucket bounds are exact, so the chart has a point at each bound. */
-import { formatMs, formatPercent, type Latency } from '../../results/run/index.ts';
+import { formatMs, formatPercent } from '../../format/figures.ts';
+import type { Latency } from '../../results/run/index.ts';
 import { layer, linesLegend, logX, scaled, verticalLines } from './axes.ts';
 import { type Chart, COLOR, SERIES } from './draw.ts';
 

@@ -1,13 +1,7 @@
 /** Plots the latency of sweeps against their throughput. */
 import type { Point } from '../../judge/run/sweep.ts';
-import {
-  firstResponseLimit,
-  formatMs,
-  formatRate,
-  metricAt,
-  parsePercentile,
-  RESPONSE_METRIC,
-} from '../../results/run/index.ts';
+import { formatMs, formatRate } from '../../format/figures.ts';
+import { firstResponseLimit, metricAt, parsePercentile, RESPONSE_METRIC } from '../../results/run/index.ts';
 import type { NamedSweep } from '../sweeps.ts';
 import { byValue, horizontalLine, LABEL, layer, linearTop, linesLegend, logDomain, logY } from './axes.ts';
 import { MIN_AXIS_MS, numeric, scaled } from './axes.ts';

@@ -1,8 +1,9 @@
 import type { Place } from '../../judge/diagnosis/context.ts';
 import { isMiss } from '../../judge/run/reasons.ts';
 import { splitLatency, estimateWaits } from '../../judge/run/time-spent.ts';
-import { formatMs, type Reason, type Run } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { formatMs } from '../../format/figures.ts';
+import type { Reason, Run } from '../../results/run/index.ts';
+import { sum } from '../../stats/index.ts';
 import { type Blocks, chart, table } from '../blocks.ts';
 import { LABEL, COLOR_FROM_DATA } from './axes.ts';
 import { COLOR } from './draw.ts';

@@ -1,5 +1,5 @@
 import type { HistoryEntry, Trend } from '../../results/gate.ts';
-import { largest } from '../../results/stats/index.ts';
+import { largest } from '../../stats/index.ts';
 import { MARKS } from '../blocks.ts';
 import { shownMetric } from '../metric.ts';
 import { horizontalLine, layer, limitEntry, linesLegend, verticalLines, scaled } from './axes.ts';

@@ -7,7 +7,8 @@ import {
   type Operation,
   TRANSFER_BYTES_PER_S,
 } from '../../judge/maintenance.ts';
-import { formatBytes, formatNumber, type Probe, type Sizing } from '../../results/run/index.ts';
+import { formatBytes, formatNumber } from '../../format/figures.ts';
+import type { Probe, Sizing } from '../../results/run/index.ts';
 import { diskSpeedText, roughTimeText, type Maintenance } from '../../results/run/maintenance.ts';
 import { slowRestartWarning } from '../../wording/maintenance.ts';
 import { type Blocks, type Item, list, paragraph, section, table } from '../blocks.ts';

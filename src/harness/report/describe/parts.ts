@@ -1,6 +1,7 @@
 /** Parts that several reports have in common. */
 import { cpuNoise } from '../../judge/gate/host-speed.ts';
-import { type Environment, formatBytes, formatMs, type Latency, type Run } from '../../results/run/index.ts';
+import { formatBytes, formatMs } from '../../format/figures.ts';
+import type { Environment, Latency, Run } from '../../results/run/index.ts';
 import {
   type Blocks,
   chart,

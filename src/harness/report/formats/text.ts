@@ -17,7 +17,7 @@ import {
   panelSection,
 } from '../blocks.ts';
 import { pasteable, printable, splitWords, truncate } from './characters.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 
 export interface TextOptions {
   readonly color: boolean;

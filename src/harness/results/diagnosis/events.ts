@@ -1,5 +1,5 @@
 /** Timestamped events: log messages and failed scrapes. */
-import { sum } from '../stats/index.ts';
+import { sum } from '../../stats/index.ts';
 
 /** The display name of each kind of problem, most significant first. */
 export const PROBLEM_LABELS = {

@@ -1,5 +1,5 @@
 /** Calculations on a member's Prometheus histograms, which only bound each duration by its bucket. */
-import { sum } from '../stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { emptyLatency, type Latency } from './latency.ts';
 
 /** A cumulative histogram, summed over its label sets. */

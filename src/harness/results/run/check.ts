@@ -1,7 +1,7 @@
 /** Verdicts, and the common schema that stores a verdict with its value, limit and next step. */
 import * as z from 'zod';
 import { MIB } from '../../../common/base/byte-units.ts';
-import { formatBytes, formatCount, formatQuantity } from './figures.ts';
+import { formatBytes, formatCount, formatQuantity } from '../../format/figures.ts';
 import { storedObject } from './stored-object.ts';
 
 const quantity = z.number().nonnegative();

@@ -1,7 +1,7 @@
 /** The description of the user's cluster that a result applies to. */
 import * as z from 'zod';
 import { definedOf } from '../../../common/base/defined.ts';
-import { pluralize, formatBytes, formatMs } from './figures.ts';
+import { pluralize, formatBytes, formatMs } from '../../format/figures.ts';
 import { storedObject } from './stored-object.ts';
 
 const quantity = z.number().nonnegative().optional();

@@ -1,6 +1,6 @@
 /** Formats a Run's target and start time, and notes about a running etcd. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
-import { pluralize, formatMs, formatNumber } from './figures.ts';
+import { pluralize, formatMs, formatNumber } from '../../format/figures.ts';
 import { isMeasured } from './latency.ts';
 import type { Probe } from './probe.ts';
 import type { Run, MeasuredRun } from './run.ts';

@@ -10,7 +10,6 @@ export { formatCheck, VERDICTS, worstFirst, worstVerdict } from './check.ts';
 export type { Check, Decision, Reason, Verdict } from './check.ts';
 export { checksOf, diskVerdictOf, PROBE_SCHEMA_VERSION } from './probe.ts';
 export type { Band, Environment, Probe, Volume, Warning } from './probe.ts';
-export * from './figures.ts';
 export { clusterField, formatCluster, formatClusterAssumptions, type StatedCluster } from './cluster.ts';
 export { formatInstant, targetText } from './describe.ts';
 export { SEVERITIES, type Evidence, type Finding, type Need, type Recommendation } from './advice.ts';

@@ -1,7 +1,7 @@
 /** Estimated maintenance times, and the database and disk that they apply to. */
 import * as z from 'zod';
 import { storedObject } from './stored-object.ts';
-import { formatBytes, formatSeconds } from './figures.ts';
+import { formatBytes, formatSeconds } from '../../format/figures.ts';
 
 const quantity = z.number().nonnegative();
 const speed = z.number().positive();

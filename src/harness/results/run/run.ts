@@ -3,7 +3,7 @@ import { ReasonSchema, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
 import { KneeSchema } from './knee.ts';
 import { LatencySchema } from './latency.ts';
-import { formatCount } from './figures.ts';
+import { formatCount } from '../../format/figures.ts';
 import { PaceSchema, ThresholdSchema } from '../../workload/index.ts';
 import { ANSWER, EnvironmentSchema, ProbeSchema, VolumeSchema, WarningSchema } from './probe.ts';
 import { SizingSchema } from './sizing.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../results/run/index.ts';
 import { addBuckets, latencyFromBuckets, longestMs as longestOverMs, quantileMs } from '../../results/run/buckets.ts';
 import { changeBetween, type Change, type Reading } from '../../cluster/metrics/readings.ts';
-import { shareOfTime, sum, sumIfKnown } from '../../results/stats/index.ts';
+import { shareOfTime, sum, sumIfKnown } from '../../stats/index.ts';
 
 /** Gauges, which are reported unchanged. */
 const GAUGES: readonly ValueName[] = [

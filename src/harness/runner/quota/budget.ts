@@ -1,7 +1,7 @@
 /** Decides how many bytes the writers may send to a running cluster, in total and each. */
 import { isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 
 export interface MemberSize {
   readonly member: string;

@@ -5,7 +5,7 @@
 import type { Clock } from '../../../common/base/clock.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { UNUSED, type Usage } from './allowance.ts';
 import { divideBudget, type MemberSize, type Reserve, totalRoomBytes, WriteBudget } from './budget.ts';
 import { type PlannedWrites, tombstoneBytes } from './cost.ts';

@@ -1,6 +1,7 @@
 /** Says why the quota guard stopped a workload. */
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { formatBytes, type Warning } from '../../results/run/index.ts';
+import { formatBytes } from '../../format/figures.ts';
+import type { Warning } from '../../results/run/index.ts';
 import { type CommandTarget, etcdmarkCommand } from '../../results/commands.ts';
 import { NO_ROOM } from '../../results/run/run.ts';
 import { type MemberSize, quotaOf } from './budget.ts';

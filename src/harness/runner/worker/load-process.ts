@@ -27,7 +27,7 @@ import { type Pacer, startPacer } from './pacer.ts';
 import { Recorder, type SecondRecord, phaseEndsMs } from './recorder.ts';
 import { WatchTask } from './watch-task.ts';
 // Import directly, because the distribution functions in index.ts are slow to load.
-import { sum } from '../../results/stats/arithmetic.ts';
+import { sum } from '../../stats/arithmetic.ts';
 import { preload } from './preload.ts';
 
 let clock = realClock();

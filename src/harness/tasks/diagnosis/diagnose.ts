@@ -14,7 +14,7 @@ import { causeVerdict } from '../../judge/diagnosis/cause.ts';
 import { diagnose, findCause } from '../../assemble/diagnosis.ts';
 import type { ClusterFacts } from '../../results/diagnosis/facts.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
-import { progressFromFraction, type Step } from '../../results/progress.ts';
+import { progressFromFraction, type Step } from '../../progress/progress.ts';
 import type { Result } from '../../report/index.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';

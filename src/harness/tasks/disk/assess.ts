@@ -12,7 +12,7 @@ import { assertOwnMount } from '../../probe/own-mount.ts';
 import { profileNames } from '../../profiles/load.ts';
 import { probeLine, type ResultOf } from '../../report/index.ts';
 import type { StoredPlan } from '../../results/plan.ts';
-import type { Step } from '../../results/progress.ts';
+import type { Step } from '../../progress/progress.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { fitProfile, type Profile } from '../../workload/index.ts';
 import { DEFAULT_WORKLOAD_S, runWorkloads } from './assess-workloads.ts';

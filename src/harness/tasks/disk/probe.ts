@@ -22,7 +22,7 @@ import {
   type RecipeOptions,
 } from '../../probe/index.ts';
 import { withHeadline } from '../../report/index.ts';
-import type { ProgressReporter, Step } from '../../results/progress.ts';
+import type { ProgressReporter, Step } from '../../progress/progress.ts';
 import { schemaWarning, type Probe } from '../../results/run/index.ts';
 import { formatCommandLine, type TaskContext } from '../context.ts';
 import { LABEL_OPTION } from '../options/label-option.ts';

@@ -24,8 +24,9 @@ import { type Difference, type GateDocument, type Side } from '../../results/gat
 import { METRIC_NAMES } from '../../judge/gate/metrics.ts';
 import { DEFAULT_BUDGET_S } from '../../judge/gate/rounds.ts';
 import { UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
-import { clusterField, formatBytes } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { formatBytes } from '../../format/figures.ts';
+import { clusterField } from '../../results/run/index.ts';
+import { sum } from '../../stats/index.ts';
 import { assertEndpointsSafe, chooseGeneratorCount, preloadedBytes, withQuotaFor } from '../../runner/index.ts';
 import { storeProfiles } from '../../store/profiles.ts';
 import { describeDecision, describeSkipped, withUntested } from '../../assemble/gate.ts';

@@ -5,7 +5,7 @@ import { bestCandidates } from '../../judge/gate/best.ts';
 import { selfTestVerdict } from '../../judge/gate/decide.ts';
 import { decidingResult } from '../../judge/gate/ranking.ts';
 import type { GateDocument } from '../../results/gate.ts';
-import { asRepetition } from '../../results/progress.ts';
+import { asRepetition } from '../../progress/progress.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { type Verdict, worstVerdict } from '../../results/run/index.ts';
 import type { TaskContext } from '../context.ts';

@@ -3,7 +3,7 @@
  * default.
  */
 import type { PlanInput } from '../../store/upgrade-plan.ts';
-import type { JobProgress } from '../../results/progress.ts';
+import type { JobProgress } from '../../progress/progress.ts';
 import type { Probe } from '../../results/run/index.ts';
 import type { ASSESS_OPTIONS } from '../disk/assess.ts';
 import type { LOCAL_CLUSTER_OPTIONS } from '../targets/cluster.ts';

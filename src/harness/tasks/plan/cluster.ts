@@ -37,7 +37,7 @@ import { findProxies, withoutCache } from '../../cluster/non-members.ts';
 import type { Run, StatedCluster } from '../../results/run/index.ts';
 import { loadRun } from '../../store/read-result.ts';
 import type { Profile } from '../../workload/index.ts';
-import { progressFromFraction } from '../../results/progress.ts';
+import { progressFromFraction } from '../../progress/progress.ts';
 import type { TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './options.ts';

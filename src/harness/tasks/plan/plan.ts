@@ -29,7 +29,8 @@ import { isManagedProvider, MANAGED_SERVICES } from '../../judge/plan/managed.ts
 import { OPENSHIFT_QUOTA_BYTES } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { ManagedProvider, Plan } from '../../results/plan.ts';
-import { clusterField, formatBytes, formatMs, type StatedCluster } from '../../results/run/index.ts';
+import { formatBytes, formatMs } from '../../format/figures.ts';
+import { clusterField, type StatedCluster } from '../../results/run/index.ts';
 import { growthText } from '../../wording/sizing.ts';
 import { computePace, type Pace } from '../../workload/index.ts';
 import { commandTarget } from '../../cluster/command-target.ts';

@@ -1,8 +1,8 @@
 /** Shows what a run would send, and whether its preload fits a running cluster. Writes nothing. */
 import { errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { startTarget, type TargetSpec } from '../../cluster/index.ts';
-import { formatSeconds } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { formatSeconds } from '../../format/figures.ts';
+import { sum } from '../../stats/index.ts';
 import { assertPreloadFits, chooseRunPrefix, DEFAULT_PREFIX, NoRoomError, withCompaction } from '../../runner/index.ts';
 import type { DryRun } from '../../workload/estimate.ts';
 import { dryRun, fitProfile, keySizeWarnings, type Profile } from '../../workload/index.ts';

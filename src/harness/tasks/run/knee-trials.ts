@@ -3,7 +3,7 @@ import { readFreeBytes } from '../../cluster/index.ts';
 import { BURST } from '../../judge/disk/writes.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { JobLoad, Knee, Run } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { dryRun, fitProfile, measuredMs, type Profile, writeChains } from '../../workload/index.ts';
 import { ObjectSchema } from '../../workload/schema.ts';
 import type { MeasureRunOptions } from './measure-run.ts';

@@ -13,16 +13,9 @@ import { isNearQuota } from '../../judge/sizing.ts';
 import { type LoadShare, MAX_TRIALS, type NextTrial, searchResult } from '../../judge/knee-search.ts';
 import { findMissAtNormalRate, type Miss, whyMissed } from '../../judge/headroom-trial.ts';
 import { missText } from '../../wording/load.ts';
-import {
-  formatMs,
-  formatRate,
-  listViolations,
-  volumeFaultText,
-  type JobLoad,
-  type Knee,
-  type Run,
-} from '../../results/run/index.ts';
-import { fitScalabilityLaw, sum } from '../../results/stats/index.ts';
+import { formatMs, formatRate } from '../../format/figures.ts';
+import { listViolations, volumeFaultText, type JobLoad, type Knee, type Run } from '../../results/run/index.ts';
+import { fitScalabilityLaw, sum } from '../../stats/index.ts';
 import { fitProfile, measuredMs, type Profile, dryRun } from '../../workload/index.ts';
 import { type Slo, withSlo } from '../../runner/objective.ts';
 import { compactHistory } from '../../runner/safety.ts';

@@ -5,7 +5,7 @@ import { OperationError } from '../../../common/base/errors.ts';
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { checkTarget, readFreeBytes, type TargetSpec, startTarget, type StartedSpec } from '../../cluster/index.ts';
 import { parseMemberSettings } from '../../cluster/spawned.ts';
-import { formatBytes } from '../../results/run/index.ts';
+import { formatBytes } from '../../format/figures.ts';
 import {
   assertEndpointsSafe,
   assertWatchesFit,

@@ -19,7 +19,7 @@ import { hostTree, volumeFacts } from '../../host/index.ts';
 import { withSizing } from '../../assemble/probe.ts';
 import { withAdvice } from '../../assemble/run.ts';
 import { describeVolume } from '../../probe/index.ts';
-import { progressFromFraction } from '../../results/progress.ts';
+import { progressFromFraction } from '../../progress/progress.ts';
 import {
   clusterField,
   volumeFaultText,

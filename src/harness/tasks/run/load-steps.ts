@@ -2,7 +2,7 @@
 import { MIB } from '../../../common/base/byte-units.ts';
 import { estimateBackupPassS } from '../../backup/time-estimate.ts';
 import type { TargetSpec } from '../../cluster/index.ts';
-import type { Step } from '../../results/progress.ts';
+import type { Step } from '../../progress/progress.ts';
 import type { Profile } from '../../workload/index.ts';
 import { runDurationS } from './knee.ts';
 import type { WithBackup } from '../targets/started-members.ts';

@@ -3,7 +3,7 @@ import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { jobLoadOf } from '../../capacity/index.ts';
 import type { TargetSpec } from '../../cluster/index.ts';
 import { placeGenerators, startGeneratorPods, type StartedAgents } from '../../fleet/index.ts';
-import type { Step } from '../../results/progress.ts';
+import type { Step } from '../../progress/progress.ts';
 import type { Facts, Run, Sizing } from '../../results/run/index.ts';
 import { assertActionsAllowed, findLatencySlo, parseSlo, type RunProfileOptions, withSlo } from '../../runner/index.ts';
 import { fitProfile, type Profile } from '../../workload/index.ts';

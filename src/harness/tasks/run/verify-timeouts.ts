@@ -27,7 +27,7 @@ import type { Result, ResultOf } from '../../results/result.ts';
 import type { Probe, Run } from '../../results/run/index.ts';
 import { AFTER_PAUSE_MS, tryTimeouts } from '../../runner/try-timeouts.ts';
 import type { TaskContext } from '../context.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 
 /** What to replay. `probe` is the disk that bundled members simulate. */

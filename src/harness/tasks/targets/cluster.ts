@@ -6,7 +6,7 @@ import { type KeptData, openKeptData, recordDetachment } from '../../cluster/kep
 import { isLocalFlag, withLocalFlags } from '../../cluster/local-cluster.ts';
 import { joinFlags, parseFlags } from '../../host/config/command.ts';
 import type { ResultOf } from '../../report/index.ts';
-import { pluralize } from '../../results/run/index.ts';
+import { pluralize } from '../../format/figures.ts';
 import type { TaskContext } from '../context.ts';
 import { listOption, option, type Values } from '../options/options.ts';
 import { existingDirectory, text, wholeNumber } from '../options/value-kinds.ts';

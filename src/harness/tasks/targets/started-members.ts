@@ -3,7 +3,7 @@ import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { assertRestorable, withBackup, type Backup } from '../../backup/for-workload.ts';
 import { estimateFilePassS } from '../../backup/time-estimate.ts';
 import { parseMemberSettings, type StartedSpec } from '../../cluster/index.ts';
-import { formatMs } from '../../results/run/index.ts';
+import { formatMs } from '../../format/figures.ts';
 import type { TaskContext } from '../context.ts';
 import type { Values, OptionTable } from '../options/options.ts';
 import type { MEMBER_OPTIONS } from './target-options.ts';

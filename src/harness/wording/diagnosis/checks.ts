@@ -10,8 +10,8 @@ import {
   formatNumber,
   formatSeconds,
   formatPercent,
-} from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
+} from '../../format/figures.ts';
+import { sum } from '../../stats/index.ts';
 import { checkText } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 import { COMMIT_STEP, diskText } from './disk.ts';

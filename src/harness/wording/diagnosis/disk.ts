@@ -5,7 +5,7 @@ import type { DiskCause, NoisyNeighbor } from '../../judge/diagnosis/causes/disk
 import type { DiskFinding, MemberDisk } from '../../judge/diagnosis/member-disk.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import { countOver, longestMs, quantileLowerBoundMs, quantileUpperBoundMs } from '../../results/run/buckets.ts';
-import { capitalize, pluralize, formatBytes, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
+import { capitalize, pluralize, formatBytes, formatCount, formatMs, formatSeconds } from '../../format/figures.ts';
 import { checkRow, checkText, remedyText, describeCpuShortage } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 import { atText, beforeChangesText, type CauseText, changedText, syncTexts, timesText, toSentence } from './phrases.ts';

@@ -2,7 +2,7 @@
 import type { DiagnosisContext, Place } from '../../judge/diagnosis/context.ts';
 import type { LoadCause } from '../../judge/diagnosis/causes/load.ts';
 import type { SloCause } from '../../judge/diagnosis/causes/slo.ts';
-import { formatMs, formatPercent } from '../../results/run/index.ts';
+import { formatMs, formatPercent } from '../../format/figures.ts';
 import { nextStep } from '../run/next-steps.ts';
 import type { Wording } from '../wording.ts';
 import type { CauseText } from './phrases.ts';

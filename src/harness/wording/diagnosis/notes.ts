@@ -2,7 +2,7 @@
 import type { ObservedMember } from '../../judge/diagnosis/context.ts';
 import type { SlowTail } from '../../judge/diagnosis/causes/network.ts';
 import { longestEvent, type MemberEvent, filterByKind, countOccurrences } from '../../results/diagnosis/events.ts';
-import { pluralize, formatMs } from '../../results/run/index.ts';
+import { pluralize, formatMs } from '../../format/figures.ts';
 import { namesText } from './phrases.ts';
 
 export function slowTailText({ member, peer, p99OverMs, quickUnderMs }: SlowTail): string {

@@ -7,7 +7,7 @@ import type { StartCause } from '../../judge/diagnosis/causes/start.ts';
 import type { StartFailure } from '../../results/diagnosis/events.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
-import { formatBytes, formatSeconds, formatPercent } from '../../results/run/index.ts';
+import { formatBytes, formatSeconds, formatPercent } from '../../format/figures.ts';
 import type { Wording } from '../wording.ts';
 import { clusterRunbook, distributionText } from './commands.ts';
 import { atText, type CauseText, namesText, quoteText, spanText, timesText } from './phrases.ts';

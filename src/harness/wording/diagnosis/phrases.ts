@@ -6,7 +6,7 @@ import type { SlowCalls } from '../../judge/diagnosis/slow-calls.ts';
 import type { MemberEvent } from '../../results/diagnosis/events.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 import { longestMs, quantileLowerBoundMs, quantileUpperBoundMs } from '../../results/run/buckets.ts';
-import { capitalize, pluralize, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
+import { capitalize, pluralize, formatCount, formatMs, formatSeconds } from '../../format/figures.ts';
 
 type OptionalText = string | false | undefined;
 

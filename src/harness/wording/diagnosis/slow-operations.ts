@@ -1,7 +1,7 @@
 /** The text for a slow compaction, database open or snapshot transfer. */
 import type { SlowOperation } from '../../judge/diagnosis/slow-operations.ts';
 import { PROBLEM_LABELS } from '../../results/diagnosis/events.ts';
-import { formatBytes, formatMs, pluralize } from '../../results/run/index.ts';
+import { formatBytes, formatMs, pluralize } from '../../format/figures.ts';
 
 export function slowOperationWords({ longest, covered }: SlowOperation): { sentences: string[]; steps: string[] } {
   const { kind, member, ms, bytes, isOver } = longest;

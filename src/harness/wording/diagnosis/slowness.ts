@@ -6,7 +6,7 @@ import type { MemoryCause } from '../../judge/diagnosis/causes/memory.ts';
 import type { NetworkCause, RoundTrip } from '../../judge/diagnosis/causes/network.ts';
 import type { PauseCause } from '../../judge/diagnosis/causes/pause.ts';
 import type { TimeoutCause } from '../../judge/diagnosis/causes/timeouts.ts';
-import { pluralize, formatBytes, formatMs, formatRate, formatPercent } from '../../results/run/index.ts';
+import { pluralize, formatBytes, formatMs, formatRate, formatPercent } from '../../format/figures.ts';
 import type { CpuShortage } from '../../judge/cpu-waits.ts';
 import { remedyText, describeCpuShortage } from '../disk-checks.ts';
 import type { Wording } from '../wording.ts';

@@ -4,7 +4,7 @@ import type { WaitCause } from '../../judge/diagnosis/causes/start.ts';
 import type { MemberEvent, Obstacle } from '../../results/diagnosis/events.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
-import { formatSeconds } from '../../results/run/index.ts';
+import { formatSeconds } from '../../format/figures.ts';
 import type { Wording } from '../wording.ts';
 import { clusterRunbook, distributionText } from './commands.ts';
 import { memberNamed } from './outages.ts';

@@ -5,7 +5,7 @@ import type { SlowOperation } from '../../judge/diagnosis/slow-operations.ts';
 import type { Counter, Healthy, NoCause, Remedy, UnexplainedEvents } from '../../judge/diagnosis/without-cause.ts';
 import { type MemberEvent, filterByKind, PROBLEM_LABELS } from '../../results/diagnosis/events.ts';
 import type { Answer } from '../../results/diagnosis/schema.ts';
-import { pluralize, formatMs, formatSeconds } from '../../results/run/index.ts';
+import { pluralize, formatMs, formatSeconds } from '../../format/figures.ts';
 import { checkText } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 import { clusterRunbook, distributionText } from './commands.ts';

@@ -5,13 +5,8 @@ import { DURABILITY } from '../../judge/disk/volume.ts';
 import type { FindingRuling } from '../../judge/findings.ts';
 import { DISK_METRICS, LONG_WORKLOAD_S } from '../../judge/run/disks.ts';
 import { DEFAULT_THRESHOLDS, ETCD_MIXIN } from '../../judge/thresholds.ts';
+import { pluralize, formatBytes, formatCount, formatMs, formatSeconds, formatPercent } from '../../format/figures.ts';
 import {
-  pluralize,
-  formatBytes,
-  formatCount,
-  formatMs,
-  formatSeconds,
-  formatPercent,
   type Check,
   type Evidence,
   type Finding,

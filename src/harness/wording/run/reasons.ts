@@ -4,7 +4,6 @@ import { definedOf } from '../../../common/base/defined.ts';
 import type { Confounder } from '../../judge/run/excuses.ts';
 import type { RunRuling } from '../../judge/run/rulings.ts';
 import {
-  checksOf,
   formatNearLimit,
   pluralize,
   formatCount,
@@ -12,7 +11,8 @@ import {
   formatNumber,
   formatQuantity,
   formatPercent,
-} from '../../results/run/index.ts';
+} from '../../format/figures.ts';
+import { checksOf } from '../../results/run/index.ts';
 import {
   volumeFaultText,
   type Check,
@@ -21,7 +21,8 @@ import {
   type Reason,
   type Threshold,
 } from '../../results/run/index.ts';
-import { capitalize, parsePercentile, listViolations } from '../../results/run/index.ts';
+import { capitalize } from '../../format/figures.ts';
+import { parsePercentile, listViolations } from '../../results/run/index.ts';
 import { checkNames, checkRow, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';
 import { describeCpuShortage, describeDurabilityProblem, toStoredCheck } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';

@@ -1,7 +1,7 @@
 /** Estimates the contents of a running etcd from its key counts, an object sample and a short watch. Reads no additional values. */
 import type { KeyValue } from '../../../../common/api/index.ts';
 import type { ControlClient } from '../../../cluster/control/index.ts';
-import { sum } from '../../../results/stats/index.ts';
+import { sum } from '../../../stats/index.ts';
 import type { Contents } from '../../../results/plan.ts';
 import { resourceFromPath } from '../../../cluster/resources.ts';
 import { parseKey, type Store } from '../store.ts';

@@ -8,7 +8,7 @@ import {
   type MemberEvent,
 } from '../../../results/diagnosis/events.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
-import { sum } from '../../../results/stats/index.ts';
+import { sum } from '../../../stats/index.ts';
 import {
   isWatched,
   resolveMemberName,

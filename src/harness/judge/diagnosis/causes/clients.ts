@@ -1,5 +1,5 @@
 /** Detects clients that read too much, log in slowly, or lag behind their watches. */
-import { sum } from '../../../results/stats/index.ts';
+import { sum } from '../../../stats/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
 import { findCacheChecks, MIN_CHECK_INTERVAL_S, SLOW_LIST_MS } from '../cache-checks.ts';
 import type { DiagnosisContext, MemberFinding, ObservedMember } from '../context.ts';

@@ -1,5 +1,5 @@
 /** Detects members that are starved of CPU. */
-import { median, sum } from '../../../results/stats/index.ts';
+import { median, sum } from '../../../stats/index.ts';
 import type { Thresholds } from '../../thresholds.ts';
 import { isWatched, type DiagnosisContext, type MemberFinding, type ObservedMember } from '../context.ts';
 import { countOver, quantileLowerBoundMs } from '../../../results/run/buckets.ts';

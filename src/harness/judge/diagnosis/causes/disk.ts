@@ -1,5 +1,5 @@
 /** Detects disks that are too slow, on their own or because other processes use them. */
-import { sum } from '../../../results/stats/index.ts';
+import { sum } from '../../../stats/index.ts';
 import { cpuShortage, cpuWaits, type CpuShortage } from '../../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../../thresholds.ts';
 import {

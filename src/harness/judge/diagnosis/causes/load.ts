@@ -1,6 +1,6 @@
 /** The causes that only a run can find, because it knows its load generator, its injected faults and the latency to explain. */
 import type { RunEvent } from '../../../results/run/index.ts';
-import { sum } from '../../../results/stats/index.ts';
+import { sum } from '../../../stats/index.ts';
 import type { DiagnosisContext, ClusterFinding, Place } from '../context.ts';
 
 /** `ruledOut` has the time that was measured at each place outside etcd. */

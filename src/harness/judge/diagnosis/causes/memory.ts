@@ -1,7 +1,7 @@
 /** Detects a database that was evicted from the page cache, so that etcd reads it from disk page by page. */
 import { MIB } from '../../../../common/base/byte-units.ts';
 import { longestMs } from '../../../results/run/buckets.ts';
-import { sum } from '../../../results/stats/index.ts';
+import { sum } from '../../../stats/index.ts';
 import type { DiagnosisContext, MemberFinding, ObservedMember } from '../context.ts';
 
 /** Assumed: a smaller database is paged back in before anyone notices. */

@@ -24,7 +24,7 @@ import {
   quantileLowerBoundMs,
   quantileUpperBoundMs,
 } from '../../../results/run/buckets.ts';
-import { median, largest } from '../../../results/stats/index.ts';
+import { median, largest } from '../../../stats/index.ts';
 import { handoverTimes, sampledSilences } from '../../silences.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';

@@ -1,5 +1,5 @@
 /** Detects a latency SLO that writes cannot meet, because each write waits for a WAL fsync that takes longer. */
-import { median } from '../../../results/stats/index.ts';
+import { median } from '../../../stats/index.ts';
 import { countOver } from '../../../results/run/buckets.ts';
 import { cpuShortage } from '../../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';

@@ -4,7 +4,7 @@ import type { DiagnosisContext, ClusterFinding, ObservedMember } from '../contex
 import { longestMs, quantileUpperBoundMs } from '../../../results/run/buckets.ts';
 import { filterByKind } from '../../../results/diagnosis/events.ts';
 import { diagnoseTimeouts } from '../timeouts.ts';
-import { largest } from '../../../results/stats/index.ts';
+import { largest } from '../../../stats/index.ts';
 
 /** `measured` is the timeout, if it is known. */
 export type TimeoutCause = ClusterFinding<'short-timeouts', { needed: number; stallMs: number }>;

@@ -2,15 +2,8 @@
 import { isProbeReason, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
 import { assessmentDecision } from '../../../assemble/run.ts';
-import {
-  pluralize,
-  formatMs,
-  formatRate,
-  type Probe,
-  type Run,
-  targetText,
-  type Verdict,
-} from '../../../results/run/index.ts';
+import { pluralize, formatMs, formatRate } from '../../../format/figures.ts';
+import { type Probe, type Run, targetText, type Verdict } from '../../../results/run/index.ts';
 import { type AnswerBlock, checkGroups, type Item } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { joined, midSentence } from '../parts.ts';

@@ -5,11 +5,9 @@ import { WORKLOAD_PROBE_METRIC } from '../../../judge/run/workload-probe.ts';
 import { membersSharingDisk } from '../../../results/run/describe.ts';
 import { sharedDiskText } from '../../../wording/disk-checks.ts';
 import { commonFindings } from '../../../wording/run/findings.ts';
+import { formatCount, formatMs, formatRate } from '../../../format/figures.ts';
 import {
   type Finding,
-  formatCount,
-  formatMs,
-  formatRate,
   isMeasured,
   type Probe,
   type Run,

@@ -4,7 +4,8 @@ import { type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../.
 import { isDriveClass } from '../../../judge/plan/gauges.ts';
 import { KUBERNETES_LIMITS } from '../../../judge/plan/limits.ts';
 import type { StoredPlan } from '../../../results/plan.ts';
-import { formatBytes, formatMs, pluralize, type Verdict, worstVerdict } from '../../../results/run/index.ts';
+import { formatBytes, formatMs, pluralize } from '../../../format/figures.ts';
+import { type Verdict, worstVerdict } from '../../../results/run/index.ts';
 import { notMeasuredText } from '../../../wording/probe.ts';
 import { reachText } from '../../../wording/plan-limits.ts';
 import type { AnswerBlock, Item } from '../../blocks.ts';

@@ -6,13 +6,9 @@ import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { DiskResult } from '../../../results/documents.ts';
 import type { StoredPlan } from '../../../results/plan.ts';
 import type { ResultOf } from '../../../results/result.ts';
+import { formatBytes, formatCount, formatMs, formatNearLimit, formatRate } from '../../../format/figures.ts';
 import {
-  formatBytes,
   formatClusterAssumptions,
-  formatCount,
-  formatMs,
-  formatNearLimit,
-  formatRate,
   type Latency,
   metricAt,
   RESPONSE_METRIC,

@@ -1,7 +1,8 @@
 /** The report that lists disk models with their latencies, limits and sources. */
 import { type PublishedMeasurement, withoutOverwrites } from '../../../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { capitalize, pluralize, formatCount, formatMs, type Verdict } from '../../../results/run/index.ts';
+import { capitalize, pluralize, formatCount, formatMs } from '../../../format/figures.ts';
+import type { Verdict } from '../../../results/run/index.ts';
 import { latencyRangeText } from '../../../wording/disk-models.ts';
 import { answer, type Blocks, reportOnly, terminalOnly, list, paragraph, section, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';

@@ -2,7 +2,8 @@
 import { diskFsyncMs, judgedLatency } from '../../../judge/disk/stored.ts';
 import type { Fleet, FleetHost } from '../../../results/fleet.ts';
 import { liveEtcdTexts } from '../../../results/run/describe.ts';
-import { pluralize, formatBytes, formatMs, type Probe, type Verdict } from '../../../results/run/index.ts';
+import { pluralize, formatBytes, formatMs } from '../../../format/figures.ts';
+import type { Probe, Verdict } from '../../../results/run/index.ts';
 import {
   answer,
   type Blocks,

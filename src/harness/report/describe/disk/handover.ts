@@ -2,7 +2,8 @@
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
 import type { StoredPlan } from '../../../results/plan.ts';
-import { checksOf, formatBytes, formatCheck, formatMs, type Probe, type Run } from '../../../results/run/index.ts';
+import { formatBytes, formatMs } from '../../../format/figures.ts';
+import { checksOf, formatCheck, type Probe, type Run } from '../../../results/run/index.ts';
 import { type Blocks, type Cell, collapsed, htmlOnly, paragraph, section, table } from '../../blocks.ts';
 import { ifKnown, joined } from '../parts.ts';
 import { withTestedQuota } from '../plan/settings.ts';

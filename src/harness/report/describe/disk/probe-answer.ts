@@ -1,16 +1,7 @@
 /** Describes the reasons for a probe's verdict. */
 import { judgedLatency } from '../../../judge/disk/stored.ts';
-import {
-  checksOf,
-  capitalize,
-  pluralize,
-  formatMs,
-  formatPercent,
-  formatSeconds,
-  type Check,
-  type Probe,
-  type Reason,
-} from '../../../results/run/index.ts';
+import { capitalize, pluralize, formatMs, formatPercent, formatSeconds } from '../../../format/figures.ts';
+import { checksOf, type Check, type Probe, type Reason } from '../../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import { warningRole } from '../../../judge/disk/warnings.ts';
 import { checkRow, rowText } from '../../../wording/disk-checks.ts';

@@ -1,12 +1,6 @@
 /** Describes a probe's results other than the checks: disk performance, compaction and wear. */
-import {
-  formatBytes,
-  formatCount,
-  formatMs,
-  formatNumber,
-  formatPercent,
-  type Probe,
-} from '../../../results/run/index.ts';
+import { formatBytes, formatCount, formatMs, formatNumber, formatPercent } from '../../../format/figures.ts';
+import type { Probe } from '../../../results/run/index.ts';
 import { type Blocks, facts } from '../../blocks.ts';
 import { joined, orDash, roughly, throughputText } from '../parts.ts';
 

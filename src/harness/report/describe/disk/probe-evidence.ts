@@ -8,10 +8,8 @@ import {
   formatNumber,
   formatRate,
   formatPercent,
-  isMeasured,
-  type Latency,
-  type Probe,
-} from '../../../results/run/index.ts';
+} from '../../../format/figures.ts';
+import { isMeasured, type Latency, type Probe } from '../../../results/run/index.ts';
 import { type Blocks, chart, facts, paragraph, section, table } from '../../blocks.ts';
 import { fsyncChart } from '../../charts/distribution.ts';
 import { hostDelayChart } from '../../charts/host-delays.ts';

@@ -1,7 +1,8 @@
 /** Describes what a probe found out about its host. */
 import { CHECKS } from '../../../judge/disk/checks.ts';
 import { isHostCheck } from '../../../judge/disk/host.ts';
-import { checksOf, formatMs, formatPercent, type Probe, type Verdict } from '../../../results/run/index.ts';
+import { formatMs, formatPercent } from '../../../format/figures.ts';
+import { checksOf, type Probe, type Verdict } from '../../../results/run/index.ts';
 import { checkNames } from '../../../wording/disk-checks.ts';
 import type { Fact, Item } from '../../blocks.ts';
 import { ifKnown, midSentence } from '../parts.ts';

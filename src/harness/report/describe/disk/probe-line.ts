@@ -1,6 +1,7 @@
 /** A probe's summary on one line, for --quiet. */
 import { judgedLatency } from '../../../judge/disk/stored.ts';
-import { formatClusterAssumptions, formatRate, type Probe } from '../../../results/run/index.ts';
+import { formatRate } from '../../../format/figures.ts';
+import { formatClusterAssumptions, type Probe } from '../../../results/run/index.ts';
 import { rowText } from '../../../wording/disk-checks.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { formatLabels, ifKnown, joined, orDash } from '../parts.ts';

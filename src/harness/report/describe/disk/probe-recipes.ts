@@ -2,15 +2,8 @@
 import { harmfulNeighbours } from '../../../judge/disk/stored.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import { judgedRung } from '../../../judge/disk/steps.ts';
-import {
-  type Verdict,
-  type Probe,
-  formatMs,
-  formatRate,
-  isMeasured,
-  formatSeconds,
-  formatNumber,
-} from '../../../results/run/index.ts';
+import { formatMs, formatRate, formatSeconds, formatNumber } from '../../../format/figures.ts';
+import { type Verdict, type Probe, isMeasured } from '../../../results/run/index.ts';
 
 export interface RecipeView {
   /** The operation that the p99 check applies to; by default WAL fsync. */

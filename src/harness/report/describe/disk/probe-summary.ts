@@ -1,17 +1,13 @@
 /** The probe summary: the headline, one row per check, and the next step. */
 import { MIN_FULL_PROBE_S } from '../../../judge/disk/stored.ts';
 import { liveEtcdTexts } from '../../../results/run/describe.ts';
+import { capitalize, formatNearLimit, formatMs, formatNumber, formatSeconds } from '../../../format/figures.ts';
 import {
   checksOf,
   diskVerdictOf,
-  capitalize,
-  formatNearLimit,
   type Check,
   formatCluster,
   formatCheck,
-  formatMs,
-  formatNumber,
-  formatSeconds,
   type Probe,
   type Verdict,
   worstFirst,

@@ -1,13 +1,7 @@
 /** The report for one probe, including the disk's history. */
 import { assumedTimeouts, probeTimeouts } from '../../../assemble/advice.ts';
-import {
-  pluralize,
-  formatCount,
-  formatInstant,
-  formatMs,
-  formatSeconds,
-  type Probe,
-} from '../../../results/run/index.ts';
+import { pluralize, formatCount, formatMs, formatSeconds } from '../../../format/figures.ts';
+import { formatInstant, type Probe } from '../../../results/run/index.ts';
 import {
   answer,
   type Blocks,

@@ -2,14 +2,8 @@
 import { UsageError } from '../../../../common/base/errors.ts';
 import { probeTimeouts } from '../../../assemble/advice.ts';
 import { judgedLatency, longestProbedMs } from '../../../judge/disk/stored.ts';
-import {
-  formatBytes,
-  formatCount,
-  capitalize,
-  formatMs,
-  type Probe,
-  worstVerdict,
-} from '../../../results/run/index.ts';
+import { formatBytes, formatCount, capitalize, formatMs } from '../../../format/figures.ts';
+import { type Probe, worstVerdict } from '../../../results/run/index.ts';
 import {
   answer,
   type AnswerBlock,

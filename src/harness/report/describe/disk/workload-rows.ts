@@ -2,7 +2,8 @@
 import { waivedReasons, workloadReasons } from '../../../judge/assessment.ts';
 import { DISK_METRICS } from '../../../judge/run/disks.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { checksOf, formatMs, formatNearLimit, type Reason, type Run } from '../../../results/run/index.ts';
+import { formatMs, formatNearLimit } from '../../../format/figures.ts';
+import { checksOf, type Reason, type Run } from '../../../results/run/index.ts';
 import { rowText } from '../../../wording/disk-checks.ts';
 import type { CheckRow, Item } from '../../blocks.ts';
 import { AND, fractionOf, joined, midSentence } from '../parts.ts';

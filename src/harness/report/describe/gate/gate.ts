@@ -4,8 +4,8 @@ import { decidingResult } from '../../../judge/gate/ranking.ts';
 import { isClusterMetric, metricOf } from '../../../judge/gate/metrics.ts';
 import { applyFloor, maxAllowedCost } from '../../../judge/gate/regression-test.ts';
 import type { GateDocument, MetricResult, Round } from '../../../results/gate.ts';
-import { pluralize, formatMs, formatSeconds, formatPercent } from '../../../results/run/index.ts';
-import { logRatios, ratioOf } from '../../../results/stats/index.ts';
+import { pluralize, formatMs, formatSeconds, formatPercent } from '../../../format/figures.ts';
+import { logRatios, ratioOf } from '../../../stats/index.ts';
 import {
   answer,
   chart,

@@ -5,8 +5,9 @@ import { nextSteps } from '../../../judge/gate/next-step.ts';
 import { failedMetrics } from '../../../judge/gate/ranking.ts';
 import type { GateDocument, MetricResult } from '../../../results/gate.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { formatSeconds, pluralize, type Verdict } from '../../../results/run/index.ts';
-import { median, sum } from '../../../results/stats/index.ts';
+import { formatSeconds, pluralize } from '../../../format/figures.ts';
+import type { Verdict } from '../../../results/run/index.ts';
+import { median, sum } from '../../../stats/index.ts';
 import { changeText, nextStepText } from '../../../wording/gate.ts';
 import {
   answer,

@@ -1,8 +1,8 @@
 /** Describes a history of runs or gates. */
 import type { History, HistoryEntry, Series } from '../../../results/gate.ts';
 import { MIN_RESULTS_FOR_CHANGE } from '../../../judge/gate/prediction-interval.ts';
-import { pluralize } from '../../../results/run/index.ts';
-import { median } from '../../../results/stats/index.ts';
+import { pluralize } from '../../../format/figures.ts';
+import { median } from '../../../stats/index.ts';
 import {
   answer,
   type Blocks,

@@ -4,7 +4,7 @@ import { bySeverity, changeOverThreshold, isBelowFloor } from '../../../judge/ga
 import { MIN_ROUNDS } from '../../../judge/gate/rounds.ts';
 import { maxAllowedCost } from '../../../judge/gate/regression-test.ts';
 import type { MetricResult } from '../../../results/gate.ts';
-import { pluralize, formatNumber, formatPercent } from '../../../results/run/index.ts';
+import { pluralize, formatNumber, formatPercent } from '../../../format/figures.ts';
 import { changeText } from '../../../wording/gate.ts';
 import type { Mark } from '../../blocks.ts';
 import { shownMetric } from '../../metric.ts';

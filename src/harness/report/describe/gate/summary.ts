@@ -8,7 +8,8 @@ import { decidingResult, isBelowFloor, isFaultOrIncomparable, likelyRegressions 
 import { needsUpgradeRules } from '../../../judge/gate/upgrade.ts';
 import type { MetricResult } from '../../../results/gate.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { pluralize, formatNumber, formatPercent, formatClusterAssumptions } from '../../../results/run/index.ts';
+import { pluralize, formatNumber, formatPercent } from '../../../format/figures.ts';
+import { formatClusterAssumptions } from '../../../results/run/index.ts';
 import { missingEvidenceText, nextStepText, UPGRADE_ADVICE } from '../../../wording/gate.ts';
 import type { AnswerBlock, Cell, Item } from '../../blocks.ts';
 import { shownMetric } from '../../metric.ts';

@@ -1,10 +1,10 @@
 /** Describes each backup: verdict, figures and object counts. */
-import { formatCount } from '../../../results/run/index.ts';
+import { formatCount } from '../../../format/figures.ts';
 import { answer, type Blocks, reportOnly, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../options.ts';
 import { ifKnown } from '../parts.ts';
-import { sum } from '../../../results/stats/index.ts';
+import { sum } from '../../../stats/index.ts';
 
 /** Number of resource types to list. The rest are summed in one row. */
 const MAX_LISTED_TYPES = 10;

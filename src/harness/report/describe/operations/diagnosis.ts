@@ -9,9 +9,9 @@ import {
   formatMs,
   formatSeconds,
   formatPercent,
-  VERDICTS,
   capitalize,
-} from '../../../results/run/index.ts';
+} from '../../../format/figures.ts';
+import { VERDICTS } from '../../../results/run/index.ts';
 import {
   answer,
   type Blocks,

@@ -2,7 +2,7 @@
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
-import { formatBytes } from '../../../results/run/index.ts';
+import { formatBytes } from '../../../format/figures.ts';
 import {
   answer,
   type AnswerBlock,

@@ -9,7 +9,7 @@ import {
   formatMs,
   formatPercent,
   formatSeconds,
-} from '../../../results/run/index.ts';
+} from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { lookUpWording, type Wording } from '../../../wording/wording.ts';
 import { headroomText } from '../../../wording/load.ts';

@@ -1,6 +1,6 @@
 /** The database contents of a backup or a running etcd: usage by resource type, namespace and writer. */
 import type { Contents, Plan } from '../../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatSeconds } from '../../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatSeconds } from '../../../format/figures.ts';
 import { type Blocks, type DataTable, type Fact, note, paragraph, section, table } from '../../blocks.ts';
 import { joined, roughly } from '../parts.ts';
 

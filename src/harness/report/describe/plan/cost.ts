@@ -1,7 +1,7 @@
 /** The monthly cost of a plan. */
 import { recommendedDisk, plannedSize } from '../../../judge/plan/chosen.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { pluralize } from '../../../results/run/index.ts';
+import { pluralize } from '../../../format/figures.ts';
 import { joined } from '../parts.ts';
 
 export function formatMoney(amount: number | null, { prices: { currency } }: Plan, decimals = 2): string {

@@ -4,7 +4,7 @@ import { publishedMeasurements, throughputText } from '../../../../common/disk-m
 import { recommendedDisk, plannedSize, currentVolume } from '../../../judge/plan/chosen.ts';
 import { isProbablySlow, isRecommendable } from '../../../judge/plan/fit.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';
-import { pluralize, formatCount, formatMs } from '../../../results/run/index.ts';
+import { pluralize, formatCount, formatMs } from '../../../format/figures.ts';
 import { publishedLatencyText } from '../../../wording/disk-models.ts';
 import {
   type Blocks,

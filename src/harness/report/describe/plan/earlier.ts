@@ -2,7 +2,7 @@
 import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
 import type { Requirement } from '../../../results/plan-limits.ts';
 import type { StoredPlan } from '../../../results/plan.ts';
-import { formatBytes, formatCount, formatMonth } from '../../../results/run/index.ts';
+import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
 import { answer, type Blocks, type DataTable, facts, list, note, section, table } from '../../blocks.ts';
 import { ifKnown, joined, reasonList } from '../parts.ts';
 import { SUBJECT } from './answer.ts';

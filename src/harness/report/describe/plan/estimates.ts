@@ -1,10 +1,10 @@
 /** A plan's estimates of the database and of each member's resource usage. */
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import type { Estimate, Plan } from '../../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatRate } from '../../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatRate } from '../../../format/figures.ts';
 import { type Blocks, type DataTable, note, paragraph, paste, table } from '../../blocks.ts';
 import { hasKnownNodeCount } from './growth.ts';
-import { sum } from '../../../results/stats/index.ts';
+import { sum } from '../../../stats/index.ts';
 import { roughTimeText } from '../../../results/run/maintenance.ts';
 
 export function allEstimates(plan: Plan): Blocks {

@@ -2,7 +2,7 @@
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { wholeCount } from '../../../judge/plan/limits.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatMonth } from '../../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
 import { growthText } from '../../../wording/sizing.ts';
 import { type Blocks, chart, paragraph } from '../../blocks.ts';
 import { monthsChart } from '../../charts/growth.ts';

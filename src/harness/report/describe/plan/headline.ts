@@ -7,7 +7,7 @@ import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan
 import { wholeCount } from '../../../judge/plan/limits.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
-import { formatBytes, formatCount, formatMonth, pluralize } from '../../../results/run/index.ts';
+import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
 import { AND, joined } from '../parts.ts';
 import { extrapolationText } from './caveats.ts';
 import { formatMoney } from './cost.ts';

@@ -1,7 +1,7 @@
 /** Presents a plan's host, and what the rest of the control plane adds. */
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { formatBytes, formatMonth, pluralize } from '../../../results/run/index.ts';
+import { formatBytes, formatMonth, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../parts.ts';
 

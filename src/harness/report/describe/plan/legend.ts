@@ -3,7 +3,7 @@ import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
-import { formatBytes, formatMonth } from '../../../results/run/index.ts';
+import { formatBytes, formatMonth } from '../../../format/figures.ts';
 import { joined } from '../parts.ts';
 
 function findRow({ answer }: AnsweredPlan, name: AnswerResource): AnswerRow | undefined {

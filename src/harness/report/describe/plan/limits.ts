@@ -1,7 +1,7 @@
 /** Presents the step to take at one of a stored plan's `limits`, for the CSV and for comparisons of disks. */
 import type { NextStep } from '../../../results/plan-limits.ts';
 import type { Plan, StoredPlan } from '../../../results/plan.ts';
-import { formatBytes, formatCount, formatNumber, formatSeconds } from '../../../results/run/index.ts';
+import { formatBytes, formatCount, formatNumber, formatSeconds } from '../../../format/figures.ts';
 import { AND, joined } from '../parts.ts';
 import { formatMoney } from './cost.ts';
 import { formatResource } from './volume.ts';

@@ -4,7 +4,7 @@ import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import { isNearQuota } from '../../../judge/sizing.ts';
 import { MAX_MONTHS_PAST_HORIZON } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { formatBytes, formatMonth, formatPercent } from '../../../results/run/index.ts';
+import { formatBytes, formatMonth, formatPercent } from '../../../format/figures.ts';
 import { fillTimeText, growthText, uncompactedText } from '../../../wording/sizing.ts';
 import type { Fact } from '../../blocks.ts';
 import { alertText } from '../../charts/growth.ts';

@@ -5,7 +5,7 @@ import { findInstanceType } from '../../../../common/disk-models/instance-types.
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { GUIDE_SOURCE } from '../../../judge/plan/instance.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
-import { formatBytes, formatMonth, formatPercent } from '../../../results/run/index.ts';
+import { formatBytes, formatMonth, formatPercent } from '../../../format/figures.ts';
 import {
   type Blocks,
   type DataTable,

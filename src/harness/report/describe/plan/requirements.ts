@@ -4,7 +4,7 @@ import { PROVIDERS } from '../../../../common/disk-models/index.ts';
 import { currentVolume, planDiskVerdict, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
 import { DRIVE_YEARS } from '../../../judge/plan/instance.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../../format/figures.ts';
 import { type Blocks, type Fact, facts, collapsed, line, note, paste, section, table } from '../../blocks.ts';
 import { AND, ifKnown, OR, roughly, joined } from '../parts.ts';
 import { controlPlaneFact, givenHostFact } from './host.ts';

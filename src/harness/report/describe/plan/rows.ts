@@ -2,14 +2,7 @@
 import { currentVolume } from '../../../judge/plan/chosen.ts';
 import type { AnswerAction, AnswerResource, AnswerRow, State } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
-import {
-  formatBytes,
-  formatCount,
-  formatMonth,
-  formatMs,
-  formatNumber,
-  pluralize,
-} from '../../../results/run/index.ts';
+import { formatBytes, formatCount, formatMonth, formatMs, formatNumber, pluralize } from '../../../format/figures.ts';
 import type { Mark } from '../../blocks.ts';
 import { joined, midSentence } from '../parts.ts';
 import { formatMoney } from './cost.ts';

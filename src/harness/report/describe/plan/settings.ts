@@ -6,7 +6,8 @@ import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { Timeouts } from '../../../judge/settings.ts';
 import { configuredQuota, highestTestedQuota, keepTestedQuota, minVolumeFor } from '../../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { formatBytes, formatMs, type Run, type Sizing } from '../../../results/run/index.ts';
+import { formatBytes, formatMs } from '../../../format/figures.ts';
+import type { Run, Sizing } from '../../../results/run/index.ts';
 import {
   CUSTOM_RESOURCES_SOURCE,
   QUOTA_REASONS,

@@ -5,14 +5,8 @@ import { recommendedDisk, currentVolume, plannedSize } from '../../../judge/plan
 import { SAFETY_FACTOR } from '../../../judge/plan/need.ts';
 import { SYNC_MS, UNTHROTTLED_MS } from '../../../judge/plan/predicted-latency.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';
-import {
-  pluralize,
-  formatBytes,
-  formatCount,
-  formatMonth,
-  formatMs,
-  type Resources,
-} from '../../../results/run/index.ts';
+import { pluralize, formatBytes, formatCount, formatMonth, formatMs } from '../../../format/figures.ts';
+import type { Resources } from '../../../results/run/index.ts';
 import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, table } from '../../blocks.ts';
 import { iopsChart } from '../../charts/iops.ts';
 import { joined, roughly } from '../parts.ts';

@@ -3,20 +3,17 @@ import { isMiss } from '../../../judge/run/reasons.ts';
 import { waivedReasons, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
 import { headroomSentences } from '../../../wording/load.ts';
 import { NOTHING_MEASURED, withNext } from '../../../wording/run/reasons.ts';
+import { formatBytes, formatMs, formatSeconds, pluralize } from '../../../format/figures.ts';
 import {
   formatCluster,
   metricAt,
   firstResponseLimit,
-  formatBytes,
-  formatMs,
-  formatSeconds,
   parsePercentile,
   RESPONSE_METRIC,
   type Reason,
   type Run,
   type RunCause,
   type Verdict,
-  pluralize,
 } from '../../../results/run/index.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { type Cell, type Headline, MARKS } from '../../blocks.ts';

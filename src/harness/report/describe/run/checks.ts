@@ -1,7 +1,8 @@
 /** The check rows of a run: the thresholds of the user and the profile, then the built-in checks. */
 import { DISK_METRICS } from '../../../judge/run/disks.ts';
 import { isMetSoFar, isMiss } from '../../../judge/run/reasons.ts';
-import { metricAt, pluralize, type Reason, type Run } from '../../../results/run/index.ts';
+import { pluralize } from '../../../format/figures.ts';
+import { metricAt, type Reason, type Run } from '../../../results/run/index.ts';
 import { type CheckRow, type Item, type Mark, worstMarksFirst } from '../../blocks.ts';
 import { fractionOf } from '../parts.ts';
 import { checkMark } from '../disk/probe-answer.ts';

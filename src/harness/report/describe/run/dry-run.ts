@@ -1,6 +1,6 @@
 /** Describes the output of `run --dry-run`. */
-import { pluralize, formatBytes, formatCount, formatRate, formatSeconds } from '../../../results/run/index.ts';
-import { sum } from '../../../results/stats/index.ts';
+import { pluralize, formatBytes, formatCount, formatRate, formatSeconds } from '../../../format/figures.ts';
+import { sum } from '../../../stats/index.ts';
 import { answer, type Blocks, facts, list, note, paragraph, section, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { coverageText, notIncludedText, paceText } from './pace.ts';

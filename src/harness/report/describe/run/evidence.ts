@@ -7,12 +7,8 @@ import {
   formatNumber,
   formatRate,
   formatSeconds,
-  isMeasured,
-  type Latency,
-  type OperationStats,
-  type Run,
-  type RunEvent,
-} from '../../../results/run/index.ts';
+} from '../../../format/figures.ts';
+import { isMeasured, type Latency, type OperationStats, type Run, type RunEvent } from '../../../results/run/index.ts';
 import {
   type Blocks,
   chart,

@@ -2,20 +2,16 @@
 import { splitReadsAndWrites } from '../../../judge/run/request-mix.ts';
 import { combineLatencies } from '../../../results/histogram.ts';
 import { ACTION_LABELS, actionDurations } from '../../../results/run/actions.ts';
+import { formatCount, formatMs, formatPercent, formatRate, pluralize } from '../../../format/figures.ts';
 import {
-  formatCount,
-  formatMs,
-  formatPercent,
-  formatRate,
   isMeasured,
   type Knee,
   metricAt,
   type OperationStats,
-  pluralize,
   RESPONSE_METRIC,
   type Run,
 } from '../../../results/run/index.ts';
-import { sum } from '../../../results/stats/index.ts';
+import { sum } from '../../../stats/index.ts';
 import type { Figure } from '../../blocks.ts';
 import { ifKnown, joined } from '../parts.ts';
 import { budgetOf } from '../disk/probe-answer.ts';

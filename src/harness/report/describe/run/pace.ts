@@ -7,7 +7,7 @@ import {
   formatNumber,
   formatSeconds,
   formatPercent,
-} from '../../../results/run/index.ts';
+} from '../../../format/figures.ts';
 import { DEFAULT_CONTROLLER_QPS, type JobsPace, type Pace, type RolloutPace } from '../../../workload/index.ts';
 import { joined, roughly } from '../parts.ts';
 

@@ -1,5 +1,5 @@
 /** Describes the output of `etcdmark profiles`: the list, a single profile, and a validation result. */
-import { pluralize, formatSeconds } from '../../../results/run/index.ts';
+import { pluralize, formatSeconds } from '../../../format/figures.ts';
 import { answer, type Blocks, reportOnly, terminalOnly, line, list, paste, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { joined } from '../parts.ts';

@@ -3,7 +3,8 @@ import { NO_ROOM } from '../../../results/run/run.ts';
 import { isSecondaryFinding } from '../../../judge/findings.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
 import { causeText } from '../../../wording/run/findings.ts';
-import { uncapitalize, formatSeconds, type Run, targetText, volumeFaultCode } from '../../../results/run/index.ts';
+import { uncapitalize, formatSeconds } from '../../../format/figures.ts';
+import { type Run, targetText, volumeFaultCode } from '../../../results/run/index.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import {
   answer,

@@ -3,15 +3,8 @@ import { UsageError } from '../../../../common/base/errors.ts';
 import { buildHistory } from '../../history.ts';
 import { sweepsToShow } from '../../sweeps.ts';
 import { nameByDifferences, runConditions } from '../../../results/run/conditions.ts';
-import {
-  metricAt,
-  formatInstant,
-  formatNumber,
-  formatQuantity,
-  type Run,
-  targetText,
-  worstVerdict,
-} from '../../../results/run/index.ts';
+import { formatNumber, formatQuantity } from '../../../format/figures.ts';
+import { metricAt, formatInstant, type Run, targetText, worstVerdict } from '../../../results/run/index.ts';
 import {
   answer,
   type Blocks,

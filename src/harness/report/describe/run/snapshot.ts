@@ -1,5 +1,6 @@
 /** Restore and maintenance measurements for the user's backup. */
-import { formatBytes, formatCount, formatMs, type Snapshot } from '../../../results/run/index.ts';
+import { formatBytes, formatCount, formatMs } from '../../../format/figures.ts';
+import type { Snapshot } from '../../../results/run/index.ts';
 import { type Blocks, note, table } from '../../blocks.ts';
 
 const ROWS: Readonly<Record<string, (snapshot: Snapshot) => string>> = {

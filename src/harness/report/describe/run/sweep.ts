@@ -8,13 +8,10 @@ import {
   type Point,
 } from '../../../judge/run/sweep.ts';
 import type { ResultOf } from '../../../results/result.ts';
+import { capitalize, formatCount, formatMs, formatRate } from '../../../format/figures.ts';
 import {
-  capitalize,
   firstResponseLimit,
   formatCluster,
-  formatCount,
-  formatMs,
-  formatRate,
   parsePercentile,
   type Run,
   targetText,

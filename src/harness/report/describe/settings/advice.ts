@@ -1,6 +1,7 @@
 /** Describes findings and their next steps, for `advise` and as part of other reports. */
 import { isActionable } from '../../../judge/findings.ts';
-import { pluralize, type Finding, type Probe } from '../../../results/run/index.ts';
+import { pluralize } from '../../../format/figures.ts';
+import type { Finding, Probe } from '../../../results/run/index.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import {
   answer,

@@ -1,6 +1,7 @@
 /** The rows of "Recommended etcd settings". Plans, runs and probes word each setting in the same way. */
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { formatBytes, formatMs, type Probe, type Sizing } from '../../../results/run/index.ts';
+import { formatBytes, formatMs } from '../../../format/figures.ts';
+import type { Probe, Sizing } from '../../../results/run/index.ts';
 import { uncompactedText } from '../../../wording/sizing.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../parts.ts';

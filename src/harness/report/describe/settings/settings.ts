@@ -5,16 +5,8 @@ import { strictestRecommendations, combineRunSizings } from '../../../judge/asse
 import { isGenericBenchmark } from '../../../judge/run/benchmark.ts';
 import { mustBeRaised, NEVER_LOWERED_DEFAULTS } from '../../../judge/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import {
-  capitalize,
-  formatBytes,
-  formatMs,
-  type Probe,
-  type Recommendation,
-  type Run,
-  type Sizing,
-  volumeFaultCode,
-} from '../../../results/run/index.ts';
+import { capitalize, formatBytes, formatMs } from '../../../format/figures.ts';
+import { type Probe, type Recommendation, type Run, type Sizing, volumeFaultCode } from '../../../results/run/index.ts';
 import { failoverText } from '../../../wording/settings.ts';
 import { quotaCostText, resizeFirstText, uncompactedText } from '../../../wording/sizing.ts';
 import {

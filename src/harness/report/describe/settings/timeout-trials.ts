@@ -2,7 +2,7 @@
 import { MAX_SILENCE_MS } from '../../../results/diagnosis/timeline.ts';
 import type { TriedTimeouts } from '../../../results/documents.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { formatCount, formatMs, pluralize } from '../../../results/run/index.ts';
+import { formatCount, formatMs, pluralize } from '../../../format/figures.ts';
 import {
   answer,
   type Blocks,

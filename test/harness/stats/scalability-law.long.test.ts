@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/common/base/random.ts';
-import { fitScalabilityLaw } from '../../../../src/harness/results/stats/index.ts';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { fitScalabilityLaw } from '../../../src/harness/stats/index.ts';
 
 const LOADS = [1, 2, 4, 8, 16, 32, 64, 128];
 

@@ -1,6 +1,6 @@
 /** Latency series whose true p99 is known. */
-import type { Random } from '../../../../src/common/base/random.ts';
-import { normalQuantile } from '../../../../src/common/base/normal-quantile.ts';
+import type { Random } from '../../../src/common/base/random.ts';
+import { normalQuantile } from '../../../src/common/base/normal-quantile.ts';
 
 export interface KnownSeries {
   readonly name: string;

@@ -8,7 +8,7 @@
  * Sources: Fisher, "The Design of Experiments" (1935), ch. 3. For the interval: Hartigan, "Using Subsample Values as Typical
  * Values" (1969).
  */
-import { seededRandom } from '../../../common/base/random.ts';
+import { seededRandom } from '../../common/base/random.ts';
 import { ascending } from './quantile.ts';
 import { sum } from './arithmetic.ts';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { interpolatedQuantile, nearestRank } from '../../../../src/harness/results/stats/index.ts';
-import { ascending, robustDeviation } from '../../../../src/harness/results/stats/quantile.ts';
+import { interpolatedQuantile, nearestRank } from '../../../src/harness/stats/index.ts';
+import { ascending, robustDeviation } from '../../../src/harness/stats/quantile.ts';
 
 describe('order statistics', () => {
   it('nearest rank is the smallest sample with at least a fraction q of samples at or below it', () => {

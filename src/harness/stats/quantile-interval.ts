@@ -4,8 +4,8 @@
  *
  * Source: David and Nagaraja, "Order Statistics" 3rd ed. (2003), 7.1.
  */
-import { betainc } from '../../vendor/stdlib.ts';
-import { assert } from '../../../common/base/errors.ts';
+import { betainc } from '../vendor/stdlib.ts';
+import { assert } from '../../common/base/errors.ts';
 
 /** Ranks (from 1) of the two samples that enclose the quantile; 0 and n + 1 mean "no bound". */
 interface QuantileRanks {

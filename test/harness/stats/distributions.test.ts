@@ -1,8 +1,8 @@
 import normalCdf from '@stdlib/stats-base-dists-normal-cdf';
 import fc from 'fast-check';
-import { normalQuantile } from '../../../../src/common/base/normal-quantile.ts';
+import { normalQuantile } from '../../../src/common/base/normal-quantile.ts';
 import { describe, expect, it } from 'vitest';
-import { shareConfidence } from '../../../../src/harness/results/stats/quantile-interval.ts';
+import { shareConfidence } from '../../../src/harness/stats/quantile-interval.ts';
 
 describe('distributions', () => {
   it('the binomial tail equals the sum of its terms', () => {

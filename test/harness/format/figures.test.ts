@@ -10,7 +10,7 @@ import {
   formatRate,
   formatSeconds,
   formatPercent,
-} from '../../../../src/harness/results/run/index.ts';
+} from '../../../src/harness/format/figures.ts';
 
 describe('number formatting', () => {
   it.each([

@@ -1,7 +1,7 @@
 /** Tracks the progress of a long task: its current step and the estimated time left. */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
-import { sum } from './stats/index.ts';
+import { sum } from '../stats/index.ts';
 
 export interface Step {
   /** The step's initial label, shown until the task reports a more specific phase. */

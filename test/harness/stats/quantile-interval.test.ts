@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { quantileRanks } from '../../../../src/harness/results/stats/index.ts';
+import { quantileRanks } from '../../../src/harness/stats/index.ts';
 
 /** P(X_(lower) ≤ true quantile < X_(upper)) summed term by term. */
 function coverage(n: number, q: number, lower: number, upper: number): number {

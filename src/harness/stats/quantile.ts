@@ -1,5 +1,5 @@
 /** Quantiles of samples. `q` is a fraction: 0.99 means the 99th percentile. */
-import { assert } from '../../../common/base/errors.ts';
+import { assert } from '../../common/base/errors.ts';
 
 /** A sorted copy. */
 export function ascending(values: ArrayLike<number>): Float64Array {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/common/base/random.ts';
-import { pAboveZero, ratioOf } from '../../../../src/harness/results/stats/index.ts';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { pAboveZero, ratioOf } from '../../../src/harness/stats/index.ts';
 
 /** From SciPy's exact `permutation_test` of the mean. Over twelve pairs we draw the subsets, so fewer digits agree. */
 it.each<[number[], number, number]>([

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { shareOfTime } from '../../../../src/harness/results/stats/index.ts';
+import { shareOfTime } from '../../../src/harness/stats/index.ts';
 
 it.each([
   [1, 4, 0.25],

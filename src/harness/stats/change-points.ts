@@ -12,7 +12,7 @@
  * (2012); Fleming et al., "Hunter: using change point detection to hunt for performance regressions" (arXiv 2301.03034) for
  * the significance and size filter after the search.
  */
-import { normalCdf } from '../../vendor/stdlib.ts';
+import { normalCdf } from '../vendor/stdlib.ts';
 import { median, robustDeviation } from './quantile.ts';
 import { sum } from './arithmetic.ts';
 

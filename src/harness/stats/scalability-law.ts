@@ -8,8 +8,8 @@
  * Source: Gunther, "Guerrilla Capacity Planning" (2007), ch. 4–6; Lawson and Hanson, "Solving Least Squares Problems" (1974),
  * ch. 23 for the active sets.
  */
-import { assert } from '../../../common/base/errors.ts';
-import type { Random } from '../../../common/base/random.ts';
+import { assert } from '../../common/base/errors.ts';
+import type { Random } from '../../common/base/random.ts';
 import { ascending, interpolatedQuantile } from './quantile.ts';
 import { sum } from './arithmetic.ts';
 

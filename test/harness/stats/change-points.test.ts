@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/common/base/random.ts';
-import { changePoints, steadyState } from '../../../../src/harness/results/stats/index.ts';
-import { rankSumPValue } from '../../../../src/harness/results/stats/change-points.ts';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { changePoints, steadyState } from '../../../src/harness/stats/index.ts';
+import { rankSumPValue } from '../../../src/harness/stats/change-points.ts';
 import { lognormalSeries } from './series.ts';
 
 /** Levels of the given lengths under noise; `rho` correlates the noise. */
