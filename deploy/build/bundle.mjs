@@ -24,9 +24,11 @@ const { output } = await stdlib.write({ file: at('dist/harness/vendor/stdlib.js'
 writeFileSync(at('dist/harness/vendor/LICENSES'), readLicenses(output));
 
 rmSync(at('dist/bundle'), { recursive: true, force: true });
-// yargs and hdr-histogram-js load files by themselves. Vega tries to load canvas, which is optional. The others are rarely or never loaded.
+// hdr-histogram-js loads files by itself. Vega tries to load canvas, which is optional. The others are rarely or never loaded.
 await bundle('harness', ['cli/own-process', 'runner/worker/load-process'], {
-  external: ['yargs', 'hdr-histogram-js', 'canvas', 'undici', 'yauzl', '@grpc/proto-loader'],
+  external: ['hdr-histogram-js', 'canvas', 'undici', 'yauzl', '@grpc/proto-loader'],
+  // An import from an index file then loads only the module that has the name.
+  treeshake: { moduleSideEffects: [{ test: /\/dist\/(common|harness)\//, sideEffects: false }] },
 });
 // LMDB finds its binary relative to its own files.
 await bundle(

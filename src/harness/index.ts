@@ -3,7 +3,7 @@
 import { worstProbe } from './assemble/probe.ts';
 import type { Diagnosis } from './results/diagnosis/schema.ts';
 import { UsageError } from '../common/base/errors.ts';
-import { SETTING_FORMATS, type SettingFormat } from './report/settings-text.ts';
+import { SETTING_FORMATS, type SettingFormat } from './report/setting-formats.ts';
 import {
   withHeadline,
   render as renderOne,
@@ -29,17 +29,23 @@ import type {
   ProbeOptions,
   RunOptions,
 } from './tasks/options/api-options.ts';
-import { ASSESS_OPTIONS, assessTask } from './tasks/disk/assess.ts';
+import { assessTask } from './tasks/disk/assess.ts';
+import { ASSESS_OPTIONS } from './tasks/disk/assess-options.ts';
 import { callTask } from './tasks/call.ts';
-import { clusterTask, LOCAL_CLUSTER_OPTIONS, type LocalCluster } from './tasks/targets/cluster.ts';
-import { DIAGNOSE_OPTIONS, diagnoseTask } from './tasks/diagnosis/diagnose.ts';
+import { clusterTask, type LocalCluster } from './tasks/targets/cluster.ts';
+import { LOCAL_CLUSTER_OPTIONS } from './tasks/targets/options.ts';
+import { diagnoseTask } from './tasks/diagnosis/diagnose.ts';
+import { DIAGNOSE_OPTIONS } from './tasks/diagnosis/options.ts';
 import { asDiskGrid } from './tasks/disk/grid.ts';
-import { GATE_OPTIONS, gateTask } from './tasks/gate/gate.ts';
-import { assertNoVolumeFault } from './tasks/run/load-options.ts';
+import { gateTask } from './tasks/gate/gate.ts';
+import { GATE_OPTIONS } from './tasks/gate/options.ts';
+import { assertNoVolumeFault } from './tasks/run/measure-workload.ts';
 import { PLAN_OPTIONS } from './tasks/plan/options.ts';
 import { planTask } from './tasks/plan/plan.ts';
-import { PROBE_OPTIONS, probeTask } from './tasks/disk/probe.ts';
-import { RUN_OPTIONS, runTask } from './tasks/run/run.ts';
+import { probeTask } from './tasks/disk/probe.ts';
+import { PROBE_OPTIONS } from './tasks/disk/probe-options.ts';
+import { runTask } from './tasks/run/run.ts';
+import { RUN_OPTIONS } from './tasks/run/options.ts';
 
 export { OperationError, UsageError } from '../common/base/errors.ts';
 export { type RenderOptions, type Format as ReportFormat } from './report/index.ts';

@@ -11,3 +11,7 @@ export function mapDefined<Key extends string, From, To>(
   const entries = Object.entries(record) as [Key, From][];
   return definedOf(Object.fromEntries(entries.map(([key, value]) => [key, map(value, key)]))) as never;
 }
+
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

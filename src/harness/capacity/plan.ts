@@ -13,7 +13,7 @@ import type { Input } from './estimate/estimate.ts';
 import { recommendResources } from './order/order.ts';
 import { maxBy } from './order/covering.ts';
 import { currentBytes } from './order/sized-workload.ts';
-import { DEFAULT_HORIZON } from './order/sizing.ts';
+import { DEFAULT_HORIZON } from './defaults.ts';
 import type { Plan } from '../results/plan.ts';
 import { assumedQuotaWarnings, currentState } from './estimate/current-state.ts';
 import { judgeNetwork } from '../judge/plan/network.ts';

@@ -1,16 +1,8 @@
 /** The exit codes of `gate --bisect`. Source: git-bisect(1), "Bisect run". */
-import { failedMetrics } from '../judge/gate/ranking.ts';
-import type { GateDocument } from '../results/gate.ts';
 import { CandidateError } from '../tasks/gate/candidate-error.ts';
 import { splitFlag } from './command-line.ts';
 
-const BISECT = { good: 0, bad: 1, skip: 125, abort: 128 } as const;
-
-/** Skips the commit if the candidate fails to start or crashes, because that says nothing about the regression. */
-export function bisectExitCode({ verdict, results }: Pick<GateDocument, 'verdict' | 'results'>): number {
-  if (verdict === 'pass') return BISECT.good;
-  return failedMetrics(results).length > 0 ? BISECT.bad : BISECT.skip;
-}
+export const BISECT = { good: 0, bad: 1, skip: 125, abort: 128 } as const;
 
 /**
  * Git would read the usual error codes as a bad commit. A broken candidate is skipped, and any other error aborts, because the

@@ -6,7 +6,8 @@ import { jsonLogger, silentLogger, type Logger } from '../../common/platform/log
 import { EXIT, reportError, type CliContext } from '../../common/platform/process.ts';
 import { userFileReads } from '../../common/platform/user-file.ts';
 import { printable } from '../report/formats/characters.ts';
-import { showProgress, type Progress, type TextOptions } from '../report/index.ts';
+import type { TextOptions } from '../report/formats/text.ts';
+import { type Progress, showProgress } from '../report/progress.ts';
 import type { Verdict } from '../results/run/index.ts';
 import { writeNewFile } from '../store/new-file.ts';
 import { formatCommandLine, type Substitutes, type TaskContext } from '../tasks/context.ts';
@@ -14,22 +15,13 @@ import { isPositional, type OptionTable, type Values, type Option } from '../tas
 import { parseRawValues, parseValues } from './command-line.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import { assertNotAnInput, collectInputs, type Input } from './inputs.ts';
-import { prepareOutputs, withForce } from './outputs.ts';
+import { prepareOutputs } from './outputs.ts';
+import type { Usage } from './usage.ts';
 import { SETTINGS_FILE } from './settings.ts';
 import { type Presets, repeatedNameWarnings, unusedOptionWarnings } from '../tasks/options/conflicts.ts';
 
-/** An `etcdmark` command. Create it with `defineCommand`, and register it in summaries.ts, load-command.ts and help.ts. */
-export interface Command {
-  readonly name: string;
-  /** The one-line description in `etcdmark --help`. */
-  readonly summary: string;
-  /** Example command lines without the program name (`run event-flood --members 1`), each with a description. */
-  readonly examples: readonly (readonly [line: string, what: string])[];
-  readonly options: OptionTable;
-  /** The flags that `-h` shows, and `--help` lists first. Defaults to those without a group. */
-  readonly common?: readonly string[];
-  /** Set by `defineGroup`. */
-  readonly subcommands?: readonly Command[];
+/** An `etcdmark` command. Register it in summaries.ts, load-command.ts and help.ts. */
+export interface Command extends Usage {
   /**
    * Resolves to the exit code. `argv` excludes the command name. `siblingOptions` holds the options of sibling subcommands,
    * which only cause a warning.
@@ -64,8 +56,7 @@ export interface CommandContext extends Omit<CliContext, 'stdout' | 'stderr'>, T
   readonly tryOutput: (write: () => Promise<unknown>) => Promise<void>;
 }
 
-interface Definition<Table extends OptionTable> extends Omit<Command, 'run'> {
-  readonly options: Table;
+interface Definition<Table extends OptionTable> extends Usage<Table> {
   /** Ctrl-C is the normal way to stop this command, and does not change its exit code. */
   readonly runsUntilStopped?: boolean;
   readonly ignoresJson?: boolean;
@@ -73,11 +64,9 @@ interface Definition<Table extends OptionTable> extends Omit<Command, 'run'> {
 }
 
 export function defineCommand<Table extends OptionTable>(definition: Definition<Table>): Command {
-  const { name, run } = definition;
-  const options = withForce(definition.options);
+  const { name, options, run } = definition;
   return {
     ...definition,
-    options,
     run: async (argv, context, siblingOptions = {}) => {
       const table = { ...options, ...GLOBAL_OPTIONS };
       const typed = parseRawValues({ ...siblingOptions, ...table }, argv, name);

@@ -1,46 +1,32 @@
 /** A command with subcommands, such as `fleet probe`. Each has its own options and its own help. */
-import { isPositional, type Option, type OptionTable } from '../tasks/options/options.ts';
+import { isPositional } from '../tasks/options/options.ts';
 import { splitFlag, parseRawValues } from './command-line.ts';
 import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
-
-interface Group extends Pick<Command, 'name' | 'summary' | 'examples'> {
-  /** The single positional argument that selects the subcommand. */
-  readonly argument: Readonly<Record<string, Option<string | undefined>>>;
-  /** The subcommands, under their full names, such as `fleet probe`. */
-  readonly subcommands: readonly Command[];
-  /** The command to run if the argument is optional and omitted. */
-  readonly bare?: Command;
-}
+import type { GroupUsage, Usage } from './usage.ts';
 
 /**
- * Defines a command with subcommands. Earlier releases had one option table for all subcommands. For compatibility,
- * settings are read per group, options may precede the subcommand, and a sibling's option causes a warning rather than
- * an error.
+ * Defines a command with subcommands. For compatibility, options may precede the subcommand, and a sibling's option causes a warning
+ * rather than an error. `bare` runs if the argument is optional and omitted.
  */
-export function defineGroup({ argument, bare, ...group }: Group): Command {
+export function defineGroup(usage: GroupUsage, subcommands: readonly Command[], bare?: Command): Command {
+  const { argument, options } = usage;
   const selector = Object.values(argument)[0]!;
-  const own = group.subcommands.flatMap(({ options }) => Object.entries(options));
-  const options: OptionTable = { ...argument, ...Object.fromEntries(own) };
-  const siblingOptions = { ...argument, ...Object.fromEntries(own.filter(([, option]) => !isPositional(option))) };
-  const command: Command = {
-    ...group,
-    options,
+  const flags = Object.entries(options).filter(([, option]) => !isPositional(option));
+  const siblingOptions = { ...argument, ...Object.fromEntries(flags) };
+  return {
+    ...usage,
     run: async (argv, context) => {
-      const texts = parseRawValues({ ...options, ...GLOBAL_OPTIONS }, argv, resolveSubcommand(command, argv).name);
+      const texts = parseRawValues({ ...options, ...GLOBAL_OPTIONS }, argv, resolveSubcommand(usage, argv).name);
       const word = selector.read(texts.get(selector)!);
-      return (group.subcommands.find((subcommand) => subcommandName(subcommand) === word) ?? bare!).run(
-        argv,
-        context,
-        siblingOptions,
-      );
+      const command = subcommands.find((subcommand) => subcommandName(subcommand) === word) ?? bare!;
+      return command.run(argv, context, siblingOptions);
     },
   };
-  return command;
 }
 
 /** The last word of a command's name: `probe` for `fleet probe`. */
-export function subcommandName({ name }: Command): string {
+export function subcommandName({ name }: Usage): string {
   return name.split(' ').at(-1)!;
 }
 
@@ -48,7 +34,7 @@ export function subcommandName({ name }: Command): string {
  * The subcommand named in `words`, or else the command itself. Tolerates incomplete or invalid input, for help and
  * completion.
  */
-export function resolveSubcommand(command: Command, words: readonly string[]): Command {
+export function resolveSubcommand(command: Usage, words: readonly string[]): Usage {
   const valueOptions = Object.values(command.options).filter(
     (option) => option.placeholder !== undefined && !isPositional(option),
   );

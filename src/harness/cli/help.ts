@@ -2,7 +2,7 @@
 import type { Argv } from 'yargs';
 import { isPositional, formatChoices, type Option, type OptionTable } from '../tasks/options/options.ts';
 import { newYargs, usage } from './command-line.ts';
-import type { Command } from './command.ts';
+import type { Usage } from './usage.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import { subcommandName } from './group.ts';
 import { type CommandName, SUMMARIES } from './summaries.ts';
@@ -69,7 +69,7 @@ function moreHelp(parent: string): string {
   return `Use "${parent} <command> -h" for the usual options, or --help for all.`;
 }
 
-export async function commandHelp(command: Command, size: HelpSize): Promise<string> {
+export async function commandHelp(command: Usage, size: HelpSize): Promise<string> {
   const { name, summary, examples, options, common, subcommands } = command;
   const isShort = size === 'short';
   const all = [...sortCommonFirst(visibleOptions(options), common), ...Object.values(GLOBAL_OPTIONS)];
@@ -85,7 +85,7 @@ export async function commandHelp(command: Command, size: HelpSize): Promise<str
   return [await layout.getHelp(), `Examples:\n${shownExamples.join('\n\n')}`, ...footer].join('\n\n');
 }
 
-function groupHelp({ name, summary }: Command, subcommands: readonly Command[], options: readonly Option[]): Argv {
+function groupHelp({ name, summary }: Usage, subcommands: readonly Usage[], options: readonly Option[]): Argv {
   const help = buildHelp(`${name} <command>`, `${summary}.`, options).scriptName('');
   for (const subcommand of subcommands) help.command(subcommandName(subcommand), subcommand.summary);
   return help.epilogue(moreHelp(`etcdmark ${name}`));

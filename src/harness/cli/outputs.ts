@@ -1,31 +1,10 @@
-/** Options that name an output path. `defineCommand` checks them before the command runs, and adds --force. */
+/** Options that name an output path. `defineCommand` checks them before the command runs. */
 import { realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
 import { prepareAppending, prepareDirectory, prepareNewFile } from '../store/new-file.ts';
-import { toggle, type Option, type OptionTable, option } from '../tasks/options/options.ts';
-import { text } from '../tasks/options/value-kinds.ts';
+import type { OptionTable } from '../tasks/options/options.ts';
 import { assertNotAnInput, type Input } from './inputs.ts';
-
-/**
- * Marks an option as an output. A `file` is written once with `context.save`, `lines` are appended, and a `directory`
- * receives new files.
- */
-export function writes<T extends string | readonly string[] | undefined>(
-  what: NonNullable<Option['writes']>,
-  option: Option<T>,
-): Option<T> {
-  return { ...option, writes: what };
-}
-
-export function outputFile(flag: string, help: string): Option<string | undefined> {
-  return writes('file', option(flag, text('FILE'), help));
-}
-
-export function withForce<Table extends OptionTable>(table: Table): Table {
-  const writesFile = Object.values(table).some((declared) => declared.writes === 'file');
-  return writesFile ? { ...table, force: toggle('--force', 'Overwrite existing output files') } : table;
-}
 
 export async function prepareOutputs(
   table: OptionTable,

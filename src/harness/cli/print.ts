@@ -3,39 +3,8 @@ import { dirname, join, relative } from 'node:path';
 import { printable } from '../report/formats/characters.ts';
 import { withHeadline, render, renderCsv, renderJUnit, type RenderOptions, type Result } from '../report/index.ts';
 import { runDirectoriesIn } from '../store/read-result.ts';
-import { listOption, toggle } from '../tasks/options/options.ts';
-import { text } from '../tasks/options/value-kinds.ts';
 import { jsonText, type CommandContext } from './command.ts';
 import { formatForFile, misnamedFileWarning, type OutputFormat } from './output-format.ts';
-import { outputFile, writes } from './outputs.ts';
-
-export const DETAILS_OPTION = toggle('--details', 'Print the full report instead of the summary');
-
-export const REPORT_OPTION = writes(
-  'file',
-  listOption('--report', text('FILE'), 'Write an HTML report, or the main table to FILE.csv (repeatable)'),
-);
-
-/**
- * --report for commands that gained it in a later release. These ignore a shared setting, so that they do not write to
- * a file meant for another command.
- */
-export const UNSHARED_REPORT_OPTION = { ...REPORT_OPTION, isUnshared: true };
-
-/** Report options for commands that have a verdict. */
-export const CI_OPTIONS = {
-  junit: outputFile('--junit', 'Write JUnit XML to a file'),
-  markdown: outputFile('--markdown', 'Write a Markdown summary to a file, for a pull request or CI job'),
-};
-
-/**
- * `CI_OPTIONS` for commands other than `gate`. Earlier releases had them only for `gate`, so a shared setting still
- * applies only to it.
- */
-export const UNSHARED_CI_OPTIONS = {
-  junit: { ...CI_OPTIONS.junit, isUnshared: true },
-  markdown: { ...CI_OPTIONS.markdown, isUnshared: true },
-};
 
 /** Selects the summary, or with --details the full report. */
 export function detailOptions({ details }: { readonly details: boolean }): RenderOptions {

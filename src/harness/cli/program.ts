@@ -1,8 +1,6 @@
 /** The command-line entry point: dispatches to a command, and maps every outcome to an exit code. */
-import { existsSync, readdirSync } from 'node:fs';
-import { errorCode, errorMessage, nearest, OperationError, UsageError } from '../../common/base/errors.ts';
-import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
-import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
+import { existsSync } from 'node:fs';
+import { nearest, UsageError } from '../../common/base/errors.ts';
 import { EXIT, reportError, type CliContext } from '../../common/platform/process.ts';
 import { bisectErrorExitCode, isBisecting } from './bisect.ts';
 import type { Command } from './command.ts';
@@ -12,14 +10,7 @@ import { commandHelp, programHelp } from './help.ts';
 import type { Substitutes } from '../tasks/context.ts';
 import { formatChoices } from '../tasks/options/options.ts';
 import { loadCommands, COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
-import {
-  SETTINGS_FILE,
-  describeSettingError,
-  dropOverridden,
-  misnamedFileWarnings,
-  resolveSettings,
-} from './settings.ts';
-import { parseArgv, splitFlag } from './command-line.ts';
+import { parseArgv } from './command-line.ts';
 
 /** Runs one command line. Never throws and never exits the process. */
 export async function runProgram(
@@ -64,6 +55,7 @@ async function dispatch(
   const command = await findCommand(name === 'help' ? rest[0]! : name, commands);
   if (isHelp || name === 'help' || endsWithHelp(command, rest))
     return print(await commandHelp(resolveSubcommand(command, rest), size));
+  const { runWithSettings } = await import('./run-with-settings.ts');
   return runWithSettings(command, rest, context, words);
 }
 
@@ -79,86 +71,6 @@ function commandIndex(argv: readonly string[], commands: CommandLoaders): number
 function endsWithHelp({ name, options }: Command, argv: readonly string[]): boolean {
   if (!argv.includes('help') || argv.includes('--') || existsSync('help')) return false;
   return parseArgv({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.at(-1) === 'help';
-}
-
-/** Runs the command with the settings applied, and appends their arguments to `words`. */
-async function runWithSettings(
-  command: Command,
-  argv: readonly string[],
-  context: CliContext,
-  words: string[],
-): Promise<number> {
-  const fileText = readSettings();
-  const onWarning = (text: string): void => void context.stderr.write(`etcdmark: ${text}\n`);
-  misnamedFileWarnings(listCurrentDirectory(), argv, fileText !== undefined).forEach(onWarning);
-  // A setting may belong to any command.
-  const hasSettings = fileText !== undefined || Object.keys(context.env).some((name) => /^ETCDMARK_/i.test(name));
-  const input = {
-    env: context.env,
-    fileText,
-    command,
-    commands: hasSettings ? await loadCommands() : [command],
-    globalOptions: GLOBAL_OPTIONS,
-    onWarning,
-  };
-  const { settings, presetFlags } = dropOverridden(
-    resolveSettings(input),
-    [...explicitPositionalFlags(command, argv), ...argv],
-    command.options,
-  );
-  words.push(...settings.map(({ word }) => word));
-  const ownSettings = new Map(settings.filter(({ isShared }) => !isShared).map(({ flag, source }) => [flag, source]));
-  try {
-    const presets = { argv: [...context.argv, ...words], presetFlags, ownSettings };
-    return await command.run([...words, ...argv], { ...context, ...presets });
-  } catch (error) {
-    const presets = settings.filter(({ flag }) => presetFlags.includes(flag));
-    const cause = error instanceof UsageError ? presets.find(({ flag }) => names(error.message, flag)) : undefined;
-    if (cause === undefined) throw explainShorthand(error, command, argv);
-    throw new UsageError(describeSettingError(errorMessage(error), cause));
-  }
-}
-
-/** An error names the long form of an option, which the user may not have typed. */
-function explainShorthand(error: unknown, { options }: Command, argv: readonly string[]): unknown {
-  if (!(error instanceof UsageError)) return error;
-  const typed = argv.map((word) => splitFlag(word).flag);
-  const short = Object.values(options).find(
-    ({ flag, shortFor }) => shortFor !== undefined && typed.includes(flag) && names(error.message, shortFor),
-  );
-  return short
-    ? new UsageError(`${error.message} (${short.flag} is short for ${short.shortFor} ${short.flag.slice(2)})`)
-    : error;
-}
-
-/** The flag names of positional arguments that were given on the command line and therefore override a setting. */
-function explicitPositionalFlags({ name, options }: Command, argv: readonly string[]): string[] {
-  const flags = Object.values(options).flatMap(({ flag, isSettable }) => (isSettable ? `--${flag}` : []));
-  const isTyped = flags.length > 0 && parseArgv({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.length > 0;
-  return isTyped ? flags : [];
-}
-
-function names(message: string, flag: string): boolean {
-  return `${message} `.split(/[^\w-]/).includes(flag);
-}
-
-function readSettings(): string | undefined {
-  try {
-    return decodeText(readUserBytes(SETTINGS_FILE, INPUT_LIMITS.yamlFile));
-  } catch (error) {
-    if (error instanceof UsageError) throw error;
-    if (errorCode(error) === 'ENOENT') return undefined;
-    throw new OperationError(`cannot read ${SETTINGS_FILE}: ${errorMessage(error)}`);
-  }
-}
-
-function listCurrentDirectory(): string[] {
-  try {
-    return readdirSync('.');
-  } catch {
-    // A command can run in a directory that it may not list.
-    return [];
-  }
 }
 
 function findCommand(name: string, commands: CommandLoaders): Promise<Command> {

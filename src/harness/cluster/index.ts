@@ -10,8 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { ApiError } from '../../common/api/index.ts';
 import { formatAddress } from '../../common/base/network.ts';
 import { bundledEntry } from '../../common/platform/bundled.ts';
-import { isModelFile, readDiskModel } from '../../common/disk-models/model-file.ts';
-import type { DiskModel } from '../../common/disk-models/index.ts';
+import { isModelFile } from '../../common/disk-models/model-file.ts';
 import { assertExecutable } from './member-process.ts';
 import { otherMembers } from './other-members.ts';
 import { spawnCluster, type StartOptions } from './spawned.ts';
@@ -23,10 +22,10 @@ import { hostTree } from '../host/index.ts';
 import { installationAt, type Installation } from '../host/installation.ts';
 import type { Settings } from '../results/run/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
-import { assertJsonWithinLimits, decodeText, readUserBytes } from '../../common/platform/user-file.ts';
 import { fetchVersion } from './http.ts';
 import { findMetricsUrl } from './metrics/source.ts';
 import { configure, loadConfigFile } from './config-file.ts';
+import { readModel } from './read-model.ts';
 
 export { walSizeBytes } from './wal-size.ts';
 export {
@@ -40,7 +39,8 @@ export {
 export { TOKEN_KINDS, type TokenKind } from './auth.ts';
 export { membersWithMetrics } from './target.ts';
 export { httpGet } from './http.ts';
-export { releasedEtcd, RELEASES_URL } from './release.ts';
+export { releasedEtcd } from './release.ts';
+export { RELEASES_URL } from './releases-url.ts';
 export type { ListedRange, Member, MemberFaults, StartedSpec, Target, TargetSpec } from './target.ts';
 
 const ENDPOINT_TIMEOUT_MS = 5_000;
@@ -85,14 +85,6 @@ export async function checkTarget(spec: TargetSpec, { skipsPaused = false } = {}
   if (spec.kind === 'endpoints') await connectToEndpoints(spec.connection, ENDPOINT_TIMEOUT_MS, skipsPaused);
   else if (spec.kind === 'etcd') await assertExecutable(spec.binary);
   else if (spec.diskModel !== undefined) readModel(spec.diskModel);
-}
-
-export function readModel(text: string): DiskModel {
-  return readDiskModel(text, (path) => {
-    const json = decodeText(readUserBytes(path));
-    assertJsonWithinLimits(json, 'the file');
-    return json;
-  });
 }
 
 /** Connects to a running cluster. Every endpoint must respond as etcd, except that of a paused member with `skipsPaused`. */

@@ -11,9 +11,6 @@ import { withoutSecrets } from '../../common/base/secrets.ts';
 import { pause, realClock } from '../../common/platform/clock.ts';
 import { makeTempDirectory, type TempDirectory } from '../host/temp-directory.ts';
 
-/** Release assets are under URL/v3.6.16/. */
-export const RELEASES_URL = 'https://github.com/etcd-io/etcd/releases/download';
-
 export interface ReleaseOptions {
   /** Cache directory for downloads. */
   readonly dir: string;

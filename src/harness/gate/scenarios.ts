@@ -1,5 +1,4 @@
 /** Plans which scenarios a gate runs and which it skips. */
-import { MIB } from '../../common/base/byte-units.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import type { Backup } from '../backup/for-workload.ts';
 import type { TargetSpec } from '../cluster/index.ts';
@@ -19,6 +18,7 @@ import {
 } from './figures.ts';
 import { condenseProfile, DUTY_CYCLE } from './turns.ts';
 import { admit } from '../cluster/admission.ts';
+import { DEFAULT_DATABASE_BYTES } from './defaults.ts';
 
 export interface Scenario {
   /** The name to pass to `--profile`. */
@@ -74,12 +74,6 @@ interface GateRequest {
   readonly allowFill: boolean;
   readonly allowCompaction: boolean;
 }
-
-/**
- * Enough for ten of etcd's 1,000-revision compaction batches. A larger database takes longer to copy, which leaves time for fewer
- * pairs.
- */
-export const DEFAULT_DATABASE_BYTES = 128 * MIB;
 /**
  * These scenarios look for changes of a few percent, so they run on an empty database. Copying a database would cost pairs, and
  * the kernel counts several times as many bytes for a write to a copied WAL.

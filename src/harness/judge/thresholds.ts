@@ -249,3 +249,6 @@ export const DEFAULT_THRESHOLDS = {
 export const LIMIT_NAMES = Object.keys(ADJUSTABLE) as readonly (keyof typeof ADJUSTABLE)[];
 
 export type Thresholds = { readonly [Name in keyof typeof DEFAULT_THRESHOLDS]: Limit };
+
+/** Assumed: a workload of this duration yields enough samples for a p99. */
+export const LONG_WORKLOAD_S = 60;

@@ -3,7 +3,8 @@ import { existsSync, statSync } from 'node:fs';
 import { basename, extname } from 'node:path';
 import { MistakeError, UsageError, errorMessage, nearest } from '../../common/base/errors.ts';
 import { INPUT_LIMITS, assertWithin, type InputLimit } from '../../common/base/input-limits.ts';
-import { decodeText, parseYaml, readUserBytes } from '../../common/platform/user-file.ts';
+import { parseYaml } from '../../common/platform/user-yaml.ts';
+import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
 import { lineOf, withLines } from '../../common/platform/yaml-lines.ts';
 import {
   type ClusterSize,
@@ -16,11 +17,9 @@ import {
   withSteadyLoad,
 } from '../workload/index.ts';
 import { projectFiles, projectText } from '../../common/platform/process.ts';
+import { STEADY_PROFILE } from './names.ts';
 
 const EXTENSION = '.yaml';
-
-/** The profile used for a cluster when only its size is known. */
-export const STEADY_PROFILE = 'steady-state';
 
 /** The names of the shipped profiles. */
 export function profileNames(): string[] {

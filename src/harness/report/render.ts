@@ -1,5 +1,4 @@
 /** Turns a result into blocks, and those into a format. */
-import type { AnsweredPlan } from '../results/plan.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { type Blocks, type Format, blocksForFormat } from './blocks.ts';
 import { describeAdvice } from './describe/settings/advice.ts';
@@ -16,7 +15,7 @@ import { describeFleet } from './describe/disk/fleet.ts';
 import { describeGate, describeSelfTest } from './describe/gate/gate.ts';
 import { describeGates } from './describe/gate/gates.ts';
 import { describeHistory } from './describe/gate/history.ts';
-import { describePlan, describePlanSummary } from './describe/plan/plan.ts';
+import { describePlan } from './describe/plan/plan.ts';
 import { describeProbe } from './describe/disk/probe.ts';
 import { describeProbes } from './describe/disk/probes.ts';
 import { describeProfile, describeProfileCheck, describeProfiles } from './describe/run/profiles.ts';
@@ -72,11 +71,6 @@ export async function render(result: Result, format: Format, options: RenderOpti
 /** Renders text synchronously. Only HTML charts need to be asynchronous. */
 export function renderText(result: Result, options: RenderOptions = {}): string {
   return toText(blocksForFormat('text', describe(result, options)), options);
-}
-
-/** Renders the summary of a new plan, which needs none of the replaced fields. */
-export function renderPlanSummary(plan: AnsweredPlan, options: Partial<TextOptions>): string {
-  return toText(blocksForFormat('text', describePlanSummary(plan)), { ...options, summary: true });
 }
 
 export function describe(result: Result, options: ReportOptions): Blocks {

@@ -5,24 +5,7 @@ import type { Recommendation } from '../results/run/index.ts';
 import { NEVER_LOWERED_DEFAULTS, resolveTimeouts } from '../judge/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { withDefaults } from '../judge/timeouts.ts';
-
-export const SETTING_FORMATS = [
-  'flags',
-  'etcd-conf',
-  'kubeadm-v1beta3',
-  'kubeadm-v1beta4',
-  'systemd',
-  'k3s',
-  'rke2',
-  'talos',
-  'kubespray',
-  'openshift',
-] as const;
-export type SettingFormat = (typeof SETTING_FORMATS)[number];
-
-export const KUBERNETES_FORMATS: readonly SettingFormat[] = SETTING_FORMATS.filter(
-  (format) => format !== 'flags' && format !== 'etcd-conf' && format !== 'systemd',
-);
+import { type SettingFormat, KUBERNETES_FORMATS } from './setting-formats.ts';
 
 const [HEARTBEAT, ELECTION, QUOTA] = ['heartbeat-interval', 'election-timeout', 'quota-backend-bytes'];
 const [RETENTION, SNAPSHOT_COUNT] = ['auto-compaction-retention', 'snapshot-count'];

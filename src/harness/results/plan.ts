@@ -13,10 +13,9 @@ import { dates, KindSchema, REMEDY_IDS, SIZES } from './plan-parts.ts';
 import * as replaced from './plan-replaced.ts';
 import { PaceSchema } from '../workload/index.ts';
 import { EstimateSchema as estimate, MaintenanceSchema } from './run/maintenance.ts';
+import { MANAGED_PROVIDERS } from './kinds.ts';
 
 export type RemedyId = (typeof REMEDY_IDS)[number];
-
-export const MANAGED_PROVIDERS = ['eks', 'gke', 'aks'] as const;
 export type ManagedProvider = (typeof MANAGED_PROVIDERS)[number];
 
 export type Estimate = z.infer<typeof estimate>;

@@ -1,6 +1,7 @@
 /** The documents that `--json` prints. */
 import type { z } from 'zod';
 import { FleetSchema } from './fleet.ts';
+import type { SchemaKind } from './kinds.ts';
 import { PlanSchema } from './plan.ts';
 import { CauseChangeSchema, DiagnosisSchema } from './diagnosis/schema.ts';
 import { ComparisonSchema, GateSchema, GatesSchema, HistorySchema, SelfTestSchema, type GateDocument } from './gate.ts';
@@ -46,7 +47,7 @@ export const RESULT_SCHEMAS = {
   cluster: documents.ClusterSchema,
   diagnosis: DiagnosisSchema.or(CauseChangeSchema),
   runbook: documentSchema('runbook', RunbookSchema.shape).or(documentSchema('runbook', { name: text, done: texts })),
-};
+} satisfies Record<SchemaKind, z.ZodType>;
 
 export type Result =
   | z.infer<(typeof RESULT_SCHEMAS)[keyof typeof RESULT_SCHEMAS]>

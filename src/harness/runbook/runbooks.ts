@@ -1,4 +1,4 @@
-/** The runbook catalog, and the choice of procedure for a cluster's distribution. */
+/** Chooses a runbook's procedure for a cluster's distribution. */
 import { UsageError } from '../../common/base/errors.ts';
 import { DISTRIBUTIONS } from '../host/distributions.ts';
 import type { ClusterState } from './cluster-state.ts';
@@ -12,21 +12,15 @@ import { VENDOR_PAGES, vendorProcedure } from './vendors.ts';
 
 export type { RunbookInputs, NewMember, Runbook, Snapshot } from './steps.ts';
 
-interface RunbookKind {
-  readonly summary: string;
-  readonly canRun: boolean;
-  readonly write: ProcedureBuilder;
-}
-
-export const RUNBOOKS: Readonly<Record<string, RunbookKind>> = {
-  'recover-space': { summary: 'Free database space and clear a NOSPACE alarm', canRun: true, write: recoverSpace },
-  defragment: { summary: 'Reclaim unused space in the database file', canRun: true, write: defragment },
-  'replace-member': { summary: 'Replace a failed member', canRun: true, write: replaceMember },
-  grow: { summary: 'Add members, for example grow 3-to-5', canRun: true, write: grow },
-  'lost-quorum': { summary: 'Recover from a single member after quorum loss', canRun: false, write: lostQuorum },
-  restore: { summary: 'Restore all members from a backup', canRun: false, write: restore },
-  'renew-certificates': { summary: 'Renew the certificates of all members', canRun: false, write: renewCertificates },
-  upgrade: { summary: 'Upgrade all members, one at a time', canRun: false, write: upgrade },
+const WRITERS: Readonly<Record<string, ProcedureBuilder>> = {
+  'recover-space': recoverSpace,
+  defragment,
+  'replace-member': replaceMember,
+  grow,
+  'lost-quorum': lostQuorum,
+  restore,
+  'renew-certificates': renewCertificates,
+  upgrade,
 };
 
 /** Runbooks that need only the etcd API, so `--run` supports them on every distribution. */
@@ -38,7 +32,7 @@ export function usesVendorProcedure(name: string, { distribution = 'systemd' }: 
 }
 
 export function writeRunbook(name: string, cluster: ClusterState, details: RunbookInputs): Runbook {
-  const own = (cluster.distribution === 'kubeadm' ? KUBEADM[name] : undefined) ?? RUNBOOKS[name]!.write;
+  const own = (cluster.distribution === 'kubeadm' ? KUBEADM[name] : undefined) ?? WRITERS[name]!;
   const isVendorProcedure = usesVendorProcedure(name, cluster);
   const { about, steps } = isVendorProcedure ? vendorProcedure(name, cluster, details) : own(cluster, details);
   const differs = isVendorProcedure || !API_ONLY_RUNBOOKS.includes(name);
@@ -63,7 +57,7 @@ export function runbookToRun(name: string, cluster: ClusterState, details: Runbo
       `${DISTRIBUTIONS[distribution].name} manages etcd membership itself: omit --run to print the procedure`,
     );
   }
-  const procedure = RUNBOOKS[name]!.write(cluster, details);
+  const procedure = WRITERS[name]!(cluster, details);
   if (hasAlarm(cluster, 'CORRUPT'))
     throw new UsageError('--run is not allowed during a CORRUPT alarm: omit --run to print the commands');
   return { name, ...procedure };

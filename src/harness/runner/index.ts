@@ -10,7 +10,7 @@
  * acknowledged writes are audited and the keys are deleted. If the load generator was the bottleneck, the run is marked.
  */
 export { assertActionsAllowed } from './actions.ts';
-export { findLatencySlo, parseSlo, withSlo } from './objective.ts';
+export { findLatencySlo, withSlo } from './objective.ts';
 export {
   gateProfileNames,
   loadProfile,

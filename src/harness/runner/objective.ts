@@ -1,16 +1,9 @@
 /** Parses and applies the SLOs given with `--slo`. */
 import { UsageError } from '../../common/base/errors.ts';
 import { firstResponseLimit, parsePercentile } from '../results/run/index.ts';
-import { type ErrorSlo, invalidSloText, type Profile, readSlo, type Slo, sloThresholds } from '../workload/index.ts';
+import { type ErrorSlo, type Profile, type Slo, sloThresholds } from '../workload/index.ts';
 
 export type { Slo };
-
-/** Parses a value of `--slo`. Throws UsageError. */
-export function parseSlo(written: string): Slo | ErrorSlo {
-  const slo = readSlo(written, '--slo');
-  if (slo === undefined) throw new UsageError(`--slo: ${invalidSloText(written)}`);
-  return slo;
-}
 
 /** Adds the SLOs to the profile's thresholds, replacing those on the same percentile or on errors. Throws UsageError. */
 export function withSlo(profile: Profile, ...slos: readonly (Slo | ErrorSlo)[]): Profile {

@@ -1,10 +1,8 @@
 /** Generates the JSON Schema for each result kind, from the zod schema that also validates and types it. */
 import * as z from 'zod';
+import type { SchemaKind } from '../results/kinds.ts';
 import { PlanWithoutOrderSchema } from '../results/plan.ts';
 import { RESULT_SCHEMAS } from '../results/result.ts';
-
-export type SchemaKind = keyof typeof RESULT_SCHEMAS;
-export const SCHEMA_KINDS = Object.keys(RESULT_SCHEMAS) as SchemaKind[];
 
 /** The schema allows unknown fields, because later releases may add some. */
 export function resultJsonSchema(kind: SchemaKind): object {

@@ -6,7 +6,7 @@ import { getHeapStatistics } from 'node:v8';
 import { MIB } from '../../common/base/byte-units.ts';
 import { errorCode, OperationError, UsageError } from '../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
-import { decodeText, assertJsonWithinLimits } from '../../common/platform/user-file.ts';
+import { assertJsonWithinLimits, decodeText } from '../../common/platform/user-file.ts';
 import type { Result } from '../report/index.ts';
 import type { Run } from '../results/run/index.ts';
 import { bundleAssessment, bundleProbes, runsIn } from './bundles.ts';

@@ -4,7 +4,7 @@
  */
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
-import { PODS_PER_NODE } from './kubernetes.ts';
+import { PODS_PER_NODE } from './defaults.ts';
 import { hasRounds, type Source, modelDefinitionOf } from './models.ts';
 import { resolvePhaseRates } from './phase-rates.ts';
 import { withPipelines } from './pipelines.ts';

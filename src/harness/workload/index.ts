@@ -31,7 +31,8 @@ export type {
   Script,
 } from './model.ts';
 export { toPodSource } from './jobs-model.ts';
-export { DEFAULT_CONTROLLER_QPS, PODS_PER_NODE } from './kubernetes.ts';
+export { DEFAULT_CONTROLLER_QPS } from './kubernetes.ts';
+export { PODS_PER_NODE } from './defaults.ts';
 export { startModel } from './models.ts';
 export type { Source } from './models.ts';
 export { type JobsPace, type Pace, computePace, PaceSchema, type RolloutPace } from './pace.ts';

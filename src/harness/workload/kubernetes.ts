@@ -3,9 +3,6 @@ import * as z from 'zod';
 import { COUNT } from '../../common/base/units.ts';
 import { numeric } from './quantities.ts';
 
-/** Source: Kubernetes supports 5,000 nodes and 150,000 pods. */
-export const PODS_PER_NODE = 30;
-
 /** Default rate limit of each controller, in requests/s. Source: kube-controller-manager, --kube-api-qps. */
 export const DEFAULT_CONTROLLER_QPS = 20;
 

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { NameSchema } from './schema.ts';
+import { isRecord } from '../../common/base/defined.ts';
 
 const DefaultSchema = z.union([z.string(), z.number()], { error: 'must be a number or a string, such as 200 or 20s' });
 
@@ -107,8 +108,4 @@ function resolveDefault(declaration: unknown, set: Readonly<Record<string, strin
 function withImpliedUnit(typed: string, defaultValue: unknown, path: Path): string {
   const isRate = typeof defaultValue === 'string' ? defaultValue.endsWith('/s') : path.at(-1) === 'rate';
   return isRate && /^[\d.,_ ]+k?$/i.test(typed) ? `${typed.trim()}/s` : typed.trim();
-}
-
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -1,5 +1,6 @@
 /** The short syntax for thresholds, which `--slo` and profiles share. */
 import { DURATION_MS, parseQuantity, SHARE } from '../../common/base/units.ts';
+import { UsageError } from '../../common/base/errors.ts';
 
 /** A limit on a latency percentile. */
 export interface Slo {
@@ -87,4 +88,11 @@ export function sloThresholds(
   };
   const minShare = existing.find(({ metric }) => metric === completed.metric)?.value ?? MIN_COMPLETED_SHARE;
   return completed.value < minShare ? [errors, completed] : [errors];
+}
+
+/** Parses a value of `--slo`. Throws UsageError. */
+export function parseSlo(written: string): Slo | ErrorSlo {
+  const slo = readSlo(written, '--slo');
+  if (slo === undefined) throw new UsageError(`--slo: ${invalidSloText(written)}`);
+  return slo;
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { assertJsonWithinLimits, decodeText, parseYaml, readUserYaml } from '../../../src/common/platform/user-file.ts';
+import { assertJsonWithinLimits, decodeText } from '../../../src/common/platform/user-file.ts';
+import { parseYaml, readUserYaml } from '../../../src/common/platform/user-yaml.ts';
 
 const TEXT = 'name: Zürich\nrack: 3\n';
 

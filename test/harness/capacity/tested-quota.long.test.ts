@@ -4,7 +4,7 @@ import { runResult } from '../../../src/harness/assemble/run.ts';
 import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
 import { render } from '../../../src/harness/index.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
-import { SETTING_FORMATS } from '../../../src/harness/report/settings-text.ts';
+import { SETTING_FORMATS } from '../../../src/harness/report/setting-formats.ts';
 import type { Run, Sizing } from '../../../src/harness/results/run/index.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { diskComparison } from '../../../src/harness/tasks/disk/grid.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
-import { parseYaml } from '../../../src/common/platform/user-file.ts';
+import { parseYaml } from '../../../src/common/platform/user-yaml.ts';
 import { GLOBAL_OPTIONS } from '../../../src/harness/cli/global-options.ts';
 import { misnamedFileWarnings, resolveSettings } from '../../../src/harness/cli/settings.ts';
 import { parseConfig } from '../../../src/harness/host/config/parse.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { readUserText } from '../../../src/common/platform/user-file.ts';
 import { defineCommand } from '../../../src/harness/cli/command.ts';
-import { writes } from '../../../src/harness/cli/outputs.ts';
+import { writes } from '../../../src/harness/cli/output-options.ts';
 import { option } from '../../../src/harness/tasks/options/options.ts';
 import { text } from '../../../src/harness/tasks/options/value-kinds.ts';
 import { runCli, TextStream } from '../../support/cli.ts';

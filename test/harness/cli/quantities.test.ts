@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { parseOptions } from '../../support/command-lines.ts';
 import { controlOptions, settingsFromEnvironment } from '../../../src/harness/cluster/control/index.ts';
-import { loadProfile, parseSlo } from '../../../src/harness/runner/index.ts';
+import { loadProfile } from '../../../src/harness/runner/index.ts';
+import { parseSlo } from '../../../src/harness/workload/slo.ts';
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 

@@ -6,7 +6,8 @@ import { readLogs } from '../../../src/harness/diagnose/log/read-logs.ts';
 import { countOccurrences, type EventKind, filterByKind } from '../../../src/harness/results/diagnosis/events.ts';
 import type { Diagnosis } from '../../../src/harness/results/diagnosis/schema.ts';
 import { callTask } from '../../../src/harness/tasks/call.ts';
-import { DIAGNOSE_OPTIONS, diagnoseTask } from '../../../src/harness/tasks/diagnosis/diagnose.ts';
+import { diagnoseTask } from '../../../src/harness/tasks/diagnosis/diagnose.ts';
+import { DIAGNOSE_OPTIONS } from '../../../src/harness/tasks/diagnosis/options.ts';
 
 export const casePath = (name: string): string => join(import.meta.dirname, 'cases', name);
 export const caseText = (name: string): string => readFileSync(casePath(name), 'utf8');

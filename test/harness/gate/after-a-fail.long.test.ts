@@ -5,7 +5,7 @@ import { join, dirname } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { bisectExitCode } from '../../../src/harness/cli/bisect.ts';
+import { bisectExitCode } from '../../../src/harness/cli/bisect-verdict.ts';
 import { encodeProfile, decodeStacks } from '../../../src/harness/gate/pprof.ts';
 import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';

@@ -1,6 +1,6 @@
 /** Merges pasted settings with the defaults of their distribution, as that does it. */
 import { parse } from 'yaml';
-import { SETTING_FORMATS, type SettingFormat } from '../../../src/harness/report/settings-text.ts';
+import { SETTING_FORMATS, type SettingFormat } from '../../../src/harness/report/setting-formats.ts';
 
 type Values = Record<string, string | number>;
 

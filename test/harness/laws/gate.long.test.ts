@@ -1,7 +1,7 @@
 /** What must hold for every gate, whatever it has measured. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { bisectExitCode } from '../../../src/harness/cli/bisect.ts';
+import { bisectExitCode } from '../../../src/harness/cli/bisect-verdict.ts';
 import { verdictExitCode } from '../../../src/harness/cli/command.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules, metricOf } from '../../../src/harness/judge/gate/metrics.ts';

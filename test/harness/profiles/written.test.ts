@@ -7,7 +7,8 @@ import {
   loadWhenSet,
   profileNames,
 } from '../../../src/harness/profiles/load.ts';
-import { parseSlo, withSlo } from '../../../src/harness/runner/objective.ts';
+import { withSlo } from '../../../src/harness/runner/objective.ts';
+import { parseSlo } from '../../../src/harness/workload/slo.ts';
 import {
   dryRun,
   profileWarnings,

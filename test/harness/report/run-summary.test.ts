@@ -11,7 +11,8 @@ import { stoppedRun } from '../../../src/harness/tasks/conclude.ts';
 import { INTERRUPTED } from '../../../src/harness/results/run/run.ts';
 import { buildSnippets, combineAdvice, render } from '../../../src/harness/report/index.ts';
 import { actionDurations } from '../../../src/harness/results/run/actions.ts';
-import { parseSlo, withSlo } from '../../../src/harness/runner/objective.ts';
+import { withSlo } from '../../../src/harness/runner/objective.ts';
+import { parseSlo } from '../../../src/harness/workload/slo.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { RUN, total } from '../judge/gate/runs.ts';
 

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withAdvice } from '../../../src/harness/assemble/run.ts';
-import { pasteText, type SettingFormat } from '../../../src/harness/report/settings-text.ts';
+import { pasteText } from '../../../src/harness/report/settings-text.ts';
+import { type SettingFormat } from '../../../src/harness/report/setting-formats.ts';
 import { GIB, remote, rtt, withSettings } from '../judge/advised.ts';
 import { defaultsOf, merged, MERGED_FORMATS } from '../judge/merged-settings.ts';
 

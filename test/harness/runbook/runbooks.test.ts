@@ -6,7 +6,8 @@ import { describe, expect, it } from 'vitest';
 import { DISTRIBUTION_IDS } from '../../../src/harness/host/distributions.ts';
 import { runbookText } from '../../../src/harness/results/runbook.ts';
 import type { ClusterMember, ClusterState } from '../../../src/harness/runbook/cluster-state.ts';
-import { RUNBOOKS, runbookToRun, writeRunbook, type RunbookInputs } from '../../../src/harness/runbook/runbooks.ts';
+import { runbookToRun, writeRunbook, type RunbookInputs } from '../../../src/harness/runbook/runbooks.ts';
+import { RUNBOOKS } from '../../../src/harness/runbook/catalog.ts';
 import { runCli } from '../../support/cli.ts';
 import { freePort } from '../../support/real-etcd.ts';
 

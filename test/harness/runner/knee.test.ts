@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
 import { findKnee, type Trial, formatTrial, plannedLoadShare } from '../../../src/harness/tasks/run/knee.ts';
-import { parseSlo } from '../../../src/harness/runner/objective.ts';
+import { parseSlo } from '../../../src/harness/workload/slo.ts';
 import { KneeSchema } from '../../../src/harness/results/run/knee.ts';
 import { emptyOperationStats } from '../../support/run-builder.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';

@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { withHeadline } from '../../../src/harness/report/index.ts';
-import { SCHEMA_KINDS } from '../../../src/harness/store/json-schema.ts';
+import { SCHEMA_KINDS } from '../../../src/harness/results/kinds.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { runCli } from '../../support/cli.ts';
 

@@ -7,7 +7,7 @@ import { resizeCluster, type Cluster, type Size } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import type { GivenObjects } from '../sources/given-objects.ts';
 import { historyAgeS } from './needs.ts';
-import { DEFAULT_HORIZON } from '../order/sizing.ts';
+import { DEFAULT_HORIZON } from '../defaults.ts';
 
 const { plannedParts, plannedGrowth, plannedBytes, plannedWrites } = INPUT_LIMITS;
 /** An object without a value still has its key. */

@@ -15,8 +15,8 @@ import {
   expectedDatabaseBytes,
 } from '../estimate/needs.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
+import { DEFAULT_HORIZON } from '../defaults.ts';
 
-export const DEFAULT_HORIZON = { months: 24, growthPerMonth: 0.02 };
 export const DEFAULT_GROWTH_FACTOR = (1 + DEFAULT_HORIZON.growthPerMonth) ** DEFAULT_HORIZON.months;
 
 /** The quota and the WAL leave room for the cluster to become `growth` times as large. */

@@ -7,13 +7,8 @@ import { observedLoad } from './from-profile.ts';
 import { databaseSize, computeOverhead } from '../estimate/needs.ts';
 import { observedCluster, resolveCompaction, type Observed, type StatedCompaction } from './observed.ts';
 import { resolveSpace } from '../order/space.ts';
-import {
-  sizeCluster,
-  DEFAULT_GROWTH_FACTOR,
-  DEFAULT_HORIZON,
-  withRetention,
-  withShorterRetention,
-} from '../order/sizing.ts';
+import { sizeCluster, DEFAULT_GROWTH_FACTOR, withRetention, withShorterRetention } from '../order/sizing.ts';
+import { DEFAULT_HORIZON } from '../defaults.ts';
 import { UNSEEN_RETENTION } from './store.ts';
 
 export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCompaction): Cluster {

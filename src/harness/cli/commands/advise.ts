@@ -6,13 +6,10 @@ import { buildGrid, chooseAdvisedDisks } from '../../judge/disk-grid.ts';
 import { commonFindings } from '../../wording/run/findings.ts';
 import { withAdvice } from '../../assemble/run.ts';
 import { combineAdvice, buildSnippets, resolveRecommendations, snippetText } from '../../report/index.ts';
-import { SETTING_FORMATS } from '../../report/settings-text.ts';
 import { bundleAssessment, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';
-import { LIVE_ETCD_OPTION, protectLiveEtcd } from '../../tasks/targets/live-etcd.ts';
-import { option, required, toggle } from '../../tasks/options/options.ts';
-import { oneOf, storedResult, etcdBinary } from '../../tasks/options/value-kinds.ts';
-import { PEER_OPTIONS, peerFacts } from '../../tasks/targets/target-options.ts';
+import { protectLiveEtcd } from '../../tasks/targets/live-etcd.ts';
+import { peerFacts } from '../../tasks/targets/target-options.ts';
 import {
   verifyTimeouts,
   observedInRuns,
@@ -21,56 +18,16 @@ import {
   type Observation,
 } from '../../tasks/run/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
-import { UNSHARED_REPORT_OPTION, print, saveReports } from '../print.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { print, saveReports } from '../print.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { RELEASES_OPTION, resolveEtcd } from '../../tasks/targets/released-etcd.ts';
+import { resolveEtcd } from '../../tasks/targets/released-etcd.ts';
 import { conclude } from '../../tasks/conclude.ts';
 import { missingSizing } from '../../store/capacity-inputs.ts';
-import { givenTimeouts, TIMEOUT_OPTIONS } from '../../tasks/options/timeout-options.ts';
+import { givenTimeouts } from '../../tasks/options/timeout-options.ts';
+import { ADVISE_USAGE } from '../usage/advise.ts';
 
 export const adviseCommand = defineCommand({
-  name: 'advise',
-  summary: SUMMARIES.advise,
-  examples: [
-    ['advise reports/runs/... --peer-rtt-ms 0.8', 'Recommend timeouts for a known peer RTT'],
-    ['advise reports/runs/... --format kubeadm-v1beta4', 'Print the settings as a kubeadm ClusterConfiguration'],
-    [
-      'advise diagnosis.json --verify --etcd 3.6.16',
-      'Replay the observed stalls on local members, and compare elections and failover times',
-    ],
-    [
-      'advise reports/runs/... --peer 10.0.0.2:2380',
-      'Measure the RTT to another member, and recommend timeouts for it',
-    ],
-  ],
-  options: {
-    run: required(
-      option(
-        'run',
-        storedResult,
-        'Result directory from run or assess, or a run.json file; with --verify, also the JSON of diagnose, plan or probe',
-      ),
-    ),
-    ...PEER_OPTIONS,
-    ...TIMEOUT_OPTIONS,
-    verify: {
-      ...toggle('--verify', 'Try the current, recommended and other timeouts on three local members (1 to 5 min)'),
-      rules: [{ ignores: ['--format'] }],
-    },
-    etcd: {
-      ...option('--etcd', etcdBinary, 'Real etcd for --verify: a path, a name in PATH, or a version such as 3.6.16'),
-      rules: [{ usedWith: ['--verify'] }],
-    },
-    releases: RELEASES_OPTION,
-    liveEtcdAtRisk: { ...LIVE_ETCD_OPTION, help: 'Allow --verify on a disk in use by a running etcd' },
-    format: option(
-      '--format',
-      oneOf(SETTING_FORMATS),
-      'Print only a configuration snippet with the settings to change',
-    ),
-    report: UNSHARED_REPORT_OPTION,
-  },
+  ...ADVISE_USAGE,
   run: async (args, context) => {
     const timeouts = givenTimeouts(args);
     const stored = await readResult(args.run);

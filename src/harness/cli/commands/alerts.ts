@@ -1,56 +1,14 @@
 /** `etcdmark alerts`: prints Prometheus rules or a Grafana dashboard with etcdmark's limits. */
-import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { alerts } from '../../diagnose/alerts.ts';
 import { dashboard } from '../../diagnose/dashboard.ts';
 import { prometheusRuleText, rulesText } from '../../report/formats/prometheus-rules.ts';
 import { withHeadline } from '../../report/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
-import { label } from '../../tasks/options/label-option.ts';
-import { limitOption } from '../../tasks/diagnosis/limit-option.ts';
-import { listOption, option, type ValueKind } from '../../tasks/options/options.ts';
-import { oneOf } from '../../tasks/options/value-kinds.ts';
-import { SUMMARIES } from '../summaries.ts';
-
-/** Validates the pattern, because Prometheus rejects a whole rule file if one expression is invalid. */
-const pattern: ValueKind<string> = {
-  placeholder: 'REGEX',
-  parse: (value, flag) => {
-    try {
-      new RegExp(value);
-      return value;
-    } catch {
-      throw new UsageError(
-        `${flag}: '${value}' is not a valid regular expression: use a pattern such as kube-etcd or '.*etcd'`,
-      );
-    }
-  },
-};
+import { ALERTS_USAGE } from '../usage/alerts.ts';
 
 export const alertsCommand = defineCommand({
-  name: 'alerts',
-  summary: SUMMARIES.alerts,
-  examples: [
-    ['alerts > etcd-rules.yaml', 'Write a Prometheus rule file'],
-    [
-      'alerts --format prometheus-rule --rule-label release=monitoring',
-      'Print a PrometheusRule for a kube-prometheus-stack release named monitoring',
-    ],
-    ['alerts --format grafana > etcd.json', 'Write a Grafana dashboard'],
-  ],
-  options: {
-    format: option('--format', oneOf(['rules', 'prometheus-rule', 'grafana']), 'Output format', 'rules'),
-    job: option('--job', pattern, 'Scrape job for etcd (default: any job with the word etcd in its name)'),
-    labels: {
-      ...listOption(
-        '--rule-label',
-        label,
-        'Label that the Prometheus Operator uses to select the rule, such as release=monitoring',
-      ),
-      rules: [{ usedWith: ['--format prometheus-rule'] }, { with: '--json', ignores: ['--rule-label'] }],
-    },
-    limits: limitOption,
-  },
+  ...ALERTS_USAGE,
   run: ({ format, job, labels, limits, json, quiet }, { stdout, stderr }) => {
     if (!json && format === 'prometheus-rule' && labels.length === 0 && !quiet) {
       stderr.write(

@@ -10,50 +10,16 @@ import { runsIn } from '../../store/bundles.ts';
 import { createGridWriter } from '../../store/grid-directory.ts';
 import { createResultDirectory, writeAssessmentDirectory } from '../../store/run-directory.ts';
 import { assessDisks, listComparedDisks } from '../../tasks/disk/assess-disks.ts';
-import { ASSESS_OPTIONS, assessTask } from '../../tasks/disk/assess.ts';
-import { assertNoVolumeFault } from '../../tasks/run/load-options.ts';
-import { listOption } from '../../tasks/options/options.ts';
-import { existingDirectory } from '../../tasks/options/value-kinds.ts';
+import { assessTask } from '../../tasks/disk/assess.ts';
+import { assertNoVolumeFault } from '../../tasks/run/measure-workload.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
-import {
-  DETAILS_OPTION,
-  detailOptions,
-  UNSHARED_REPORT_OPTION,
-  print,
-  printPath,
-  UNSHARED_CI_OPTIONS,
-  saveReports,
-} from '../print.ts';
+import { detailOptions, print, printPath, saveReports } from '../print.ts';
 import { createProbeAutosaver } from '../probe-autosave.ts';
-import { SUMMARIES } from '../summaries.ts';
 import { conclude } from '../../tasks/conclude.ts';
+import { ASSESS_USAGE } from '../usage/assess.ts';
 
 export const assessCommand = defineCommand({
-  name: 'assess',
-  summary: SUMMARIES.assess,
-  examples: [
-    ['assess', 'Test the disk of the current directory, using the bundled server'],
-    ['assess --disk-model nvme,ssd,gp3,io2', 'Compare simulated disks before you buy one'],
-    ['assess /mnt/a /mnt/b', 'Compare two volumes'],
-    ['assess /var/lib --etcd etcd --members 1', 'Test the disk of /var/lib, using a real etcd'],
-    [
-      'assess --endpoints 10.0.0.1:2379 --peer-rtt-ms 0.8',
-      'Benchmark a running cluster (no disk is probed without a path)',
-    ],
-    ['assess --peer 10.0.0.2:2380', 'Also measure the RTT to another member, to recommend timeouts'],
-  ],
-  options: {
-    ...ASSESS_OPTIONS,
-    path: listOption(
-      'path',
-      existingDirectory,
-      'Directory to probe and to run the members in, or several to compare (default: the current directory)',
-    ),
-    details: DETAILS_OPTION,
-    report: UNSHARED_REPORT_OPTION,
-    ...UNSHARED_CI_OPTIONS,
-  },
-  common: ['--etcd', '--disk-model', '--endpoints', '--plan', '--require-mount', '--details', '--report', '--output'],
+  ...ASSESS_USAGE,
   run: async ({ path: paths, ...options }, context) => {
     const args = { ...options, path: paths[0] };
     const compared = listComparedDisks(paths, args, context);

@@ -3,24 +3,15 @@ import { DISK_NAMES } from '../../../common/disk-models/index.ts';
 import { EXIT, type CliContext } from '../../../common/platform/process.ts';
 import { profileNames } from '../../runner/index.ts';
 import { defineCommand, type Command } from '../command.ts';
-import { isPositional, option, required, type Option } from '../../tasks/options/options.ts';
-import { oneOf } from '../../tasks/options/value-kinds.ts';
+import { isPositional, type Option } from '../../tasks/options/options.ts';
 import { newYargs } from '../command-line.ts';
 import { GLOBAL_OPTIONS } from '../global-options.ts';
 import { resolveSubcommand, subcommandName } from '../group.ts';
 import { visibleOptions, displayFlag } from '../help.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { COMPLETION_USAGE } from '../usage/completion.ts';
 
 export const completionCommand = defineCommand({
-  name: 'completion',
-  summary: SUMMARIES.completion,
-  examples: [
-    ['completion bash >> ~/.bash_completion', 'Install completion for bash'],
-    ['completion zsh > ~/.zfunc/_etcdmark', 'Install completion for zsh (~/.zfunc must be in $fpath)'],
-  ],
-  options: {
-    shell: { ...required(option('shell', oneOf(['bash', 'zsh']), 'bash or zsh')), rules: [{ ignores: ['--json'] }] },
-  },
+  ...COMPLETION_USAGE,
   run: async ({ shell }, { stdout }) => {
     // yargs detects the shell from the environment when the instance is created.
     const { env } = process;

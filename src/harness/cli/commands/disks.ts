@@ -12,27 +12,22 @@ import { IDLE_CLUSTER } from '../../judge/plan/load.ts';
 import { judgeFit } from '../../judge/plan/fit.ts';
 import { fitText } from '../../wording/disk-models.ts';
 import type { KnownDisk } from '../../results/documents.ts';
-import { listOption } from '../../tasks/options/options.ts';
-import { diskModelName } from '../../tasks/options/value-kinds.ts';
+import { describeDisks } from '../../report/describe/disk/disks.ts';
+import { blocksForFormat } from '../../report/blocks.ts';
+import { toText } from '../../report/formats/text.ts';
 import { defineCommand } from '../command.ts';
-import { DETAILS_OPTION, print } from '../print.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { DISKS_USAGE } from '../usage/disks.ts';
 
 export const disksCommand = defineCommand({
-  name: 'disks',
-  summary: SUMMARIES.disks,
-  examples: [
-    ['disks', 'List all built-in disk models'],
-    ['disks gp3 io2:5000iops gp2:334GiB', 'Show specific models, with a size or provisioned IOPS'],
-  ],
-  options: {
-    model: listOption('model', diskModelName, 'Disk models to show (default: all)'),
-    details: { ...DETAILS_OPTION, help: 'Show the description and caveats of every model' },
-  },
+  ...DISKS_USAGE,
   run: async ({ model: names, json, details }, context) => {
     const areNamed = names.length > 0;
     const disks = (areNamed ? names.map(findDiskModel) : ALL_DISK_MODELS).map(summarizeModel);
-    await print({ schemaVersion: 1, kind: 'disks', disks }, { json }, context, { details: details || areNamed });
+    const result = { schemaVersion: 1, kind: 'disks', disks } as const;
+    const options = { ...context.textOptions, details: details || areNamed };
+    // `print` loads the reports of all results.
+    if (json) await (await import('../print.ts')).print(result, { json }, context);
+    else context.stdout.write(toText(blocksForFormat('text', describeDisks(result, options)), options));
     return EXIT.done;
   },
 });

@@ -7,23 +7,15 @@ import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { probeResult, withMemoryWarning } from '../../assemble/probe.ts';
 import { serveAgent, watchDisk } from '../../fleet/index.ts';
-import { DISTRIBUTIONS } from '../../host/distributions.ts';
 import { collectEnvironment } from '../../host/environment.ts';
 import { removeStaleDirectories, removeIfUnused } from '../../host/temp-directory.ts';
-import { option, required } from '../../tasks/options/options.ts';
-import { oneOf, text, wholeNumber } from '../../tasks/options/value-kinds.ts';
 import { defineCommand } from '../command.ts';
-import { defineGroup, subcommandName } from '../group.ts';
+import { defineGroup } from '../group.ts';
 import { fleetProbeCommand } from './fleet-probe.ts';
+import { FLEET_USAGE, WATCH_USAGE, AGENT_USAGE, CLEAN_USAGE } from '../usage/fleet.ts';
 
 const watchCommand = defineCommand({
-  name: 'fleet watch',
-  summary: 'Measure fsync latency on a local disk once per second and export it to Prometheus',
-  examples: [['fleet watch /var/lib/etcd', 'Serve metrics on port 9980 until interrupted']],
-  options: {
-    path: option('path', text('PATH'), 'Directory on the disk to monitor', DISTRIBUTIONS.systemd.dataDirectory),
-    port: option('--port', wholeNumber(0, 65_535), 'Metrics port', '9980'),
-  },
+  ...WATCH_USAGE,
   runsUntilStopped: true,
   ignoresJson: true,
   run: async ({ path, port }, { signal, progress }) => {
@@ -35,10 +27,7 @@ const watchCommand = defineCommand({
 });
 
 const agentCommand = defineCommand({
-  name: 'fleet agent',
-  summary: 'Run the remote agent (internal; started automatically)',
-  examples: [['fleet agent', 'Read requests from standard input, as when started over ssh']],
-  options: {},
+  ...AGENT_USAGE,
   runsUntilStopped: true,
   ignoresJson: true,
   run: async (_, { clock, signal, version }) => {
@@ -63,10 +52,7 @@ const agentCommand = defineCommand({
 
 /** Runs as the sidecar of a probe pod, which Kubernetes terminates last. */
 const cleanCommand = defineCommand({
-  name: 'fleet clean',
-  summary: 'Remove the temporary directories of a probe when its pod terminates',
-  examples: [['fleet clean /parent/etcdmark-probe', 'Run as a sidecar and clean up on SIGTERM']],
-  options: { path: option('path', text('PATH'), 'Working directory of the probe') },
+  ...CLEAN_USAGE,
   runsUntilStopped: true,
   ignoresJson: true,
   run: async ({ path: dir }, { clock, signal, progress }) => {
@@ -82,20 +68,4 @@ const cleanCommand = defineCommand({
   },
 });
 
-const SUBCOMMANDS = [fleetProbeCommand, watchCommand, agentCommand, cleanCommand];
-
-export const fleetCommand = defineGroup({
-  name: 'fleet',
-  summary: fleetProbeCommand.summary,
-  examples: [fleetProbeCommand.examples[0]!, ...watchCommand.examples],
-  argument: {
-    action: required(
-      option(
-        'action',
-        oneOf(SUBCOMMANDS.map(subcommandName)),
-        'probe (test the disks of several hosts) or watch (export fsync metrics)',
-      ),
-    ),
-  },
-  subcommands: SUBCOMMANDS,
-});
+export const fleetCommand = defineGroup(FLEET_USAGE, [fleetProbeCommand, watchCommand, agentCommand, cleanCommand]);

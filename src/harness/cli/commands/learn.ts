@@ -16,40 +16,15 @@ import { printable } from '../../report/formats/characters.ts';
 import { formatBytes } from '../../format/figures.ts';
 import { parseProfile } from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
-import { option } from '../../tasks/options/options.ts';
-import { mibPerSecond, measuredSeconds, text } from '../../tasks/options/value-kinds.ts';
-import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/targets/target-options.ts';
-import { writes } from '../outputs.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { clusterSettings } from '../../tasks/targets/target-options.ts';
+import { LEARN_USAGE } from '../usage/learn.ts';
 
 const METRICS_TIMEOUT_MS = 10_000;
 /** Assumed duration of the counting phase. Used only to estimate the remaining time. */
 const COUNTING_S = 5;
 
 export const learnCommand = defineCommand({
-  name: 'learn',
-  summary: SUMMARIES.learn,
-  examples: [
-    [
-      'learn --endpoints 10.0.0.1:2379 --apiserver ~/.kube/config',
-      'Record five minutes of reads and writes in learned.yaml',
-    ],
-    [
-      'learn --endpoints 10.0.0.1:2379 --for 30m --output monday.yaml',
-      'Record for 30 minutes. Use the profile with run, gate or plan',
-    ],
-  ],
-  options: {
-    ...CLUSTER_OPTIONS,
-    apiserver: option(
-      '--apiserver',
-      text('URL|KUBECONFIG', { reads: 'file' }),
-      'Get reads per resource type from kube-apiserver metrics',
-    ),
-    durationS: option('--for', measuredSeconds, 'How long to watch the cluster', '5m'),
-    maxRate: option('--max-mib-per-s', mibPerSecond, 'Do not start if the estimated watch traffic exceeds this', '20'),
-    output: writes('file', option('--output', text('FILE'), 'Profile file to write', 'learned.yaml')),
-  },
+  ...LEARN_USAGE,
   run: async ({ apiserver, durationS, maxRate, output, json, ...args }, context) => {
     const { clock, progress, signal, stdout, stderr } = context;
     const given = controlOptions(clusterSettings(args, context), signal);

@@ -11,8 +11,7 @@ import {
   profileNames,
   profileText,
 } from '../../runner/index.ts';
-import { formatChoices, option } from '../../tasks/options/options.ts';
-import { oneOf, profileName } from '../../tasks/options/value-kinds.ts';
+import { formatChoices } from '../../tasks/options/options.ts';
 import {
   dryRun,
   measuredMs,
@@ -23,24 +22,10 @@ import {
 } from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { print } from '../print.ts';
-import { SUMMARIES } from '../summaries.ts';
+import { PROFILES_USAGE } from '../usage/profiles.ts';
 
 export const profilesCommand = defineCommand({
-  name: 'profiles',
-  summary: SUMMARIES.profiles,
-  examples: [
-    ['profiles', 'List the built-in profiles'],
-    ['profiles show kubectl-apply-storm', 'Print a profile, with its parameters and a source for each number'],
-    ['profiles check my-load.yaml', 'Validate a profile file and list its errors'],
-    ['profiles schema', 'Print the JSON Schema for editor completion and validation'],
-  ],
-  options: {
-    action: option('action', oneOf(['list', 'show', 'check', 'schema']), 'list, show, check or schema', 'list'),
-    name: {
-      ...option('profile', profileName, 'Profile name or file (for show and check)'),
-      rules: [{ usedWith: ['action show', 'action check'] }],
-    },
-  },
+  ...PROFILES_USAGE,
   run: async ({ action, name, json }, context) => {
     const { stdout, stderr } = context;
     if (action === 'list') await print(listShippedProfiles(), { json }, context);

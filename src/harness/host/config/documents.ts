@@ -2,7 +2,7 @@
 import { Lexer, parseDocument } from 'yaml';
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../../common/base/input-limits.ts';
-import { parseYamlAsText, parseYamlLiterals } from '../../../common/platform/user-file.ts';
+import { parseYamlAsText, parseYamlLiterals } from '../../../common/platform/user-yaml.ts';
 import { asList, asMapping, asText, BrokenFileError, type Detail, type Mapping } from './config.ts';
 import { indentContinuations } from './continuations.ts';
 

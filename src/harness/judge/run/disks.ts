@@ -13,7 +13,7 @@ import { longestMs } from '../disk/bounds.ts';
 import { CHECKS, checksAffectedIn, lacksSamples, MEASUREMENT_DOUBTS, slowestFirst } from '../disk/checks.ts';
 import { boundBlockedTime, judgeMemberDisk, type LongCall, type MemberDisk } from '../disk/members.ts';
 import type { DiskCheck, Doubt } from '../disk/types.ts';
-import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import { DEFAULT_THRESHOLDS, LONG_WORKLOAD_S } from '../thresholds.ts';
 import { ALL_MEMBERS, runWaits } from './timeline.ts';
 import { decidingStallMs } from '../silences.ts';
 
@@ -107,9 +107,6 @@ export function memberChecks(run: MeasuredRun): DiskCheck[] {
   const all = worstFirst([...checksByMember(run).values()].flat().sort(slowestFirst));
   return worstFirst(Object.keys(CHECKS).flatMap((id) => all.find((check) => check.id === id) ?? []));
 }
-
-/** Assumed: a workload of this duration yields enough samples for a p99. */
-export const LONG_WORKLOAD_S = 60;
 
 function withRemedy(check: DiskCheck, { disk, target, durationS }: MeasuredRun): DiskCheck {
   if (!MEASUREMENT_DOUBTS.includes(check.doubt) || check.doubt === 'not-measured') return check;

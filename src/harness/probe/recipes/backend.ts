@@ -3,6 +3,7 @@ import { emptyLatency } from '../../results/run/index.ts';
 import type { PagesSpec } from '../load/load.ts';
 import { BACKEND_COMMITS_PER_S, PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { BACKEND_BUDGET } from './budgets.ts';
+import { RECIPE_CATALOG } from './catalog.ts';
 import { loadSpec, type Recipe } from './recipe.ts';
 
 export const BACKEND_BYTES = 140 * MIB;
@@ -14,10 +15,9 @@ export function backendShape(directory: string): PagesSpec {
 
 /** Measures backend commits alone. */
 export const backend: Recipe = {
-  name: 'backend',
+  ...RECIPE_CATALOG.backend,
   neededBytes: BACKEND_BYTES,
   durationS: 120,
-  options: [],
   budget: BACKEND_BUDGET,
   run: async (context) => {
     const shape = backendShape(context.nextDirectory());

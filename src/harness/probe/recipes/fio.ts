@@ -2,25 +2,22 @@
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { AppendSpec } from '../load/load.ts';
 import { fixedSize } from '../load/record-sizes.ts';
+import { RECIPE_CATALOG } from './catalog.ts';
 import { appendResult, loadSpec, type Recipe } from './recipe.ts';
 
 /** One pass over a file of 22 MiB, where fio's --size ends the test. A very slow disk does not finish it in time. */
 export const fio2300: Recipe = {
-  name: 'fio-2300',
+  ...RECIPE_CATALOG.fio2300,
   neededBytes: 32 * MIB,
   durationS: 120,
-  options: ['ratePerS'],
-  fioFlags: ['--bs=2300', '--size=22m'],
   run: runLikeFio('fio-2300', { recordSizes: fixedSize(2300), fileBytes: 22 * MIB, atEnd: 'stop' }),
 };
 
 /** 60 s over a file of 100 MiB, which is overwritten from its start like with fio's --time_based. */
 export const fio8000: Recipe = {
-  name: 'fio-8000',
+  ...RECIPE_CATALOG.fio8000,
   neededBytes: 112 * MIB,
   durationS: 60,
-  options: ['ratePerS'],
-  fioFlags: ['--bs=8000', '--size=100m', '--runtime=60', '--time_based'],
   run: runLikeFio('fio-8000', { recordSizes: fixedSize(8000), fileBytes: 100 * MIB, atEnd: 'again' }),
 };
 

@@ -9,6 +9,7 @@ import { findBounds, nextScale, type Outcome } from '../../judge/knee-search.ts'
 import { formatRate } from '../../format/figures.ts';
 import type { Probe } from '../../results/run/index.ts';
 import type { Measurement } from '../load/measurement.ts';
+import { RECIPE_CATALOG } from './catalog.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext } from './recipe.ts';
 
 /** etcd's hardware recommendations: at least 50 sequential IOPS. */
@@ -23,10 +24,9 @@ const STEPS = 8;
 type Rung = NonNullable<Probe['ladder']>[number];
 
 export const ladder: Recipe = {
-  name: 'ladder',
+  ...RECIPE_CATALOG.ladder,
   neededBytes: WAL_BYTES,
   durationS: 80,
-  options: ['recordSizes'],
   run: searchMaxRate,
 };
 

@@ -11,7 +11,8 @@ import { WINDOW_S } from '../../judge/disk/windows.ts';
 import type { Latency, Probe, PlannedNeeds } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
 import { writeChains, type WriteChain, MAX_CHAINS } from '../../workload/index.ts';
-import { loadProfile, STEADY_PROFILE } from '../../profiles/load.ts';
+import { loadProfile } from '../../profiles/load.ts';
+import { STEADY_PROFILE, DEFAULT_PROFILE } from '../../profiles/names.ts';
 import { estimateCompaction, historyBytes, BURST } from '../../judge/disk/writes.ts';
 import { type CommitsSpec, MAX_GROUP_COMMIT_BYTES, type Schedule } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
@@ -20,11 +21,11 @@ import { KUBERNETES_RECORD_SIZES, sizeSampler, meanBytes } from '../load/record-
 import { countBytes, countRevocations, countWrites, coveringChains, splitCycle } from './covering-chains.ts';
 import { DRAIN_BYTES, drainCredits } from './drain.ts';
 import { fillLongGaps, findLongRestMs } from './long-gaps.ts';
+import { RECIPE_CATALOG } from './catalog.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext } from './recipe.ts';
 import { DATABASE_FILE_BYTES, fillDatabaseFile, measureTraits, TRAITS_BYTES } from './traits.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 
-export const DEFAULT_PROFILE = 'ci-200-jobs';
 /** The rate next to a running etcd: enough syncs for a verdict within a minute, too few to slow etcd down. */
 export const LIVE_RATE_PER_S = 30;
 
@@ -45,10 +46,9 @@ const COMPACTION_SHIFTS = {
 const YEAR_S = 365.25 * 86_400;
 
 export const member: Recipe = {
-  name: 'member',
+  ...RECIPE_CATALOG.member,
   neededBytes: WAL_BYTES + MAX_GROUP_COMMIT_BYTES + DATABASE_FILE_BYTES + TRAITS_BYTES + DRAIN_BYTES,
   durationS: MINUTE_S,
-  options: ['profile', 'plan', 'ratePerS', 'recordSizes', 'enduranceBytes'],
   run: async (context) => {
     const { options, limits, durationS } = context;
     const { name, restMs, ...schedule } = buildSchedule(context);

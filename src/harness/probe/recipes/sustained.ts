@@ -10,6 +10,7 @@ import { latencyFromDurations } from '../../results/histogram.ts';
 import type { Latency, Probe } from '../../results/run/index.ts';
 import { changePoints, type ChangePoint, sum } from '../../stats/index.ts';
 import type { Measurement, Second } from '../load/measurement.ts';
+import { RECIPE_CATALOG } from './catalog.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe } from './recipe.ts';
 
 /** Long enough to exhaust the 30-minute burst credits of AWS instances and Azure disks. */
@@ -21,10 +22,9 @@ const BURST_END_RATIO = 0.8;
 type Sustained = NonNullable<Probe['sustained']>;
 
 export const sustained: Recipe = {
-  name: 'sustained',
+  ...RECIPE_CATALOG.sustained,
   neededBytes: WAL_BYTES,
   durationS: DEFAULT_DURATION_S,
-  options: ['ratePerS', 'recordSizes', 'projectedRatePerS'],
   run: async (context) => {
     const { options } = context;
     const shape = walShape(context);

@@ -12,6 +12,7 @@ import type { Measurement } from '../load/measurement.ts';
 import { BACKEND_COMMITS_PER_S } from '../../judge/disk/writes.ts';
 import { NEIGHBOUR_FILE_BYTES, neighbourSpec } from '../load/neighbour-load.ts';
 import { BACKEND_BYTES, backendShape } from './backend.ts';
+import { RECIPE_CATALOG } from './catalog.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext, type Step } from './recipe.ts';
 import { sum } from '../../stats/index.ts';
 
@@ -21,10 +22,9 @@ const WAL_RATE_PER_S = 200;
 type Phase = NonNullable<Probe['phases']>[number];
 
 export const together: Recipe = {
-  name: 'together',
+  ...RECIPE_CATALOG.together,
   neededBytes: WAL_BYTES + BACKEND_BYTES + NEIGHBOURS.length * NEIGHBOUR_FILE_BYTES,
   durationS: 60,
-  options: ['ratePerS', 'recordSizes', 'neighbours'],
   run: runPhases,
 };
 

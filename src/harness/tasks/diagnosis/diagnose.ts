@@ -18,28 +18,12 @@ import { progressFromFraction, type Step } from '../../progress/progress.ts';
 import type { Result } from '../../report/index.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
-import { limitOption, STRICT_OPTION } from './limit-option.ts';
-import { option, listOption, toggle, type Values } from '../options/options.ts';
-import { measuredSeconds, inputFile } from '../options/value-kinds.ts';
-import { readPrometheusHistory, PROMETHEUS_OPTIONS } from './prometheus-options.ts';
+import type { Values } from '../options/options.ts';
+import { readPrometheusHistory } from './prometheus-history.ts';
 import type { Thresholds } from '../../judge/thresholds.ts';
-import { CLUSTER_OPTIONS, clusterSettings, connectionSettings } from '../targets/target-options.ts';
-import { givenTimeouts, TIMEOUT_OPTIONS } from '../options/timeout-options.ts';
-
-export const DIAGNOSE_OPTIONS = {
-  ...CLUSTER_OPTIONS,
-  durationS: option('--for', measuredSeconds, 'How long to watch the cluster; with --watch, the sliding window', '1m'),
-  log: listOption('--log', inputFile, 'Log file, directory or archive, or - for stdin'),
-  metrics: listOption('--metrics', inputFile, "Saved output of a member's /metrics, complete or partial"),
-  offline: {
-    ...toggle('--offline', 'Do not connect to etcd; use only --log, --metrics and --prometheus'),
-    rules: [{ ignores: [...Object.values(CLUSTER_OPTIONS).map(({ flag }) => flag), '--for'] }],
-  },
-  limits: limitOption,
-  strictCommits: STRICT_OPTION,
-  ...TIMEOUT_OPTIONS,
-  ...PROMETHEUS_OPTIONS,
-};
+import { clusterSettings, connectionSettings } from '../targets/target-options.ts';
+import { givenTimeouts } from '../options/timeout-options.ts';
+import { DIAGNOSE_OPTIONS } from './options.ts';
 
 type DiagnoseArguments = Values<typeof DIAGNOSE_OPTIONS>;
 

@@ -8,14 +8,14 @@ import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { readFreeBytes } from '../../cluster/index.ts';
 import { parseFlags } from '../../host/config/command.ts';
 import { attempt } from '../../host/tree.ts';
-import { LONG_WORKLOAD_S } from '../../judge/run/disks.ts';
+import { LONG_WORKLOAD_S } from '../../judge/thresholds.ts';
 import type { ResultOf } from '../../report/index.ts';
 import type { DiskResult } from '../../results/documents.ts';
 import type { Run } from '../../results/run/index.ts';
 import { type AssessArguments, type AssessedDisk, type Listeners, withAssessments } from './assess.ts';
 import type { TaskContext } from '../context.ts';
 import { diskComparison, diskResult } from './grid.ts';
-import { assertNoVolumeFault } from '../run/load-options.ts';
+import { assertNoVolumeFault } from '../run/measure-workload.ts';
 
 type ComparedDisk = AssessedDisk & { readonly name: string };
 

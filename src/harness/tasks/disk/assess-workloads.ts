@@ -3,21 +3,18 @@ import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { runResult } from '../../assemble/run.ts';
 import { type TargetSpec, VolumeFaultError } from '../../cluster/index.ts';
 import { needsMoreTime, needsWorkloadProbe, workloadReasons, WORKLOADS_MISSING } from '../../judge/assessment.ts';
-import { LONG_WORKLOAD_S, overloadsSharedDisk } from '../../judge/run/disks.ts';
+import { overloadsSharedDisk } from '../../judge/run/disks.ts';
+import { LONG_WORKLOAD_S } from '../../judge/thresholds.ts';
 import { rerunLine, type ResultOf, workloadLine } from '../../report/index.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import { type Facts, type Probe, type Run, type Sizing, volumeFaultText } from '../../results/run/index.ts';
 import { bundleAssessment } from '../../store/bundles.ts';
 import type { Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
-import { type LoadArguments, measureWorkload } from '../run/load-options.ts';
+import { measureWorkload } from '../run/measure-workload.ts';
+import { type LoadArguments } from '../run/load-setup.ts';
 import type { LoadSteps } from '../run/load-steps.ts';
-
-/**
- * Default workload duration: enough requests for a p99 per request class, and the minimum for ci-200-jobs to reach full
- * concurrency.
- */
-export const DEFAULT_WORKLOAD_S = 10;
+import { DEFAULT_WORKLOAD_S } from './assess-options.ts';
 
 /**
  * The warm-up before a workload of the default duration. A colder member is only slower, so a pass holds, and a rerun gets the full

@@ -6,7 +6,6 @@ import { shellWord } from '../../../common/base/shell.ts';
 import type { TargetSpec } from '../../cluster/index.ts';
 import { parseFlags } from '../../host/config/command.ts';
 import { hostFacts } from '../../host/environment.ts';
-import { LONG_WORKLOAD_S } from '../../judge/run/disks.ts';
 import { expectedProbeS, hostTree } from '../../probe/index.ts';
 import { assertOwnMount } from '../../probe/own-mount.ts';
 import { profileNames } from '../../profiles/load.ts';
@@ -15,83 +14,23 @@ import type { StoredPlan } from '../../results/plan.ts';
 import type { Step } from '../../progress/progress.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { fitProfile, type Profile } from '../../workload/index.ts';
-import { DEFAULT_WORKLOAD_S, runWorkloads } from './assess-workloads.ts';
+import { runWorkloads } from './assess-workloads.ts';
+import { DEFAULT_WORKLOAD_S, DEFAULT_PROFILES, MIN_CPUS_FOR_THREE_MEMBERS, ASSESS_OPTIONS } from './assess-options.ts';
 import type { TaskContext } from '../context.ts';
-import { STRICT_HOST_OPTION } from '../diagnosis/limit-option.ts';
 import { protectLiveEtcd } from '../targets/live-etcd.ts';
 import { runPreflightChecks, assertFlagsAccepted } from '../run/load-checks.ts';
-import { LOAD_OPTIONS, withLoadSetup, type LoadArguments } from '../run/load-options.ts';
+import { withLoadSetup, type LoadArguments } from '../run/load-setup.ts';
 import { orderSteps, loadSteps } from '../run/load-steps.ts';
-import { option, withRules, type Rule } from '../options/options.ts';
-import { existingDirectory, measuredSeconds } from '../options/value-kinds.ts';
-import { ACCEPTANCE_OPTIONS, profilesFromPlan, readPlan, PLAN_RULE } from './plan-file.ts';
-import { ENDURANCE_OPTION, reportProbeProgress } from './probe.ts';
-import { assertMaySaturate, expectedSearchS, KNEE_OPTIONS, type KneeOptions, runProbeWithKnee } from './probe-knee.ts';
+import { profilesFromPlan, readPlan } from './plan-file.ts';
+import { reportProbeProgress } from './probe.ts';
+import { assertMaySaturate, expectedSearchS, type KneeOptions, runProbeWithKnee } from './probe-knee.ts';
 import { describedSizing, isProbeable, workloadFromPlan, probedLoad } from './probed-load.ts';
 import { runProbe } from './run-probe.ts';
 import { withSnapshot, resolveMemberArguments } from '../targets/started-members.ts';
-import { DEFAULT_MEMBERS, peerFacts, targetSpec } from '../targets/target-options.ts';
-import {
-  loadSelectedProfiles,
-  selectProfileNames,
-  withDefaults,
-  type ClusterArguments,
-  WORKLOAD_FLAGS,
-} from '../options/your-cluster.ts';
+import { peerFacts, targetSpec } from '../targets/target-options.ts';
+import { loadSelectedProfiles, selectProfileNames } from '../options/selected-profiles.ts';
+import { type ClusterArguments } from '../options/your-cluster.ts';
 import { withMemoryWarning } from '../../assemble/probe.ts';
-
-/** The workloads that stress a control plane most: a release rollout, an event flood, and many CI jobs. */
-const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
-
-/** One CPU per member and one for the load generator. With fewer, the workloads would measure CPU contention. */
-const MIN_CPUS_FOR_THREE_MEMBERS = DEFAULT_MEMBERS + 1;
-
-/** A --profile on the command line replaces the plan's workloads. */
-const usesPlannedWorkloads: Rule['when'] = ({ profile }, presetFlags) =>
-  (profile as readonly string[]).length === 0 || presetFlags.includes('--profile');
-
-const PROBE_FLAGS = ['--probe-duration', '--endurance', '--strict-host', '--find-knee'];
-
-export const ASSESS_OPTIONS = {
-  path: option(
-    'path',
-    existingDirectory,
-    'Directory to probe, also used for the members’ data (default: the current directory)',
-  ),
-  ...ACCEPTANCE_OPTIONS,
-  plan: {
-    ...ACCEPTANCE_OPTIONS.plan,
-    rules: [{ ...PLAN_RULE, overrides: WORKLOAD_FLAGS, when: usesPlannedWorkloads }],
-  },
-  ...withDefaults({ profile: `those of --plan, or ${DEFAULT_PROFILES.join(', ')}` }),
-  probeDurationS: option(
-    '--probe-duration',
-    measuredSeconds,
-    'Duration of the disk probe (default: 1m, or up to 5m if a result is close to its limit)',
-  ),
-  ...KNEE_OPTIONS,
-  enduranceBytes: ENDURANCE_OPTION,
-  strictHost: STRICT_HOST_OPTION,
-  ...LOAD_OPTIONS,
-  endpoints: withRules(LOAD_OPTIONS.endpoints, { ignores: PROBE_FLAGS, without: ['path'] }),
-  members: {
-    ...LOAD_OPTIONS.members,
-    help: `Number of members to start (default: 3, or 1 with several disks or fewer than ${MIN_CPUS_FOR_THREE_MEMBERS} CPUs)`,
-  },
-  diskModel: {
-    ...withRules(LOAD_OPTIONS.diskModel, { ignores: [...PROBE_FLAGS, '--require-mount'], withSeveral: true }),
-    help: 'Simulate a disk, or compare several: nvme,ssd,gp3,io2 (see etcdmark disks), or files from probe --save-model',
-  },
-  dataRoot: {
-    ...LOAD_OPTIONS.dataRoot,
-    help: 'Directory for the members’ data (default: the probed path)',
-  },
-  durationS: option(
-    '--duration',
-    measuredSeconds,
-    `Duration of each workload (default: ${DEFAULT_WORKLOAD_S}s, rerun for ${LONG_WORKLOAD_S}s if a result is close to its limit)`,
-  ),
-};
 
 /** Callbacks that receive intermediate results, so that these survive a later error. */
 export interface Listeners {

@@ -9,9 +9,11 @@ import type { TaskContext } from '../context.ts';
 import { diskComparison, diskResult } from './grid.ts';
 import { protectLiveEtcd } from '../targets/live-etcd.ts';
 import { runPreflightChecks } from '../run/load-checks.ts';
-import { measureWorkload, withLoadSetup } from '../run/load-options.ts';
+import { measureWorkload } from '../run/measure-workload.ts';
+import { withLoadSetup } from '../run/load-setup.ts';
 import { orderSteps, loadSteps } from '../run/load-steps.ts';
-import { resolveWorkload, type RunArguments, RUN_OPTIONS } from '../run/run.ts';
+import { resolveWorkload, type RunArguments } from '../run/run.ts';
+import { RUN_OPTIONS } from '../run/options.ts';
 import { withSnapshot, resolveMemberArguments } from '../targets/started-members.ts';
 import { peerFacts, targetSpec } from '../targets/target-options.ts';
 

@@ -6,22 +6,6 @@ import type { Result } from '../../report/index.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import { parseResult } from '../../store/parse-result.ts';
 import type { TaskContext } from '../context.ts';
-import { option, toggle, withRules, type Rule } from '../options/options.ts';
-import { inputFile } from '../options/value-kinds.ts';
-import { WORKLOAD_FLAGS } from '../options/your-cluster.ts';
-
-export const PLAN_RULE: Rule = {
-  overrides: [...WORKLOAD_FLAGS, '--database-size'],
-  error: (flag) => `--plan already describes the cluster: remove ${flag}`,
-};
-
-export const ACCEPTANCE_OPTIONS = {
-  plan: withRules(
-    option('--plan', inputFile, 'Check size, IOPS, throughput and latency against the output of plan --json'),
-    PLAN_RULE,
-  ),
-  requireMount: toggle('--require-mount', 'Exit with an error unless the path is on a dedicated mount'),
-};
 
 export function readPlan(name: string, { results }: TaskContext): StoredPlan {
   const result = results?.get(name) ?? readPlanFile(name);

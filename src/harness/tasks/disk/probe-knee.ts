@@ -11,25 +11,10 @@ import { expectedProbeS, liveEtcdAt, MIN_COMPLETE_PROBE_S, type ProbeOptions } f
 import type { Probe } from '../../results/run/index.ts';
 import { loadText, trialText } from '../../wording/probe-knee.ts';
 import { fitProfile, MAX_CHAINS } from '../../workload/index.ts';
-import { option, toggle, withRules } from '../options/options.ts';
 import { plannedWrites, type ProbedLoad } from './probed-load.ts';
 import { type JudgedEnvironment, runProbe } from './run-probe.ts';
 import { runSearch } from '../search.ts';
-import { measuredSeconds } from '../options/value-kinds.ts';
-
-const DEFAULT_BUDGET_S = 600;
-
-export const KNEE_OPTIONS = {
-  // A shared setting is meant for `run`, which had this flag first.
-  findKnee: {
-    ...toggle('--find-knee', 'Measure the disk’s capacity in CI jobs, or in nodes with --nodes'),
-    isUnshared: true,
-  },
-  searchS: withRules(
-    option('--search-time', measuredSeconds, `Time limit of --find-knee per disk (default: ${DEFAULT_BUDGET_S / 60}m)`),
-    { usedWith: ['--find-knee'] },
-  ),
-};
+import { DEFAULT_BUDGET_S } from './probe-options.ts';
 
 /** Lengths as shares of a full trial. Assumed: ten minutes then have room for five short trials and five full ones. */
 const [SHORT_SHARE, FIRST_DRAIN_SHARE, LATER_DRAIN_SHARE] = [1 / 4, 2 / 3, 1 / 30];

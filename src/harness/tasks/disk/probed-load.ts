@@ -22,7 +22,8 @@ import { hasPacedWrites, type Profile, writeChains } from '../../workload/index.
 import type { TaskContext } from '../context.ts';
 import { clusterFromLoad, clusterFromSize } from '../plan/cluster.ts';
 import { readPlan } from './plan-file.ts';
-import { type ClusterArguments, loadSelectedProfiles, statedCluster } from '../options/your-cluster.ts';
+import { loadSelectedProfiles, statedCluster } from '../options/selected-profiles.ts';
+import { type ClusterArguments } from '../options/your-cluster.ts';
 import { plannedNeeds } from '../../store/capacity-inputs.ts';
 
 export interface ProbedLoad extends Pick<

@@ -10,7 +10,6 @@ import { SideFailure } from '../../gate/both-sides.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../../gate/measure.ts';
 import { narrowGate } from '../../gate/narrower.ts';
 import {
-  DEFAULT_DATABASE_BYTES,
   isBuiltInScenario,
   planGate,
   CLUSTER_PROFILE,
@@ -22,7 +21,6 @@ import { collectEnvironment } from '../../host/environment.ts';
 import { pinningLauncher } from '../../host/pinning.ts';
 import { type Difference, type GateDocument, type Side } from '../../results/gate.ts';
 import { METRIC_NAMES } from '../../judge/gate/metrics.ts';
-import { DEFAULT_BUDGET_S } from '../../judge/gate/rounds.ts';
 import { UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
 import { formatBytes } from '../../format/figures.ts';
 import { clusterField } from '../../results/run/index.ts';
@@ -33,16 +31,12 @@ import { describeDecision, describeSkipped, withUntested } from '../../assemble/
 import { faultText } from '../../wording/gate.ts';
 import { dryRun, type Profile } from '../../workload/index.ts';
 import { formatCommandLine, type TaskContext } from '../context.ts';
-import { LABEL_OPTION } from '../options/label-option.ts';
-import { LIVE_ETCD_OPTION, protectLiveEtcd } from '../targets/live-etcd.ts';
+import { protectLiveEtcd } from '../targets/live-etcd.ts';
 import { assertFlagsAccepted, assertOpenFileLimit, memberDiskBytes } from '../run/load-checks.ts';
-import { GENERATORS_OPTION } from '../run/load-options.ts';
-import { option, toggle, type Option, type Values, withRules } from '../options/options.ts';
-import { measuredSeconds, seed, text, inputFile } from '../options/value-kinds.ts';
-import { RELEASES_OPTION } from '../targets/released-etcd.ts';
+import type { Values } from '../options/options.ts';
 import { assertStartable, resolveMemberArguments, withSnapshot, type WithBackup } from '../targets/started-members.ts';
-import { MEMBER_OPTIONS, memberSpec } from '../targets/target-options.ts';
-import { loadSelectedProfiles, statedCluster, withDefaults } from '../options/your-cluster.ts';
+import { memberSpec } from '../targets/target-options.ts';
+import { loadSelectedProfiles, statedCluster } from '../options/selected-profiles.ts';
 import { admit } from '../../cluster/admission.ts';
 import { PROGRAM } from '../../gate/differences.ts';
 import { adviseTls, upgradeAdviser } from './advice.ts';
@@ -57,72 +51,7 @@ import {
   type TriedSide,
   trySide,
 } from './sides.ts';
-
-const EXPLAIN = toggle('--explain', 'Profile a regression even on a running cluster; --no-explain disables profiling');
-/** Like a toggle, but undefined if the flag is not given. */
-const EXPLAIN_OPTION: Option<boolean | undefined> = {
-  ...EXPLAIN,
-  read: (texts) => (texts.length === 0 ? undefined : EXPLAIN.read(texts)),
-};
-
-export const gateSide = text('SIDE', { reads: 'embedded' });
-
-const startedOnlyText = (flag: string): string =>
-  `${flag} only applies to members that the gate starts: remove it, or use an etcd binary instead of host:port`;
-
-export const GATE_OPTIONS = {
-  baseline: withRules(
-    option(
-      '--baseline',
-      gateSide,
-      "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any config=FILE, flags and VARIABLE=value",
-    ),
-    // A started side can match a running cluster's TLS, but not its data or its network.
-    {
-      overrides: ['--snapshot', '--link-rtt-ms'],
-      when: ({ runningSides }) => runningSides !== 0,
-      error: startedOnlyText,
-    },
-    { overrides: ['--tls'], when: ({ startedSides }) => startedSides === 0, error: startedOnlyText },
-    {
-      overrides: ['--database-size'],
-      without: ['--allow-fill', '--database-size 0'],
-      when: ({ runningSides }) => runningSides !== 0,
-      error: () => '--database-size would prefill a running cluster: add --allow-fill',
-    },
-  ),
-  candidate: option('--candidate', gateSide, 'The etcd under test, in the same format as --baseline'),
-  ...withDefaults({
-    profile: 'the built-in gate scenarios',
-    databaseBytes: `${formatBytes(DEFAULT_DATABASE_BYTES)}; 0 for none`,
-  }),
-  ...MEMBER_OPTIONS,
-  generators: GENERATORS_OPTION,
-  budgetS: option(
-    '--time-budget',
-    measuredSeconds,
-    `Maximum measurement time; the gate stops early once it has a verdict (default: ${DEFAULT_BUDGET_S / 60}m, less with --profile)`,
-  ),
-  rules: option(
-    '--rules',
-    inputFile,
-    `YAML file with per-metric thresholds and actions, or '${UPGRADE_PRESET}' to compare releases`,
-  ),
-  accepted: option(
-    '--accepted',
-    inputFile,
-    'YAML file with accepted regressions or untested differences, and their expiry dates',
-  ),
-  releases: RELEASES_OPTION,
-  explain: EXPLAIN_OPTION,
-  output: option('--output', text('DIRECTORY'), 'Directory for the pprof files of a failed gate', 'reports/runs'),
-  label: LABEL_OPTION,
-  seed: option('--seed', seed, 'Seed for the random order of baseline and candidate', '1'),
-  allowKubernetes: toggle('--allow-kubernetes', 'Allow load on endpoints that hold Kubernetes data'),
-  allowFill: toggle('--allow-fill', 'Allow prefilling a running cluster; its database file does not shrink afterward'),
-  allowCompaction: toggle('--allow-compaction', 'Allow compacting the entire history of a running cluster'),
-  liveEtcdAtRisk: LIVE_ETCD_OPTION,
-};
+import { GATE_OPTIONS } from './options.ts';
 
 /** Without `output`, pprof files go to a temporary directory. */
 export type GateArgs = Omit<Values<typeof GATE_OPTIONS>, 'output'> & {

@@ -1,6 +1,7 @@
 /** Reads the files for a gate's --rules and --accepted. */
 import { INPUT_LIMITS } from '../../../common/base/input-limits.ts';
-import { parseYaml, readUserText } from '../../../common/platform/user-file.ts';
+import { parseYaml } from '../../../common/platform/user-yaml.ts';
+import { readUserText } from '../../../common/platform/user-file.ts';
 import { withLines } from '../../../common/platform/yaml-lines.ts';
 import type { GateOptions } from '../../gate/measure.ts';
 import {

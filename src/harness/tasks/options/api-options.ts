@@ -5,14 +5,14 @@
 import type { PlanInput } from '../../store/upgrade-plan.ts';
 import type { JobProgress } from '../../progress/progress.ts';
 import type { Probe } from '../../results/run/index.ts';
-import type { ASSESS_OPTIONS } from '../disk/assess.ts';
-import type { LOCAL_CLUSTER_OPTIONS } from '../targets/cluster.ts';
-import type { DIAGNOSE_OPTIONS } from '../diagnosis/diagnose.ts';
-import type { GATE_OPTIONS } from '../gate/gate.ts';
+import type { ASSESS_OPTIONS } from '../disk/assess-options.ts';
+import type { LOCAL_CLUSTER_OPTIONS } from '../targets/options.ts';
+import type { DIAGNOSE_OPTIONS } from '../diagnosis/options.ts';
+import type { GATE_OPTIONS } from '../gate/options.ts';
 import type { OptionTable, Values } from './options.ts';
 import type { PLAN_OPTIONS } from '../plan/options.ts';
-import type { PROBE_OPTIONS } from '../disk/probe.ts';
-import type { RUN_OPTIONS } from '../run/run.ts';
+import type { PROBE_OPTIONS } from '../disk/probe-options.ts';
+import type { RUN_OPTIONS } from '../run/options.ts';
 
 type Optional<Fields> = { readonly [Name in keyof Fields]?: Fields[Name] | undefined };
 type OneOrMore = string | readonly string[];

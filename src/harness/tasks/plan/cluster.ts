@@ -1,55 +1,39 @@
 /** Builds the cluster model of a plan from the selected input source. */
-import { errorMessage, OperationError, UsageError } from '../../../common/base/errors.ts';
+import { UsageError } from '../../../common/base/errors.ts';
 import type { DiskModel } from '../../../common/disk-models/index.ts';
-import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { modelFromProbe } from '../../assemble/disk-model.ts';
-import { estimateFilePassS } from '../../backup/time-estimate.ts';
-import { withUnpacked } from '../../backup/unpack.ts';
 import {
   clusterFromRun,
   resolveCompaction,
   EVENT_TTL_S,
-  findStore,
   hasKnownRates,
   UNSEEN_RETENTION,
-  observeApiserver,
-  observeBackup,
   observedCluster,
-  observeEtcd,
   observeProfile,
   PODS_PER_NODE,
-  readCurrentDatabase,
-  readMetricAlarms,
-  computeTrend,
   typicalCluster,
   withTrend,
   type Cluster,
   type Observed,
   type PlanOptions,
   type StatedCompaction,
-  type Trend,
 } from '../../capacity/index.ts';
-import { controlOptions, withControl } from '../../cluster/control/index.ts';
-import { parseAlarms } from '../../cluster/members.ts';
-import { etcdmarkCommand } from '../../results/commands.ts';
-import { commandTarget } from '../../cluster/command-target.ts';
-import { findProxies, withoutCache } from '../../cluster/non-members.ts';
 import type { Run, StatedCluster } from '../../results/run/index.ts';
 import { loadRun } from '../../store/read-result.ts';
 import type { Profile } from '../../workload/index.ts';
-import { progressFromFraction } from '../../progress/progress.ts';
 import type { TaskContext } from '../context.ts';
+import { assertNoPrometheusOptions } from '../diagnosis/prometheus-options.ts';
 import { givenFlags } from '../options/options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './options.ts';
-import { prometheusServer, readPrometheusHistory } from '../diagnosis/prometheus-options.ts';
-import { connectionSettings, DEFAULT_MEMBERS } from '../targets/target-options.ts';
-import { type ClusterArguments, selectProfileNames, loadSelectedProfiles } from '../options/your-cluster.ts';
+import { DEFAULT_MEMBERS } from '../targets/options.ts';
+import { selectProfileNames, loadSelectedProfiles } from '../options/selected-profiles.ts';
+import { type ClusterArguments } from '../options/your-cluster.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { pollSignals } from '../../../common/platform/interrupt.ts';
 import { parseAutoCompaction } from '../../judge/plan/compaction.ts';
 import { isManagedProvider } from '../../judge/plan/managed.ts';
 import { resolveConflicts } from '../options/conflicts.ts';
 import { storedObjects } from '../../store/capacity-inputs.ts';
+import type * as Observers from './observe.ts';
 
 /** The cluster model, and any other measurements from its source. */
 interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom'> {
@@ -59,8 +43,6 @@ interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'source' | 'p
   readonly growthPerMonth?: number | undefined;
   readonly disk?: DiskModel | undefined;
 }
-
-const HISTORY_S = 30 * 86_400;
 
 /** Rejects conflicting input sources. An observed cluster takes precedence over a description in `etcdmark.yaml`. */
 export function resolveInputSource(args: PlanArguments, context: TaskContext): PlanArguments {
@@ -119,13 +101,16 @@ export async function describeCluster(
   profile: Profile | undefined,
   context: TaskContext,
 ): Promise<ClusterDescription> {
-  const trend = await readTrend(args, context);
+  // A plan from the options alone needs no client, and no reader of backups.
+  const observers = (): Promise<typeof Observers> => import('./observe.ts');
+  if (args.prometheus === undefined) assertNoPrometheusOptions(args);
+  const trend = args.prometheus && (await (await observers()).readTrend(args, context));
   const stated = statedCompaction(args);
   if (args.run !== undefined) return describeRunCluster(await loadRun(args.run), stated);
   if (args.nodes !== undefined && profile === undefined) return assumedCluster(args, args.nodes, stated);
-  const seen: ObservedEtcd | undefined =
+  const seen: Observers.ObservedEtcd | undefined =
     profile === undefined
-      ? await observe(args, context)
+      ? await (await observers()).observe(args, context)
       : observeProfile(profile, { compactEveryS: args.compactionInterval, eventTtlS: args.eventTtl });
   if (trend === undefined && isManagedProvider(args.provider) && !seen?.kinds.length)
     return clusterFromFileSize(seen, stated);
@@ -149,20 +134,6 @@ export async function describeCluster(
     apiserverBytes: seen?.apiserverBytes,
     growthPerMonth: trend?.growthPerMonth,
   };
-}
-
-async function readTrend(args: PlanArguments, context: TaskContext): Promise<Trend | undefined> {
-  const history = await readPrometheusHistory(args, context, HISTORY_S);
-  if (history === undefined) return undefined;
-  const trend = computeTrend(history);
-  // etcd itself knows its alarms better than its metrics do.
-  if (args.endpoints !== undefined) return trend;
-  const alarms = await readMetricAlarms(
-    prometheusServer(args.prometheus!, args, context.signal),
-    args.selector ?? '',
-    history.toMs,
-  );
-  return { ...trend, present: { ...trend.present, alarms } };
 }
 
 function statedCompaction({
@@ -243,63 +214,6 @@ function clusterFromObjects({ object }: PlanArguments, stated: StatedCompaction)
   const given: Observed = { kinds, source, ratesOrigin, warnings, retention: UNSEEN_RETENTION, ...exact };
   const settings = { members: DEFAULT_MEMBERS, ...resolveCompaction(given, stated) };
   return { source, cluster: observedCluster(given, settings) };
-}
-
-type ObservedEtcd = Observed & { readonly members?: number; readonly version?: string | undefined };
-
-async function observe(args: PlanArguments, context: TaskContext): Promise<ObservedEtcd | undefined> {
-  const { clock, env, progress, signal } = context;
-  const { apiserver, snapshot, compactionInterval: compactEveryS } = args;
-  if (apiserver !== undefined) return observeApiserver(apiserver, clock.wallMs(), { context: args.context, signal });
-  if (snapshot !== undefined) {
-    const phase = 'reading the backup';
-    progress.update({ phase, elapsedS: 0, leftS: estimateFilePassS(snapshot) });
-    const read = async (path: string): Promise<Observed> => {
-      const startMs = clock.nowMs();
-      const onRead = async (share: number): Promise<void> => {
-        progress.update(progressFromFraction(phase, (clock.nowMs() - startMs) / 1_000, share));
-        await pollSignals();
-        signal.throwIfAborted();
-      };
-      const file = nodeDisk().open(path, 'read');
-      try {
-        return await observeBackup(file, connectionSettings(args, {}).keyPrefix, compactEveryS, onRead);
-      } finally {
-        file.close();
-      }
-    };
-    return withUnpacked(snapshot, read, { signal }).catch((error: unknown) => {
-      signal.throwIfAborted();
-      throw new OperationError(`--snapshot ${snapshot}: ${errorMessage(error)}`);
-    });
-  }
-  if (args.endpoints === undefined) return undefined;
-  const connection = controlOptions(connectionSettings(args, env), signal);
-  return withControl(connection, async (control) => {
-    progress.update({ phase: 'counting objects', elapsedS: 0 });
-    const { members } = await control.memberList({});
-    const [proxy] = await findProxies(control);
-    if (proxy !== undefined)
-      progress.note(`${proxy} is an etcd grpc-proxy, which hides the member count: add --members N`);
-    const reader = proxy === undefined ? control : withoutCache(control);
-    const { version, dbSize = 0, dbSizeInUse = 0, errors } = (await control.status({}).catch(() => undefined)) ?? {};
-    const usage = { fileBytes: dbSize, inUseBytes: dbSizeInUse };
-    const current = await readCurrentDatabase(usage, connection, clock);
-    const alarms = errors && [...new Set(parseAlarms(errors).alarms)];
-    const store = await findStore(reader, connection.keyPrefix).catch((error: unknown) => {
-      if (!alarms?.length || signal.aborted) throw error;
-      const command = etcdmarkCommand('diagnose', commandTarget(connectionSettings(args, env), context));
-      throw new OperationError(`${errorMessage(error)}. A ${alarms[0]} alarm is active, so first run: ${command}`);
-    });
-    const file = dbSizeInUse > 0 ? usage : undefined;
-    return {
-      ...(await observeEtcd(reader, clock, { store, file, compactEveryS })),
-      ...current,
-      present: { ...current.present, alarms },
-      ...(proxy === undefined && { members: members.length }),
-      version,
-    };
-  });
 }
 
 /** Builds the cluster model from a stored run, including its probed disk and its headroom. */

@@ -23,7 +23,7 @@ import {
   type Input,
   type Size,
 } from '../../capacity/index.ts';
-import { readModel } from '../../cluster/index.ts';
+import { readModel } from '../../cluster/read-model.ts';
 import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import { isManagedProvider, MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { OPENSHIFT_QUOTA_BYTES } from '../../judge/sizing.ts';
@@ -36,7 +36,7 @@ import { computePace, type Pace } from '../../workload/index.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
-import { HOST_OPTIONS } from './host.ts';
+import { HOST_OPTIONS, type PlanArguments } from './options.ts';
 import { type MadePlan, makePlan } from './make-plan.ts';
 import {
   describeCluster,
@@ -45,10 +45,9 @@ import {
   withGivenSize,
   resolveInputSource,
 } from './cluster.ts';
-import type { PlanArguments } from './options.ts';
 import { readPrices, unusedPriceWarnings } from './price-file.ts';
 import { connectionSettings } from '../targets/target-options.ts';
-import { statedCluster } from '../options/your-cluster.ts';
+import { statedCluster } from '../options/selected-profiles.ts';
 
 /** These distributions set etcd 3.6's default snapshot count for every version. */
 const LOWER_SNAPSHOT_COUNT = new Set<PlanArguments['distribution']>(['kubeadm', 'k3s', 'rke2']);

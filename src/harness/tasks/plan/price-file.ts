@@ -4,7 +4,7 @@ import { nearest, UsageError } from '../../../common/base/errors.ts';
 import { mistakeText } from '../../../common/base/schema-mistakes.ts';
 import { DISK_NAMES, resolveDiskAlias, type PriceList } from '../../../common/disk-models/index.ts';
 import { isModelFile } from '../../../common/disk-models/model-file.ts';
-import { readUserYaml } from '../../../common/platform/user-file.ts';
+import { readUserYaml } from '../../../common/platform/user-yaml.ts';
 import { pluralize } from '../../format/figures.ts';
 
 const AMOUNT_HINT = 'write a number such as 0.08';

@@ -7,7 +7,7 @@ import type { Run } from '../../results/run/index.ts';
 import { storedObjects } from '../../store/capacity-inputs.ts';
 import { makePlan } from './make-plan.ts';
 import { clusterFromLoad, profilesSource, unplannedWarning } from './cluster.ts';
-import { DEFAULT_MEMBERS } from '../targets/target-options.ts';
+import { DEFAULT_MEMBERS } from '../targets/options.ts';
 
 /**
  * Takes one run per workload. Uses nothing that the runs measured, unless no workload has fixed rates. Returns undefined if no run

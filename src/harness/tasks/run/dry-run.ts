@@ -9,7 +9,8 @@ import { dryRun, fitProfile, keySizeWarnings, type Profile } from '../../workloa
 import type { TaskContext } from '../context.ts';
 import { resolveMemberArguments, withSnapshot } from '../targets/started-members.ts';
 import { runDurationS } from './knee.ts';
-import { resolveWorkload, RUN_OPTIONS, type RunArguments } from './run.ts';
+import { resolveWorkload, type RunArguments } from './run.ts';
+import { RUN_OPTIONS } from './options.ts';
 import type { SweepRequest } from './sweep-option.ts';
 import { planPoints, sharedArguments } from './sweep.ts';
 

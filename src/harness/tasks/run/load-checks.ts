@@ -15,7 +15,8 @@ import {
 } from '../../runner/index.ts';
 import { prepareRunRoot } from '../../store/run-directory.ts';
 import { dryRun, fitProfile, type Profile } from '../../workload/index.ts';
-import { specForProfile, type LoadArguments } from './load-options.ts';
+import { specForProfile } from './workload-target.ts';
+import { type LoadArguments } from './load-setup.ts';
 import { checkNeighbour } from './neighbour.ts';
 import { formatChoices } from '../options/options.ts';
 import { assertStartable } from '../targets/started-members.ts';

@@ -1,36 +1,13 @@
 /** `--metrics-listen`: serves live metrics for as long as a task runs. */
-import { errorCode, errorMessage, OperationError, UsageError } from '../../../common/base/errors.ts';
+import { errorCode, errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { serveMetrics } from '../../host/metrics-server.ts';
 import { LiveMetrics } from '../../report/live-metrics.ts';
 import type { TaskContext } from '../context.ts';
-import { option, type ValueKind } from '../options/options.ts';
+import { type ListenAddress } from '../options/metrics-listen-option.ts';
 
 /** The scrape interval in Prometheus' example configuration. With a longer interval, the end of a run is not scraped. */
 const MAX_FINAL_WAIT_MS = 15_000;
-
-export interface ListenAddress {
-  /** The host as the user wrote it, including the brackets of an IPv6 address. */
-  readonly host: string;
-  readonly port: number;
-}
-
-const listenAddress: ValueKind<ListenAddress> = {
-  placeholder: 'HOST:PORT',
-  parse: (value, flag) => {
-    const [, host, port] = /^(\[[\da-f:.]+\]|[\w.-]+):(\d{1,5})$/i.exec(value.trim()) ?? [];
-    if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) };
-    throw new UsageError(
-      `${flag}: '${value}' is not HOST:PORT: use 127.0.0.1:9464, or 0.0.0.0:9464 for all interfaces`,
-    );
-  },
-};
-
-export const METRICS_LISTEN_OPTION = option(
-  '--metrics-listen',
-  listenAddress,
-  'Serve live Prometheus metrics on this address, such as 127.0.0.1:9464',
-);
 
 const LISTEN_ERRORS: Readonly<Partial<Record<string, string>>> = {
   EADDRINUSE: 'the port is already in use: choose another port',

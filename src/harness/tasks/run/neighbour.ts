@@ -4,20 +4,12 @@ import { dirname, join } from 'node:path';
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { withNeighbour } from '../../../common/disk-models/neighbours.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
-import { readModel, type Target, type TargetSpec } from '../../cluster/index.ts';
-import { NEIGHBOURS } from '../../probe/index.ts';
+import { type Target, type TargetSpec } from '../../cluster/index.ts';
+import { readModel } from '../../cluster/read-model.ts';
 import { NEIGHBOUR_FILE_BYTES, neighbourSpec } from '../../probe/load/neighbour-load.ts';
 import { workerRunner } from '../../probe/load/worker-runner.ts';
-import { option, type Values } from '../options/options.ts';
-import { oneOf } from '../options/value-kinds.ts';
-
-export const NEIGHBOUR_OPTIONS = {
-  neighbour: option(
-    '--neighbour',
-    oneOf(NEIGHBOURS, 'NAME'),
-    `Add competing I/O on the members’ disk or disk model: ${NEIGHBOURS.join(', ')}`,
-  ),
-};
+import type { Values } from '../options/options.ts';
+import { NEIGHBOUR_OPTIONS } from './load-options.ts';
 
 type NeighbourArguments = Values<typeof NEIGHBOUR_OPTIONS>;
 

@@ -5,81 +5,25 @@ import type { TargetSpec } from '../../cluster/index.ts';
 import { placeGenerators, startGeneratorPods, type StartedAgents } from '../../fleet/index.ts';
 import type { Step } from '../../progress/progress.ts';
 import type { Facts, Run, Sizing } from '../../results/run/index.ts';
-import { assertActionsAllowed, findLatencySlo, parseSlo, type RunProfileOptions, withSlo } from '../../runner/index.ts';
+import { assertActionsAllowed, findLatencySlo, type RunProfileOptions, withSlo } from '../../runner/index.ts';
 import { fitProfile, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
 import { runDurationS, searchBudgetS, searchKnee } from './knee.ts';
 import { FULL_TRIAL_S } from './knee-trials.ts';
 import { protectLiveEtcd } from '../targets/live-etcd.ts';
 import { runPreflightChecks } from './load-checks.ts';
-import {
-  LOAD_OPTIONS,
-  measureWorkload,
-  publishRequests,
-  withLoadSetup,
-  type LoadArguments,
-  type FindKnee,
-} from './load-options.ts';
+import { measureWorkload, publishRequests, type FindKnee } from './measure-workload.ts';
+import { withLoadSetup, type LoadArguments } from './load-setup.ts';
 import { WORKLOAD_OVERHEAD_S, orderSteps, loadSteps } from './load-steps.ts';
-import { grouped, listOption, option, toggle, type ValueKind, withRules, type Rule } from '../options/options.ts';
-import { commaSeparated } from '../options/value-kinds.ts';
 import { clusterWithJobs, describedSizing } from '../disk/probed-load.ts';
-import { EXECUTABLE_OPTION, KUBERNETES_OPTIONS, kubernetesOptions, startOnHosts } from '../targets/remote-hosts.ts';
+import { kubernetesOptions, startOnHosts } from '../targets/remote-hosts.ts';
 import { withSnapshot, resolveMemberArguments } from '../targets/started-members.ts';
 import { peerFacts, targetSpec } from '../targets/target-options.ts';
-import { STEADY_PROFILE } from '../../profiles/load.ts';
-import { loadSelectedProfiles, YOUR_CLUSTER } from '../options/your-cluster.ts';
+import { loadSelectedProfiles } from '../options/selected-profiles.ts';
+import { RUN_OPTIONS } from './options.ts';
 
 /** The default measured time of a short --find-knee trial. */
 const KNEE_TRIAL_S = 10;
-
-const keyPrefix: ValueKind<string> = {
-  placeholder: 'PREFIX',
-  parse: (value, flag) => {
-    if (value !== '' && !value.endsWith('/')) return value;
-    throw new UsageError(`${flag}: '${value}' is not a key prefix: write it without a trailing slash, such as /bench`);
-  },
-};
-
-const NEEDS_ENDPOINTS: Rule = {
-  requires: ['--endpoints'],
-  error: (flag) => `${flag} needs --endpoints: other hosts cannot reach the local cluster that etcdmark starts`,
-};
-
-export const RUN_OPTIONS = {
-  ...YOUR_CLUSTER,
-  profile: {
-    ...YOUR_CLUSTER.profile,
-    flag: 'profile',
-    help: `${YOUR_CLUSTER.profile.help} (default with --nodes: ${STEADY_PROFILE})`,
-    isList: false,
-    isSettable: true,
-  },
-  prefix: option('--prefix', keyPrefix, 'Key prefix for the workload (default: /etcdmark/registry)'),
-  findKnee: toggle('--find-knee', 'Measure the capacity: the max throughput that meets the SLO'),
-  slo: listOption(
-    '--slo',
-    { placeholder: 'SLO', parse: parseSlo },
-    'Threshold on latency or errors, such as p95<20ms or errors<1% (repeatable)',
-  ),
-  onlyThresholds: toggle(
-    '--only-thresholds',
-    'Base the verdict only on --slo, the profile’s thresholds and the consistency check',
-  ),
-  ...LOAD_OPTIONS,
-  ...grouped('Distributed load generation (with --endpoints)', {
-    hosts: {
-      ...option('--hosts', commaSeparated('HOST'), 'Run load generators on these ssh hosts'),
-      rules: [{ excludes: ['--kubernetes'] }, NEEDS_ENDPOINTS],
-    },
-    executable: EXECUTABLE_OPTION,
-    kubernetes: withRules(
-      toggle('--kubernetes', 'Run load generators in pods (--generators sets how many)'),
-      NEEDS_ENDPOINTS,
-    ),
-    ...KUBERNETES_OPTIONS,
-  }),
-};
 
 export type RunArguments = LoadArguments<typeof RUN_OPTIONS>;
 

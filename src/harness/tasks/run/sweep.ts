@@ -12,9 +12,11 @@ import type { TaskContext } from '../context.ts';
 import { protectLiveEtcd } from '../targets/live-etcd.ts';
 import { resolveMemberArguments, withSnapshot } from '../targets/started-members.ts';
 import { runPreflightChecks } from './load-checks.ts';
-import { measureWorkload, withLoadSetup } from './load-options.ts';
+import { measureWorkload } from './measure-workload.ts';
+import { withLoadSetup } from './load-setup.ts';
 import { loadSteps, orderSteps } from './load-steps.ts';
-import { describeLoad, resolveWorkload, RUN_OPTIONS, type RunArguments, withGenerators } from './run.ts';
+import { describeLoad, resolveWorkload, type RunArguments, withGenerators } from './run.ts';
+import { RUN_OPTIONS } from './options.ts';
 import type { SweepRequest } from './sweep-option.ts';
 
 /** Receives a finished point before the next one starts. */

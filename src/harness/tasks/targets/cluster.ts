@@ -8,30 +8,10 @@ import { joinFlags, parseFlags } from '../../host/config/command.ts';
 import type { ResultOf } from '../../report/index.ts';
 import { pluralize } from '../../format/figures.ts';
 import type { TaskContext } from '../context.ts';
-import { listOption, option, type Values } from '../options/options.ts';
-import { existingDirectory, text, wholeNumber } from '../options/value-kinds.ts';
-import { DEFAULT_MEMBERS, memberCount } from './target-options.ts';
+import type { Values } from '../options/options.ts';
+import { LOCAL_CLUSTER_OPTIONS } from './options.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { configureMembers, loadMemberSettings } from './started-members.ts';
-
-export const LOCAL_CLUSTER_OPTIONS = {
-  members: option('--members', memberCount, 'Number of members', String(DEFAULT_MEMBERS)),
-  port: option(
-    '--port',
-    wholeNumber(1, 65_535),
-    'Client port of the first member; each member uses two consecutive ports (default: free ports)',
-  ),
-  dataDir: option(
-    '--data-dir',
-    existingDirectory,
-    'Parent directory for temporary member data (default: the system temporary directory)',
-  ),
-  etcdFlag: listOption(
-    '--etcd-flag',
-    text('FLAG'),
-    'Pass an etcd flag to every member; --data-dir=DIRECTORY keeps the data',
-  ),
-};
 
 export interface LocalCluster extends ResultOf<'cluster'> {
   /** Stops the members and removes their temporary data. A second call does nothing. */

@@ -5,9 +5,6 @@ import { endpointUrls, type StartedSpec, type TargetSpec } from '../../cluster/i
 import { findLiveEtcds, hostTree, type LiveEtcd } from '../../host/index.ts';
 import { installationAt } from '../../host/installation.ts';
 import { probedDirectory } from '../../probe/scratch.ts';
-import { toggle } from '../options/options.ts';
-
-export const LIVE_ETCD_OPTION = toggle('--live-etcd-at-risk', 'Allow load on a disk that a running etcd uses');
 
 type Place = Pick<StartedSpec, 'kind' | 'dataRoot' | 'flags'>;
 type PlacedTarget = Place | Exclude<TargetSpec, StartedSpec>;

@@ -1,15 +1,8 @@
 /** Lets `--etcd`, `--baseline` and `--candidate` name an etcd version, which is then downloaded. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { releasedEtcd, RELEASES_URL } from '../../cluster/index.ts';
+import { releasedEtcd } from '../../cluster/index.ts';
 import type { TaskContext } from '../context.ts';
-import { option } from '../options/options.ts';
-import { text } from '../options/value-kinds.ts';
-
-export const RELEASES_OPTION = {
-  ...option('--releases', text('URL'), 'Base URL for etcd release downloads, such as a mirror', RELEASES_URL),
-  rules: [{ usedWith: ['--etcd', '--baseline', '--config-file'] }],
-};
 
 /** Resolves with the path of the release if `binary` is a version such as 3.6.16 or 3.7.0-rc.0, and otherwise with `binary` itself. */
 export async function resolveEtcd(

@@ -6,7 +6,7 @@ import { parseMemberSettings, type StartedSpec } from '../../cluster/index.ts';
 import { formatMs } from '../../format/figures.ts';
 import type { TaskContext } from '../context.ts';
 import type { Values, OptionTable } from '../options/options.ts';
-import type { MEMBER_OPTIONS } from './target-options.ts';
+import type { MEMBER_OPTIONS } from './options.ts';
 import type { ClusterArguments } from '../options/your-cluster.ts';
 import { resolveConflicts } from '../options/conflicts.ts';
 import { admit } from '../../cluster/admission.ts';

@@ -3,8 +3,8 @@ import { definedOf } from '../../../common/base/defined.ts';
 import type { DurabilityProblem, DiskCheck } from '../../judge/disk/types.ts';
 import { DURABILITY } from '../../judge/disk/volume.ts';
 import type { FindingRuling } from '../../judge/findings.ts';
-import { DISK_METRICS, LONG_WORKLOAD_S } from '../../judge/run/disks.ts';
-import { DEFAULT_THRESHOLDS, ETCD_MIXIN } from '../../judge/thresholds.ts';
+import { DISK_METRICS } from '../../judge/run/disks.ts';
+import { LONG_WORKLOAD_S, DEFAULT_THRESHOLDS, ETCD_MIXIN } from '../../judge/thresholds.ts';
 import { pluralize, formatBytes, formatCount, formatMs, formatSeconds, formatPercent } from '../../format/figures.ts';
 import {
   type Check,

@@ -16,7 +16,7 @@ import {
   uncompactedText,
 } from '../../../wording/sizing.ts';
 import { type Blocks, type Fact, facts, type FigurePanel, section } from '../../blocks.ts';
-import type { SettingFormat } from '../../settings-text.ts';
+import type { SettingFormat } from '../../setting-formats.ts';
 import { joined } from '../parts.ts';
 import { slowNetworkText } from './caveats.ts';
 import {

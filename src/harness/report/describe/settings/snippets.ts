@@ -1,14 +1,8 @@
 /** The recommended settings as configuration snippets, for each way to install etcd. */
 import { type Blocks, collapsed, note, htmlOnly, paragraph, paste } from '../../blocks.ts';
 import { failoverImpactText } from '../../../wording/settings.ts';
-import {
-  aboveDefaults,
-  type AdvisedSetting,
-  KUBERNETES_FORMATS,
-  pastedElectionMs,
-  pasteText,
-  type SettingFormat,
-} from '../../settings-text.ts';
+import { aboveDefaults, type AdvisedSetting, pastedElectionMs, pasteText } from '../../settings-text.ts';
+import { KUBERNETES_FORMATS, type SettingFormat } from '../../setting-formats.ts';
 
 export interface Snippets {
   readonly settings: readonly AdvisedSetting[];

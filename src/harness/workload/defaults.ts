@@ -1,0 +1,4 @@
+/** The defaults of a Kubernetes workload that the options name. */
+
+/** Source: Kubernetes supports 5,000 nodes and 150,000 pods. */
+export const PODS_PER_NODE = 30;
