@@ -164,7 +164,7 @@ it.each<[string, () => [Fault[], Fault[]], string, RegExp]>([
     'inconclusive',
     /bottleneck.*Not covered: .*max write throughput/s,
   ],
-  ['a slow member', () => [[], [FAULTS['a slow member']!]], 'fail', /slowest member \(m1\)/],
+  ['a slow member', () => [[], [FAULTS['a slow member']!]], 'fail', /p99 \(m1\)/],
   ['a candidate without fsync', () => [[], [FAULTS['no syncs']!]], 'fail', /is unsafe: it acknowledged 10,000 writes/],
   [
     'more allocations',

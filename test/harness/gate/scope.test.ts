@@ -203,6 +203,30 @@ describe('a pod', () => {
       true,
     ],
     [`${pod()}\n---\n{ kind: PersistentVolumeClaim, metadata: { name: b }, spec: { storageClassName: VALUE } }`, false],
+    ...[
+      'envFrom: [{ configMapRef: { name: b } }]',
+      'env: [{ name: GOGC, valueFrom: { configMapKeyRef: { name: b, key: c } } }]',
+    ].flatMap((reads) => {
+      const hashed = (key) => pod(reads, '', `annotations: { ${key}: VALUE }`);
+      return [
+        [hashed('checksum/config'), true],
+        [hashed('configHash'), true],
+        [hashed('checksum/token-secret'), false],
+        [`${hashed('checksum/config')}\n---\n{ kind: ConfigMap, metadata: { name: b } }`, false],
+      ];
+    }),
+    [
+      volume('/wal', 'hostPath: { path: /VALUE }').replace('command:', 'envFrom: [{ secretRef: { name: b } }], $&'),
+      true,
+    ],
+    [volume('/data', 'hostPath: { path: /VALUE }').replace('etcd, --', 'etcd, --cert-file=/data/a.crt, --'), true],
+    ...['/tls/env', '/env'].map((file) => [
+      volume('/tls', 'configMap: { name: bVALUE }').replace(
+        'etcd, --data-dir=/data',
+        `sh, -c, ". ${file}; etcd --data-dir=/data --trusted-ca-file=/tls/ca.crt"`,
+      ),
+      file === '/tls/env',
+    ]),
     [job('image: etcd:VALUE, command: [etcdctl, defrag]'), false],
     [job('command: [etcdctl, compact, VALUE]'), true],
   ])('%j is blocked by an edit: %s', (text, isBlocked) => {
@@ -326,6 +350,14 @@ it.each([
   [CONFIG_FORMATS.kubeadmV1beta4({ 'listen-client-urls': 'URL' }), false],
   ['[Service]\nEnvironment=ETCD_LISTEN_CLIENT_URLS=URL', false],
   ['ExecStart=etcd --listen-client-urls=URL $MORE', false],
+  ['[Service]\nExecStart=\nExecStart=etcd --listen-client-urls=URL', false],
+  ['ExecStart=sh -c "eval $(vars); etcd --listen-client-urls=URL"', false],
+  ['ALLOW_NONE_AUTHENTICATION=yes\nETCD_LISTEN_CLIENT_URLS=URL', false],
+  ...['bitnami', 'coreos'].map((maker) => [
+    `{ kind: Pod, spec: { containers: [{ image: ${maker}/etcd, args: [etcd, "--listen-client-urls=URL"] }] } }`,
+    maker === 'coreos',
+  ]),
+  [CONFIG_FORMATS.k3s({ 'listen-client-urls': 'URL' }), false],
   ['EnvironmentFile=/a\nExecStart=etcd --listen-client-urls=URL', false],
   [CONFIG_FORMATS.podVariables({ 'listen-client-urls': 'URL' }), false],
 ])('finds that %j lacks an advertised URL: %s', (text, isRefused) => {

@@ -148,7 +148,7 @@ describe('the output of a performance regression gate', () => {
   it('says when a pass does not rule out a smaller regression', async () => {
     expect(await markdownOf(documentOf(pairsOf(12, 1)))).not.toContain('is not ruled out');
     expect(await markdownOf(documentOf([...pairsOf(3, 0.95), ...pairsOf(3, 1.05)]))).toContain(
-      'CPU time per write is within +10%, but a smaller regression is not ruled out.',
+      'Noise widened the limit of CPU time per write the most, from +2% to +10%. A smaller regression is not ruled out.',
     );
   });
 
@@ -279,6 +279,21 @@ describe('the summary of a performance regression gate', () => {
   ])('says that nothing changed only after a pass (%i pairs)', async (count, isSaid) => {
     const text = await summaryOf(documentOf(pairsWith(count, (i) => ({ readP50Ms: i % 2 ? 0.48 : 0.53 }))));
     expect([text.includes('No user-visible metric clearly changed'), text.includes('Worse')]).toEqual([isSaid, false]);
+  });
+
+  it.each([
+    [0, 0.003, 0],
+    [0.003, 0.03, 0],
+    [0.01, 0.03, 1],
+  ])('charts a share that went from %d to %d with %i dots', async (before, after, dots) => {
+    const pairs = Array.from({ length: 8 }, () => ({
+      baseline: { syncsPerWrite: 1, slowReadShare: before },
+      candidate: { syncsPerWrite: 1, slowReadShare: after },
+    }));
+    const page = await render(documentOf(pairs), 'html');
+    const chart = page.match(/<svg[^]*?<\/svg>/g)!.find((svg) => svg.includes('Slow reads (tail)'))!;
+    // The other metric always has a dot.
+    expect(chart.match(/d="M[\d.]+,0A/g)).toHaveLength(1 + dots);
   });
 
   it('gives a metric one mark in the tables, the notes, the chart and the pull request comment', async () => {

@@ -175,7 +175,7 @@ export function readCommand(
   return {
     args,
     variables: variables.filter((variable) => !inlined.has(variable)),
-    isPartial: unread.length > 0,
+    isPartial: unread.length > 0 || before.some((each) => each.includes('eval')),
     uncertain: script.match(/(?<![\w${(])\w+/g)?.filter(isReadByEtcd) ?? [],
     unread: before.flatMap((each) => {
       const at = each.findIndex((word, i) => SOURCE.test(word) && (i === 0 || /^(then|else|do)$/.test(each[i - 1]!)));

@@ -5,6 +5,8 @@ import { assertCommandSize, type Entry, type EtcdConfig, unreadFileText } from '
 import { GENERATED_FILE_TEXT } from './other-formats.ts';
 import { isRuntimeVariable, variableSetting } from './setting-names.ts';
 
+/** Only Bitnami's image reads these, and it sets more variables itself. Source: its etcd-env.sh. */
+const BITNAMI_VARIABLE = /^(ALLOW_NONE_AUTHENTICATION|ETCD_ROOT_PASSWORD(_FILE)?|BITNAMI_\w+)$/;
 const ASSIGNMENT = /^(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(.*)$/;
 const FLAGS = /^--?[a-z]/;
 const COMMENT = /^[#;]/;
@@ -60,9 +62,13 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
   const files = others.filter(([name]) => name === 'EnvironmentFile').map(([, path]) => path);
   // An empty value resets the list.
   const unread = files.slice(files.lastIndexOf('') + 1).map((path) => unreadFileText(`EnvironmentFile=${path}`));
+  // A drop-in keeps its unit's command, or first resets it.
+  const isDropIn = start
+    ? others.some(([name, value]) => name === 'ExecStart' && value === '')
+    : lines.some(({ section }) => section === 'Service');
   return {
     ...read,
-    isPartial: read.isPartial || (!start && lines.some(({ section }) => section === 'Service')),
+    isPartial: read.isPartial || isDropIn || names.some((name) => BITNAMI_VARIABLE.test(name)),
     unread: [...unread, ...read.unread],
     warnings: [
       ...(hasExports ? ['lines with export are applied, but systemd would skip them in an EnvironmentFile'] : []),

@@ -47,7 +47,8 @@ export function readManifest({ kind, spec, ...header }: Mapping): EtcdConfig | u
     ...read,
     variables: read.variables.filter((variable) => !isUnused(variable)),
     image: asText(image),
-    isPartial: read.isPartial || words.length === 0,
+    // The entrypoint of Bitnami's image sets variables before it runs the arguments.
+    isPartial: read.isPartial || words.length === 0 || (command === undefined && asText(image).includes('bitnami')),
     unread: [...(asList(fields['envFrom']).length > 0 ? [ENV_FROM_TEXT] : []), ...read.unread],
     details: [
       ...startup,

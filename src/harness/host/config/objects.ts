@@ -31,6 +31,7 @@ const CREDENTIAL = /^(?!ETCD_AUTH_).*(password|token|secret|[-_.](key|crt|pem)$)
 /** Other programs act on annotations, whose keys then have a domain. These domains only keep records or grant permissions. */
 const ANNOTATION =
   /\.annotations\.(?!checksum\/|.*(description|change-cause|kubernetes\.io\/config|(prometheus|argoproj|kubeadm\.kubernetes|kubectl\.kubernetes|security\.\w+\.kubernetes)\.io\/|helm\.sh\/))[^/]*\./;
+const HASH_ANNOTATION = /\.annotations\..*(checksum|hash)/i;
 const SIDECAR_LABEL = /\.labels\..*(inject|istio\.io\/)/;
 
 /** The volumes that hold neither etcd's data or logs, nor anything that a script or another container may use. */
@@ -56,12 +57,14 @@ export function listIdleVolumes(
   const files = (script.match(/\/[\w./-]+/g) ?? []).filter((path) => !/\.(crt|key|pem)$/.test(path));
   const programs = holding(['/usr/local/bin/etcd', ...files]);
   const shared = new Set(mounts(pod['containers'], pod['initContainers']).map(({ name }) => name));
+  // A variable from envFrom can move the WAL to any volume.
+  const needed = asList(container['envFrom']).length > 0 ? [/^data-dir$/, /^wal-dir$/] : [/^data-dir$/];
   const isDataKnown =
-    paths(/^data-dir$/).length > 0 && paths(/^(data|wal)-dir$/).every((path) => /^\/[^$]*$/.test(path));
+    needed.every((name) => paths(name).length > 0) && paths(/^(data|wal)-dir$/).every((path) => /^\/[^$]*$/.test(path));
   const isIdle = ({ name, secret, projected, downwardAPI }: Mapping): boolean => {
     const mayHoldData = data.has(name) || !(isDataKnown || secret || projected || downwardAPI);
-    const isUnused = !programs.has(name) && (Boolean(secret) || (script === '' && !shared.has(name)));
-    return !mayHoldData && (isUnused || certificates.has(name));
+    const isUnused = Boolean(secret) || (script === '' && !shared.has(name));
+    return !mayHoldData && !programs.has(name) && (isUnused || certificates.has(name));
   };
   return asList(pod['volumes'])
     .map(asMapping)
@@ -76,6 +79,16 @@ export function markWorkload(details: readonly Detail[], idleVolumes: readonly s
     const isUnchecked = idleVolumes.includes(volume) || !canMatter(detail, isOpen ? /^/ : POD_FIELD);
     return { ...detail, isUnchecked, isDefault: DEFAULT.test(`${detail.name}=${detail.value}`) };
   });
+}
+
+/** If the pod reads a ConfigMap that is not in the file, only a hash shows that its settings changed. */
+export function markHashes(own: readonly Detail[], objects: readonly (readonly Detail[])[]): readonly Detail[] {
+  const isMissing = own
+    .filter(({ isUnchecked }) => !isUnchecked)
+    .flatMap(({ name, value }) => `${name}=${value}`.match(/(?<=configMap(\w*Ref)?\W{1,9}name\W{1,9})[\w.-]+/g) ?? [])
+    .some((name) => !objects.some(([first]) => first?.name.startsWith(`ConfigMap[${name}]`)));
+  const isHash = ({ name }: Detail): boolean => HASH_ANNOTATION.test(name) && !CREDENTIAL.test(name);
+  return own.map((detail) => (isMissing && isHash(detail) ? { ...detail, isUnchecked: false } : detail));
 }
 
 /** Marks the objects beside etcd's workload, each of which is given as its details. */

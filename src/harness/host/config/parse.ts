@@ -7,7 +7,7 @@ import { listAmbiguousMerges, parseDocuments, parseFirstLiterals } from './docum
 import { isEnvironmentFile, readEnvironmentFile } from './environment-file.ts';
 import { isEtcdYaml, readEtcdYaml } from './etcd-yaml.ts';
 import { readManifest } from './manifest.ts';
-import { markOtherObjects } from './objects.ts';
+import { markHashes, markOtherObjects } from './objects.ts';
 import { describeOtherFormat, GENERATED_FILE_TEXT, resemblesYaml } from './other-formats.ts';
 import { type Distribution, markOutOfScope } from './scope.ts';
 
@@ -72,7 +72,9 @@ function readDocuments(documents: readonly Mapping[], format: Format, read: Read
     variables: configs.flatMap(({ variables = [] }) => variables),
     image: images.at(-1),
     details: [
-      ...(format === 'manifest' ? [...own, ...markOtherObjects(own, others)] : markOutOfScope(details.flat(), format)),
+      ...(format === 'manifest'
+        ? [...markHashes(own, others), ...markOtherObjects(own, others)]
+        : markOutOfScope(details.flat(), format)),
       ...images.slice(0, -1).map((value) => ({ name: 'image (overridden)', value })),
     ],
     warnings: configs.flatMap(({ warnings = [] }) => warnings),

@@ -141,7 +141,7 @@ function tail(name: string, rest: Partial<Metric> = {}): Metric {
 
 function diskCost(name: string, limit: Limit): Metric {
   const smallestEffect = DEFAULT_THRESHOLDS.slowerSyncs.value - 1;
-  return cost(`${name}, slowest member`, smallestEffect, { dependsOnDisk: true, limitMs: limit.value });
+  return cost(name, smallestEffect, { dependsOnDisk: true, limitMs: limit.value });
 }
 
 export function knownMetric(key: MetricName): Metric | undefined {

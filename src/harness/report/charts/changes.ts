@@ -5,6 +5,8 @@ import { type Chart, COLOR, type ColorName, type LegendEntry, MARGINS, WIDTHS } 
 export interface Change {
   readonly label: string;
   readonly mark: Mark;
+  /** Set if the ratio does not describe the label's values, so that nothing is drawn. */
+  readonly isLabelOnly: boolean;
   readonly ratio: number;
   readonly interval: readonly [low: number, high: number];
   /** The limit that decided, as a ratio. */
@@ -30,11 +32,11 @@ const TICKS = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 1, 1.05, 1.1, 1.25, 1.5, 2
 /** Charts the change in each gate metric, with its confidence interval. `table` has one row per change. */
 export function changesChart(changes: readonly Change[], table: Chart['table']): Chart | undefined {
   if (changes.length === 0) return undefined;
-  const values = changes.map(({ label, mark, ratio, interval: [low, high], limit }, row) => {
+  const values = changes.map(({ label, mark, isLabelOnly, ratio, interval: [low, high], limit }, row) => {
     const colorName = COLOR[STYLES[mark].colorName];
-    return { label, ratio, low, high, limit, same: 1, row, colorName };
+    return { label, ...(!isLabelOnly && { ratio, low, high, limit }), same: 1, row, colorName };
   });
-  const bounds = changes.flatMap(({ interval, limit }) => [...interval, limit]);
+  const bounds = changes.flatMap(({ isLabelOnly, interval, limit }) => (isLabelOnly ? [] : [...interval, limit]));
   const domain = [Math.min(0.95, ...bounds), Math.max(1.05, ...bounds)] as const;
   const y = scaled('row', [changes.length - 0.6, -0.6], null, { nice: false });
   const labelPx = Math.min(
@@ -45,8 +47,7 @@ export function changesChart(changes: readonly Change[], table: Chart['table']):
   const marks = (Object.keys(STYLES) as Mark[]).filter((mark) => changes.some((change) => change.mark === mark));
   return {
     title: 'Change vs. baseline, by metric (%)',
-    caption:
-      'Dots show the measured change, and bars the 95% CI (or the range, with fewer than six pairs or rounds). A bar that crosses the tick at 0% may be noise. A change toward the limit is for the worse. Log scale.',
+    caption: `Dots show the measured change, and bars the 95% CI (or the range, with fewer than six pairs or rounds). A bar that crosses the tick at 0% may be noise. A change toward the limit is for the worse. Log scale.${changes.some(({ isLabelOnly }) => isLabelOnly) ? ' A row has no dot if a value is too small or too noisy for a percentage.' : ''}`,
     legend: [
       ...marks.map((mark): LegendEntry => ({
         label: `${MARKS[mark].sign} ${STYLES[mark].meaning}`,

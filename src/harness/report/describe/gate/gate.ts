@@ -1,6 +1,6 @@
 /** Describes a gate, and the self-test that counts false alarms. */
 import { directionOf, findClearChanges } from '../../../judge/gate/clear-changes.ts';
-import { decidingResult } from '../../../judge/gate/ranking.ts';
+import { decidingResult, isBelowFloor } from '../../../judge/gate/ranking.ts';
 import { isClusterMetric, metricOf } from '../../../judge/gate/metrics.ts';
 import { applyFloor, maxAllowedCost } from '../../../judge/gate/regression-test.ts';
 import type { GateDocument, MetricResult, Round } from '../../../results/gate.ts';
@@ -161,5 +161,7 @@ export function toChartChange(result: MetricResult, rounds: readonly Round[], is
   const change = known.floor === undefined ? metricChangeText(result) : formatSides(result).join(' → ');
   const mark = metricMark(result);
   const label = `${MARKS[mark].sign} ${metricLabel(result)}: ${change}`;
-  return [{ label, mark, ratio, interval, limit: known.better === 'lower' ? worse : 1 / worse }];
+  // A value below the noise floor is raised to it, so the ratio is not that of the values in the label.
+  const isLabelOnly = isBelowFloor(result) || (known.floor !== undefined && (ratio - 1) * (candidate - baseline) < 0);
+  return [{ label, mark, isLabelOnly, ratio, interval, limit: known.better === 'lower' ? worse : 1 / worse }];
 }

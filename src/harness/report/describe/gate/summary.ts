@@ -196,7 +196,7 @@ function widestMarginText(results: readonly MetricResult[]): string | undefined 
     .sort((a, b) => width(b) - width(a));
   return (
     widest &&
-    `${metricLabel(widest)} is within ${effectText(widest.metric, widest.ruledOut!)}, but a smaller regression is not ruled out.`
+    `Noise widened the limit of ${metricLabel(widest)} the most, from ${effectText(widest.metric, widest.smallestEffect!)} to ${effectText(widest.metric, widest.ruledOut!)}. A smaller regression is not ruled out.`
   );
 }
 
