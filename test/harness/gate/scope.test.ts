@@ -196,6 +196,13 @@ describe('a pod', () => {
     [pod('env: [{ name: ETCD_ROOT_PASSWORD, valueFrom: { secretKeyRef: { name: VALUE } } }]'), false],
     [pod('env: [{ name: GOGC, valueFrom: { secretKeyRef: { name: VALUE } } }]'), true],
     [volume('/tmp', 'emptyDir: { sizeLimit: VALUE }'), false],
+    [
+      volume('/tmp', 'hostPath: { path: /VALUE }').replace(
+        'volumes:',
+        'initContainers: [{ name: b, volumeMounts: [{ name: a }] }], $&',
+      ),
+      true,
+    ],
     [volume('/data/member/wal', 'hostPath: { path: /VALUE }'), true],
     [volume('/tmp', 'hostPath: { path: /VALUE }').replace(', --data-dir=/data', ''), true],
     [
@@ -347,6 +354,7 @@ it.each([
   ['ExecStart=etcd --listen-client-urls=URL', true],
   [CONFIG_FORMATS.script({ 'listen-client-urls': 'URL' }), true],
   ['listen-client-urls: URL', false],
+  ['ETCD_PROXY=on\nETCD_LISTEN_CLIENT_URLS=URL', false],
   [CONFIG_FORMATS.kubeadmV1beta4({ 'listen-client-urls': 'URL' }), false],
   ['[Service]\nEnvironment=ETCD_LISTEN_CLIENT_URLS=URL', false],
   ['ExecStart=etcd --listen-client-urls=URL $MORE', false],

@@ -21,6 +21,12 @@ it.each([
   expect(changesIn({ pairs })).toEqual(isClear ? [metric] : []);
 });
 
+it('names no change whose confidence interval includes zero', () => {
+  const pairs = Array.from({ length: 8 }, () => ({ baseline: { readP50Ms: 1 }, candidate: { readP50Ms: 1.1 } }));
+  const [result] = decide({ pairs }, defaultRules(['readP50Ms'])).results;
+  expect([1.01, 0.99].map((low) => findClearChanges([{ ...result, interval: [low, 1.2] }]).length)).toEqual([1, 0]);
+});
+
 it('names a change in at most one in ten recorded gates of etcd against itself', () => {
   const recordings = readFileSync(new URL('../../../golden/gate/noise.json', import.meta.url), 'utf8');
   const gates = Object.values(JSON.parse(recordings) as Record<string, { pairs: Pair[] }[]>).flat();
