@@ -24,7 +24,7 @@ const { output } = await stdlib.write({ file: at('dist/harness/vendor/stdlib.js'
 writeFileSync(at('dist/harness/vendor/LICENSES'), readLicenses(output));
 
 rmSync(at('dist/bundle'), { recursive: true, force: true });
-// hdr-histogram-js loads files by itself. Vega tries to load canvas, which is optional. The others are rarely or never loaded.
+// hdr-histogram-js finds zlib with `require`. Vega tries to load canvas, which is optional. The others are rarely or never loaded.
 await bundle('harness', ['cli/own-process', 'runner/worker/load-process'], {
   external: ['hdr-histogram-js', 'canvas', 'undici', 'yauzl', '@grpc/proto-loader'],
   // An import from an index file then loads only the module that has the name.

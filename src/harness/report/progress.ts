@@ -1,10 +1,9 @@
 /** Shows the progress of a command: a bar with live figures on a terminal, and plain lines in a log. */
-import stringWidth from 'string-width';
 import type { Clock, Timer } from '../../common/base/clock.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import { trackSteps, type LiveFigures, type Position, type ProgressReporter } from '../progress/progress.ts';
 import { pluralize, formatCount, formatMs, formatSeconds } from '../format/figures.ts';
-import { printable, truncate } from './formats/characters.ts';
+import { displayWidth, printable, truncate } from './formats/characters.ts';
 
 interface ProgressOptions {
   readonly stream: { write(text: string): unknown; readonly columns?: number | undefined };
@@ -110,7 +109,7 @@ function liveTexts({ ratePerS, p50Ms, p99Ms, maxMs, walFsyncP99Ms, errors }: Liv
 /** Live metrics get their own line, because they do not fit next to the bar in 80 columns. */
 function liveLine(texts: readonly string[], columns: number): string {
   const wide = texts.join('   ');
-  return truncate(stringWidth(wide) <= columns ? wide : texts.join('  '), columns);
+  return truncate(displayWidth(wide) <= columns ? wide : texts.join('  '), columns);
 }
 
 /**
@@ -127,8 +126,8 @@ function formatPosition({ progress, partElapsedS, mayEndEarly }: Position, colum
   const lineOf = (name: string, more: readonly string[] = []): string =>
     [number, name, time, ...more].filter(Boolean).join(' · ');
   const name = printable(phase);
-  while (figures.length > 0 && stringWidth(lineOf(name, figures)) > columns) figures.pop();
-  const roomForName = columns - stringWidth(lineOf('…')) + 1;
+  while (figures.length > 0 && displayWidth(lineOf(name, figures)) > columns) figures.pop();
+  const roomForName = columns - displayWidth(lineOf('…')) + 1;
   return truncate(lineOf(truncate(name, roomForName), figures), columns);
 }
 

@@ -41,3 +41,15 @@ export function roundNumbers(from: number, to: number): number[] {
     if (value >= from) numbers.push(value);
   return numbers;
 }
+
+
+
+/** Binary search for the smallest integer in [low, high] that meets a monotonic condition. `high` must meet it. */
+export function firstTrue(low: number, high: number, condition: (value: number) => boolean): number {
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (condition(middle)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}

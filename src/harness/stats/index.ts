@@ -5,7 +5,8 @@
  * during the measurement.
  */
 export { ascending, interpolatedQuantile, median, nearestRank } from './quantile.ts';
-export { binomialUpperTail, firstTrue, quantileRanks, shareConfidence } from './quantile-interval.ts';
+export { binomialUpperTail, quantileRanks, shareConfidence } from './quantile-interval.ts';
+export { firstTrue } from './arithmetic.ts';
 export { holmAdjusted } from './holm.ts';
 export { logRatios, pAboveZero, ratioOf, type PairedFigure } from './paired.ts';
 export { changePoints, steadyState, type ChangePoint } from './change-points.ts';

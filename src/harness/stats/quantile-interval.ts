@@ -6,6 +6,8 @@
  */
 import { betainc } from '../vendor/stdlib.ts';
 import { assert } from '../../common/base/errors.ts';
+import { firstTrue } from './arithmetic.ts';
+
 
 /** Ranks (from 1) of the two samples that enclose the quantile; 0 and n + 1 mean "no bound". */
 interface QuantileRanks {
@@ -45,14 +47,4 @@ export function binomialUpperTail(n: number, p: number, k: number): number {
   if (k <= 0) return 1;
   if (k > n) return 0;
   return betainc(p, k, n - k + 1);
-}
-
-/** Binary search for the smallest integer in [low, high] that meets a monotonic condition. `high` must meet it. */
-export function firstTrue(low: number, high: number, condition: (value: number) => boolean): number {
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    if (condition(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

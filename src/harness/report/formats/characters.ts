@@ -22,9 +22,17 @@ export function splitWords(text: string): string[] {
   return printable(text).split(BREAK);
 }
 
+/** ASCII, and the signs that reports use. Each takes one column. */
+const NARROW = /^[ -~µ·×’–…→•✓✗≤≥]*$/;
+
+/** The columns that a text takes in a terminal. Most texts need no splitting into graphemes, which is slow. */
+export function displayWidth(text: string): number {
+  return NARROW.test(text) ? text.length : stringWidth(text);
+}
+
 export function truncate(text: string, columns: number): string {
-  if (stringWidth(text) <= columns) return text;
+  if (displayWidth(text) <= columns) return text;
   const characters = Array.from(text).slice(0, Math.max(0, columns - 1));
-  while (characters.length > 0 && stringWidth(characters.join('')) >= columns) characters.pop();
+  while (characters.length > 0 && displayWidth(characters.join('')) >= columns) characters.pop();
   return characters.length === 0 ? '' : `${characters.join('')}…`;
 }

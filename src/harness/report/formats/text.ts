@@ -1,5 +1,4 @@
 /** Blocks as text for a terminal. */
-import stringWidth from 'string-width';
 import {
   type Answer,
   type Block,
@@ -16,7 +15,7 @@ import {
   flat,
   panelSection,
 } from '../blocks.ts';
-import { pasteable, printable, splitWords, truncate } from './characters.ts';
+import { displayWidth, pasteable, printable, splitWords, truncate } from './characters.ts';
 import { sum } from '../../stats/index.ts';
 
 export interface TextOptions {
@@ -98,7 +97,7 @@ function wrap(text: string, width: number, indent = ''): string {
   const lines = [first];
   for (const word of words) {
     const longer = `${lines.at(-1)} ${word}`;
-    if (stringWidth(longer) > width) lines.push(indent + word);
+    if (displayWidth(longer) > width) lines.push(indent + word);
     else lines[lines.length - 1] = longer;
   }
   return lines.join('\n');
@@ -106,7 +105,7 @@ function wrap(text: string, width: number, indent = ''): string {
 
 /** The spaces that fill `text` up to `width` columns. A Chinese character takes two columns, and a combining accent none. */
 function padding(text: string, width: number): string {
-  return ' '.repeat(Math.max(0, width - stringWidth(text)));
+  return ' '.repeat(Math.max(0, width - displayWidth(text)));
 }
 
 function padded(text: string, width: number): string {
@@ -164,7 +163,7 @@ function renderLines(block: Block, options: Layout): string[] {
         ...(item.code === undefined ? [] : [`       ${printable(item.code)}`]),
       ]);
     case 'facts': {
-      const column = 4 + Math.max(...block.rows.map(([name]) => stringWidth(printable(name))));
+      const column = 4 + Math.max(...block.rows.map(([name]) => displayWidth(printable(name))));
       return block.rows.map(
         ([name, value]) => padded(`  ${printable(name)}`, column) + hanging(value, column, options),
       );
@@ -218,7 +217,7 @@ const SIGN_COLUMNS = 2;
 const ALIGNED = { minLimit: 14, maxValue: 12 };
 
 function widthOf(text: string): number {
-  return stringWidth(printable(text));
+  return displayWidth(printable(text));
 }
 
 function rowWidth({ name, value, limit }: CheckRow): number {
@@ -299,7 +298,7 @@ function cellText(cell: Cell = ''): string {
 
 /** A text table that is too wide becomes one paragraph per row. On a narrow terminal, a numeric table is split into stacked tables. */
 function tableLines({ title, columns, rows, words, isGrid = false }: DataTable, options: Layout): string[] {
-  const widths = columns.map((_, i) => Math.max(...[columns, ...rows].map((row) => stringWidth(cellText(row[i])))));
+  const widths = columns.map((_, i) => Math.max(...[columns, ...rows].map((row) => displayWidth(cellText(row[i])))));
   const fitting =
     widths.findLastIndex((_, i) => sum(widths.slice(0, i + 1), (width) => width + 2) <= options.width) + 1;
   if ((options.isNarrow || isGrid) && !words && fitting > 1 && fitting < columns.length) {
