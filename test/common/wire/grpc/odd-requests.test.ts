@@ -3,6 +3,8 @@ import * as http2 from 'node:http2';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { GrpcCode } from '../../../../src/common/api/index.ts';
+import { seededRandom } from '../../../../src/common/base/random.ts';
+import { DEFAULT_MAX_FRAME_BYTES } from '../../../../src/common/wire/http2/protocol.ts';
 
 import { prefixed, rawCall, type RawAnswer } from '../../../support/raw-call.ts';
 import { liveServer } from '../support/live.ts';
@@ -27,9 +29,12 @@ async function asker(onCall: () => void = () => undefined): Promise<Ask> {
 describe('a compressed message', () => {
   it('is accepted with grpc-encoding gzip, in one or many frames, and gets an uncompressed response', async () => {
     const ask = await asker();
-    for (const bytes of [0, 1, 1000, MAX_BYTES]) {
-      // Random bytes do not compress, so they need more than one frame.
-      const message = Buffer.from(Array.from({ length: bytes }, (_, i) => (i * i * 31 + (i >> 3)) & 255));
+    const random = seededRandom(1);
+    const randomBytes = (length: number): Buffer => Buffer.from(Array.from({ length }, () => random.below(256)));
+    // Random bytes do not compress, and gzip's overhead must fit the size limit too. Zeros decompress to the limit itself.
+    const large = randomBytes(MAX_BYTES - 1000);
+    expect(gzipSync(large).length).toBeGreaterThan(2 * DEFAULT_MAX_FRAME_BYTES);
+    for (const message of [...[0, 1, 1000].map(randomBytes), large, Buffer.alloc(MAX_BYTES)]) {
       const { code, body } = await ask('/t.T/Echo', prefixed(gzipSync(message), 1), GZIP);
       expect([code, body.equals(prefixed(message))]).toEqual([GrpcCode.OK, true]);
     }
