@@ -5,7 +5,7 @@ import { sum } from '../../stats/index.ts';
 
 export type Bounds = readonly [atLeast: number, atMost: number];
 
-/** A histogram bucket. For individually timed samples, `fromMs` equals `toMs`. */
+/** The samples in one range of latencies. Unlike etcd's buckets, bins are not cumulative. A bin of individually timed samples has no width. */
 interface LatencyBin {
   readonly fromMs: number;
   readonly toMs: number;
@@ -15,7 +15,7 @@ interface LatencyBin {
 /** Cached, because decoding a histogram is slower than evaluating it. */
 const binCache = new WeakMap<Latency, readonly LatencyBin[]>();
 
-/** Returns the non-empty buckets in ascending order. */
+/** Returns the non-empty bins in ascending order. */
 export function listLatencyBins(latency: Latency): readonly LatencyBin[] {
   if (!binCache.has(latency))
     binCache.set(latency, latency.buckets ? binsFromBuckets(latency) : binsFromSamples(latency));
@@ -23,18 +23,18 @@ export function listLatencyBins(latency: Latency): readonly LatencyBin[] {
 }
 
 function binsFromBuckets({ buckets = [], count }: Latency): LatencyBin[] {
-  const steps: LatencyBin[] = [];
+  const bins: LatencyBin[] = [];
   let fromMs = 0;
   let quicker = 0;
   for (const { leMs, count: upTo } of buckets) {
     if (leMs === null) continue;
-    if (upTo > quicker) steps.push({ fromMs, toMs: leMs, count: upTo - quicker });
+    if (upTo > quicker) bins.push({ fromMs, toMs: leMs, count: upTo - quicker });
     fromMs = leMs;
     quicker = upTo;
   }
   // Pasted metrics can lack the last buckets.
-  if (count > quicker) steps.push({ fromMs, toMs: Infinity, count: count - quicker });
-  return steps;
+  if (count > quicker) bins.push({ fromMs, toMs: Infinity, count: count - quicker });
+  return bins;
 }
 
 function binsFromSamples(latency: Latency): LatencyBin[] {
@@ -58,23 +58,23 @@ export function totalMs(latency: Latency): Bounds {
   return Math.abs(nearestMs - givenMs) < ROUNDING_SHARE * givenMs ? [nearestMs, nearestMs] : [minMs, maxMs];
 }
 
-/** Bounds the total duration of one bucket's samples by subtracting the other buckets from the sum. */
-function binTotalMs(latency: Latency, step: LatencyBin): Bounds {
-  // Individually timed samples have thousands of buckets, and each is exact.
-  if (step.fromMs === step.toMs) return [step.count * step.fromMs, step.count * step.toMs];
-  const others = listLatencyBins(latency).filter((bin) => bin !== step);
+/** Bounds the total duration of one bin's samples by subtracting the other bins from the sum. */
+function binTotalMs(latency: Latency, bin: LatencyBin): Bounds {
+  // Individually timed samples have thousands of bins, and each is exact.
+  if (bin.fromMs === bin.toMs) return [bin.count * bin.fromMs, bin.count * bin.toMs];
+  const others = listLatencyBins(latency).filter((other) => other !== bin);
   const [minMs, maxMs] = totalMs(latency);
   return [
-    Math.max(step.count * step.fromMs, minMs - sum(others, (bin) => bin.count * bin.toMs)),
-    Math.min(step.count * step.toMs, maxMs - sum(others, (bin) => bin.count * bin.fromMs)),
+    Math.max(bin.count * bin.fromMs, minMs - sum(others, ({ count, toMs }) => count * toMs)),
+    Math.min(bin.count * bin.toMs, maxMs - sum(others, ({ count, fromMs }) => count * fromMs)),
   ];
 }
 
 /** Bounds the number of samples at or above the limit. */
 export function slowCount(latency: Latency, limitMs: number): Bounds {
-  const steps = listLatencyBins(latency);
-  const slow = sum(steps, ({ fromMs, count }) => (fromMs >= limitMs ? count : 0));
-  const around = steps.find(({ fromMs, toMs }) => fromMs < limitMs && limitMs < toMs);
+  const bins = listLatencyBins(latency);
+  const slow = sum(bins, ({ fromMs, count }) => (fromMs >= limitMs ? count : 0));
+  const around = bins.find(({ fromMs, toMs }) => fromMs < limitMs && limitMs < toMs);
   if (around === undefined) return [slow, slow];
   const { fromMs, toMs, count } = around;
   const [minMs, maxMs] = binTotalMs(latency, around);
@@ -97,23 +97,26 @@ export function longestMs(...latencies: readonly (Latency | undefined)[]): Bound
 
 /**
  * Bounds the total time during which an arriving write would have taken at least `limitMs`, waiting first for the fsync in progress and
- * then for its own. The order of the fsyncs is unknown, so the worst case has the slow ones back to back.
+ * then for its own. So an fsync blocks writes from its start until its remainder and the next fsync together are under the limit. The
+ * order of the fsyncs is unknown: at best the next fsync takes no time, and at worst the slow ones are back to back.
  */
 export function blockedTimeMs(syncs: Latency, limitMs: number, spanMs: number): Bounds {
-  const steps = listLatencyBins(syncs);
-  const long = steps.filter(({ toMs }) => toMs >= limitMs / 2);
-  if (long.length === 0) return [0, 0];
-  const nextMs = sum(long, ({ count }) => count) > 1 ? longestMs(syncs)![1] : (steps.at(-2)?.toMs ?? 0);
-  const each = long.map((step): Bounds => {
-    const [minMs, maxMs] = binTotalMs(syncs, step);
-    const duringMs = Math.max(0, maxMs - step.count * Math.max(0, limitMs - nextMs));
-    // The writes in a slow fsync arrived after the previous fsync began.
-    const beforeMs = step.toMs >= limitMs ? (step.count * spanMs) / syncs.count : 0;
-    return [Math.max(0, minMs - step.count * limitMs), duringMs + beforeMs];
+  const bins = listLatencyBins(syncs);
+  // Two fsyncs reach the limit only if one of them takes half of it.
+  const slowBins = bins.filter(({ toMs }) => toMs >= limitMs / 2);
+  if (slowBins.length === 0) return [0, 0];
+  // A single slow fsync cannot follow itself.
+  const longestNextMs = sum(slowBins, ({ count }) => count) > 1 ? longestMs(syncs)![1] : (bins.at(-2)?.toMs ?? 0);
+  const unblockedEndMs = Math.max(0, limitMs - longestNextMs);
+  const atLeastMs = sum(slowBins, (bin) => Math.max(0, binTotalMs(syncs, bin)[0] - bin.count * limitMs));
+  const backToBackMs = sum(slowBins, (bin) => {
+    const duringMs = Math.max(0, binTotalMs(syncs, bin)[1] - bin.count * unblockedEndMs);
+    // An fsync that reaches the limit alone also blocks its own writes, which arrived in the mean interval before it.
+    const beforeMs = bin.toMs >= limitMs ? (bin.count * spanMs) / syncs.count : 0;
+    return duringMs + beforeMs;
   });
-  // The last slow fsync must be followed by a fast one.
-  const shortMs = steps.at(-1 - long.length)?.toMs ?? 0;
-  const savedMs = Math.max(0, Math.min(long[0]!.fromMs, limitMs - shortMs) - Math.max(0, limitMs - nextMs));
-  const atLeastMs = sum(each, ([minMs]) => minMs);
-  return [atLeastMs, Math.max(atLeastMs, sum(each, ([, maxMs]) => maxMs) - savedMs)];
+  // The last slow fsync is followed by a fast one, so more of its end is unblocked.
+  const longestFastMs = bins.at(-1 - slowBins.length)?.toMs ?? 0;
+  const lastUnblockedEndMs = Math.min(slowBins[0]!.fromMs, limitMs - longestFastMs);
+  return [atLeastMs, Math.max(atLeastMs, backToBackMs - Math.max(0, lastUnblockedEndMs - unblockedEndMs))];
 }

@@ -49,6 +49,12 @@ export type NetworkCause =
 
 /** With fewer reads from a member, even the fastest one is not meaningful. */
 export const MIN_READS = 10;
+/** Assumed: an RTT that is this many times under the limit rules out the network, however slow the reads are. */
+const FAST_RTT_FACTOR = 10;
+/** Assumed: a network delays every read, so the fastest reads take more than this share of the median. */
+const MIN_STEADY_SHARE = 0.5;
+/** Assumed: if even the fastest reads take half of their timeout, the member is cut off rather than distant. */
+const CUT_OFF_MS = READ_TIMEOUT_MS / 2;
 
 export function slowNetwork(context: DiagnosisContext): NetworkCause | undefined {
   // Use the whole run, because network latency also affects its fast seconds.
@@ -60,11 +66,12 @@ export function slowNetwork(context: DiagnosisContext): NetworkCause | undefined
   const measured = members.flatMap(({ answered }) =>
     answered.flatMap(({ source, roundTrips = {} }) => (source ? [] : Object.values(roundTrips))),
   );
-  if (measured.length > 0 && measured.every((times) => linkRttOverMs(times) < limitMs / 10)) return undefined;
+  if (measured.length > 0 && measured.every((times) => linkRttOverMs(times) < limitMs / FAST_RTT_FACTOR))
+    return undefined;
   const links = members.map((member) => {
     const reads = member.answered.flatMap(({ readMs }) => readMs ?? []);
     const answers = member.answered.map(({ answerMs, statusMs = Infinity }) => Math.min(answerMs!, statusMs));
-    const isSteady = reads.length >= MIN_READS && member.readP5Ms > median(reads) / 2;
+    const isSteady = reads.length >= MIN_READS && member.readP5Ms > MIN_STEADY_SHARE * median(reads);
     return { member, isSteady, delayMs: member.readP5Ms - quantile(answers, FASTEST_QUANTILE) };
   });
   const slow = links
@@ -76,7 +83,7 @@ export function slowNetwork(context: DiagnosisContext): NetworkCause | undefined
   const far = slow.length > 1 && leader !== undefined ? leader : slow[0]!.member;
   const delayMs = Math.min(...slow.map((link) => link.delayMs));
   return {
-    id: delayMs > READ_TIMEOUT_MS / 2 ? 'cut-off' : 'slow-network',
+    id: delayMs > CUT_OFF_MS ? 'cut-off' : 'slow-network',
     cause: 'network',
     member: far.info.name,
     measured: delayMs,
@@ -90,25 +97,30 @@ export function slowNetwork(context: DiagnosisContext): NetworkCause | undefined
 
 /** Members are sampled once per second, so a pause delays one of their responses by all but this much of its length. */
 const UNSAMPLED_MS = 1_000;
+/** Assumed: a disk whose slowest call took less than this share of a silence did not cause it. */
+const MAX_DISK_SHARE = 0.25;
+/** Assumed: a member kept running if its responses took less than this share of the delay that a pause would have caused. */
+const MAX_RESPONSE_SHARE = 0.5;
 
 /** Detects a leader that lost an election because it could not reach its peers, while every process and disk kept responding. */
 export function frozenLinks(context: DiagnosisContext): NetworkCause | undefined {
   const { members, changes, timeline } = context.miss?.whole() ?? context;
   const handovers = handoverTimes(timeline.samples);
-  const found = members.flatMap(({ info, answered }) =>
-    sampledSilences(answered, changes, () => timeoutsOf({}), handovers).flatMap(({ ms: measured, endT }) => {
-      const slowestMs = members.map(({ samples, syncs, maxDiskMs }) => {
-        const during = samples.filter(({ t }) => t >= endT - (measured + UNSAMPLED_MS) / 1_000 && t <= endT + 1);
-        const isDiskRuledOut = syncs.count > 0 && maxDiskMs < measured / 4;
-        if (during.length === 0 || !isDiskRuledOut) return Infinity;
-        return largest(during.map(({ answerMs, statusMs = 0 }) => Math.max(answerMs ?? Infinity, statusMs)));
-      });
-      const responseMs = largest(slowestMs);
-      return responseMs < (measured - UNSAMPLED_MS) / 2 ? { member: info.name, measured } : [];
-    }),
+  const silences = members.flatMap(({ info, answered }) =>
+    sampledSilences(answered, changes, () => timeoutsOf({}), handovers).map((silence) => ({ ...silence, info })),
   );
-  const [longest] = found.sort((a, b) => b.measured - a.measured);
-  return longest && { id: 'frozen-links', cause: 'network', ...longest };
+  const unexplained = silences.filter(({ ms, endT }) => members.every((member) => keptResponding(member, ms, endT)));
+  const [longest] = unexplained.sort((a, b) => b.ms - a.ms);
+  return longest && { id: 'frozen-links', cause: 'network', member: longest.info.name, measured: longest.ms };
+}
+
+/** Whether the member's process and disk were both seen to respond during a silence. */
+function keptResponding({ samples, syncs, maxDiskMs }: ObservedMember, silenceMs: number, endT: number): boolean {
+  const during = samples.filter(({ t }) => t >= endT - (silenceMs + UNSAMPLED_MS) / 1_000 && t <= endT + 1);
+  const responsesMs = during.map(({ answerMs, statusMs = 0 }) => Math.max(answerMs ?? Infinity, statusMs));
+  const isPauseRuledOut = during.length > 0 && largest(responsesMs) < MAX_RESPONSE_SHARE * (silenceMs - UNSAMPLED_MS);
+  const isDiskRuledOut = syncs.count > 0 && maxDiskMs < MAX_DISK_SHARE * silenceMs;
+  return isPauseRuledOut && isDiskRuledOut;
 }
 
 /** Uses etcd's RTT metrics when there are no live reads. These include the peer's response time. */
@@ -145,11 +157,15 @@ export function slowRoundTrips({ members, events, timeline, limits }: DiagnosisC
   };
 }
 
+/** Assumed: one failed connection can be a restart of the peer. */
+const MIN_FAILURES = 2;
+
 export function unreachablePeer({ events, timeline }: DiagnosisContext): NetworkCause | undefined {
   const failures = filterByKind(events, 'peer-unreachable', 'peer-rejected');
   const byPeer = groupEvents(failures, ({ peer }) => peer);
   const first = byPeer[0]?.[0];
-  if (first === undefined || (first.kind === 'peer-unreachable' && countOccurrences(failures) < 2)) return undefined;
+  if (first === undefined || (first.kind === 'peer-unreachable' && countOccurrences(failures) < MIN_FAILURES))
+    return undefined;
   const own = groupEvents(
     failures.filter(({ member, peer }) => member === first.member && peer),
     ({ peer }) => peer,
