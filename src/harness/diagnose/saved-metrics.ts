@@ -21,6 +21,8 @@ import { ReadError, readLineBatches } from './lines.ts';
 
 /** Go runs a GC at least every two minutes, so this metric approximates when the file was saved. */
 const SAVED_AT = 'go_memstats_last_gc_time_seconds';
+/** Assumed: twice the two minutes by which a save time can be off. A shorter interval is too imprecise for a rate. */
+const MIN_RATE_INTERVAL_S = 240;
 const NAMES = [
   ...Object.values({ ...COUNTERS, ...GAUGES }),
   ...Object.values(HISTOGRAMS).flatMap((name) => [`${name}_bucket`, `${name}_sum`, `${name}_count`]),
@@ -40,54 +42,72 @@ export async function readSavedMetrics(
   nowMs: number,
   signal: AbortSignal,
 ): Promise<Timeline> {
-  const { files, gaps } = await selectFiles(
-    paths.flatMap((path) => listEntries(path, '--metrics')),
-    signal,
-  );
-  const saved: SavedScrape[] = [];
-  const cuts: string[] = [];
-  const uses = new Map<string, number>();
-  for (const file of files) uses.set(basename(file), (uses.get(basename(file)) ?? 0) + 1);
-  for (const file of files) {
-    const name = file === '-' ? 'the member' : uses.get(basename(file)) === 1 ? basename(file) : file;
-    const { answers: scrapes, openLine } = await readScrapes(file, signal);
-    if (openLine !== undefined) cuts.push(truncatedText(file === '-' ? 'the input' : file, openLine));
-    for (const [i, scrapeSamples] of scrapes.entries())
-      saved.push(parseScrape(scrapeSamples, scrapes.length > 1 ? `${name} (${i + 1})` : name, file));
-  }
-  const fsyncCount = ({ reading }: SavedScrape): number => reading.walFsync?.count ?? 0;
-  saved.sort((a, b) => a.reading.atMs - b.reading.atMs || fsyncCount(a) - fsyncCount(b));
-  const members: MemberInfo[] = [];
-  const last = new Map<MemberInfo, Reading>();
-  const samples = saved.map(({ name, id, reading }): MemberSample => {
-    let member = members.find((member) => (id === undefined ? member.name === name : member.id === id));
-    if (member === undefined) members.push((member = { name, endpoint: '', ...definedOf({ id }) }));
-    assertWithin(INPUT_LIMITS.members, members.length, '--metrics');
-    const before = last.get(member);
-    last.set(member, reading);
-    const start: Reading = { member: name, atMs: (reading.values.startedAtS ?? Infinity) * 1_000, values: {} };
-    const { seconds, leaderChanges, ...figures } = sampleBetween(before ?? start, reading);
-    return {
-      ...figures,
-      ...(before === undefined ? { source: 'saved' } : { source: 'saved-again', ...definedOf({ leaderChanges }) }),
-      member: member.name,
-      t: 0,
-      // Over a shorter interval, the approximate save times are too imprecise for a rate.
-      seconds: seconds > 240 ? seconds : 0,
-      answerMs: 0,
-    };
-  });
-  members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  const sources = [`${pluralize(files.length, 'metrics file')}, cumulative since etcd started`, ...cuts];
+  const entries = paths.flatMap((path) => listEntries(path, '--metrics'));
+  const { files, gaps } = await selectFiles(entries, signal);
+  const { scrapes, truncations } = await readFiles(files, signal);
+  const { members, samples } = diffByMember(scrapes.sort(bySaveTime));
   return {
     startedAt: new Date(nowMs).toISOString(),
     durationS: 0,
     isUndated: true,
-    members,
+    members: members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })),
     samples,
     machine: [],
-    sources,
+    sources: [`${pluralize(files.length, 'metrics file')}, cumulative since etcd started`, ...truncations],
     gaps,
+  };
+}
+
+/** Names each scrape after its file, with the directory only if several files have that name. */
+async function readFiles(
+  files: readonly string[],
+  signal: AbortSignal,
+): Promise<{ scrapes: SavedScrape[]; truncations: string[] }> {
+  const scrapes: SavedScrape[] = [];
+  const truncations: string[] = [];
+  const uses = new Map<string, number>();
+  for (const file of files) uses.set(basename(file), (uses.get(basename(file)) ?? 0) + 1);
+  for (const file of files) {
+    const fileName = uses.get(basename(file)) === 1 ? basename(file) : file;
+    const name = file === '-' ? 'the member' : fileName;
+    const { answers, openLine } = await readScrapes(file, signal);
+    if (openLine !== undefined) truncations.push(truncatedText(file === '-' ? 'the input' : file, openLine));
+    for (const [i, samples] of answers.entries())
+      scrapes.push(parseScrape(samples, answers.length > 1 ? `${name} (${i + 1})` : name, file));
+  }
+  return { scrapes, truncations };
+}
+
+/** Scrapes between two GCs have the same time, but the later one has more fsyncs. */
+function bySaveTime({ reading: a }: SavedScrape, { reading: b }: SavedScrape): number {
+  return a.atMs - b.atMs || (a.walFsync?.count ?? 0) - (b.walFsync?.count ?? 0);
+}
+
+/** Returns a sample for each scrape: the change since the member's previous scrape, or since its start. */
+function diffByMember(scrapes: readonly SavedScrape[]): { members: MemberInfo[]; samples: MemberSample[] } {
+  const members: MemberInfo[] = [];
+  const samples: MemberSample[] = [];
+  const previous = new Map<MemberInfo, Reading>();
+  for (const { name, id, reading } of scrapes) {
+    let member = members.find((member) => (id === undefined ? member.name === name : member.id === id));
+    if (member === undefined) members.push((member = { name, endpoint: '', ...definedOf({ id }) }));
+    assertWithin(INPUT_LIMITS.members, members.length, '--metrics');
+    samples.push(sampleSince(previous.get(member), reading, member.name));
+    previous.set(member, reading);
+  }
+  return { members, samples };
+}
+
+function sampleSince(before: Reading | undefined, reading: Reading, member: string): MemberSample {
+  const start: Reading = { member, atMs: (reading.values.startedAtS ?? Infinity) * 1_000, values: {} };
+  const { seconds, leaderChanges, ...figures } = sampleBetween(before ?? start, reading);
+  return {
+    ...figures,
+    ...(before === undefined ? { source: 'saved' } : { source: 'saved-again', ...definedOf({ leaderChanges }) }),
+    member,
+    t: 0,
+    seconds: seconds > MIN_RATE_INTERVAL_S ? seconds : 0,
+    answerMs: 0,
   };
 }
 
@@ -119,35 +139,43 @@ async function hasEtcdMetrics(path: string, signal: AbortSignal): Promise<boolea
   return false;
 }
 
-/** Splits a file into scrapes. A file has several if a series repeats, or if its series have an `instance` label. */
+/** Groups samples into scrapes. A file has several if a series repeats, or if its series have an `instance` label. */
+function scrapeSplitter(): { add(sample: NamedSample): void; list(): NamedSample[][] } {
+  const scrapes = new Map<string, NamedSample[]>();
+  const roundOfSeries = new Map<string, number>();
+  const roundOfInstance = new Map<string, number>();
+  return {
+    add(sample) {
+      const { instance = '' } = sample.labels;
+      // A series that first appears in a later scrape belongs to that scrape.
+      const round = Math.max((roundOfSeries.get(sample.series) ?? 0) + 1, roundOfInstance.get(instance) ?? 1);
+      roundOfSeries.set(sample.series, round);
+      roundOfInstance.set(instance, round);
+      const key = `${instance} ${round}`;
+      if (!scrapes.has(key)) scrapes.set(key, []);
+      scrapes.get(key)!.push(sample);
+    },
+    list: () => [...scrapes.values()],
+  };
+}
+
 async function readScrapes(
   file: string,
   signal: AbortSignal,
 ): Promise<{ answers: NamedSample[][]; openLine: string | undefined }> {
   const reader = new StrictReader({ names: NAMES }, (why) => new UsageError(`--metrics ${file} ${why}`));
-  const scrapes = new Map<string, NamedSample[]>();
-  const seen = new Map<string, number>();
+  const scrapes = scrapeSplitter();
   let [first, otherTool]: (string | undefined)[] = [];
   for await (const lines of readLineBatches({ path: file }, '--metrics', signal)) {
     if (first === undefined) otherTool = otherToolText(lines.join('\n'));
     for (const line of lines) {
       first ??= line.trim() || undefined;
       const sample = reader.read(line);
-      if (sample === undefined) continue;
-      const {
-        series,
-        labels: { instance = '' },
-      } = sample;
-      // A series that first appears in a later scrape belongs to that scrape.
-      const round = Math.max((seen.get(series) ?? 0) + 1, seen.get(`@${instance}`) ?? 1);
-      seen.set(series, round).set(`@${instance}`, round);
-      const key = `${instance} ${round}`;
-      if (!scrapes.has(key)) scrapes.set(key, []);
-      scrapes.get(key)!.push(sample);
+      if (sample !== undefined) scrapes.add(sample);
     }
   }
   signal.throwIfAborted();
-  const etcdScrapes = [...scrapes.values()].filter((samples) => samples.some(({ name }) => name.startsWith('etcd_')));
+  const etcdScrapes = scrapes.list().filter((samples) => samples.some(({ name }) => name.startsWith('etcd_')));
   // A truncated count needs no warning, because it is checked against the buckets.
   const openLine = /^\w+_count\b/.test(reader.openLine ?? '') ? undefined : reader.openLine;
   if (etcdScrapes.length > 0) return { answers: etcdScrapes, openLine };

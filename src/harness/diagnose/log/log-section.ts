@@ -22,6 +22,9 @@ interface Stream {
   last?: { readonly writer: Writer; readonly atMs: number };
 }
 
+/** A classified line, with the key of its stream and its original text. */
+type StreamLine = Pick<Line, 'entry' | 'happening'> & { readonly key: string; readonly raw: string };
+
 /** Other programs log the same errors, so these events do not prove that etcd wrote a line. */
 const GENERIC_KINDS: readonly EventKind[] = ['warning', 'crash', 'failed-start', 'stop', 'starting', 'disk-error'];
 const LIFECYCLE_KINDS: readonly EventKind[] = ['start', 'starting', 'stop'];
@@ -34,6 +37,8 @@ const TEMPORARY_ETCD_KINDS: readonly EventKind[] = ['corrupt', 'no-space', 'disk
 const MAX_BUFFERED_LINES = 400;
 /** Every time zone's offset from UTC is a multiple of this. */
 const ZONE_STEP_MS = 900_000;
+/** Assumed: keeps the lines of one second in order, and 100,000 of them within that second. */
+const LINE_ORDER_STEP_MS = 0.01;
 
 export class LogSection {
   /** Counts of etcd lines: all of them, and the new and duplicate ones within the time range. */
@@ -53,7 +58,7 @@ export class LogSection {
   readonly #unwrapper = new Unwrapper();
   readonly #streams = new Map<string, Stream>();
   /** Relevant lines from streams that have not been identified as etcd yet. */
-  #waiting: (Line & { readonly key: string; readonly raw: string })[] = [];
+  #waiting: (Line & StreamLine)[] = [];
   /** The last line from each host on which Talos has logged a state of the etcd service. */
   readonly #lastOfTalos = new Map<string | undefined, { found: Unwrapped; entry: Entry }>();
   #lineNumber = 0;
@@ -80,46 +85,20 @@ export class LogSection {
     this.#hasEtcdCaller ||= containsEtcdLine(raw);
     const found = this.#unwrapper.read(raw);
     if (found === undefined) return;
-    const { origin, program } = found;
-    const read = parseEntry(found);
-    // Output of `tail -c` starts in the middle of a line.
-    const entry = this.#lineNumber++ === 0 && read.format === 'bare' ? { ...read, isDamaged: false } : read;
-    if (program !== undefined) this.#lastOfJournal = found;
-    this.hasRke2 ||= program === 'rke2';
-    this.hasTalos ||= program === 'talos';
-    if (this.#lastOfTalos.has(origin) && entry.atMs !== undefined) this.#lastOfTalos.set(origin, { found, entry });
-    const key = origin === undefined && program === undefined ? '' : `${origin} ${program}`;
-    const author = identifyAuthor(entry, program);
-    const stream = this.#streams.get(key);
+    const entry = this.#parse(found);
+    this.#noteProgram(found, entry);
+    const author = identifyAuthor(entry, found.program);
     const happening = author === 'other' ? undefined : classifyEntry(entry);
+    const key = streamKey(found);
+    const stream = this.#streams.get(key);
     if (author !== 'etcd') {
-      // In a directory, plain text can be documentation that quotes etcd's errors.
-      const isLogLine = entry.format !== 'bare' || program !== undefined || this.#isNamed;
-      const canReport = isLogLine && (author === 'other' || entry.source === undefined);
-      const report = canReport ? classifyReport(entry, program) : undefined;
-      const wait = canReport ? classifyWait(entry, program) : undefined;
-      if (wait !== undefined) this.#reportWait(found, entry, wait);
-      // A failed startup check is evaluated by what follows it.
-      if (report !== undefined && !(wait && report.kind === 'warning')) this.#report(found, entry, report);
-      if ((report ?? wait) !== undefined) return;
+      if (this.#readReport(found, entry, author)) return;
       if (entry.message.startsWith('Starting temporary etcd')) this.#streamOf(key).isTemporary = true;
       if (author === 'other' || !canBeEtcdLine(entry, happening, stream)) return;
-      if (stream === undefined && !this.#showsEtcd(entry, happening, found)) {
-        if (this.#waiting.length >= MAX_BUFFERED_LINES) this.#waiting = this.#waiting.slice(MAX_BUFFERED_LINES / 2);
-        const atMs = entry.atMs ?? this.#roughMs(found) ?? this.#atMs;
-        const isStamped = entry.atMs !== undefined;
-        this.#waiting.push({ entry, happening, location: this.#whenceOf(found), atMs, isStamped, key, raw });
-        return;
-      }
+      if (stream === undefined && !this.#showsEtcd(entry, happening, found))
+        return this.#addWaiting(found, { entry, happening, key, raw });
     }
-    const own = stream ?? this.#streamOf(key);
-    own.hasSources ||= entry.source !== undefined;
-    const atMs = this.#timeOfOwn(found, entry);
-    if (stream === undefined) this.#passWaiting(key, own, atMs);
-    const isStamped = entry.atMs !== undefined || found.partialTimestamp !== undefined;
-    this.#pass(own, { entry, happening, location: this.#whenceOf(found), atMs, isStamped }, raw);
-    // Plain text is known to be truncated only if the final newline is missing. A truncated line with a level is still classified.
-    if (entry.format === 'capnslog' && entry.level === undefined) this.#unended = raw;
+    this.#readOwn(found, { entry, happening, key, raw }, stream);
   }
 
   /** Whether the text has etcd's lines inside an unknown format, or etcd's latency warnings without an author. */
@@ -141,6 +120,51 @@ export class LogSection {
     for (const { last } of this.#streams.values()) {
       if (last !== undefined && last.atMs !== UNDATED_MS) this.#into.addEnd(last.writer, last.atMs, endMs);
     }
+  }
+
+  #parse(found: Unwrapped): Entry {
+    const entry = parseEntry(found);
+    // Output of `tail -c` starts in the middle of a line.
+    return this.#lineNumber++ === 0 && entry.format === 'bare' ? { ...entry, isDamaged: false } : entry;
+  }
+
+  #noteProgram(found: Unwrapped, entry: Entry): void {
+    const { origin, program } = found;
+    if (program !== undefined) this.#lastOfJournal = found;
+    this.hasRke2 ||= program === 'rke2';
+    this.hasTalos ||= program === 'talos';
+    if (this.#lastOfTalos.has(origin) && entry.atMs !== undefined) this.#lastOfTalos.set(origin, { found, entry });
+  }
+
+  /** Records the line if it is another program's report about etcd, and returns whether it is. */
+  #readReport(found: Unwrapped, entry: Entry, author: Author): boolean {
+    // In a directory, plain text can be documentation that quotes etcd's errors.
+    const isLogLine = entry.format !== 'bare' || found.program !== undefined || this.#isNamed;
+    if (!isLogLine || (author === 'maybe' && entry.source !== undefined)) return false;
+    const report = classifyReport(entry, found.program);
+    const wait = classifyWait(entry, found.program);
+    if (wait !== undefined) this.#reportWait(found, entry, wait);
+    // A failed startup check is evaluated by what follows it.
+    if (report !== undefined && !(wait && report.kind === 'warning')) this.#report(found, entry, report);
+    return (report ?? wait) !== undefined;
+  }
+
+  #addWaiting(found: Unwrapped, line: StreamLine): void {
+    if (this.#waiting.length >= MAX_BUFFERED_LINES) this.#waiting = this.#waiting.slice(MAX_BUFFERED_LINES / 2);
+    const atMs = line.entry.atMs ?? this.#roughMs(found) ?? this.#atMs;
+    this.#waiting.push({ ...line, location: this.#whenceOf(found), atMs, isStamped: line.entry.atMs !== undefined });
+  }
+
+  /** Records one of etcd's lines. `stream` is undefined if this line identifies the stream as etcd's. */
+  #readOwn(found: Unwrapped, { entry, happening, key, raw }: StreamLine, stream: Stream | undefined): void {
+    const own = stream ?? this.#streamOf(key);
+    own.hasSources ||= entry.source !== undefined;
+    const atMs = this.#timeOfOwn(found, entry);
+    if (stream === undefined) this.#passWaiting(key, own, atMs);
+    const isStamped = entry.atMs !== undefined || found.partialTimestamp !== undefined;
+    this.#pass(own, { entry, happening, location: this.#whenceOf(found), atMs, isStamped }, raw);
+    // Plain text is known to be truncated only if the final newline is missing. A truncated line with a level is still classified.
+    if (entry.format === 'capnslog' && entry.level === undefined) this.#unended = raw;
   }
 
   /** Whether the message alone proves that etcd wrote the line. containerd and Docker also store their data in bbolt. */
@@ -243,8 +267,12 @@ export class LogSection {
     // Raft in etcd 3.4 and the journal log whole seconds. Such a line must still sort after the previous one.
     const isWhole = format !== 'zap' || atMs === undefined;
     const isSameSecond = stampMs !== UNDATED_MS && isWhole && stampMs === this.#atMs - (this.#atMs % 1_000);
-    return (this.#atMs = isSameSecond ? this.#atMs + 0.01 : stampMs);
+    return (this.#atMs = isSameSecond ? this.#atMs + LINE_ORDER_STEP_MS : stampMs);
   }
+}
+
+function streamKey({ origin, program }: Unwrapped): string {
+  return origin === undefined && program === undefined ? '' : `${origin} ${program}`;
 }
 
 /** Whether a line without an etcd-specific package can be etcd's. `stream` is undefined until etcd is identified in it. */
