@@ -34,6 +34,10 @@ const LAST_GC = 'go_memstats_last_gc_time_seconds';
 const MIN_SEEN_SHARE = 0.7;
 /** Assumed: a shorter uptime mostly reflects startup or a single rollout. */
 const MIN_UPTIME_S = 3600;
+/** Assumed: the factor by which the true object sizes may differ from kube-apiserver's estimates. */
+const SIZE_SPREAD = 1.15;
+/** Assumed: the factor by which the true write rates may differ from their means. A short or undated uptime gives rough ones. */
+const RATE_SPREAD = { usual: 1.35, rough: 2 };
 /** The maximum number of resource types that a warning lists. */
 const MAX_NAMED_KINDS = 20;
 
@@ -100,7 +104,8 @@ const OPERATIONS = [
   'delete',
 ];
 
-type Requests = ReadonlyMap<string, ReadonlyMap<string, number>>;
+type Counts = ReadonlyMap<string, number>;
+type Requests = ReadonlyMap<string, Counts>;
 
 /** Assumed: a smaller share is within the uncertainty of the rates. */
 const MIN_UNKNOWN_SHARE = 0.05;
@@ -125,7 +130,7 @@ export function unknownOperationWarnings(requests: Requests, before?: Requests):
   ];
 }
 
-function countRequests(metrics: Metrics, counts: ReadonlyMap<string, number>): Requests {
+function countRequests(metrics: Metrics, counts: Counts): Requests {
   const kinds = new Map<string, Map<string, number>>();
   const add = (name: string, operation: string, value: number): void => {
     const known = kinds.get(name) ?? new Map<string, number>();
@@ -177,73 +182,91 @@ export function observeMetrics(metrics: Metrics, atMs: number | undefined): Obse
   const counts = byKind(metrics, 'objects');
   const bytes = byKind(metrics, 'objectBytes');
   const requests = countRequests(metrics, counts);
-  const [started, another] = metrics.get(STARTED) ?? [];
-  const present = {
-    fileBytes: largest(
-      findSamples(metrics, 'fileBytes').map(({ value }) => value),
-      0,
-    ),
-  };
+  const fileSizes = findSamples(metrics, 'fileBytes').map(({ value }) => value);
+  const present = { fileBytes: largest(fileSizes, 0) };
   if (counts.size + requests.size === 0 && present.fileBytes > 0)
     return { present, source: 'kube-apiserver’s database size metric', sizeSpread: 1, rateSpread: 1, kinds: [] };
-  const hasOnlyCounts = requests.size === 0 && counts.size > 0;
-  if (!hasOnlyCounts && (started === undefined || counts.size === 0 || requests.size === 0)) {
+  const starts = metrics.get(STARTED) ?? [];
+  assertUsable(counts, requests, starts.length);
+  const hasOnlyCounts = requests.size === 0;
+  // Node and leader election Leases cause most writes in an idle cluster, so they must be included.
+  if (hasOnlyCounts && !counts.has('leases')) counts.set('leases', Math.max(1, counts.get('nodes') ?? 0));
+  const sinceStartS = hasOnlyCounts || atMs === undefined ? 0 : atMs / 1000 - starts[0]!.value;
+  const renewedS = renewalSeconds(counts, requests);
+  const isDated = sinceStartS > 0;
+  const uptimeS = isDated ? sinceStartS : (renewedS ?? 0);
+  const names = [...new Set([...counts.keys(), ...requests.keys()])];
+  const kinds = names.map((name) => observeKind(name, { counts, bytes, requests }, uptimeS));
+  return {
+    present,
+    source: `kube-apiserver metrics${isDated ? ` covering ${formatSeconds(uptimeS)} of uptime` : ''}`,
+    sizeSpread: SIZE_SPREAD,
+    rateSpread: sinceStartS >= MIN_UPTIME_S ? RATE_SPREAD.usual : RATE_SPREAD.rough,
+    kinds: kinds.filter(({ count, updatesPerS = 0, createsPerS = 0 }) => count + updatesPerS + createsPerS > 0),
+    rateWarnings: rateWarnings(uptimeS, isDated, renewedS),
+    warnings: [...countWarnings(counts, hasOnlyCounts), ...unknownOperationWarnings(requests)],
+  };
+}
+
+/** Object counts are always needed, and requests need a start time. Each scrape has one start time. */
+function assertUsable(counts: Counts, requests: Requests, startTimes: number): void {
+  if (counts.size === 0 || (requests.size > 0 && startTimes === 0)) {
     throw new OperationError(
       '--apiserver: the metrics are incomplete, or not from kube-apiserver 1.23 or later: use the full output of kubectl get --raw /metrics',
     );
   }
-  if (another !== undefined)
-    throw new OperationError('--apiserver: the input contains several scrapes: use a single scrape');
-  if (![...counts.values()].some((count) => count > 0)) {
+  if (startTimes > 1) throw new OperationError('--apiserver: the input contains several scrapes: use a single scrape');
+  if (![...counts.values()].some((count) => count > 0))
     throw new OperationError('--apiserver: kube-apiserver has not counted its objects yet: try again in two minutes');
-  }
-  const renewalsPerS = Math.max(0, counts.get('nodes') ?? 0) / RENEW_LEASE_S;
-  const renewedS = renewalsPerS > 0 ? (requests.get('leases')?.get('update') ?? 0) / renewalsPerS : 0;
-  // Node and leader election Leases cause most writes in an idle cluster, so they must be included.
-  if (hasOnlyCounts && !counts.has('leases')) counts.set('leases', Math.max(1, counts.get('nodes') ?? 0));
-  const sinceS = hasOnlyCounts || atMs === undefined ? 0 : atMs / 1000 - started!.value;
-  const knownS = sinceS > 0 ? sinceS : undefined;
-  const uptimeS = knownS ?? renewedS;
-  const isShort = uptimeS > 0 && uptimeS < MIN_UPTIME_S;
-  const uncounted = [...counts].filter(([, count]) => count < 0).map(([name]) => name);
-  const missing = hasOnlyCounts ? ['nodes', 'pods'].filter((name) => !counts.has(name)) : [];
-  const kinds = [...new Set([...counts.keys(), ...requests.keys()])].map((name): ObservedKind => {
-    const [count, total] = [Math.max(0, counts.get(name) ?? 0), bytes.get(name) ?? 0];
-    const perS = (operation: string): number | undefined =>
-      uptimeS > 0 ? (requests.get(name)?.get(operation) ?? 0) / uptimeS : undefined;
-    return {
-      name,
-      count,
-      valueBytes: count > 0 && total > 0 ? total / count : undefined,
-      updatesPerS: perS('update'),
-      // Churn is measured by deletes, which excludes objects that stay. Events are the exception, because etcd deletes them when their
-      // lease expires.
-      createsPerS: perS(name === 'events' ? 'create' : 'delete'),
-    };
-  });
+}
+
+/** The time in which the nodes would make the Lease updates that this kube-apiserver handled. Undefined without nodes. */
+function renewalSeconds(counts: Counts, requests: Requests): number | undefined {
+  const renewalsPerS = (counts.get('nodes') ?? 0) / RENEW_LEASE_S;
+  return renewalsPerS > 0 ? (requests.get('leases')?.get('update') ?? 0) / renewalsPerS : undefined;
+}
+
+function observeKind(
+  name: string,
+  { counts, bytes, requests }: { counts: Counts; bytes: Counts; requests: Requests },
+  uptimeS: number,
+): ObservedKind {
+  const [count, total] = [Math.max(0, counts.get(name) ?? 0), bytes.get(name) ?? 0];
+  const perS = (operation: string): number | undefined =>
+    uptimeS > 0 ? (requests.get(name)?.get(operation) ?? 0) / uptimeS : undefined;
   return {
-    present,
-    source: `kube-apiserver metrics${knownS === undefined ? '' : ` covering ${formatSeconds(knownS)} of uptime`}`,
-    sizeSpread: 1.15,
-    rateSpread: knownS === undefined || isShort ? 2 : 1.35,
-    kinds: kinds.filter(({ count, updatesPerS = 0, createsPerS = 0 }) => count + updatesPerS + createsPerS > 0),
-    rateWarnings: [
-      uptimeS === 0 && 'The metrics contain no write rates, so typical rates are assumed.',
-      uptimeS > 0 && knownS === undefined && 'The metrics have no timestamp, so the write rates are estimated.',
-      isShort &&
-        `The metrics cover only ${formatSeconds(uptimeS)} of writes, which is too short for reliable write rates and scaling limits. Plan again after an hour of kube-apiserver uptime, or add --prometheus.`,
-      renewalsPerS > 0 &&
-        renewedS < MIN_SEEN_SHARE * uptimeS &&
-        `This kube-apiserver handled only ${formatPercent(renewedS / uptimeS)} of the node heartbeats. If there are several replicas, the write rates are underestimated: add --prometheus, or use --endpoints.`,
-    ].filter((text) => text !== false),
-    warnings: [
-      hasOnlyCounts &&
-        'The metrics are incomplete, and the plan omits any resource type that they do not list. Add those with --object, or use the full metrics.',
-      missing.length > 0 &&
-        `The metrics have no count of ${missing.join(' or ')}, so the plan omits their objects and writes.`,
-      uncounted.length > 0 &&
-        `kube-apiserver could not count ${uncounted.slice(0, MAX_NAMED_KINDS).join(', ')}${uncounted.length > MAX_NAMED_KINDS ? ' and more' : ''}.`,
-      ...unknownOperationWarnings(requests),
-    ].filter((text) => text !== false),
+    name,
+    count,
+    valueBytes: count > 0 && total > 0 ? total / count : undefined,
+    updatesPerS: perS('update'),
+    // Churn is measured by deletes, which excludes objects that stay. Events are the exception, because etcd deletes them when their
+    // lease expires.
+    createsPerS: perS(name === 'events' ? 'create' : 'delete'),
   };
+}
+
+function rateWarnings(uptimeS: number, isDated: boolean, renewedS: number | undefined): string[] {
+  return [
+    uptimeS === 0 && 'The metrics contain no write rates, so typical rates are assumed.',
+    uptimeS > 0 && !isDated && 'The metrics have no timestamp, so the write rates are estimated.',
+    uptimeS > 0 &&
+      uptimeS < MIN_UPTIME_S &&
+      `The metrics cover only ${formatSeconds(uptimeS)} of writes, which is too short for reliable write rates and scaling limits. Plan again after an hour of kube-apiserver uptime, or add --prometheus.`,
+    renewedS !== undefined &&
+      renewedS < MIN_SEEN_SHARE * uptimeS &&
+      `This kube-apiserver handled only ${formatPercent(renewedS / uptimeS)} of the node heartbeats. If there are several replicas, the write rates are underestimated: add --prometheus, or use --endpoints.`,
+  ].filter((text) => text !== false);
+}
+
+function countWarnings(counts: Counts, hasOnlyCounts: boolean): string[] {
+  const missing = hasOnlyCounts ? ['nodes', 'pods'].filter((name) => !counts.has(name)) : [];
+  const uncounted = [...counts].filter(([, count]) => count < 0).map(([name]) => name);
+  return [
+    hasOnlyCounts &&
+      'The metrics are incomplete, and the plan omits any resource type that they do not list. Add those with --object, or use the full metrics.',
+    missing.length > 0 &&
+      `The metrics have no count of ${missing.join(' or ')}, so the plan omits their objects and writes.`,
+    uncounted.length > 0 &&
+      `kube-apiserver could not count ${uncounted.slice(0, MAX_NAMED_KINDS).join(', ')}${uncounted.length > MAX_NAMED_KINDS ? ' and more' : ''}.`,
+  ].filter((text) => text !== false);
 }

@@ -21,6 +21,7 @@ import {
   type Candidate,
   type Cluster,
   type Input,
+  type PlanOptions,
   type Size,
 } from '../../capacity/index.ts';
 import { readModel } from '../../cluster/index.ts';
@@ -55,50 +56,23 @@ const LOWER_SNAPSHOT_COUNT = new Set<PlanArguments['distribution']>(['kubeadm', 
 
 export async function planTask(given: PlanArguments, context: TaskContext): Promise<MadePlan> {
   const args = resolveInputSource(given, context);
-  const managed = isManagedProvider(args.provider) ? args.provider : undefined;
-  const provider = isManagedProvider(args.provider) ? undefined : args.provider;
-  const named = managed ? [] : selectCandidateDisks(args.disk, provider, context);
-  const { instance, cpus, memory, distribution } = args;
-  if (instance && !managed) assertSameProvider(instance, provider, named);
-  const prices = args.prices === undefined || managed ? undefined : readPrices(args.prices);
+  const platform = selectPlatform(args, context);
+  const { managed, provider, named, prices } = platform;
   const { loads, warnings } = selectPlannedProfiles(args, context);
   const profiles = loads.map(({ profile }) => profile);
   const { disk, apiserverBytes, ...known } = await describeCluster(args, profiles[0], context);
   const others = await Promise.all(profiles.slice(1).map((profile) => describeCluster(args, profile, context)));
   const stated = { ...known.stated, ...definedOf(statedCluster(args, profiles)) };
   const growthPerMonth = args.growth?.perMonth ?? known.growthPerMonth ?? DEFAULT_HORIZON.growthPerMonth;
-  const peerRttMs = args.peerRttMs ?? known.peerRttMs;
   const growthPerYear = args.growth?.perYear;
-  const version = args.etcdVersion ?? known.version ?? '3.6 (the recommended memory also covers 3.5)';
+  const growthOrigin = inputOrigin(args.growth, known.growthPerMonth);
   const inputs: Input[] = [
-    {
-      name: `growth of ${growthText({ growthPerMonth, growthPerYear })}`,
-      origin: inputOrigin(args.growth, known.growthPerMonth),
-    },
-    ...(managed ? [] : [{ name: `etcd ${version}`, origin: inputOrigin(args.etcdVersion, known.version) }]),
+    { name: `growth of ${growthText({ growthPerMonth, growthPerYear })}`, origin: growthOrigin },
+    ...(managed ? [] : [versionInput(args.etcdVersion, known.version)]),
   ];
   const clusters = [known, ...others]
     .map(({ cluster }) => withNodes(cluster, args))
-    .map((cluster, i): Cluster => ({
-      ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
-      ...(args.quota && { present: { ...cluster.present, quotaBytes: args.quota } }),
-      ...(managed && { present: managedDatabase(cluster, managed, args.quota) }),
-      ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES }),
-      settings: {
-        ...(LOWER_SNAPSHOT_COUNT.has(distribution) && { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value }),
-        ...cluster.settings,
-        ...definedOf({ heartbeatIntervalMs: args.heartbeatInterval, electionTimeoutMs: args.electionTimeout }),
-      },
-      given: {
-        quotaBytes: args.quota || undefined,
-        heartbeatMs: args.heartbeatInterval,
-        electionMs: args.electionTimeout,
-      },
-      workload: loads[i]?.name,
-      inputs: [...(cluster.inputs ?? []), ...inputs],
-      members: args.members ?? cluster.members,
-      ...(args.etcdVersion !== undefined && { version: args.etcdVersion }),
-    }));
+    .map((cluster, i) => ({ ...withOptions(cluster, args, managed, inputs), workload: loads[i]?.name }));
   const connection =
     args.endpoints === undefined ? undefined : commandTarget(connectionSettings(args, context.env), context);
   const { plan, complete } = makePlan({
@@ -107,50 +81,100 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     cluster: clusters[0]!,
     otherWorkloads: clusters.slice(1),
     objects: args.object,
-    disks:
-      named ??
-      (disk === undefined ? (selectCandidateDisks(undefined, instance?.provider, context) ?? DISK_MODELS) : [disk]),
-    host: {
-      given: instance ?? (cpus && memory ? { cpus, memoryBytes: memory } : undefined),
-      isDedicated: args.dedicatedHost,
-      distribution,
-      apiserverBytes,
-    },
+    disks: named ?? defaultDisks(disk, args, context),
+    host: { given: givenHost(args), isDedicated: args.dedicatedHost, distribution: args.distribution, apiserverBytes },
     provider,
     managed,
     prices,
     growthPerMonth,
     months: args.months,
     isStrict: args.strictCommits,
-    peerRttMs,
+    peerRttMs: args.peerRttMs ?? known.peerRttMs,
     nowMs: context.clock.wallMs(),
     target: resolveWhatIf(clusters, args.whatIf, stated),
     commandTarget: connection,
     givenParameters: Object.keys(stated.parameters ?? {}),
-    isGrowthAssumed: inputOrigin(args.growth, known.growthPerMonth) === 'assumed',
+    isGrowthAssumed: growthOrigin === 'assumed',
   });
-  const planned = plannedSize(plan).disks.map(({ name }) => name);
   const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];
   const described = {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
     ...definedOf({ growthPerYear }),
-    warnings: [
-      ...warnings,
-      ...oversizedObjectWarnings(args),
-      ...(managed ? managedQuotaWarnings(plan, managed, args) : peerRttWarnings(plan)),
-      ...(managed ? managedHostWarnings(managed, args) : []),
-      ...(instance && !managed ? instanceWarnings(instance, named) : []),
-      ...plan.warnings,
-      ...(prices ? unusedPriceWarnings(prices, planned) : []),
-      ...(prices?.warnings ?? []),
-    ],
+    warnings: [...warnings, ...planWarnings(plan, args, platform)],
     ...clusterField(stated, recommendedDisk(plan)?.syncP50Ms),
     ...(load && args.whatIf === undefined && { profile: load.name, profiles: loads.map(({ name }) => name) }),
     ...profiles.reduce<Pace>((pace, profile) => ({ ...computePace(profile), ...pace }), {}),
     command: commandLineFor(context.argv, connection),
   };
   return { plan: described, complete };
+}
+
+/** Where etcd runs. A managed service has no disks or prices to choose from. */
+interface Platform {
+  readonly managed?: ManagedProvider;
+  readonly provider?: ProviderName | undefined;
+  readonly named: Candidate[] | undefined;
+  readonly prices?: ReturnType<typeof readPrices> | undefined;
+}
+
+function selectPlatform({ provider, disk, instance, prices }: PlanArguments, context: TaskContext): Platform {
+  if (isManagedProvider(provider)) return { managed: provider, named: [] };
+  const named = selectCandidateDisks(disk, provider, context);
+  if (instance) assertSameProvider(instance, provider, named);
+  return { provider, named, prices: prices === undefined ? undefined : readPrices(prices) };
+}
+
+/** Without --disk and --provider, a plan compares the cluster's own disk, or else the instance's disks, or else all. */
+function defaultDisks(
+  own: Candidate | undefined,
+  { instance }: PlanArguments,
+  context: TaskContext,
+): readonly Candidate[] {
+  return own === undefined ? (selectCandidateDisks(undefined, instance?.provider, context) ?? DISK_MODELS) : [own];
+}
+
+function givenHost({ instance, cpus, memory }: PlanArguments): NonNullable<PlanOptions['host']>['given'] {
+  return instance ?? (cpus && memory ? { cpus, memoryBytes: memory } : undefined);
+}
+
+function versionInput(given: string | undefined, measured: string | undefined): Input {
+  const version = given ?? measured ?? '3.6 (the recommended memory also covers 3.5)';
+  return { name: `etcd ${version}`, origin: inputOrigin(given, measured) };
+}
+
+/** Options replace what was observed, which replaces the distribution's defaults. */
+function withOptions(
+  cluster: Cluster,
+  args: PlanArguments,
+  managed: ManagedProvider | undefined,
+  inputs: readonly Input[],
+): Cluster {
+  const { quota, distribution, heartbeatInterval, electionTimeout } = args;
+  return {
+    ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
+    ...(quota && { present: { ...cluster.present, quotaBytes: quota } }),
+    ...(managed && { present: managedDatabase(cluster, managed, quota) }),
+    ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES }),
+    settings: {
+      ...(LOWER_SNAPSHOT_COUNT.has(distribution) && { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value }),
+      ...cluster.settings,
+      ...definedOf({ heartbeatIntervalMs: heartbeatInterval, electionTimeoutMs: electionTimeout }),
+    },
+    given: { quotaBytes: quota || undefined, heartbeatMs: heartbeatInterval, electionMs: electionTimeout },
+    inputs: [...(cluster.inputs ?? []), ...inputs],
+    members: args.members ?? cluster.members,
+    ...(args.etcdVersion !== undefined && { version: args.etcdVersion }),
+  };
+}
+
+function planWarnings(plan: Plan, args: PlanArguments, { managed, named, prices }: Platform): string[] {
+  const planned = plannedSize(plan).disks.map(({ name }) => name);
+  const platformWarnings = managed
+    ? [...managedQuotaWarnings(plan, managed, args), ...managedHostWarnings(managed, args)]
+    : [...peerRttWarnings(plan), ...(args.instance ? instanceWarnings(args.instance, named) : [])];
+  const priceWarnings = prices ? [...unusedPriceWarnings(prices, planned), ...prices.warnings] : [];
+  return [...oversizedObjectWarnings(args), ...platformWarnings, ...plan.warnings, ...priceWarnings];
 }
 
 /** A quota that was given or observed replaces the documented one. */
