@@ -20,7 +20,16 @@ import { ascending, nearestRank } from '../../stats/index.ts';
 import type { HostLog } from '../host-log.ts';
 import { commitLog } from './commit-log.ts';
 import { compactionWeight, createWeightedLatency, recurringWeight } from './compaction-weight.ts';
-import type { CommitsSpec, LoadRunner, LoadSpec, OnBatch, OnCall, RunningLoad } from './load.ts';
+import type {
+  CommitsSpec,
+  LoadRunner,
+  LoadSpec,
+  OnBatch,
+  OnCall,
+  RunningLoad,
+  SampleBatch,
+  TimedSample,
+} from './load.ts';
 import { sampleStore } from './sample-store.ts';
 import { splitLog } from './split-log.ts';
 import { stallLog } from './stall-log.ts';
@@ -106,15 +115,100 @@ export interface Measurement {
  * is assumed.
  */
 const EARLY_STOP_FACTOR = 2;
-/** The elapsed time grows by this factor between two tests for an early stop. */
+/** Assumed: the elapsed time grows by this factor between two tests for an early stop. */
 const CHECK_INTERVAL_GROWTH = 1.2;
 /** Keeps one-second resolution for an hour, to pinpoint when burst credits run out. */
 const MAX_SERIES_POINTS = 3_600;
-/** Storage that does not respond for this long is considered hung. */
+/** Assumed: storage that does not respond for this long is considered hung. */
 const HANG_AFTER_S = 60;
+/** Keeps a sample at the very end in the last second, instead of opening another. */
+const BEFORE_END_MS = 1e-3;
 
 export async function measure(options: MeasureOptions, context: MeasureContext): Promise<Measurement> {
-  const { maxDurationS, minDurationS, judged, beside, limits } = options;
+  const log = measurementLog(options, context);
+  let endMs = options.maxDurationS * 1000;
+  let askedAtMs = 0;
+  let partialAtMs = PARTIAL_EVERY_MS;
+  let heardMs = context.clock.nowMs();
+  let startedMs = Infinity;
+  let nextCheckMs = options.minDurationS * 1000;
+  let canStopEarly = false;
+
+  const take: OnBatch = (batch, originMs) => {
+    const knownMs = log.beginBatch(batch, originMs);
+    heardMs = context.clock.nowMs();
+    if (log.isEmpty()) startedMs = heardMs - batch.at(-1)!.atMs;
+    if (!canStopEarly) addUntilEnd(batch);
+    log.endBatch(knownMs);
+    reportPartialIfDue(log.durationMs());
+    checkEarlyStopIfDue(log.durationMs());
+    if (canStopEarly || batch.at(-1)!.atMs >= endMs) load.stop();
+  };
+  const load = startLoads(options, context.runner, take, log.addCommits);
+  // A thread can take seconds to start on a busy host. While the measurement can still be extended, only a sample may end it.
+  const latestMs = (): number => (options.shouldExtend && askedAtMs < endMs ? Infinity : startedMs + endMs);
+  const partial = await untilEnded(load, context, { heardMs: () => heardMs, latestMs });
+  log.finish();
+  return log.measured(partial);
+
+  function addUntilEnd(batch: SampleBatch): void {
+    for (const sample of batch) {
+      if (!log.isEmpty()) {
+        extendIfDue(sample.atMs);
+        if (isAfterEnd(sample, endMs)) return;
+      }
+      log.add(sample, endMs);
+    }
+  }
+
+  function extendIfDue(atMs: number): void {
+    if (atMs < endMs || askedAtMs >= endMs) return;
+    askedAtMs = endMs;
+    if (options.shouldExtend?.(log.measured(true))) endMs += options.maxDurationS * 1000;
+  }
+
+  function reportPartialIfDue(durationMs: number): void {
+    if (durationMs < partialAtMs || durationMs >= endMs) return;
+    partialAtMs = durationMs + PARTIAL_EVERY_MS;
+    context.onPartial?.(log.measured(true));
+  }
+
+  function checkEarlyStopIfDue(durationMs: number): void {
+    if (canStopEarly || durationMs < nextCheckMs) return;
+    nextCheckMs = CHECK_INTERVAL_GROWTH * durationMs;
+    canStopEarly = isFarFromBudget(log.measured(true), options);
+  }
+}
+
+function stepMs({ writeMs, syncMs, switchMs }: TimedSample): number {
+  return Math.max(writeMs + syncMs, switchMs);
+}
+
+/** The step that is under way when the time ends counts only if it is a stall. */
+function isAfterEnd(sample: TimedSample, endMs: number): boolean {
+  return sample.atMs - (isStall(stepMs(sample)) ? stepMs(sample) : 0) > endMs;
+}
+
+function judgedValueMs({ syncMs, writeMs, lateMs }: TimedSample, judged: MeasureOptions['judged']): number {
+  if (judged === 'sync') return syncMs;
+  return judged === 'response' ? syncMs + writeMs + lateMs : syncMs + writeMs;
+}
+
+/** Accumulates the samples of a load and of the commits beside it. */
+interface MeasurementLog {
+  /** Returns the time up to which the host's delays are known, for `endBatch`. */
+  beginBatch(batch: SampleBatch, originMs: number): number;
+  add(sample: TimedSample, endMs: number): void;
+  endBatch(knownMs: number): void;
+  readonly addCommits: OnBatch;
+  finish(): void;
+  isEmpty(): boolean;
+  durationMs(): number;
+  measured(partial: boolean): Measurement;
+}
+
+function measurementLog(options: MeasureOptions, context: MeasureContext): MeasurementLog {
+  const { judged, beside, limits } = options;
   const judgedLatency = createWeightedLatency();
   const syncs = judged === 'sync' ? judgedLatency : createWeightedLatency();
   const writes = newHistogram();
@@ -139,83 +233,45 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
   let hostSeries: Readonly<HostDelays['series']> | undefined;
   let samples = 0;
   let bytes = 0;
-  let endMs = maxDurationS * 1000;
-  let askedAtMs = 0;
-  let partialAtMs = PARTIAL_EVERY_MS;
   let durationMs = 0;
-  let heardMs = context.clock.nowMs();
-  let startedMs = Infinity;
-  let nextCheckMs = minDurationS * 1000;
-  let canStopEarly = false;
 
-  const take: OnBatch = (batch, originMs) => {
-    mainDelays.add(batch, originMs);
-    hostSeries ??= host?.startSeries(originMs);
-    const knownMs = host?.update() ?? 0;
-    heardMs = context.clock.nowMs();
-    if (samples === 0) startedMs = heardMs - batch.at(-1)!.atMs;
-    for (const sample of canStopEarly ? [] : batch) {
+  return {
+    beginBatch(batch, originMs) {
+      mainDelays.add(batch, originMs);
+      hostSeries ??= host?.startSeries(originMs);
+      return host?.update() ?? 0;
+    },
+    add(sample, endMs) {
       const { atMs, isCompacting = false } = sample;
-      if (samples > 0 && atMs >= endMs && askedAtMs < endMs) {
-        askedAtMs = endMs;
-        if (options.shouldExtend?.(measured(true))) endMs += maxDurationS * 1000;
-      }
-      // The step that is under way when the time ends counts only if it is a stall.
-      const stepMs = Math.max(sample.writeMs + sample.syncMs, sample.switchMs);
-      if (samples > 0 && atMs - (isStall(stepMs) ? stepMs : 0) > endMs) break;
+      const valueMs = judgedValueMs(sample, judged);
       durationMs = samples === 0 ? atMs : Math.min(atMs, endMs);
       windows.reach(durationMs / 1000);
-      log.add(atMs, stepMs, isCompacting, sample.applyWaitMs);
-      let value = sample.syncMs;
-      if (judged !== 'sync') value += sample.writeMs;
-      if (judged === 'response') value += sample.lateMs;
-      judgedLatency.add(value, isCompacting);
-      recordJudged(atMs, value, isCompacting);
+      log.add(atMs, stepMs(sample), isCompacting, sample.applyWaitMs);
+      judgedLatency.add(valueMs, isCompacting);
+      recordJudged(atMs, valueMs, isCompacting);
       if (syncs !== judgedLatency) syncs.add(sample.syncMs, isCompacting);
       context.onSync?.(sample.syncMs);
       recordMs(writes, sample.writeMs);
       if (sample.switchMs > 0) recordMs(switches, sample.switchMs);
-      store.add(value, durationMs);
-      series.add(value, Math.min(durationMs, endMs - 1e-3), sample.switchMs > 0);
+      store.add(valueMs, durationMs);
+      series.add(valueMs, Math.min(durationMs, endMs - BEFORE_END_MS), sample.switchMs > 0);
       samples += 1;
       bytes += sample.bytes;
-    }
-    split?.settle(knownMs);
-    if (durationMs >= partialAtMs && durationMs < endMs) {
-      partialAtMs = durationMs + PARTIAL_EVERY_MS;
-      context.onPartial?.(measured(true));
-    }
-    if (!canStopEarly && durationMs >= nextCheckMs) {
-      nextCheckMs = CHECK_INTERVAL_GROWTH * durationMs;
-      canStopEarly = isFarFromBudget(measured(true), options);
-    }
-    if (canStopEarly || batch.at(-1)!.atMs >= endMs) load.stop();
+    },
+    endBatch: (knownMs) => split?.settle(knownMs),
+    addCommits(batch, originMs) {
+      besideDelays.add(batch, originMs);
+      commits.add(batch);
+    },
+    finish() {
+      series.finish();
+      host?.update();
+      split?.finish();
+    },
+    isEmpty: () => samples === 0,
+    durationMs: () => durationMs,
+    measured,
   };
-
-  const startMain = (): RunningLoad => context.runner.start(options.spec, take);
-  const start = (): RunningLoad =>
-    options.neighbour
-      ? combineLoads(
-          context.runner.start(options.neighbour, () => {}),
-          startMain,
-        )
-      : startMain();
-  const load = beside
-    ? combineLoads(
-        context.runner.start(beside, (batch, originMs) => {
-          besideDelays.add(batch, originMs);
-          commits.add(batch);
-        }),
-        start,
-      )
-    : start();
-  // A thread can take seconds to start on a busy host. While the measurement can still be extended, only a sample may end it.
-  const latestMs = (): number => (options.shouldExtend && askedAtMs < endMs ? Infinity : startedMs + endMs);
-  const partial = await untilEnded(load, context, { heardMs: () => heardMs, latestMs });
-  series.finish();
-  host?.update();
-  split?.finish();
-  return measured(partial);
 
   function weighed(weight: number): Window & Record<Timing, Latency> {
     return {
@@ -287,6 +343,19 @@ function isFarFromBudget({ judgedMs, verdict }: Measurement, { budgetMs, limits,
     confidentVerdict(judgedMs, factor * budgetMs, limits.confidence) === expected;
   if (isAt(EARLY_STOP_FACTOR, 'fail')) return verdict === 'fail';
   return !isUneven && isAt(1 / EARLY_STOP_FACTOR, 'pass');
+}
+
+/** Starts the commits, then the neighbor, then the measured load. */
+function startLoads(
+  { spec, beside, neighbour }: MeasureOptions,
+  runner: LoadRunner,
+  onBatch: OnBatch,
+  onCommits: OnBatch,
+): RunningLoad {
+  const startMain = (): RunningLoad => runner.start(spec, onBatch);
+  const ignore = (): void => {};
+  const start = (): RunningLoad => (neighbour ? combineLoads(runner.start(neighbour, ignore), startMain) : startMain());
+  return beside ? combineLoads(runner.start(beside, onCommits), start) : start();
 }
 
 /** Combines two loads so that they stop together. */
