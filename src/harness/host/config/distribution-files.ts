@@ -1,4 +1,9 @@
-/** Reads the etcd settings in the configurations of kubeadm, k3s, RKE2 and Talos. */
+/**
+ * Reads the etcd settings in the configurations of kubeadm, k3s, RKE2 and Talos.
+ *
+ * A reader returns undefined for another format. It throws UsageError if the file configures no etcd, and BrokenFileError if the settings
+ * cannot be read. If they can, it returns them, with a `refusal` if etcd would not start, or a `mistake` if etcd would not get them.
+ */
 import { UsageError } from '../../../common/base/errors.ts';
 import { K3S_TIMEOUTS } from '../../judge/settings.ts';
 import {
@@ -114,46 +119,69 @@ function findWrongShape(apiVersion: string, extraArgs: unknown): string | undefi
 export function readRancher(document: Mapping): EtcdConfig | undefined {
   const names = Object.keys(document);
   if (!names.some((name) => RANCHER_KEY.test(name))) return undefined;
-  if (document['datastore-endpoint'] || /^true$/i.test(asText(document['disable-etcd']))) {
-    const setting = document['datastore-endpoint'] ? 'datastore-endpoint' : 'disable-etcd';
-    throw new UsageError(
-      `${setting} is set, so this server does not run etcd: pass the configuration of a server that does`,
-    );
-  }
+  assertRunsEtcd(document);
   assertSpelling(names, ['etcd-arg', 'etcd-arg+']);
   const items = (key: string): string[] => [document[key], document[`${key}+`]].flatMap(asList).map(asText);
-  const toEntry = (item: string): Entry => [item.replace(/^-+|=.*/gs, ''), item.replace(/^[^=]*=?/, '')];
-  const [args, variables] = [items('etcd-arg'), items('etcd-extra-env').map(toEntry)];
-  assertCommandSize(args);
-  // The arguments go to a file for etcd's --config-file, with which etcd ignores its variables. Source: k3s, ToConfigFile.
-  const dropped = args.filter((item) => !item.includes('=') && isSetting(toEntry(item)[0]));
-  const ignored = variables.filter(([name]) => isSetting(variableSetting(name)));
-  const entries = args.filter((item) => !dropped.includes(item)).map(toEntry);
-  const read = entries.map(([name, value]) => readKeys({ [name]: splitList(value) ?? value }));
-  const others = Object.entries(document).filter(([name]) => !/^etcd-(arg|extra-env|image)\+?$/.test(name));
-  const unknown = others.find(([name]) => /^etcd-.*(arg|flag|opt)/.test(name))?.[0];
+  const args = readEtcdArgs(items('etcd-arg'));
+  const environment = readExtraEnv(items('etcd-extra-env'));
+  const otherKeys = Object.entries(document).filter(([name]) => !/^etcd-(arg|extra-env|image)\+?$/.test(name));
+  const misnamed = otherKeys.find(([name]) => /^etcd-.*(arg|flag|opt)/.test(name))?.[0];
   return {
-    keys: read.flatMap(({ keys }) => keys),
-    literals: Object.fromEntries(entries.map(([name, value]) => [name, rancherLiteral(value)])),
-    variables: variables.filter((variable) => !ignored.includes(variable)),
+    keys: args.keys,
+    literals: args.literals,
+    variables: environment.variables,
     defaults: RANCHER_DEFAULTS,
     listeners: RANCHER_LISTENERS,
     image: asText(document['etcd-image']),
     details: [
-      ...listDetails(Object.fromEntries(others)).map((each) => ({
+      ...listDetails(Object.fromEntries(otherKeys)).map((each) => ({
         ...each,
         isDefault: each.value === 'false' && !each.list,
       })),
       // The suffix decides whether the lists of other files still apply.
       ...names.filter((name) => /^etcd-(arg|extra-env)\+$/.test(name)).map((name) => ({ name, value: 'set' })),
     ],
-    warnings: [
-      ...read.flatMap(({ warnings }) => warnings),
-      ...dropped.map((item) => `k3s and RKE2 drop an etcd-arg without a value: write ${item}=true`),
-      ...ignored.map(([name]) => `etcd ignores ${name} in etcd-extra-env: use etcd-arg`),
-    ],
-    mistake: unknown && `unknown setting '${unknown}': use etcd-arg`,
+    warnings: [...args.warnings, ...environment.warnings],
+    mistake: misnamed && `unknown setting '${misnamed}': use etcd-arg`,
   };
+}
+
+function assertRunsEtcd(document: Mapping): void {
+  if (!document['datastore-endpoint'] && !/^true$/i.test(asText(document['disable-etcd']))) return;
+  const setting = document['datastore-endpoint'] ? 'datastore-endpoint' : 'disable-etcd';
+  throw new UsageError(
+    `${setting} is set, so this server does not run etcd: pass the configuration of a server that does`,
+  );
+}
+
+/** The arguments go to a file for etcd's --config-file. Source: k3s, ToConfigFile. */
+function readEtcdArgs(items: string[]): Required<Pick<EtcdConfig, 'keys' | 'literals' | 'warnings'>> {
+  assertCommandSize(items);
+  const lacksValue = (item: string): boolean => !item.includes('=') && isSetting(toEntry(item)[0]);
+  const entries = items.filter((item) => !lacksValue(item)).map(toEntry);
+  const settings = entries.map(([name, value]) => readKeys({ [name]: splitList(value) ?? value }));
+  return {
+    keys: settings.flatMap(({ keys }) => keys),
+    literals: Object.fromEntries(entries.map(([name, value]) => [name, rancherLiteral(value)])),
+    warnings: [
+      ...settings.flatMap(({ warnings }) => warnings),
+      ...items.filter(lacksValue).map((item) => `k3s and RKE2 drop an etcd-arg without a value: write ${item}=true`),
+    ],
+  };
+}
+
+/** With --config-file, etcd ignores the variables that stand for its settings. */
+function readExtraEnv(items: readonly string[]): { variables: Entry[]; warnings: string[] } {
+  const variables = items.map(toEntry);
+  const isIgnored = ([name]: Entry): boolean => isSetting(variableSetting(name));
+  return {
+    variables: variables.filter((variable) => !isIgnored(variable)),
+    warnings: variables.filter(isIgnored).map(([name]) => `etcd ignores ${name} in etcd-extra-env: use etcd-arg`),
+  };
+}
+
+function toEntry(item: string): Entry {
+  return [item.replace(/^-+|=.*/gs, ''), item.replace(/^[^=]*=?/, '')];
 }
 
 function splitList(value: string): string[] | undefined {
