@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { readUserText } from '../../../src/common/platform/user-file.ts';
+import { defineUsage } from '../../../src/harness/cli/usage.ts';
 import { defineCommand } from '../../../src/harness/cli/command.ts';
 import { writes } from '../../../src/harness/cli/output-options.ts';
 import { option } from '../../../src/harness/tasks/options/options.ts';
@@ -65,10 +66,12 @@ it('refuses to overwrite the key file in ETCDCTL_KEY', async () => {
 
 it('refuses to overwrite a file that the command read, even if no input option names it', async () => {
   const command = defineCommand({
-    name: 'shorten',
-    summary: '',
-    examples: [],
-    options: { output: writes('file', option('--output', text('FILE'), '', INPUT)) },
+    ...defineUsage({
+      name: 'shorten',
+      summary: '',
+      examples: [],
+      options: { output: writes('file', option('--output', text('FILE'), '', INPUT)) },
+    }),
     run: ({ output }, { save }) => save('--output', output, readUserText(INPUT, '').slice(1)).then(() => 0),
   });
   const [stdout, { signal }] = [new TextStream(), new AbortController()];
