@@ -42,8 +42,6 @@ export function roundNumbers(from: number, to: number): number[] {
   return numbers;
 }
 
-
-
 /** Binary search for the smallest integer in [low, high] that meets a monotonic condition. `high` must meet it. */
 export function firstTrue(low: number, high: number, condition: (value: number) => boolean): number {
   while (low < high) {

@@ -8,7 +8,6 @@ import { betainc } from '../vendor/stdlib.ts';
 import { assert } from '../../common/base/errors.ts';
 import { firstTrue } from './arithmetic.ts';
 
-
 /** Ranks (from 1) of the two samples that enclose the quantile; 0 and n + 1 mean "no bound". */
 interface QuantileRanks {
   readonly lower: number;
