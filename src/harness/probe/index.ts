@@ -17,7 +17,6 @@ export { parseRecordSizes } from './load/record-sizes.ts';
 export { otherToolText } from './other-tools.ts';
 export { probePeer, probePeers, type PeerRtt } from './peers.ts';
 export { parseBudget, WAL_BUDGETS } from './recipes/budgets.ts';
-export { RECIPES } from './recipes/index.ts';
 export type { RecipeOptions } from './recipes/recipe.ts';
 export { measureProbe, expectedProbeS } from './run-probe.ts';
 export { LIVE_RATE_PER_S, MIN_COMPLETE_PROBE_S } from './recipes/member.ts';

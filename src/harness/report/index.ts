@@ -13,7 +13,7 @@ export { probeLine } from './describe/disk/probe-summary.ts';
 export type { TextOptions } from './formats/text.ts';
 export { renderCsv } from './csv/render.ts';
 export { renderJUnit } from './junit.ts';
-export { showProgress, type Progress } from './progress.ts';
+export type { Progress } from './progress.ts';
 export { render, renderText, type RenderOptions } from './render.ts';
 export type { Result, ResultOf } from '../results/result.ts';
 export { combineAdvice, buildSnippets, resolveRecommendations } from './describe/settings/settings.ts';

@@ -54,6 +54,6 @@ export { createObject } from './write-models.ts';
 export { PercentSchema } from './quantities.ts';
 export { minJobsDurationS } from './shorten-jobs.ts';
 export { hasPacedWrites, MAX_CHAINS, writeChains, type WriteChain } from './write-chains.ts';
-export { invalidSloText, parsePercentile, readSlo, RESPONSE_METRIC, sloThresholds } from './slo.ts';
+export { parsePercentile, RESPONSE_METRIC, sloThresholds } from './slo.ts';
 export type { ErrorSlo, Slo } from './slo.ts';
 export { keySizeWarnings, profileWarnings } from './warnings.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { RECIPES } from '../../../src/harness/probe/index.ts';
+import { RECIPES } from '../../../src/harness/probe/recipes/index.ts';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';
 import { agreedVerdict } from '../../support/agreed-verdict.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';

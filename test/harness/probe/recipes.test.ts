@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import { parseBudget, parseRecordSizes, RECIPES } from '../../../src/harness/probe/index.ts';
+import { parseBudget, parseRecordSizes } from '../../../src/harness/probe/index.ts';
+import { RECIPES } from '../../../src/harness/probe/recipes/index.ts';
 import { KUBERNETES_RECORD_SIZES, meanBytes, sizeSampler } from '../../../src/harness/probe/load/record-sizes.ts';
 import { recipeText } from '../../../src/harness/report/describe/disk/probe-recipes.ts';
 

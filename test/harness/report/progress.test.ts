@@ -1,6 +1,6 @@
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
-import { showProgress } from '../../../src/harness/report/index.ts';
+import { showProgress } from '../../../src/harness/report/progress.ts';
 import { asRepetition, progressFromFraction } from '../../../src/harness/progress/progress.ts';
 
 const CLEAR = '\r\u001b[2K';

@@ -23,7 +23,7 @@ import { readPrometheusHistory } from './prometheus-history.ts';
 import type { Thresholds } from '../../judge/thresholds.ts';
 import { clusterSettings, connectionSettings } from '../targets/target-options.ts';
 import { givenTimeouts } from '../options/timeout-options.ts';
-import { DIAGNOSE_OPTIONS } from './options.ts';
+import type { DIAGNOSE_OPTIONS } from './options.ts';
 
 type DiagnoseArguments = Values<typeof DIAGNOSE_OPTIONS>;
 

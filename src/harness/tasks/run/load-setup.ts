@@ -1,7 +1,7 @@
 /** The arguments and the setup that all workloads of a command share. */
 import type { TaskContext } from '../context.ts';
 import { withLiveMetrics } from './metrics-listen.ts';
-import { LOAD_OPTIONS } from './load-options.ts';
+import type { LOAD_OPTIONS } from './load-options.ts';
 import type { OptionTable, Values } from '../options/options.ts';
 import { resolveEtcd } from '../targets/released-etcd.ts';
 import { configureMembers, loadMemberSettings, warnIfRefused, type WithBackup } from '../targets/started-members.ts';

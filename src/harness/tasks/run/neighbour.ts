@@ -9,7 +9,7 @@ import { readModel } from '../../cluster/read-model.ts';
 import { NEIGHBOUR_FILE_BYTES, neighbourSpec } from '../../probe/load/neighbour-load.ts';
 import { workerRunner } from '../../probe/load/worker-runner.ts';
 import type { Values } from '../options/options.ts';
-import { NEIGHBOUR_OPTIONS } from './load-options.ts';
+import type { NEIGHBOUR_OPTIONS } from './load-options.ts';
 
 type NeighbourArguments = Values<typeof NEIGHBOUR_OPTIONS>;
 

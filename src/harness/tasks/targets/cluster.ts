@@ -9,7 +9,7 @@ import type { ResultOf } from '../../report/index.ts';
 import { pluralize } from '../../format/figures.ts';
 import type { TaskContext } from '../context.ts';
 import type { Values } from '../options/options.ts';
-import { LOCAL_CLUSTER_OPTIONS } from './options.ts';
+import type { LOCAL_CLUSTER_OPTIONS } from './options.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { configureMembers, loadMemberSettings } from './started-members.ts';
 

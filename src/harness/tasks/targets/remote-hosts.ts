@@ -9,7 +9,8 @@ import type { TaskContext } from '../context.ts';
 import { hostExecutable } from './host-executable.ts';
 import type { Values } from '../options/options.ts';
 import type { ClusterArguments } from '../options/your-cluster.ts';
-import { KUBERNETES_OPTIONS, splitNames, DEFAULT_VOLUME_GIB } from './remote-options.ts';
+import type { KUBERNETES_OPTIONS } from './remote-options.ts';
+import { splitNames, DEFAULT_VOLUME_GIB } from './remote-options.ts';
 
 interface HostArguments {
   readonly hosts: string | undefined;

@@ -12,14 +12,8 @@ import type { TaskContext } from '../context.ts';
 import type { Values } from '../options/options.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
-import {
-  DEFAULT_MEMBERS,
-  CONNECTION_OPTIONS,
-  CLUSTER_OPTIONS,
-  MEMBER_OPTIONS,
-  TARGET_OPTIONS,
-  PEER_OPTIONS,
-} from './options.ts';
+import type { CONNECTION_OPTIONS, CLUSTER_OPTIONS, MEMBER_OPTIONS, TARGET_OPTIONS, PEER_OPTIONS } from './options.ts';
+import { DEFAULT_MEMBERS } from './options.ts';
 
 /** The target settings that follow from `MEMBER_OPTIONS`. */
 export function memberSpec({
