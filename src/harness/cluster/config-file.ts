@@ -6,6 +6,7 @@ import { type Detail, type Entry, isComputed } from '../host/config/config.ts';
 import { explicitSettings, settingDetails } from '../host/config/settings.ts';
 import { type ConfigFile, parseImage, readConfigFile } from '../host/config/read-file.ts';
 import {
+  hasOlderDefault,
   isDeployment,
   isDuration,
   isLocation,
@@ -103,12 +104,23 @@ export function applyConfigFile(
   const runtime = [...new Map(variables.map((variable) => [variable[0], variable])).values()].filter(
     ([name, value]) => isRuntimeVariable(name) && !isComputed(value) && spec.kind === 'etcd' && !spec.env?.[name],
   );
+  const { repository, tag } = parseImage(file.image);
+  // Without a version in the image, the file is taken to be for the tested etcd.
+  const minor = Number(/^v?3\.(\d+)/.exec(tag)?.[1]);
+  const isOtherVersion = isSince36 ? minor < 6 : minor >= 6;
   // A distribution has its own defaults for certificates and addresses.
   const isDefault = ([name, value]: Entry): boolean =>
-    unsupported.includes(name) ||
+    (unsupported.includes(name) && !isOtherVersion) ||
     (!(file.listeners && isDeployment(name)) &&
       listDefaults(name, isSince36).some((each) => formatFlag([name, each]) === formatFlag([name, value])));
-  const { repository, tag } = parseImage(file.image);
+  const distributed = new Map(file.defaults?.flat());
+  const markVersion = (detail: Detail): Detail =>
+    isOtherVersion &&
+    detail.isDefault &&
+    hasOlderDefault(detail.name, minor) &&
+    distributed.get(detail.name) !== detail.value
+      ? { ...detail, isDefault: false, isTestedDefault: true }
+      : detail;
   const [, registry = '', image = ''] = /^([^/]*[.:][^/]*\/)?(.*)$/s.exec(repository)!;
   return {
     spec: {
@@ -118,7 +130,7 @@ export function applyConfigFile(
     },
     ignored: unsupported.filter((name) => explicitSettings(file).has(name)),
     details: [
-      ...settingDetails(file, applied, isDefault),
+      ...settingDetails(file, applied, isDefault).map(markVersion),
       ...variables.map((variable) => ({
         name: variable[0],
         value: variable[1] || '""',

@@ -5,6 +5,7 @@ import { admit } from '../cluster/admission.ts';
 import type { ConfiguredSpec } from '../cluster/config-file.ts';
 import { parseMemberSettings, type StartedSpec } from '../cluster/index.ts';
 import { ORDER } from '../host/config/argument-lists.ts';
+import { STARTUP_COMMAND } from '../host/config/command.ts';
 import type { Detail } from '../host/config/config.ts';
 import { stableName } from '../host/config/setting-names.ts';
 import { mergeFlags, settingDetails } from '../host/config/settings.ts';
@@ -37,10 +38,17 @@ export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredS
   const others = [
     ...findChanges(baseline.details, candidate.details),
     ...findChanges(ignoredDetails(baseline.spec), ignoredDetails(candidate.spec)),
-  ].filter(({ before, after }) => ![...before, ...after].every(({ isApplied, isDefault }) => isApplied || isDefault));
+  ].filter((change) => !isMeasurable(change));
+  const group = (kind: Kind): Change[] =>
+    groupByField(
+      others.filter((change) => classify(change) === kind),
+      baseline.details,
+      candidate.details,
+    );
+  const untested = group('untested');
   const list = (kind: Kind): Difference[] => {
-    const changes = others.filter((change) => classify(change) === kind);
-    return groupByField(changes, baseline.details, candidate.details).map(({ partOf = [], ...change }) => ({
+    const changes = kind === 'untested' ? untested : withoutOverlaps(group(kind), untested);
+    return changes.map(({ partOf = [], ...change }) => ({
       ...describe(change),
       isTested: false,
       affectsPerformance: kind === 'untested',
@@ -63,6 +71,21 @@ export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredS
   ];
 }
 
+function isMeasurable({ before, after }: Change): boolean {
+  const details = [...before, ...after];
+  if (details.every(({ isTestedDefault }) => isTestedDefault)) return false;
+  return details.every(({ isApplied, isDefault }) => isApplied || isDefault);
+}
+
+/** An added or removed object is listed only as not tested if any of its values is. */
+function withoutOverlaps(changes: readonly Change[], untested: readonly Change[]): Change[] {
+  const names = new Set(untested.map(({ name }) => name));
+  const wholes = new Set(untested.flatMap(({ name, partOf = [] }) => (COMPONENT_FLAG.test(name) ? [] : partOf)));
+  return changes.filter(
+    ({ name, partOf = [] }) => !wholes.has(name) && ![name, ...partOf].some((each) => names.has(each)),
+  );
+}
+
 function classify({ name, before, after }: Change): Kind {
   const details = [...before, ...after];
   if (details.every(({ isUnchecked }) => isUnchecked) || isUncheckedSetting(name, before.length === after.length))
@@ -83,7 +106,9 @@ function appliedDetails({ spec, details }: ConfiguredSpec): Detail[] {
     'wal-dir': walRoot,
     'disk-model': spec.kind === 'bundled' ? spec.diskModel : undefined,
   };
-  const defaults = details.filter(({ isApplied, isDefault }) => isApplied && isDefault).map(({ name }) => name);
+  const defaults = details
+    .filter(({ isApplied, isDefault, isTestedDefault }) => isApplied && (isDefault || isTestedDefault))
+    .map(({ name }) => name);
   return Object.entries(values).map(([name, value = '']) => ({
     name,
     value: String(value),
@@ -146,6 +171,8 @@ function describe({ name, before, after }: Change): Pick<Difference, 'name' | 'b
   );
   const values = definedOf({ baseline: joinValues(before) || undefined, candidate: joinValues(after) || undefined });
   const onlyIn = before.length === 0 ? 'candidate' : after.length === 0 ? 'baseline' : undefined;
+  // Both sides have a command, even if one only starts etcd.
+  if (name === STARTUP_COMMAND) return { name };
   return { name: withoutSecrets(name), ...(isPublic ? values : onlyIn && { onlyIn }) };
 }
 

@@ -17,7 +17,7 @@ const OPTIONAL = [
   'image.registry imageRepository etcd.local.imageRepository system-default-registry private-registry machine.registries',
   'RegistryMirrorConfig RegistryAuthConfig',
   // When systemd starts etcd, and with which permissions.
-  'Unit.After Unit.Before Unit.Conflicts Unit.StartLimit* Install.* Type Restart* StartLimit* Timeout*Sec KillMode',
+  'Unit.After Unit.Before Unit.Conflicts Unit.*MountsFor Unit.StartLimit* Install.* Type Restart* StartLimit* Timeout*Sec KillMode',
   'User Group UMask PermissionsStartOnly NoNewPrivileges Protect* PrivateTmp PrivateDevices Read*Paths CapabilityBoundingSet',
   // Where backups are uploaded, and how many are kept. Their schedule, compression and directory affect the disk.
   'etcd-s3-bucket etcd-s3-folder etcd-s3-region etcd-s3-endpoint* etcd-s3-retention etcd-snapshot-retention etcd-snapshot-name',

@@ -157,12 +157,80 @@ it.each([
   ['name: a', 'client-transport-security: { client-cert-auth: False, max-wals: 1 }', 0],
   ['--name=a', '--enable-pprof=false --grpc-keepalive-interval=2h0m0s', 0],
   ['--name=a', '--snapshot-count=10000', 1],
-  ['etcd-arg: [max-wals=3]', 'secrets-encryption: false', 0],
+  ['etcd-arg: [max-wals=3]', 'etcd-disable-snapshots: false', 0],
+  ['etcd-arg: [max-wals=3]', 'secrets-encryption: false', 1],
   ['token: a', 'etcd-arg: [heartbeat-interval=100]', 1],
   [KUBEADM, 'etcd: { local: { extraArgs: { client-cert-auth: "false" } } }', 1],
   [POD, '    resources: { limits: {} }\n  hostNetwork: false', 0],
 ])('finds that after %j, the line %j makes %i differences', (text, added, count) => {
   expect(compare(text, `${text}\n${added}`)).toHaveLength(count);
+});
+
+describe('a file that is tested with etcd 3.6', () => {
+  const pod = (tag, flag = '', env = '') =>
+    `{ kind: Pod, spec: { containers: [{ name: etcd, image: "etcd:${tag}", command: [etcd, ${flag}], env: [${env}] }] } }`;
+  const kinds = (before, after, ignored: string[] = []) =>
+    listDifferences(applyConfigFile(load(before), ignored, true), applyConfigFile(load(after), ignored, true)).map(
+      ({ isTested, affectsPerformance }) => (isTested ? 'tested' : affectsPerformance ? 'untested' : 'unchecked'),
+    );
+
+  it.each([
+    ['3.5.21-0', '--snapshot-count=10000', '', ['untested']],
+    ['v3.5', '--snapshot-count=10000', '', ['untested']],
+    ['3.5.21-0', '--snapshot-count=10000', '--snapshot-count=5000', ['tested']],
+    ['3.5.21-0', '--pre-vote=true', '', []],
+    ['3.4.37', '--pre-vote=true', '', ['untested']],
+    ['3.4.37', '--max-wals=5', '', []],
+    ['3.6.16', '--snapshot-count=10000', '', []],
+  ])('has the image %s, so %j against %j is %j', (tag, one, other, expected) => {
+    expect(kinds(pod(tag, one), pod(tag, other))).toEqual(expected);
+    expect(kinds(pod(tag, other), pod(tag, one))).toEqual(expected);
+  });
+
+  it("may write out its distribution's default", () => {
+    const file = (args) => `${KUBEADM}etcd: { local: { imageTag: 3.5.21-0, extraArgs: { ${args} } } }`;
+    expect(kinds(file(''), file('snapshot-count: "10000"'))).toEqual([]);
+  });
+
+  it.each([
+    ['3.5.21', ['untested']],
+    ['3.6.16', []],
+  ])('has the image %s, so a variable that 3.6 ignores is %j', (tag, expected) => {
+    expect(kinds(pod(tag), pod(tag, '', '{ name: ETCD_ENABLE_V2, value: "true" }'), ['enable-v2'])).toEqual(expected);
+  });
+});
+
+describe('a unit', () => {
+  const UNIT = '[Service]\nExecStart=/usr/bin/etcd\n';
+
+  it.each(
+    'CPUQuota=400%;MemoryMax=1.5G;LimitNOFILE=1024:infinity;Nice=-10;CPUAffinity=0-3 8;IOSchedulingClass=best-effort;IOWriteIOPSMax=/dev/sda 1K'.split(
+      ';',
+    ),
+  )('shows the value of %s', (line) => {
+    expect(compare(UNIT, UNIT + line)[0].candidate).toBe(line.split('=')[1]);
+  });
+
+  it.each(['CPUQuota=s3cret', 'SetCredential=4821'])('hides the value of %s', (line) => {
+    expect(compare(UNIT, UNIT + line)[0].candidate).toBeUndefined();
+  });
+
+  it('keeps a startup command without its ionice prefix', () => {
+    expect(compare(UNIT.replace('=', '=ionice -c2 '), UNIT)).toEqual([
+      { name: 'startup command', isTested: false, affectsPerformance: true },
+    ]);
+  });
+
+  it('may wait for a mount', () => {
+    expect(compare(UNIT, `[Unit]\nRequiresMountsFor=/data\n${UNIT}`)).toMatchObject([{ affectsPerformance: false }]);
+  });
+});
+
+it.each(['', 'suspend: true,'])('lists a removed job with %j only as not tested', (field) => {
+  const pod = '{ restartPolicy: Never, containers: [{ name: a, image: b, command: [etcdctl, defrag] }] }';
+  const job = `{ apiVersion: batch/v1, kind: CronJob, metadata: { name: a }, spec: { schedule: a, ${field} jobTemplate: { spec: { template: { spec: ${pod} } } } } }`;
+  const differences = compare(`${POD}---\n${job}`, POD);
+  expect(differences.map(({ affectsPerformance }) => affectsPerformance)).toEqual(field ? [true] : [true, true]);
 });
 
 describe('a pod', () => {
@@ -203,6 +271,7 @@ describe('a pod', () => {
       ),
       true,
     ],
+    [volume('/data', 'hostPath: { path: /a, type: VALUE }'), false],
     [volume('/data/member/wal', 'hostPath: { path: /VALUE }'), true],
     [volume('/tmp', 'hostPath: { path: /VALUE }').replace(', --data-dir=/data', ''), true],
     [

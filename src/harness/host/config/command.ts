@@ -3,6 +3,9 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { assertCommandSize, type Entry, type EtcdConfig, unreadFileText } from './config.ts';
 import { isBoolean, isRuntimeVariable, isSetting, variableSetting } from './setting-names.ts';
 
+/** The name of what a command does besides starting etcd with its flags. */
+export const STARTUP_COMMAND = 'startup command';
+
 const FLAG = /^--?([a-z][^=\s]*)(?:=(.*))?$/is;
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
 const ETCD = /^([^=]*\/)?etcd(-v?[\d.]+)?$/;
@@ -181,7 +184,7 @@ export function readCommand(
       const at = each.findIndex((word, i) => SOURCE.test(word) && (i === 0 || /^(then|else|do)$/.test(each[i - 1]!)));
       return at === -1 ? [] : unreadFileText(`the sourced file ${each[at + 1] ?? ''}`);
     }),
-    details: script === 'etcd' ? [] : [{ name: 'startup command', value: script }],
+    details: script === 'etcd' ? [] : [{ name: STARTUP_COMMAND, value: script }],
   };
 }
 

@@ -21,6 +21,8 @@ export interface Detail {
   readonly isUnchecked?: boolean;
   /** Set if the file would mean the same without the value. */
   readonly isDefault?: boolean;
+  /** Set if the value is the default of the tested etcd, but not of the file's own version. No benchmark then shows its removal. */
+  readonly isTestedDefault?: boolean;
   /** Set if the members get the value. */
   readonly isApplied?: boolean;
 }

@@ -8,7 +8,7 @@ const MAX_NAME_CHARS = 253;
 const ORDERED_LIST = /(commands?|args?|patches|partitions|options)\+?$/i;
 /** These values cannot be secrets. */
 const PUBLIC =
-  /^(resources\.(requests|limits)\.[\w-]+|kubernetesVersion|cluster-init|etcd-snapshot-schedule-cron)$|\.spec\.(replicas|storageClassName)$|[.[](etcd-compaction-interval|event-ttl|watch-cache)(\]|\]\.value)?$/;
+  /^(resources\.(requests|limits)\.[\w-]+|kubernetesVersion|cluster-init|secrets-encryption|etcd-snapshot-schedule-cron)$|\.spec\.(replicas|storageClassName)$|[.[](etcd-compaction-interval|event-ttl|watch-cache)(\]|\]\.value)?$/;
 
 /** Neither can sizes, counts, durations and switches in these fields. An acceptance can only be limited to a value that is shown. */
 const NUMERIC_FIELD =

@@ -17,6 +17,12 @@ const SHELL_COMMAND = /^(set [-+]|export [\w ]+$)/;
 const DIRECTIVE = /^[A-Z]+[a-z][A-Za-z]*$/;
 /** Units commonly append these variables to etcd's command line. */
 const ARGUMENTS_VARIABLE = /^(DAEMON|ETCD|ETCD_EXTRA)_(ARGS|OPTS)$/;
+/** A unit's resource controls. Source: systemd.resource-control(5) and systemd.exec(5). */
+const RESOURCE_CONTROL =
+  /^((Startup)?(CPU|Memory|(Block)?IO|Allowed)[A-Z]\w*|Limit[A-Z]+|NUMA\w+|TasksMax|Nice|OOMScoreAdjust)$/;
+/** Numbers, sizes, ranges, devices and systemd's keywords cannot be secrets. */
+const RESOURCE_WORD =
+  /^([+-]?[\d.]{0,20}(%|[KMGTPE]|[mu]?s)?|\/dev\/[\w/.]+|infinity|idle|realtime|best-effort|other|batch|fifo|rr|yes|no|true|false)$/;
 
 export function isEnvironmentFile(text: string): boolean {
   const lines = text.split('\n').map((line) => line.trim());
@@ -79,10 +85,14 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
     ],
     details: [
       ...read.details,
-      ...others.map(([name, value]) => ({ name, value: value || '""' })),
+      ...others.map(([name, value]) => ({ name, value: value || '""', isPublic: isResourceControl(name, value) })),
       ...comments.map((name) => ({ name: `comment after ${name}`, value: 'set' })),
     ],
   };
+}
+
+function isResourceControl(name: string, value: string): boolean {
+  return RESOURCE_CONTROL.test(name) && value.split(/[\s,:]|(?<=\d)-/).every((word) => RESOURCE_WORD.test(word));
 }
 
 function unquote(value: string): string {

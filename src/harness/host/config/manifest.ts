@@ -1,5 +1,5 @@
 /** Reads the etcd container of a static pod, or of a pod template such as that of a StatefulSet. */
-import { parseFlags, readCommand, startsEtcd } from './command.ts';
+import { parseFlags, readCommand, startsEtcd, STARTUP_COMMAND } from './command.ts';
 import {
   asEntries,
   asList,
@@ -37,7 +37,7 @@ export function readManifest({ kind, spec, ...header }: Mapping): EtcdConfig | u
   const ownSpec = template ? { ...outer, template: { ...asMapping(template), spec: rest } } : rest;
   // Without a command, the image's entrypoint decides what the arguments mean.
   const entrypoint = command === undefined || isImplicit ? `${typeof command} ${isImplicit}` : undefined;
-  const startup = [...read.details, ...listDetails({ 'startup command': entrypoint })];
+  const startup = [...read.details, ...listDetails({ [STARTUP_COMMAND]: entrypoint })];
   const mentioned = new Set(asText(fields).match(/\w+/g));
   const isUnused = ([name]: Entry): boolean =>
     startup.length === 0 && !PROCESS_VARIABLE.test(name) && !mentioned.has(name);

@@ -128,5 +128,7 @@ function canMatter({ name, value }: Detail, fields: RegExp): boolean {
   const field = name.replace(PATH, '');
   const [, variable, key] = /^(?:env\[(.*?)\]|(?:data|stringData)\.(.*))/.exec(field) ?? [];
   const isOwnAddress = name.includes('.fieldRef.') && !value.includes('[');
-  return fields.test(field) && !isOwnAddress && !CREDENTIAL.test(variable ?? key ?? '');
+  // A host path's type only says what must exist at the path.
+  const isPathCheck = field.endsWith('.hostPath.type');
+  return fields.test(field) && !isOwnAddress && !isPathCheck && !CREDENTIAL.test(variable ?? key ?? '');
 }

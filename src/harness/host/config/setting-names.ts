@@ -85,6 +85,12 @@ export function listDefaults(name: string, isSince36: boolean): string[] {
   return all.flatMap(([other, value]) => (other === stableName(name) ? value! : []));
 }
 
+/** Whether etcd 3.`minor` has another default than 3.6. In 3.5, only snapshot-count does, with 100,000. */
+export function hasOlderDefault(name: string, minor: number): boolean {
+  if (minor === 5) return name === 'snapshot-count';
+  return minor < 5 && listDefaults(name, true).length > listDefaults(name, false).length;
+}
+
 /** `ETCD_DATA_DIR` sets `data-dir`. Returns an empty string for a variable without the prefix. */
 export function variableSetting(variable: string): string {
   return (/^ETCD_(\w+)$/.exec(variable)?.[1] ?? '').toLowerCase().replaceAll('_', '-');
