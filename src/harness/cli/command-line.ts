@@ -8,9 +8,8 @@ import {
   type OptionTable,
   type Values,
 } from '../tasks/options/options.ts';
+import { FLAG_ALIASES, splitFlag } from './flag-word.ts';
 
-/** Flag names from earlier releases. They still work, but are hidden from the help. */
-const FLAG_ALIASES: Readonly<Record<string, string>> = { '--workers': '--generators' };
 const ADDRESS = /^(?!-)(https?:\/\/)?[^/\s]+:\d+\/?,?$/;
 
 /** A yargs instance that never prints or exits, and keeps all values as strings. */
@@ -122,14 +121,6 @@ function joinEndpoints(argv: readonly string[]): string[] {
     words.push(followsEndpoint && ADDRESS.test(word) ? `${words.pop()} ${word}` : word);
   }
   return words;
-}
-
-/** Splits an argument such as `--no-dryRun=1`, and normalizes the flag to its spelling in the help. */
-export function splitFlag(word: string): { flag: string; isNegated: boolean; value: string | undefined } {
-  const [typed = '', value] = word.split(/=(.*)/s);
-  const dashed = typed.replace(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-  const flag = dashed.replace(/^--no-/, '--');
-  return { flag: FLAG_ALIASES[flag] ?? flag, isNegated: flag !== dashed, value };
 }
 
 function unknownFlagError(word: string, flags: ReadonlyMap<string, Option>, command: string): UsageError {

@@ -20,7 +20,7 @@ import type { Usage } from './usage.ts';
 import { SETTINGS_FILE } from './settings.ts';
 import { type Presets, repeatedNameWarnings, unusedOptionWarnings } from '../tasks/options/conflicts.ts';
 
-/** An `etcdmark` command. Register it in summaries.ts, load-command.ts and help.ts. */
+/** An `etcdmark` command. Register it in summaries.ts, load-command.ts and program-help.ts. */
 export interface Command extends Usage {
   /**
    * Resolves to the exit code. `argv` excludes the command name. `siblingOptions` holds the options of sibling subcommands,

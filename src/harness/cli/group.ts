@@ -1,6 +1,7 @@
 /** A command with subcommands, such as `fleet probe`. Each has its own options and its own help. */
 import { isPositional } from '../tasks/options/options.ts';
-import { splitFlag, parseRawValues } from './command-line.ts';
+import { parseRawValues } from './command-line.ts';
+import { splitFlag } from './flag-word.ts';
 import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import type { GroupUsage, Usage } from './usage.ts';

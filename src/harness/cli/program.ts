@@ -1,16 +1,12 @@
 /** The command-line entry point: dispatches to a command, and maps every outcome to an exit code. */
-import { existsSync } from 'node:fs';
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { EXIT, reportError, type CliContext } from '../../common/platform/process.ts';
 import { bisectErrorExitCode, isBisecting } from './bisect.ts';
 import type { Command } from './command.ts';
-import { GLOBAL_OPTIONS } from './global-options.ts';
-import { resolveSubcommand } from './group.ts';
-import { commandHelp, programHelp } from './help.ts';
+import { programHelp } from './program-help.ts';
 import type { Substitutes } from '../tasks/context.ts';
 import { formatChoices } from '../tasks/options/options.ts';
 import { loadCommands, COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
-import { parseArgv } from './command-line.ts';
 
 /** Runs one command line. Never throws and never exits the process. */
 export async function runProgram(
@@ -53,8 +49,9 @@ async function dispatch(
     throw new UsageError('missing command: see etcdmark --help');
   }
   const command = await findCommand(name === 'help' ? rest[0]! : name, commands);
-  if (isHelp || name === 'help' || endsWithHelp(command, rest))
-    return print(await commandHelp(resolveSubcommand(command, rest), size));
+  // Everything from here on needs yargs.
+  const { commandHelp, endsWithHelp } = await import('./help.ts');
+  if (isHelp || name === 'help' || endsWithHelp(command, rest)) return print(await commandHelp(command, rest, size));
   const { runWithSettings } = await import('./run-with-settings.ts');
   return runWithSettings(command, rest, context, words);
 }
@@ -65,12 +62,6 @@ function commandIndex(argv: readonly string[], commands: CommandLoaders): number
   const mayBeValue = (i: number): boolean => /^--[^=]+$/.test(argv[i - 1] ?? '');
   const at = argv.findIndex((word, i) => names.includes(word) || !(word.startsWith('-') || mayBeValue(i)));
   return at === -1 ? argv.findIndex((word) => /^[a-z]+$/.test(word)) : at;
-}
-
-/** True for `etcdmark run help`, unless a file named `help` exists. */
-function endsWithHelp({ name, options }: Command, argv: readonly string[]): boolean {
-  if (!argv.includes('help') || argv.includes('--') || existsSync('help')) return false;
-  return parseArgv({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.at(-1) === 'help';
 }
 
 function findCommand(name: string, commands: CommandLoaders): Promise<Command> {

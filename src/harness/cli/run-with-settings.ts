@@ -14,7 +14,8 @@ import {
   misnamedFileWarnings,
   resolveSettings,
 } from './settings.ts';
-import { parseArgv, splitFlag } from './command-line.ts';
+import { parseArgv } from './command-line.ts';
+import { splitFlag } from './flag-word.ts';
 
 /** Runs the command with the settings applied, and appends their arguments to `words`. */
 export async function runWithSettings(

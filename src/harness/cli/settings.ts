@@ -6,7 +6,7 @@ import { nearest, UsageError } from '../../common/base/errors.ts';
 import { mayBeThousands } from '../../common/base/units.ts';
 import { parseYamlAsText } from '../../common/platform/user-yaml.ts';
 import { isPositional, notBooleanText, type Option, type OptionTable } from '../tasks/options/options.ts';
-import { splitFlag } from './command-line.ts';
+import { splitFlag } from './flag-word.ts';
 import { isRecord } from '../../common/base/defined.ts';
 
 export const SETTINGS_FILE = 'etcdmark.yaml';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { programHelp } from '../../../src/harness/cli/help.ts';
+import { programHelp } from '../../../src/harness/cli/program-help.ts';
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 

@@ -7,7 +7,8 @@ import { isPositional, type Option } from '../../tasks/options/options.ts';
 import { newYargs } from '../command-line.ts';
 import { GLOBAL_OPTIONS } from '../global-options.ts';
 import { resolveSubcommand, subcommandName } from '../group.ts';
-import { visibleOptions, displayFlag } from '../help.ts';
+import { visibleOptions } from '../help.ts';
+import { displayFlag } from '../program-help.ts';
 import { COMPLETION_USAGE } from '../usage/completion.ts';
 
 export const completionCommand = defineCommand({

@@ -136,7 +136,8 @@ export function readRancher(document: Mapping): EtcdConfig | undefined {
     details: [
       ...listDetails(Object.fromEntries(otherKeys)).map((each) => ({
         ...each,
-        isDefault: each.value === 'false' && !each.list,
+        // RKE2 encrypts secrets by default and k3s does not, but their files look alike. Source: their pages on secrets encryption.
+        isDefault: each.value === 'false' && !each.list && each.name !== 'secrets-encryption',
       })),
       // The suffix decides whether the lists of other files still apply.
       ...names.filter((name) => /^etcd-(arg|extra-env)\+$/.test(name)).map((name) => ({ name, value: 'set' })),

@@ -1,6 +1,6 @@
 /** Detects the format of a configuration file. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { BrokenFileError, type Detail, type EtcdConfig, type Mapping } from './config.ts';
+import { BrokenFileError, type EtcdConfig, type Mapping } from './config.ts';
 import { documentDetails } from './details.ts';
 import { readKubeadm, readRancher, readTalos, readTalosPatch } from './distribution-files.ts';
 import { listAmbiguousMerges, parseDocuments, parseFirstLiterals } from './documents.ts';
@@ -54,11 +54,6 @@ function readFormat(documents: readonly Mapping[], text: string): EtcdConfig | u
   return isEtcdYaml(documents) ? readEtcdYaml(documents, parseFirstLiterals(text)) : undefined;
 }
 
-/** RKE2 encrypts secrets by default and k3s does not, but their files look alike. Source: their pages on secrets encryption. */
-function withoutDisputedDefault(detail: Detail): Detail {
-  return detail.name === 'secrets-encryption' ? { ...detail, isDefault: false } : detail;
-}
-
 /** Later documents of the same format are patches of the first. */
 function readDocuments(documents: readonly Mapping[], format: Format, read: Reader): EtcdConfig {
   const results = documents.map(read);
@@ -79,7 +74,7 @@ function readDocuments(documents: readonly Mapping[], format: Format, read: Read
     details: [
       ...(format === 'manifest'
         ? [...markHashes(own, others), ...markOtherObjects(own, others)]
-        : markOutOfScope(details.flat().map(withoutDisputedDefault), format)),
+        : markOutOfScope(details.flat(), format)),
       ...images.slice(0, -1).map((value) => ({ name: 'image (overridden)', value })),
     ],
     warnings: configs.flatMap(({ warnings = [] }) => warnings),
