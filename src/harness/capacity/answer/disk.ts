@@ -75,8 +75,10 @@ function sizeMeters({ hardware }: AnswerContext, { volume, basis }: Disk, keptQu
   const has = volumeBytes(volume, present !== undefined);
   if (!Number.isFinite(has)) return [];
   // The quota is set today, so the volume must hold it from today on. A probe measures free space, which needs no allowance.
-  const key = volume.confidence === 'measured' ? 'minVolumeBytes' : 'volumeBytes';
-  const least = keptQuotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptQuotaBytes }) : sizing;
+  const isProbed = volume.confidence === 'measured';
+  const key = isProbed ? 'minVolumeBytes' : 'volumeBytes';
+  // A probe judges the free space by the recommended quota, and the plan must agree with it.
+  const least = keptQuotaBytes && !isProbed ? withVolumeSizes({ ...sizing, quotaBytes: keptQuotaBytes }) : sizing;
   const state =
     has < least.minVolumeBytes ? 'short' : has < least[key] ? 'tight' : has < sizing[key] ? 'unknown' : 'fits';
   const worstCase = state !== 'fits' && least[key] < sizing[key] ? () => sizing[key] : undefined;

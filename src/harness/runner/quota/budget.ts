@@ -57,6 +57,19 @@ export interface SizeReading {
   readonly isQuiet: boolean;
 }
 
+/** A fill, a preload or a workload, and the members' sizes before it. */
+export interface EarlierWrites {
+  readonly sizes: readonly MemberSize[];
+  readonly sentBytes: number;
+}
+
+/** The part of the earlier writes by which a member has not grown. */
+function unseenBytes({ member, inUseBytes }: MemberSize, earlier: readonly EarlierWrites[]): number {
+  const before = earlier[0]?.sizes.find((size) => size.member === member);
+  const grownBytes = Math.max(0, inUseBytes - (before?.inUseBytes ?? inUseBytes));
+  return Math.max(0, sum(earlier, ({ sentBytes }) => sentBytes) - grownBytes);
+}
+
 interface MemberBudget {
   readonly size: MemberSize;
   /** The writes that the member had applied at the last reading. Its size may not include them yet. */
@@ -75,9 +88,13 @@ export class WriteBudget {
   private readonly members = new Map<string, MemberBudget>();
   private checkpoints: { readonly answeredBytes: number; readonly appliedIndex: number }[] = [];
 
-  constructor(sizes: readonly MemberSize[], reserve: Reserve) {
-    for (const size of sizes)
-      this.members.set(size.member, { size, appliedBytes: 0, committedBytes: 0, limitBytes: roomBytes(size, reserve) });
+  /** `earlier` has the writes before this budget that a member may not have committed yet, oldest first. */
+  constructor(sizes: readonly MemberSize[], reserve: Reserve, earlier: readonly EarlierWrites[] = []) {
+    for (const size of sizes) {
+      const committedBytes = -unseenBytes(size, earlier);
+      const limitBytes = committedBytes + roomBytes(size, reserve);
+      this.members.set(size.member, { size, appliedBytes: 0, committedBytes, limitBytes });
+    }
   }
 
   /** The member that sets the limit for the total of all writers. */

@@ -7,7 +7,14 @@ import { OperationError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { sum } from '../../stats/index.ts';
 import { UNUSED, type Usage } from './allowance.ts';
-import { divideBudget, type MemberSize, type Reserve, totalRoomBytes, WriteBudget } from './budget.ts';
+import {
+  divideBudget,
+  type EarlierWrites,
+  type MemberSize,
+  type Reserve,
+  totalRoomBytes,
+  WriteBudget,
+} from './budget.ts';
 import { type PlannedWrites, tombstoneBytes } from './cost.ts';
 import { noRoomText, outOfRoomText } from './messages.ts';
 
@@ -44,6 +51,7 @@ export class QuotaGuard {
   /** Includes earlier workloads, whose keys may still exist. */
   private longestKeyBytes = 0;
   private lastSizes: readonly MemberSize[];
+  private earlier: (EarlierWrites & { readonly endedMs: number })[] = [];
 
   /** `assumed` applies until a member has reported its size. */
   constructor(read: ReadSizes, assumed: MemberSize, clock: Clock) {
@@ -67,15 +75,22 @@ export class QuotaGuard {
 
   /** Starts to renew the writers' allowances. Throws NoRoomError if the preload does not fit. */
   async start(planned: PlannedWrites, writers: readonly Writer[]): Promise<GuardedWrites> {
+    this.earlier = this.earlier.filter(({ endedMs }) => this.clock.nowMs() - endedMs <= QUIET_MS);
     const { sizes, reserve } = await this.assertRoom(planned);
-    const budget = new WriteBudget(sizes, reserve);
+    const budget = new WriteBudget(sizes, reserve, this.earlier);
     const allowedBytes = Math.max(0, budget.fullest.limitBytes) / writers.length;
     const [full, ended] = [new AbortController(), new AbortController()];
     const stop = (): void => full.abort(new NoRoomError(outOfRoomText(budget.fullest.size)));
     const guarded = writers.map((writer) => ({ writer, allowedBytes, usage: UNUSED }));
     // This rejects if a writer is lost, which the workload reports itself.
     this.renew(budget, guarded, planned, ended.signal).then(stop, () => undefined);
-    const end = (usages: readonly Usage[] = []): void => {
+    const end = (usages: readonly Usage[] = guarded.map(({ usage }) => usage)): void => {
+      // The last renewal can predate the end of a preload.
+      const sentBytes = Math.max(
+        planned.preloadBytes,
+        sum(usages, (usage) => usage.sentBytes),
+      );
+      if (!ended.signal.aborted) this.earlier.push({ sizes, sentBytes, endedMs: this.clock.nowMs() });
       ended.abort();
       if (usages.some(({ state }) => state === 'stopped')) stop();
     };

@@ -56,6 +56,24 @@ async function simulate({
 }
 
 describe('the quota guard', () => {
+  it.each([
+    ['not committed', 0, 0, 50],
+    ['half committed', 15, 0, 50],
+    ['committed', 30, 0, 50],
+    ['compacted long ago', 0, 3_000, 80],
+  ])('counts an earlier fill once if it is %s', async (_, committedMiB, afterMs, roomMiB) => {
+    const clock = new ManualClock();
+    let inUseBytes = 0;
+    const guard = new QuotaGuard(() => Promise.resolve({ sizes: [size(inUseBytes)], keys: 0 }), size(0), clock);
+    const start = (preloadBytes) => guard.start({ ...PLANNED, largestWriteBytes: 0, preloadBytes }, [{}]);
+    (await start(30 * MIB)).end();
+    inUseBytes = committedMiB * MIB;
+    clock.advance(afterMs);
+    const next = await start(0);
+    next.end();
+    expect(next.allowedBytes).toBe(roomMiB * MIB);
+  });
+
   const delays = {
     commitEveryMs: fc.constantFrom(100, 1_000, 10_000),
     readTakesMs: fc.constantFrom(0, 300, 3_000, 60_000),

@@ -15,8 +15,8 @@ import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 const clock = realClock();
 
 /** Starts an etcd, which the test then uses as a running cluster. */
-async function startEtcd(quotaMiB: number, members = 1) {
-  const flags = [`--quota-backend-bytes=${quotaMiB * MIB}`, '--election-timeout=5000'];
+async function startEtcd(quotaMiB: number, members = 1, ...more) {
+  const flags = [`--quota-backend-bytes=${quotaMiB * MIB}`, '--election-timeout=5000', ...more];
   const started = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members, flags }, { clock });
   const control = connectControl(started.connection);
   const output = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
@@ -122,8 +122,9 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
     await etcd.expectWritable();
   });
 
-  it('stop the fill and the slices of a gate', async () => {
-    const etcd = await startEtcd(16);
+  // With the long interval, the fill is not committed when the slice starts.
+  it.each(['100ms', '1900ms'])('stop the fill and the slices of a gate, with a commit every %s', async (interval) => {
+    const etcd = await startEtcd(16, 1, `--backend-batch-interval=${interval}`);
     const { signal } = new AbortController();
     const side = await SliceTarget.connect(await etcd.connect(), '/gate', false, { clock, onResponse: () => {} });
     const loads = new SliceLoads(clock);
