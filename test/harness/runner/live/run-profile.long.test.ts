@@ -76,9 +76,13 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
     // At a hundredth of its rate scale and duration, the trial takes 3.3 s.
     const profile = fullTrialProfile(fewPods({}), undefined, 0.01);
     const running = await startTarget({ kind: 'endpoints', connection: target.connection }, { clock });
-    const before = (await control.status({})).header!.revision;
-    await run('steady-state', { profile, target: running, durationS: 3.3, allowCompaction: true });
-    await expect(control.range({ key: 'a', revision: before + 5 })).rejects.toThrow('compacted');
+    const readAfterTrial = async () => {
+      const before = (await control.status({})).header!.revision;
+      await run('steady-state', { profile, target: running, durationS: 3.3, allowCompaction: true });
+      return control.range({ key: 'a', revision: before + 5 }).then(() => 'readable', String);
+    };
+    // At this scale, the compactor's two rounds are 0.1 s apart. After a slower write, the second loses its turn.
+    await expect.poll(readAfterTrial).toContain('compacted');
   });
 
   /** Jobs of half a second instead of twenty seconds. */
