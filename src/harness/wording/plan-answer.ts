@@ -67,11 +67,6 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     text: `Set the snapshot count to ${formatCount(needed)}${needed === 10_000 ? ', as in etcd 3.6,' : ''} to save ${saves}.`,
     command: `--snapshot-count=${needed}`,
   }),
-  'check-quota': ({ needed }) => ({
-    kind: 'measurement',
-    text: `Look up your quota, and plan again with it. The volume holds the default quota, but not the recommended ${formatBytes(needed)}.`,
-    command: '--quota SIZE',
-  }),
   'upgrade-volume': ({ to, diskName }) => ({
     kind: 'purchase',
     text:
@@ -170,6 +165,10 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
   alarm: () => ['etcd has raised its NOSPACE alarm', '--endpoints, or --snapshot'],
   'only-workload': () => ['The cluster runs nothing else', '--nodes 100'],
   quota: ({ measured }) => [`The quota is ${formatBytes(measured)}`, '--quota'],
+  'recommended-quota': ({ measured }) => [
+    `You raise the quota to ${formatBytes(measured)}, as recommended`,
+    '--quota 2GiB',
+  ],
   growth: ({ measured }) => [`Growth of ${formatPercent(measured)} per month`, '--growth 10%/year'],
   'shared-host': () => ['The host also runs the control plane', '--dedicated-host'],
 };

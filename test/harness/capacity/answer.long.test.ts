@@ -36,7 +36,7 @@ it.each([
   ['two small volumes that hold the user’s quota', '--nodes 100 --disk gp3:10GiB,io2:10GiB --quota 2GiB --dedicated-host', 'fits', []],
   ['a quota that can be raised in time', '--nodes 350 --database-size 1.4GiB --growth 3% --quota 2GiB --disk gp3 --etcd-version 3.6', 'tight', ['compact', 'raise-quota']],
   ['a volume too small for the user’s quota', '--nodes 100 --disk gp3:10GiB --quota 8GiB', 'short', ['upgrade-volume']],
-  ['a small volume and an unknown quota', '--nodes 100 --disk gp3:10GiB', 'unknown', ['check-quota']],
+  ['a small volume and an unknown quota', '--nodes 100 --disk gp3:10GiB', 'short', ['upgrade-volume']],
   ['a volume too small for the default quota', '--nodes 100 --disk gp3:4GiB', 'short', ['upgrade-volume']],
   ['a volume too small for OpenShift’s default quota', '--nodes 20 --distribution openshift --disk gp3:10GiB', 'short', ['upgrade-volume']],
   ['plain CI jobs', `${CI} --disk gp3 --quota 2GiB`, 'fits', []],
@@ -142,6 +142,7 @@ it('lists the size of a volume as assumed if a raised quota depends on it', asyn
   const assumed = async (disk) =>
     (await plan(`${CI} --disk ${disk} --quota 2GiB --set system=tekton`)).answer.assumptions.map(({ flags }) => flags);
   expect(await assumed('gp3')).toContain('--disk gp3:SIZE');
+  expect((await plan('--nodes 100 --disk gp3:10GiB')).answer.assumptions[0].flags).toBe('--quota 2GiB');
   expect(await assumed('gp3:50GiB')).not.toContain('--disk gp3:SIZE');
 });
 

@@ -12,7 +12,7 @@ import { fileSaver, planned } from './planned.ts';
 const save = fileSaver();
 
 it.each([
-  ['--nodes=400 --disk=gp3:10GiB', /^\? .* 10 to 20 GiB.* look up your quota.* Quota 8 GiB, on a 20 GiB volume/],
+  ['--nodes=400 --disk=gp3:10GiB', /^✗ .* increase each volume to 20 GiB.* Quota 8 GiB, on a 20 GiB volume/],
   ['--nodes=1000 --disk=gp3:50GiB --quota=2GiB', /^✓ .* Quota 2 GiB .* Optional: 8 GiB/],
   [
     '--nodes=10 --disk=gp2:20GiB --months=0',

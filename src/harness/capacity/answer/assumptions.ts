@@ -24,6 +24,13 @@ export function listAssumptions(
   const product = volume && volume.confidence !== 'measured' ? parseVolumeName(volume.name).product : undefined;
   const all: (Assumption | false | undefined)[] = [
     plan.current?.alarms.origin === 'assumed' && plan.current.alarms.value.includes('NOSPACE') && { id: 'alarm' },
+    quota.basis === 'default' &&
+      !isRaised &&
+      sizing.quotaBytes > quota.has! &&
+      rows.some(({ resource, state }) => resource === 'sizeBytes' && state !== 'fits') && {
+        id: 'recommended-quota',
+        measured: sizing.quotaBytes,
+      },
     jobs?.durationS !== undefined &&
       !givenParameters.includes('job-duration') && { id: 'job-duration', measured: jobs.durationS },
     jobs && !runsPipelines && !givenParameters.includes('system') && { id: 'plain-jobs' },

@@ -20,9 +20,7 @@ export function listDiskActions(
   const isOwned = needs.order.present !== undefined || volume.confidence === 'measured';
   if (fault?.verdict === 'fail') return act(findings.slice(-1), () => ({ id: 'replace-disk', ruling: fault, isOwned }));
   const lacking = findings.filter(isLacking);
-  const unknownOf = (isSize: boolean): Finding[] =>
-    findings.filter(({ row }) => row.state === 'unknown' && (row.resource === 'sizeBytes') === isSize);
-  const unknown = unknownOf(false);
+  const unknown = findings.filter(({ row }) => row.state === 'unknown');
   const ruling = fault ?? offer.ruling;
   // The plan's own upgrade of the current volume follows it in the list of disks.
   const upgraded = needs.order.present && needs.disks[1];
@@ -42,7 +40,6 @@ export function listDiskActions(
   const isReplacedFirst = isChangedFirst && !upgraded && lacking.some(({ row }) => row.resource !== 'sizeBytes');
   return [
     ...act(lacking, () => (upgraded ? upgrade(offer, upgraded, [...lacking, ...unknown]) : replace(offer, lacking))),
-    ...act(unknownOf(true), () => ({ id: 'check-quota', needed: needs.order.sizing.quotaBytes })),
     ...act(isReplacedFirst ? [] : unknown, measure),
   ];
 }

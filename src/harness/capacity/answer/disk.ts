@@ -75,14 +75,12 @@ function sizeMeters({ hardware }: AnswerContext, { volume, basis }: Disk, keptQu
   const has = volumeBytes(volume, present !== undefined);
   if (!Number.isFinite(has)) return [];
   // The quota is set today, so the volume must hold it from today on. A probe measures free space, which needs no allowance.
-  const isProbed = volume.confidence === 'measured';
-  const key = isProbed ? 'minVolumeBytes' : 'volumeBytes';
-  // A probe judges the free space by the recommended quota, and the plan must agree with it.
-  const least = keptQuotaBytes && !isProbed ? withVolumeSizes({ ...sizing, quotaBytes: keptQuotaBytes }) : sizing;
-  const state =
-    has < least.minVolumeBytes ? 'short' : has < least[key] ? 'tight' : has < sizing[key] ? 'unknown' : 'fits';
-  const worstCase = state !== 'fits' && least[key] < sizing[key] ? () => sizing[key] : undefined;
-  return [{ resource: 'sizeBytes', has, basis, need: () => least[key], worstCase, state: () => state }];
+  const key = volume.confidence === 'measured' ? 'minVolumeBytes' : 'volumeBytes';
+  const state = has < sizing.minVolumeBytes ? 'short' : has < sizing[key] ? 'tight' : 'fits';
+  // The room for an optional larger quota is no need.
+  const needed =
+    state === 'fits' && keptQuotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptQuotaBytes }) : sizing;
+  return [{ resource: 'sizeBytes', has, basis, need: () => needed[key], state: () => state }];
 }
 
 function speedMeters({ hardware: { axes } }: AnswerContext, { offer, volume, basis }: Disk): Meter[] {
@@ -169,12 +167,8 @@ function findFault(
     .filter(({ basis, ruling }) => (basis === 'estimated' || ruling.id === 'sleeps') && ruling.verdict !== 'pass');
   const isShown = rows.some(({ row }) => row.has === null && row.resource === 'iops');
   if (own.length > 0 && !isShown) return worstFirst(own.map(({ ruling }) => ruling))[0];
-  // A cluster that is too large for any disk has its own row, and so has a volume that is too small.
-  const isTooSmall =
-    offer.ruling.id === 'below-minimum' &&
-    offer.ruling.check.id === 'size' &&
-    rows.some(({ row }) => row.resource === 'sizeBytes' && row.state !== 'fits');
-  const verdict = offer.ruling.id === 'beyond-limits' || isTooSmall ? 'pass' : planDiskVerdict(needs);
+  // A cluster that is too large for any disk has its own row.
+  const verdict = offer.ruling.id === 'beyond-limits' ? 'pass' : planDiskVerdict(needs);
   const shownVerdict = STATE_VERDICTS[worstState(rows.map(({ row }) => row.state))];
   const isUnexplained =
     verdict !== 'pass' && (shownVerdict === 'pass' || (verdict === 'fail' && shownVerdict !== 'fail'));

@@ -33,7 +33,6 @@ export type Step =
   | Ruling<'free-space', { remedy: Remedy }>
   | Ruling<'measure-database', { assumption: string; parameters: readonly string[]; isManaged: boolean }>
   | Ruling<'snapshot-count', { needed: number; saves: 'memory' | 'disk space' }>
-  | Ruling<'check-quota', { needed: number }>
   | Ruling<'upgrade-volume', { to: Partial<Resources>; diskName: string; addedPrice: number | undefined }>
   | Ruling<'faster-volume', { to: Partial<Resources>; diskName: string }>
   | Ruling<'replace-disk', { ruling: FitRuling; isOwned: boolean }>
@@ -57,7 +56,7 @@ export type Assumption =
   | Ruling<'dedicated-volume', { isGp3: boolean }>
   | Ruling<'volume-size', { needed: number; product: string | undefined }>
   | Ruling<'drive-class', { title: string }>
-  | Ruling<'job-duration' | 'growth' | 'quota', { measured: number }>
+  | Ruling<'job-duration' | 'growth' | 'quota' | 'recommended-quota', { measured: number }>
   | Ruling<'no-custom-resources', { hasPipelines: boolean; isManaged: boolean }>
   | Ruling<'object-size', { kind: string; measured: number }>
   | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm'>;

@@ -107,7 +107,6 @@ function unknownText(plan: AnsweredPlan, { resource }: AnswerRow): string {
   if (disk?.isDurabilityInDoubt) return `${disk.name} may lose data in a power failure.`;
   const needs: Partial<Record<AnswerResource, string>> = {
     quotaBytes: 'the database size needs a measurement',
-    sizeBytes: 'the volume’s size depends on your quota',
     memoryBytes: 'the control plane’s memory needs a measurement',
     runLoad: 'the tested load does not cover that',
     networkMs: 'the network needs a test',
