@@ -1,4 +1,4 @@
-/** Options that name an output path. `defineCommand` checks them before the command runs. */
+/** Checks the output paths before a command runs. */
 import { realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';

@@ -177,6 +177,11 @@ export function minVolumeFor(quotaBytes: number, walBytes = IDLE_WAL_BYTES): num
   return DATABASE_COPIES * quotaBytes + walBytes;
 }
 
+/** Whether the volume holds the WAL only with the recommended snapshot count. */
+export function needsShorterWal({ quotaBytes, volumeBytes, replacedSnapshotCount }: Sizing): boolean {
+  return minVolumeFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
+}
+
 /** Adds the volume sizes. The recommended size leaves room for the filesystem, or for one backup if that is larger. */
 export function withVolumeSizes(sizing: Omit<Sizing, 'minVolumeBytes' | 'volumeBytes'>): Sizing {
   const minVolumeBytes = minVolumeFor(sizing.quotaBytes, sizing.walBytes);

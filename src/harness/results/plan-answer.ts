@@ -91,7 +91,7 @@ export const AnswerSchema = object({
     isLowerBound: flag.describe('More jobs may fit. The search ends at ten times the question’s jobs.'),
   })
     .optional()
-    .describe('The most concurrent jobs today with which the rows fit through the horizon.'),
+    .describe('The maximum number of concurrent jobs today, so that every row still fits at the horizon.'),
   memoryLimitDatabaseBytes: number
     .optional()
     .describe('The database size above which the user’s host loses its margin of memory, at today’s cluster size.'),

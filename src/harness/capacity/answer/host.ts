@@ -4,7 +4,7 @@ import { type Action, gaugeState } from '../../judge/plan/answer.ts';
 import type { Use } from '../../judge/plan/gauges.ts';
 import { hostNeed, lacksEvidence, memoryNeed } from '../../judge/plan/host.ts';
 import { instanceSize } from '../../judge/plan/instance.ts';
-import { minVolumeFor } from '../../judge/sizing.ts';
+import { needsShorterWal } from '../../judge/sizing.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import { limitedDisk } from '../limits/hardware.ts';
 import type { AnswerContext, Part } from './context.ts';
@@ -67,12 +67,11 @@ export function answerHost(context: AnswerContext, instance: readonly Finding[],
 
 /** The lower snapshot count is an action only if a row depends on it. */
 function listSettings({ plan, hardware, forecast }: AnswerContext, memory: Finding | undefined): Action[] {
-  const { replacedSnapshotCount, snapshotCount, quotaBytes, volumeBytes } = hardware.needs.order.sizing;
-  if (replacedSnapshotCount === undefined) return [];
-  const step = { id: 'snapshot-count', needed: snapshotCount, day: forecast.today } as const;
+  const { sizing } = hardware.needs.order;
+  if (sizing.replacedSnapshotCount === undefined) return [];
+  const step = { id: 'snapshot-count', needed: sizing.snapshotCount, day: forecast.today } as const;
   if (plan.host!.needsSnapshotCount && memory) return [{ ...step, resource: 'memoryBytes', saves: 'memory' }];
-  const wouldOverflow = minVolumeFor(quotaBytes, replacedSnapshotCount.walBytes) > volumeBytes;
-  return wouldOverflow ? [{ ...step, resource: 'sizeBytes', saves: 'disk space' }] : [];
+  return needsShorterWal(sizing) ? [{ ...step, resource: 'sizeBytes', saves: 'disk space' }] : [];
 }
 
 function listMoves({ plan, hardware, host }: AnswerContext, lacking: readonly Finding[]): Action[] {

@@ -1,4 +1,4 @@
-/** --plan and --require-mount, shared by the commands that verify a volume. */
+/** Reads the file of --plan, for the commands that verify a volume. */
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
 import { profileText } from '../../profiles/load.ts';

@@ -1,4 +1,4 @@
-/** Options that select the target etcd and describe the network between its members. */
+/** Turns the target options into a target, its connection and the facts about its peers. */
 import { posix } from 'node:path';
 import { UsageError } from '../../../common/base/errors.ts';
 import { splitAddresses } from '../../../common/base/units.ts';

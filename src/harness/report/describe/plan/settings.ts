@@ -4,7 +4,7 @@ import { UsageError } from '../../../../common/base/errors.ts';
 import { planDiskVerdict, plannedSize } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { Timeouts } from '../../../judge/settings.ts';
-import { configuredQuota, highestTestedQuota, keepTestedQuota, minVolumeFor } from '../../../judge/sizing.ts';
+import { configuredQuota, highestTestedQuota, keepTestedQuota, needsShorterWal } from '../../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import { formatBytes, formatMs } from '../../../format/figures.ts';
 import type { Run, Sizing } from '../../../results/run/index.ts';
@@ -140,13 +140,12 @@ function quotaFact(plan: Plan): Fact {
 
 /** The settings that the plan depends on. */
 function requiredSettingsText(plan: Plan): string | undefined {
-  const { autoCompaction, replacedSnapshotCount, snapshotCount, quotaBytes, volumeBytes } =
-    plannedSize(plan).order.sizing;
-  const wouldOverflow = minVolumeFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
+  const { sizing } = plannedSize(plan).order;
+  const { autoCompaction, replacedSnapshotCount, snapshotCount } = sizing;
   const sentences = [
     autoCompaction && 'This requires auto-compaction, so enable it first.',
     replacedSnapshotCount &&
-      (wouldOverflow || plan.host?.needsSnapshotCount) &&
+      (needsShorterWal(sizing) || plan.host?.needsSnapshotCount) &&
       (snapshotCount < DEFAULT_THRESHOLDS.snapshotCount.value
         ? `This requires --snapshot-count=${snapshotCount}, so set that first.`
         : `This requires --snapshot-count=${snapshotCount}, the default since etcd 3.6.`),
