@@ -57,17 +57,15 @@ export interface SizeReading {
   readonly isQuiet: boolean;
 }
 
-/** A fill, a preload or a workload, and the members' sizes before it. */
-export interface EarlierWrites {
-  readonly sizes: readonly MemberSize[];
-  readonly sentBytes: number;
+/** What a member may not have committed when a fill, a preload or a workload ended, and its last known size. */
+export interface PendingWrites extends Pick<MemberSize, 'member' | 'inUseBytes'> {
+  readonly pendingBytes: number;
 }
 
-/** The part of the earlier writes by which a member has not grown. */
-function unseenBytes({ member, inUseBytes }: MemberSize, earlier: readonly EarlierWrites[]): number {
-  const before = earlier[0]?.sizes.find((size) => size.member === member);
-  const grownBytes = Math.max(0, inUseBytes - (before?.inUseBytes ?? inUseBytes));
-  return Math.max(0, sum(earlier, ({ sentBytes }) => sentBytes) - grownBytes);
+/** The part of the pending writes by which a member has not grown. */
+function unseenBytes({ member, inUseBytes }: MemberSize, earlier: readonly PendingWrites[]): number {
+  const before = earlier.find((pending) => pending.member === member);
+  return before ? Math.max(0, before.pendingBytes - Math.max(0, inUseBytes - before.inUseBytes)) : 0;
 }
 
 interface MemberBudget {
@@ -88,8 +86,7 @@ export class WriteBudget {
   private readonly members = new Map<string, MemberBudget>();
   private checkpoints: { readonly answeredBytes: number; readonly appliedIndex: number }[] = [];
 
-  /** `earlier` has the writes before this budget that a member may not have committed yet, oldest first. */
-  constructor(sizes: readonly MemberSize[], reserve: Reserve, earlier: readonly EarlierWrites[] = []) {
+  constructor(sizes: readonly MemberSize[], reserve: Reserve, earlier: readonly PendingWrites[] = []) {
     for (const size of sizes) {
       const committedBytes = -unseenBytes(size, earlier);
       const limitBytes = committedBytes + roomBytes(size, reserve);
@@ -100,6 +97,15 @@ export class WriteBudget {
   /** The member that sets the limit for the total of all writers. */
   get fullest(): Pick<MemberBudget, 'size' | 'limitBytes'> {
     return [...this.members.values()].reduce((a, b) => (b.limitBytes < a.limitBytes ? b : a));
+  }
+
+  /** Includes what was pending from earlier writes. */
+  pending(sentBytes: number): PendingWrites[] {
+    return [...this.members.values()].map(({ size: { member, inUseBytes }, committedBytes }) => ({
+      member,
+      inUseBytes,
+      pendingBytes: sentBytes - committedBytes,
+    }));
   }
 
   update({ sizes, reserve, answeredBeforeBytes, sentAfterBytes, isQuiet }: SizeReading): void {

@@ -9,8 +9,8 @@ import { sum } from '../../stats/index.ts';
 import { UNUSED, type Usage } from './allowance.ts';
 import {
   divideBudget,
-  type EarlierWrites,
   type MemberSize,
+  type PendingWrites,
   type Reserve,
   totalRoomBytes,
   WriteBudget,
@@ -45,16 +45,22 @@ export interface GuardedWrites {
   readonly end: (usages?: readonly Usage[]) => void;
 }
 
+/** The last writes to a cluster. Its guards share this, because each trial and each point of a sweep has its own. */
+export interface WriteHistory {
+  last?: { readonly pending: readonly PendingWrites[]; readonly endedMs: number };
+}
+
 export class QuotaGuard {
   private readonly read: ReadSizes;
   private readonly clock: Clock;
   /** Includes earlier workloads, whose keys may still exist. */
   private longestKeyBytes = 0;
   private lastSizes: readonly MemberSize[];
-  private earlier: (EarlierWrites & { readonly endedMs: number })[] = [];
+  private readonly history: WriteHistory;
 
   /** `assumed` applies until a member has reported its size. */
-  constructor(read: ReadSizes, assumed: MemberSize, clock: Clock) {
+  constructor(read: ReadSizes, assumed: MemberSize, clock: Clock, history: WriteHistory = {}) {
+    this.history = history;
     this.read = read;
     this.lastSizes = [assumed];
     this.clock = clock;
@@ -75,9 +81,10 @@ export class QuotaGuard {
 
   /** Starts to renew the writers' allowances. Throws NoRoomError if the preload does not fit. */
   async start(planned: PlannedWrites, writers: readonly Writer[]): Promise<GuardedWrites> {
-    this.earlier = this.earlier.filter(({ endedMs }) => this.clock.nowMs() - endedMs <= QUIET_MS);
+    const { last } = this.history;
+    const earlier = last && this.clock.nowMs() - last.endedMs <= QUIET_MS ? last.pending : [];
     const { sizes, reserve } = await this.assertRoom(planned);
-    const budget = new WriteBudget(sizes, reserve, this.earlier);
+    const budget = new WriteBudget(sizes, reserve, earlier);
     const allowedBytes = Math.max(0, budget.fullest.limitBytes) / writers.length;
     const [full, ended] = [new AbortController(), new AbortController()];
     const stop = (): void => full.abort(new NoRoomError(outOfRoomText(budget.fullest.size)));
@@ -90,7 +97,8 @@ export class QuotaGuard {
         planned.preloadBytes,
         sum(usages, (usage) => usage.sentBytes),
       );
-      if (!ended.signal.aborted) this.earlier.push({ sizes, sentBytes, endedMs: this.clock.nowMs() });
+      if (!ended.signal.aborted)
+        this.history.last = { pending: budget.pending(sentBytes), endedMs: this.clock.nowMs() };
       ended.abort();
       if (usages.some(({ state }) => state === 'stopped')) stop();
     };

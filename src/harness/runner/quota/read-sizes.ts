@@ -6,7 +6,10 @@ import { httpGet, type Member, membersWithMetrics, type Target } from '../../clu
 import { parseReading } from '../../cluster/metrics/readings.ts';
 import { METRICS_TIMEOUT_MS } from '../slice-counters.ts';
 import type { MemberSize } from './budget.ts';
-import { QuotaGuard, type ReadSizes } from './guard.ts';
+import { QuotaGuard, type ReadSizes, type WriteHistory } from './guard.ts';
+
+/** By the client URLs of a cluster's members. */
+const histories = new Map<string, WriteHistory>();
 
 /** Returns the guard for the keys below `prefix`. Undefined for members that etcdmark started, which may fill up. */
 export function guardQuota(
@@ -34,7 +37,9 @@ export function guardQuota(
     const [sizes] = await Promise.all([Promise.all(members.map(readSize)), countKeys()]);
     return { sizes: sizes.flat(), keys };
   };
-  return new QuotaGuard(read, unknownSize(members[0]!), clock);
+  const cluster = members.map(({ clientUrl }) => clientUrl).join();
+  if (!histories.has(cluster)) histories.set(cluster, {});
+  return new QuotaGuard(read, unknownSize(members[0]!), clock, histories.get(cluster));
 }
 
 async function sizeFromMetrics(member: Member, { connection }: Target): Promise<MemberSize | undefined> {

@@ -105,6 +105,13 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
     await etcd.expectWritable();
   });
 
+  it('stop a sweep whose earlier point is not committed yet', async () => {
+    const etcd = await startEtcd(16, 1, '--backend-batch-interval=1900ms');
+    const { runs } = await etcd.run(`${puts('100kB', 100)} --sweep rate=200,4000 --duration 300ms`);
+    expect(codes(runs.at(-1))).toContain('no-room');
+    await etcd.expectWritable();
+  });
+
   it('stop remote generators', async () => {
     const etcd = await startEtcd(16);
     const relayed = (events) => {
