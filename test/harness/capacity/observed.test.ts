@@ -40,6 +40,11 @@ describe('the metrics of kube-apiserver', () => {
     ]);
   });
 
+  it('give less certain write rates with under an hour of uptime, or without a timestamp', () => {
+    const spreadAt = (atMs: number | undefined): number => observeMetrics(parseMetrics(METRICS), atMs).rateSpread;
+    expect([4_600_000, 4_599_000, undefined].map(spreadAt)).toEqual([1.35, 2, 2]);
+  });
+
   it('give plan estimates whose upper bound is less than twice the lower bound', () => {
     const observed = observeMetrics(parseMetrics(METRICS), 5_000_000);
     const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });

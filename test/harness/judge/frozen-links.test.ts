@@ -5,12 +5,13 @@ import { buildDiagnosisContext } from '../../../src/harness/judge/diagnosis/cont
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
 import { bucketsOf } from './gate/runs.ts';
 
-/** Member a is deposed in second 3. `changes` apply to that second. */
-function causeWith(changes: Record<string, object>) {
+/** Member a is deposed in second 3. `changes` apply to that second, and `always` to every second. */
+function causeWith(changes: Record<string, object>, always: Record<string, object> = {}) {
   const members = ['a', 'b', 'c'].map((name) => ({ name, endpoint: name }));
   const samples = [1, 2, 3, 4].flatMap((t) =>
     members.map(({ name: member }) => ({
       ...{ member, t, seconds: 1, answerMs: 3, syncs: bucketsOf(1, 20), isLeader: member === (t < 3 ? 'a' : 'b') },
+      ...always[member],
       ...(t === 3 && { leaderChanges: 1, ...(member === 'a' && { leaderSilentMs: 1_800 }), ...changes[member] }),
     })),
   );
@@ -30,4 +31,8 @@ it.each([
   ['a leadership transfer', { a: { handovers: 1 } }],
 ])('does not blame the network for a leader change with %s', (_, changes) => {
   expect(causeWith(changes)).toBeUndefined();
+});
+
+it('does not blame the network if a member completed no fsync, because its disk may hang', () => {
+  expect(causeWith({}, { b: { syncs: bucketsOf(1, 0) } })).toBeUndefined();
 });

@@ -64,6 +64,16 @@ describe('an fsync latency measurement', () => {
     expect(result).toMatchObject({ samples: 1, verdict: 'fail' });
   });
 
+  it.each([
+    ['keeps a stall', 500, 500],
+    ['drops a shorter fsync', 90, 1],
+  ])('%s that is under way when the time ends', async (_, lastMs, maxMs) => {
+    let steps = 0;
+    const runner = simulatedRunner(() => (++steps === 99 ? lastMs : 1));
+    const { judgedMs } = await run(runner, { spec: { ...spec, ratePerS: 100 }, maxDurationS: 1 });
+    expect(judgedMs.max).toBeCloseTo(maxMs, -1);
+  });
+
   it('is inconclusive, without a p99 confidence interval, if there are few samples', async () => {
     const result = await run(withP99(1), { spec: { ...spec, ratePerS: 10 }, maxDurationS: 10 });
     expect(result.samples).toBeLessThanOrEqual(101);
