@@ -92,9 +92,9 @@ export function computePlan(options: PlanOptions): { plan: ComputedPlan; parts: 
     nodes: (hasNodes && Math.round(hardware.needs.nodes)) || undefined,
     jobs: jobs && Math.round(jobs),
   });
-  const { givenParameters = [], isGrowthAssumed = true } = options;
+  const { givenParameters = [], arePodsGiven = false, isGrowthAssumed = true } = options;
   const allPlanned = workloads.map((workload) => workload.planned);
-  const context = { plan, question, workloads: allPlanned, hardware, host, forecast, givenParameters };
+  const context = { plan, question, workloads: allPlanned, hardware, host, forecast, givenParameters, arePodsGiven };
   const answer = computeAnswer(context, isGrowthAssumed);
   return { plan: { verdict: STATE_VERDICTS[answer.state], answer, ...plan }, parts };
 }

@@ -49,6 +49,7 @@ export interface PlanOptions {
   readonly target?: Size | undefined;
   /** The names of the profile parameters that the user gave. */
   readonly givenParameters?: readonly string[];
+  readonly arePodsGiven?: boolean;
   readonly isGrowthAssumed?: boolean;
   /** The result of a run's knee search for this cluster. */
   readonly headroom?: Headroom | undefined;

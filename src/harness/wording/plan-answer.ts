@@ -158,6 +158,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     `--disk ${product ?? 'TYPE'}:SIZE`,
   ],
   'drive-class': ({ title }) => [title, 'etcdmark disks'],
+  pods: ({ measured }) => [`${measured} pods per node`, '--pods'],
   'no-custom-resources': ({ hasPipelines, isManaged }) => [
     hasPipelines ? 'No other custom resources' : 'No custom resources',
     isManaged ? '--apiserver ~/.kube/config' : '--apiserver, or --snapshot',

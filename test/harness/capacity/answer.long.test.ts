@@ -202,3 +202,27 @@ it('opens the report with the state, a bar per row and the actions, and without 
   );
   expect(text).not.toMatch(/--\w/);
 });
+
+it('does not say that a cluster fits today if a row that will be short has already lost its margin', async () => {
+  const host = '--nodes 400 --instance m6i.xlarge --disk gp3';
+  expect((await plan(`${host} --pods 40000`)).text).toMatch(
+    /too little margin today, and outgrow the host’s memory by/,
+  );
+  expect((await plan(`${host} --growth 8%`)).text).toMatch(/fit today, but outgrow/);
+});
+
+it('says so where burst credits meet a need', async () => {
+  expect(await summaryOf(await plan('--nodes 200 --disk gp2'))).toContain('IOPS 300 on burst credits');
+});
+
+it.each([
+  ['--nodes 100', true],
+  ['--nodes 100 --what-if nodes=300', true],
+  ['--nodes 100 --jobs 50', true],
+  ['--nodes 100 --pods 3000', false],
+  ['--nodes 100 --what-if pods=9000', false],
+  ['--profile event-flood', false],
+  ['--provider eks --database-size 5GiB', false],
+])('lists the pods per node as an assumption of %s: %s', async (flags, isListed) => {
+  expect((await plan(flags)).answer.assumptions.some(({ text }) => text === '30 pods per node')).toBe(isListed);
+});

@@ -2,6 +2,7 @@
 import { parseVolumeName } from '../../../common/disk-models/index.ts';
 import type { Assumption, DecidedAnswer } from '../../judge/plan/answer.ts';
 import { isDriveClass } from '../../judge/plan/gauges.ts';
+import { PODS_PER_NODE } from '../../workload/index.ts';
 import { hasPipelines } from '../estimate/job-objects.ts';
 import { limitedDisk } from '../limits/hardware.ts';
 import type { AnswerContext } from './context.ts';
@@ -14,7 +15,8 @@ export function listAssumptions(
   isGrowthAssumed: boolean,
 ): Assumption[] {
   const quota = rows[0]!;
-  const { plan, hardware, host, workloads, givenParameters } = context;
+  const { plan, hardware, host, workloads, givenParameters, arePodsGiven } = context;
+  const isShared = host.sharing && !plan.managed;
   const { sizing, assumedSize, present } = hardware.needs.order;
   const { cluster } = workloads.find((workload) => workload.cluster.jobs) ?? workloads[0]!;
   const { jobs, leftOut } = cluster;
@@ -47,10 +49,14 @@ export function listAssumptions(
         hasPipelines: runsPipelines,
         isManaged: plan.managed !== undefined,
       },
+    // The pods decide the size of the database and of the control plane.
+    !arePodsGiven &&
+      leftOut === 'operators' &&
+      (!sizing.isMeasured || isShared) && { id: 'pods', measured: PODS_PER_NODE },
     !sizing.isMeasured && leftOut === 'all-but-load' && { id: 'only-workload' },
     quota.basis === 'assumed' && { id: 'quota', measured: quota.has! },
     isGrowthAssumed && plan.horizon.months > 0 && { id: 'growth', measured: plan.growthPerMonth },
-    host.sharing && !plan.managed && { id: 'shared-host' },
+    isShared && { id: 'shared-host' },
   ];
   return all.filter((assumption) => assumption !== false && assumption !== undefined);
 }

@@ -18,6 +18,7 @@ export interface AnswerContext {
   readonly forecast: Forecast;
   /** The names of the profile parameters that the user gave. */
   readonly givenParameters: readonly string[];
+  readonly arePodsGiven: boolean;
 }
 
 export interface Part {

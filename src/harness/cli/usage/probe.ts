@@ -35,7 +35,7 @@ export const PROBE_USAGE = defineUsage({
     ),
     report: REPORT_OPTION,
     ...UNSHARED_CI_OPTIONS,
-    saveModel: outputFile('--save-model', 'Write a disk model for --disk-model to this new file'),
+    saveModel: outputFile('--save-model', 'Write a disk model for plan --disk or --disk-model to this new file'),
     recordFacts: {
       ...outputFile('--record-facts', 'Write the disk’s /proc and /sys data to this new file, without probing'),
       rules: [{ ignoresAllBut: ['path'] }],

@@ -56,7 +56,7 @@ export type Assumption =
   | Ruling<'dedicated-volume', { isGp3: boolean }>
   | Ruling<'volume-size', { needed: number; product: string | undefined }>
   | Ruling<'drive-class', { title: string }>
-  | Ruling<'job-duration' | 'growth' | 'quota' | 'recommended-quota', { measured: number }>
+  | Ruling<'job-duration' | 'pods' | 'growth' | 'quota' | 'recommended-quota', { measured: number }>
   | Ruling<'no-custom-resources', { hasPipelines: boolean; isManaged: boolean }>
   | Ruling<'object-size', { kind: string; measured: number }>
   | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm'>;

@@ -13,7 +13,7 @@ export const isCount = (value: string): boolean => /^\s*[\d.,_' ]+k?\s*$/i.test(
 
 export const YOUR_CLUSTER = grouped('Your cluster', {
   nodes: {
-    ...option('--nodes', objectCount, 'Number of nodes; adds their steady-state load to the workload'),
+    ...option('--nodes', objectCount, `Number of nodes, each with ${PODS_PER_NODE} pods unless you add --pods`),
     // `fleet` also accepts a label selector here. Typos such as `3OO` and `three hundred` must still be reported as errors.
     isForOthers: (value: string) => !isCount(value) && !/^(\d[\w.]*|\w+( \w+)+)?$/.test(value),
   },

@@ -93,6 +93,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     target: resolveWhatIf(clusters, args.whatIf, stated),
     commandTarget: connection,
     givenParameters: Object.keys(stated.parameters ?? {}),
+    arePodsGiven: (stated.pods ?? args.whatIf?.pods) !== undefined,
     isGrowthAssumed: growthOrigin === 'assumed',
   });
   const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];

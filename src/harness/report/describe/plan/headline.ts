@@ -89,12 +89,19 @@ export function headlineText(plan: AnsweredPlan): string {
   )
     return `${subject} ${verb('need')} more than the ${formatBytes(quotaBytes)} maximum quota${row.today! > quotaBytes ? '' : ` by ${formatMonth(plan.horizon.until)}`}.`;
   if (row.basis === 'limit' && row.resource !== 'quotaBytes') return `${subject} ${verb('exceed')} ${resource}${when}.`;
-  const fitsToday = rows.every(({ day }) => day !== plan.horizon.from) && when !== '';
-  const today = fitsToday ? `${verb('fit')}${plan.target ? ' at first' : ' today'}, but ` : '';
+  const today = when && todayText(plan, verb);
   if (state === 'tight') return `${subject} ${today}${verb('leave')} too little margin in ${resource}${when}.`;
   return when
     ? `${subject} ${today}${verb('outgrow')} ${resource} by ${formatMonth(row.day!)}.`
     : `${subject} ${verb('do', 'does')} not fit ${resource}.`;
+}
+
+/** The clause before a problem that begins later. A row that will be short may already lack its margin. */
+function todayText({ answer: { rows }, horizon, target }: AnsweredPlan, verb: Subject['verb']): string {
+  const now = target ? 'at first' : 'today';
+  if (rows.some(({ state, has, today }) => state === 'short' && (today ?? 0) > (has ?? Infinity)))
+    return `${verb('leave')} too little margin ${now}, and `;
+  return rows.every(({ day }) => day !== horizon.from) ? `${verb('fit')} ${now}, but ` : '';
 }
 
 function diskOf(plan: AnsweredPlan): DiskOption | undefined {

@@ -70,7 +70,8 @@ export function rowCells(plan: AnsweredPlan, row: AnswerRow): RowCells {
   const { resource, state, has, basis, worstCase, day } = row;
   const needText = (when: 'today' | 'atHorizon'): string => {
     const need = row[when];
-    if (need === null) return state === 'unknown' && resource !== 'disk' ? 'unknown' : '–';
+    if (need === null && state === 'unknown' && resource !== 'disk') return 'unknown';
+    if (need === null) return resource === 'iops' || resource === 'mibPerS' ? 'on burst credits' : '–';
     const [low, high] = [need, worstCase?.[when] ?? need].map((value) => amountText(plan, row, value));
     if (isLatency(row)) return `under ${low}`;
     // A unit that both ends share is written once.
