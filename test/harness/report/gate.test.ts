@@ -471,6 +471,6 @@ it('explains the inconclusive rows of a failed gate', async () => {
     candidate: { ...candidate, ...(i < 2 && { writeP50Ms: 1.06 }) },
   }));
   expect(await render(documentOf(pairs), 'text', { summary: true })).toMatch(
-    /FAIL[^]*\? Write latency p50 [^]*\? Not completed.*: Write latency p50\./,
+    /FAIL[^]*\? Write latency p50 [^]*\? Too few pairs for a verdict: Write latency p50\./,
   );
 });

@@ -77,7 +77,7 @@ export function gateSummary(
     ...toItems(missingEvidenceTexts(open), 'inconclusive'),
     ...toItems([gate.verdict === 'fail' && notCompletedText(open)], 'inconclusive'),
     ...toItems([named('More warnings', warnings), ...warnings.map(overThresholdText)], 'warning'),
-    ...outliers.map((result): Item => ({ mark: metricMark(result), text: outlierText(result) })),
+    ...outliers.map((result): Item => ({ mark: metricMark(result), text: outlierText(result, rows.has(result)) })),
     ...toItems(
       [
         named(
@@ -170,12 +170,13 @@ function overThresholdText(result: MetricResult): string | false {
   );
 }
 
-function outlierText(result: MetricResult): string {
+function outlierText(result: MetricResult, hasRow = true): string {
   const { metric, worstRatio = NaN, worseIn, pairs } = result;
   if (isBelowFloor(result)) {
     // The ratio is relative to the noise floor, which the table does not show.
     const peak = shownMetric(metric).format(worstRatio * metricOf(metric).floor!);
-    return `${metricLabel(result)} spiked in ${worseIn} of ${pluralize(pairs, 'pair')}, peaking at ${peak} or more. The table shows the median pair.`;
+    const spikes = `${metricLabel(result)} spiked in ${worseIn} of ${pluralize(pairs, 'pair')}, peaking at ${peak} or more.`;
+    return hasRow ? `${spikes} The table shows the median pair.` : spikes;
   }
   return `${metricLabel(result)} was up to ${formatNumber(worstRatio)}× worse in ${worseIn} of ${pluralize(pairs, 'pair')}.`;
 }
@@ -217,7 +218,7 @@ export function missingEvidenceTexts(rows: readonly MetricResult[]): string[] {
 /** Explains the inconclusive rows of a failed gate that have no other note. */
 function notCompletedText(rows: readonly MetricResult[]): string | false {
   const names = rows.filter((result) => explainInterval(result) === undefined).map(metricLabel);
-  return names.length > 0 && `Not completed, so the change may be noise: ${names.join('; ')}.`;
+  return names.length > 0 && `Too few pairs for a verdict: ${names.join('; ')}.`;
 }
 
 function noiseText(result: MetricResult): string | undefined {
