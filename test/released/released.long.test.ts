@@ -1,8 +1,8 @@
 /** What a release stored still opens, and what it offered still works. Each folder of test/golden/released is one release. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { runResult } from '../../src/harness/assemble/run.ts';
@@ -91,10 +91,8 @@ describe.each(withStoredResults)('compatibility with release %s', (release) => {
     expect(await outputOf('report', at('run/run.json'), '--format=html')).toContain('<svg');
   });
 
-  it('still accepts the stored disk model and profiles', async () => {
+  it('still accepts the stored disk model', async () => {
     await outputOf('plan', '--nodes=1', '--disk', at('model.json'));
-    for (const profile of [...filesIn(at('profiles'), '.yaml'), ...present('learned.yaml').map(at)])
-      await outputOf('profiles', 'check', profile);
   });
 
   it.each(present('snapshot.db.gz'))('still passes the stored backup in `etcdmark backup check`', async (name) => {
@@ -109,12 +107,6 @@ describe.each(withStoredResults)('compatibility with release %s', (release) => {
       expect(lostValues(readJson(at(name)), JSON.parse(await outputOf('report', at(name), '--json')))).toEqual([]);
     },
   );
-
-  // fresh-fields.long.test.ts checks the calls that all releases share.
-  const ownCalls = listRecordings(release).filter(({ name }) => !(name in SHARED_CALLS));
-  it.each(ownCalls)('still prints the recorded JSON fields of $name', async (recording) => {
-    expectRecordedFields(recording, await runCli(toArgv(recording, scratch)));
-  });
 
   it('still serves the keys and leases in the stored data directory', async () => {
     const folder = mkdtempSync(join(scratch, 'member-'));
@@ -146,26 +138,60 @@ describe.each(withStoredResults)('compatibility with release %s', (release) => {
     });
     expect(await post('kv/put', { key: 'eA==' })).toMatchObject({ header: { revision: String(Number(revision) + 1) } });
   });
+});
 
-  it('still accepts every released flag', async () => {
-    const lines = readFileSync(at('flags.txt'), 'utf8')
+/** Releases share many inputs. Items whose words and file contents are equal form one group, which is run once. */
+function groupByInput<Item>(items: Item[], wordsOf: (item: Item) => string[]): Item[][] {
+  const contentOf = (word: string): string =>
+    statSync(word, { throwIfNoEntry: false })?.isFile() ? readFileSync(word, 'latin1') : word;
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    const key = JSON.stringify(wordsOf(item).map(contentOf));
+    groups.set(key, [...(groups.get(key) ?? []), item]);
+  }
+  return [...groups.values()];
+}
+
+describe('compatibility with all releases', () => {
+  const profiles = withStoredResults.flatMap((release) =>
+    [...filesIn(join(RELEASES, release, 'profiles'), '.yaml'), join(RELEASES, release, 'learned.yaml')].filter(
+      existsSync,
+    ),
+  );
+  it.each(groupByInput(profiles, (path) => [path]).map(([path]) => relative(RELEASES, path!)))(
+    'still accepts the stored profile %s',
+    async (name) => void (await outputOf('profiles', 'check', join(RELEASES, name))),
+  );
+
+  // fresh-fields.long.test.ts checks the calls that all releases share.
+  const ownCalls = withStoredResults.flatMap(listRecordings).filter(({ name }) => !(name in SHARED_CALLS));
+  it.each(groupByInput(ownCalls, (call) => toArgv(call, scratch)).map((group) => ({ ...group[0]!, group })))(
+    'still prints the JSON fields of $name, as recorded by $release',
+    async ({ group }) => {
+      const outcome = await runCli(toArgv(group[0]!, scratch));
+      for (const recording of group) expectRecordedFields(recording, outcome);
+    },
+  );
+
+  const flagLines = withStoredResults.flatMap((release) =>
+    readFileSync(join(RELEASES, release, 'flags.txt'), 'utf8')
       .trim()
-      .split('\n')
-      .map((line) => line.split(' '));
-    for (const command of new Set(lines.map(([name]) => name!))) {
-      const flags = lines.filter(([name]) => name === command).map(([, flag]) => flag!);
-      // The first unknown flag is named. The last one never exists, so no command runs.
-      const argv = [
-        command,
-        ...flags.map(
-          (flag) => `${flag}=${flag.endsWith('disk-model') ? 'gp3' : flag.endsWith('neighbour') ? 'log-writer' : 0}`,
-        ),
-        '--zz-the-end',
-      ];
-      const { stderr } =
-        command === 'serve' ? spawnSync(process.execPath, [MAIN, ...argv], { cwd: scratch }) : await runCli(argv);
-      expect(String(stderr), command).toMatch(/(unknown flag|not defined:) --zz-the-end/);
-    }
+      .split('\n'),
+  );
+  const released = [...new Set(flagLines)].map((line) => line.split(' '));
+  it.each([...new Set(released.map(([name]) => name!))])('still accepts every released flag of %s', async (command) => {
+    const flags = released.filter(([name]) => name === command).map(([, flag]) => flag!);
+    // The first unknown flag is named. The last one never exists, so no command runs.
+    const argv = [
+      command,
+      ...flags.map(
+        (flag) => `${flag}=${flag.endsWith('disk-model') ? 'gp3' : flag.endsWith('neighbour') ? 'log-writer' : 0}`,
+      ),
+      '--zz-the-end',
+    ];
+    const { stderr } =
+      command === 'serve' ? spawnSync(process.execPath, [MAIN, ...argv], { cwd: scratch }) : await runCli(argv);
+    expect(String(stderr)).toMatch(/(unknown flag|not defined:) --zz-the-end/);
   });
 });
 
