@@ -82,7 +82,8 @@ function virtualRunner({ disk = () => 0, host = onTime, control, isBlocking }: V
     const files = { take: () => file, database: () => file, publish() {} };
     const elapsedMs = () => thread.atMs - originMs;
     const open = { append: appendLoad, commits: commitsLoad, database: databaseLoad }[spec.shape.kind];
-    const load = open(spec.shape, { nowMs: elapsedMs, files, random: seededRandom(spec.seed) });
+    // Nothing reads the written data, and generating it would take a tenth of the time.
+    const load = open(spec.shape, { nowMs: elapsedMs, files, random: { ...seededRandom(spec.seed), fill() {} } });
     return Object.assign(thread, {
       flush: () => batch.length > 0 && onBatch(batch.splice(0), originMs),
       step() {
