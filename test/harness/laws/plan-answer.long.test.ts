@@ -14,7 +14,7 @@ const save = fileSaver();
 const random = seededRandom(Number(process.env['LAW_SEED'] ?? 126));
 const between = (low, high) => Math.round(low * (high / low) ** random.float());
 const oneOf = (...values) => values[Math.floor(random.float() * values.length)];
-const plan = (options) =>
+const plan = (options: Record<string, string | number | undefined>) =>
   planned(...Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`)));
 const isLacking = ({ state }) => state === 'tight' || state === 'short';
 const words = (text) => text.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
