@@ -7,6 +7,7 @@ import { mistakeText } from '../base/schema-mistakes.ts';
 import { findDiskModel } from './catalogue.ts';
 import type { DiskModel } from './model.ts';
 import { upgradeModel } from './upgrade-model.ts';
+import { isModelFile } from './volume-names.ts';
 
 const positive = z.number().positive();
 const amount = z.number().nonnegative();
@@ -133,13 +134,6 @@ export function parseModel(text: string, name: string): DiskModel {
   }
   const { schemaVersion: _version, kind: _kind, note, episodes, stalls, objection, volume, ...model } = result.data;
   return upgradeModel({ ...model, ...definedOf({ note, episodes, stalls, objection, volume }) });
-}
-
-const THROUGHPUT = /:[\d\s.,]+[a-z]*\s*\/\s*s(ec)?\s*(?=:|$)/gi;
-
-/** A value is a file path if it ends in .json or contains a slash outside a throughput such as `:125MiB/s`. */
-export function isModelFile(text: string): boolean {
-  return text.replace(THROUGHPUT, '').includes('/') || text.endsWith('.json');
 }
 
 /** Loads a model by name or file path. Throws UsageError. */

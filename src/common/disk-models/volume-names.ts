@@ -131,3 +131,10 @@ function findViolatedRule(type: VolumeType, given: Partial<Volume>): string | un
   const perIops = `supports at most ${sold(ratios.mibPerSPerIops)} ${unit} per IOPS`;
   return iops === undefined ? `${perIops} and ${count(ratios.iopsPerGiB)} IOPS per GiB` : perIops;
 }
+
+const THROUGHPUT = /:[\d\s.,]+[a-z]*\s*\/\s*s(ec)?\s*(?=:|$)/gi;
+
+/** A value is a file path if it ends in .json or contains a slash outside a throughput such as `:125MiB/s`. */
+export function isModelFile(text: string): boolean {
+  return text.replace(THROUGHPUT, '').includes('/') || text.endsWith('.json');
+}

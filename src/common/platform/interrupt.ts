@@ -65,6 +65,13 @@ export function unlessInterrupted<T>(step: Promise<T>, signal: Interrupt): Promi
   });
 }
 
+/** Returns a result that has no partial form. Throws if an interrupt arrived while it was computed. */
+export async function wholeOrNothing<Result>(result: Result, signal: AbortSignal): Promise<Result> {
+  await pollSignals();
+  signal.throwIfAborted();
+  return result;
+}
+
 /** Delivers a Ctrl-C that arrived during synchronous work. */
 export async function pollSignals(): Promise<void> {
   // Node.js reads signals in the poll phase, which always runs between two check phases.

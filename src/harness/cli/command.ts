@@ -17,7 +17,7 @@ import { GLOBAL_OPTIONS } from './global-options.ts';
 import { assertNotAnInput, collectInputs, type Input } from './inputs.ts';
 import { prepareOutputs } from './outputs.ts';
 import type { Usage } from './usage.ts';
-import { SETTINGS_FILE } from './settings.ts';
+import { SETTINGS_FILE } from './settings-file.ts';
 import { type Presets, repeatedNameWarnings, unusedOptionWarnings } from '../tasks/options/conflicts.ts';
 
 /** An `etcdmark` command. Register it in summaries.ts, load-command.ts and program-help.ts. */

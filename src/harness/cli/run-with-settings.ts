@@ -7,13 +7,7 @@ import type { CliContext } from '../../common/platform/process.ts';
 import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import { loadCommands } from './load-command.ts';
-import {
-  SETTINGS_FILE,
-  describeSettingError,
-  dropOverridden,
-  misnamedFileWarnings,
-  resolveSettings,
-} from './settings.ts';
+import { SETTINGS_FILE, misnamedFileWarnings } from './settings-file.ts';
 import { parseArgv } from './command-line.ts';
 import { splitFlag } from './flag-word.ts';
 
@@ -27,16 +21,14 @@ export async function runWithSettings(
   const fileText = readSettings();
   const onWarning = (text: string): void => void context.stderr.write(`etcdmark: ${text}\n`);
   misnamedFileWarnings(listCurrentDirectory(), argv, fileText !== undefined).forEach(onWarning);
+  if (fileText === undefined && !Object.keys(context.env).some((name) => /^ETCDMARK[_-]/i.test(name)))
+    return command.run(argv, context).catch((error: unknown) => {
+      throw explainShorthand(error, command, argv);
+    });
+  const { describeSettingError, dropOverridden, resolveSettings } = await import('./settings.ts');
   // A setting may belong to any command.
-  const hasSettings = fileText !== undefined || Object.keys(context.env).some((name) => /^ETCDMARK_/i.test(name));
-  const input = {
-    env: context.env,
-    fileText,
-    command,
-    commands: hasSettings ? await loadCommands() : [command],
-    globalOptions: GLOBAL_OPTIONS,
-    onWarning,
-  };
+  const commands = await loadCommands();
+  const input = { env: context.env, fileText, command, commands, globalOptions: GLOBAL_OPTIONS, onWarning };
   const { settings, presetFlags } = dropOverridden(
     resolveSettings(input),
     [...explicitPositionalFlags(command, argv), ...argv],

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { ApiError } from '../../common/api/index.ts';
 import { formatAddress } from '../../common/base/network.ts';
 import { bundledEntry } from '../../common/platform/bundled.ts';
-import { isModelFile } from '../../common/disk-models/model-file.ts';
+import { isModelFile } from '../../common/disk-models/volume-names.ts';
 import { assertExecutable } from './member-process.ts';
 import { otherMembers } from './other-members.ts';
 import { spawnCluster, type StartOptions } from './spawned.ts';

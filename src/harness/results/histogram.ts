@@ -2,11 +2,17 @@
  * Latency HdrHistograms (whole microseconds, 1 µs to one hour, three significant digits), and conversion to and from a
  * Run's `Latency`.
  */
-import { decodeFromCompressedBase64, encodeIntoCompressedBase64, Int32Histogram } from 'hdr-histogram-js';
-import type { Histogram, JsHistogram } from 'hdr-histogram-js';
+import {
+  decodeFromCompressedBase64,
+  encodeIntoCompressedBase64,
+  Int32Histogram,
+  type Histogram,
+  type JsHistogram,
+} from 'hdr-histogram-js';
 import { OperationError, assert, errorMessage } from '../../common/base/errors.ts';
 import { bucketIndex, bucketLowerBoundUs } from './histogram-layout.ts';
-import { emptyLatency, isMeasured, type Latency } from './run/latency.ts';
+import type { Latency } from './run/latency.ts';
+import { emptyLatency, isMeasured } from './run/latency-values.ts';
 import { largest, smallest, sum } from '../stats/index.ts';
 
 export type { Histogram } from 'hdr-histogram-js';

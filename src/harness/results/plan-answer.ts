@@ -1,34 +1,13 @@
 /** A plan's answer. The headline, the summary, the top of the report and the CSV only render it. */
 import * as z from 'zod';
 import { flag, listOf, number, object, text } from './run/fields.ts';
-
-/** From best to worst. */
-export const STATES = ['fits', 'unknown', 'tight', 'short'] as const;
-export type State = (typeof STATES)[number];
+import { STATES, RESOURCES } from './plan-terms.ts';
 
 const state = z
   .enum(STATES)
   .describe(
     'fits: meets the need, with its margin, through the horizon. tight: meets the minimum, but loses the margin. unknown: depends on a measurement. short: below the minimum.',
   );
-
-/** In the order of the rows. */
-export const RESOURCES = [
-  'quotaBytes',
-  'sizeBytes',
-  'iops',
-  'mibPerS',
-  'diskLoad',
-  'diskDatabaseBytes',
-  'fsyncMs',
-  'disk',
-  'memoryBytes',
-  'cpus',
-  'nodes',
-  'pods',
-  'runLoad',
-  'networkMs',
-] as const;
 
 const resource = z
   .enum(RESOURCES)

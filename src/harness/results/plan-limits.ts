@@ -18,11 +18,6 @@ export const ReachSchema = object({
 });
 export type Reach = z.infer<typeof ReachSchema>;
 
-/** Whether the evidence does not even cover today's cluster. Such a resource has no date. */
-export function isUnknownToday({ isLowerBound, growthFactor }: Reach): boolean {
-  return isLowerBound && (growthFactor ?? Infinity) < 1;
-}
-
 const NextStepSchema = object({
   id: z.enum(['upgrade-volume', 'replace-disk', 'measure', 'larger-instance', 'raise-quota', 'take-steps', 'shrink']),
   /** The volume in `--disk` syntax, and the instance type. */
@@ -52,9 +47,6 @@ export const LimitSchema = ReachSchema.extend({
   next: NextStepSchema,
 });
 export type Limit = z.infer<typeof LimitSchema>;
-
-/** A forecast beyond this many months after the horizon means little, so reports give it no date. */
-export const MAX_MONTHS_PAST_HORIZON = 36;
 
 /** A row of a plan's main table. The amounts are in the unit of `resource`, and the needs include their margins. */
 export const RequirementSchema = object({

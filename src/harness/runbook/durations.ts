@@ -1,6 +1,7 @@
 /** How long the steps of a runbook take. A runbook never measures the members' disks. */
 import { ASSUMED_DISK, maintenanceSeconds, type Operation } from '../judge/maintenance.ts';
-import { diskSpeedText, roughTimeText, type MaintainedDatabase } from '../results/run/maintenance.ts';
+import type { MaintainedDatabase } from '../results/run/maintenance.ts';
+import { diskSpeedText, roughTimeText } from '../results/run/describe.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
 
 export const ASSUMED_SPEED_TEXT = diskSpeedText(ASSUMED_DISK);

@@ -43,7 +43,7 @@ import { ClusterMonitor, assertSafe, cleanUp, chooseRunPrefix } from './safety.t
 import { type RunParts, summarize, type RunMeasurements } from './summarize.ts';
 import type { SecondRecord } from './worker/recorder.ts';
 import { retryWhile } from './retries.ts';
-import { GENERATOR_LOST, INTERRUPTED } from '../results/run/run.ts';
+import { GENERATOR_LOST, INTERRUPTED } from '../results/run/faults.ts';
 
 export const DEFAULT_PREFIX: ByteString = '/etcdmark/registry';
 /** Grace period for operations still in flight at the end of the profile, such as a pod's lifecycle. Source: assumed. */

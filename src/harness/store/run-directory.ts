@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { errorCode, OperationError } from '../../common/base/errors.ts';
-import { isModelFile } from '../../common/disk-models/model-file.ts';
+import { isModelFile } from '../../common/disk-models/volume-names.ts';
 import { makeDirectories } from '../../common/platform/node-disk.ts';
 import { removeIfUnused } from '../host/temp-directory.ts';
 import { withHeadline, render, renderJUnit, type ResultOf } from '../report/index.ts';

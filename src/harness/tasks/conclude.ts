@@ -2,10 +2,9 @@
 import { pollSignals } from '../../common/platform/interrupt.ts';
 import { markInterrupted } from '../assemble/probe.ts';
 import { runResult } from '../assemble/run.ts';
-import type { Plan } from '../results/plan.ts';
 import type { ResultOf } from '../results/result.ts';
 import type { Run } from '../results/run/index.ts';
-import { INTERRUPTED, stoppedEarlyText } from '../results/run/run.ts';
+import { INTERRUPTED, stoppedEarlyText } from '../results/run/faults.ts';
 import { bundleAssessment, bundleProbes } from '../store/bundles.ts';
 import { describeFault } from '../wording/gate.ts';
 import type { TaskContext } from './context.ts';
@@ -24,21 +23,13 @@ type Measured = ResultOf<
   | 'diagnosis'
 >;
 
-/** Results that have no partial form. */
-type AllOrNothing = Plan | ResultOf<'backup' | 'advice'>;
-
 /**
  * A command calls this between its task and its first output. A task marks what it cut short, but the signal can also arrive after its
- * last measurement, such as during the cleanup.
+ * last measurement, such as during the cleanup. A result that has no partial form, such as a plan, goes through `wholeOrNothing` instead.
  */
-export async function conclude<Of extends Measured | AllOrNothing>(
-  result: Of,
-  { signal }: Pick<TaskContext, 'signal'>,
-): Promise<Of> {
+export async function conclude<Of extends Measured>(result: Of, { signal }: Pick<TaskContext, 'signal'>): Promise<Of> {
   await pollSignals();
-  if (!signal.aborted) return result;
-  if (result.kind === 'plan' || result.kind === 'backup' || result.kind === 'advice') throw signal.reason;
-  return result.verdict === 'pass' ? (withoutPass(result) as Of) : result;
+  return signal.aborted && result.verdict === 'pass' ? (withoutPass(result) as Of) : result;
 }
 
 function withoutPass(result: Measured): Measured {

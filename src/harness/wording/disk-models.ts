@@ -1,6 +1,6 @@
 /** Messages for verdicts on disk models. `fitText` returns a lower-case clause, which follows a disk's name. */
 import { type PublishedMeasurement, withoutOverwrites } from '../../common/disk-models/index.ts';
-import type { SlowerDisk } from '../judge/disk-models.ts';
+import type { SlowerDisk } from '../judge/run-on-model.ts';
 import type { FitRuling } from '../judge/plan/fit.ts';
 import { formatBytes, formatCount, formatMs } from '../format/figures.ts';
 import { formatCheck } from '../results/run/index.ts';

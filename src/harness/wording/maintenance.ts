@@ -3,7 +3,7 @@ import { type SlowRestart, STARTUP_DEADLINE_S } from '../judge/maintenance.ts';
 import type { MemoryShortage } from '../judge/memory.ts';
 import { formatBytes, formatCount } from '../format/figures.ts';
 import type { Warning } from '../results/run/index.ts';
-import { roughTimeText } from '../results/run/maintenance.ts';
+import { roughTimeText } from '../results/run/describe.ts';
 
 export const MAINTENANCE_ERROR_TEXT = 'maintenance model (measured: back-test on etcd 3.6.16)';
 

@@ -14,6 +14,11 @@ export function lookUpWording<Of extends Ruling, Words, Context>(
 }
 
 /** `a, b and c` */
-export function listText(items: readonly string[]): string {
+export function listText(items: Iterable<string>): string {
   return new Intl.ListFormat('en-GB').format(items);
+}
+
+/** `a, b or c` */
+export function choicesText(items: Iterable<string>): string {
+  return new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(items);
 }

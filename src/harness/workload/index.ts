@@ -31,7 +31,7 @@ export type {
   Script,
 } from './model.ts';
 export { toPodSource } from './jobs-model.ts';
-export { DEFAULT_CONTROLLER_QPS } from './kubernetes.ts';
+export { DEFAULT_CONTROLLER_QPS } from './defaults.ts';
 export { PODS_PER_NODE } from './defaults.ts';
 export { startModel } from './models.ts';
 export type { Source } from './models.ts';

@@ -3,9 +3,6 @@ import * as z from 'zod';
 import { COUNT } from '../../common/base/units.ts';
 import { numeric } from './quantities.ts';
 
-/** Default rate limit of each controller, in requests/s. Source: kube-controller-manager, --kube-api-qps. */
-export const DEFAULT_CONTROLLER_QPS = 20;
-
 /** `kwok` simulates nodes. It writes one status when a pod starts, and no event. */
 export const KubeletSchema = z.enum(['real', 'kwok']).default('real');
 

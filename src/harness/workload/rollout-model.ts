@@ -1,6 +1,7 @@
 /** The model `rollout`: sends the writes of a simulated rollout. Each operation is one object, so that its writes keep their order. */
 import * as z from 'zod';
-import { countUpTo, DEFAULT_CONTROLLER_QPS, KubeletSchema, QpsSchema } from './kubernetes.ts';
+import { countUpTo, KubeletSchema, QpsSchema } from './kubernetes.ts';
+import { DEFAULT_CONTROLLER_QPS } from './defaults.ts';
 import { SharedLeaseSchema, SharedLeases } from './lease-model.ts';
 import {
   type SequencePart,

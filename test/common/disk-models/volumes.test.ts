@@ -12,9 +12,9 @@ import {
   throughputText,
   type Volume,
 } from '../../../src/common/disk-models/index.ts';
-import { smallestVolume } from '../../../src/common/disk-models/volume-types.ts';
-import { isModelFile, readDiskModel } from '../../../src/common/disk-models/model-file.ts';
-import { VOLUME_TYPES } from '../../../src/common/disk-models/volume-types.ts';
+import { smallestVolume, VOLUME_TYPES } from '../../../src/common/disk-models/volume-types.ts';
+import { readDiskModel } from '../../../src/common/disk-models/model-file.ts';
+import { isModelFile } from '../../../src/common/disk-models/volume-names.ts';
 
 const MIB = 2 ** 20;
 const inRange = (value: number, min: number, max: number): boolean =>

@@ -7,7 +7,7 @@ import type { Run } from '../../../src/harness/results/run/index.ts';
 import { plannedNeeds } from '../../../src/harness/store/capacity-inputs.ts';
 import { profilesFromPlan } from '../../../src/harness/tasks/disk/plan-file.ts';
 import { planForRuns } from '../../../src/harness/tasks/plan/runs.ts';
-import { parseCandidateDisk } from '../../../src/harness/tasks/plan/plan.ts';
+import { parseCandidateDisk } from '../../../src/harness/tasks/plan/candidate-disks.ts';
 import { probedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun } from '../../support/run-builder.ts';

@@ -13,7 +13,7 @@ import { withHeadline } from '../../../src/harness/report/answer.ts';
 import { render, renderCsv } from '../../../src/harness/report/index.ts';
 import { sweepsToShow } from '../../../src/harness/report/sweeps.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { GENERATOR_LOST } from '../../../src/harness/results/run/run.ts';
+import { GENERATOR_LOST } from '../../../src/harness/results/run/faults.ts';
 import { withSlo } from '../../../src/harness/runner/objective.ts';
 import { parseSlo } from '../../../src/harness/workload/slo.ts';
 import { parseSweep } from '../../../src/harness/tasks/run/sweep-option.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { judgeByThresholds, judgeRun } from '../../../src/harness/judge/run/reasons.ts';
 import { emptyLatency, VOLUME_FULL } from '../../../src/harness/results/run/index.ts';
-import { GENERATOR_LOST } from '../../../src/harness/results/run/run.ts';
+import { GENERATOR_LOST } from '../../../src/harness/results/run/faults.ts';
 import { recorded } from './diagnosis/recorded-runs.ts';
 import { loaded } from './loaded.ts';
 

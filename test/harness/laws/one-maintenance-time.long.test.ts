@@ -7,7 +7,7 @@ import { runResult } from '../../../src/harness/assemble/run.ts';
 import { render } from '../../../src/harness/index.ts';
 import { runbookText } from '../../../src/harness/results/runbook.ts';
 import { writeRunbook } from '../../../src/harness/runbook/runbooks.ts';
-import { roughTimeText } from '../../../src/harness/results/run/maintenance.ts';
+import { roughTimeText } from '../../../src/harness/results/run/describe.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, simulatedRun } from '../../support/simulated-run.ts';

@@ -8,7 +8,7 @@ import { runChecks } from '../../../src/harness/report/describe/run/checks.ts';
 import { runFigures } from '../../../src/harness/report/describe/run/figures.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { stoppedRun } from '../../../src/harness/tasks/conclude.ts';
-import { INTERRUPTED } from '../../../src/harness/results/run/run.ts';
+import { INTERRUPTED } from '../../../src/harness/results/run/faults.ts';
 import { buildSnippets, combineAdvice, render } from '../../../src/harness/report/index.ts';
 import { actionDurations } from '../../../src/harness/results/run/actions.ts';
 import { withSlo } from '../../../src/harness/runner/objective.ts';

@@ -1,6 +1,7 @@
 /** Turns what a member has, and its state at any cluster size, into a row of the answer. */
 import { isAtLeast, worstState } from '../../judge/plan/answer.ts';
-import type { AnswerRow, State } from '../../results/plan-answer.ts';
+import type { AnswerRow } from '../../results/plan-answer.ts';
+import type { State } from '../../results/plan-terms.ts';
 import type { Forecast } from '../limits/forecast.ts';
 import { runsOutOn } from '../limits/host.ts';
 import type { Axes, WorkloadUse } from '../limits/reach.ts';

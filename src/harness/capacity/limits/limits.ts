@@ -2,7 +2,8 @@
 import type { ComputedPlan } from '../../judge/plan/computed.ts';
 import { cappedGauge, type Gauge, quotaGauge, withTestedLimit } from '../../judge/plan/gauges.ts';
 import { alertThresholdBytes } from '../../judge/sizing.ts';
-import { isUnknownToday, type Limit, MAX_MONTHS_PAST_HORIZON, type Reach } from '../../results/plan-limits.ts';
+import type { Limit, Reach } from '../../results/plan-limits.ts';
+import { isUnknownToday, MAX_MONTHS_PAST_HORIZON } from '../../results/plan-terms.ts';
 import type { Headroom } from '../../results/run/index.ts';
 import type { Forecast } from './forecast.ts';
 import { carriedGrowth, type Hardware, limitedDisk, type Resource } from './hardware.ts';

@@ -21,7 +21,7 @@ import { defineCommand } from '../command.ts';
 import { print, saveReports } from '../print.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { resolveEtcd } from '../../tasks/targets/released-etcd.ts';
-import { conclude } from '../../tasks/conclude.ts';
+import { wholeOrNothing } from '../../../common/platform/interrupt.ts';
 import { missingSizing } from '../../store/capacity-inputs.ts';
 import { givenTimeouts } from '../../tasks/options/timeout-options.ts';
 import { ADVISE_USAGE } from '../usage/advise.ts';
@@ -43,7 +43,7 @@ export const adviseCommand = defineCommand({
         ...advice,
         ...(await verifyTimeouts(observed, binary, context)),
       } as const;
-      await print(await conclude(result, context), args, context);
+      await print(await wholeOrNothing(result, context.signal), args, context);
       await saveReports(result, args, context);
       return EXIT.done;
     };

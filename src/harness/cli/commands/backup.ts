@@ -8,7 +8,7 @@ import { controlOptions } from '../../cluster/control/index.ts';
 import { findAffectedEtcds } from '../../tasks/targets/live-etcd.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { print, saveReports } from '../print.ts';
-import { conclude } from '../../tasks/conclude.ts';
+import { wholeOrNothing } from '../../../common/platform/interrupt.ts';
 import { BACKUP_USAGE } from '../usage/backup.ts';
 
 export const backupCommand = defineCommand({
@@ -39,7 +39,7 @@ export const backupCommand = defineCommand({
       signal,
       progress,
     });
-    const document = await conclude(buildBackupResult(found, args.minShare), context);
+    const document = await wholeOrNothing(buildBackupResult(found, args.minShare), context.signal);
     await print(document, args, context, { details: args.details });
     await saveReports(document, args, context);
     return verdictExitCode(document.verdict);

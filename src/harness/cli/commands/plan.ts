@@ -4,7 +4,7 @@ import { planSettingsText, settingsWarning } from '../../report/index.ts';
 import { renderPlanSummary } from '../../report/plan-summary.ts';
 import { planTask } from '../../tasks/plan/plan.ts';
 import { defineCommand } from '../command.ts';
-import { conclude } from '../../tasks/conclude.ts';
+import { wholeOrNothing } from '../../../common/platform/interrupt.ts';
 import { PLAN_USAGE } from '../usage/plan.ts';
 
 export const planCommand = defineCommand({
@@ -14,11 +14,11 @@ export const planCommand = defineCommand({
     const { plan: answered, complete } = await planTask(args, context);
     const { json, details, format, output, junit, markdown, report } = args;
     if (![json, details, format, output, junit, markdown, ...report].some(Boolean)) {
-      stdout.write(renderPlanSummary(await conclude(answered, context), context.textOptions));
+      stdout.write(renderPlanSummary(await wholeOrNothing(answered, context.signal), context.textOptions));
       return EXIT.done;
     }
     const { detailOptions, print, printOrSave, printPath, saveReport, saveReports } = await import('../print.ts');
-    const plan = await conclude(complete(answered), context);
+    const plan = await wholeOrNothing(complete(answered), context.signal);
     if (args.format === 'markdown' || args.format === 'csv') {
       await printOrSave(plan, { ...args, format: args.format }, context);
       await saveReports(plan, args, context);

@@ -5,7 +5,7 @@ import { sum } from '../../stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Limit, type Thresholds } from '../thresholds.ts';
 import { type Bounds, slowCount, totalMs } from './bounds.ts';
 import { judgeWithoutHost } from './host-split.ts';
-import { excessTime, judgeCount, ALLOWED_SLOW_SHARE } from './percentile.ts';
+import { excessTime, judgeCount, ALLOWED_SLOW_SHARE, EXACT } from './percentile.ts';
 import type { CheckId, DiskCheck, Doubt, RuleResult, LostTime, DiskRemedy, HostCheckId } from './types.ts';
 import { MIN_RECURRING_STALLS, stallLimitMs, type Timeouts } from './stalls.ts';
 import { DURABILITY, judgeSafety, judgeSize, judgeSpeed, type VolumeFigures } from './volume.ts';
@@ -313,7 +313,7 @@ export function isSettled(window: Window, limits: DiskLimits): boolean {
 
 /** Checks a computed window, which has no sampling error. */
 export function isWithinLimits(window: Window, isStrict?: boolean): boolean {
-  const limits = { thresholds: DEFAULT_THRESHOLDS, isStrict, confidence: 0 };
+  const limits = { thresholds: DEFAULT_THRESHOLDS, isStrict, confidence: EXACT };
   return RULES.every(([, rule]) => (rule.judge(window, limits)?.verdict ?? 'pass') === 'pass');
 }
 

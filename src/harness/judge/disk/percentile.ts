@@ -6,6 +6,8 @@ import { type Bounds, slowCount, listLatencyBins, totalMs } from './bounds.ts';
 
 export const ALLOWED_SLOW_SHARE = 0.01;
 export const DEFAULT_CONFIDENCE = 0.95;
+/** Stands for the confidence if a distribution was computed, and so has no sampling error. */
+export const EXACT = 0;
 
 export interface SlowCountResult {
   /** The lower and upper bound on the number of slow samples. They differ if the limit lies inside a histogram bucket. */
@@ -32,11 +34,21 @@ export function judgeCount(
 ): SlowCountResult {
   if (count === 0)
     return { surely, possibly, verdict: 'inconclusive', isSure: false, isInBucket: false, passConfidence: 0 };
+  const isWithin = possibly <= ALLOWED_SLOW_SHARE * count;
+  if (confidence === EXACT) {
+    return {
+      surely,
+      possibly,
+      verdict: isWithin ? 'pass' : 'fail',
+      isSure: true,
+      isInBucket: false,
+      passConfidence: Number(isWithin),
+    };
+  }
   const independent = Math.floor(count * weight);
   const odds = (samples: number): { below: number; above: number } =>
     shareConfidence(Math.min(independent, Math.round(samples * weight)), independent, ALLOWED_SLOW_SHARE);
   const passConfidence = odds(possibly).below;
-  const isWithin = possibly <= ALLOWED_SLOW_SHARE * count;
   const sure = (1 + confidence) / 2;
   const isSure = (isWithin ? passConfidence : odds(surely).above) >= sure;
   const verdict = isWithin ? 'pass' : isSure ? 'fail' : 'inconclusive';

@@ -1,5 +1,6 @@
 /** The states of a plan's answer, and its actions and assumptions before they get their messages. */
-import { type Answer, type AnswerResource, type State, STATES } from '../../results/plan-answer.ts';
+import type { Answer, AnswerResource } from '../../results/plan-answer.ts';
+import { type State, STATES } from '../../results/plan-terms.ts';
 import type { HostSize } from '../../results/plan-limits.ts';
 import type { Resources, Verdict } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';

@@ -10,10 +10,10 @@ import { judgeDisk } from '../disk/checks.ts';
 import type { Doubt } from '../disk/types.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { predictLatency } from './predicted-latency.ts';
+import { baseShare } from './predicted-latency.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
 import { diskState, type DiskState, wasProbedFor } from './disk-state.ts';
-import { diskNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
+import { minimumNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
 import { BACKEND_COMMITS_PER_S } from '../disk/writes.ts';
 
 /** The disk's IOPS and throughput limits, by default without burst credits. A value is Infinity if no limit is known. */
@@ -31,10 +31,10 @@ export function diskSpeed(
 /** The limits that apply under this load. Burst credits never run out while the average load, with its margin, stays within the baseline. */
 export function speedUnderLoad(model: DiskModel, load: WriteLoad): Speed {
   const baseline = diskSpeed(model);
-  const { baseShare } = predictLatency({ ...baseline, savedS: 0 }, writeRatesWithBursts(load));
+  const usedShare = baseShare(baseline, writeRatesWithBursts(load));
   // The prediction assumes a write in every commit interval, which holds only with Kubernetes' Leases.
   const busyShare = load.pods === undefined ? Math.min(1, load.writesPerS / BACKEND_COMMITS_PER_S) : 1;
-  return SAFETY_FACTOR * busyShare * baseShare <= 1 ? diskSpeed(model, 'burstPerS') : baseline;
+  return SAFETY_FACTOR * busyShare * usedShare <= 1 ? diskSpeed(model, 'burstPerS') : baseline;
 }
 
 const UNITS = { sizeBytes: 'bytes', iops: 'IOPS', mibPerS: 'MiB/s' } as const;
@@ -131,7 +131,7 @@ export function judgeFit(
 ): DiskJudgement & { readonly ruling: FitRuling } {
   const isProbed = model.confidence === 'measured';
   const has = knownResources(model, speed, sizeBytes);
-  const { minimum } = diskNeed(load, model.savedS);
+  const minimum = minimumNeed(load, model.savedS);
   const { basis, ruling: own } = diskState(model, load);
   const isEstimated = basis === 'estimated';
   const checks = judgeDisk([{ has, minimum, doubts: isProbed ? probeDoubts(model) : [] }]).filter(

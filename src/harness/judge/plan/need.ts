@@ -42,18 +42,22 @@ const MIN_RECOMMENDED_IOPS = roundUp(
  * zero for the recommendation and as the largest one for the minimum, so that an assumption neither passes nor fails a disk.
  */
 export function diskNeed(load: DiskLoad, savedS?: number): DiskNeed {
-  const { minVolumeBytes, volumeBytes } = load.sizing;
-  const writes = writeRatesWithBursts(load);
-  const { burstWritesPerS, burstWalBytesPerS } = writes;
-  const minimum = minSpeed(writes, { savedS: savedS ?? MAX_BURST_BUCKET_S, isStrict: load.isStrict });
+  const { burstWritesPerS, burstWalBytesPerS } = writeRatesWithBursts(load);
   const { iops, mibPerS } = speedNeed(load, savedS ?? 0);
   return {
     burstWritesPerS,
     burstBytesPerS: 2 * burstWalBytesPerS,
-    sizeBytes: volumeBytes,
+    sizeBytes: load.sizing.volumeBytes,
     iops,
     mibPerS: Math.max(mibPerS, copyMiBPerS(load)),
-    minimum: { sizeBytes: minVolumeBytes, ...minimum },
+    minimum: minimumNeed(load, savedS),
+  };
+}
+
+export function minimumNeed(load: DiskLoad, savedS = MAX_BURST_BUCKET_S): Resources {
+  return {
+    sizeBytes: load.sizing.minVolumeBytes,
+    ...minSpeed(writeRatesWithBursts(load), { savedS, isStrict: load.isStrict }),
   };
 }
 
@@ -101,8 +105,9 @@ interface CheckOptions {
 }
 
 export function minSpeed(writes: Writes, terms: CheckOptions): Speed {
+  const passesAt = diskChecksFor(writes, terms);
   const findMinimum = (key: keyof Speed): number => {
-    const passes = (steps: number): boolean => passesDiskChecks(key, steps * STEPS[key], writes, terms);
+    const passes = (steps: number): boolean => passesAt(key, steps * STEPS[key]);
     let enough = 1;
     while (enough < MAX_STEPS && !passes(enough)) enough *= 4;
     return STEPS[key] * firstTrue(Math.floor(enough / 4) + 1, enough, passes);
@@ -113,18 +118,24 @@ export function minSpeed(writes: Writes, terms: CheckOptions): Speed {
 /** `passesDiskChecks` also checks higher write rates: the next powers of this ratio, up to about three times the rate. */
 const LOOKAHEAD = { ratio: 1.2, steps: 6 };
 
-/** Caches `passesDiskChecks`. A plan repeats the same few hundred checks for all of its disks. */
-const checkCache = new Map<string, boolean>();
-const MAX_CACHE_ENTRIES = 20_000;
+/** A plan repeats the same few hundred checks for all of its disks. */
+const checkCache = new Map<string, Record<keyof Speed, Map<number, boolean>>>();
+const MAX_CACHED_LOADS = 5_000;
+
+function diskChecksFor(writes: Writes, terms: CheckOptions): (key: keyof Speed, value: number) => boolean {
+  const id = JSON.stringify([writes, terms]);
+  if (checkCache.size >= MAX_CACHED_LOADS) checkCache.clear();
+  if (!checkCache.has(id)) checkCache.set(id, { iops: new Map(), mibPerS: new Map() });
+  const known = checkCache.get(id)!;
+  return (key, value) => {
+    if (!known[key].has(value)) known[key].set(value, passesWithLookahead(key, value, writes, terms));
+    return known[key].get(value)!;
+  };
+}
 
 /** Whether etcd passes the disk checks with this much of one resource and an unlimited amount of the other. */
-export function passesDiskChecks(...checkArgs: Parameters<typeof passesWithLookahead>): boolean {
-  const [, value] = checkArgs;
-  if (value === Infinity) return true;
-  const id = JSON.stringify(checkArgs);
-  if (checkCache.size >= MAX_CACHE_ENTRIES) checkCache.clear();
-  if (!checkCache.has(id)) checkCache.set(id, passesWithLookahead(...checkArgs));
-  return checkCache.get(id)!;
+export function passesDiskChecks(key: keyof Speed, value: number, writes: Writes, terms: CheckOptions): boolean {
+  return value === Infinity || diskChecksFor(writes, terms)(key, value);
 }
 
 /**

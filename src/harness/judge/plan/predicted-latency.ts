@@ -49,8 +49,6 @@ export interface PredictedLatency {
   burst(): Window & { readonly walFsyncMs: Latency };
   /** The slowest commit of a compaction. */
   readonly compactionCommitMs: number;
-  /** The share of the volume's limits that the load uses between bursts. */
-  readonly baseShare: number;
 }
 
 /** One backend commit and the pause after it. */
@@ -90,33 +88,40 @@ export const UNTHROTTLED_MS = { sync: 1.01 * SYNC_MS, commit: 2 * SYNC_MS };
 const NO_BATCH = [{ writes: 0, pages: 0 }];
 const WINDOW_MS = 1000 * WINDOW_S;
 
-/** Omits the compaction batches of old revisions. They only add fast commits, which would make a larger database seem to need less. */
-export function predictLatency(limits: VolumeLimits, load: Writes, { needsP99 = true } = {}): PredictedLatency {
-  // A probe writes at least this often, and so do the Leases of a small cluster.
-  const writesPerS = Math.max(BACKEND_COMMITS_PER_S, load.writesPerS);
-  const { revocationsPerS = 0, burstRevocationsPerS = 0 } = load;
-  const usual = {
-    writesPerS,
+/** The load between bursts and compactions. */
+function usualPhase({ writesPerS, walBytesPerS, revocationsPerS = 0 }: Writes): Phase {
+  return {
+    // A probe writes at least this often, and so do the Leases of a small cluster.
+    writesPerS: Math.max(BACKEND_COMMITS_PER_S, writesPerS),
+    bytesPerS: walBytesPerS,
     revocationsPerS,
-    bytesPerS: load.walBytesPerS,
     pauseMs: 1000 / BACKEND_COMMITS_PER_S,
     batches: NO_BATCH,
   };
+}
+
+/** The share of the volume's limits that the load uses between bursts. */
+export function baseShare(speed: Speed, load: Writes): number {
+  const free = simulateCycle(speed, usualPhase(load), NO_BATCH[0]!, false);
+  const batchMs = sum(RECENT_BATCH_SIZES, (batch) => serviceTimeMs(speed, batch)) / RECENT_BATCH_SIZES.length;
+  return free.costMs / free.lengthMs + (countRecentBatches(load.writesPerS) * batchMs) / WINDOW_MS;
+}
+
+/** Omits the compaction batches of old revisions. They only add fast commits, which would make a larger database seem to need less. */
+export function predictLatency(limits: VolumeLimits, load: Writes, { needsP99 = true } = {}): PredictedLatency {
+  const usual = usualPhase(load);
   const burst = {
     ...usual,
-    writesPerS: Math.max(writesPerS, load.burstWritesPerS),
+    writesPerS: Math.max(usual.writesPerS, load.burstWritesPerS),
     bytesPerS: load.burstWalBytesPerS,
-    revocationsPerS: burstRevocationsPerS,
+    revocationsPerS: load.burstRevocationsPerS ?? 0,
   };
   const compaction = { ...usual, pauseMs: BATCH_SLEEP_MS, batches: RECENT_BATCH_SIZES };
-  const batches = countRecentBatches(load.writesPerS);
-  const free = simulateCycle(limits, usual, NO_BATCH[0]!, false);
-  const batchMs = sum(RECENT_BATCH_SIZES, (batch) => serviceTimeMs(limits, batch)) / RECENT_BATCH_SIZES.length;
-  const baseShare = free.costMs / free.lengthMs + (batches * batchMs) / WINDOW_MS;
   // The allowance can only refill with the capacity that is unused between two bursts.
-  const savedS = Math.min(limits.savedS, Math.max(0, 1 - baseShare) * (BURST.everyS - BURST.lengthS));
+  const savedS =
+    limits.savedS && Math.min(limits.savedS, Math.max(0, 1 - baseShare(limits, load)) * (BURST.everyS - BURST.lengthS));
   const volume = { ...limits, savedS };
-  const compacting = simulatePhase(volume, compaction, { cycles: batches });
+  const compacting = simulatePhase(volume, compaction, { cycles: countRecentBatches(load.writesPerS) });
   const bursts = scaleCounts(WINDOW_S / BURST.everyS, simulatePhase(volume, burst, { ms: 1000 * BURST.lengthS }));
   const restMs = Math.max(0, WINDOW_MS - sum([...compacting, ...bursts], ({ cycle, count }) => count * cycle.lengthMs));
   return {
@@ -124,7 +129,6 @@ export function predictLatency(limits: VolumeLimits, load: Writes, { needsP99 = 
       summarizeCycles([...simulatePhase(volume, usual, { ms: restMs }), ...bursts, ...compacting], needsP99),
     burst: () => summarizeCycles(bursts, needsP99),
     compactionCommitMs: slowestCommitMs(compacting),
-    baseShare,
   };
 }
 
@@ -136,21 +140,20 @@ function simulatePhase(
 ): CountedCycle[] {
   const buildCycles = (isThrottled: boolean): Cycle[] =>
     phase.batches.map((batch) => simulateCycle(volume, phase, batch, isThrottled));
-  const free = buildCycles(false);
   const mean = (cycles: readonly Cycle[], of: (cycle: Cycle) => number): number => sum(cycles, of) / cycles.length;
   const countCycles = (cycles: readonly Cycle[]): number =>
     'cycles' in length ? length.cycles : length.ms / mean(cycles, ({ lengthMs }) => lengthMs);
-  const deficitMs = countCycles(free) * mean(free, ({ costMs, lengthMs }) => costMs - lengthMs);
-  const savedMs = 1000 * volume.savedS;
-  const freeShare = savedMs === 0 ? 0 : deficitMs <= savedMs ? 1 : savedMs / deficitMs;
   const counted = (cycles: readonly Cycle[], share: number): CountedCycle[] => {
     const count = (share * countCycles(cycles)) / cycles.length;
-    return cycles.map((cycle) => ({ cycle, count }));
+    return count > 0 ? cycles.map((cycle) => ({ cycle, count })) : [];
   };
-  const limited = freeShare < 1 ? counted(buildCycles(true), 1 - freeShare) : [];
-  return counted(free, freeShare)
-    .concat(limited)
-    .filter(({ count }) => count > 0);
+  const savedMs = 1000 * volume.savedS;
+  if (savedMs === 0) return counted(buildCycles(true), 1);
+  const free = buildCycles(false);
+  const deficitMs = countCycles(free) * mean(free, ({ costMs, lengthMs }) => costMs - lengthMs);
+  if (deficitMs <= savedMs) return counted(free, 1);
+  const freeShare = savedMs / deficitMs;
+  return counted(free, freeShare).concat(counted(buildCycles(true), 1 - freeShare));
 }
 
 /**

@@ -6,14 +6,17 @@ import {
   isMeasured,
   worstFirst,
   listViolations,
+  type MeasuredRun,
+  type Probe,
+  type Reason,
+  type Threshold,
 } from '../../results/run/index.ts';
-import type { MeasuredRun, Probe, Reason, Threshold } from '../../results/run/index.ts';
 import { unsafeVolume } from '../disk/volume.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { DISK_METRICS, hasObservedMembers, memberChecks } from './disks.ts';
 import { findElectionConfounder, findMissConfounder, meetsThreshold } from './excuses.ts';
 import { isRead } from './request-mix.ts';
-import { GENERATOR_LOST } from '../../results/run/run.ts';
+import { GENERATOR_LOST } from '../../results/run/faults.ts';
 import { findDepartures } from '../restarts.ts';
 import type { RunRuling } from './rulings.ts';
 import { runSamples } from './timeline.ts';

@@ -9,10 +9,11 @@ import {
 } from '../../judge/maintenance.ts';
 import { formatBytes, formatNumber } from '../../format/figures.ts';
 import type { Probe, Sizing } from '../../results/run/index.ts';
-import { diskSpeedText, roughTimeText, type Maintenance } from '../../results/run/maintenance.ts';
+import type { Maintenance } from '../../results/run/maintenance.ts';
+import { diskSpeedText, roughTimeText } from '../../results/run/describe.ts';
 import { slowRestartWarning } from '../../wording/maintenance.ts';
 import { type Blocks, type Item, list, paragraph, section, table } from '../blocks.ts';
-import { joined } from './parts.ts';
+import { joined } from './phrases.ts';
 
 const OPERATIONS: readonly (readonly [Operation, string])[] = [
   ['restartS', 'Restart after a reboot'],

@@ -11,32 +11,13 @@ import {
   collapsed,
   type Item,
   list,
-  type Mark,
   paste,
   section,
 } from '../blocks.ts';
 import { type LabelledLatency, percentileChart } from '../charts/distribution.ts';
 import { SERIES } from '../charts/draw.ts';
 import { noiseText } from '../../wording/comparison.ts';
-
-/** Joins the non-empty parts. */
-export function joined(parts: readonly (string | false | null | undefined)[], separator = ' · '): string {
-  return parts.filter(Boolean).join(separator);
-}
-
-export function ifKnown<Value>(value: Value | null | undefined, format: (value: Value) => string): string | undefined {
-  return value === null || value === undefined ? undefined : format(value);
-}
-
-/** Returns the fraction for a check's bar, or undefined if a value is unknown or `whole` is zero. */
-export function fractionOf(part: number | null | undefined, whole: number | undefined): number | undefined {
-  return typeof part === 'number' && whole ? part / whole : undefined;
-}
-
-/** Rounds an estimate to two significant digits. */
-export function roughly(value: number): number {
-  return Number(value.toPrecision(2));
-}
+import { joined, ifKnown } from './phrases.ts';
 
 type Statistic = 'p50' | 'p90' | 'p99' | 'p999' | 'max' | 'mean';
 
@@ -46,10 +27,6 @@ export function orDash(latency: Latency | undefined, figure: Statistic): string 
 
 export function percentiles(latency: Latency | undefined, ...figures: Statistic[]): string[] {
   return figures.map((figure) => orDash(latency, figure));
-}
-
-export function reasonList(reasons: readonly { readonly verdict: Mark; readonly text: string }[]): Blocks {
-  return list(reasons.map(({ verdict, text }) => ({ mark: verdict, text })));
 }
 
 export function nextStepsSection(steps: readonly (string | Item)[]): Blocks {
@@ -109,14 +86,6 @@ export function speedText(run: Run): string | undefined {
   return ifKnown(run.cpuSuite, ({ p50Ms }) =>
     joined([`${formatMs(p50Ms)} per round of the CPU benchmark`, noise], '; '),
   );
-}
-
-export const AND = new Intl.ListFormat('en-GB');
-export const OR = new Intl.ListFormat('en-GB', { type: 'disjunction' });
-
-/** Lowercases the start of a metric's name, unless it is an acronym such as WAL. */
-export function midSentence(name: string): string {
-  return name.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
 }
 
 export function throughputText({

@@ -1,6 +1,7 @@
 /** Calculations on a member's Prometheus histograms, which only bound each duration by its bucket. */
 import { sum } from '../../stats/index.ts';
-import { emptyLatency, type Latency } from './latency.ts';
+import type { Latency } from './latency.ts';
+import { emptyLatency } from './latency-values.ts';
 
 /** A cumulative histogram, summed over its label sets. */
 export interface Buckets {

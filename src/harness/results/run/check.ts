@@ -1,7 +1,5 @@
 /** Verdicts, and the common schema that stores a verdict with its value, limit and next step. */
 import * as z from 'zod';
-import { MIB } from '../../../common/base/byte-units.ts';
-import { formatBytes, formatCount, formatQuantity } from '../../format/figures.ts';
 import { storedObject } from './stored-object.ts';
 
 const quantity = z.number().nonnegative();
@@ -9,19 +7,6 @@ const quantity = z.number().nonnegative();
 /** The outcome of any check against a limit. */
 export const VerdictSchema = z.enum(['pass', 'fail', 'inconclusive']);
 export type Verdict = z.infer<typeof VerdictSchema>;
-
-/** All verdicts, worst first. */
-export const VERDICTS: readonly Verdict[] = ['fail', 'inconclusive', 'pass'];
-
-/** The worst of the verdicts. An empty list is inconclusive. */
-export function worstVerdict(verdicts: readonly Verdict[]): Verdict {
-  return VERDICTS.find((verdict) => verdicts.includes(verdict)) ?? 'inconclusive';
-}
-
-/** Sorts by verdict, worst first. The sort is stable. */
-export function worstFirst<Judged extends { readonly verdict: Verdict }>(all: readonly Judged[]): Judged[] {
-  return all.toSorted((a, b) => VERDICTS.indexOf(a.verdict) - VERDICTS.indexOf(b.verdict));
-}
 
 /** Fields common to checks and reasons. Early releases stored only `verdict` and `text`. */
 const VERDICT_FIELDS = {
@@ -79,8 +64,3 @@ export type Reason = z.infer<typeof ReasonSchema>;
 /** The deciding reason of an assessment, from one of its workloads or else from its probe. */
 export const DecisionSchema = ReasonSchema.extend({ load: z.string().optional() });
 export type Decision = z.infer<typeof DecisionSchema>;
-
-export function formatCheck(value: number, unit: Check['unit']): string {
-  if (unit === 'MiB/s') return `${formatBytes(value * MIB)}/s`;
-  return unit === 'IOPS' ? `${formatCount(value)} IOPS` : formatQuantity(value, unit);
-}

@@ -1,9 +1,20 @@
-/** Formats a Run's target and start time, and notes about a running etcd. */
+/** Formats the parts of a Run or Probe that several messages name, such as its target, cluster and start time. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
-import { pluralize, formatMs, formatNumber } from '../../format/figures.ts';
-import { isMeasured } from './latency.ts';
+import {
+  pluralize,
+  formatMs,
+  formatNumber,
+  formatBytes,
+  formatCount,
+  formatQuantity,
+  formatSeconds,
+} from '../../format/figures.ts';
+import { isMeasured } from './latency-values.ts';
 import type { Probe } from './probe.ts';
 import type { Run, MeasuredRun } from './run.ts';
+import { MIB } from '../../../common/base/byte-units.ts';
+import type { Check } from './check.ts';
+import type { DiskSpeed } from './maintenance.ts';
 
 /** Describes the target and any remote load generators. The bundled server must never be mistaken for etcd. */
 export function targetText(run: Run): string {
@@ -63,4 +74,23 @@ function formatLiveFsyncLatency(count: number, p99Ms: number): string {
 /** The number of members that shared one disk. Undefined if each had its own disk or disk model. */
 export function membersSharingDisk({ target }: MeasuredRun): number | undefined {
   return target.colocated === true && target.members > 1 && target.diskModel === undefined ? target.members : undefined;
+}
+
+export function formatCheck(value: number, unit: Check['unit']): string {
+  if (unit === 'MiB/s') return `${formatBytes(value * MIB)}/s`;
+  return unit === 'IOPS' ? `${formatCount(value)} IOPS` : formatQuantity(value, unit);
+}
+
+/** Estimates have two significant digits, and none below a tenth of a second. */
+export function roughTimeText(seconds: number): string {
+  return formatSeconds(Number(seconds < 1 ? seconds.toFixed(1) : seconds.toPrecision(2)));
+}
+
+export function diskSpeedText({ writeBytesPerS, readBytesPerS, isAssumed, mayBeBurst }: DiskSpeed): string {
+  const write = `${formatBytes(writeBytesPerS)}/s`;
+  if (isAssumed) return `The disk’s throughput was not measured, so time estimates assume ${write}.`;
+  const basis = readBytesPerS
+    ? `Estimated for ${write} of writes and ${formatBytes(readBytesPerS)}/s of reads.`
+    : `Estimated for ${write} of writes, assuming that reads are as fast.`;
+  return mayBeBurst ? `${basis} That throughput may be a burst, so maintenance can take longer.` : basis;
 }

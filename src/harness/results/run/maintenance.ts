@@ -1,7 +1,6 @@
 /** Estimated maintenance times, and the database and disk that they apply to. */
 import * as z from 'zod';
 import { storedObject } from './stored-object.ts';
-import { formatBytes, formatSeconds } from '../../format/figures.ts';
 
 const quantity = z.number().nonnegative();
 const speed = z.number().positive();
@@ -47,17 +46,3 @@ export const MaintenanceSchema = storedObject({
   ...MaintenanceBasisSchema.shape,
 });
 export type Maintenance = z.infer<typeof MaintenanceSchema>;
-
-/** Estimates have two significant digits, and none below a tenth of a second. */
-export function roughTimeText(seconds: number): string {
-  return formatSeconds(Number(seconds < 1 ? seconds.toFixed(1) : seconds.toPrecision(2)));
-}
-
-export function diskSpeedText({ writeBytesPerS, readBytesPerS, isAssumed, mayBeBurst }: DiskSpeed): string {
-  const write = `${formatBytes(writeBytesPerS)}/s`;
-  if (isAssumed) return `The disk’s throughput was not measured, so time estimates assume ${write}.`;
-  const basis = readBytesPerS
-    ? `Estimated for ${write} of writes and ${formatBytes(readBytesPerS)}/s of reads.`
-    : `Estimated for ${write} of writes, assuming that reads are as fast.`;
-  return mayBeBurst ? `${basis} That throughput may be a burst, so maintenance can take longer.` : basis;
-}

@@ -1,7 +1,8 @@
 /** Looks up arbitrary percentiles by name. */
 import { parsePercentile, RESPONSE_METRIC } from '../../workload/index.ts';
 import { histogramFrom } from '../histogram.ts';
-import { isMeasured, type Latency } from './latency.ts';
+import type { Latency } from './latency.ts';
+import { isMeasured } from './latency-values.ts';
 
 export { parsePercentile, RESPONSE_METRIC };
 

@@ -5,7 +5,7 @@ import { LatencySchema } from './latency.ts';
 import { SizingSchema } from './sizing.ts';
 import { storedObject } from './stored-object.ts';
 import { RecommendationSchema } from './advice.ts';
-import { type Check, CheckSchema, type Verdict, VerdictSchema } from './check.ts';
+import { CheckSchema, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
 import { MaintenanceSchema, PlannedDatabaseSchema } from './maintenance.ts';
 
@@ -432,13 +432,3 @@ export const ProbeSchema = storedObject({
   warnings: z.array(WarningSchema),
 });
 export type Probe = z.infer<typeof ProbeSchema>;
-
-/** Returns the checks, with the deciding one first. They always include the p99 check. */
-export function checksOf({ checks, upgradedChecks = checks }: Probe): [Check, ...Check[]] {
-  return upgradedChecks as [Check, ...Check[]];
-}
-
-/** Returns the verdict on the disk, whatever that on its host. */
-export function diskVerdictOf({ verdict, diskVerdict = verdict }: Probe): Verdict {
-  return diskVerdict;
-}

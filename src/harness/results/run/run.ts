@@ -3,7 +3,6 @@ import { ReasonSchema, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
 import { KneeSchema } from './knee.ts';
 import { LatencySchema } from './latency.ts';
-import { formatCount } from '../../format/figures.ts';
 import { PaceSchema, ThresholdSchema } from '../../workload/index.ts';
 import { ANSWER, EnvironmentSchema, ProbeSchema, VolumeSchema, WarningSchema } from './probe.ts';
 import { SizingSchema } from './sizing.ts';
@@ -178,19 +177,6 @@ const AuditSchema = storedObject({
   violations: z.array(z.string()),
 });
 export type Audit = z.infer<typeof AuditSchema>;
-
-/** Describes the violations, falling back to their counts. Empty if the consistency check passed. */
-export function listViolations(audit: Audit): string[] {
-  if (audit.violations.length > 0) return [...audit.violations];
-  const counts: [number, string][] = [
-    [audit.lostWrites, 'acknowledged writes lost'],
-    [audit.doubledWrites, 'writes applied twice'],
-    [audit.revisionRegressions, 'revisions that decreased'],
-    [audit.watchGaps, 'gaps in watches'],
-    [audit.watchDisorders, 'watch events out of order'],
-  ];
-  return counts.flatMap(([number, what]) => (number === 0 ? [] : `${formatCount(number)} ${what}`));
-}
 
 export const RUN_SCHEMA_VERSION = 1;
 
@@ -532,38 +518,3 @@ export type Run = z.infer<typeof RunSchema>;
 
 /** A Run before it is judged. */
 export type MeasuredRun = Omit<Run, 'verdict' | 'reasons' | 'cause' | 'findings' | 'recommendations'>;
-
-/** The warning code for a data volume that filled up, which invalidates the run. */
-export const VOLUME_FULL = 'volume-full';
-
-/** The warning code for a data volume that became read-only or returned I/O errors, which also invalidates the run. */
-export const VOLUME_FAILED = 'volume-failed';
-
-/** The warning code for a data directory that was removed while its members ran, which also invalidates the run. */
-export const DIRECTORY_REMOVED = 'directory-removed';
-
-export type VolumeFault = typeof VOLUME_FULL | typeof VOLUME_FAILED | typeof DIRECTORY_REMOVED;
-
-export function volumeFaultCode({ warnings = [] }: Pick<Run, 'warnings'>): VolumeFault | undefined {
-  return ([VOLUME_FAILED, VOLUME_FULL, DIRECTORY_REMOVED] as const).find((fault) =>
-    warnings.some(({ code }) => code === fault),
-  );
-}
-
-/** The warning's text; undefined if the run has no volume fault. */
-export function volumeFaultText({ warnings }: Pick<Run, 'warnings'>): string | undefined {
-  return warnings?.find(({ code }) => code === volumeFaultCode({ warnings }))?.text;
-}
-
-/** The code of the warning that a load generator exited or became unreachable during the workload. */
-export const GENERATOR_LOST = 'generator-lost';
-
-/** The stop reason of a run that a signal ended. */
-export const INTERRUPTED = 'interrupted';
-
-/** The warning code of a run that stopped before it could fill a running cluster. */
-export const NO_ROOM = 'no-room';
-
-export function stoppedEarlyText(stopReason: string): string {
-  return `the run was stopped early: ${stopReason}`;
-}

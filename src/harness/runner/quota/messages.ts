@@ -3,7 +3,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { formatBytes } from '../../format/figures.ts';
 import type { Warning } from '../../results/run/index.ts';
 import { type CommandTarget, etcdmarkCommand } from '../../results/commands.ts';
-import { NO_ROOM } from '../../results/run/run.ts';
+import { NO_ROOM } from '../../results/run/faults.ts';
 import { type MemberSize, quotaOf } from './budget.ts';
 
 export function noRoomWarning(isPreload: boolean, target: CommandTarget | undefined): Warning {

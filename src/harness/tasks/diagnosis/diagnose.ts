@@ -21,7 +21,8 @@ import { commandLineFor, type TaskContext } from '../context.ts';
 import type { Values } from '../options/options.ts';
 import { readPrometheusHistory } from './prometheus-history.ts';
 import type { Thresholds } from '../../judge/thresholds.ts';
-import { clusterSettings, connectionSettings } from '../targets/target-options.ts';
+import { clusterSettings } from '../targets/target-options.ts';
+import { connectionSettings } from '../targets/connection-options.ts';
 import { givenTimeouts } from '../options/timeout-options.ts';
 import type { DIAGNOSE_OPTIONS } from './options.ts';
 

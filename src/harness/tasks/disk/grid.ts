@@ -3,7 +3,7 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { attempt } from '../../host/tree.ts';
 import { workloadVerdict } from '../../judge/assessment.ts';
 import { buildGrid, type GridInput, listDiskNames } from '../../judge/disk-grid.ts';
-import { judgeRunOnModel } from '../../judge/disk-models.ts';
+import { judgeRunOnModel } from '../../judge/run-on-model.ts';
 import { nameComparedDisks } from '../../judge/disk-names.ts';
 import type { Result, ResultOf } from '../../report/index.ts';
 import type { DiskResult } from '../../results/documents.ts';
@@ -12,7 +12,7 @@ import { type Run, worstVerdict } from '../../results/run/index.ts';
 import { slowerDiskText } from '../../wording/disk-models.ts';
 import type { Candidate } from '../../capacity/index.ts';
 import { planForRuns } from '../plan/runs.ts';
-import { parseCandidateDisk } from '../plan/plan.ts';
+import { parseCandidateDisk } from '../plan/candidate-disks.ts';
 
 type Comparison = ResultOf<'disk-comparison'>;
 /** Returns the model of a simulated disk, if it is known. */

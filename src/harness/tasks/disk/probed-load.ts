@@ -22,8 +22,8 @@ import { hasPacedWrites, type Profile, writeChains } from '../../workload/index.
 import type { TaskContext } from '../context.ts';
 import { clusterFromLoad, clusterFromSize } from '../plan/cluster.ts';
 import { readPlan } from './plan-file.ts';
-import { loadSelectedProfiles, statedCluster } from '../options/selected-profiles.ts';
-import { type ClusterArguments } from '../options/your-cluster.ts';
+import { loadSelectedProfiles } from '../options/selected-profiles.ts';
+import { statedCluster, type ClusterArguments } from '../options/your-cluster.ts';
 import { plannedNeeds } from '../../store/capacity-inputs.ts';
 
 export interface ProbedLoad extends Pick<

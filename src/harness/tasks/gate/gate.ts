@@ -36,7 +36,8 @@ import { assertFlagsAccepted, assertOpenFileLimit, memberDiskBytes } from '../ru
 import type { Values } from '../options/options.ts';
 import { assertStartable, resolveMemberArguments, withSnapshot, type WithBackup } from '../targets/started-members.ts';
 import { memberSpec } from '../targets/target-options.ts';
-import { loadSelectedProfiles, statedCluster } from '../options/selected-profiles.ts';
+import { loadSelectedProfiles } from '../options/selected-profiles.ts';
+import { statedCluster } from '../options/your-cluster.ts';
 import { admit } from '../../cluster/admission.ts';
 import { PROGRAM } from '../../gate/differences.ts';
 import { adviseTls, upgradeAdviser } from './advice.ts';

@@ -2,7 +2,6 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { loadProfiles, parameterNames, findProfilesForParameters } from '../../profiles/load.ts';
 import { STEADY_PROFILE } from '../../profiles/names.ts';
-import type { StatedCluster } from '../../results/run/index.ts';
 import type { Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
 import { type ClusterArguments } from './your-cluster.ts';
@@ -62,17 +61,4 @@ function applicableParameters(
   if (others.length > 0)
     progress.note(`Ignoring --set ${others.join(', ')}: ${names.join(', ')} has no such parameter.`);
   return Object.fromEntries(set.filter(([name]) => !others.includes(name)));
-}
-
-/** The cluster description to store in a result. */
-export function statedCluster(args: ClusterArguments, profiles: readonly Profile[]): StatedCluster {
-  const { nodes, pods, databaseBytes, peerRttMs } = args;
-  const parameters = profiles.flatMap(({ set = {} }) => Object.entries(set));
-  return {
-    nodes,
-    pods,
-    databaseBytes: databaseBytes || undefined,
-    parameters: parameters.length === 0 ? undefined : Object.fromEntries(parameters),
-    peerRttMs,
-  };
 }

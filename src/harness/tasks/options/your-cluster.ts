@@ -4,6 +4,8 @@ import { pairs } from './label-option.ts';
 import { grouped, listOption, option, shorthand, type Values } from './options.ts';
 import { bytes, wholeNumber, profileName } from './value-kinds.ts';
 import { PEER_OPTIONS } from '../targets/options.ts';
+import type { StatedCluster } from '../../results/run/index.ts';
+import type { Profile } from '../../workload/index.ts';
 
 export const objectCount = wholeNumber(1, 10_000_000);
 const parameter = { ...pairs('jobs=500'), pairsOf: 'quantities' } as const;
@@ -44,4 +46,17 @@ export function withDefaults(defaults: Partial<Record<Name, string>>): typeof YO
     return [name, fallback === undefined ? shared : { ...shared, help: `${shared.help} (default: ${fallback})` }];
   });
   return Object.fromEntries(entries) as typeof YOUR_CLUSTER;
+}
+
+/** The cluster description to store in a result. */
+export function statedCluster(args: ClusterArguments, profiles: readonly Profile[]): StatedCluster {
+  const { nodes, pods, databaseBytes, peerRttMs } = args;
+  const parameters = profiles.flatMap(({ set = {} }) => Object.entries(set));
+  return {
+    nodes,
+    pods,
+    databaseBytes: databaseBytes || undefined,
+    parameters: parameters.length === 0 ? undefined : Object.fromEntries(parameters),
+    peerRttMs,
+  };
 }

@@ -1,15 +1,11 @@
 /** Builds the cluster model of a plan from the selected input source. */
 import { UsageError } from '../../../common/base/errors.ts';
 import type { DiskModel } from '../../../common/disk-models/index.ts';
-import { modelFromProbe } from '../../assemble/disk-model.ts';
 import {
-  clusterFromRun,
   resolveCompaction,
   EVENT_TTL_S,
-  hasKnownRates,
   UNSEEN_RETENTION,
   observedCluster,
-  observeProfile,
   PODS_PER_NODE,
   typicalCluster,
   withTrend,
@@ -18,25 +14,21 @@ import {
   type PlanOptions,
   type StatedCompaction,
 } from '../../capacity/index.ts';
-import type { Run, StatedCluster } from '../../results/run/index.ts';
-import { loadRun } from '../../store/read-result.ts';
-import type { Profile } from '../../workload/index.ts';
+import type { StatedCluster } from '../../results/run/index.ts';
 import type { TaskContext } from '../context.ts';
 import { assertNoPrometheusOptions } from '../diagnosis/prometheus-options.ts';
 import { givenFlags } from '../options/options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './options.ts';
 import { DEFAULT_MEMBERS } from '../targets/options.ts';
-import { selectProfileNames, loadSelectedProfiles } from '../options/selected-profiles.ts';
 import { type ClusterArguments } from '../options/your-cluster.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { parseAutoCompaction } from '../../judge/plan/compaction.ts';
 import { isManagedProvider } from '../../judge/plan/managed.ts';
 import { resolveConflicts } from '../options/conflicts.ts';
-import { storedObjects } from '../../store/capacity-inputs.ts';
 import type * as Observers from './observe.ts';
 
 /** The cluster model, and any other measurements from its source. */
-interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom'> {
+export interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom'> {
   readonly apiserverBytes?: number | undefined;
   readonly stated?: StatedCluster | undefined;
   readonly version?: string | undefined;
@@ -63,55 +55,24 @@ export function resolveInputSource(args: PlanArguments, context: TaskContext): P
   return resolveConflicts(PLAN_OPTIONS, args, context);
 }
 
-function hasProfile({ profile, set }: PlanArguments): boolean {
+export function hasProfile({ profile, set }: PlanArguments): boolean {
   return profile.length + set.length > 0;
 }
 
-interface NamedProfile {
-  /** A valid --profile value. */
-  readonly name: string;
-  readonly profile: Profile;
-}
-
-/** The profiles to plan for. One without fixed rates is skipped with a warning, unless no other remains. */
-export function selectPlannedProfiles(
-  args: PlanArguments,
-  context: TaskContext,
-): { loads: NamedProfile[]; warnings: string[] } {
-  if (!hasProfile(args)) return { loads: [], warnings: [] };
-  const names = selectProfileNames(args, context);
-  const all = loadSelectedProfiles(args, context)
-    .map((profile, i) => ({ name: names[i]!, profile }))
-    .filter(({ name }, i) => names.indexOf(name) === i);
-  const loads = all.filter(({ profile }) => hasKnownRates(profile));
-  const warnings = all.filter((load) => !loads.includes(load)).map(({ name }) => unplannedWarning(name));
-  return { loads: loads.length > 0 ? loads : all, warnings };
-}
-
-export function unplannedWarning(name: string): string {
-  return `The plan does not cover ${name}, which has no fixed request rate. Use plan --run with a run of that workload.`;
-}
-
-export function profilesSource(names: readonly string[]): string {
-  return `From the ${names.length > 1 ? 'profiles' : 'profile'} ${names.join(', ')}`;
-}
-
+/** `workload` describes the objects of a profile, if the plan has one. */
 export async function describeCluster(
   args: PlanArguments,
-  profile: Profile | undefined,
+  workload: Observed | undefined,
   context: TaskContext,
 ): Promise<ClusterDescription> {
-  // A plan from the options alone needs no client, and no reader of backups.
+  // A plan from the options alone needs no client, and no reader of backups or runs.
   const observers = (): Promise<typeof Observers> => import('./observe.ts');
   if (args.prometheus === undefined) assertNoPrometheusOptions(args);
   const trend = args.prometheus && (await (await observers()).readTrend(args, context));
   const stated = statedCompaction(args);
-  if (args.run !== undefined) return describeRunCluster(await loadRun(args.run), stated);
-  if (args.nodes !== undefined && profile === undefined) return assumedCluster(args, args.nodes, stated);
-  const seen: Observers.ObservedEtcd | undefined =
-    profile === undefined
-      ? await (await observers()).observe(args, context)
-      : observeProfile(profile, { compactEveryS: args.compactionInterval, eventTtlS: args.eventTtl });
+  if (args.run !== undefined) return (await import('./runs.ts')).describeRunCluster(args.run, stated);
+  if (args.nodes !== undefined && workload === undefined) return assumedCluster(args, args.nodes, stated);
+  const seen: Observers.ObservedEtcd | undefined = workload ?? (await (await observers()).observe(args, context));
   if (trend === undefined && isManagedProvider(args.provider) && !seen?.kinds.length)
     return clusterFromFileSize(seen, stated);
   if (seen === undefined && trend === undefined) return clusterFromObjects(args, stated);
@@ -216,19 +177,6 @@ function clusterFromObjects({ object }: PlanArguments, stated: StatedCompaction)
   return { source, cluster: observedCluster(given, settings) };
 }
 
-/** Builds the cluster model from a stored run, including its probed disk and its headroom. */
-export function describeRunCluster(run: Run, stated?: StatedCompaction): ClusterDescription {
-  const { profile, target, knee, disk, facts } = run;
-  return {
-    source: `From the ${profile.name} run on ${run.startedAt.slice(0, 10)}`,
-    stated: run.cluster,
-    cluster: withGivenSize(
-      clusterFromRun(run, storedObjects(run), stated),
-      target.snapshot ? undefined : (run.cluster?.databaseBytes ?? target.fill?.sizeBytes),
-    ),
-    version: target.kind === 'bundled' ? undefined : target.version,
-    peerRttMs: facts?.peerRtt?.meanMs,
-    disk: disk && modelFromProbe(disk, disk.path),
-    headroom: knee?.headroom,
-  };
+export function profilesSource(names: readonly string[]): string {
+  return `From the ${names.length > 1 ? 'profiles' : 'profile'} ${names.join(', ')}`;
 }

@@ -23,7 +23,7 @@ import { progressFromFraction } from '../../progress/progress.ts';
 import type { TaskContext } from '../context.ts';
 import type { PlanArguments } from './options.ts';
 import { prometheusServer, readPrometheusHistory } from '../diagnosis/prometheus-history.ts';
-import { connectionSettings } from '../targets/target-options.ts';
+import { connectionSettings } from '../targets/connection-options.ts';
 import { pollSignals } from '../../../common/platform/interrupt.ts';
 
 const HISTORY_S = 30 * 86_400;

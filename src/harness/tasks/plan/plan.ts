@@ -2,16 +2,6 @@
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../../common/api/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
-import { splitList } from '../../../common/base/units.ts';
-import {
-  DISK_MODELS,
-  parseVolumeName,
-  findProvider,
-  PROVIDERS,
-  type ProviderName,
-} from '../../../common/disk-models/index.ts';
-import { isModelFile } from '../../../common/disk-models/model-file.ts';
-import { modelFromProbe } from '../../assemble/disk-model.ts';
 import {
   PODS_PER_NODE,
   DEFAULT_HORIZON,
@@ -24,43 +14,38 @@ import {
   type PlanOptions,
   type Size,
 } from '../../capacity/index.ts';
-import { readModel } from '../../cluster/read-model.ts';
 import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
-import { isManagedProvider, MANAGED_SERVICES } from '../../judge/plan/managed.ts';
+import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { OPENSHIFT_QUOTA_BYTES } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { ManagedProvider, Plan } from '../../results/plan.ts';
 import { formatBytes, formatMs } from '../../format/figures.ts';
 import { clusterField, type StatedCluster } from '../../results/run/index.ts';
 import { growthText } from '../../wording/sizing.ts';
-import { computePace, type Pace } from '../../workload/index.ts';
+import type { Pace } from '../../workload/index.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
 import { HOST_OPTIONS, type PlanArguments } from './options.ts';
 import { type MadePlan, makePlan } from './make-plan.ts';
-import {
-  describeCluster,
-  profilesSource,
-  selectPlannedProfiles,
-  withGivenSize,
-  resolveInputSource,
-} from './cluster.ts';
-import { readPrices, unusedPriceWarnings } from './price-file.ts';
-import { connectionSettings } from '../targets/target-options.ts';
-import { statedCluster } from '../options/selected-profiles.ts';
+import { describeCluster, hasProfile, profilesSource, withGivenSize, resolveInputSource } from './cluster.ts';
+import { connectionSettings } from '../targets/connection-options.ts';
+import { statedCluster } from '../options/your-cluster.ts';
+import { type Platform, selectPlatform, defaultDisks } from './platform.ts';
 
 /** These distributions set etcd 3.6's default snapshot count for every version. */
 const LOWER_SNAPSHOT_COUNT = new Set<PlanArguments['distribution']>(['kubeadm', 'k3s', 'rke2']);
 
 export async function planTask(given: PlanArguments, context: TaskContext): Promise<MadePlan> {
   const args = resolveInputSource(given, context);
-  const platform = selectPlatform(args, context);
+  const platform = await selectPlatform(args, context);
   const { managed, provider, named, prices } = platform;
-  const { loads, warnings } = selectPlannedProfiles(args, context);
+  const { loads, warnings } = hasProfile(args)
+    ? (await import('./from-profiles.ts')).selectPlannedProfiles(args, context)
+    : { loads: [], warnings: [] };
   const profiles = loads.map(({ profile }) => profile);
-  const { disk, apiserverBytes, ...known } = await describeCluster(args, profiles[0], context);
-  const others = await Promise.all(profiles.slice(1).map((profile) => describeCluster(args, profile, context)));
+  const { disk, apiserverBytes, ...known } = await describeCluster(args, loads[0]?.observed, context);
+  const others = await Promise.all(loads.slice(1).map(({ observed }) => describeCluster(args, observed, context)));
   const stated = { ...known.stated, ...definedOf(statedCluster(args, profiles)) };
   const growthPerMonth = args.growth?.perMonth ?? known.growthPerMonth ?? DEFAULT_HORIZON.growthPerMonth;
   const growthPerYear = args.growth?.perYear;
@@ -80,7 +65,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     cluster: clusters[0]!,
     otherWorkloads: clusters.slice(1),
     objects: args.object,
-    disks: named ?? defaultDisks(disk, args, context),
+    disks: named ?? (await defaultDisks(disk, args, context)),
     host: { given: givenHost(args), isDedicated: args.dedicatedHost, distribution: args.distribution, apiserverBytes },
     provider,
     managed,
@@ -104,34 +89,10 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     warnings: [...warnings, ...planWarnings(plan, args, platform)],
     ...clusterField(stated, recommendedDisk(plan)?.syncP50Ms),
     ...(load && args.whatIf === undefined && { profile: load.name, profiles: loads.map(({ name }) => name) }),
-    ...profiles.reduce<Pace>((pace, profile) => ({ ...computePace(profile), ...pace }), {}),
+    ...loads.reduce<Pace>((all, { pace }) => ({ ...pace, ...all }), {}),
     command: commandLineFor(context.argv, connection),
   };
   return { plan: described, complete };
-}
-
-/** Where etcd runs. A managed service has no disks or prices to choose from. */
-interface Platform {
-  readonly managed?: ManagedProvider;
-  readonly provider?: ProviderName | undefined;
-  readonly named: Candidate[] | undefined;
-  readonly prices?: ReturnType<typeof readPrices> | undefined;
-}
-
-function selectPlatform({ provider, disk, instance, prices }: PlanArguments, context: TaskContext): Platform {
-  if (isManagedProvider(provider)) return { managed: provider, named: [] };
-  const named = selectCandidateDisks(disk, provider, context);
-  if (instance) assertSameProvider(instance, provider, named);
-  return { provider, named, prices: prices === undefined ? undefined : readPrices(prices) };
-}
-
-/** Without --disk and --provider, a plan compares the cluster's own disk, or else the instance's disks, or else all. */
-function defaultDisks(
-  own: Candidate | undefined,
-  { instance }: PlanArguments,
-  context: TaskContext,
-): readonly Candidate[] {
-  return own === undefined ? (selectCandidateDisks(undefined, instance?.provider, context) ?? DISK_MODELS) : [own];
 }
 
 function givenHost({ instance, cpus, memory }: PlanArguments): NonNullable<PlanOptions['host']>['given'] {
@@ -173,7 +134,7 @@ function planWarnings(plan: Plan, args: PlanArguments, { managed, named, prices 
   const platformWarnings = managed
     ? [...managedQuotaWarnings(plan, managed, args), ...managedHostWarnings(managed, args)]
     : [...peerRttWarnings(plan), ...(args.instance ? instanceWarnings(args.instance, named) : [])];
-  const priceWarnings = prices ? [...unusedPriceWarnings(prices, planned), ...prices.warnings] : [];
+  const priceWarnings = prices?.listWarnings(planned) ?? [];
   return [...oversizedObjectWarnings(args), ...platformWarnings, ...plan.warnings, ...priceWarnings];
 }
 
@@ -181,41 +142,6 @@ function planWarnings(plan: Plan, args: PlanArguments, { managed, named, prices 
 function managedDatabase({ present }: Cluster, provider: ManagedProvider, givenBytes = 0): Cluster['present'] {
   const quotaBytes = givenBytes || (present?.quotaBytes ?? MANAGED_SERVICES[provider].quotaBytes);
   return { ...present, quotaBytes, managed: provider };
-}
-
-/** The disks selected by --disk or --provider. Returns undefined if neither is set. */
-function selectCandidateDisks(
-  disk: string | undefined,
-  provider: ProviderName | undefined,
-  { results }: TaskContext,
-): Candidate[] | undefined {
-  const names = disk === undefined ? provider && PROVIDERS[provider].disks : splitList(disk);
-  return names?.map((name) => {
-    const result = results?.get(name);
-    if (result?.kind === 'probe') return modelFromProbe(result, name);
-    if (result !== undefined)
-      throw new UsageError(`--disk expects a probe result, but got a result of kind ${result.kind}`);
-    const candidate = parseCandidateDisk(name);
-    const diskProvider = candidate.confidence === 'measured' ? undefined : findProvider([candidate.name]);
-    if (provider !== undefined && diskProvider !== undefined && diskProvider !== provider) {
-      throw new UsageError(
-        `${name} is only available on ${PROVIDERS[diskProvider].title}: remove it from --disk, or remove --provider ${provider}`,
-      );
-    }
-    return candidate;
-  });
-}
-
-function assertSameProvider(
-  instance: NonNullable<PlanArguments['instance']>,
-  provider: ProviderName | undefined,
-  disks: readonly Candidate[] = [],
-): void {
-  const providers = disks.map(({ name, confidence }) => (confidence === 'measured' ? undefined : findProvider([name])));
-  if ([provider, ...providers].every((each) => each === undefined || each === instance.provider)) return;
-  throw new UsageError(
-    `${instance.type} is only available on ${PROVIDERS[instance.provider].title}: change ${provider ? '--provider' : '--disk'}, or describe the host with --cpus and --memory`,
-  );
 }
 
 function instanceWarnings(
@@ -294,11 +220,6 @@ function resolveWhatIf(
     stated.pods === undefined &&
     (stated.nodes !== undefined || clusters.some(({ leftOut }) => leftOut === 'operators'));
   return { pods: arePodsAssumed && whatIf.nodes ? PODS_PER_NODE * whatIf.nodes : undefined, ...whatIf };
-}
-
-export function parseCandidateDisk(typed: string): Candidate {
-  if (isModelFile(typed)) return readModel(typed);
-  return { ...readModel(typed), given: parseVolumeName(typed).given };
 }
 
 function hasValue([, value]: readonly [string, string]): boolean {

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { nearest, UsageError } from '../../../common/base/errors.ts';
 import { mistakeText } from '../../../common/base/schema-mistakes.ts';
 import { DISK_NAMES, resolveDiskAlias, type PriceList } from '../../../common/disk-models/index.ts';
-import { isModelFile } from '../../../common/disk-models/model-file.ts';
+import { isModelFile } from '../../../common/disk-models/volume-names.ts';
 import { readUserYaml } from '../../../common/platform/user-yaml.ts';
 import { pluralize } from '../../format/figures.ts';
 
@@ -33,7 +33,12 @@ function normalizeDiskName(name: string): string {
   return name.trim().toLowerCase().replace('gib', 'GiB').replace('mib/s', 'MiB/s').replace('mb/s', 'MB/s');
 }
 
-export function readPrices(path: string): PriceList & { readonly warnings: readonly string[] } {
+export interface PriceFile extends PriceList {
+  /** The warnings for a plan with these disks. */
+  readonly listWarnings: (planned: readonly string[]) => string[];
+}
+
+export function readPrices(path: string): PriceFile {
   const parsed = PriceFileSchema.safeParse(readUserYaml(path, '--prices'), { error: mistakeText });
   if (parsed.success) {
     const disks = Object.entries(parsed.data.disks).map(([name, price]) => [normalizeDiskName(name), price] as const);
@@ -42,14 +47,14 @@ export function readPrices(path: string): PriceList & { readonly warnings: reado
     const { currency, region, asOf } = parsed.data;
     const empty = Object.entries({ region, asOf }).filter(([, value]) => value === null);
     const warnings = empty.map(([key]) => `${path}: ${key} has no value and is ignored.`);
-    return {
+    const prices = {
       currency,
       region: region ?? undefined,
       asOf: asOf ?? undefined,
       disks: Object.fromEntries([...aliased, ...disks]),
       sources: [`Prices: ${path}`],
-      warnings,
     };
+    return { ...prices, listWarnings: (planned) => [...unusedPriceWarnings(prices, planned), ...warnings] };
   }
   const { path: at, message } = parsed.error.issues[0]!;
   throw new UsageError(
@@ -61,7 +66,7 @@ export function readPrices(path: string): PriceList & { readonly warnings: reado
 const MAX_PRICE_WARNINGS = 20;
 
 /** Warns about prices for unknown disks, because a misspelled name leaves its disk without a price. */
-export function unusedPriceWarnings({ disks }: PriceList, planned: readonly string[]): string[] {
+function unusedPriceWarnings({ disks }: PriceList, planned: readonly string[]): string[] {
   const known = [...planned, ...DISK_NAMES].flatMap((name) => [name, name.split(':')[0]!]);
   const unused = Object.keys(disks).filter((name) => !known.includes(name) && resolveDiskAlias(name) === name);
   const named = unused.slice(0, MAX_PRICE_WARNINGS).map((name) => {

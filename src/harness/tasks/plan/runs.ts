@@ -1,13 +1,23 @@
 /** Plans for the workloads of stored runs. */
-import { type Candidate, DEFAULT_HORIZON, hasKnownRates, observedLoad } from '../../capacity/index.ts';
+import {
+  type Candidate,
+  DEFAULT_HORIZON,
+  hasKnownRates,
+  observedLoad,
+  clusterFromRun,
+  type StatedCompaction,
+} from '../../capacity/index.ts';
 import { highestTestedQuota } from '../../judge/sizing.ts';
 import { loadProfile, profileNames } from '../../profiles/load.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import type { Run } from '../../results/run/index.ts';
 import { storedObjects } from '../../store/capacity-inputs.ts';
+import { loadRun } from '../../store/read-result.ts';
 import { makePlan } from './make-plan.ts';
-import { clusterFromLoad, profilesSource, unplannedWarning } from './cluster.ts';
+import { clusterFromLoad, profilesSource, type ClusterDescription, withGivenSize } from './cluster.ts';
+import { unplannedWarning } from './from-profiles.ts';
 import { DEFAULT_MEMBERS } from '../targets/options.ts';
+import { modelFromProbe } from '../../assemble/disk-model.ts';
 
 /**
  * Takes one run per workload. Uses nothing that the runs measured, unless no workload has fixed rates. Returns undefined if no run
@@ -41,4 +51,22 @@ export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): 
 /** Releases up to 1.4.0 did not store the answer, so it is known only for their shipped profiles. */
 function hasFixedRates({ facts, profile: { name } }: Run): boolean {
   return facts?.objects?.hasFixedRates ?? (!profileNames().includes(name) || hasKnownRates(loadProfile(name)));
+}
+
+/** Builds the cluster model from a stored run, including its probed disk and its headroom. */
+export async function describeRunCluster(path: string, stated: StatedCompaction): Promise<ClusterDescription> {
+  const run = await loadRun(path);
+  const { profile, target, knee, disk, facts } = run;
+  return {
+    source: `From the ${profile.name} run on ${run.startedAt.slice(0, 10)}`,
+    stated: run.cluster,
+    cluster: withGivenSize(
+      clusterFromRun(run, storedObjects(run), stated),
+      target.snapshot ? undefined : (run.cluster?.databaseBytes ?? target.fill?.sizeBytes),
+    ),
+    version: target.kind === 'bundled' ? undefined : target.version,
+    peerRttMs: facts?.peerRtt?.meanMs,
+    disk: disk && modelFromProbe(disk, disk.path),
+    headroom: knee?.headroom,
+  };
 }

@@ -23,7 +23,7 @@ import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { findObstacle, FULL_TRIAL_S, fullTrialProfile, shortTrialProfile } from './knee-trials.ts';
 import { runSearch, type SearchState } from '../search.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { GENERATOR_LOST, NO_ROOM } from '../../results/run/run.ts';
+import { GENERATOR_LOST, NO_ROOM } from '../../results/run/faults.ts';
 import { etcdmarkCommand } from '../../results/commands.ts';
 
 export interface Trial {

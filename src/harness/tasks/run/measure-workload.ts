@@ -36,12 +36,12 @@ import {
 import { commandLineFor, type TaskContext } from '../context.ts';
 import type { LoadSteps } from './load-steps.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
-import { statedCluster } from '../options/selected-profiles.ts';
+import { statedCluster } from '../options/your-cluster.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { CleanupError } from '../../../common/platform/interrupt.ts';
 import { stoppedRun } from '../conclude.ts';
 import { LostGeneratorError } from './knee.ts';
-import { INTERRUPTED } from '../../results/run/run.ts';
+import { INTERRUPTED } from '../../results/run/faults.ts';
 import { type LoadArguments } from './load-setup.ts';
 import { startTargetFor, timeBackupMaintenance, fill } from './workload-target.ts';
 

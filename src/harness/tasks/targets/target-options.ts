@@ -1,8 +1,6 @@
 /** Turns the target options into a target, its connection and the facts about its peers. */
-import { posix } from 'node:path';
 import { UsageError } from '../../../common/base/errors.ts';
-import { splitAddresses } from '../../../common/base/units.ts';
-import { controlOptions, settingsFromEnvironment, type ConnectionSettings } from '../../cluster/control/index.ts';
+import { controlOptions, type ConnectionSettings } from '../../cluster/control/index.ts';
 import type { StartedSpec, TargetSpec } from '../../cluster/index.ts';
 import { findLocalCluster } from '../../diagnose/local-cluster.ts';
 import { farthestPeer } from '../../judge/timeouts.ts';
@@ -12,8 +10,14 @@ import type { TaskContext } from '../context.ts';
 import type { Values } from '../options/options.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
-import type { CONNECTION_OPTIONS, CLUSTER_OPTIONS, MEMBER_OPTIONS, TARGET_OPTIONS, PEER_OPTIONS } from './options.ts';
-import { DEFAULT_MEMBERS } from './options.ts';
+import {
+  type CLUSTER_OPTIONS,
+  type MEMBER_OPTIONS,
+  type TARGET_OPTIONS,
+  type PEER_OPTIONS,
+  DEFAULT_MEMBERS,
+} from './options.ts';
+import { connectionSettings } from './connection-options.ts';
 
 /** The target settings that follow from `MEMBER_OPTIONS`. */
 export function memberSpec({
@@ -45,32 +49,6 @@ export function targetSpec(args: Values<typeof TARGET_OPTIONS> & WithMemberEnv, 
   };
   if (etcd !== undefined) return { kind: 'etcd', binary: etcd, ...shared };
   return { kind: 'bundled', ...shared, ...definedOf({ diskModel }) };
-}
-
-/** Connection settings from the options, falling back to the ETCDCTL_* variables. */
-export function connectionSettings(
-  args: Values<typeof CONNECTION_OPTIONS>,
-  env: TaskContext['env'],
-): ConnectionSettings {
-  const typed = definedOf({
-    endpoints: args.endpoints === undefined ? undefined : splitAddresses(args.endpoints),
-    caCert: args.cacert,
-    cert: args.cert,
-    key: args.key,
-    insecureSkipTlsVerify: args.insecureSkipTlsVerify || undefined,
-    user: args.user,
-    metricsEndpoints:
-      args.metricsEndpoints === undefined ? undefined : splitAddresses(args.metricsEndpoints).map(metricsUrl),
-    keyPrefix: args.etcdPrefix === undefined ? undefined : posix.join('/', args.etcdPrefix, '/'),
-  });
-  return { ...settingsFromEnvironment(env), ...typed };
-}
-
-/** Defaults to plain HTTP, because metrics ports rarely use TLS even if the client port does. */
-function metricsUrl(address: string): string {
-  const url = (address.includes('://') ? address : `http://${address}`).replace(/(:\d+)(\/metrics)?\/?$/, '$1');
-  if (/^https?:\/\/[^/@]+:\d+$/.test(url) && URL.canParse(url)) return url;
-  throw new UsageError('--metrics-endpoints needs a host and a port for each member: write http://10.0.0.1:2381');
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Messages for the reasons behind a run's verdict. */
-import { NO_ROOM } from '../../results/run/run.ts';
+import { NO_ROOM } from '../../results/run/faults.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Confounder } from '../../judge/run/excuses.ts';
 import type { RunRuling } from '../../judge/run/rulings.ts';
@@ -11,20 +11,29 @@ import {
   formatNumber,
   formatQuantity,
   formatPercent,
+  capitalize,
 } from '../../format/figures.ts';
-import { checksOf } from '../../results/run/index.ts';
 import {
+  checksOf,
   volumeFaultText,
   type Check,
   type MeasuredRun,
   type Probe,
   type Reason,
   type Threshold,
+  parsePercentile,
+  listViolations,
 } from '../../results/run/index.ts';
-import { capitalize } from '../../format/figures.ts';
-import { parsePercentile, listViolations } from '../../results/run/index.ts';
-import { checkNames, checkRow, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';
-import { describeCpuShortage, describeDurabilityProblem, toStoredCheck } from '../disk-checks.ts';
+import {
+  checkNames,
+  checkRow,
+  remedyText,
+  rowText,
+  sharedDiskText,
+  describeCpuShortage,
+  describeDurabilityProblem,
+  toStoredCheck,
+} from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 
 export const NOTHING_MEASURED = 'Nothing was measured.';

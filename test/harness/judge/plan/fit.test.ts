@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest';
 import { findDiskModel, flatLimit, type DiskModel } from '../../../../src/common/disk-models/index.ts';
 import { judgeFit, isRecommendable, growthFactor } from '../../../../src/harness/judge/plan/fit.ts';
-import { judgeModel, judgeRunOnModel } from '../../../../src/harness/judge/disk-models.ts';
+import { judgeModel } from '../../../../src/harness/judge/disk-models.ts';
+import { judgeRunOnModel } from '../../../../src/harness/judge/run-on-model.ts';
 import { chooseBestDisks } from '../../../../src/harness/judge/plan/chosen.ts';
 import { diskNeed } from '../../../../src/harness/judge/plan/need.ts';
 import { IDLE_CLUSTER } from '../../../../src/harness/judge/plan/load.ts';

@@ -6,7 +6,7 @@ import { pluralize, formatMs, formatRate } from '../../../format/figures.ts';
 import { type Probe, type Run, targetText, type Verdict } from '../../../results/run/index.ts';
 import { type AnswerBlock, checkGroups, type Item } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { joined, midSentence } from '../parts.ts';
+import { joined, midSentence } from '../phrases.ts';
 import { kneeTexts } from './probe-knee.ts';
 import { nextLines, probeNotes, probeRowsByGroup, probeSentence, rowNotes, testedText } from './probe-summary.ts';
 import { conditionsText, workloadName, OUTCOMES } from '../run/answer.ts';

@@ -42,16 +42,8 @@ import { actionsFor, infoNote } from '../settings/advice.ts';
 import { assessmentSummary } from './assessment-summary.ts';
 import { appendixSection, orderSection, runAnchor } from './handover.ts';
 import { paceSummary, paceText } from '../run/pace.ts';
-import {
-  byPercentile,
-  ifKnown,
-  joined,
-  hostLabel,
-  orDash,
-  reasonList,
-  reproduceSection,
-  nextStepsSection,
-} from '../parts.ts';
+import { byPercentile, hostLabel, orDash, reproduceSection, nextStepsSection } from '../parts.ts';
+import { ifKnown, joined, reasonList } from '../phrases.ts';
 import { budgetOf, checkMark } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';

@@ -9,7 +9,9 @@ import { type Verdict, worstVerdict } from '../../../results/run/index.ts';
 import { notMeasuredText } from '../../../wording/probe.ts';
 import { reachText } from '../../../wording/plan-limits.ts';
 import type { AnswerBlock, Item } from '../../blocks.ts';
-import { AND, joined, OR, orDash } from '../parts.ts';
+import { orDash } from '../parts.ts';
+import { joined } from '../phrases.ts';
+import { choicesText, listText } from '../../../wording/wording.ts';
 import { slowNetworkText } from '../plan/caveats.ts';
 import { formatMoney } from '../plan/cost.ts';
 import { io2Text } from '../plan/disks.ts';
@@ -66,10 +68,8 @@ function plannedChoice(grid: DiskGrid, plan: StoredPlan): Pick<AnswerBlock, 'tex
 
 function plannedHeadline({ rows, best }: DiskGrid): string {
   const [chosen] = best as [DiskRow];
-  const name = OR.format(namesOf(best));
-  const failed = AND.format(
-    chosen.cells.filter(({ verdict }) => verdict === 'fail').map(({ run }) => run.profile.name),
-  );
+  const name = choicesText(namesOf(best));
+  const failed = listText(chosen.cells.filter(({ verdict }) => verdict === 'fail').map(({ run }) => run.profile.name));
   const { neighbour } = rows[0]!.runs[0]!.target;
   if (offerVerdict(chosen) !== 'pass') return `Probe ${name} first: no model is certain enough for a recommendation.`;
   if (failed && neighbour)
@@ -93,7 +93,7 @@ function costSentences({ rows, best }: DiskGrid, plan: StoredPlan): (string | fa
       mibPerS !== null &&
       `Order ${formatBytes(sizeGiB * GIB)}, ${speedText(plan, { iops, mibPerS })} per member.`,
     `Monthly storage cost for ${pluralize(plan.members, 'member')}: ${prices.join(', ')}.`,
-    unpriced.length > 0 && `No price is known for ${OR.format(namesOf(unpriced))}.`,
+    unpriced.length > 0 && `No price is known for ${choicesText(namesOf(unpriced))}.`,
   ];
 }
 
@@ -108,12 +108,12 @@ function measuredChoice({ rows, best }: DiskGrid): Pick<AnswerBlock, 'text' | 'd
         ? 'the only disk that passed'
         : `the fastest disk that passed${best[0]!.verdict === 'pass' ? '' : ' its probe'} (WAL fsync p99 ${orDash(fsyncLatency(best[0]!), 'p99')})`;
   return {
-    text: `Recommended: ${OR.format(namesOf(best))}, ${reason}.`,
+    text: `Recommended: ${choicesText(namesOf(best))}, ${reason}.`,
     detail:
       joined(
         [
           isHostFailing && 'The host failed its checks, so fix that before you install etcd.',
-          open.length > 0 && `Not ruled out: ${AND.format(open)}.`,
+          open.length > 0 && `Not ruled out: ${listText(open)}.`,
         ],
         ' ',
       ) || undefined,

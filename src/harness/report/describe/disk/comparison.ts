@@ -39,7 +39,8 @@ import { slowSharesChart } from '../../charts/slow-shares.ts';
 import type { ReportOptions } from '../../options.ts';
 import { undersizedWorkloads } from './assessment-summary.ts';
 import { diskChoice, growthNotes, rowMark } from './choice.ts';
-import { byPercentile, hostLabel, joined, midSentence, reproduceSection, roughly } from '../parts.ts';
+import { byPercentile, hostLabel, reproduceSection } from '../parts.ts';
+import { joined, midSentence, roughly } from '../phrases.ts';
 import { pricesText } from '../plan/cost.ts';
 import { comparisonTable } from '../plan/disks.ts';
 import { forecastText } from '../plan/outlook.ts';
@@ -51,7 +52,7 @@ import { markCell, responseLimitMs, workloadMark } from '../run/answer.ts';
 import { latencyCells, PERCENTILES } from '../run/figures.ts';
 import { combineAdvice, settingsPanel, settingsSection } from '../settings/settings.ts';
 import { waiverNote } from './workload-rows.ts';
-import { roughTimeText } from '../../../results/run/maintenance.ts';
+import { roughTimeText } from '../../../results/run/describe.ts';
 
 const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 

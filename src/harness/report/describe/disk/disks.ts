@@ -7,7 +7,7 @@ import { latencyRangeText } from '../../../wording/disk-models.ts';
 import { answer, type Blocks, reportOnly, terminalOnly, list, paragraph, section, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../options.ts';
-import { ifKnown, joined } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
 
 const FAST_ENOUGH: Readonly<Record<Verdict, string>> = { pass: 'yes', inconclusive: 'probably not', fail: 'no' };
 

@@ -22,17 +22,9 @@ import {
   table,
 } from '../../blocks.ts';
 import type { ReportOptions } from '../../options.ts';
-import {
-  AND,
-  OR,
-  byPercentile,
-  ifKnown,
-  joined,
-  hostFactRows,
-  hostLabel,
-  percentiles,
-  reproduceSection,
-} from '../parts.ts';
+import { byPercentile, hostFactRows, hostLabel, percentiles, reproduceSection } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
+import { choicesText, listText } from '../../../wording/wording.ts';
 import { describeProbe } from './probe.ts';
 import { probeReasons, saturationText } from './probe-answer.ts';
 import { decidingText, probeSentence, testedText } from './probe-summary.ts';
@@ -106,9 +98,9 @@ function classesHeadline({ hosts, accepted }: Fleet, requestedBytes: number): He
     namesWithVerdict('fail'),
   ];
   const [text, ...rest] = [
-    passed.length > 0 && `Recommended: ${OR.format(passed)}.`,
-    failed.length > 0 && `Failed: ${AND.format(failed)}${accepted === true ? ' (accepted with --accept)' : ''}.`,
-    inconclusive.length > 0 && `Inconclusive: ${AND.format(inconclusive)}.`,
+    passed.length > 0 && `Recommended: ${choicesText(passed)}.`,
+    failed.length > 0 && `Failed: ${listText(failed)}${accepted === true ? ' (accepted with --accept)' : ''}.`,
+    inconclusive.length > 0 && `Inconclusive: ${listText(inconclusive)}.`,
     `Measured with a volume size of ${formatBytes(requestedBytes)}; performance can vary with size.`,
   ].filter((sentence) => sentence !== false);
   return { text: text!, detail: rest.join(' ') };
@@ -119,7 +111,7 @@ function fleetHeadline({ hosts, verdict, accepted }: Fleet): Headline {
   if (measured.length === 0) return { text: 'No disk was measured.' };
   const missing = hosts.filter((entry) => !hasProbe(entry)).map(({ host }) => host);
   if (verdict === 'inconclusive' && missing.length > 0) {
-    return { text: `Inconclusive: ${AND.format(missing)} ${missing.length === 1 ? 'was' : 'were'} not measured` };
+    return { text: `Inconclusive: ${listText(missing)} ${missing.length === 1 ? 'was' : 'were'} not measured` };
   }
   const [worst = measured.at(-1)!, ...others] = measured.filter((entry) => entry.verdict === verdict).reverse();
   if (verdict === 'pass' && others.length > 0)
@@ -127,7 +119,7 @@ function fleetHeadline({ hosts, verdict, accepted }: Fleet): Headline {
   const sentence = probeSentence({ ...worst.probe, path: `The disk on ${worst.host}` });
   const also =
     others.length > 0 &&
-    `${verdict === 'fail' ? 'Also failed' : 'Also inconclusive'}: ${AND.format(others.map(({ host }) => host))}`;
+    `${verdict === 'fail' ? 'Also failed' : 'Also inconclusive'}: ${listText(others.map(({ host }) => host))}`;
   const detail = joined([also, accepted && 'Accepted with --accept'], '. ');
   return { text: detail ? `${sentence}.` : sentence, detail };
 }
@@ -222,7 +214,7 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, sharedStorageChe
   const unmeasured = hosts.filter((entry) => !hasProbe(entry)).map(({ host }) => host);
   if (writeWaits.length > 0 && unmeasured.length > 0) {
     reasons.push({
-      text: `Write p99 as leader is estimated with ${AND.format(unmeasured)} down, and can be lower with all members up.`,
+      text: `Write p99 as leader is estimated with ${listText(unmeasured)} down, and can be lower with all members up.`,
     });
   }
   if (sharedStorageChecked && sharedStorage.length === 0) {

@@ -5,7 +5,7 @@ import type { StoredPlan } from '../../../results/plan.ts';
 import { formatBytes, formatMs } from '../../../format/figures.ts';
 import { checksOf, formatCheck, type Probe, type Run } from '../../../results/run/index.ts';
 import { type Blocks, type Cell, collapsed, htmlOnly, paragraph, section, table } from '../../blocks.ts';
-import { ifKnown, joined } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
 import { withTestedQuota } from '../plan/settings.ts';
 import { describePlan } from '../plan/plan.ts';
 import { checkMark } from './probe-answer.ts';

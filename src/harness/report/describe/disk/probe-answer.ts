@@ -6,7 +6,8 @@ import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import { warningRole } from '../../../judge/disk/warnings.ts';
 import { checkRow, rowText } from '../../../wording/disk-checks.ts';
 import type { Item, Mark } from '../../blocks.ts';
-import { joined, orDash } from '../parts.ts';
+import { orDash } from '../parts.ts';
+import { joined } from '../phrases.ts';
 import { judgedName, recipeView } from './probe-recipes.ts';
 
 /** Returns the probe's p99 limit. Probes that did not store one used etcd's. */

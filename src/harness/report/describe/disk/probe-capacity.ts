@@ -2,7 +2,8 @@
 import { formatBytes, formatCount, formatMs, formatNumber, formatPercent } from '../../../format/figures.ts';
 import type { Probe } from '../../../results/run/index.ts';
 import { type Blocks, facts } from '../../blocks.ts';
-import { joined, orDash, roughly, throughputText } from '../parts.ts';
+import { orDash, throughputText } from '../parts.ts';
+import { joined, roughly } from '../phrases.ts';
 
 export function capacityFacts(probe: Probe): Blocks {
   const { traits, compaction, database, wear, load } = probe;

@@ -5,7 +5,7 @@ import { formatMs, formatPercent } from '../../../format/figures.ts';
 import { checksOf, type Probe, type Verdict } from '../../../results/run/index.ts';
 import { checkNames } from '../../../wording/disk-checks.ts';
 import type { Fact, Item } from '../../blocks.ts';
-import { ifKnown, midSentence } from '../parts.ts';
+import { ifKnown, midSentence } from '../phrases.ts';
 import { judgedName } from './probe-recipes.ts';
 
 /** The host's part of the headline. Among warnings, only jitter is important enough. */

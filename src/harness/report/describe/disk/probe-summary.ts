@@ -18,7 +18,7 @@ import { checkNames, warningSuffix } from '../../../wording/disk-checks.ts';
 import { jobLoadText } from '../../../wording/load.ts';
 import { listCauses } from '../../../wording/probe.ts';
 import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../../blocks.ts';
-import { joined, fractionOf } from '../parts.ts';
+import { joined, fractionOf } from '../phrases.ts';
 import { budgetOf, checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
 import { hostProblem, quietCallsNote } from './probe-host.ts';
 import { creditsNote, isExplainedByLimit, kneeTexts, trialNotes } from './probe-knee.ts';

@@ -22,7 +22,8 @@ import { probeLatencyChart, probeRateChart } from '../../charts/probe-over-time.
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../options.ts';
 import { historyKey, volumeHistory } from '../../probe-history.ts';
-import { ifKnown, joined, hostLabel, reproduceSection } from '../parts.ts';
+import { hostLabel, reproduceSection } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
 import { budgetOf, probeReasons, probeRemarks } from './probe-answer.ts';
 import { probeVerdictLine } from './probe-line.ts';
 import { capacityFacts } from './probe-capacity.ts';

@@ -19,7 +19,8 @@ import {
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../options.ts';
 import { historyKey } from '../../probe-history.ts';
-import { byPercentile, ifKnown, joined, orDash } from '../parts.ts';
+import { byPercentile, orDash } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
 import { saturationText } from './probe-answer.ts';
 import { probeText } from './probe-line.ts';
 import { commonBudgetMs } from './probe-evidence.ts';

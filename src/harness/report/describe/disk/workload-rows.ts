@@ -6,7 +6,8 @@ import { formatMs, formatNearLimit } from '../../../format/figures.ts';
 import { checksOf, type Reason, type Run } from '../../../results/run/index.ts';
 import { rowText } from '../../../wording/disk-checks.ts';
 import type { CheckRow, Item } from '../../blocks.ts';
-import { AND, fractionOf, joined, midSentence } from '../parts.ts';
+import { fractionOf, joined, midSentence } from '../phrases.ts';
+import { listText } from '../../../wording/wording.ts';
 import { checkMark } from './probe-answer.ts';
 import { markedReason, workloadMark } from '../run/answer.ts';
 
@@ -45,7 +46,7 @@ export function workloadNotes(runs: readonly Run[], stated: string | undefined):
 export function waiverNote(runs: readonly Run[]): Item[] {
   const waived = runs.filter((run) => waivedReasons(run).length > 0);
   if (waived.length === 0) return [];
-  const names = AND.format(new Set(waived.map(({ profile }) => profile.name)));
+  const names = listText(new Set(waived.map(({ profile }) => profile.name)));
   const checks = waived.flatMap(({ workloadProbe }) => checksOf(workloadProbe!));
   const p99Ms = Math.max(...checks.map(({ id, measured = 0 }) => (id === 'wal-fsync' ? measured : 0)));
   const text = `The bundled server was short of CPU during ${names}, so those latencies only warn. The disk passed a probe of the same writes, with a WAL fsync p99 of ${waived.length > 1 ? 'up to ' : ''}${formatMs(p99Ms)}.`;

@@ -7,7 +7,8 @@ import { NOT_COUNTED } from '../../../wording/comparison.ts';
 import type { ReportOptions } from '../../options.ts';
 import { changeText } from '../../../wording/gate.ts';
 import { shownMetric } from '../../metric.ts';
-import { byPercentile, ifKnown, reasonList } from '../parts.ts';
+import { byPercentile } from '../parts.ts';
+import { ifKnown, reasonList } from '../phrases.ts';
 
 const HEADLINE: Readonly<Record<Verdict, string>> = {
   pass: 'No regressions beyond the thresholds.',

@@ -40,7 +40,8 @@ import {
   worstMetricsFirst,
 } from './metric.ts';
 import { summaryWithDifferences } from './differences.ts';
-import { ifKnown, joined, formatLabels, reproduceSection } from '../parts.ts';
+import { formatLabels, reproduceSection } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
 import { snapshotTable } from '../run/snapshot.ts';
 
 export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions = {}): Blocks {

@@ -28,7 +28,9 @@ import { acceptSection, profileDiffSection } from './cause.ts';
 import { hasValues, metricChangeText, metricMark } from './metric.ts';
 import { gateSummary, missingEvidenceTexts, warningText } from './summary.ts';
 import { sideText, toChartChange } from './gate.ts';
-import { AND, ifKnown, joined, reproduceSection } from '../parts.ts';
+import { reproduceSection } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
+import { listText } from '../../../wording/wording.ts';
 import {
   candidateLabels,
   needsOtherTest,
@@ -119,7 +121,7 @@ function headline({ documents, notMeasured }: Gates, all: readonly string[]): st
   const sentence = (verdict: Verdict | 'not-measured', singular: string, plural = singular): string | false => {
     const labels = all.filter((_, i) => verdicts[i] === verdict);
     if (labels.length === 0) return false;
-    return labels.length === 1 ? `Candidate ${labels[0]} ${singular}.` : `Candidates ${AND.format(labels)} ${plural}.`;
+    return labels.length === 1 ? `Candidate ${labels[0]} ${singular}.` : `Candidates ${listText(labels)} ${plural}.`;
   };
   return joined(
     [
@@ -177,7 +179,7 @@ function candidateNote(gate: GateDocument, label: string, metrics: readonly Metr
   const tradeOff =
     better!.length > 0 &&
     worse!.length > 0 &&
-    `Trade-off: better in ${AND.format(better!)}, but worse in ${AND.format(worse!)}.`;
+    `Trade-off: better in ${listText(better!)}, but worse in ${listText(worse!)}.`;
   return {
     mark: gate.verdict,
     title: `${label}:`,

@@ -17,7 +17,8 @@ import {
 import { dateText, trendChart } from '../../charts/trend.ts';
 import { changeText } from '../../../wording/gate.ts';
 import { shownMetric } from '../../metric.ts';
-import { ifKnown, joined, formatLabels } from '../parts.ts';
+import { formatLabels } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
 
 const ROWS_ON_TERMINAL = 10;
 

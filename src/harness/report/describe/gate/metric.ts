@@ -8,7 +8,7 @@ import { pluralize, formatNumber, formatPercent } from '../../../format/figures.
 import { changeText } from '../../../wording/gate.ts';
 import type { Mark } from '../../blocks.ts';
 import { shownMetric } from '../../metric.ts';
-import { ifKnown, joined } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
 
 /** Marks in order of severity. */
 const ORDER: readonly Mark[] = ['fail', 'inconclusive', 'warning', 'pass', 'info'];

@@ -29,7 +29,7 @@ import {
   roundedChangeText,
   worstMetricsFirst,
 } from './metric.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 
 type Gate = ResultOf<'gate'>;
 

@@ -3,7 +3,7 @@ import { formatCount } from '../../../format/figures.ts';
 import { answer, type Blocks, reportOnly, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../options.ts';
-import { ifKnown } from '../parts.ts';
+import { ifKnown } from '../phrases.ts';
 import { sum } from '../../../stats/index.ts';
 
 /** Number of resource types to list. The rest are summed in one row. */

@@ -21,7 +21,7 @@ import {
   table,
 } from '../../blocks.ts';
 import { toText } from '../../formats/text.ts';
-import { fractionOf, joined } from '../parts.ts';
+import { fractionOf, joined } from '../phrases.ts';
 import { largestFact } from './contents.ts';
 import { comparisonTable, io2Text, probeFact, shownDisks } from './disks.ts';
 import { clusterLine, nameText } from './growth.ts';

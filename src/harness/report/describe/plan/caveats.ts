@@ -14,7 +14,7 @@ import type { Fact } from '../../blocks.ts';
 import { lookUpWording, type Wording } from '../../../wording/wording.ts';
 import { headroomText } from '../../../wording/load.ts';
 import { jobDurationSuffix } from '../../../wording/probe-knee.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 import { growthFactor } from './growth.ts';
 
 const EXTRAPOLATION_TEXTS: Wording<ValidatedLimit, string> = {

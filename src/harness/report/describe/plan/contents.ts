@@ -2,7 +2,7 @@
 import type { Contents, Plan } from '../../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatSeconds } from '../../../format/figures.ts';
 import { type Blocks, type DataTable, type Fact, note, paragraph, section, table } from '../../blocks.ts';
-import { joined, roughly } from '../parts.ts';
+import { joined, roughly } from '../phrases.ts';
 
 const MAX_ROWS = 8;
 

@@ -2,7 +2,7 @@
 import { recommendedDisk, plannedSize } from '../../../judge/plan/chosen.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { pluralize } from '../../../format/figures.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 
 export function formatMoney(amount: number | null, { prices: { currency } }: Plan, decimals = 2): string {
   if (amount === null) return 'unknown';

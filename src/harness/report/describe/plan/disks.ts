@@ -17,10 +17,11 @@ import {
   paragraph,
   table,
 } from '../../blocks.ts';
-import { AND, joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
+import { listText } from '../../../wording/wording.ts';
 import { formatMoney, pricesText } from './cost.ts';
 import { volumeTable, volumeReasons, iopsCostDetails } from './volume.ts';
-import { roughTimeText } from '../../../results/run/maintenance.ts';
+import { roughTimeText } from '../../../results/run/describe.ts';
 
 /** When all known disks are compared, rows beyond this number are collapsed. */
 const MAX_CATALOG_ROWS = 4;
@@ -110,7 +111,7 @@ function burstText(plan: Plan): string | undefined {
   const [bursting, others] = [disks.filter(({ savedS }) => savedS), disks.filter(({ savedS }) => !savedS)];
   const [withBurst, without] = [bursting[0]?.recommended?.iops, others[0]?.recommended?.iops];
   if (withBurst === undefined || without === undefined || withBurst === without) return undefined;
-  return `A disk needs ${formatCount(withBurst)} IOPS with a burst allowance (${AND.format(bursting.map(({ name }) => name))}), and ${formatCount(without)} without one.`;
+  return `A disk needs ${formatCount(withBurst)} IOPS with a burst allowance (${listText(bursting.map(({ name }) => name))}), and ${formatCount(without)} without one.`;
 }
 
 export function diskDetails(plan: Plan): Blocks {

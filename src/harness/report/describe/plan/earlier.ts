@@ -4,7 +4,7 @@ import type { Requirement } from '../../../results/plan-limits.ts';
 import type { StoredPlan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
 import { answer, type Blocks, type DataTable, facts, list, note, section, table } from '../../blocks.ts';
-import { ifKnown, joined, reasonList } from '../parts.ts';
+import { ifKnown, joined, reasonList } from '../phrases.ts';
 import { SUBJECT } from './answer.ts';
 import { comparisonTable, shownDisks } from './disks.ts';
 import { allEstimates, databaseEstimateText, resourceTypeTable } from './estimates.ts';

@@ -5,7 +5,7 @@ import { pluralize, formatBytes, formatCount, formatRate } from '../../../format
 import { type Blocks, type DataTable, note, paragraph, paste, table } from '../../blocks.ts';
 import { hasKnownNodeCount } from './growth.ts';
 import { sum } from '../../../stats/index.ts';
-import { roughTimeText } from '../../../results/run/maintenance.ts';
+import { roughTimeText } from '../../../results/run/describe.ts';
 
 export function allEstimates(plan: Plan): Blocks {
   const { because } = plannedSize(plan).databaseBytes;

@@ -6,7 +6,8 @@ import { pluralize, formatBytes, formatCount, formatMonth } from '../../../forma
 import { growthText } from '../../../wording/sizing.ts';
 import { type Blocks, chart, paragraph } from '../../blocks.ts';
 import { monthsChart } from '../../charts/growth.ts';
-import { AND, joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
+import { listText } from '../../../wording/wording.ts';
 import { forecastText } from './outlook.ts';
 
 /** Whether the node count is real. A profile's default node count is only a placeholder. */
@@ -62,7 +63,7 @@ function clusterCounts(plan: Plan): Count[] {
 }
 
 function countsText(counts: readonly Count[], when: 'today' | 'planned' | 'later'): string {
-  return AND.format(counts.map((count) => pluralize(count[when], count.noun)));
+  return listText(counts.map((count) => pluralize(count[when], count.noun)));
 }
 
 /** `prod-eu: 400 nodes growing to 640 at 2% per month, 3 members` */
@@ -71,7 +72,7 @@ export function clusterLine(plan: Plan): string {
   const resized = counts.filter(({ today, planned }) => today !== planned);
   const later =
     counts.some((count) => count.later !== count.planned) &&
-    `to ${AND.format(counts.map((count) => formatCount(count.later)))}`;
+    `to ${listText(counts.map((count) => formatCount(count.later)))}`;
   const size = joined(
     [
       countsText(counts, 'planned') || (plan.profile === undefined && (nameText(plan) ? 'workload' : 'Workload')),

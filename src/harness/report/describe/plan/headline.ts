@@ -8,7 +8,8 @@ import { wholeCount } from '../../../judge/plan/limits.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
-import { AND, joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
+import { listText } from '../../../wording/wording.ts';
 import { extrapolationText } from './caveats.ts';
 import { formatMoney } from './cost.ts';
 import { databaseText, growthFactor, horizonText } from './growth.ts';
@@ -141,11 +142,11 @@ function fitsText(plan: AnsweredPlan): string {
     const order = `order ${hostsText(plan)} with ${formatBytes(disk!.sizeGiB * GIB)} of ${product}`;
     const until = horizonText(plan).startsWith('through') ? ` ${horizonText(plan)}` : '';
     const settings = plan.answer.actions.map(({ id }) => CONDITIONS[id]![1]);
-    return `For ${subject.replace(/^The/, 'the')}${until}, ${order}${settings.length > 0 ? `, and set ${AND.format(settings)}` : ''}.`;
+    return `For ${subject.replace(/^The/, 'the')}${until}, ${order}${settings.length > 0 ? `, and set ${listText(settings)}` : ''}.`;
   }
   const where = plan.managed ? ` ${resourceText(plan, 'quotaBytes')}` : currentVolume(plan) ? '' : ` on ${disk!.name}`;
   const fits = `${subject} ${verb('fit')}${where} ${horizonText(plan)}`;
-  return conditions.length > 0 ? `${fits} if you ${AND.format(conditions)}.` : `${fits}${basisText(plan, disk)}.`;
+  return conditions.length > 0 ? `${fits} if you ${listText(conditions)}.` : `${fits}${basisText(plan, disk)}.`;
 }
 
 /** Even on a probed disk, the workload is an estimate. */

@@ -3,7 +3,7 @@ import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatMonth, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 
 export function sizeText({ cpus, memoryBytes }: HostSize): string {
   return `${pluralize(cpus, 'vCPU')} and ${formatBytes(memoryBytes)}`;

@@ -4,7 +4,7 @@ import { plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { formatBytes, formatMonth } from '../../../format/figures.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 
 function findRow({ answer }: AnsweredPlan, name: AnswerResource): AnswerRow | undefined {
   return answer.rows.find(({ resource }) => resource === name);

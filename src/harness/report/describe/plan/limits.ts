@@ -2,7 +2,8 @@
 import type { NextStep } from '../../../results/plan-limits.ts';
 import type { Plan, StoredPlan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatNumber, formatSeconds } from '../../../format/figures.ts';
-import { AND, joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
+import { listText } from '../../../wording/wording.ts';
 import { formatMoney } from './cost.ts';
 import { formatResource } from './volume.ts';
 
@@ -19,7 +20,7 @@ function listChanges(plan: Plan, { sizeBytes, iops, mibPerS, cpus, memoryBytes }
 
 /** An instruction that starts in lower case. */
 export function stepText(plan: Plan, step: NextStep): string {
-  const changes = AND.format(listChanges(plan, step));
+  const changes = listText(listChanges(plan, step));
   const action = {
     'upgrade-volume': `upgrade to ${changes}${step.instance ? `, on ${step.instance} instances` : ''}`,
     'replace-disk': 'use a faster disk',

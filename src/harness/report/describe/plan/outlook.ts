@@ -2,13 +2,13 @@
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import { isNearQuota } from '../../../judge/sizing.ts';
-import { MAX_MONTHS_PAST_HORIZON } from '../../../results/plan-limits.ts';
+import { MAX_MONTHS_PAST_HORIZON } from '../../../results/plan-terms.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatMonth, formatPercent } from '../../../format/figures.ts';
 import { fillTimeText, growthText, uncompactedText } from '../../../wording/sizing.ts';
 import type { Fact } from '../../blocks.ts';
 import { alertText } from '../../charts/growth.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 
 /** Formats a forecast date as a month. Undefined if it is too far away. */
 export function forecastMonth({ horizon }: Plan, day: string | null | undefined): string | undefined {

@@ -6,7 +6,8 @@ import { DRIVE_YEARS } from '../../../judge/plan/instance.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../../format/figures.ts';
 import { type Blocks, type Fact, facts, collapsed, line, note, paste, section, table } from '../../blocks.ts';
-import { AND, ifKnown, OR, roughly, joined } from '../parts.ts';
+import { ifKnown, roughly, joined } from '../phrases.ts';
+import { choicesText, listText } from '../../../wording/wording.ts';
 import { controlPlaneFact, givenHostFact } from './host.ts';
 import { speedText } from './volume.ts';
 import { evictionText } from '../settings/setting-rows.ts';
@@ -38,7 +39,7 @@ export function hostRequirements(plan: Plan): Blocks {
 
 export function workloadsFact(plan: Plan): Fact {
   const names = plannedSize(plan).workloads?.map(({ name }) => name);
-  return ['Workloads', names && `Covers ${AND.format(names)}, one at a time`];
+  return ['Workloads', names && `Covers ${listText(names)}, one at a time`];
 }
 
 function workloadTable(plan: Plan): Blocks {
@@ -98,7 +99,7 @@ function instanceFact(plan: Plan): Fact {
   if (plan.host?.isGiven) return givenHostFact(plan.host);
   const { machine } = plannedSize(plan).order;
   const { instance } = machine ?? {};
-  const others = OR.format(machine?.types.slice(1) ?? []);
+  const others = choicesText(machine?.types.slice(1) ?? []);
   const hasNoType = machine?.types.length === 0 && machine.enduranceBytes === undefined;
   const sentences = [
     instance

@@ -1,10 +1,11 @@
 /** The rows of a plan's answer as text. Every format shows these cells. */
 import { currentVolume } from '../../../judge/plan/chosen.ts';
-import type { AnswerAction, AnswerResource, AnswerRow, State } from '../../../results/plan-answer.ts';
+import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { State } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatMonth, formatMs, formatNumber, pluralize } from '../../../format/figures.ts';
 import type { Mark } from '../../blocks.ts';
-import { joined, midSentence } from '../parts.ts';
+import { joined, midSentence } from '../phrases.ts';
 import { formatMoney } from './cost.ts';
 import { growthFactor } from './growth.ts';
 import { formatAvailable, formatResource } from './volume.ts';

@@ -17,7 +17,7 @@ import {
 } from '../../../wording/sizing.ts';
 import { type Blocks, type Fact, facts, type FigurePanel, section } from '../../blocks.ts';
 import type { SettingFormat } from '../../setting-formats.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 import { slowNetworkText } from './caveats.ts';
 import {
   compactionRow,
@@ -27,8 +27,8 @@ import {
   snapshotRow,
   timeoutsRow,
   verifyRow,
+  settingFigure,
 } from '../settings/setting-rows.ts';
-import { settingFigure } from '../settings/settings.ts';
 import { type Snippets, snippetsSection, snippetText } from '../settings/snippets.ts';
 
 const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;

@@ -9,7 +9,7 @@ import { pluralize, formatBytes, formatCount, formatMonth, formatMs } from '../.
 import type { Resources } from '../../../results/run/index.ts';
 import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, table } from '../../blocks.ts';
 import { iopsChart } from '../../charts/iops.ts';
-import { joined, roughly } from '../parts.ts';
+import { joined, roughly } from '../phrases.ts';
 import { formatMoney } from './cost.ts';
 import { isEmergency } from './outlook.ts';
 

@@ -17,7 +17,7 @@ import {
 } from '../../../results/run/index.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { type Cell, type Headline, MARKS } from '../../blocks.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 
 const MODEL_BASIS = {
   measured: 'a disk probe',

@@ -4,7 +4,7 @@ import { isMetSoFar, isMiss } from '../../../judge/run/reasons.ts';
 import { pluralize } from '../../../format/figures.ts';
 import { metricAt, type Reason, type Run } from '../../../results/run/index.ts';
 import { type CheckRow, type Item, type Mark, worstMarksFirst } from '../../blocks.ts';
-import { fractionOf } from '../parts.ts';
+import { fractionOf } from '../phrases.ts';
 import { checkMark } from '../disk/probe-answer.ts';
 import { isExplained } from './answer.ts';
 import { FIGURE_METRICS } from './figures.ts';

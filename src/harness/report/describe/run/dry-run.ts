@@ -4,7 +4,7 @@ import { sum } from '../../../stats/index.ts';
 import { answer, type Blocks, facts, list, note, paragraph, section, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { coverageText, notIncludedText, paceText } from './pace.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 
 export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
   const sources = plan.sources.map(({ source, requests, requestsPerS, writtenBytes = 0, clients = 0 }) =>

@@ -25,7 +25,8 @@ import { kneeChart } from '../../charts/latency-by-rate.ts';
 import { heatMapChart, latencyChart, createSlicer, throughputChart } from '../../charts/run-over-time.ts';
 import { walFsyncChart } from '../../charts/run-syncs.ts';
 import { eventMark, timeText } from '../../charts/time.ts';
-import { byPercentile, ifKnown, orDash, percentiles } from '../parts.ts';
+import { byPercentile, orDash, percentiles } from '../parts.ts';
+import { ifKnown } from '../phrases.ts';
 import { probeEvidence } from '../disk/probe-evidence.ts';
 import { snapshotTable } from './snapshot.ts';
 

@@ -13,7 +13,7 @@ import {
 } from '../../../results/run/index.ts';
 import { sum } from '../../../stats/index.ts';
 import type { Figure } from '../../blocks.ts';
-import { ifKnown, joined } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
 import { budgetOf } from '../disk/probe-answer.ts';
 
 export const PERCENTILES = ['p50', 'p95', 'p99', 'max'];

@@ -9,7 +9,7 @@ import {
   formatPercent,
 } from '../../../format/figures.ts';
 import { DEFAULT_CONTROLLER_QPS, type JobsPace, type Pace, type RolloutPace } from '../../../workload/index.ts';
-import { joined, roughly } from '../parts.ts';
+import { joined, roughly } from '../phrases.ts';
 
 /** Returns an empty string if the workload has no rollout and no jobs. */
 export function paceSummary({ rollout, jobs }: Pace): string {

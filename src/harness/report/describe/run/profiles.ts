@@ -2,7 +2,7 @@
 import { pluralize, formatSeconds } from '../../../format/figures.ts';
 import { answer, type Blocks, reportOnly, terminalOnly, line, list, paste, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 
 export function describeProfiles({ profiles }: ResultOf<'profiles'>): Blocks {
   const width = Math.max(...profiles.map(({ name }) => name.length));

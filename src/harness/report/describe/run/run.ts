@@ -1,5 +1,5 @@
 /** The report of one run: verdict, cause, findings, settings and measurements. */
-import { NO_ROOM } from '../../../results/run/run.ts';
+import { NO_ROOM } from '../../../results/run/faults.ts';
 import { isSecondaryFinding } from '../../../judge/findings.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
 import { causeText } from '../../../wording/run/findings.ts';
@@ -23,7 +23,8 @@ import { latencyBreakdownChart } from '../../charts/time-spent.ts';
 import type { ReportOptions } from '../../options.ts';
 import { findingCard, infoNote } from '../settings/advice.ts';
 import { coverageText, notIncludedText, paceSummary, paceText } from './pace.ts';
-import { ifKnown, joined, hostLabel, reproduceSection, speedText } from '../parts.ts';
+import { hostLabel, reproduceSection, speedText } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
 import { isExplained, runHeadline, statedReason } from './answer.ts';
 import { runChecks } from './checks.ts';
 import { runFigures } from './figures.ts';

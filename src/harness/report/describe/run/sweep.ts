@@ -16,11 +16,23 @@ import {
   type Run,
   targetText,
 } from '../../../results/run/index.ts';
-import { answer, type Blocks, type Cell, chart, type DataTable, htmlOnly, type Item } from '../../blocks.ts';
-import { paste, reportOnly, section } from '../../blocks.ts';
+import {
+  answer,
+  type Blocks,
+  type Cell,
+  chart,
+  type DataTable,
+  htmlOnly,
+  type Item,
+  paste,
+  reportOnly,
+  section,
+} from '../../blocks.ts';
 import { sweepChart } from '../../charts/sweep.ts';
 import type { NamedSweep } from '../../sweeps.ts';
-import { AND, ifKnown, joined, reproduceSection } from '../parts.ts';
+import { reproduceSection } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
+import { listText } from '../../../wording/wording.ts';
 
 const LIMITS = {
   cpu: {
@@ -79,7 +91,7 @@ function lostDataTexts(sweeps: readonly NamedSweep[]): string[] {
   const names = sweeps.flatMap((sweep) =>
     sweep.points.filter(({ run }) => hasLostData(run)).map((point) => pointName(sweep, point)),
   );
-  return names.length === 0 ? [] : [`The consistency check failed at ${AND.format(names)}.`];
+  return names.length === 0 ? [] : [`The consistency check failed at ${listText(names)}.`];
 }
 
 /** A run without --sweep has already given its own verdict, which its place in a sweep must not turn into a pass. */
@@ -87,7 +99,7 @@ function ownVerdictTexts(sweeps: readonly NamedSweep[]): string[] {
   const names = sweeps.flatMap((sweep) =>
     sweep.points.filter(({ run }) => !run.sweep && run.verdict !== 'pass').map((point) => pointName(sweep, point)),
   );
-  return names.length === 0 ? [] : [`The ${names.length === 1 ? 'run' : 'runs'} at ${AND.format(names)} did not pass.`];
+  return names.length === 0 ? [] : [`The ${names.length === 1 ? 'run' : 'runs'} at ${listText(names)} did not pass.`];
 }
 
 function headlineTexts(sweeps: readonly NamedSweep[]): string[] {
@@ -136,7 +148,7 @@ function upperBoundText({ parameter, points }: NamedSweep, last: Point): string 
 function sloText(run: Run): string {
   const given = new Set(givenThresholds(run).map(({ source = '' }) => source.replace('--slo ', '')));
   const own = firstResponseLimit(run.profile.thresholds);
-  return given.size > 0 || !own ? AND.format(given) : `p${parsePercentile(own.quantile)}<${own.limitMs}ms`;
+  return given.size > 0 || !own ? listText(given) : `p${parsePercentile(own.quantile)}<${own.limitMs}ms`;
 }
 
 /** The workload and the targets, without what the rows name. */

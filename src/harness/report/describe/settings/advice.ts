@@ -18,7 +18,7 @@ import {
   section,
 } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { AND } from '../parts.ts';
+import { listText } from '../../../wording/wording.ts';
 import { probeRemarks } from '../disk/probe-answer.ts';
 import { settingsSection } from './settings.ts';
 import { describeTrials } from './timeout-trials.ts';
@@ -31,7 +31,7 @@ export function describeAdvice(advice: ResultOf<'advice'>): Blocks {
     answer({
       subject: 'Advice',
       text: `Recommendations for ${pluralize(recommendations.length, 'etcd setting')}`,
-      about: disks && `Based on the runs on ${AND.format(disks)}.`,
+      about: disks && `Based on the runs on ${listText(disks)}.`,
     }),
     section('Findings', cards(findings.map(findingCard))),
     settings,

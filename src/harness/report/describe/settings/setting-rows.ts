@@ -1,14 +1,15 @@
 /** The rows of "Recommended etcd settings". Plans, runs and probes word each setting in the same way. */
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import { formatBytes, formatMs } from '../../../format/figures.ts';
-import type { Probe, Sizing } from '../../../results/run/index.ts';
+import type { Probe, Sizing, Recommendation } from '../../../results/run/index.ts';
 import { uncompactedText } from '../../../wording/sizing.ts';
-import type { Fact } from '../../blocks.ts';
-import { joined } from '../parts.ts';
-import type { Timeouts } from '../../../judge/settings.ts';
+import type { Fact, Figure } from '../../blocks.ts';
+import { joined } from '../phrases.ts';
+import { type Timeouts, NEVER_LOWERED_DEFAULTS } from '../../../judge/settings.ts';
 import { failoverCostText } from '../../../wording/settings.ts';
 import { evictedCompactionS } from '../../../judge/maintenance.ts';
-import { roughTimeText, type MaintenanceBasis } from '../../../results/run/maintenance.ts';
+import type { MaintenanceBasis } from '../../../results/run/maintenance.ts';
+import { roughTimeText } from '../../../results/run/describe.ts';
 import { reserveFor } from '../../../judge/memory.ts';
 
 export const SETTINGS_TITLE = 'Recommended etcd settings';
@@ -91,4 +92,16 @@ export function evictionText(basis: MaintenanceBasis | undefined): string | unde
 
 export function snapshotRow(count: number, reason: string | undefined): Fact {
   return ['Snapshots', joined([`Set --snapshot-count=${count} to limit the WAL.`, reason && `${reason}.`], ' ')];
+}
+
+export function settingFigure(
+  label: string,
+  advised: Pick<Recommendation, 'setting' | 'recommended' | 'current'> | undefined,
+  format: (value: number) => string,
+): Figure | undefined {
+  if (!advised?.recommended) return undefined;
+  const value = Number(advised.recommended);
+  const before = Number(advised.current) || NEVER_LOWERED_DEFAULTS[advised.setting]!;
+  const origin = advised.current ? 'current' : 'default';
+  return { label, value: format(value), note: value === before ? `${origin} value` : `${origin}: ${format(before)}` };
 }

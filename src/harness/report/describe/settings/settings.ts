@@ -9,19 +9,9 @@ import { capitalize, formatBytes, formatMs } from '../../../format/figures.ts';
 import { type Probe, type Recommendation, type Run, type Sizing, volumeFaultCode } from '../../../results/run/index.ts';
 import { failoverText } from '../../../wording/settings.ts';
 import { quotaCostText, resizeFirstText, uncompactedText } from '../../../wording/sizing.ts';
-import {
-  type Blocks,
-  type Fact,
-  facts,
-  type Figure,
-  type FigurePanel,
-  htmlOnly,
-  type Item,
-  section,
-  table,
-} from '../../blocks.ts';
+import { type Blocks, type Fact, facts, type FigurePanel, htmlOnly, type Item, section, table } from '../../blocks.ts';
 import { isTimeout } from '../../settings-text.ts';
-import { joined } from '../parts.ts';
+import { joined } from '../phrases.ts';
 import {
   compactionRow,
   memoryRow,
@@ -30,6 +20,7 @@ import {
   SETTINGS_TITLE,
   snapshotRow,
   timeoutsRow,
+  settingFigure,
 } from './setting-rows.ts';
 import { type Snippets, snippetsSection } from './snippets.ts';
 
@@ -175,18 +166,6 @@ export function settingsPanel(advice: Advice): FigurePanel | undefined {
     buildSnippets(advice).warning,
   ];
   return figures.length > 0 ? { title: SETTINGS_TITLE, figures, note: joined(notes, ' ') } : undefined;
-}
-
-export function settingFigure(
-  label: string,
-  advised: Pick<Recommendation, 'setting' | 'recommended' | 'current'> | undefined,
-  format: (value: number) => string,
-): Figure | undefined {
-  if (!advised?.recommended) return undefined;
-  const value = Number(advised.recommended);
-  const before = Number(advised.current) || NEVER_LOWERED_DEFAULTS[advised.setting]!;
-  const origin = advised.current ? 'current' : 'default';
-  return { label, value: format(value), note: value === before ? `${origin} value` : `${origin}: ${format(before)}` };
 }
 
 /** The settings of an assessment's summary. */

@@ -15,7 +15,7 @@ import {
   table,
 } from '../../blocks.ts';
 import { timeoutsChart } from '../../charts/timeouts.ts';
-import { ifKnown, joined } from '../parts.ts';
+import { ifKnown, joined } from '../phrases.ts';
 
 type Advice = ResultOf<'advice'>;
 type Replay = NonNullable<Advice['replay']>;

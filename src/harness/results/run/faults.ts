@@ -1,0 +1,51 @@
+/** What can spoil a run: failed consistency checks, faults of its volume, and early stops. */
+import { formatCount } from '../../format/figures.ts';
+import type { Audit, Run } from './run.ts';
+
+/** Describes the violations, falling back to their counts. Empty if the consistency check passed. */
+export function listViolations(audit: Audit): string[] {
+  if (audit.violations.length > 0) return [...audit.violations];
+  const counts: [number, string][] = [
+    [audit.lostWrites, 'acknowledged writes lost'],
+    [audit.doubledWrites, 'writes applied twice'],
+    [audit.revisionRegressions, 'revisions that decreased'],
+    [audit.watchGaps, 'gaps in watches'],
+    [audit.watchDisorders, 'watch events out of order'],
+  ];
+  return counts.flatMap(([number, what]) => (number === 0 ? [] : `${formatCount(number)} ${what}`));
+}
+
+/** The warning code for a data volume that filled up, which invalidates the run. */
+export const VOLUME_FULL = 'volume-full';
+
+/** The warning code for a data volume that became read-only or returned I/O errors, which also invalidates the run. */
+export const VOLUME_FAILED = 'volume-failed';
+
+/** The warning code for a data directory that was removed while its members ran, which also invalidates the run. */
+export const DIRECTORY_REMOVED = 'directory-removed';
+
+export type VolumeFault = typeof VOLUME_FULL | typeof VOLUME_FAILED | typeof DIRECTORY_REMOVED;
+
+export function volumeFaultCode({ warnings = [] }: Pick<Run, 'warnings'>): VolumeFault | undefined {
+  return ([VOLUME_FAILED, VOLUME_FULL, DIRECTORY_REMOVED] as const).find((fault) =>
+    warnings.some(({ code }) => code === fault),
+  );
+}
+
+/** The warning's text; undefined if the run has no volume fault. */
+export function volumeFaultText({ warnings }: Pick<Run, 'warnings'>): string | undefined {
+  return warnings?.find(({ code }) => code === volumeFaultCode({ warnings }))?.text;
+}
+
+/** The code of the warning that a load generator exited or became unreachable during the workload. */
+export const GENERATOR_LOST = 'generator-lost';
+
+/** The stop reason of a run that a signal ended. */
+export const INTERRUPTED = 'interrupted';
+
+/** The warning code of a run that stopped before it could fill a running cluster. */
+export const NO_ROOM = 'no-room';
+
+export function stoppedEarlyText(stopReason: string): string {
+  return `the run was stopped early: ${stopReason}`;
+}
