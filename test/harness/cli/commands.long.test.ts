@@ -209,7 +209,9 @@ describe('the disks command', () => {
     const { stdout: table } = await runCli(['disks']);
     expect(table).toMatch(/^ {2}hdd +24 ms +[\d.]+ ms +no /m);
     expect(table).toMatch(/^ {2}sd-card .* ms +unknown /m);
-    expect(table).toMatch(/^ {2}gp3-busy, gp3:root .* ms +probably /m);
+    expect(table).toMatch(/^ {2}gp3-busy, gp3:root .* ms +unknown /m);
+    expect(table).toMatch(/^ {2}nvme-plp, nvme .* µs +probably +– /m);
+    expect(table).toMatch(/^ {2}azure-p4 .* ms +too few IOPS /m);
     expect(table).toContain('gp3:root, is a root volume');
   });
 

@@ -35,8 +35,8 @@ it.each(Object.keys(COMMAND_LOADERS).filter((name) => name !== 'serve'))('%s loa
   expect(packagesOf(`${name.toUpperCase()}_USAGE`)).toEqual([]);
 });
 
-it.each(['disks', 'plan'])('%s loads no client, subprocess, chart or certificate code', (name) => {
-  expect(['zod', 'yaml', 'histogram']).toEqual(expect.arrayContaining(packagesOf(`${name}Command`)));
+it.each(['disks', 'plan'])('%s loads no schema, YAML, client, subprocess, chart or certificate code', (name) => {
+  expect(packagesOf(`${name}Command`)).toEqual(['histogram']);
 });
 
 it('finds the packages that a run needs, and loads its charts only on first use', () => {

@@ -40,7 +40,7 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
     disks.some(({ name }) => name.startsWith('gp3-busy')) &&
       paragraph('gp3-busy, or gp3:root, is a root volume that etcd shares with the system, images and logs.'),
     paragraph(
-      `etcd needs an fsync p99 below ${limit} and enough IOPS for write bursts. Latencies are modeled for a disk below its IOPS limit, so probe the actual disk. “Fast enough” assumes a small cluster, and says “probably” only if a published p99 supports it. To check your own, run: etcdmark plan --nodes 300 --disk gp3`,
+      `etcd needs an fsync p99 below ${limit} and enough IOPS for write bursts. Latencies are modeled for a disk below its IOPS limit, so probe the actual disk. “Fast enough” assumes a small cluster, and says “probably” for a class of drives with a good published p99. To check your own, run: etcdmark plan --nodes 300 --disk gp3`,
     ),
     paragraph(
       'Confidence is high for disks with three or more published measurements, and medium with one or two. It is low for assumed latencies, which never decide a verdict. Measurements of overwrites do not count, because etcd’s appends are slower.',
@@ -53,8 +53,13 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
 }
 
 function fastEnoughText(disk: ResultOf<'disks'>['disks'][number], limitMs: number): string {
-  if (disk.verdict !== 'inconclusive' || disk.p99Ms >= limitMs) return FAST_ENOUGH[disk.verdict];
-  return withoutOverwrites(disk.measurements ?? []).some(({ p99Ms }) => p99Ms !== undefined) ? 'probably' : 'unknown';
+  const { verdict, p99Ms, confidence, writesPerS, measurements = [] } = disk;
+  // An assumed latency never fails a disk.
+  if (verdict === 'fail' && (p99Ms < limitMs || confidence === 'low')) return 'too few IOPS';
+  if (verdict !== 'inconclusive' || p99Ms >= limitMs) return FAST_ENOUGH[verdict];
+  // A published latency does not settle a doubt about the IOPS.
+  const isSupported = writesPerS === null && withoutOverwrites(measurements).some((one) => one.p99Ms !== undefined);
+  return isSupported ? 'probably' : 'unknown';
 }
 
 function describeModel(disk: ResultOf<'disks'>['disks'][number], sources: readonly string[]): string {

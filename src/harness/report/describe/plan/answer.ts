@@ -30,7 +30,7 @@ import { hostToOrderFact } from './host.ts';
 import { legendText } from './legend.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
-import { actionText, columnTitles, isLatency, rowCells, STATES } from './rows.ts';
+import { actionText, columnTitles, isLatency, rowCells, STATES, hasAction } from './rows.ts';
 import { summarySettings } from './settings.ts';
 
 export const SUBJECT = 'Capacity plan';
@@ -61,7 +61,7 @@ function rowsTable(plan: AnsweredPlan): DataTable {
 /** A tight quota's need can far exceed it, so it shows why it is not short. */
 function stateText(plan: AnsweredPlan, { resource, state }: AnswerRow, from: string): string {
   const { sizing } = plannedSize(plan).order;
-  if (resource === 'quotaBytes' && state === 'tight' && plan.answer.actions.some(({ id }) => id === 'raise-quota'))
+  if (resource === 'quotaBytes' && state === 'tight' && hasAction(plan, 'raise-quota'))
     return `or ${formatBytes(sizing.quotaBytes)} once raised`;
   const when = from !== 'now' && state !== 'unknown' && `${from === 'the change' ? 'after' : 'from'} ${from}`;
   return joined([STATES[state].word.toLowerCase(), when], ' ');

@@ -15,6 +15,7 @@ import { formatMoney } from './cost.ts';
 import { databaseText, growthFactor, horizonText } from './growth.ts';
 import { sizeText } from './host.ts';
 import { emergencyText } from './outlook.ts';
+import { hasAction } from './rows.ts';
 
 interface Subject {
   readonly text: string;
@@ -197,9 +198,7 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
   if (isLowerBound && jobs >= 10 * question.jobs!)
     return isOrder(plan) ? undefined : 'Over ten times as many jobs fit.';
   const isRaised =
-    resource === 'quotaBytes' &&
-    plan.answer.rows[0]!.basis !== 'current' &&
-    plan.answer.actions.some(({ id }) => id === 'raise-quota');
+    resource === 'quotaBytes' && plan.answer.rows[0]!.basis !== 'current' && hasAction(plan, 'raise-quota');
   const limit =
     isRaised || (resource === 'quotaBytes' && plan.answer.state === 'fits' && plan.answer.rows[0]!.state !== 'fits')
       ? 'the raised quota'

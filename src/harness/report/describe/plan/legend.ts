@@ -5,6 +5,7 @@ import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts'
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { formatBytes, formatMonth } from '../../../format/figures.ts';
 import { joined } from '../phrases.ts';
+import { hasAction } from './rows.ts';
 
 function findRow({ answer }: AnsweredPlan, name: AnswerResource): AnswerRow | undefined {
   return answer.rows.find(({ resource }) => resource === name);
@@ -18,7 +19,7 @@ export function legendText(plan: AnsweredPlan): string {
 
 function volumeText(plan: AnsweredPlan): string | undefined {
   const row = findRow(plan, 'sizeBytes');
-  const isRaised = plan.answer.actions.some(({ id }) => id === 'raise-quota');
+  const isRaised = hasAction(plan, 'raise-quota');
   if (plan.managed || !(isRaised || row)) return undefined;
   const room = row?.basis === 'recommended' && row.has! > row.today! && 'The order leaves room for a larger quota.';
   return joined(

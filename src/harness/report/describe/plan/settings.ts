@@ -30,22 +30,22 @@ import {
   settingFigure,
 } from '../settings/setting-rows.ts';
 import { type Snippets, snippetsSection, snippetText } from '../settings/snippets.ts';
+import { hasAction } from './rows.ts';
 
 const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
 /** The settings that no action covers, without their caveats. */
 export function summarySettings(plan: AnsweredPlan): Fact[] {
-  const isAction = (...ids: string[]): boolean => plan.answer.actions.some(({ id }) => ids.includes(id));
   const { quotaBytes, volumeBytes, quotaReason } = plannedSize(plan).order.sizing;
   const [quota, ...rows] = plan.answer.rows;
   const room = quotaReason === 'custom-resources' ? 'operators' : 'the high estimate';
   // A volume that is judged by the recommended quota must not look too small for an optional one.
   const isOptional = rows.every(({ resource, state }) => resource !== 'sizeBytes' || state === 'fits');
   const larger = `${isOptional ? 'Optional: ' : ''}${formatBytes(quotaBytes)}, on a ${formatBytes(volumeBytes)} volume, leaves room for ${room}.`;
-  const omitted = ['Verify', 'Compaction', ...(isAction('snapshot-count') ? ['Snapshots'] : [])];
+  const omitted = ['Verify', 'Compaction', ...(hasAction(plan, 'snapshot-count') ? ['Snapshots'] : [])];
   return settingsFacts(plan, true).flatMap(([name, text]): Fact[] => {
     if (name !== 'Quota') return omitted.includes(name) ? [] : [[name, text]];
-    return quotaBytes > quota!.has! && !isAction('raise-quota') ? [[name, larger]] : [];
+    return quotaBytes > quota!.has! && !hasAction(plan, 'raise-quota') ? [[name, larger]] : [];
   });
 }
 
