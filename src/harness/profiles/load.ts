@@ -1,6 +1,7 @@
 /** Loads profiles by name or from a file. */
 import { existsSync, statSync } from 'node:fs';
 import { basename, extname } from 'node:path';
+import { newCache } from '../../common/base/cache.ts';
 import { MistakeError, UsageError, errorMessage, nearest } from '../../common/base/errors.ts';
 import { INPUT_LIMITS, assertWithin, type InputLimit } from '../../common/base/input-limits.ts';
 import { parseYaml } from '../../common/platform/user-yaml.ts';
@@ -129,13 +130,10 @@ function assertKnownParameters(parameters: readonly string[], names: readonly st
 }
 
 /** Caches parsed YAML, because one command reads the same few profiles many times. */
-const parsedTexts = new Map<string, unknown>();
-const MAX_PARSED_TEXTS = 50;
+const cachedYaml = newCache<unknown>(50);
 
 function profileYaml(text: string, name: string): unknown {
-  if (parsedTexts.size >= MAX_PARSED_TEXTS) parsedTexts.clear();
-  if (!parsedTexts.has(text)) parsedTexts.set(text, parseProfileYaml(text, name));
-  return structuredClone(parsedTexts.get(text));
+  return structuredClone(cachedYaml(text, () => parseProfileYaml(text, name)));
 }
 
 /** Parses a profile, and adds a hint for an unquoted >, which YAML reads as the start of a folded scalar. */

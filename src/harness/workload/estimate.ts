@@ -1,5 +1,6 @@
 /** Estimates what a run would send, for --dry-run. */
 import * as z from 'zod';
+import { newCache } from '../../common/base/cache.ts';
 import { fitProfile, measuredMs, preloadedObjects } from './compose.ts';
 import { toPodSource } from './jobs-model.ts';
 import { type Keyspace, buildBlankKeyspace } from './keyspace.ts';
@@ -66,19 +67,27 @@ const CLOSED_LOOP_OPERATIONS = 500;
 /** With watches, the share of writes matters too. This sample gives a share of 25% a relative standard error of 1%. */
 const WATCHED_LOOP_OPERATIONS = 30_000;
 
+/** One command asks about the same workload several times: for its generators, its disk space and its trials. */
+const cachedLoad = newCache<Pick<DryRun, 'sources' | 'classes'>>(200);
+
 export function dryRun(options: DryRunOptions): DryRun {
+  const { seed } = options;
   const profile = fitProfile(options.profile, options);
-  const keyspace = buildBlankKeyspace(profile, '/dry-run', options.seed);
-  const classes = new Set<string>();
-  const sources = estimateLoad(profile, keyspace, options.seed, classes);
+  const { sources, classes } = cachedLoad(JSON.stringify([profile, seed]), () => {
+    const seen = new Set<string>();
+    return {
+      sources: estimateLoad(profile, buildBlankKeyspace(profile, '/dry-run', seed), seed, seen),
+      classes: [...seen].sort(),
+    };
+  });
   const warnings = profileWarnings(options).map(({ text }) => text);
   return {
     profile: profile.name,
     durationS: (profile.warmup + measuredMs(profile)) / 1_000,
     preloadedKeys: preloadedObjects(profile),
-    preloadedBytes: estimatePreloadedBytes(profile, options.seed),
+    preloadedBytes: estimatePreloadedBytes(profile, seed),
     watches: profile.watches.reduce((sum, watch) => sum + watch.count, 0),
-    classes: [...classes].sort(),
+    classes,
     sources,
     actions: profile.actions.map((action) => ({ atS: action.at / 1_000, do: action.do, forS: action.for / 1_000 })),
     ...(profile.leavesOut !== undefined && { leavesOut: profile.leavesOut }),

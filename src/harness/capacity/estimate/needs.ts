@@ -1,4 +1,5 @@
 /** Estimates a member's resource usage: database size, memory, disk writes, and network traffic. */
+import { newCache } from '../../../common/base/cache.ts';
 import { normalQuantile } from '../../../common/base/normal-quantile.ts';
 import { type Random, seededRandom } from '../../../common/base/random.ts';
 import { BACKEND_COMMITS_PER_S, PAGE_BYTES, syncsPerS } from '../../judge/disk/writes.ts';
@@ -62,8 +63,7 @@ export interface Overhead {
 }
 
 /** Caches the page simulation, which is slow and which a plan repeats for the same objects. */
-const overheads = new Map<string, Overhead>();
-const MAX_OVERHEADS = 1_000;
+const cachedOverhead = newCache<Overhead>(1_000);
 
 /**
  * The precomputed simulation result for typical objects and the default compaction interval. test/harness/capacity/pages.test.ts verifies
@@ -79,10 +79,9 @@ export function computeOverhead(cluster: Cluster): Overhead {
     ...[kind.valueBytes, kind.updatesPerS, kind.createsPerS].map((quantity) => quantity(readValue)),
     ...[keptCount(kind, readValue), kind.keyBytes, kind.sizeSigma],
   ]);
-  const key = JSON.stringify([figures, compactEveryS, isPacked]);
-  if (overheads.size >= MAX_OVERHEADS) overheads.clear();
-  if (!overheads.has(key)) overheads.set(key, simulatedOverhead(cluster, compactEveryS));
-  return overheads.get(key)!;
+  return cachedOverhead(JSON.stringify([figures, compactEveryS, isPacked]), () =>
+    simulatedOverhead(cluster, compactEveryS),
+  );
 }
 
 function simulatedOverhead({ kinds, mix = kinds, isPacked = false }: Cluster, compactEveryS: number): Overhead {

@@ -1,4 +1,5 @@
 /** Searches for the largest cluster that passes a test. The search is over absolute sizes, so the size that was asked about plays no part. */
+import { newCache } from '../../../common/base/cache.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { wholeCount } from '../../judge/plan/limits.ts';
 import { maxGrowthFactor } from '../../judge/plan/fit.ts';
@@ -43,8 +44,8 @@ export interface Axes {
 
 /** The disks of a plan ask for the same sizes. */
 function cached<Value, Key = void>(compute: (key: Key) => Value): (key: Key) => Value {
-  const known = new Map<Key, Value>();
-  return (key) => known.get(key) ?? known.set(key, compute(key)).get(key)!;
+  const cache = newCache<Value, Key>();
+  return (key) => cache(key, () => compute(key));
 }
 
 /** `nodes` is the plan's node count. A workload with another count is scaled by the same factor. */

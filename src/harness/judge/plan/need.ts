@@ -1,4 +1,5 @@
 /** Volume requirements for a workload. At the minimum, the modeled writes just pass the disk checks. The recommendation adds a margin. */
+import { newCache } from '../../../common/base/cache.ts';
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
 import type { Resources } from '../../results/run/index.ts';
@@ -119,18 +120,15 @@ export function minSpeed(writes: Writes, terms: CheckOptions): Speed {
 const LOOKAHEAD = { ratio: 1.2, steps: 6 };
 
 /** A plan repeats the same few hundred checks for all of its disks. */
-const checkCache = new Map<string, Record<keyof Speed, Map<number, boolean>>>();
-const MAX_CACHED_LOADS = 5_000;
+const cachedChecks = newCache<DiskChecks>(5_000);
 
-function diskChecksFor(writes: Writes, terms: CheckOptions): (key: keyof Speed, value: number) => boolean {
-  const id = JSON.stringify([writes, terms]);
-  if (checkCache.size >= MAX_CACHED_LOADS) checkCache.clear();
-  if (!checkCache.has(id)) checkCache.set(id, { iops: new Map(), mibPerS: new Map() });
-  const known = checkCache.get(id)!;
-  return (key, value) => {
-    if (!known[key].has(value)) known[key].set(value, passesWithLookahead(key, value, writes, terms));
-    return known[key].get(value)!;
-  };
+type DiskChecks = (key: keyof Speed, value: number) => boolean;
+
+function diskChecksFor(writes: Writes, terms: CheckOptions): DiskChecks {
+  return cachedChecks(JSON.stringify([writes, terms]), () => {
+    const cached = { iops: newCache<boolean, number>(), mibPerS: newCache<boolean, number>() };
+    return (key, value) => cached[key](value, () => passesWithLookahead(key, value, writes, terms));
+  });
 }
 
 /** Whether etcd passes the disk checks with this much of one resource and an unlimited amount of the other. */
