@@ -71,7 +71,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'purchase',
     text:
       parseVolumeName(diskName).product === 'gp2'
-        ? `Resize each volume to ${formatBytes(to.sizeBytes!)}, or switch to gp3. The speed of gp2 depends on its size.`
+        ? `Switch to gp3, whose speed does not depend on its size. Otherwise, resize each volume to ${formatBytes(to.sizeBytes!)}.`
         : `Increase each volume to ${resourcesText(to, diskName)}.`,
   }),
   'faster-volume': ({ to, diskName }) => ({

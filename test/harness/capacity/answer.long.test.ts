@@ -83,8 +83,12 @@ it('shows the user’s volume beside a full quota, but no volume to order', asyn
   expect((await plan(flags)).answer.rows).toHaveLength(1);
 });
 
-it('does not count the room for an optional quota as a need', async () => {
-  expect(row(await plan('--nodes 400 --provider aws'), 'sizeBytes')).toMatchObject({ has: 20 * GIB, today: 10 * GIB });
+it.each([
+  ['--nodes 10', 20],
+  ['--nodes 10 --quota 2GiB', 10],
+])('accepts a volume of the size that it needs for %s', async (flags, sizeGiB) => {
+  expect(row(await plan(`${flags} --disk gp3:100GiB`), 'sizeBytes').today).toBe(sizeGiB * GIB);
+  expect((await plan(`${flags} --disk gp3:${sizeGiB}GiB`)).verdict).toBe('pass');
 });
 
 it('says when a tight quota fills if nothing is done', async () => {

@@ -87,6 +87,15 @@ it('gives matching plans from a profile and from a stored run of that profile', 
   );
 });
 
+it.each([
+  ['bundled', 3],
+  ['endpoints', 1],
+])('after a run on one member of the kind %s, plans for %i', async (kind, members) => {
+  const run = runOf('steady-state', 'etcdmark run steady-state --nodes=10');
+  const text = serializeRun({ ...run, target: { ...run.target, kind, members: 1 } });
+  expect((await planned('--run', save('run.json', text))).members).toBe(members);
+});
+
 it('rejects a stored run that has neither recorded objects nor a known profile', async () => {
   const { stderr } = await runCli(['plan', '--run', save('run.json', serializeRun(runOf('mine', 'etcdmark run')))]);
   expect(stderr).toContain('use --profile with the profile file');

@@ -16,7 +16,7 @@ it.each([
   ['--nodes=1000 --disk=gp3:50GiB --quota=2GiB', /^✓ .* Quota 2 GiB .* Optional: 8 GiB/],
   [
     '--nodes=10 --disk=gp2:20GiB --months=0',
-    /Now: resize each volume to ([4-6]0) GiB, or switch to gp3.* probe an idle gp2:\1GiB/,
+    /Now: switch to gp3, .* resize each volume to ([4-6]0) GiB\..* probe an idle gp2:\1GiB/,
   ],
   ['--nodes=300 --set=jobs=200 --disk=gp3', /A job lasts 20 s/],
   ['--nodes=50 --set=jobs=200 --what-if=jobs=500 --disk=gp3', /50 nodes and 500 jobs \(200 jobs today\)/],

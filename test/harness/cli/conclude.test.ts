@@ -1,6 +1,7 @@
 /** An interrupt that arrives after the last measurement, such as during the cleanup. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { wholeOrNothing } from '../../../src/common/platform/interrupt.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { withHeadline, renderJUnit } from '../../../src/harness/report/index.ts';
 import { bundleAssessment, bundleProbes } from '../../../src/harness/store/bundles.ts';
@@ -37,5 +38,5 @@ it.each(['gate', 'fleet', 'diagnosis'])(
 );
 
 it.each(['plan', 'backup'])('discards a %s result after an interrupt', async (name) => {
-  await expect(conclude(stored(name), interrupted)).rejects.toBe('SIGINT');
+  await expect(wholeOrNothing(stored(name), interrupted.signal)).rejects.toBe('SIGINT');
 });

@@ -30,7 +30,7 @@ export interface DiskFindings {
 
 type Disk = NonNullable<ReturnType<typeof limitedDisk>> & Pick<AnswerRow, 'basis'>;
 
-/** `keptQuotaBytes` is the user's quota, or else the default one, if that is enough. */
+/** `keptQuotaBytes` is the user's quota, if that is known and enough. */
 export function findDiskRows(context: AnswerContext, keptQuotaBytes: number | undefined): DiskFindings {
   const { hardware, forecast } = context;
   const { axes, needs } = hardware;

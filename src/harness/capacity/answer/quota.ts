@@ -77,11 +77,7 @@ export function answerQuota(context: AnswerContext): QuotaPart {
     actions: listQuotaActions(context, quota.has, outgrownDay),
     isCondition,
     keptQuotaBytes:
-      state === 'fits' &&
-      quota.has < sizing.quotaBytes &&
-      (quota.basis === 'default' || Boolean(sizing.currentQuotaBytes))
-        ? quota.has
-        : undefined,
+      state === 'fits' && quota.has < sizing.quotaBytes && sizing.currentQuotaBytes ? quota.has : undefined,
   };
 }
 

@@ -6,8 +6,8 @@ import { type Bounds, slowCount, listLatencyBins, totalMs } from './bounds.ts';
 
 export const ALLOWED_SLOW_SHARE = 0.01;
 export const DEFAULT_CONFIDENCE = 0.95;
-/** Stands for the confidence if a distribution was computed, and so has no sampling error. */
-export const EXACT = 0;
+/** Stands for the confidence if a distribution was computed, and so has no sampling error. No option or stored result can have this value. */
+export const EXACT = Infinity;
 
 export interface SlowCountResult {
   /** The lower and upper bound on the number of slow samples. They differ if the limit lies inside a histogram bucket. */

@@ -139,6 +139,9 @@ function countSlowCommits(commitMs: Latency): NonNullable<Probe['hiccups']> {
   return { count: from(heartbeatDefault), slowedCommits: from(backendCommitP99) };
 }
 
+/** Read once, because the kernel walks all page tables of the process to report it. */
+let hostPageBytes: number | undefined;
+
 /** Probes of up to five minutes compact every minute, so that one unlucky compaction does not determine the verdict. */
 async function commitsShape(
   context: RecipeContext,
@@ -159,7 +162,7 @@ async function commitsShape(
     backend: new Int32Array(new SharedArrayBuffer(16)),
     hasRevocations: chains.some(({ endsWithRevocation }) => endsWithRevocation),
     compaction: durationS >= MIN_COMPLETE_PROBE_S ? compaction : undefined,
-    pageBytes: readPageBytes(hostTree()),
+    pageBytes: (hostPageBytes ??= readPageBytes(hostTree())),
   };
 }
 

@@ -1,4 +1,4 @@
-/** Plans for the workloads of stored runs. */
+/** Plans from stored runs. */
 import {
   type Candidate,
   DEFAULT_HORIZON,
@@ -26,8 +26,7 @@ import { modelFromProbe } from '../../assemble/disk-model.ts';
 export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): StoredPlan | undefined {
   const recorded = runs.filter(({ facts }) => facts?.objects?.kinds.some(({ count }) => count > 0));
   const planned = recorded.some(hasFixedRates) ? recorded.filter(hasFixedRates) : recorded;
-  // A test often starts fewer members than the cluster will have.
-  const members = Math.max(DEFAULT_MEMBERS, ...runs.map(({ target }) => target.members));
+  const members = plannedMembers(runs);
   const testedQuotaBytes = highestTestedQuota(runs);
   const [cluster, ...otherWorkloads] = planned.map((run) => {
     const load = observedLoad(storedObjects(run), `the profile ${run.profile.name}`);
@@ -48,6 +47,11 @@ export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): 
   return complete({ ...plan, warnings: [...skipped, ...plan.warnings] });
 }
 
+/** A test often starts fewer members than the cluster will have. */
+function plannedMembers(runs: readonly Run[]): number {
+  return Math.max(DEFAULT_MEMBERS, ...runs.map(({ target }) => target.members));
+}
+
 /** Releases up to 1.4.0 did not store the answer, so it is known only for their shipped profiles. */
 function hasFixedRates({ facts, profile: { name } }: Run): boolean {
   return facts?.objects?.hasFixedRates ?? (!profileNames().includes(name) || hasKnownRates(loadProfile(name)));
@@ -61,7 +65,10 @@ export async function describeRunCluster(path: string, stated: StatedCompaction)
     source: `From the ${profile.name} run on ${run.startedAt.slice(0, 10)}`,
     stated: run.cluster,
     cluster: withGivenSize(
-      clusterFromRun(run, storedObjects(run), stated),
+      {
+        ...clusterFromRun(run, storedObjects(run), stated),
+        ...(target.kind !== 'endpoints' && { members: plannedMembers([run]) }),
+      },
       target.snapshot ? undefined : (run.cluster?.databaseBytes ?? target.fill?.sizeBytes),
     ),
     version: target.kind === 'bundled' ? undefined : target.version,

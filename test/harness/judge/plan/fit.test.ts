@@ -172,3 +172,9 @@ it.each([
     expect(judgeFit({ ...limited(1e6, 1e4), confidence: 'high' }, { ...LOAD, revocationsPerS }).verdict).toBe(verdict);
   },
 );
+
+it('takes the minimum IOPS from a product’s own burst allowance', () => {
+  const disk = findDiskModel('io2:100GiB:700iops');
+  expect(judgeFit(disk, IDLE_CLUSTER).verdict).toBe('pass');
+  expect(judgeFit({ ...disk, savedS: 0 }, IDLE_CLUSTER).ruling.id).toBe('below-minimum');
+});

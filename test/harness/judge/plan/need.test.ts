@@ -33,6 +33,13 @@ it('predicts IOPS-bound commit latency once the burst allowance is used up', () 
   expect(commitMs(1, { ...BUSY, writesPerS: 30 })).toBe(2);
 });
 
+it('refills the burst allowance only with what the load leaves unused between bursts', () => {
+  const commitMs = (iops: number): number =>
+    predictLatency({ iops, mibPerS: Infinity, savedS: 1e6 }, writeRatesWithBursts(BUSY)).compactionCommitMs;
+  expect(commitMs(3000)).toBe(2);
+  expect(commitMs(500)).toBeGreaterThan(100);
+});
+
 it('requires more IOPS without a burst allowance, and also more in strict mode', () => {
   const { iops } = diskNeed(BUSY, 1);
   expect(diskNeed(BUSY, 0).iops).toBeGreaterThan(1.3 * iops);

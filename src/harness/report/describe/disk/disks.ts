@@ -43,7 +43,7 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
       `etcd needs an fsync p99 below ${limit} and enough IOPS for write bursts. Latencies are modeled for a disk below its IOPS limit, so probe the actual disk. “Fast enough” assumes a small cluster, and says “probably” for a class of drives with a good published p99. To check your own, run: etcdmark plan --nodes 300 --disk gp3`,
     ),
     paragraph(
-      'Confidence is high for disks with three or more published measurements, and medium with one or two. It is low for assumed latencies, which never decide a verdict. Measurements of overwrites do not count, because etcd’s appends are slower.',
+      'Confidence is high for disks with three or more published measurements, and medium with one or two. It is low for assumed latencies, which alone never give a “yes” or a “no”. Measurements of overwrites do not count, because etcd’s appends are slower.',
     ),
     details ? each : [reportOnly(each), terminalOnly(paragraph('For details on one model, run: etcdmark disks gp3'))],
     ranges.length > 0 && section('Published fsync latency', list(ranges)),

@@ -204,9 +204,10 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
       ? 'the raised quota'
       : resourceText(plan, resource);
   const larger = isOrder(plan) && jobs > question.jobs! ? ', on larger hardware' : '';
+  const room = plan.horizon.months * plan.growthPerMonth > 0 ? ' with room for growth' : '';
   return isLowerBound
     ? `At least ${pluralize(jobs, 'job')} fit ${limit}${larger}.`
-    : `Up to ${pluralize(jobs, 'job')} fit, limited by ${limit}${larger}.`;
+    : `Up to ${pluralize(jobs, 'job')} fit${room}, limited by ${limit}${larger}.`;
 }
 
 /** A quota that is only tight still stops etcd if nobody acts. */
