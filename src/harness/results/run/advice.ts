@@ -1,7 +1,6 @@
 /** Schemas of stored findings and recommendations. */
 import * as z from 'zod';
 import { storedObject } from './stored-object.ts';
-import { SEVERITIES } from './verdicts.ts';
 
 /** One observation as text, optionally with its value and the metric's path in the Run (`disk.walFsyncMs.p99`). */
 export const EvidenceSchema = storedObject({
@@ -11,6 +10,8 @@ export const EvidenceSchema = storedObject({
   unit: z.string().optional(),
 });
 export type Evidence = z.infer<typeof EvidenceSchema>;
+
+export const SEVERITIES = ['critical', 'warning', 'unknown', 'info', 'good'] as const;
 
 /** An interpretation of the measurements. If the severity is `unknown`, `settle` says how to resolve it. */
 export const FindingSchema = storedObject({

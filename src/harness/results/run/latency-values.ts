@@ -1,10 +1,5 @@
 /** Creates and inspects a Latency. */
-import type { Latency } from './latency.ts';
-
-export const STATISTICS = ['min', 'p50', 'p90', 'p99', 'p999', 'max', 'mean'] as const;
-
-/** A Latency with samples, whose statistics are therefore not null. */
-type MeasuredLatency = Latency & { readonly [Name in (typeof STATISTICS)[number]]: number };
+import type { Latency, MeasuredLatency } from './latency.ts';
 
 /** A Latency without samples. */
 export function emptyLatency(): Latency {

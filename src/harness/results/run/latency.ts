@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { storedObject } from './stored-object.ts';
-import { STATISTICS } from './latency-values.ts';
 
 const quantity = z.number().nonnegative();
 
@@ -42,3 +41,8 @@ export const LatencySchema = storedObject({
 });
 
 export type Latency = z.infer<typeof LatencySchema>;
+
+const STATISTICS = ['min', 'p50', 'p90', 'p99', 'p999', 'max', 'mean'] as const;
+
+/** A Latency with samples, whose statistics are therefore not null. */
+export type MeasuredLatency = Latency & { readonly [Name in (typeof STATISTICS)[number]]: number };

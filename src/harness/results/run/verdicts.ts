@@ -1,4 +1,4 @@
-/** Orders verdicts and severities, and reads those of a probe. */
+/** Orders verdicts, and reads those of a probe. */
 import type { Verdict, Check } from './check.ts';
 import type { Probe } from './probe.ts';
 
@@ -24,5 +24,3 @@ export function checksOf({ checks, upgradedChecks = checks }: Probe): [Check, ..
 export function diskVerdictOf({ verdict, diskVerdict = verdict }: Probe): Verdict {
   return diskVerdict;
 }
-
-export const SEVERITIES = ['critical', 'warning', 'unknown', 'info', 'good'] as const;

@@ -20,7 +20,7 @@ import type { Plan } from '../../results/plan.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { hasPacedWrites, type Profile, writeChains } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
-import { clusterFromLoad, clusterFromSize } from '../plan/cluster.ts';
+import { clusterFromLoad, clusterFromSize } from '../plan/cluster-models.ts';
 import { readPlan } from './plan-file.ts';
 import { loadSelectedProfiles } from '../options/selected-profiles.ts';
 import { statedCluster, type ClusterArguments } from '../options/your-cluster.ts';

@@ -1,40 +1,24 @@
-/** Builds the cluster model of a plan from the selected input source. */
+/** Selects the input source of a plan, and describes the cluster from it. */
 import { UsageError } from '../../../common/base/errors.ts';
-import type { DiskModel } from '../../../common/disk-models/index.ts';
 import {
   resolveCompaction,
-  EVENT_TTL_S,
   UNSEEN_RETENTION,
   observedCluster,
-  PODS_PER_NODE,
-  typicalCluster,
   withTrend,
-  type Cluster,
   type Observed,
-  type PlanOptions,
   type StatedCompaction,
 } from '../../capacity/index.ts';
-import type { StatedCluster } from '../../results/run/index.ts';
 import type { TaskContext } from '../context.ts';
 import { assertNoPrometheusOptions } from '../diagnosis/prometheus-options.ts';
 import { givenFlags } from '../options/options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './options.ts';
 import { DEFAULT_MEMBERS } from '../targets/options.ts';
-import { type ClusterArguments } from '../options/your-cluster.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { parseAutoCompaction } from '../../judge/plan/compaction.ts';
 import { isManagedProvider } from '../../judge/plan/managed.ts';
 import { resolveConflicts } from '../options/conflicts.ts';
 import type * as Observers from './observe.ts';
-
-/** The cluster model, and any other measurements from its source. */
-export interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom'> {
-  readonly apiserverBytes?: number | undefined;
-  readonly stated?: StatedCluster | undefined;
-  readonly version?: string | undefined;
-  readonly growthPerMonth?: number | undefined;
-  readonly disk?: DiskModel | undefined;
-}
+import { type ClusterDescription, assumedCluster, clusterFromFileSize, clusterFromObjects } from './cluster-models.ts';
 
 /** Rejects conflicting input sources. An observed cluster takes precedence over a description in `etcdmark.yaml`. */
 export function resolveInputSource(args: PlanArguments, context: TaskContext): PlanArguments {
@@ -110,73 +94,4 @@ function statedCompaction({
       ? '--auto-compaction-mode revision needs a number of revisions: write --auto-compaction-retention 10000'
       : '--auto-compaction-retention needs a duration or a number of hours: write 30m, 24h or 0',
   );
-}
-
-/** The cluster model that `plan` assumes for these node and pod counts. */
-export function clusterFromSize({ nodes, pods, databaseBytes }: ClusterArguments): Cluster {
-  const { cluster } = assumedCluster({ pods }, nodes ?? Math.ceil(pods! / PODS_PER_NODE));
-  return withGivenSize(cluster, databaseBytes);
-}
-
-/** The cluster model that `plan` assumes for this workload. */
-export function clusterFromLoad(observed: Observed, databaseBytes: number | undefined): Cluster {
-  const settings = { members: DEFAULT_MEMBERS, ...resolveCompaction(observed) };
-  return withGivenSize(observedCluster(observed, settings), databaseBytes);
-}
-
-export function withGivenSize(cluster: Cluster, fileBytes: number | undefined, inUseBytes?: number): Cluster {
-  const isFilling = cluster.hasKubernetes === false;
-  return fileBytes
-    ? { ...cluster, measured: { fileBytes, inUseBytes, hasSizes: true, isGiven: true, isFilling } }
-    : cluster;
-}
-
-function assumedCluster(
-  { pods, churn, eventTtl = EVENT_TTL_S }: Partial<PlanArguments>,
-  nodes: number,
-  stated?: StatedCompaction,
-): ClusterDescription {
-  return {
-    source: 'Assumes typical object sizes and write rates',
-    cluster: {
-      ...typicalCluster({ nodes, pods: pods ?? PODS_PER_NODE * nodes, podsPerS: churn, eventTtlS: eventTtl }),
-      members: DEFAULT_MEMBERS,
-      ...resolveCompaction({}, stated),
-      leftOut: 'operators',
-      inputs: [
-        { name: 'number of nodes', origin: 'given' },
-        { name: 'number of pods', origin: pods === undefined ? 'assumed' : 'given' },
-        { name: 'rate of new pods', origin: churn === undefined ? 'assumed' : 'given' },
-        { name: 'other objects, their sizes and writes', origin: 'assumed' },
-      ],
-    },
-  };
-}
-
-/** Models a managed cluster of which only the database size, and possibly some --object types, are known. */
-function clusterFromFileSize(seen: Observed | undefined, stated: StatedCompaction): ClusterDescription {
-  const { cluster } = assumedCluster({ pods: 0 }, 0, stated);
-  const { present } = seen ?? {};
-  // Only the Leases of a typical cluster exist without nodes and pods.
-  const kinds = cluster.kinds.filter(({ name }) => name !== 'leases');
-  return {
-    source: seen ? `From ${seen.source}` : 'From the command line',
-    cluster: withGivenSize({ ...cluster, kinds, present, inputs: [], leftOut: 'all-but-load' }, present?.fileBytes),
-  };
-}
-
-/** Models an etcd without Kubernetes. `makePlan` adds the objects later; here they only determine the page overhead. */
-function clusterFromObjects({ object }: PlanArguments, stated: StatedCompaction): ClusterDescription {
-  const kinds = object.map(({ updatesPerS = 0, ...kind }) => ({ ...kind, updatesPerS, createsPerS: 0 }));
-  const warnings = ['The plan includes only the objects given with --object. For a Kubernetes cluster, add --nodes.'];
-  const source = 'From --object';
-  const exact = { origin: 'given', sizeSpread: 1, rateSpread: 1 } as const;
-  const ratesOrigin = object.every(({ updatesPerS }) => updatesPerS !== undefined) ? 'given' : 'assumed';
-  const given: Observed = { kinds, source, ratesOrigin, warnings, retention: UNSEEN_RETENTION, ...exact };
-  const settings = { members: DEFAULT_MEMBERS, ...resolveCompaction(given, stated) };
-  return { source, cluster: observedCluster(given, settings) };
-}
-
-export function profilesSource(names: readonly string[]): string {
-  return `From the ${names.length > 1 ? 'profiles' : 'profile'} ${names.join(', ')}`;
 }

@@ -14,7 +14,7 @@ import type { Run } from '../../results/run/index.ts';
 import { storedObjects } from '../../store/capacity-inputs.ts';
 import { loadRun } from '../../store/read-result.ts';
 import { makePlan } from './make-plan.ts';
-import { clusterFromLoad, profilesSource, type ClusterDescription, withGivenSize } from './cluster.ts';
+import { clusterFromLoad, profilesSource, type ClusterDescription, withGivenSize } from './cluster-models.ts';
 import { unplannedWarning } from './from-profiles.ts';
 import { DEFAULT_MEMBERS } from '../targets/options.ts';
 import { modelFromProbe } from '../../assemble/disk-model.ts';
