@@ -10,13 +10,16 @@ import { lookUpWording, type Wording } from './wording.ts';
 
 const FIT: Wording<FitRuling, string> = {
   assumed: ({ measured, needed }) =>
-    `probably ${measured < needed ? 'fast enough' : 'too slow'}, based on an assumed fsync p99 of ${formatMs(measured)}`,
+    measured < needed
+      ? `fsync p99 is unknown, and only assumed to be ${formatMs(measured)}`
+      : `probably too slow, based on an assumed fsync p99 of ${formatMs(measured)}`,
   objection: ({ objection }) => objection.text,
   p99: ({ measured, needed, isProbed }) =>
     `fsync p99 is ${formatMs(measured)} ${isProbed ? 'as probed' : 'as modeled'} (limit ${formatMs(needed)})`,
   stall: ({ measured }) => `the disk stalls for ${formatMs(measured)}, long enough to trigger a leader election`,
   hiccups: ({ measured }) => `fsync p99.9 is ${formatMs(measured)}, long enough to delay heartbeats`,
-  'below-minimum': ({ check }) => `${formatCheck(check.measured ?? 0, check.unit)} is below the minimum`,
+  'below-minimum': ({ check }) =>
+    `${formatCheck(check.measured ?? 0, check.unit)} is below the minimum of ${formatCheck(check.needed ?? 0, check.unit)}`,
   'beyond-limits': () => 'the disk is sufficient for the estimated workload',
   undecided: ({ check }) => checkText(check),
   'below-recommended': ({ measured, needed, unit }) =>

@@ -60,7 +60,7 @@ describe('makePlan', () => {
       ['hdd', 'fail'],
       ['azure-p4', 'fail'],
     ]);
-    expect(disks[2]!.text).toMatch(/120 IOPS is below the minimum/);
+    expect(disks[2]!.text).toMatch(/120 IOPS is below the minimum of [\d,]+ IOPS/);
   });
 
   it('fails a throughput-limited HDD for 5,000 nodes, and reports no room for growth', () => {

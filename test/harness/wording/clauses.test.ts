@@ -7,7 +7,7 @@ import { missText } from '../../../src/harness/wording/load.ts';
 
 it.each([
   ['gp3', 'as modeled'],
-  ['azure-premium-v2', 'probably fast enough'],
+  ['azure-premium-v2', 'fsync p99 is unknown'],
   ['azure-p30', 'probably too slow'],
   ['nvme-plp', 'varies by product'],
   ['nvme-consumer', 'lack power-loss protection'],
