@@ -15,8 +15,17 @@ const serveCommand: Command = {
 
 export type CommandLoaders = Readonly<Record<string, () => Promise<Command>>>;
 
-function lazily(loadUsage: () => Promise<Usage>, loadCommand: () => Promise<Command>): () => Promise<Command> {
-  return async () => ({ ...(await loadUsage()), run: async (...call) => (await loadCommand()).run(...call) });
+/** Node.js opens all modules of an import at once. A command that needs the reports loads them first, to stay within a low open file limit. */
+function lazily(
+  loadUsage: () => Promise<Usage>,
+  loadCommand: () => Promise<Command>,
+  { needsReports = true } = {},
+): () => Promise<Command> {
+  const run: Command['run'] = async (...call) => {
+    if (needsReports) await import('./print.ts');
+    return (await loadCommand()).run(...call);
+  };
+  return async () => ({ ...(await loadUsage()), run });
 }
 
 export const COMMAND_LOADERS: Readonly<Record<CommandName, () => Promise<Command>>> = {
@@ -39,14 +48,17 @@ export const COMMAND_LOADERS: Readonly<Record<CommandName, () => Promise<Command
   disks: lazily(
     async () => (await import('./usage/disks.ts')).DISKS_USAGE,
     async () => (await import('./commands/disks.ts')).disksCommand,
+    { needsReports: false },
   ),
   plan: lazily(
     async () => (await import('./usage/plan.ts')).PLAN_USAGE,
     async () => (await import('./commands/plan.ts')).planCommand,
+    { needsReports: false },
   ),
   learn: lazily(
     async () => (await import('./usage/learn.ts')).LEARN_USAGE,
     async () => (await import('./commands/learn.ts')).learnCommand,
+    { needsReports: false },
   ),
   gate: lazily(
     async () => (await import('./usage/gate.ts')).GATE_USAGE,
@@ -67,6 +79,7 @@ export const COMMAND_LOADERS: Readonly<Record<CommandName, () => Promise<Command
   alerts: lazily(
     async () => (await import('./usage/alerts.ts')).ALERTS_USAGE,
     async () => (await import('./commands/alerts.ts')).alertsCommand,
+    { needsReports: false },
   ),
   compare: lazily(
     async () => (await import('./usage/compare.ts')).COMPARE_USAGE,
@@ -91,6 +104,7 @@ export const COMMAND_LOADERS: Readonly<Record<CommandName, () => Promise<Command
   completion: lazily(
     async () => (await import('./usage/completion.ts')).COMPLETION_USAGE,
     async () => (await import('./commands/completion.ts')).completionCommand,
+    { needsReports: false },
   ),
   serve: () => Promise.resolve(serveCommand),
 };

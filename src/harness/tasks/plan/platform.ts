@@ -22,12 +22,12 @@ export async function selectPlatform(args: PlanArguments, context: TaskContext):
   const { provider, disk, instance, prices } = args;
   if (isManagedProvider(provider)) return { managed: provider, named: [] };
   const names = disk === undefined ? provider && PROVIDERS[provider].disks : splitList(disk);
-  const named = names && (await import('./candidate-disks.ts')).readCandidateDisks(names, provider, context);
+  const named = names && (await import('./readers.ts')).readCandidateDisks(names, provider, context);
   if (instance) assertSameProvider(instance, provider, named);
   return {
     provider,
     named,
-    prices: prices === undefined ? undefined : (await import('./price-file.ts')).readPrices(prices),
+    prices: prices === undefined ? undefined : (await import('./readers.ts')).readPrices(prices),
   };
 }
 
@@ -39,7 +39,7 @@ export async function defaultDisks(
 ): Promise<readonly Candidate[]> {
   if (own !== undefined) return [own];
   if (instance === undefined) return DISK_MODELS;
-  return (await import('./candidate-disks.ts')).readCandidateDisks(
+  return (await import('./readers.ts')).readCandidateDisks(
     PROVIDERS[instance.provider].disks,
     instance.provider,
     context,
