@@ -21,7 +21,9 @@ export function readCandidateDisks(
     const result = results?.get(name);
     if (result?.kind === 'probe') return modelFromProbe(result, name);
     if (result !== undefined)
-      throw new UsageError(`--disk expects a probe result, but got a result of kind ${result.kind}`);
+      throw new UsageError(
+        `--disk expects a probe result, but got a result of kind ${result.kind}: pass the result of probe(), or a disk name such as gp3`,
+      );
     const candidate = parseCandidateDisk(name);
     const diskProvider = candidate.confidence === 'measured' ? undefined : findProvider([candidate.name]);
     if (provider !== undefined && diskProvider !== undefined && diskProvider !== provider) {

@@ -214,7 +214,7 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, sharedStorageChe
   const unmeasured = hosts.filter((entry) => !hasProbe(entry)).map(({ host }) => host);
   if (writeWaits.length > 0 && unmeasured.length > 0) {
     reasons.push({
-      text: `Write p99 as leader is estimated with ${listText(unmeasured)} down, and can be lower with all members up.`,
+      text: `The write p99 of each leader is estimated with ${listText(unmeasured)} down, so it may be too high. Probe all hosts for a complete estimate.`,
     });
   }
   if (sharedStorageChecked && sharedStorage.length === 0) {
