@@ -19,7 +19,7 @@ export function judgeRunOnModel(run: Run, model: DiskModel): { verdict: Verdict;
 }
 
 /** A model can only slow a disk down. If the real disk is slower, the run measures the real disk. */
-export function slowerThanModel({ server: { walFsyncMs } }: Run, model: DiskModel): SlowerDisk | undefined {
+function slowerThanModel({ server: { walFsyncMs } }: Run, model: DiskModel): SlowerDisk | undefined {
   const writes = model.limits.find(({ unit }) => unit === 'writes');
   // The latency that the simulated disk has when it is throttled at its IOPS limit.
   const limitedMs = writes === undefined ? 0 : (1000 * model.writesPerSync) / writes.baselinePerS;

@@ -130,7 +130,7 @@ function assertKnownParameters(parameters: readonly string[], names: readonly st
 }
 
 /** Caches parsed YAML, because one command reads the same few profiles many times. */
-const cachedYaml = newCache<unknown>(50);
+const cachedYaml = newCache<unknown>({ maxEntries: 50 });
 
 function profileYaml(text: string, name: string): unknown {
   return structuredClone(cachedYaml(text, () => parseProfileYaml(text, name)));

@@ -68,7 +68,7 @@ const CLOSED_LOOP_OPERATIONS = 500;
 const WATCHED_LOOP_OPERATIONS = 30_000;
 
 /** One command asks about the same workload several times: for its generators, its disk space and its trials. */
-const cachedLoad = newCache<Pick<DryRun, 'sources' | 'classes'>>(200);
+const cachedLoad = newCache<Pick<DryRun, 'sources' | 'classes'>>({ maxEntries: 200 });
 
 export function dryRun(options: DryRunOptions): DryRun {
   const { seed } = options;

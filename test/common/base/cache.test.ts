@@ -8,6 +8,6 @@ it('computes once per key, even if the value is undefined', () => {
 });
 
 it('starts over when it is full', () => {
-  const cached = newCache(2);
+  const cached = newCache({ maxEntries: 2 });
   expect(['a', 'b', 'a', 'c', 'c', 'a'].map((key, i) => cached(key, () => i))).toEqual([0, 1, 0, 3, 3, 5]);
 });

@@ -63,7 +63,7 @@ export interface Overhead {
 }
 
 /** Caches the page simulation, which is slow and which a plan repeats for the same objects. */
-const cachedOverhead = newCache<Overhead>(1_000);
+const cachedOverhead = newCache<Overhead>({ maxEntries: 1_000 });
 
 /**
  * The precomputed simulation result for typical objects and the default compaction interval. test/harness/capacity/pages.test.ts verifies

@@ -120,7 +120,7 @@ export function minSpeed(writes: Writes, terms: CheckOptions): Speed {
 const LOOKAHEAD = { ratio: 1.2, steps: 6 };
 
 /** A plan repeats the same few hundred checks for all of its disks. */
-const cachedChecks = newCache<DiskChecks>(5_000);
+const cachedChecks = newCache<DiskChecks>({ maxEntries: 5_000 });
 
 type DiskChecks = (key: keyof Speed, value: number) => boolean;
 

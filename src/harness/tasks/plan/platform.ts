@@ -21,8 +21,7 @@ export interface Platform {
 export async function selectPlatform(args: PlanArguments, context: TaskContext): Promise<Platform> {
   const { provider, disk, instance, prices } = args;
   if (isManagedProvider(provider)) return { managed: provider, named: [] };
-  const names = disk === undefined ? provider && PROVIDERS[provider].disks : splitList(disk);
-  const named = names && (await import('./readers.ts')).readCandidateDisks(names, provider, context);
+  const named = await selectDisks(disk, provider, context);
   if (instance) assertSameProvider(instance, provider, named);
   return {
     provider,
@@ -37,13 +36,17 @@ export async function defaultDisks(
   { instance }: PlanArguments,
   context: TaskContext,
 ): Promise<readonly Candidate[]> {
-  if (own !== undefined) return [own];
-  if (instance === undefined) return DISK_MODELS;
-  return (await import('./readers.ts')).readCandidateDisks(
-    PROVIDERS[instance.provider].disks,
-    instance.provider,
-    context,
-  );
+  return own === undefined ? ((await selectDisks(undefined, instance?.provider, context)) ?? DISK_MODELS) : [own];
+}
+
+/** The disks in the list `disk`, or else the provider's. Undefined if neither is set. */
+async function selectDisks(
+  disk: string | undefined,
+  provider: ProviderName | undefined,
+  context: TaskContext,
+): Promise<Candidate[] | undefined> {
+  const names = disk === undefined ? provider && PROVIDERS[provider].disks : splitList(disk);
+  return names && (await import('./readers.ts')).readCandidateDisks(names, provider, context);
 }
 
 function assertSameProvider(
