@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
+import { COMMONJS_OPTIONS } from './commonjs.mjs';
 import { readLicenses } from './licenses.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
@@ -29,12 +30,9 @@ function write(name, content) {
 }
 
 async function bundle(entry, format) {
-  // Vega's version for Node waits for an optional package, which a CommonJS file cannot do. Charts are drawn without a canvas.
-  const resolve = { alias: { 'vega-canvas': at('node_modules/vega-canvas/build/vega-canvas.browser.js') } };
-  // yargs names import.meta.resolve, which CommonJS lacks, for a kind of configuration file that etcdmark does not use.
-  const transform = { define: format === 'cjs' ? { 'import.meta.resolve': 'require.resolve' } : {} };
   const input = at(`dist/${entry}`);
-  const build = await rolldown({ input, platform: 'node', resolve, transform, checks: { eval: false } });
+  const options = format === 'cjs' && COMMONJS_OPTIONS;
+  const build = await rolldown({ input, platform: 'node', ...options, checks: { eval: false } });
   const { output } = await build.generate({ format, codeSplitting: false, comments: { jsdoc: false } });
   chunks.push(...output);
   return output[0].code;

@@ -5,16 +5,19 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
+import { COMMONJS_OPTIONS } from './commonjs.mjs';
 import { readLicenses } from './licenses.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
 /** Each directory is as deep as the compiled files, because they find others relative to themselves. */
-async function bundle(program, entries, options) {
+async function bundle(program, entries, { type, ...options }) {
   const directory = at(`dist/bundle/${program}`);
   const input = entries.map((entry) => at(`dist/${program}/${entry}.js`));
   const build = await rolldown({ input, platform: 'node', ...options });
-  const { output } = await build.write({ dir: directory, comments: { jsdoc: false } });
+  const format = type === 'commonjs' ? { format: 'cjs', dynamicImportInCjs: false, strict: true } : {};
+  const { output } = await build.write({ dir: directory, ...format, comments: { jsdoc: false } });
+  writeFileSync(`${directory}/package.json`, JSON.stringify({ type }));
   writeFileSync(`${directory}/LICENSES`, readLicenses(output));
 }
 
@@ -24,9 +27,12 @@ const { output } = await stdlib.write({ file: at('dist/harness/vendor/stdlib.js'
 writeFileSync(at('dist/harness/vendor/LICENSES'), readLicenses(output));
 
 rmSync(at('dist/bundle'), { recursive: true, force: true });
-// hdr-histogram-js finds zlib with `require`. Vega tries to load canvas, which is optional. The others are rarely or never loaded.
 await bundle('harness', ['cli/own-process', 'runner/worker/load-process'], {
-  external: ['hdr-histogram-js', 'canvas', 'undici', 'yauzl', '@grpc/proto-loader'],
+  // Node.js opens all parts of an ES module at once, which can exceed a low open file limit. CommonJS also loads faster.
+  type: 'commonjs',
+  ...COMMONJS_OPTIONS,
+  // hdr-histogram-js finds zlib with `require`. The others are rarely or never loaded.
+  external: ['hdr-histogram-js', 'undici', 'yauzl', '@grpc/proto-loader'],
   // An import from an index file then loads only the module that has the name.
   treeshake: { moduleSideEffects: [{ test: /\/dist\/(common|harness)\//, sideEffects: false }] },
 });
@@ -40,5 +46,5 @@ await bundle(
     'disk/backend/lmdb-writer',
     'disk/wal/log-worker',
   ],
-  { external: ['lmdb'], transform: { define: { IS_BUNDLE: 'true' } } },
+  { type: 'module', external: ['lmdb'], transform: { define: { IS_BUNDLE: 'true' } } },
 );

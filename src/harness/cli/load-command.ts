@@ -15,16 +15,8 @@ const serveCommand: Command = {
 
 export type CommandLoaders = Readonly<Record<string, () => Promise<Command>>>;
 
-/** Node.js opens all modules of an import at once. A command that needs the reports loads them first, to stay within a low open file limit. */
-function lazily(
-  loadUsage: () => Promise<Usage>,
-  loadCommand: () => Promise<Command>,
-  { needsReports = true } = {},
-): () => Promise<Command> {
-  const run: Command['run'] = async (...call) => {
-    if (needsReports) await import('./print.ts');
-    return (await loadCommand()).run(...call);
-  };
+function lazily(loadUsage: () => Promise<Usage>, loadCommand: () => Promise<Command>): () => Promise<Command> {
+  const run: Command['run'] = async (...call) => (await loadCommand()).run(...call);
   return async () => ({ ...(await loadUsage()), run });
 }
 
@@ -48,17 +40,14 @@ export const COMMAND_LOADERS: Readonly<Record<CommandName, () => Promise<Command
   disks: lazily(
     async () => (await import('./usage/disks.ts')).DISKS_USAGE,
     async () => (await import('./commands/disks.ts')).disksCommand,
-    { needsReports: false },
   ),
   plan: lazily(
     async () => (await import('./usage/plan.ts')).PLAN_USAGE,
     async () => (await import('./commands/plan.ts')).planCommand,
-    { needsReports: false },
   ),
   learn: lazily(
     async () => (await import('./usage/learn.ts')).LEARN_USAGE,
     async () => (await import('./commands/learn.ts')).learnCommand,
-    { needsReports: false },
   ),
   gate: lazily(
     async () => (await import('./usage/gate.ts')).GATE_USAGE,
@@ -79,7 +68,6 @@ export const COMMAND_LOADERS: Readonly<Record<CommandName, () => Promise<Command
   alerts: lazily(
     async () => (await import('./usage/alerts.ts')).ALERTS_USAGE,
     async () => (await import('./commands/alerts.ts')).alertsCommand,
-    { needsReports: false },
   ),
   compare: lazily(
     async () => (await import('./usage/compare.ts')).COMPARE_USAGE,
@@ -104,7 +92,6 @@ export const COMMAND_LOADERS: Readonly<Record<CommandName, () => Promise<Command
   completion: lazily(
     async () => (await import('./usage/completion.ts')).COMPLETION_USAGE,
     async () => (await import('./commands/completion.ts')).completionCommand,
-    { needsReports: false },
   ),
   serve: () => Promise.resolve(serveCommand),
 };

@@ -13,7 +13,7 @@ const MARKERS = {
   yaml: 'YAMLParseError',
   grpc: 'grpc-node-js',
   execa: 'ExecaSyncError',
-  histogram: 'from "hdr-histogram-js"',
+  histogram: 'require("hdr-histogram-js")',
   vega: 'vega.github.io/schema/vega/',
   x509: 'TBSCertificate',
 };
@@ -21,11 +21,11 @@ const MARKERS = {
 function loadedText(...files) {
   const loaded = new Set([ENTRY, ...files]);
   for (const file of loaded)
-    for (const [, next] of read(file).matchAll(/^import (?:[^\n]* from )?"\.\/([^"]+)";$/gm)) loaded.add(next);
+    for (const [, next] of read(file).matchAll(/(?<!then\(\(\) => [\w.(]*)require\("\.\/([^"]+)"\)/g)) loaded.add(next);
   return [...loaded].map(read).join('\n');
 }
 
-const chunkOf = (name) => new RegExp(String.raw`import\("\./([^"]+)"\)\)\.${name}\b`).exec(loadedText())[1];
+const chunkOf = (name) => new RegExp(String.raw`require\("\./([^"]+)"\)\)\)\.${name}\b`).exec(loadedText())[1];
 const packagesOf = (name) => {
   const text = loadedText(chunkOf(name));
   return Object.keys(MARKERS).filter((key) => text.includes(MARKERS[key]));

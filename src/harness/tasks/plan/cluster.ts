@@ -54,7 +54,7 @@ export async function describeCluster(
   if (args.prometheus === undefined) assertNoPrometheusOptions(args);
   const trend = args.prometheus && (await (await observers()).readTrend(args, context));
   const stated = statedCompaction(args);
-  if (args.run !== undefined) return (await import('./readers.ts')).describeRunCluster(args.run, stated);
+  if (args.run !== undefined) return (await import('./runs.ts')).describeRunCluster(args.run, stated);
   if (args.nodes !== undefined && workload === undefined) return assumedCluster(args, args.nodes, stated);
   const seen: Observers.ObservedEtcd | undefined = workload ?? (await (await observers()).observe(args, context));
   if (trend === undefined && isManagedProvider(args.provider) && !seen?.kinds.length)

@@ -42,7 +42,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   const platform = await selectPlatform(args, context);
   const { managed, provider, named, prices } = platform;
   const { loads, warnings } = hasProfile(args)
-    ? (await import('./readers.ts')).selectPlannedProfiles(args, context)
+    ? (await import('./from-profiles.ts')).selectPlannedProfiles(args, context)
     : { loads: [], warnings: [] };
   const profiles = loads.map(({ profile }) => profile);
   const { disk, apiserverBytes, ...known } = await describeCluster(args, loads[0]?.observed, context);

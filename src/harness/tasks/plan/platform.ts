@@ -26,7 +26,7 @@ export async function selectPlatform(args: PlanArguments, context: TaskContext):
   return {
     provider,
     named,
-    prices: prices === undefined ? undefined : (await import('./readers.ts')).readPrices(prices),
+    prices: prices === undefined ? undefined : (await import('./price-file.ts')).readPrices(prices),
   };
 }
 
@@ -46,7 +46,7 @@ async function selectDisks(
   context: TaskContext,
 ): Promise<Candidate[] | undefined> {
   const names = disk === undefined ? provider && PROVIDERS[provider].disks : splitList(disk);
-  return names && (await import('./readers.ts')).readCandidateDisks(names, provider, context);
+  return names && (await import('./candidate-disks.ts')).readCandidateDisks(names, provider, context);
 }
 
 function assertSameProvider(
