@@ -67,9 +67,14 @@ export function unlessInterrupted<T>(step: Promise<T>, signal: Interrupt): Promi
 
 /** Returns a result that has no partial form. Throws if an interrupt arrived while it was computed. */
 export async function wholeOrNothing<Result>(result: Result, signal: AbortSignal): Promise<Result> {
+  await throwIfInterrupted(signal);
+  return result;
+}
+
+/** Unlike `throwIfAborted`, this also sees a Ctrl-C that arrived during synchronous work. */
+export async function throwIfInterrupted(signal: AbortSignal): Promise<void> {
   await pollSignals();
   signal.throwIfAborted();
-  return result;
 }
 
 /** Delivers a Ctrl-C that arrived during synchronous work. */

@@ -24,7 +24,7 @@ import type { TaskContext } from '../context.ts';
 import type { PlanArguments } from './options.ts';
 import { prometheusServer, readPrometheusHistory } from '../diagnosis/prometheus-history.ts';
 import { connectionSettings } from '../targets/connection-options.ts';
-import { pollSignals } from '../../../common/platform/interrupt.ts';
+import { throwIfInterrupted } from '../../../common/platform/interrupt.ts';
 
 const HISTORY_S = 30 * 86_400;
 
@@ -55,8 +55,7 @@ export async function observe(args: PlanArguments, context: TaskContext): Promis
       const startMs = clock.nowMs();
       const onRead = async (share: number): Promise<void> => {
         progress.update(progressFromFraction(phase, (clock.nowMs() - startMs) / 1_000, share));
-        await pollSignals();
-        signal.throwIfAborted();
+        await throwIfInterrupted(signal);
       };
       const file = nodeDisk().open(path, 'read');
       try {
