@@ -6,7 +6,7 @@ import { assessmentDecision } from '../assemble/run.ts';
 import { combineRunSizings } from '../judge/assessment.ts';
 import { findSweeps, judgeSweeps } from '../judge/run/sweep.ts';
 import type { Result, ResultOf } from '../report/index.ts';
-import type { StoredPlan } from '../results/plan.ts';
+import type { StoredPlan, Plan } from '../results/plan.ts';
 import { plannedNeeds } from './capacity-inputs.ts';
 import { worstVerdict, type Probe, type Run, type Verdict } from '../results/run/index.ts';
 
@@ -68,7 +68,10 @@ export function combineResults(results: readonly Result[]): Result {
   const assessment = results.find((result) => result.kind === 'assessment');
   if (plan && assessment && results.length === 2) {
     const tested = assessment.runs[0]!.disk?.plan;
-    if (Object.hasOwn(plan, 'order') && isDeepStrictEqual(tested, plannedNeeds(plan))) return { ...assessment, plan };
+    // Without its answer, a plan also needs room for an optional larger quota. Earlier releases tested that.
+    const isTested = (version: Plan): boolean => isDeepStrictEqual(tested, plannedNeeds(version));
+    if (Object.hasOwn(plan, 'order') && [plan, { ...plan, answer: undefined }].some(isTested))
+      return { ...assessment, plan };
     throw new UsageError('the assessment did not test this plan: repeat it with etcdmark assess PATH --plan FILE');
   }
   throw new UsageError(

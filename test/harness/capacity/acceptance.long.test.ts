@@ -3,6 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { GIB } from '../../../src/common/base/byte-units.ts';
+import { judgeSize } from '../../../src/harness/judge/disk/volume.ts';
+import { combineResults } from '../../../src/harness/store/bundles.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { serializeModel } from '../../../src/common/disk-models/index.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
@@ -90,6 +93,27 @@ it('schedules a one-minute probe at the planned write rate, with 10 s at the pla
 it('derives the same minimum requirements from a plan saved by an earlier release', () => {
   const { minimum: _, ...order } = PLAN.order;
   expect(plannedNeeds({ ...PLAN, order }).minimum).toEqual(NEEDS.minimum);
+});
+
+it.each([
+  ['--quota=2GiB --nodes=50', 'pass'],
+  ['--quota=8GiB --nodes=50', 'fail'],
+  ['--nodes=50', 'fail'],
+  ['--quota=2GiB --jobs=400', 'fail'],
+])('judges a 10 GiB volume as the plan for %s does, whichever volume that plan had', async (flags, verdict) => {
+  const planFor = (size) => planned(...flags.split(' '), `--disk=gp3:${size}`);
+  const { minimum } = plannedNeeds(await planFor('100GiB'));
+  expect((await planFor('10GiB')).verdict).toBe(verdict);
+  expect(judgeSize({ has: { sizeBytes: 9 * GIB }, minimum }).verdict).toBe(verdict);
+  expect(judgeSize({ has: { sizeBytes: 4 * GIB }, minimum }).verdict).toBe('fail');
+});
+
+it('combines a plan with an assessment that tested room for its quota, or for the larger optional one', async () => {
+  const [small, large] = await Promise.all(['2GiB', '8GiB'].map((quota) => planned('--nodes=50', `--quota=${quota}`)));
+  const assessment = (plan) => ({ kind: 'assessment', runs: [{ disk: { plan: plannedNeeds(plan) } }] });
+  expect(combineResults([small, assessment(small)]).plan).toBe(small);
+  expect(combineResults([small, assessment(large)]).plan).toBe(small);
+  expect(() => combineResults([large, assessment(small)])).toThrow('did not test this plan');
 });
 
 it('does not pass a probe that was too short to measure IOPS and throughput', async () => {

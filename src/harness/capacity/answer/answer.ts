@@ -15,7 +15,7 @@ export function computeAnswer(context: AnswerContext, isGrowthAssumed: boolean):
   const { plan, question, hardware } = context;
   const quota = answerQuota(context);
   // A managed cluster has only its quota.
-  const disk = plan.host && findDiskRows(context, quota.keptQuotaBytes);
+  const disk = plan.host && findDiskRows(context, quota.findings[0]!.row);
   const sharedHost = chooseSharedHost(context);
   const host = disk && answerHost(context, disk.instance, sharedHost);
   const others = answerOtherLimits(context);

@@ -1,5 +1,5 @@
 /** The rows of the volume: its size, its speed or the load that a probe covers, and any fault that it has under every load. */
-import { gaugeState, isAtLeast, STATE_VERDICTS, worstState } from '../../judge/plan/answer.ts';
+import { gaugeState, isAtLeast, requiredSizing, STATE_VERDICTS, worstState } from '../../judge/plan/answer.ts';
 import { planDiskVerdict } from '../../judge/plan/chosen.ts';
 import { diskState } from '../../judge/plan/disk-state.ts';
 import { type FitRuling, isCoveredByProbe, shortfalls } from '../../judge/plan/fit.ts';
@@ -7,7 +7,6 @@ import { diskGauge, isDriveClass, type Use } from '../../judge/plan/gauges.ts';
 import { instanceDiskGauge } from '../../judge/plan/host.ts';
 import { wholeCount } from '../../judge/plan/limits.ts';
 import { MAX_BURST_BUCKET_S, isSufficient, speedNeed } from '../../judge/plan/need.ts';
-import { withVolumeSizes } from '../../judge/sizing.ts';
 import type { AnswerRow } from '../../results/plan-answer.ts';
 import { RESOURCES, type State } from '../../results/plan-terms.ts';
 import { worstFirst } from '../../results/run/index.ts';
@@ -30,8 +29,7 @@ export interface DiskFindings {
 
 type Disk = NonNullable<ReturnType<typeof limitedDisk>> & Pick<AnswerRow, 'basis'>;
 
-/** `keptQuotaBytes` is the user's quota, if that is known and enough. */
-export function findDiskRows(context: AnswerContext, keptQuotaBytes: number | undefined): DiskFindings {
+export function findDiskRows(context: AnswerContext, quota: AnswerRow): DiskFindings {
   const { hardware, forecast } = context;
   const { axes, needs } = hardware;
   const limited = limitedDisk(hardware)!;
@@ -46,7 +44,7 @@ export function findDiskRows(context: AnswerContext, keptQuotaBytes: number | un
     ? { ...disk, volume: { ...disk.volume, volume: { ...measured, sizeBytes: Infinity } } }
     : disk;
   const sized = read([
-    ...sizeMeters(context, disk, keptQuotaBytes),
+    ...sizeMeters(context, disk, quota),
     ...(probedMeters(context, unsized) ?? speedMeters(context, unsized)),
   ]);
   const fault = findFault(context, disk, sized);
@@ -71,16 +69,14 @@ export function findDiskRows(context: AnswerContext, keptQuotaBytes: number | un
   return { volume, instance, shown, fault };
 }
 
-function sizeMeters({ hardware }: AnswerContext, { volume, basis }: Disk, keptQuotaBytes: number | undefined): Meter[] {
+function sizeMeters({ hardware }: AnswerContext, { volume, basis }: Disk, quota: AnswerRow): Meter[] {
   const { sizing, present } = hardware.needs.order;
   const has = volumeBytes(volume, present !== undefined);
   if (!Number.isFinite(has)) return [];
   // The quota is set today, so the volume must hold it from today on. A probe measures free space, which needs no allowance.
   const key = volume.confidence === 'measured' ? 'minVolumeBytes' : 'volumeBytes';
   const state = has < sizing.minVolumeBytes ? 'short' : has < sizing[key] ? 'tight' : 'fits';
-  // The room for an optional larger quota is no need.
-  const needed =
-    state === 'fits' && keptQuotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptQuotaBytes }) : sizing;
+  const needed = state === 'fits' ? requiredSizing(sizing, quota) : sizing;
   return [{ resource: 'sizeBytes', has, basis, need: () => needed[key], state: () => state }];
 }
 

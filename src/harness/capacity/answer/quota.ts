@@ -30,8 +30,6 @@ export function openPipelineParameters({ workloads, givenParameters }: AnswerCon
 export interface QuotaPart extends Part {
   /** The row is tight only until a free raise of the quota, which does not keep the plan from passing. */
   readonly isCondition: boolean;
-  /** The quota that the user has, if a larger one is optional. */
-  readonly keptQuotaBytes: number | undefined;
 }
 
 export function answerQuota(context: AnswerContext): QuotaPart {
@@ -76,8 +74,6 @@ export function answerQuota(context: AnswerContext): QuotaPart {
     findings: [{ row, dueDay, meter }],
     actions: listQuotaActions(context, quota.has, outgrownDay),
     isCondition,
-    keptQuotaBytes:
-      state === 'fits' && quota.has < sizing.quotaBytes && sizing.currentQuotaBytes ? quota.has : undefined,
   };
 }
 

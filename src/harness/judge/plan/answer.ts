@@ -1,9 +1,10 @@
 /** The states of a plan's answer, and its actions and assumptions before they get their messages. */
-import type { Answer, AnswerResource } from '../../results/plan-answer.ts';
+import type { Answer, AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
 import { type State, STATES } from '../../results/plan-terms.ts';
 import type { HostSize } from '../../results/plan-limits.ts';
-import type { Resources, Verdict } from '../../results/run/index.ts';
+import type { Resources, Sizing, Verdict } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
+import { withVolumeSizes } from '../sizing.ts';
 import type { FitRuling } from './fit.ts';
 import type { Gauge, Use } from './gauges.ts';
 import type { Remedy } from './remedies.ts';
@@ -21,6 +22,12 @@ export function isAtLeast(state: State, other: State): boolean {
 
 export function worstState(states: readonly State[]): State {
   return states.reduce((worst, state) => (isAtLeast(worst, state) ? worst : state), 'fits');
+}
+
+/** The sizing that a volume must hold. If the user's own quota fits, a larger recommended one is optional and needs no space. */
+export function requiredSizing(sizing: Sizing, quota: AnswerRow | undefined): Sizing {
+  const keptBytes = quota?.state === 'fits' && sizing.currentQuotaBytes ? quota.has : null;
+  return keptBytes && keptBytes < sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptBytes }) : sizing;
 }
 
 export function gaugeState({ findLack, fails }: Gauge, use: Use): State {
