@@ -71,7 +71,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'purchase',
     text:
       parseVolumeName(diskName).product === 'gp2'
-        ? `Switch to gp3, whose speed does not depend on its size. Otherwise, resize each volume to ${formatBytes(to.sizeBytes!)}.`
+        ? `Switch to gp3, whose speed does not depend on its size. To stay on gp2, resize each volume to ${formatBytes(to.sizeBytes!)}.`
         : `Increase each volume to ${resourcesText(to, diskName)}.`,
   }),
   'faster-volume': ({ to, diskName }) => ({

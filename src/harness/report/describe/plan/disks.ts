@@ -81,8 +81,10 @@ function verdictText(disk: DiskOption, plan: Plan): string {
 
 /** Shows the IOPS that each price is for. A summary has no room for the rating of the speed. */
 export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary = false): DataTable {
+  // A summary has no paragraph to say that the prices are for all members.
+  const cost = isSummary ? `${pluralize(plan.members, 'disk')}/mo` : 'Cost/mo';
   return {
-    columns: ['Disk', 'IOPS', 'Cost/mo', 'fsync p99', 'Source', ...(isSummary ? [] : ['Defrag', 'Speed']), 'Verdict'],
+    columns: ['Disk', 'IOPS', cost, 'fsync p99', 'Source', ...(isSummary ? [] : ['Defrag', 'Speed']), 'Verdict'],
     words: true,
     highlighted: disks.flatMap((disk, i) => (disks.length > 1 && disk === recommendedDisk(plan) ? i : [])),
     rows: disks.map((disk) => [

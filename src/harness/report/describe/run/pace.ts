@@ -36,7 +36,7 @@ export function coverageText({ rollout }: Pace): string {
 }
 
 export function notIncludedText(leavesOut: string | undefined): string {
-  return leavesOut === undefined ? '' : `Not included in this workload: ${leavesOut.replace(/\.$/, '')}.`;
+  return leavesOut === undefined ? '' : `Not included in the profile itself: ${leavesOut.replace(/\.$/, '')}.`;
 }
 
 function rolloutText(rollout: RolloutPace): string {
