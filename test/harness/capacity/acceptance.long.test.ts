@@ -108,6 +108,14 @@ it.each([
   expect(judgeSize({ has: { sizeBytes: 4 * GIB }, minimum }).verdict).toBe('fail');
 });
 
+it.each([1, 3, 8, 10, 16, 100])('needs room for two copies of a current quota of %i GiB', async (quotaGiB) => {
+  const plan = await planned('--nodes=50', `--quota=${quotaGiB}GiB`, '--disk=gp3:500GiB');
+  const { sizeBytes } = plannedNeeds(plan).minimum;
+  expect(sizeBytes / GIB).toBeCloseTo(2 * quotaGiB + 0.42, 1);
+  expect(plan.answer.rows.find(({ resource }) => resource === 'sizeBytes').today).toBeGreaterThan(sizeBytes);
+  expect((await render(plan, 'text', { summary: true })).includes('Optional')).toBe(quotaGiB < 8);
+});
+
 it('combines a plan with an assessment that tested room for its quota, or for the larger optional one', async () => {
   const [small, large] = await Promise.all(['2GiB', '8GiB'].map((quota) => planned('--nodes=50', `--quota=${quota}`)));
   const assessment = (plan) => ({ kind: 'assessment', runs: [{ disk: { plan: plannedNeeds(plan) } }] });

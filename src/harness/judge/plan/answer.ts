@@ -26,7 +26,7 @@ export function worstState(states: readonly State[]): State {
 
 /** The sizing that a volume must hold. If the user's own quota fits, a larger recommended one is optional and needs no space. */
 export function requiredSizing(sizing: Sizing, quota: AnswerRow | undefined): Sizing {
-  const keptBytes = quota?.state === 'fits' && sizing.currentQuotaBytes ? quota.has : null;
+  const keptBytes = quota?.state === 'fits' && sizing.currentQuotaBytes;
   return keptBytes && keptBytes < sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptBytes }) : sizing;
 }
 

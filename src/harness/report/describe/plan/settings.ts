@@ -36,8 +36,10 @@ const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAUL
 
 /** The settings that no action covers, without their caveats. */
 export function summarySettings(plan: AnsweredPlan): Fact[] {
-  const { quotaBytes, volumeBytes, quotaReason } = plannedSize(plan).order.sizing;
+  const { quotaBytes, currentQuotaBytes, volumeBytes, quotaReason } = plannedSize(plan).order.sizing;
   const [quota, ...rows] = plan.answer.rows;
+  // The row shows at most the maximum quota.
+  const isLarger = quotaBytes > (currentQuotaBytes ?? quota!.has!);
   const room = quotaReason === 'custom-resources' ? 'operators' : 'the high estimate';
   // A volume that is judged by the recommended quota must not look too small for an optional one.
   const isOptional = rows.every(({ resource, state }) => resource !== 'sizeBytes' || state === 'fits');
@@ -45,7 +47,7 @@ export function summarySettings(plan: AnsweredPlan): Fact[] {
   const omitted = ['Verify', 'Compaction', ...(hasAction(plan, 'snapshot-count') ? ['Snapshots'] : [])];
   return settingsFacts(plan, true).flatMap(([name, text]): Fact[] => {
     if (name !== 'Quota') return omitted.includes(name) ? [] : [[name, text]];
-    return quotaBytes > quota!.has! && !hasAction(plan, 'raise-quota') ? [[name, larger]] : [];
+    return isLarger && !hasAction(plan, 'raise-quota') ? [[name, larger]] : [];
   });
 }
 
