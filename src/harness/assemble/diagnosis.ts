@@ -21,7 +21,7 @@ import type { ClusterFacts } from '../results/diagnosis/facts.ts';
 import type { Answer, Diagnosis } from '../results/diagnosis/schema.ts';
 import type { Timeline } from '../results/diagnosis/timeline.ts';
 import { pluralize, formatMs } from '../format/figures.ts';
-import { explain } from '../wording/diagnosis/answer.ts';
+import { explain, withFailedChecks } from '../wording/diagnosis/answer.ts';
 import { wordCheck } from '../wording/diagnosis/checks.ts';
 import { cacheChecksText, plannedRestartsText, slowTailText, unloggedListsText } from '../wording/diagnosis/notes.ts';
 import { atText, dayAndTime, nonEmptyTexts } from '../wording/diagnosis/phrases.ts';
@@ -43,7 +43,8 @@ export function diagnose(
   const { startedAt, durationS } = parts.find(({ members }) => members.some(isWatched)) ?? timeline;
   const logs = parts.find(({ logLines }) => logLines !== undefined);
   const found = findCauses(context);
-  const answer = wordAnswer(found, context);
+  const checks = checkCluster(context, facts).map((check) => wordCheck(check, context));
+  const answer = withFailedChecks(wordAnswer(found, context), checks);
   const reportedGap = found[0].id === 'gap' ? found[0].gap.text : undefined;
   const gapNotes = (timeline.gaps ?? []).flatMap(({ text }) =>
     text === reportedGap ? [] : `Incomplete data: ${text}`,
@@ -60,7 +61,7 @@ export function diagnose(
       ...collectNotes(context),
       ...gapNotes,
     ],
-    checks: checkCluster(context, facts).map((check) => wordCheck(check, context)),
+    checks,
     members: timeline.members,
     timeouts: toStoredTimeouts(diagnoseTimeouts(context)),
     memberFigures: context.members.map((member) => summarizeMember(member, timeline)),

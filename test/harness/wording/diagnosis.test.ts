@@ -5,7 +5,7 @@ import { buildDiagnosisContext } from '../../../src/harness/judge/diagnosis/cont
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
 import { causeWords } from '../../../src/harness/wording/diagnosis/answer.ts';
 import { wordCheck } from '../../../src/harness/wording/diagnosis/checks.ts';
-import { findCause } from '../../../src/harness/assemble/diagnosis.ts';
+import { diagnose, findCause } from '../../../src/harness/assemble/diagnosis.ts';
 import { isNoCause } from '../../../src/harness/wording/diagnosis/without-cause.ts';
 import type { Obstacle, Wait } from '../../../src/harness/results/diagnosis/events.ts';
 import type { ClusterFacts, EndpointFacts } from '../../../src/harness/results/diagnosis/facts.ts';
@@ -184,4 +184,13 @@ it('matches the golden text for every check', () => {
     }),
   );
   expectGolden('wording/diagnosis-checks.txt', [...new Set(lines)].sort().join(''));
+});
+
+it.each([
+  [300, 'No problems found in 12 s.'],
+  [1, 'No problems found in 12 s, apart from 1 failed check.'],
+])('does not deny a failed check if a certificate is valid for %i days', (days, headline) => {
+  const known = facts(true, { acceptsAnybody: false, clockAheadS: 0, certificateEndsAtMs: days * 86_400_000 });
+  const found = diagnose([always({})], known, {}, DEFAULT_THRESHOLDS);
+  expect(found).toMatchObject({ verdict: 'pass', headline, text: `${headline} ${found.detail}` });
 });

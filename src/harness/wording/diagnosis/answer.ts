@@ -1,7 +1,8 @@
 /** Looks up the text of a cause, for a run or for a diagnosis. */
 import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
 import type { CauseRuling, Explanation } from '../../judge/diagnosis/cause.ts';
-import type { Answer } from '../../results/diagnosis/schema.ts';
+import { pluralize } from '../../format/figures.ts';
+import type { Answer, Diagnosis } from '../../results/diagnosis/schema.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 import { DISK } from './disk.ts';
 import { LOAD } from './load.ts';
@@ -66,6 +67,14 @@ export function explain(found: Explanation, whole: DiagnosisContext, disksPassed
     evidence: nonEmptyTexts([limit, ...evidence]),
     steps: [...steps, ...(remainder?.steps ?? [])],
   };
+}
+
+/** A failed health check is no cause, but the headline above it must not deny it. */
+export function withFailedChecks(answer: Answer, checks: Diagnosis['checks']): Answer {
+  const failed = checks.filter(({ verdict }) => verdict === 'fail').length;
+  if (answer.cause !== 'none' || failed === 0) return answer;
+  const headline = answer.headline!.replace(/\.$/, `, apart from ${pluralize(failed, 'failed check')}.`);
+  return { ...answer, headline, text: nonEmptyTexts([headline, answer.detail]).join(' ') };
 }
 
 function episodeText({ timeline, fromS }: NonNullable<Explanation['episode']>): string {

@@ -72,7 +72,8 @@ const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
   'election timeout': ({ member, measured }) => `The election timeout on ${member} is ${formatMs(measured)}.`,
   'quick disk': ({ worst, commitWarning, unsynced, unread = [] }, context) => {
     if (unsynced) return `etcd (${namesText(unsynced)}) ran without WAL fsyncs (--unsafe-no-fsync).`;
-    if (worst === undefined) return `No WAL fsync metrics are available for ${namesText(unread)}.`;
+    if (worst === undefined)
+      return `No WAL fsyncs were observed on ${namesText(unread)}: there were no writes, or no metrics.`;
     const slowest = `${worst.member.info.name} has the slowest disk. ${diskText(worst, context)}`;
     return commitWarning ? `${slowest} ${checkText(commitWarning)}. ${COMMIT_STEP}` : slowest;
   },
