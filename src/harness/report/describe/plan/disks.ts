@@ -168,7 +168,7 @@ export function io2Text(plan: Plan): string | undefined {
   if (plan.host?.shortfalls.some(({ resource }) => resource === 'disk'))
     return 'io2 would not help: the instance limits the speed of any volume.';
   if (isRecommendable(gp3))
-    return 'io2 would not help: gp3 covers this load, and both are modeled with the same fsync latency.';
+    return 'io2 would not help: gp3 covers this load, and both are modeled with the same fsync latency when idle.';
   return isRecommendable(io2)
     ? 'io2 would help, but only because it is provisioned with more than this gp3 volume.'
     : 'io2 would not help as provisioned: it also falls short of this load.';
