@@ -11,8 +11,7 @@ import { loadProfile, loadProfiles, profileNames } from '../profiles/load.ts';
 import { fitProfile } from '../workload/index.ts';
 import { sizingWithoutWorkload } from '../judge/capacity.ts';
 import { isKubernetesResource } from '../capacity/sources/from-profile.ts';
-import { requiredSizing } from '../judge/plan/answer.ts';
-import { plannedSize } from '../judge/plan/chosen.ts';
+import { keptSizing, plannedSize } from '../judge/plan/chosen.ts';
 import { diskNeed } from '../judge/plan/need.ts';
 import type { Plan } from '../results/plan.ts';
 
@@ -28,14 +27,12 @@ export function plannedNeeds(plan: Plan): PlannedNeeds {
   const burstFactor = load.writesPerS > 0 ? order.burstWritesPerS / load.writesPerS : 1;
   const { sizeBytes, iops, mibPerS } =
     order.minimum ?? diskNeed({ ...load, burstFactor, pods, sizing: order.sizing }).minimum;
-  const quota = plan.answer?.rows.find(({ resource }) => resource === 'quotaBytes');
-  const required = requiredSizing(order.sizing, quota);
   return {
     ...load,
     burstWritesPerS: order.burstWritesPerS,
     burstWalBytesPerS: order.burstBytesPerS / 2,
     ...definedOf({ revocationsPerS: order.revocationsPerS, burstRevocationsPerS: order.burstRevocationsPerS }),
-    minimum: { sizeBytes: required === order.sizing ? sizeBytes : required.minVolumeBytes, iops, mibPerS },
+    minimum: { sizeBytes: keptSizing(plan)?.minVolumeBytes ?? sizeBytes, iops, mibPerS },
   };
 }
 

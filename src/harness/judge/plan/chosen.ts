@@ -1,7 +1,8 @@
 /** Chooses the disk to recommend, and finds a plan's target size, its recommended disk, and the user's current volume. */
 import { type DiskModel, isUnlisted } from '../../../common/disk-models/index.ts';
-import type { Verdict } from '../../results/run/index.ts';
-import type { ClusterNeeds } from '../../results/plan.ts';
+import type { ClusterNeeds, Plan as StoredPlan } from '../../results/plan.ts';
+import type { Sizing, Verdict } from '../../results/run/index.ts';
+import { requiredSizing } from './answer.ts';
 import type { ComputedNeeds, JudgedDiskOption } from './computed.ts';
 import { type DiskJudgement, isProbablySlow, isRecommendable } from './fit.ts';
 
@@ -65,4 +66,12 @@ export function longestPlannedSyncMs(plan: PlanWithOrder): number {
   return (
     (currentVolume(plan) ?? recommendedDisk(plan) ?? (disks.length === 1 ? disks[0] : undefined))?.longestSyncMs ?? 0
   );
+}
+
+/** The sizing for the user's own quota, if the larger recommended one is optional. */
+export function keptSizing(plan: StoredPlan): Sizing | undefined {
+  const { sizing } = plannedSize(plan).order;
+  const quota = plan.answer?.rows.find(({ resource }) => resource === 'quotaBytes');
+  const required = requiredSizing(sizing, quota);
+  return required === sizing ? undefined : required;
 }

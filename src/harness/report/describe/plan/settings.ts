@@ -1,7 +1,7 @@
 /** The etcd settings that a plan recommends. */
 import type { AnsweredPlan, Plan, StoredPlan } from '../../../results/plan.ts';
 import { UsageError } from '../../../../common/base/errors.ts';
-import { planDiskVerdict, plannedSize } from '../../../judge/plan/chosen.ts';
+import { planDiskVerdict, keptSizing, plannedSize } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { Timeouts } from '../../../judge/settings.ts';
 import { configuredQuota, highestTestedQuota, keepTestedQuota, needsShorterWal } from '../../../judge/sizing.ts';
@@ -137,7 +137,13 @@ function quotaFact(plan: Plan): Fact {
     outgrows: withSteps,
     full: withSteps,
   };
-  return quotaRow(quotaBytes, currentQuotaBytes, `${reasons[outlook.state]}.`, keep);
+  return quotaRow(
+    quotaBytes,
+    currentQuotaBytes,
+    `${reasons[outlook.state]}.`,
+    keep,
+    keptSizing(plan) && 'It is optional.',
+  );
 }
 
 /** The settings that the plan depends on. */
@@ -169,8 +175,10 @@ export function settingsWarning(plan: Plan): string | undefined {
   }
   if (alarm !== undefined)
     return `These settings do not clear a ${alarm} alarm. Follow the plan’s steps to restore writes.`;
+  const space =
+    keptSizing(plan) && `The larger quota is optional, and needs a ${formatBytes(sizing.volumeBytes)} volume.`;
   const steps = plan.outlook.byMonth && 'These settings assume that you first take the plan’s steps to free space.';
-  return joined([slowNetworkText(plan), steps], ' ') || undefined;
+  return joined([slowNetworkText(plan), space, steps], ' ') || undefined;
 }
 
 function buildSnippets(plan: Plan): Snippets {

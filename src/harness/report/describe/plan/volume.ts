@@ -1,7 +1,7 @@
 /** The volume in a plan's report: its minimum and recommendation, what to order, and IOPS vs. cost. */
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { throughputText } from '../../../../common/disk-models/index.ts';
-import { recommendedDisk, currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
+import { recommendedDisk, currentVolume, keptSizing, plannedSize } from '../../../judge/plan/chosen.ts';
 import { SAFETY_FACTOR } from '../../../judge/plan/need.ts';
 import { SYNC_MS, UNTHROTTLED_MS } from '../../../judge/plan/predicted-latency.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';
@@ -47,7 +47,10 @@ export function volumeTable(plan: Plan): DataTable {
   const needed = (resources: Resources): string[] => ROWS.map(([, key]) => formatResource(plan, key, resources[key]));
   const columns = [
     ['Recommended', ...needed({ ...order, sizeBytes: diskSizeBytes })],
-    order.minimum && ['Minimum', ...needed(order.minimum)],
+    order.minimum && [
+      'Minimum',
+      ...needed({ ...order.minimum, sizeBytes: keptSizing(plan)?.minVolumeBytes ?? order.minimum.sizeBytes }),
+    ],
     present && [isDefault ? `${present.name} default` : 'Current', ...volumeCells(plan, present, isSizeKnown)],
     provisioned && ['Provision', ...volumeCells(plan, provisioned, true)],
   ].filter((column) => column !== undefined);
@@ -76,8 +79,9 @@ export function volumeReasons(plan: Plan): Item[] {
   const [present, chosen] = [currentVolume(plan), recommendedDisk(plan)];
   const { savedS, title = 'the volume' } = chosen ?? present ?? {};
   const isLarger = chosen !== undefined && present === undefined && chosen.sizeGiB * GIB > diskSizeBytes;
+  const { quotaBytes, walBytes } = keptSizing(plan) ?? order.sizing;
   const size = [
-    `The minimum holds a full ${formatBytes(order.sizing.quotaBytes)} quota, a second copy during defragmentation, and ${formatBytes(order.sizing.walBytes)} of WAL.`,
+    `The minimum holds a full ${formatBytes(quotaBytes)} quota, a second copy during defragmentation, and ${formatBytes(walBytes)} of WAL.`,
     isLarger && 'The volume to order is larger than that, because its performance scales with its size.',
   ];
   const speed = [
