@@ -80,14 +80,17 @@ function applySteps(
   const flags: Flags = { ...state.flags, months: Math.max(0, Math.floor(horizon.months - elapsedMonths)) };
   for (const { setting, recommended } of settings.slice(0, 2)) flags[setting] = recommended;
   let appFactor = growth;
+  let unexplainedBytes = growth * (file?.unexplainedBytes ?? 0);
   let fileBytes = outlook.beforeBytes ?? file!.fileBytes;
   let usedBytes = fileBytes - (elapsedMonths > 0 ? 0 : file!.freeBytes);
   for (const { id, text, command = '', savesBytes, leavesBytes, isUpperBound } of outlook.steps) {
     if (id === 'larger-tier' || id === 'disarm') continue;
     if (leavesBytes !== undefined) {
-      fileBytes = usedBytes = leavesBytes + (isUpperBound ? growth * file!.unexplainedBytes : 0);
+      fileBytes = usedBytes = leavesBytes + (isUpperBound ? unexplainedBytes : 0);
       continue;
     }
+    // Removed objects stay removed in a later compaction.
+    if (id === 'find-objects') unexplainedBytes -= Math.min(savesBytes, unexplainedBytes);
     if (state.app && (id === 'fewer-objects' || id === 'fewer-writes'))
       appFactor *= 1 - Number(/(\d+)%/.exec(text)![1]) / 100;
     else if (id === 'move-events' || (id !== 'find-objects' && !command.includes('='))) return undefined;
@@ -127,6 +130,14 @@ it('recommends no further changes once a capacity plan’s recommendations are a
     [{ nodes: 400, fileBytes: 6.5 * GIB, flags: { growth: '0', disk: 'gp3' } }],
     [{ fileBytes: 6 * GIB, inUseShare: 5.8 / 6, flags: { provider: 'aks', months: 1 } }],
     [{ app: { count: 400_000, perS: 200 }, flags: { quota: 2 * GIB, 'auto-compaction-retention': '0', growth: '0' } }],
+    [
+      {
+        app: { count: 400_000, perS: 20 },
+        fileBytes: 6.7 * GIB,
+        inUseShare: 0.97,
+        flags: { quota: 4 * GIB, 'auto-compaction-retention': '30m', growth: '30%/year', months: 12 },
+      },
+    ],
   ];
   let loops = 0;
   const property = fc.asyncProperty(states, async (state) => {
@@ -148,6 +159,6 @@ it('recommends no further changes once a capacity plan’s recommendations are a
     );
     if (first.outlook.steps.length > 0) loops++;
   });
-  await fc.assert(property, { numRuns: 31, examples, endOnFailure: true });
+  await fc.assert(property, { numRuns: 32, examples, endOnFailure: true });
   expect(loops).toBeGreaterThan(examples.length);
 });
