@@ -214,7 +214,7 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, sharedStorageChe
   const unmeasured = hosts.filter((entry) => !hasProbe(entry)).map(({ host }) => host);
   if (writeWaits.length > 0 && unmeasured.length > 0) {
     reasons.push({
-      text: `The write p99 of each leader is estimated with ${listText(unmeasured)} down, so it may be too high. Probe all hosts for a complete estimate.`,
+      text: `Not every host has a probe result. Write latency is estimated with ${listText(unmeasured)} down, so it may be too high. Probe all hosts to correct it.`,
     });
   }
   if (sharedStorageChecked && sharedStorage.length === 0) {
