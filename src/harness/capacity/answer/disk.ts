@@ -1,5 +1,5 @@
 /** The rows of the volume: its size, its speed or the load that a probe covers, and any fault that it has under every load. */
-import { gaugeState, isAtLeast, requiredSizing, STATE_VERDICTS, worstState } from '../../judge/plan/answer.ts';
+import { gaugeState, isAtLeast, sizeKeptQuota, STATE_VERDICTS, worstState } from '../../judge/plan/answer.ts';
 import { planDiskVerdict } from '../../judge/plan/chosen.ts';
 import { diskState } from '../../judge/plan/disk-state.ts';
 import { type FitRuling, isCoveredByProbe, shortfalls } from '../../judge/plan/fit.ts';
@@ -76,7 +76,7 @@ function sizeMeters({ hardware }: AnswerContext, { volume, basis }: Disk, quota:
   // The quota is set today, so the volume must hold it from today on. A probe measures free space, which needs no allowance.
   const key = volume.confidence === 'measured' ? 'minVolumeBytes' : 'volumeBytes';
   const state = has < sizing.minVolumeBytes ? 'short' : has < sizing[key] ? 'tight' : 'fits';
-  const needed = state === 'fits' ? requiredSizing(sizing, quota) : sizing;
+  const needed = state === 'fits' ? (sizeKeptQuota(sizing, quota) ?? sizing) : sizing;
   return [{ resource: 'sizeBytes', has, basis, need: () => needed[key], state: () => state }];
 }
 

@@ -24,10 +24,10 @@ export function worstState(states: readonly State[]): State {
   return states.reduce((worst, state) => (isAtLeast(worst, state) ? worst : state), 'fits');
 }
 
-/** The sizing that a volume must hold. If the user's own quota fits, a larger recommended one is optional and needs no space. */
-export function requiredSizing(sizing: Sizing, quota: AnswerRow | undefined): Sizing {
-  const keptBytes = quota?.state === 'fits' && sizing.currentQuotaBytes;
-  return keptBytes && keptBytes < sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptBytes }) : sizing;
+/** The sizing for the user's own quota, if that fits and the recommended one is larger. The larger one is then optional. */
+export function sizeKeptQuota(sizing: Sizing, quota: AnswerRow): Sizing | undefined {
+  const keptBytes = quota.state === 'fits' && sizing.currentQuotaBytes;
+  return keptBytes && keptBytes < sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptBytes }) : undefined;
 }
 
 export function gaugeState({ findLack, fails }: Gauge, use: Use): State {

@@ -1,8 +1,8 @@
 /** Chooses the disk to recommend, and finds a plan's target size, its recommended disk, and the user's current volume. */
 import { type DiskModel, isUnlisted } from '../../../common/disk-models/index.ts';
-import type { ClusterNeeds, Plan as StoredPlan } from '../../results/plan.ts';
+import type { ClusterNeeds, Plan } from '../../results/plan.ts';
 import type { Sizing, Verdict } from '../../results/run/index.ts';
-import { requiredSizing } from './answer.ts';
+import { sizeKeptQuota } from './answer.ts';
 import type { ComputedNeeds, JudgedDiskOption } from './computed.ts';
 import { type DiskJudgement, isProbablySlow, isRecommendable } from './fit.ts';
 
@@ -69,9 +69,6 @@ export function longestPlannedSyncMs(plan: PlanWithOrder): number {
 }
 
 /** The sizing for the user's own quota, if the larger recommended one is optional. */
-export function keptSizing(plan: StoredPlan): Sizing | undefined {
-  const { sizing } = plannedSize(plan).order;
-  const quota = plan.answer?.rows.find(({ resource }) => resource === 'quotaBytes');
-  const required = requiredSizing(sizing, quota);
-  return required === sizing ? undefined : required;
+export function keptSizing(plan: Plan): Sizing | undefined {
+  return plan.answer && sizeKeptQuota(plannedSize(plan).order.sizing, plan.answer.rows[0]!);
 }
