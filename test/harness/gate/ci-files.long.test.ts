@@ -303,8 +303,10 @@ describe('the GitHub action', () => {
     expect(github.bodies()).toEqual([expect.stringContaining(result.summary)]);
     expect(result.log).toContain('::warning');
     expect(result.status).toBe(0);
-    expect(result.summary).toContain('| ? Write latency p50 |');
-    expect(result.summary).toContain('Too few pairs');
+    // The reason depends on the host: a stalled disk comes before the lack of pairs.
+    expect(result.verdict).toBe('inconclusive');
+    expect(result.summary).toMatch(/^## \? Inconclusive: /);
+    expect(result.summary).toContain('--time-budget 3s --profile gate/one-writer');
   });
 });
 
