@@ -1,6 +1,8 @@
 /** Computes a plan: resource requirements, suitable disks, scaling limits, and ways to free space. */
 import { UsageError } from '../../common/base/errors.ts';
 import { findProvider, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
+import { isQuotaRead } from '../judge/member-quotas.ts';
+import { equalizedQuota } from '../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { plannedTimeouts } from '../judge/timeouts.ts';
 import type { ComputedNeeds, ComputedPlan } from '../judge/plan/computed.ts';
@@ -72,7 +74,7 @@ function withFreeSettings(parts: PlanParts, options: PlanOptions): PlanParts {
       workloads.some(canSave) &&
       hardware.axes.growth(hardware.axes.horizon).some((use) => host.gauges.memory.share!(use) > 1),
     lacksSpace:
-      sizing.quotaBytes > (sizing.currentQuotaBytes ?? Infinity) &&
+      sizing.quotaBytes > (equalizedQuota(sizing) ?? Infinity) &&
       hardware.volumes.some((volume) => volumeBytes(volume, present !== undefined) < sizing.volumeBytes),
   };
   if (!lacks.lacksMemory && !lacks.lacksSpace) return parts;
@@ -189,7 +191,7 @@ function recommendSettings({ present, settings = {} }: Cluster, needs: ComputedN
   const raised = [
     ['heartbeat-interval', heartbeatMs, settings.heartbeatIntervalMs],
     ['election-timeout', electionMs, settings.electionTimeoutMs],
-    ['quota-backend-bytes', quotaBytes, present?.quotaBytes],
+    ['quota-backend-bytes', quotaBytes, isQuotaRead(present) ? present!.quotaBytes : undefined],
   ] as const;
   const others = [
     autoCompaction && { setting: 'auto-compaction-retention', recommended: formatRetention(autoCompaction.retentionS) },

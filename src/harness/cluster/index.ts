@@ -38,6 +38,7 @@ export {
 } from './spawned.ts';
 export { TOKEN_KINDS, type TokenKind } from './auth.ts';
 export { membersWithMetrics } from './target.ts';
+export { type MemberSize, readMemberSize } from './member-size.ts';
 export { httpGet } from './http.ts';
 export { releasedEtcd } from './release.ts';
 export { RELEASES_URL } from './releases-url.ts';

@@ -4,6 +4,7 @@ import type { Sizing } from '../results/run/index.ts';
 import type { AdviceInput } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';
+import type { ClusterQuota } from './member-quotas.ts';
 import { minQuotaFor, sizeEtcd, testedQuota } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
@@ -57,19 +58,17 @@ export function sizingWithoutWorkload({ run, facts }: AdviceInput): Sizing {
   });
 }
 
-function currentDatabaseInRun({ run }: AdviceInput): {
-  fileBytes: number;
-  quotaBytes: number | undefined;
-} {
+function currentDatabaseInRun({ run }: AdviceInput): ClusterQuota & { fileBytes: number } {
   return {
     fileBytes: (run.target.kind === 'endpoints' && run.server.dbSizeBytes) || 0,
     quotaBytes: testedQuota(run) ?? undefined,
+    largestQuotaBytes: run.target.largestQuotaBytes,
   };
 }
 
 function adviseQuota(context: AdviceInput, sizing: Sizing): QuotaSetting {
   const { plannedQuotaBytes = 0, expectedDbBytes = 0 } = context.facts;
-  const { fileBytes, quotaBytes = null } = currentDatabaseInRun(context);
+  const { fileBytes, quotaBytes = null, largestQuotaBytes = quotaBytes } = currentDatabaseInRun(context);
   const sizes = [
     { id: 'planned-quota', measured: plannedQuotaBytes },
     { id: 'present-size', measured: fileBytes },
@@ -79,7 +78,7 @@ function adviseQuota(context: AdviceInput, sizing: Sizing): QuotaSetting {
   const needed = minQuotaFor(sizing.peakBytes, { fileBytes });
   const cases = [quotaDefault.value, 2 * quotaDefault.value, quotaMax.value].map((bytes) => ({
     belowBytes: quotaFullShare.value * bytes,
-    recommended: Math.max(bytes, Math.min(needed, sizing.quotaBytes), quotaBytes ?? 0),
+    recommended: Math.max(bytes, Math.min(needed, sizing.quotaBytes), largestQuotaBytes ?? 0),
   }));
   return {
     id: 'quota-backend-bytes',

@@ -44,7 +44,7 @@ export type FindingRuling = { readonly severity: Finding['severity']; readonly c
   | Ruling<'disk-unknown', { members: readonly string[] }>
   | Ruling<'disk-warning', { warning: Warning }>
   | Ruling<'slow-generator', { host: string; lateness: GeneratorLag[] }>
-  | Ruling<'quota-near' | 'fragmented', { measured: number; needed: number }>
+  | Ruling<'quota-near' | 'unequal-quotas' | 'fragmented', { measured: number; needed: number }>
   | Ruling<CountedFindingId, { measured: number }>
 );
 
@@ -235,6 +235,12 @@ function clusterFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
         measured: fileBytes,
         needed: quotaBytes,
       },
+    target.largestQuotaBytes !== undefined && {
+      id: 'unequal-quotas',
+      severity: 'warning',
+      measured: quotaBytes,
+      needed: target.largestQuotaBytes,
+    },
     isFragmented &&
       !(isStarted && events.some(({ kind }) => kind === 'compaction')) && {
         id: 'fragmented',

@@ -8,6 +8,7 @@ import { GIB } from '../../common/base/byte-units.ts';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import type { ManagedProvider } from '../results/plan.ts';
 import type { Run, Sizing } from '../results/run/index.ts';
+import type { ClusterQuota } from './member-quotas.ts';
 import { RETENTIONS_S } from './plan/compaction.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from './thresholds.ts';
 import { sizeWal, type WalInput } from './wal.ts';
@@ -18,12 +19,11 @@ const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 export const MAX_DATABASE_BYTES = quotaFullShare.value * quotaMax.value;
 
 /** The database size and current quota of an existing etcd. */
-export interface CurrentDatabase {
+export interface CurrentDatabase extends ClusterQuota {
   /** The file size, including free pages. etcd compares this with the quota. */
   readonly fileBytes?: number | undefined;
   /** The file size without free pages. */
   readonly inUseBytes?: number | undefined;
-  readonly quotaBytes?: number | undefined;
   /** The active alarms. Undefined if the source does not show them. */
   readonly alarms?: readonly string[] | undefined;
   /** The service that runs this etcd. The user then cannot change `quotaBytes`. */
@@ -52,6 +52,7 @@ export function sizeEtcd(input: SizingInput): Sizing {
     isMeasured,
     ...chooseQuota(input),
     ...(present && { currentQuotaBytes: present.quotaBytes ?? null }),
+    ...(present?.largestQuotaBytes && { largestQuotaBytes: present.largestQuotaBytes }),
     ...sizeWal(input),
     ...(autoCompaction && { autoCompaction }),
   });
@@ -64,6 +65,11 @@ export function testedQuota({ target }: Pick<Run, 'target'>): number | null {
 
 export function highestTestedQuota(runs: readonly Run[]): number | null {
   return Math.max(0, ...runs.map((run) => testedQuota(run) ?? 0)) || null;
+}
+
+/** The quota that all members have once none is below another. The volume must hold it. Null or undefined if it is unknown. */
+export function equalizedQuota({ largestQuotaBytes, currentQuotaBytes }: Sizing): Sizing['currentQuotaBytes'] {
+  return largestQuotaBytes ?? currentQuotaBytes;
 }
 
 /** A tested quota counts as the user's if it exceeds etcd's default. A smaller one is usually set to make a test fill it. */
@@ -79,7 +85,7 @@ export function keepTestedQuota(sizing: Sizing, testedBytes: number | null | und
 
 /** The sizing to base a run's advice on. The stored one ignores the tested quota if it came from a plan or an earlier release. */
 export function runSizing(run: Run): Sizing | undefined {
-  return run.facts?.sizing && keepTestedQuota(run.facts.sizing, testedQuota(run));
+  return run.facts?.sizing && keepTestedQuota(run.facts.sizing, run.target.largestQuotaBytes ?? testedQuota(run));
 }
 
 /** Sizes a Kubernetes cluster from its database size alone. */
@@ -90,7 +96,7 @@ export function sizeDatabase(databaseBytes: number, isMeasured: boolean): Sizing
 
 /**
  * Chooses the recommended quota, which keeps the database below the alert threshold, up to the maximum quota. An unmeasured Kubernetes
- * cluster gets the maximum, because custom resources can be most of a database. The current quota is never lowered, and the current
+ * cluster gets the maximum, because custom resources can be most of a database. No member's quota is lowered, and the current
  * file always fits. A managed etcd keeps its quota.
  */
 function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReason'> {
@@ -102,13 +108,14 @@ function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReas
     currentFileBytes = fileBytes,
   } = input;
   if (present?.managed && present.quotaBytes) return { quotaBytes: present.quotaBytes, quotaReason: 'fixed' };
-  if (input.keepsQuota) return { quotaBytes: present!.quotaBytes!, quotaReason: 'database' };
-  const bytes = Math.max(input.peakBytes, fileBytes);
-  const neededBytes = Math.min(quotaMax.value, minQuotaFor(bytes, { quotaBytes: present?.quotaBytes }));
-  const targetBytes = Math.max(neededBytes, isKubernetes && !isMeasured ? quotaMax.value : 0);
   const currentBytes = present?.quotaBytes ?? 0;
-  const heldBytes = Math.max(fileBytes, targetBytes > currentBytes ? currentFileBytes : 0);
-  const leastBytes = Math.max(targetBytes, currentBytes);
+  const largestBytes = present?.largestQuotaBytes ?? currentBytes;
+  if (input.keepsQuota) return { quotaBytes: largestBytes, quotaReason: 'database' };
+  const bytes = Math.max(input.peakBytes, fileBytes);
+  const neededBytes = Math.min(quotaMax.value, minQuotaFor(bytes, { quotaBytes: largestBytes }));
+  const targetBytes = Math.max(neededBytes, isKubernetes && !isMeasured ? quotaMax.value : 0);
+  const leastBytes = Math.max(targetBytes, largestBytes);
+  const heldBytes = Math.max(fileBytes, leastBytes > currentBytes ? currentFileBytes : 0);
   const quotaBytes =
     heldBytes < leastBytes
       ? leastBytes
@@ -200,7 +207,8 @@ export function combineSizings(sizings: readonly [Sizing, ...Sizing[]]): Sizing 
   const [autoCompaction] = sizings
     .flatMap((sizing) => sizing.autoCompaction ?? [])
     .sort((a, b) => a.retentionS - b.retentionS || (a.fillsInS ?? Infinity) - (b.fillsInS ?? Infinity));
-  const { currentQuotaBytes } = sizings.find((sizing) => sizing.currentQuotaBytes !== undefined) ?? {};
+  const { currentQuotaBytes, largestQuotaBytes } =
+    sizings.find((sizing) => sizing.currentQuotaBytes !== undefined) ?? {};
   return withVolumeSizes({
     databaseBytes: highest('databaseBytes'),
     peakBytes: highest('peakBytes'),
@@ -209,6 +217,7 @@ export function combineSizings(sizings: readonly [Sizing, ...Sizing[]]): Sizing 
     quotaBytes,
     quotaReason,
     ...(currentQuotaBytes !== undefined && { currentQuotaBytes }),
+    ...(largestQuotaBytes && { largestQuotaBytes }),
     snapshotCount,
     ...(replacedSnapshotCount && { replacedSnapshotCount }),
     walBytes: highest('walBytes'),

@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { definedOf } from '../../common/base/defined.ts';
 import { membersWithMetrics, walSizeBytes, type Target } from '../cluster/index.ts';
+import { clusterQuota } from '../judge/member-quotas.ts';
 import { type Saturation, saturation } from '../judge/saturation.ts';
 import { combineLatencies } from '../results/histogram.ts';
 import { formatMs, formatRate, pluralize } from '../format/figures.ts';
@@ -195,8 +196,9 @@ function perGeneratorStats({ loads, profile, remote }: RunMeasurements): Pick<Ge
 }
 
 function targetInfo(target: Target, log: MemberLog): TargetInfo {
-  const quota = Math.max(0, ...[...log.readings.values()].map((list) => list.at(-1)?.values.quotaBytes ?? 0));
-  const settings = quota === 0 ? target.settings : { ...target.settings, quotaBackendBytes: quota };
+  const reported = [...log.readings.values()].map((list) => list.at(-1)?.values.quotaBytes);
+  const { quotaBytes, largestQuotaBytes } = clusterQuota(reported);
+  const settings = { ...target.settings, ...definedOf({ quotaBackendBytes: quotaBytes }) };
   const { diskModel, diskModelConfidence, diskModelFault, neighbour, volume, fill } = target;
   const { isQuotaRaised, isBehindProxy, tls, links, snapshot, flags } = target;
   const spawned = target.kind !== 'endpoints';
@@ -208,6 +210,7 @@ function targetInfo(target: Target, log: MemberLog): TargetInfo {
     settings,
     ...definedOf({ diskModel, diskModelConfidence, diskModelFault, neighbour, volume, fill }),
     ...definedOf({
+      largestQuotaBytes,
       isQuotaRaised,
       isBehindProxy,
       tls,

@@ -51,6 +51,7 @@ it.each<[string, Changes, Changes]>([
   ['quota-reached', full(79, 'RESOURCE_EXHAUSTED'), full(80, 'RESOURCE_EXHAUSTED')],
   ['even-members', { target: remote }, { target: { ...remote, members: 4 } }],
   ['even-members', { target: { members: 2 } }, { target: { ...remote, members: 2 } }],
+  ['unequal-quotas', full(1), { target: { ...full(1).target, largestQuotaBytes: 200 * MIB } }],
   ['leader-changes', {}, { server: { leaderChanges: 1 } }],
   ['slow-generator', generators(1, 6), generators(1, 6.1)],
   ['slow-generator', generators(10, 20), generators(10, 21)],

@@ -1,5 +1,6 @@
 /** The state that a plan starts from. */
 import { GIB } from '../../../common/base/byte-units.ts';
+import { isQuotaRead } from '../../judge/member-quotas.ts';
 import { resolveTimeouts } from '../../judge/settings.ts';
 import { isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
@@ -23,7 +24,7 @@ export function currentState(cluster: Cluster): Omit<CurrentState, 'distribution
     alarms: resolveKnown({ observed: alarms, assumed: isAtQuota ? ['NOSPACE'] : [] }),
     quotaBytes: resolveKnown({
       given: given?.quotaBytes,
-      observed: managed ? undefined : quotaBytes,
+      observed: !managed && isQuotaRead(present) ? quotaBytes : undefined,
       assumed:
         quotaBytes ?? (alarms?.includes('NOSPACE') ? fileBytes : (cluster.defaultQuotaBytes ?? quotaDefault.value)),
     }),
@@ -41,7 +42,7 @@ export function assumedQuotaWarnings(cluster: Cluster): string[] {
   const { quotaBytes: quota, alarms } = currentState(cluster);
   const fileBytes = cluster.measured?.fileBytes ?? 0;
   const isClose = isNearQuota(fileBytes, quota.value) && fileBytes <= (1 + FULL_TOLERANCE) * quota.value;
-  if (quota.origin !== 'assumed' || cluster.present?.managed || !isClose) return [];
+  if (cluster.present?.quotaBytes !== undefined || !isClose) return [];
   return [
     alarms.value.includes('NOSPACE')
       ? 'The current quota is unknown, so the plan assumes that the file has filled it. Add --quota to state it.'

@@ -43,7 +43,10 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
     savesMemory: cluster.lacksMemory,
     keepsQuota:
       cluster.lacksSpace &&
-      !isNearQuota(Math.max(expectedDatabaseBytes(atHorizon, overhead), cluster.fileBytes ?? 0), present!.quotaBytes!),
+      !isNearQuota(
+        Math.max(expectedDatabaseBytes(atHorizon, overhead), cluster.fileBytes ?? 0),
+        present!.largestQuotaBytes ?? present!.quotaBytes!,
+      ),
   });
   const sizing = present?.quotaBytes ? needed : keepTestedQuota(needed, cluster.testedQuotaBytes);
   const { replacedCompaction: compaction } = cluster;

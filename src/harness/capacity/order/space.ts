@@ -1,4 +1,5 @@
 /** Finds the steps that keep a database within its quota, in an order that ends with etcd accepting writes. */
+import { isQuotaRead } from '../../judge/member-quotas.ts';
 import { IMMINENT_S, type Recovery } from '../../judge/plan/outlook.ts';
 import { isWorthwhile, largerQuota, type Remedy } from '../../judge/plan/remedies.ts';
 import { alertThresholdBytes, maxDatabaseBytes } from '../../judge/sizing.ts';
@@ -118,7 +119,7 @@ function chooseChanges(cluster: Cluster, overhead: Overhead, problem: Problem): 
   const keepsQuota = managed ?? (isBlocked && !knownQuotaBytes && Math.max(sizing.peakBytes, leavesBytes) < limitBytes);
   const raise = keepsQuota
     ? []
-    : largerQuota(quotaBytes, sizing, undefined).map((step) => ({ ...step, isMinimum: !knownQuotaBytes }));
+    : largerQuota(quotaBytes, sizing, undefined).map((step) => ({ ...step, isMinimum: !isQuotaRead(cluster.present) }));
   const enable: Remedy[] = isUncompacted(cluster)
     ? [{ id: 'auto-compact', savesBytes: 0, needed: retentionOf(cluster) }]
     : [];

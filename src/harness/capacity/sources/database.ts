@@ -3,10 +3,9 @@ import { MIB } from '../../../common/base/byte-units.ts';
 import type { KeyValue } from '../../../common/api/index.ts';
 import { prefixEnd } from '../../../common/base/bytes.ts';
 import type { Clock } from '../../../common/base/clock.ts';
-import type { ControlClient, ControlOptions } from '../../cluster/control/index.ts';
+import { type ControlClient, type ControlOptions, withControl } from '../../cluster/control/index.ts';
 import type { Kind } from '../../cluster/resource-counts.ts';
-import type { ValueName } from '../../cluster/metrics/names.ts';
-import { parseReading } from '../../cluster/metrics/readings.ts';
+import { clusterQuota } from '../../judge/member-quotas.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from '../estimate/cluster.ts';
 import { measureCompactionS } from './compaction-interval.ts';
@@ -32,7 +31,7 @@ import {
   type Store,
 } from './store.ts';
 import { watchWrites } from './watch-writes.ts';
-import { httpGet, startTarget } from '../../cluster/index.ts';
+import { membersWithMetrics, readMemberSize, startTarget } from '../../cluster/index.ts';
 
 const OBJECTS_PER_POSITION = 10;
 /** Limits the count requests after each read, which takes one per directory level. */
@@ -130,32 +129,27 @@ async function countWrites(control: Control, clock: Clock, store: Store, tally: 
   return { writes, watchedS, first, revisions };
 }
 
-const METRICS_TIMEOUT_MS = 5_000;
-
-/** The largest sizes and quota among the endpoints, and the flags of local members. The quota is unknown unless every endpoint reports it. */
+/** The largest sizes and the quota of all members, including those that are not endpoints, and the flags of local members. */
 export async function readCurrentDatabase(
   status: FileUsage,
   connection: ControlOptions,
   clock: Clock,
 ): Promise<Pick<Observed, 'present' | 'settings'>> {
   try {
-    const { members, isBehindProxy, settings } = await startTarget(
-      { kind: 'endpoints', connection },
-      { clock, signal: connection.signal },
+    const target = await startTarget({ kind: 'endpoints', connection }, { clock, signal: connection.signal });
+    if (target.isBehindProxy) return { present: status };
+    const sizes = await withControl(connection, (control) =>
+      Promise.all(membersWithMetrics(target).map((member) => readMemberSize(member, target, control))),
     );
-    if (isBehindProxy) return { present: status };
-    const answers = members.map(({ metricsUrl }) =>
-      httpGet(`${metricsUrl}/metrics`, METRICS_TIMEOUT_MS, connection).catch(() => ({ body: '' })),
-    );
-    const metrics = (await Promise.all(answers)).map(({ body }) => parseReading('', 0, body).values);
-    const each = (name: ValueName): number[] => metrics.map((member) => member[name] ?? 0);
-    const quotas = each('quotaBytes');
+    const largest = (name: keyof FileUsage): number =>
+      Math.max(status[name], ...sizes.map((size) => size?.[name] ?? 0));
+    const unread = (target.others?.unreachable ?? []).map(() => undefined);
     const present = {
-      fileBytes: Math.max(status.fileBytes, ...each('dbSizeBytes')),
-      inUseBytes: Math.max(status.inUseBytes, ...each('dbInUseBytes')) || undefined,
-      quotaBytes: Math.min(...quotas) > 0 ? Math.max(...quotas) : undefined,
+      fileBytes: largest('fileBytes'),
+      inUseBytes: largest('inUseBytes') || undefined,
+      ...clusterQuota([...sizes.map((size) => size?.quotaBytes), ...unread]),
     };
-    return { present, settings };
+    return { present, settings: target.settings };
   } catch {
     return { present: status };
   }

@@ -3,6 +3,7 @@ import { OperationError } from '../../../common/base/errors.ts';
 import type { History } from '../../cluster/metrics/history.ts';
 import type { ValueName } from '../../cluster/metrics/names.ts';
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
+import { clusterQuota, withEarlierQuota } from '../../judge/member-quotas.ts';
 import type { CurrentDatabase } from '../../judge/sizing.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import { largest, sum } from '../../stats/index.ts';
@@ -49,7 +50,11 @@ export function computeTrend({ members, stepS, warnings }: History): Trend {
   const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${MIN_DAYS} days.`;
   return {
     source: `${span} of Prometheus data at ${formatSeconds(total('seconds') / steps.length)} resolution`,
-    present: { fileBytes, inUseBytes: now('dbInUseBytes'), quotaBytes: now('quotaBytes') },
+    present: {
+      fileBytes,
+      inUseBytes: now('dbInUseBytes'),
+      ...clusterQuota(latest.map(({ values }) => values.quotaBytes)),
+    },
     members: latest.length,
     writesPerS: total('writes') / total('seconds'),
     peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
@@ -128,7 +133,7 @@ export function withTrend(observed: Observed | undefined, trend: Trend): Observe
     present: {
       fileBytes: Math.max(present.fileBytes ?? 0, observed?.present?.fileBytes ?? 0),
       inUseBytes: observed?.present?.inUseBytes ?? present.inUseBytes,
-      quotaBytes: observed?.present?.quotaBytes ?? present.quotaBytes,
+      ...withEarlierQuota(observed?.present, present),
       alarms: observed?.present?.alarms?.length
         ? observed.present.alarms
         : (present.alarms ?? observed?.present?.alarms),

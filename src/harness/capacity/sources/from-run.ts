@@ -1,4 +1,5 @@
 /** Builds the cluster model and the sizing for a run. */
+import type { ClusterQuota } from '../../judge/member-quotas.ts';
 import { combineSizings, testedQuota } from '../../judge/sizing.ts';
 import { isMeasured, type Facts, type LoadObjects, type Run, type Sizing } from '../../results/run/index.ts';
 import { type Cluster } from '../estimate/cluster.ts';
@@ -38,7 +39,7 @@ export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCo
     ...(snapshot && { unexplained: existingData(snapshot.sizeBytes), leftOut: undefined }),
     // Members started for the run are not an existing cluster. A run is also too short for its file size to reflect the workload.
     ...(kind === 'endpoints' && {
-      present: { fileBytes: dbSizeBytes ?? undefined, quotaBytes: settings.quotaBackendBytes },
+      present: { fileBytes: dbSizeBytes ?? undefined, ...observedQuota(run) },
       settings,
       fileBytes: dbSizeBytes ?? undefined,
       unexplained: existingData(Math.min(dbSizeStartBytes ?? 0, firstInUseBytes ?? Infinity)),
@@ -46,6 +47,11 @@ export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCo
     ...(kind !== 'bundled' && { version }),
     ...(isMeasured(walFsyncMs) && { syncMs: measured('WAL fsync latency', walFsyncMs.p50, 'this run', 1.3) }),
   };
+}
+
+function observedQuota({ target: { settings, largestQuotaBytes, members }, server }: Run): ClusterQuota {
+  const read = Math.max(1, members - (server.unseenMembers?.length ?? 0));
+  return { quotaBytes: settings?.quotaBackendBytes, largestQuotaBytes, quotaReports: { read, members } };
 }
 
 /** A run does not look into the data that was there before it. */

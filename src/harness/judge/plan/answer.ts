@@ -4,7 +4,7 @@ import { type State, STATES } from '../../results/plan-terms.ts';
 import type { HostSize } from '../../results/plan-limits.ts';
 import type { Resources, Sizing, Verdict } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
-import { withVolumeSizes } from '../sizing.ts';
+import { equalizedQuota, withVolumeSizes } from '../sizing.ts';
 import type { FitRuling } from './fit.ts';
 import type { Gauge, Use } from './gauges.ts';
 import type { Remedy } from './remedies.ts';
@@ -26,7 +26,7 @@ export function worstState(states: readonly State[]): State {
 
 /** The sizing for the user's own quota, if that fits and the recommended one is larger. The larger one is then optional. */
 export function sizeKeptQuota(sizing: Sizing, quota: AnswerRow): Sizing | undefined {
-  const keptBytes = quota.state === 'fits' && sizing.currentQuotaBytes;
+  const keptBytes = quota.state === 'fits' && equalizedQuota(sizing);
   return keptBytes && keptBytes < sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptBytes }) : undefined;
 }
 

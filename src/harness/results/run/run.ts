@@ -39,7 +39,7 @@ const TARGET_KINDS = ['bundled', 'etcd', 'endpoints'] as const;
 const SettingsSchema = storedObject({
   heartbeatIntervalMs: z.number().positive().optional(),
   electionTimeoutMs: z.number().positive().optional(),
-  /** The quota in effect: 2 GiB if the flag is 0, and negative if the quota is disabled. */
+  /** The smallest quota among the members: 2 GiB if the flag is 0, and negative if the quota is disabled. */
   quotaBackendBytes: z.number().optional(),
   autoCompactionMode: z.enum(['periodic', 'revision']).optional(),
   /** In the flag's format: `1h`, `1000`, or `0` for off. */
@@ -107,6 +107,8 @@ const TargetSchema = storedObject({
   fill: storedObject({ sizeBytes: z.number().positive(), isQuotaRaised: z.boolean() }).optional(),
   /** etcdmark raised the quota to fit a prefill, a backup or the profile's objects. */
   isQuotaRaised: z.boolean().optional(),
+  /** Set only if the members' quotas differ. */
+  largestQuotaBytes: z.number().positive().optional(),
   /** All endpoints are etcd's grpc-proxy, so the members are unknown, and `members` counts the endpoints. */
   isBehindProxy: z.boolean().optional(),
   /** The started members used client and peer TLS. */

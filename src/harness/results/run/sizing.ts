@@ -20,6 +20,8 @@ export const SizingSchema = storedObject({
   quotaReason: z.enum(QUOTA_REASONS),
   /** Null if etcd exists but its quota is unknown. Absent for a new cluster. */
   currentQuotaBytes: bytes.nullish(),
+  /** Set only if the members' quotas differ. `currentQuotaBytes` is then the smallest. */
+  largestQuotaBytes: bytes.optional(),
   /** The `--snapshot-count` that `walBytes` assumes. */
   snapshotCount: z.number(),
   /** The current or default count, and the WAL size with it. Set only if that count must be lowered. */

@@ -1,16 +1,8 @@
 /** Decides how many bytes the writers may send to a running cluster, in total and each. */
+import type { MemberSize } from '../../cluster/index.ts';
 import { isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { sum } from '../../stats/index.ts';
-
-export interface MemberSize {
-  readonly member: string;
-  readonly fileBytes: number;
-  readonly inUseBytes: number;
-  /** Undefined if the member does not report its quota. Negative if it has none. */
-  readonly quotaBytes: number | undefined;
-  readonly appliedIndex: number;
-}
 
 /** Space that is needed besides the writes themselves. */
 export interface Reserve {

@@ -7,14 +7,8 @@ import { OperationError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { sum } from '../../stats/index.ts';
 import { UNUSED, type Usage } from './allowance.ts';
-import {
-  divideBudget,
-  type MemberSize,
-  type PendingWrites,
-  type Reserve,
-  totalRoomBytes,
-  WriteBudget,
-} from './budget.ts';
+import type { MemberSize } from '../../cluster/index.ts';
+import { divideBudget, type PendingWrites, type Reserve, totalRoomBytes, WriteBudget } from './budget.ts';
 import { type PlannedWrites, tombstoneBytes } from './cost.ts';
 import { noRoomText, outOfRoomText } from './messages.ts';
 

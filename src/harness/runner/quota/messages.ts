@@ -4,7 +4,8 @@ import { formatBytes } from '../../format/figures.ts';
 import type { Warning } from '../../results/run/index.ts';
 import { type CommandTarget, etcdmarkCommand } from '../../results/commands.ts';
 import { NO_ROOM } from '../../results/run/faults.ts';
-import { type MemberSize, quotaOf } from './budget.ts';
+import type { MemberSize } from '../../cluster/index.ts';
+import { quotaOf } from './budget.ts';
 
 export function noRoomWarning(isPreload: boolean, target: CommandTarget | undefined): Warning {
   const less = isPreload ? 'fewer keys or smaller values' : 'smaller values, a lower rate or a shorter --duration';

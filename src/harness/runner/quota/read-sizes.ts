@@ -2,10 +2,7 @@
 import { type ByteString, prefixEnd } from '../../../common/base/bytes.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
-import { httpGet, type Member, membersWithMetrics, type Target } from '../../cluster/index.ts';
-import { parseReading } from '../../cluster/metrics/readings.ts';
-import { METRICS_TIMEOUT_MS } from '../slice-counters.ts';
-import type { MemberSize } from './budget.ts';
+import { type Member, type MemberSize, membersWithMetrics, readMemberSize, type Target } from '../../cluster/index.ts';
 import { QuotaGuard, type ReadSizes, type WriteHistory } from './guard.ts';
 
 /** By the client URLs of a cluster's members. */
@@ -28,7 +25,7 @@ export function guardQuota(
     keys = (await control.range(range).catch(() => undefined))?.count ?? keys;
   };
   const readSize = async (member: Member): Promise<MemberSize[]> => {
-    const size = (await sizeFromMetrics(member, target)) ?? (await sizeFromStatus(member, target, control));
+    const size = await readMemberSize(member, target, control);
     // Status has no quota before etcd 3.6, so a failed scrape must not replace a known quota with the default.
     if (size?.quotaBytes !== undefined) quotas.set(member.name, size.quotaBytes);
     return size ? [{ ...size, quotaBytes: quotas.get(member.name) }] : [];
@@ -40,33 +37,6 @@ export function guardQuota(
   const cluster = members.map(({ clientUrl }) => clientUrl).join();
   if (!histories.has(cluster)) histories.set(cluster, {});
   return new QuotaGuard(read, unknownSize(members[0]!), clock, histories.get(cluster));
-}
-
-async function sizeFromMetrics(member: Member, { connection }: Target): Promise<MemberSize | undefined> {
-  if (member.isProxy) return undefined;
-  const response = await httpGet(`${member.metricsUrl}/metrics`, METRICS_TIMEOUT_MS, connection).catch(() => undefined);
-  const { dbSizeBytes, dbInUseBytes, quotaBytes, proposalsApplied } = parseReading('', 0, response?.body ?? '').values;
-  if (!dbSizeBytes) return undefined;
-  return {
-    member: member.name,
-    fileBytes: dbSizeBytes,
-    inUseBytes: dbInUseBytes || dbSizeBytes,
-    quotaBytes: quotaBytes || undefined,
-    appliedIndex: proposalsApplied ?? 0,
-  };
-}
-
-async function sizeFromStatus(member: Member, target: Target, control: ControlClient): Promise<MemberSize | undefined> {
-  const endpoint = control.endpoints[target.members.indexOf(member)];
-  const status = await (endpoint && control.at(endpoint.text).status({}))?.catch(() => undefined);
-  if (status === undefined) return undefined;
-  return {
-    member: member.name,
-    fileBytes: status.dbSize,
-    inUseBytes: status.dbSizeInUse || status.dbSize,
-    quotaBytes: status.dbSizeQuota || undefined,
-    appliedIndex: Number(status.raftAppliedIndex),
-  };
 }
 
 /** Without metrics and Status, only the workload's own writes can be counted. */

@@ -12,7 +12,7 @@ import {
 } from '../../capacity/index.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { type DiskLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
-import { combineSizings, minQuotaFor, sizeDatabase } from '../../judge/sizing.ts';
+import { equalizedQuota, combineSizings, minQuotaFor, sizeDatabase } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { DEFAULT_PROFILE, type ProbeOptions } from '../../probe/index.ts';
 import { loadProfiles } from '../../profiles/load.ts';
@@ -42,7 +42,7 @@ const DEFAULT_JOBS = '200';
 export function workloadFromPlan(plan: Plan): ProbedLoad {
   const needs = plannedNeeds(plan);
   const { order } = plannedSize(plan);
-  const quotaBytes = minQuotaFor(order.sizing.peakBytes, { quotaBytes: order.sizing.currentQuotaBytes ?? 0 });
+  const quotaBytes = minQuotaFor(order.sizing.peakBytes, { quotaBytes: equalizedQuota(order.sizing) ?? 0 });
   return {
     plan: needs,
     database: { sizeBytes: needs.databaseBytes, quotaBytes, isGiven: true },

@@ -14,6 +14,7 @@ import {
   type PlanOptions,
   type Size,
 } from '../../capacity/index.ts';
+import { givenQuota } from '../../judge/member-quotas.ts';
 import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { OPENSHIFT_QUOTA_BYTES } from '../../judge/sizing.ts';
@@ -28,6 +29,7 @@ import { commandLineFor, type TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
 import { HOST_OPTIONS, type PlanArguments } from './options.ts';
 import { type MadePlan, makePlan } from './make-plan.ts';
+import { memberQuotaWarnings } from './quota-warnings.ts';
 import { describeCluster, hasProfile, resolveInputSource } from './cluster.ts';
 import { profilesSource, withGivenSize } from './cluster-models.ts';
 import { connectionSettings } from '../targets/connection-options.ts';
@@ -87,7 +89,11 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
     ...definedOf({ growthPerYear }),
-    warnings: [...warnings, ...planWarnings(plan, args, platform)],
+    warnings: [
+      ...warnings,
+      ...memberQuotaWarnings(known.cluster.present, args.quota),
+      ...planWarnings(plan, args, platform),
+    ],
     ...clusterField(stated, recommendedDisk(plan)?.syncP50Ms),
     ...(load && args.whatIf === undefined && { profile: load.name, profiles: loads.map(({ name }) => name) }),
     ...loads.reduce<Pace>((all, { pace }) => ({ ...pace, ...all }), {}),
@@ -115,7 +121,7 @@ function withOptions(
   const { quota, distribution, heartbeatInterval, electionTimeout } = args;
   return {
     ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
-    ...(quota && { present: { ...cluster.present, quotaBytes: quota } }),
+    ...(quota && { present: { ...cluster.present, ...givenQuota(quota) } }),
     ...(managed && { present: managedDatabase(cluster, managed, quota) }),
     ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES }),
     settings: {
@@ -142,7 +148,7 @@ function planWarnings(plan: Plan, args: PlanArguments, { managed, named, prices 
 /** A quota that was given or observed replaces the documented one. */
 function managedDatabase({ present }: Cluster, provider: ManagedProvider, givenBytes = 0): Cluster['present'] {
   const quotaBytes = givenBytes || (present?.quotaBytes ?? MANAGED_SERVICES[provider].quotaBytes);
-  return { ...present, quotaBytes, managed: provider };
+  return { ...present, ...givenQuota(quotaBytes), managed: provider };
 }
 
 function instanceWarnings(

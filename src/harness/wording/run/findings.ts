@@ -201,6 +201,19 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
     ],
     source: quotaFullShare.source,
   }),
+  'unequal-quotas': ({ measured: value, needed }) => ({
+    title: `The members’ quotas range from ${formatBytes(value)} to ${formatBytes(needed)}`,
+    next: 'The smallest quota limits the whole cluster, so set the same quota on all members.',
+    because: [
+      {
+        text: `The smallest quota is ${formatBytes(value)}`,
+        metric: 'target.settings.quotaBackendBytes',
+        value,
+        unit: 'bytes',
+      },
+    ],
+    source: 'etcd documentation, Maintenance',
+  }),
   fragmented: ({ measured: value, needed }) => ({
     title: 'Most of the database file is unused',
     text: 'Unused pages count toward the quota until the member is defragmented.',

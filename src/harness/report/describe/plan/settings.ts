@@ -4,7 +4,13 @@ import { UsageError } from '../../../../common/base/errors.ts';
 import { planDiskVerdict, keptSizing, plannedSize } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { Timeouts } from '../../../judge/settings.ts';
-import { configuredQuota, highestTestedQuota, keepTestedQuota, needsShorterWal } from '../../../judge/sizing.ts';
+import {
+  configuredQuota,
+  equalizedQuota,
+  highestTestedQuota,
+  keepTestedQuota,
+  needsShorterWal,
+} from '../../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import { formatBytes, formatMs } from '../../../format/figures.ts';
 import type { Run, Sizing } from '../../../results/run/index.ts';
@@ -36,10 +42,11 @@ const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAUL
 
 /** The settings that no action covers, without their caveats. */
 export function summarySettings(plan: AnsweredPlan): Fact[] {
-  const { quotaBytes, currentQuotaBytes, volumeBytes, quotaReason } = plannedSize(plan).order.sizing;
+  const { sizing } = plannedSize(plan).order;
+  const { quotaBytes, volumeBytes, quotaReason } = sizing;
   const [quota, ...rows] = plan.answer.rows;
   // The row shows at most the maximum quota.
-  const isLarger = quotaBytes > (currentQuotaBytes ?? quota!.has!);
+  const isLarger = quotaBytes > (equalizedQuota(sizing) ?? quota!.has!);
   const room = quotaReason === 'custom-resources' ? 'operators' : 'the high estimate';
   // A volume that is judged by the recommended quota must not look too small for an optional one.
   const isOptional = rows.every(({ resource, state }) => resource !== 'sizeBytes' || state === 'fits');
@@ -99,7 +106,11 @@ function knownTimeouts({ current }: Plan): Timeouts | undefined {
 
 /** Adds the quota of the runs that a report shows with the plan. */
 export function withTestedQuota(plan: StoredPlan, runs: readonly Run[]): StoredPlan {
-  return { ...plan, presentQuotaBytes: configuredQuota(highestTestedQuota(runs)) ?? plan.presentQuotaBytes };
+  const largestBytes = Math.max(
+    highestTestedQuota(runs) ?? 0,
+    ...runs.map(({ target }) => target.largestQuotaBytes ?? 0),
+  );
+  return { ...plan, presentQuotaBytes: configuredQuota(largestBytes) ?? plan.presentQuotaBytes };
 }
 
 /** The sizing for a tested quota that exceeds the planned one, because the plan predates the test or is from an earlier release. */
