@@ -7,7 +7,7 @@
  */
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ApiError } from '../../common/api/index.ts';
+import { ApiError, type Message } from '../../common/api/index.ts';
 import { formatAddress } from '../../common/base/network.ts';
 import { bundledEntry } from '../../common/platform/bundled.ts';
 import { isModelFile } from '../../common/disk-models/volume-names.ts';
@@ -17,7 +17,7 @@ import { spawnCluster, type StartOptions } from './spawned.ts';
 import { findProxies } from './non-members.ts';
 import type { Target, TargetSpec } from './target.ts';
 import { UsageError } from '../../common/base/errors.ts';
-import { type ControlOptions, EndpointError, parseEndpoint, withControl } from './control/index.ts';
+import { type ControlClient, type ControlOptions, EndpointError, parseEndpoint, withControl } from './control/index.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt, type Installation } from '../host/installation.ts';
 import type { Settings } from '../results/run/index.ts';
@@ -88,6 +88,19 @@ export async function checkTarget(spec: TargetSpec, { skipsPaused = false } = {}
   else if (spec.diskModel !== undefined) readModel(spec.diskModel);
 }
 
+/** Connects through the endpoints that respond. The members behind the rest count as unreachable. */
+export async function connectToLiveEndpoints(connection: ControlOptions): Promise<Target> {
+  const dialTimeoutMs = connection.dialTimeoutMs ?? ENDPOINT_TIMEOUT_MS;
+  const answers = await withControl({ ...connection, dialTimeoutMs, timeoutMs: ENDPOINT_TIMEOUT_MS }, readStatuses);
+  const isDown = answers.map((answer) => answer.status === 'rejected' && answer.reason instanceof EndpointError);
+  const endpoints = connection.endpoints.filter((_, i) => !isDown[i]);
+  return connectToEndpoints({ ...connection, endpoints }, ENDPOINT_TIMEOUT_MS, true);
+}
+
+function readStatuses(control: ControlClient): Promise<PromiseSettledResult<Message<'StatusResponse'>>[]> {
+  return Promise.allSettled(control.endpoints.map(({ text }) => control.at(text).status({})));
+}
+
 /** Connects to a running cluster. Every endpoint must respond as etcd, except that of a paused member with `skipsPaused`. */
 async function connectToEndpoints(
   connection: ControlOptions,
@@ -98,7 +111,7 @@ async function connectToEndpoints(
   if (urls.length === 0) throw new UsageError('--endpoints is empty: use host:port,host:port');
   const dialTimeoutMs = connection.dialTimeoutMs ?? timeoutMs;
   return withControl({ ...connection, dialTimeoutMs, timeoutMs }, async (control) => {
-    const answers = await Promise.allSettled(control.endpoints.map(({ text }) => control.at(text).status({})));
+    const answers = await readStatuses(control);
     const responsive = connection.endpoints.filter((_, i) => !isSilent(answers[i]!));
     if (skipsPaused && responsive.length > 0 && responsive.length < urls.length) {
       const target = await connectToEndpoints({ ...connection, endpoints: responsive }, timeoutMs, false);

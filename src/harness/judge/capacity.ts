@@ -94,7 +94,7 @@ function adviseQuota(context: AdviceInput, sizing: Sizing): QuotaSetting {
 /** A larger quota for members that a workload has filled, so that the test can be repeated. */
 export function quotaForRetry({ run, facts }: AdviceInput): number {
   const fileBytes = Math.max(run.server.dbSizeBytes ?? 0, run.target.settings?.quotaBackendBytes ?? 0);
-  return minQuotaFor(facts.expectedDbBytes ?? 0, { fileBytes });
+  return minQuotaFor(facts.expectedDbBytes ?? 0, { fileBytes, quotaBytes: run.target.largestQuotaBytes });
 }
 
 function adviseRetention({ run }: AdviceInput, sizing: Sizing): CapacityAdvice {

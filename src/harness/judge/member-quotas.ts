@@ -9,9 +9,10 @@ export interface ClusterQuota {
   readonly quotaReports?: Readonly<Record<'read' | 'members', number>> | undefined;
 }
 
-/** Takes one value per member: undefined if it was not read, and negative if the member has no quota. */
+/** Takes one value per member. A member without a quota reports a negative one, which counts as unread so that no advice replaces it. */
 export function clusterQuota(reported: readonly (number | undefined)[]): ClusterQuota {
-  return { ...quotaRange(reported), quotaReports: { read: reported.filter(Boolean).length, members: reported.length } };
+  const read = reported.filter((bytes = 0) => bytes > 0).length;
+  return { ...quotaRange(reported), quotaReports: { read, members: reported.length } };
 }
 
 function quotaRange(reported: readonly (number | undefined)[]): ClusterQuota {
@@ -19,9 +20,10 @@ function quotaRange(reported: readonly (number | undefined)[]): ClusterQuota {
   return { quotaBytes: quotas[0], largestQuotaBytes: quotas.at(-1) === quotas[0] ? undefined : quotas.at(-1) };
 }
 
-/** A given quota applies to every member. */
-export function givenQuota(quotaBytes: number): ClusterQuota {
-  return { quotaBytes, largestQuotaBytes: undefined, quotaReports: undefined };
+/** A given quota replaces the smallest. That is every member's quota only if all of them report the same. */
+export function givenQuota(quotaBytes: number, observed: ClusterQuota = {}): ClusterQuota {
+  const otherBytes = observed.largestQuotaBytes ?? (isQuotaRead(observed) ? 0 : (observed.quotaBytes ?? 0));
+  return { quotaBytes, largestQuotaBytes: otherBytes > quotaBytes ? otherBytes : undefined, quotaReports: undefined };
 }
 
 /** Whether no member's quota is unknown. */

@@ -64,7 +64,7 @@ export function testedQuota({ target }: Pick<Run, 'target'>): number | null {
 }
 
 export function highestTestedQuota(runs: readonly Run[]): number | null {
-  return Math.max(0, ...runs.map((run) => testedQuota(run) ?? 0)) || null;
+  return Math.max(0, ...runs.map((run) => run.target.largestQuotaBytes ?? testedQuota(run) ?? 0)) || null;
 }
 
 /** The quota that all members have once none is below another. The volume must hold it. Null or undefined if it is unknown. */
@@ -85,7 +85,7 @@ export function keepTestedQuota(sizing: Sizing, testedBytes: number | null | und
 
 /** The sizing to base a run's advice on. The stored one ignores the tested quota if it came from a plan or an earlier release. */
 export function runSizing(run: Run): Sizing | undefined {
-  return run.facts?.sizing && keepTestedQuota(run.facts.sizing, run.target.largestQuotaBytes ?? testedQuota(run));
+  return run.facts?.sizing && keepTestedQuota(run.facts.sizing, highestTestedQuota([run]));
 }
 
 /** Sizes a Kubernetes cluster from its database size alone. */

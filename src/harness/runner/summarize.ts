@@ -135,7 +135,7 @@ function collectWarnings({
       : stoppedEarlyText(stopReason);
   const omitted = `the event list omits ${pluralize(log.omittedEvents, 'event')} of the most frequent types`;
   const unseen = listMembersWithoutMetrics(target, log);
-  const noMetrics = `cannot read metrics from ${unseen.join(', ')}, so disk latency, database size and leader elections are unknown there: add --metrics-endpoints`;
+  const noMetrics = `cannot read metrics from ${unseen.join(', ')}, so disk latency, database size, quota and leader elections are unknown there: check that etcd is running, and add --metrics-endpoints`;
   return [
     ...(isUnfinished || stopReason !== undefined ? [{ code: 'cut-short', text: cutShort }] : []),
     ...errorTexts(loads).map((text) => ({ code: 'request-error', text })),

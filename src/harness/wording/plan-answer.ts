@@ -62,6 +62,11 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
           text: `Plan from the cluster’s own data, because the assumed ${assumption} could fill the quota.`,
           command: isManaged ? '--database-size SIZE' : '--snapshot BACKUP',
         },
+  'read-quota': () => ({
+    kind: 'measurement',
+    text: 'Check the quota of every member, and plan again with the smallest. The default quota would be too small.',
+    command: '--quota SIZE',
+  }),
   'snapshot-count': ({ needed, saves }) => ({
     kind: 'setting',
     text: `Set the snapshot count to ${formatCount(needed)}${needed === 10_000 ? ', as in etcd 3.6,' : ''} to save ${saves}.`,

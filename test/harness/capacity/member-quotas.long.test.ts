@@ -29,8 +29,8 @@ async function startMembers(quotas) {
 }
 
 describeWithPeers(['etcd'], 'a cluster with one small quota', () => {
-  it('is judged by it, even if that member is not an endpoint', async () => {
-    const [small, { endpoint }] = await startMembers([16 * MIB, 2 * GIB, 2 * GIB]);
+  it('is judged by it, even if that member is not an endpoint, or an endpoint is down', async () => {
+    const [, { endpoint }, stopped] = await startMembers([16 * MIB, 2 * GIB, 2 * GIB]);
     const load = ['--set=keys=4', '--set=clients=1', '--duration=1s'];
     const run = await runCli([
       'run',
@@ -59,8 +59,10 @@ describeWithPeers(['etcd'], 'a cluster with one small quota', () => {
     expect(plan.current.quotaBytes).toEqual({ value: 16 * MIB, origin: 'observed' });
     expect(plan.outlook.steps).toContainEqual(expect.objectContaining({ command: `--quota-backend-bytes=${2 * GIB}` }));
 
-    await small.stop();
+    await stopped.stop();
     await expect.poll(() => control.range({ key: 'a' }).then(Boolean, () => false)).toBe(true);
-    expect((await planned('--endpoints', endpoint)).warnings.join()).toContain('Only 2 of 3 members');
+    const degraded = await planned('--endpoints', `${endpoint},${stopped.endpoint}`);
+    expect(degraded.current.quotaBytes).toEqual({ value: 16 * MIB, origin: 'assumed' });
+    expect(degraded.warnings.join()).toContain('Only 2 of 3 members');
   });
 });

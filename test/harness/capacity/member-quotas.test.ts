@@ -14,7 +14,7 @@ import { fileSaver, planned } from './planned.ts';
 const save = fileSaver();
 const objects = deriveObjects(loadProfile('steady-state'), {});
 
-function trendOf(quotas) {
+function trendOf(quotas, ...others) {
   const members = quotas.map((quotaBytes, i) => ({
     name: `m${i}`,
     scrapes: [],
@@ -24,7 +24,7 @@ function trendOf(quotas) {
       values: { dbSizeBytes: MIB, proposalsApplied: t, quotaBytes },
     })),
   }));
-  return computeTrend({ fromMs: 0, toMs: 120_000, stepS: 60, warnings: [], members });
+  return computeTrend({ fromMs: 0, toMs: 120_000, stepS: 60, warnings: [], members: [...members, ...others] });
 }
 
 function runWith(quotaBytes, largestQuotaBytes, server = {}) {
@@ -44,7 +44,7 @@ it.each([
   [[2 * GIB, 2 * GIB, 2 * GIB], 2 * GIB, undefined, 3],
   [[2 * GIB, 16 * MIB, 10 * GIB], 16 * MIB, 10 * GIB, 3],
   [[undefined, 16 * MIB, undefined], 16 * MIB, undefined, 1],
-  [[-1, 4 * GIB, -1], 4 * GIB, undefined, 3],
+  [[-1, 4 * GIB, -1], 4 * GIB, undefined, 1],
   [[undefined, undefined, undefined], undefined, undefined, 0],
 ])('reads the quotas %j from Prometheus', (quotas, quotaBytes, largestQuotaBytes, read) => {
   expect(withTrend(undefined, trendOf(quotas)).present).toEqual({
@@ -53,6 +53,12 @@ it.each([
     largestQuotaBytes,
     quotaReports: { read, members: 3 },
   });
+});
+
+it('counts a member that Prometheus cannot scrape as unread, unless it was removed', () => {
+  const silent = (atMs) => ({ name: 'm2', readings: [], scrapes: [{ atMs, isUp: false }] });
+  expect(trendOf([GIB, GIB], silent(120_000)).present.quotaReports).toEqual({ read: 2, members: 3 });
+  expect(trendOf([GIB, GIB], silent(-600_000)).present.quotaReports).toEqual({ read: 2, members: 2 });
 });
 
 it.each([
@@ -97,11 +103,62 @@ describe('a run on members with different quotas', () => {
     expect(planSettingsText(earlier, 'flags')).toContain(`--quota-backend-bytes=${12 * GIB}\n`);
   });
 
-  it('lets --quota replace both, with a warning while a member has less', async () => {
-    const plan = await planned('--run', fileOf(runWith(64 * MIB, 12 * GIB)), '--quota=2GiB', '--disk=gp3:10GiB');
-    expect(plan.verdict).toBe('pass');
-    expect(plan.warnings).toEqual([expect.stringContaining('a member reports only 64 MiB')]);
+  it('keeps the largest on a volume that cannot hold the recommended quota', async () => {
+    const file = fileOf(runWith(2 * GIB, 4 * GIB));
+    const [small, large] = [
+      await planned('--run', file, '--disk=gp3:6GiB'),
+      await planned('--run', file, '--disk=gp3:10GiB'),
+    ];
+    expect([small.verdict, large.verdict]).toEqual(['fail', 'pass']);
+    for (const plan of [small, large]) expect(planSettingsText(plan, 'flags')).toContain(`bytes=${4 * GIB}\n`);
   });
+
+  it('lets --quota replace only the smallest, with a warning while a member has less', async () => {
+    const plan = await planned('--run', fileOf(runWith(64 * MIB, 12 * GIB)), '--quota=2GiB', '--disk=gp3:10GiB');
+    expect(plan.answer.rows.slice(0, 2)).toMatchObject([{ has: 2 * GIB, state: 'fits' }, { state: 'short' }]);
+    expect(planSettingsText(plan, 'flags')).toContain(`bytes=${12 * GIB}\n`);
+    expect(plan.warnings).toEqual([
+      expect.stringContaining('a member reports only 64 MiB'),
+      expect.stringContaining('range from 64 MiB to 12 GiB'),
+    ]);
+  });
+});
+
+it.each([
+  ['replaces a quota that all members report', [], 'pass'],
+  ['does not lower the members that were read if one was not', ['m3'], 'fail'],
+])('--quota %s', async (_name, unseenMembers, verdict) => {
+  const file = fileOf(runWith(8 * GIB, undefined, { unseenMembers }));
+  expect((await planned('--run', file, '--quota=2GiB', '--disk=gp3:10GiB')).verdict).toBe(verdict);
+});
+
+it.each([
+  ['8GiB', '3GiB', ['m3'], 'inconclusive'],
+  ['8GiB', '1.2GiB', ['m3'], 'inconclusive'],
+  ['8GiB', '0.5GiB', ['m3'], 'pass'],
+  ['2GiB', '3GiB', ['m3'], 'fail'],
+  ['8GiB', '3GiB', [], 'pass'],
+])('with a quota of %s, %s of data and %j unread, the plan is %s', async (quota, size, unseenMembers, verdict) => {
+  const file = fileOf(runWith(parseInt(quota) * GIB, undefined, { unseenMembers }));
+  const args = ['--run', file, `--database-size=${size}`, '--disk=gp3:50GiB'];
+  const plan = await planned(...args);
+  const isOpen = verdict === 'inconclusive';
+  expect(plan.verdict).toBe(verdict);
+  expect(row(plan, 'quotaBytes').basis).toBe(unseenMembers.length > 0 ? 'assumed' : 'current');
+  expect(plan.answer.actions.some(({ id }) => id === 'read-quota')).toBe(isOpen);
+  expect((await runCli(['plan', ...args])).stdout.includes('a member’s quota is')).toBe(isOpen);
+  if (isOpen) expect((await planned(...args, `--quota=${quota}`)).verdict).toBe('pass');
+});
+
+it.each([
+  [2, 20, 'tight', ['raise-quota']],
+  [4, 22, 'unknown', ['read-quota', 'raise-quota']],
+])('dates the raise of a %i GiB quota with an unread member', async (quotaGiB, percent, state, actions) => {
+  const file = fileOf(runWith(quotaGiB * GIB, undefined, { unseenMembers: ['m3'] }));
+  const growth = [`--growth=${percent}%/month`, '--months=18'];
+  const plan = await planned('--run', file, '--disk=gp3:50GiB:16000iops:1000MiB/s', ...growth);
+  expect([row(plan, 'quotaBytes').state, plan.answer.actions.map(({ id }) => id)]).toEqual([state, actions]);
+  expect(plan.verdict).toBe(state === 'tight' ? 'pass' : 'inconclusive');
 });
 
 it('says that it assumes the quota of an unread member, and does not overwrite it', async () => {

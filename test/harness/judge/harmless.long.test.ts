@@ -23,7 +23,6 @@ import { storedPlan } from '../capacity/planned.ts';
 import { runCli } from '../../support/cli.ts';
 import { timeline } from './diagnosis/support.ts';
 import { advise, GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
-import { ManualClock } from '../../support/manual-clock.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 import { startRealEtcd } from '../../support/real-etcd.ts';
 
@@ -173,7 +172,7 @@ describeWithPeers(['etcd'], 'a plan for a running etcd', () => {
     const etcd = await startRealEtcd([`--quota-backend-bytes=${16 * GIB}`]);
     const connection = { endpoints: [etcd.endpoint] };
     try {
-      const { present } = await readCurrentDatabase({ fileBytes: 0, inUseBytes: 0 }, connection, new ManualClock());
+      const { present } = await readCurrentDatabase({ fileBytes: 0, inUseBytes: 0 }, connection);
       const { quotaBytes, fileBytes } = present!;
       expect(quotaBytes).toBe(16 * GIB);
       expect(fileBytes).toBeGreaterThan(0);

@@ -1,5 +1,5 @@
 /** The quota's row. The outlook decides whether the database fits; this compares it with the quota that the user has. */
-import { type Action, worstState } from '../../judge/plan/answer.ts';
+import type { Action } from '../../judge/plan/answer.ts';
 import type { Remedy } from '../../judge/plan/remedies.ts';
 import { alertThresholdBytes, configuredQuota, isNearQuota, maxDatabaseBytes } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
@@ -14,7 +14,7 @@ import type { WorkloadUse } from '../limits/reach.ts';
 import type { AnswerContext, Part } from './context.ts';
 import { highest, type Meter } from './meter.ts';
 
-const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
+const { quotaDefault, quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
 
 const OUTLOOK_STATES = { fits: 'fits', uncertain: 'unknown', outgrows: 'tight', full: 'short' } as const;
 
@@ -40,9 +40,10 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   const need = highest(axes, (use) => use.databaseBytes() / quotaFullShare.value);
   const outgrownDay = runsOutOn((use) => isNearQuota(use.databaseBytes(), quota.has), axes, forecast);
   const overflowDay = findOverflowDay(context, quota.has);
-  const state = overflowDay
-    ? 'short'
-    : worstState([OUTLOOK_STATES[outlook.state], outgrownDay && outlook.state === 'fits' ? 'tight' : 'fits']);
+  const isUnproven =
+    outlook.verdict === 'pass' && axes.growth(axes.horizon).some((use) => restsOnUnreadQuota(context, use));
+  const outlookState = outgrownDay && outlook.state === 'fits' ? 'tight' : OUTLOOK_STATES[outlook.state];
+  const state = overflowDay ? 'short' : isUnproven ? 'unknown' : outlookState;
   const stepsDay = 'day' in outlook ? outlook.day : undefined;
   // The outlook compares the database with a larger quota unless the current one is known.
   const days = quota.has === outlook.quotaBytes ? [stepsDay ?? outgrownDay] : [stepsDay, outgrownDay];
@@ -72,18 +73,33 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   );
   return {
     findings: [{ row, dueDay, meter }],
-    actions: listQuotaActions(context, quota.has, outgrownDay),
+    actions: [
+      ...(isUnproven ? [{ id: 'read-quota', resource: 'quotaBytes', day: forecast.today } as const] : []),
+      ...listQuotaActions(context, quota.has, outgrownDay),
+    ],
     isCondition,
   };
 }
 
-function currentQuota({ plan, hardware }: AnswerContext): Pick<AnswerRow, 'basis'> & { readonly has: number } {
-  const { outlook, current, file, managed, presentQuotaBytes } = plan;
-  const { sizing } = hardware.needs.order;
+/** Whether the quota comes from only some of the members. */
+function isPartlyRead({ plan: { current, managed }, hardware }: AnswerContext): boolean {
+  return !managed && current!.quotaBytes.origin === 'assumed' && Boolean(hardware.needs.order.sizing.currentQuotaBytes);
+}
+
+/** A member that was not read may still have the default quota, although the others have more. */
+function restsOnUnreadQuota(context: AnswerContext, use: WorkloadUse): boolean {
+  const defaultBytes = use.cluster.defaultQuotaBytes ?? quotaDefault.value;
+  const isRaised = context.plan.current!.quotaBytes.value > defaultBytes;
+  return isPartlyRead(context) && isRaised && isNearQuota(use.databaseBytes(), defaultBytes);
+}
+
+function currentQuota(context: AnswerContext): Pick<AnswerRow, 'basis'> & { readonly has: number } {
+  const { outlook, current, file, managed, presentQuotaBytes } = context.plan;
+  const { sizing } = context.hardware.needs.order;
   const isKnown = Boolean(sizing.currentQuotaBytes) || current!.alarms.value.includes('NOSPACE');
   const has = isKnown ? outlook.quotaBytes : (configuredQuota(presentQuotaBytes) ?? current!.quotaBytes.value);
   if (has > quotaMax.value && !managed) return { has: quotaMax.value, basis: 'limit' };
-  if (isKnown) return { has, basis: sizing.currentQuotaBytes ? 'current' : 'assumed' };
+  if (isKnown) return { has, basis: sizing.currentQuotaBytes && !isPartlyRead(context) ? 'current' : 'assumed' };
   // A larger file proves that the quota is not the default.
   if (sizing.isMeasured && file!.fileBytes > has) return { has: outlook.quotaBytes, basis: 'assumed' };
   return { has, basis: has === current!.quotaBytes.value ? 'default' : 'current' };
@@ -104,7 +120,8 @@ function findOverflowDay(
 }
 
 /** The outlook's rules for another number of jobs, whose use at the horizon is given. */
-function quotaMeter({ hardware: { axes, needs } }: AnswerContext, quotaBytes: number): Meter {
+function quotaMeter(context: AnswerContext, quotaBytes: number): Meter {
+  const { axes, needs } = context.hardware;
   const { sizing } = needs.order;
   const fullBytes = sizing.currentQuotaBytes ? quotaBytes : Math.max(quotaBytes, quotaMax.value);
   const state = (use: WorkloadUse): State => {
@@ -112,7 +129,7 @@ function quotaMeter({ hardware: { axes, needs } }: AnswerContext, quotaBytes: nu
     if (use.databaseBytes() >= alertThresholdBytes({ ...sizing, quotaBytes })) return 'tight';
     const mayBeFull = databaseSize(scaleAll(cluster, 1 / axes.horizon), overhead).high >= fullBytes;
     const { restsOnSizes } = checkAssumedSizes(cluster, estimateUsage(cluster, overhead), maxDatabaseBytes(sizing));
-    return mayBeFull || restsOnSizes ? 'unknown' : 'fits';
+    return mayBeFull || restsOnSizes || restsOnUnreadQuota(context, use) ? 'unknown' : 'fits';
   };
   return { resource: 'quotaBytes', has: quotaBytes, basis: 'current', need: () => null, state };
 }

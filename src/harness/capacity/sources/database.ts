@@ -31,7 +31,7 @@ import {
   type Store,
 } from './store.ts';
 import { watchWrites } from './watch-writes.ts';
-import { membersWithMetrics, readMemberSize, startTarget } from '../../cluster/index.ts';
+import { connectToLiveEndpoints, membersWithMetrics, readMemberSize } from '../../cluster/index.ts';
 
 const OBJECTS_PER_POSITION = 10;
 /** Limits the count requests after each read, which takes one per directory level. */
@@ -133,12 +133,11 @@ async function countWrites(control: Control, clock: Clock, store: Store, tally: 
 export async function readCurrentDatabase(
   status: FileUsage,
   connection: ControlOptions,
-  clock: Clock,
 ): Promise<Pick<Observed, 'present' | 'settings'>> {
   try {
-    const target = await startTarget({ kind: 'endpoints', connection }, { clock, signal: connection.signal });
+    const target = await connectToLiveEndpoints(connection);
     if (target.isBehindProxy) return { present: status };
-    const sizes = await withControl(connection, (control) =>
+    const sizes = await withControl(target.connection, (control) =>
       Promise.all(membersWithMetrics(target).map((member) => readMemberSize(member, target, control))),
     );
     const largest = (name: keyof FileUsage): number =>

@@ -32,9 +32,9 @@ export function computeTrend({ members, stepS, warnings }: History): Trend {
   const readings = members.flatMap((member) => member.readings).sort((a, b) => a.atMs - b.atMs);
   const endMs = readings.at(-1)?.atMs ?? 0;
   // Ignore members that have since been replaced.
-  const latest = members
-    .flatMap((member) => member.readings.slice(-1))
-    .filter(({ atMs }) => endMs - atMs <= Math.max(300, 2 * stepS) * 1000);
+  const isRecent = ({ atMs }: { atMs: number }): boolean => endMs - atMs <= Math.max(300, 2 * stepS) * 1000;
+  const latest = members.flatMap((member) => member.readings.slice(-1)).filter(isRecent);
+  const down = members.filter((member) => member.scrapes.some(isRecent) && !member.readings.some(isRecent));
   const now = (name: ValueName): number | undefined =>
     Math.max(0, ...latest.map(({ values }) => values[name] ?? 0)) || undefined;
   const steps = members.flatMap((member) => listWriteIntervals(member.readings));
@@ -53,7 +53,7 @@ export function computeTrend({ members, stepS, warnings }: History): Trend {
     present: {
       fileBytes,
       inUseBytes: now('dbInUseBytes'),
-      ...clusterQuota(latest.map(({ values }) => values.quotaBytes)),
+      ...clusterQuota([...latest.map(({ values }) => values.quotaBytes), ...down.map(() => undefined)]),
     },
     members: latest.length,
     writesPerS: total('writes') / total('seconds'),

@@ -54,7 +54,13 @@ export type Step =
       }
     >
   | Ruling<
-      'shrink-file' | 'measure-control-plane' | 'check-durability' | 'repeat-search' | 'test-load' | 'split-cluster'
+      | 'shrink-file'
+      | 'read-quota'
+      | 'measure-control-plane'
+      | 'check-durability'
+      | 'repeat-search'
+      | 'test-load'
+      | 'split-cluster'
     >
   | Ruling<'test-network' | 'closer-members', { measured: number }>;
 

@@ -80,7 +80,7 @@ export async function observe(args: PlanArguments, context: TaskContext): Promis
     const reader = proxy === undefined ? control : withoutCache(control);
     const { version, dbSize = 0, dbSizeInUse = 0, errors } = (await control.status({}).catch(() => undefined)) ?? {};
     const usage = { fileBytes: dbSize, inUseBytes: dbSizeInUse };
-    const current = await readCurrentDatabase(usage, connection, clock);
+    const current = await readCurrentDatabase(usage, connection);
     const alarms = errors && [...new Set(parseAlarms(errors).alarms)];
     const store = await findStore(reader, connection.keyPrefix).catch((error: unknown) => {
       if (!alarms?.length || signal.aborted) throw error;

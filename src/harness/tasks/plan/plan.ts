@@ -121,7 +121,7 @@ function withOptions(
   const { quota, distribution, heartbeatInterval, electionTimeout } = args;
   return {
     ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
-    ...(quota && { present: { ...cluster.present, ...givenQuota(quota) } }),
+    ...(quota && { present: { ...cluster.present, ...givenQuota(quota, cluster.present) } }),
     ...(managed && { present: managedDatabase(cluster, managed, quota) }),
     ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES }),
     settings: {

@@ -203,7 +203,7 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
   }),
   'unequal-quotas': ({ measured: value, needed }) => ({
     title: `The members’ quotas range from ${formatBytes(value)} to ${formatBytes(needed)}`,
-    next: 'The smallest quota limits the whole cluster, so set the same quota on all members.',
+    next: `The smallest quota limits the whole cluster, so set ${formatBytes(needed)} on all members if their volumes can hold it.`,
     because: [
       {
         text: `The smallest quota is ${formatBytes(value)}`,

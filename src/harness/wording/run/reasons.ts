@@ -137,7 +137,7 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   'no-metrics': ({ members }, { target }) => ({
     note: target.isBehindProxy
       ? "The endpoint is etcd's grpc-proxy, which hides the members and their disks. Add the address of one member to --endpoints."
-      : `No disk metrics were collected from ${members.join(', ') || 'the members'}.${target.kind === 'endpoints' ? ' Set --metrics-endpoints to the metrics addresses.' : ''}`,
+      : `No disk metrics were collected from ${members.join(', ') || 'the members'}.${target.kind === 'endpoints' ? ' Check that etcd is running there, and set --metrics-endpoints to the metrics addresses.' : ''}`,
   }),
 };
 

@@ -69,7 +69,9 @@ export function headlineText(plan: AnsweredPlan): string {
   const { state, rows } = plan.answer;
   if (state === 'fits') return fitsText(plan);
   // A quota that only needs to be raised does not decide.
-  const worst = rows.filter((row) => row.state === state && (row !== rows[0] || plan.outlook.verdict !== 'pass'));
+  const worst = rows.filter(
+    (row) => row.state === state && (row !== rows[0] || state !== 'tight' || plan.outlook.verdict !== 'pass'),
+  );
   const row = worst.toSorted((a, b) => a.day!.localeCompare(b.day!))[0]!;
   if (state === 'unknown') return unknownText(plan, row);
   const emergency = row.resource === 'quotaBytes' && emergencyText(plan);
@@ -115,7 +117,8 @@ function unknownText(plan: AnsweredPlan, { resource }: AnswerRow): string {
   const disk = diskOf(plan);
   if (disk?.isDurabilityInDoubt) return `${disk.name} may lose data in a power failure.`;
   const needs: Partial<Record<AnswerResource, string>> = {
-    quotaBytes: 'the database size needs a measurement',
+    quotaBytes:
+      plan.outlook.verdict === 'pass' ? 'a member’s quota is unknown' : 'the database size needs a measurement',
     memoryBytes: 'the control plane’s memory needs a measurement',
     runLoad: 'the tested load does not cover that',
     networkMs: 'the network needs a test',

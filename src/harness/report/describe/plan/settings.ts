@@ -106,11 +106,7 @@ function knownTimeouts({ current }: Plan): Timeouts | undefined {
 
 /** Adds the quota of the runs that a report shows with the plan. */
 export function withTestedQuota(plan: StoredPlan, runs: readonly Run[]): StoredPlan {
-  const largestBytes = Math.max(
-    highestTestedQuota(runs) ?? 0,
-    ...runs.map(({ target }) => target.largestQuotaBytes ?? 0),
-  );
-  return { ...plan, presentQuotaBytes: configuredQuota(largestBytes) ?? plan.presentQuotaBytes };
+  return { ...plan, presentQuotaBytes: configuredQuota(highestTestedQuota(runs)) ?? plan.presentQuotaBytes };
 }
 
 /** The sizing for a tested quota that exceeds the planned one, because the plan predates the test or is from an earlier release. */
