@@ -4,6 +4,8 @@ import { GIB, MIB } from '../../../src/common/base/byte-units.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { capacityFacts, computeTrend, deriveObjects, withTrend } from '../../../src/harness/capacity/index.ts';
 import { clusterQuota } from '../../../src/harness/judge/member-quotas.ts';
+import { sizeKeptQuota } from '../../../src/harness/judge/plan/answer.ts';
+import { sizeDatabase } from '../../../src/harness/judge/sizing.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { planSettingsText, withTestedQuota } from '../../../src/harness/report/describe/plan/settings.ts';
 import { workloadFromPlan } from '../../../src/harness/tasks/disk/probed-load.ts';
@@ -104,13 +106,14 @@ describe('a run on members with different quotas', () => {
   });
 
   it('keeps the largest on a volume that cannot hold the recommended quota', async () => {
-    const file = fileOf(runWith(2 * GIB, 4 * GIB));
-    const [small, large] = [
-      await planned('--run', file, '--disk=gp3:6GiB'),
-      await planned('--run', file, '--disk=gp3:10GiB'),
-    ];
-    expect([small.verdict, large.verdict]).toEqual(['fail', 'pass']);
-    for (const plan of [small, large]) expect(planSettingsText(plan, 'flags')).toContain(`bytes=${4 * GIB}\n`);
+    const args = ['--run', fileOf(runWith(2 * GIB, 4 * GIB)), '--growth=20%/month', '--months=18'];
+    const quotaOn = async (size) => (await planned(...args, `--disk=gp3:${size}`)).order.sizing.quotaBytes;
+    expect([await quotaOn('12GiB'), await quotaOn('50GiB')]).toEqual([4 * GIB, 8 * GIB]);
+  });
+
+  it('needs room for the largest if the recommended quota is optional', () => {
+    const sizing = { ...sizeDatabase(GIB, false), currentQuotaBytes: 2 * GIB, largestQuotaBytes: 4 * GIB };
+    expect(sizeKeptQuota(sizing, { state: 'fits' }).quotaBytes).toBe(4 * GIB);
   });
 
   it('lets --quota replace only the smallest, with a warning while a member has less', async () => {
