@@ -9,9 +9,9 @@ export interface ClusterQuota {
   readonly quotaReports?: Readonly<Record<'read' | 'members', number>> | undefined;
 }
 
-/** Takes one value per member. A member without a quota reports a negative one, which counts as unread so that no advice replaces it. */
+/** Takes one value per member: undefined if it was not read, and negative if the member has no quota. */
 export function clusterQuota(reported: readonly (number | undefined)[]): ClusterQuota {
-  const read = reported.filter((bytes = 0) => bytes > 0).length;
+  const read = reported.filter(Boolean).length;
   return { ...quotaRange(reported), quotaReports: { read, members: reported.length } };
 }
 

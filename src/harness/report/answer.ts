@@ -77,8 +77,8 @@ function planReason(plan: Plan): string {
   if (plan.host?.verdict === 'fail') return 'raise-host';
   if (disk === null && plan.managed === undefined) return 'no-disk';
   if (plan.beyond !== undefined) return 'beyond-limits';
-  if (restsOnSizes || plan.outlook.state === 'uncertain' || plan.answer?.rows[0]!.state === 'unknown')
-    return 'measure-first';
+  const isQuotaOpen = plan.answer?.state === 'unknown' && plan.answer.rows[0]!.state === 'unknown';
+  if (restsOnSizes || plan.outlook.state === 'uncertain' || isQuotaOpen) return 'measure-first';
   if (plan.outlook.verdict !== 'pass') return 'shrink-database';
   if (plan.host && plan.host.verdict === plan.verdict) return 'raise-host';
   const needsUpgrade =

@@ -199,9 +199,11 @@ const ContentsSchema = object({
 });
 export type Contents = z.infer<typeof ContentsSchema>;
 
-const FilePartsSchema = object(
-  fields(number, 'fileBytes', 'liveBytes', 'historyBytes', 'freeBytes', 'unexplainedBytes'),
-);
+const FilePartsSchema = object({
+  ...fields(number, 'fileBytes', 'liveBytes', 'historyBytes', 'freeBytes', 'unexplainedBytes'),
+  /** Set for a run on a real database: the sizes are those that it reaches if the workload continues. */
+  isProjected: flag.optional(),
+});
 export type FileParts = z.infer<typeof FilePartsSchema>;
 
 /** Whether the database fits its quota as it is, and what to do if it does not. */

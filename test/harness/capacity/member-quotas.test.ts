@@ -14,9 +14,9 @@ import { buildRun } from '../../support/run-builder.ts';
 import { fileSaver, planned } from './planned.ts';
 
 const save = fileSaver();
-const objects = deriveObjects(loadProfile('steady-state'), {});
+const objectsOf = (name) => deriveObjects(loadProfile(name), {});
 
-function trendOf(quotas, ...others) {
+function trendOf(quotas, peerIds = []) {
   const members = quotas.map((quotaBytes, i) => ({
     name: `m${i}`,
     scrapes: [],
@@ -24,19 +24,22 @@ function trendOf(quotas, ...others) {
       member: `m${i}`,
       atMs: t * 60_000,
       values: { dbSizeBytes: MIB, proposalsApplied: t, quotaBytes },
+      peers: Object.fromEntries(
+        [...(peerIds[i] ?? '')].map((id) => [id, { values: {}, peerRtt: { bounds: [], count: 0, sumS: 0 } }]),
+      ),
     })),
   }));
-  return computeTrend({ fromMs: 0, toMs: 120_000, stepS: 60, warnings: [], members: [...members, ...others] });
+  return computeTrend({ fromMs: 0, toMs: 120_000, stepS: 60, warnings: [], members });
 }
 
-function runWith(quotaBytes, largestQuotaBytes, server = {}) {
-  const built = buildRun({ name: 'steady-state', kind: 'endpoints', durationS: 2 });
+function runWith(quotaBytes, largestQuotaBytes, server = {}, name = 'steady-state') {
+  const built = buildRun({ name, kind: 'endpoints', durationS: 2 });
   const run = {
     ...built,
     target: { ...built.target, members: 3, settings: { quotaBackendBytes: quotaBytes }, largestQuotaBytes },
     server: { ...built.server, dbSizeBytes: 30 * MIB, dbSizeStartBytes: 30 * MIB, dbInUseBytes: 30 * MIB, ...server },
   };
-  return runResult({ ...run, facts: capacityFacts(run, objects) });
+  return runResult({ ...run, facts: capacityFacts(run, objectsOf(name)) });
 }
 
 const fileOf = (run) => save('run.json', JSON.stringify(run));
@@ -46,7 +49,7 @@ it.each([
   [[2 * GIB, 2 * GIB, 2 * GIB], 2 * GIB, undefined, 3],
   [[2 * GIB, 16 * MIB, 10 * GIB], 16 * MIB, 10 * GIB, 3],
   [[undefined, 16 * MIB, undefined], 16 * MIB, undefined, 1],
-  [[-1, 4 * GIB, -1], 4 * GIB, undefined, 1],
+  [[-1, 4 * GIB, -1], 4 * GIB, undefined, 3],
   [[undefined, undefined, undefined], undefined, undefined, 0],
 ])('reads the quotas %j from Prometheus', (quotas, quotaBytes, largestQuotaBytes, read) => {
   expect(withTrend(undefined, trendOf(quotas)).present).toEqual({
@@ -57,10 +60,15 @@ it.each([
   });
 });
 
-it('counts a member that Prometheus cannot scrape as unread, unless it was removed', () => {
-  const silent = (atMs) => ({ name: 'm2', readings: [], scrapes: [{ atMs, isUp: false }] });
-  expect(trendOf([GIB, GIB], silent(120_000)).present.quotaReports).toEqual({ read: 2, members: 3 });
-  expect(trendOf([GIB, GIB], silent(-600_000)).present.quotaReports).toEqual({ read: 2, members: 2 });
+it.each([
+  ['a peer without data', ['bc', 'ac'], 3],
+  ['no replaced peer', ['bcd', 'acd', 'ab'], 3],
+])('counts %s as a member in Prometheus', (_name, peerIds, members) => {
+  const trend = trendOf(
+    peerIds.map(() => GIB),
+    peerIds,
+  );
+  expect(trend).toMatchObject({ members, present: { quotaReports: { read: peerIds.length, members } } });
 });
 
 it.each([
@@ -97,7 +105,7 @@ describe('a run on members with different quotas', () => {
 
   it('is advised to set the largest, with or without a stored sizing', async () => {
     const run = runWith(2 * GIB, 12 * GIB);
-    for (const stored of [run, { ...run, facts: { objects } }]) {
+    for (const stored of [run, { ...run, facts: { objects: run.facts.objects } }]) {
       const { stdout } = await runCli(['advise', fileOf(stored), '--format=flags']);
       expect(stdout).toContain(`--quota-backend-bytes=${12 * GIB}\n`);
     }
@@ -162,6 +170,46 @@ it.each([
   const plan = await planned('--run', file, '--disk=gp3:50GiB:16000iops:1000MiB/s', ...growth);
   expect([row(plan, 'quotaBytes').state, plan.answer.actions.map(({ id }) => id)]).toEqual([state, actions]);
   expect(plan.verdict).toBe(state === 'tight' ? 'pass' : 'inconclusive');
+});
+
+describe('a cluster with a raised quota and an unread member', () => {
+  const file = () => fileOf(runWith(4 * GIB, undefined, { unseenMembers: ['m3'] }));
+  const summary = ({ verdict, reason, answer }) => [verdict, reason, answer.actions[0]?.id];
+
+  it('is inconclusive if only the high estimate fills the default quota', async () => {
+    const args = ['--run', file(), '--disk=gp3:50GiB:16000iops:1000MiB/s', '--what-if=nodes=1700', '--growth=0%'];
+    expect(summary(await planned(...args))).toEqual(['inconclusive', 'measure-first', 'read-quota']);
+    expect((await runCli(['plan', ...args, '--format=csv'])).stdout).toMatch(
+      /,quota,current,.*,inconclusive,inconclusive,/,
+    );
+    expect((await planned(...args, '--distribution=openshift')).verdict).toBe('pass');
+  });
+
+  it('fails for the same reasons as any other', async () => {
+    const args = ['--run', file(), '--disk=gp3:5GiB', '--growth=0%'];
+    expect(summary(await planned(...args, '--database-size=2.5GiB')).slice(0, 2)).toEqual(['fail', 'raise-disk']);
+    expect(row(await planned(...args, '--database-size=3.9GiB'), 'quotaBytes').state).toBe('short');
+  });
+});
+
+it('allows no more jobs with an unread member than with the default quota', async () => {
+  const jobLimit = async (quotaBytes, unseenMembers) => {
+    const file = fileOf(runWith(quotaBytes, undefined, { unseenMembers }, 'ci-200-jobs'));
+    const disk = '--disk=gp3:50GiB:16000iops:1000MiB/s';
+    return (await planned('--run', file, disk, '--what-if=jobs=2500', '--growth=0%')).answer.jobLimit.jobs;
+  };
+  const known = await jobLimit(2 * GIB, []);
+  expect([await jobLimit(2 * GIB, ['m3']), await jobLimit(8 * GIB, ['m3'])]).toEqual([known, known]);
+  expect(await jobLimit(8 * GIB, [])).toBeGreaterThan(known);
+});
+
+it('does not present the size that a run would reach as the size of its file', async () => {
+  const args = ['plan', '--run', fileOf(runWith(32 * MIB, undefined))];
+  const { stdout } = await runCli(args);
+  expect(stdout).toMatch(
+    /At this load, the database would grow to [^]*Database: [\d.]+ MiB at this load[^]*File +[\d.]+ MiB at this load/,
+  );
+  expect((await runCli([...args, '--database-size=30MiB'])).stdout).toContain('The 30 MiB database file is at');
 });
 
 it('says that it assumes the quota of an unread member, and does not overwrite it', async () => {

@@ -40,10 +40,9 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   const need = highest(axes, (use) => use.databaseBytes() / quotaFullShare.value);
   const outgrownDay = runsOutOn((use) => isNearQuota(use.databaseBytes(), quota.has), axes, forecast);
   const overflowDay = findOverflowDay(context, quota.has);
-  const isUnproven =
-    outlook.verdict === 'pass' && axes.growth(axes.horizon).some((use) => restsOnUnreadQuota(context, use));
+  const mayLackQuota = axes.growth(axes.horizon).some((use) => restsOnUnreadQuota(context, use));
   const outlookState = outgrownDay && outlook.state === 'fits' ? 'tight' : OUTLOOK_STATES[outlook.state];
-  const state = overflowDay ? 'short' : isUnproven ? 'unknown' : outlookState;
+  const state = overflowDay ? 'short' : mayLackQuota && outlook.verdict === 'pass' ? 'unknown' : outlookState;
   const stepsDay = 'day' in outlook ? outlook.day : undefined;
   // The outlook compares the database with a larger quota unless the current one is known.
   const days = quota.has === outlook.quotaBytes ? [stepsDay ?? outgrownDay] : [stepsDay, outgrownDay];
@@ -69,12 +68,12 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   const isCondition = state === 'tight' && outlook.verdict === 'pass';
   const meter = quotaMeter(
     context,
-    isCondition || (quota.basis !== 'current' && outgrownDay) ? sizing.quotaBytes : quota.has,
+    isCondition || (quota.basis !== 'current' && !isPartlyRead(context) && outgrownDay) ? sizing.quotaBytes : quota.has,
   );
   return {
     findings: [{ row, dueDay, meter }],
     actions: [
-      ...(isUnproven ? [{ id: 'read-quota', resource: 'quotaBytes', day: forecast.today } as const] : []),
+      ...(mayLackQuota ? [{ id: 'read-quota', resource: 'quotaBytes', day: forecast.today } as const] : []),
       ...listQuotaActions(context, quota.has, outgrownDay),
     ],
     isCondition,
@@ -90,7 +89,13 @@ function isPartlyRead({ plan: { current, managed }, hardware }: AnswerContext): 
 function restsOnUnreadQuota(context: AnswerContext, use: WorkloadUse): boolean {
   const defaultBytes = use.cluster.defaultQuotaBytes ?? quotaDefault.value;
   const isRaised = context.plan.current!.quotaBytes.value > defaultBytes;
-  return isPartlyRead(context) && isRaised && isNearQuota(use.databaseBytes(), defaultBytes);
+  if (!isPartlyRead(context) || !isRaised) return false;
+  return isNearQuota(use.databaseBytes(), defaultBytes) || highBytesToday(context, use) >= defaultBytes;
+}
+
+/** Takes the use at the horizon. */
+function highBytesToday({ hardware }: AnswerContext, { cluster, overhead }: WorkloadUse): number {
+  return databaseSize(scaleAll(cluster, 1 / hardware.axes.horizon), overhead).high;
 }
 
 function currentQuota(context: AnswerContext): Pick<AnswerRow, 'basis'> & { readonly has: number } {
@@ -121,13 +126,12 @@ function findOverflowDay(
 
 /** The outlook's rules for another number of jobs, whose use at the horizon is given. */
 function quotaMeter(context: AnswerContext, quotaBytes: number): Meter {
-  const { axes, needs } = context.hardware;
-  const { sizing } = needs.order;
+  const { sizing } = context.hardware.needs.order;
   const fullBytes = sizing.currentQuotaBytes ? quotaBytes : Math.max(quotaBytes, quotaMax.value);
   const state = (use: WorkloadUse): State => {
     const { cluster, overhead } = use;
     if (use.databaseBytes() >= alertThresholdBytes({ ...sizing, quotaBytes })) return 'tight';
-    const mayBeFull = databaseSize(scaleAll(cluster, 1 / axes.horizon), overhead).high >= fullBytes;
+    const mayBeFull = highBytesToday(context, use) >= fullBytes;
     const { restsOnSizes } = checkAssumedSizes(cluster, estimateUsage(cluster, overhead), maxDatabaseBytes(sizing));
     return mayBeFull || restsOnSizes || restsOnUnreadQuota(context, use) ? 'unknown' : 'fits';
   };

@@ -74,5 +74,7 @@ export function splitFile(cluster: Cluster, usage: Needs): FileParts {
   const usedBytes = inUseBytes === undefined ? Math.min(modeledBytes, explainedBytes) : explainedBytes;
   const liveBytes = Math.min(usage.liveBytes.value, usedBytes);
   const freeBytes = fileBytes - usedBytes - unexplainedBytes;
-  return { fileBytes, liveBytes, historyBytes: usedBytes - liveBytes, freeBytes, unexplainedBytes };
+  const parts = { fileBytes, liveBytes, historyBytes: usedBytes - liveBytes, freeBytes, unexplainedBytes };
+  const isProjected = cluster.hasRealDatabase && !cluster.measured && fileBytes > (cluster.fileBytes ?? 0);
+  return isProjected ? { ...parts, isProjected } : parts;
 }

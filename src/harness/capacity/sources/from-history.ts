@@ -28,13 +28,22 @@ export interface Trend {
   readonly warnings: readonly string[];
 }
 
+/** Includes the peers that Prometheus has no data from. A member reports removed peers until it restarts, so the lowest count decides. */
+function countMembers(latest: readonly Reading[]): number {
+  const counts = latest.map(
+    ({ peers = {} }) => 1 + Object.values(peers).filter(({ peerRtt }) => peerRtt !== undefined).length,
+  );
+  return Math.max(latest.length, Math.min(...counts));
+}
+
 export function computeTrend({ members, stepS, warnings }: History): Trend {
   const readings = members.flatMap((member) => member.readings).sort((a, b) => a.atMs - b.atMs);
   const endMs = readings.at(-1)?.atMs ?? 0;
   // Ignore members that have since been replaced.
-  const isRecent = ({ atMs }: { atMs: number }): boolean => endMs - atMs <= Math.max(300, 2 * stepS) * 1000;
-  const latest = members.flatMap((member) => member.readings.slice(-1)).filter(isRecent);
-  const down = members.filter((member) => member.scrapes.some(isRecent) && !member.readings.some(isRecent));
+  const latest = members
+    .flatMap((member) => member.readings.slice(-1))
+    .filter(({ atMs }) => endMs - atMs <= Math.max(300, 2 * stepS) * 1000);
+  const memberCount = countMembers(latest);
   const now = (name: ValueName): number | undefined =>
     Math.max(0, ...latest.map(({ values }) => values[name] ?? 0)) || undefined;
   const steps = members.flatMap((member) => listWriteIntervals(member.readings));
@@ -53,9 +62,9 @@ export function computeTrend({ members, stepS, warnings }: History): Trend {
     present: {
       fileBytes,
       inUseBytes: now('dbInUseBytes'),
-      ...clusterQuota([...latest.map(({ values }) => values.quotaBytes), ...down.map(() => undefined)]),
+      ...clusterQuota(Array.from({ length: memberCount }, (_, i) => latest[i]?.values.quotaBytes)),
     },
-    members: latest.length,
+    members: memberCount,
     writesPerS: total('writes') / total('seconds'),
     peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
     growthPerMonth,

@@ -81,6 +81,7 @@ function limitsTable(plan: StoredPlan, limits: readonly Limit[]): CsvTable {
     Verdict: ({ resource }) =>
       worstVerdict([
         resource === 'quota' ? plan.outlook.verdict : resource === 'disk' ? planDiskVerdict(plan) : 'pass',
+        resource === 'quota' && plan.answer?.rows[0]!.state === 'unknown' ? 'inconclusive' : 'pass',
         plan.host?.shortfalls.find((each) => each.resource === resource)?.verdict ?? 'pass',
         resource === 'memory' && plan.host?.isUnverified ? 'inconclusive' : 'pass',
       ]),

@@ -91,7 +91,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...definedOf({ growthPerYear }),
     warnings: [
       ...warnings,
-      ...memberQuotaWarnings(known.cluster.present, args.quota),
+      ...(platform.managed ? [] : memberQuotaWarnings(known.cluster.present, args.quota)),
       ...planWarnings(plan, args, platform),
     ],
     ...clusterField(stated, recommendedDisk(plan)?.syncP50Ms),

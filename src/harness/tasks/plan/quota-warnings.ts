@@ -14,6 +14,6 @@ export function memberQuotaWarnings(observed: ClusterQuota = {}, givenBytes = 0)
       `The members’ quotas range from ${smallest} to ${formatBytes(largestQuotaBytes)}. The smallest limits the whole cluster, and each volume must hold the largest. Set the same quota on all members.`,
     !givenBytes &&
       !isQuotaRead(observed) &&
-      `Only ${quotaReports!.read} of ${quotaReports!.members} members reported a quota. The plan assumes at least ${smallest} for the rest. Check that they are running, and pass the smallest quota with --quota.`,
+      `Only ${quotaReports!.read} of ${quotaReports!.members} members reported a quota. The plan assumes ${smallest} for the rest, but they may have less, or need a larger volume. Plan again when all members are reachable, or pass the smallest quota with --quota.`,
   ].filter((text) => text !== false);
 }

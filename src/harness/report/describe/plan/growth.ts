@@ -113,7 +113,7 @@ export function databaseText(plan: Plan): string {
       order.sizing.autoCompaction !== undefined;
   const compacted = order.sizing.autoCompaction && !uncompactedFile ? ' with compaction' : '';
   const sizes = [
-    `${now} ${isFilling ? `at this load${compacted}` : 'now'}`,
+    `${now} ${isFilling || plan.file?.isProjected ? `at this load${compacted}` : 'now'}`,
     plan.target && `${planned} after the change`,
     uncompactedFile || plan.outlook.byMonth
       ? `${sizeAfterSteps(plan)}${byHorizon} after the steps`

@@ -84,7 +84,7 @@ export function headlineText(plan: AnsweredPlan): string {
   const [{ text: subject, verb }, resource] = [subjectOf(plan), resourceText(plan, row.resource)];
   const when = row.day === plan.horizon.from ? '' : ` from ${formatMonth(row.day!)}`;
   const { quotaBytes } = plannedSize(plan).order.sizing;
-  const isShortNow = state === 'short' && when === '' && row.basis === 'current';
+  const isShortNow = state === 'short' && when === '' && isOwnAmount(plan, row);
   if (
     row.resource === 'quotaBytes' &&
     (!isShortNow || row.today! > quotaBytes) &&
@@ -98,6 +98,11 @@ export function headlineText(plan: AnsweredPlan): string {
   return when
     ? `${subject} ${today}${verb('outgrow')} ${resource} by ${formatMonth(row.day!)}.`
     : `${subject} ${verb('do', 'does')} not fit ${resource}.`;
+}
+
+/** A quota that only some members reported is assumed for the rest, but is still the cluster's own. */
+function isOwnAmount(plan: AnsweredPlan, { basis }: AnswerRow): boolean {
+  return basis === 'current' || (basis === 'assumed' && Boolean(plannedSize(plan).order.sizing.currentQuotaBytes));
 }
 
 /** The clause before a problem that begins later. A row that will be short may already lack its margin. */
@@ -201,7 +206,7 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
   if (isLowerBound && jobs >= 10 * question.jobs!)
     return isOrder(plan) ? undefined : 'Over ten times as many jobs fit.';
   const isRaised =
-    resource === 'quotaBytes' && plan.answer.rows[0]!.basis !== 'current' && hasAction(plan, 'raise-quota');
+    resource === 'quotaBytes' && !isOwnAmount(plan, plan.answer.rows[0]!) && hasAction(plan, 'raise-quota');
   const limit =
     isRaised || (resource === 'quotaBytes' && plan.answer.state === 'fits' && plan.answer.rows[0]!.state !== 'fits')
       ? 'the raised quota'

@@ -26,8 +26,12 @@ export function emergencyText(plan: Plan): string | undefined {
     return `etcd has raised a ${alarms.value.includes('CORRUPT') ? 'CORRUPT' : 'NOSPACE'} alarm, and rejects writes.`;
   const quota = `the ${formatBytes(quotaBytes)} quota`;
   const fileBytes = (isMeasured && plan.file?.fileBytes) || 0;
-  if (isNearQuota(fileBytes, quotaBytes))
-    return `The ${formatBytes(fileBytes)} database file is at ${formatPercent(fileBytes / quotaBytes)} of ${quota}.`;
+  if (isNearQuota(fileBytes, quotaBytes)) {
+    const [size, share] = [formatBytes(fileBytes), `${formatPercent(fileBytes / quotaBytes)} of ${quota}`];
+    return plan.file!.isProjected
+      ? `At this load, the database would grow to ${size}, or ${share}.`
+      : `The ${size} database file is at ${share}.`;
+  }
   // The estimate assumes the recommended retention, so it does not describe a database that has none.
   return day === plan.horizon.from && autoCompaction?.fillsInS && steps.some(({ id }) => id === 'auto-compact')
     ? `Without compaction, the history fills ${quota} in about ${fillTimeText(autoCompaction.fillsInS)}.`
@@ -86,7 +90,7 @@ export function fileFact({ file, order }: Plan): Fact {
     [file.unexplainedBytes, 'unexplained'],
   ] as const;
   const named = parts.map(([bytes, name]) => bytes >= 1 && `${formatBytes(bytes)} ${name}`);
-  return ['File', `${formatBytes(file.fileBytes)}: ${joined(named, ', ')}`];
+  return ['File', `${formatBytes(file.fileBytes)}${file.isProjected ? ' at this load' : ''}: ${joined(named, ', ')}`];
 }
 
 /** When the database, without any step, reaches the alert threshold and fills the quota. */
