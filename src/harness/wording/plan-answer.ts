@@ -64,7 +64,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
         },
   'read-quota': () => ({
     kind: 'measurement',
-    text: 'Check the quota of every member, and plan again with the smallest. The default quota would be too small.',
+    text: 'Check the quota of every member, and plan again with the smallest.',
     command: '--quota SIZE',
   }),
   'snapshot-count': ({ needed, saves }) => ({

@@ -145,8 +145,7 @@ it.each([
 
 it.each([
   ['8GiB', '3GiB', ['m3'], 'inconclusive'],
-  ['8GiB', '1.2GiB', ['m3'], 'inconclusive'],
-  ['8GiB', '0.5GiB', ['m3'], 'pass'],
+  ['2GiB', '0.5GiB', ['m3'], 'inconclusive'],
   ['2GiB', '3GiB', ['m3'], 'fail'],
   ['8GiB', '3GiB', [], 'pass'],
 ])('with a quota of %s, %s of data and %j unread, the plan is %s', async (quota, size, unseenMembers, verdict) => {
@@ -156,33 +155,28 @@ it.each([
   const isOpen = verdict === 'inconclusive';
   expect(plan.verdict).toBe(verdict);
   expect(row(plan, 'quotaBytes').basis).toBe(unseenMembers.length > 0 ? 'assumed' : 'current');
-  expect(plan.answer.actions.some(({ id }) => id === 'read-quota')).toBe(isOpen);
+  expect(plan.answer.actions.some(({ id }) => id === 'read-quota')).toBe(unseenMembers.length > 0);
   expect((await runCli(['plan', ...args])).stdout.includes('a member’s quota is')).toBe(isOpen);
   if (isOpen) expect((await planned(...args, `--quota=${quota}`)).verdict).toBe('pass');
 });
 
-it.each([
-  [2, 20, 'tight', ['raise-quota']],
-  [4, 22, 'unknown', ['read-quota', 'raise-quota']],
-])('dates the raise of a %i GiB quota with an unread member', async (quotaGiB, percent, state, actions) => {
-  const file = fileOf(runWith(quotaGiB * GIB, undefined, { unseenMembers: ['m3'] }));
-  const growth = [`--growth=${percent}%/month`, '--months=18'];
-  const plan = await planned('--run', file, '--disk=gp3:50GiB:16000iops:1000MiB/s', ...growth);
-  expect([row(plan, 'quotaBytes').state, plan.answer.actions.map(({ id }) => id)]).toEqual([state, actions]);
-  expect(plan.verdict).toBe(state === 'tight' ? 'pass' : 'inconclusive');
+it('does not pass on condition of a later raise if a member is unread', async () => {
+  const file = fileOf(runWith(2 * GIB, undefined, { unseenMembers: ['m3'] }));
+  const growth = ['--growth=20%/month', '--months=18'];
+  const { verdict, answer } = await planned('--run', file, '--disk=gp3:50GiB:16000iops:1000MiB/s', ...growth);
+  expect([verdict, ...answer.actions.map(({ id }) => id)]).toEqual(['inconclusive', 'read-quota', 'raise-quota']);
 });
 
 describe('a cluster with a raised quota and an unread member', () => {
   const file = () => fileOf(runWith(4 * GIB, undefined, { unseenMembers: ['m3'] }));
   const summary = ({ verdict, reason, answer }) => [verdict, reason, answer.actions[0]?.id];
 
-  it('is inconclusive if only the high estimate fills the default quota', async () => {
-    const args = ['--run', file(), '--disk=gp3:50GiB:16000iops:1000MiB/s', '--what-if=nodes=1700', '--growth=0%'];
+  it('is inconclusive in the JSON and the CSV', async () => {
+    const args = ['--run', file(), '--disk=gp3:50GiB'];
     expect(summary(await planned(...args))).toEqual(['inconclusive', 'measure-first', 'read-quota']);
     expect((await runCli(['plan', ...args, '--format=csv'])).stdout).toMatch(
       /,quota,current,.*,inconclusive,inconclusive,/,
     );
-    expect((await planned(...args, '--distribution=openshift')).verdict).toBe('pass');
   });
 
   it('fails for the same reasons as any other', async () => {
@@ -192,14 +186,14 @@ describe('a cluster with a raised quota and an unread member', () => {
   });
 });
 
-it('allows no more jobs with an unread member than with the default quota', async () => {
+it('allows no more jobs because a member is unread', async () => {
   const jobLimit = async (quotaBytes, unseenMembers) => {
     const file = fileOf(runWith(quotaBytes, undefined, { unseenMembers }, 'ci-200-jobs'));
     const disk = '--disk=gp3:50GiB:16000iops:1000MiB/s';
     return (await planned('--run', file, disk, '--what-if=jobs=2500', '--growth=0%')).answer.jobLimit.jobs;
   };
   const known = await jobLimit(2 * GIB, []);
-  expect([await jobLimit(2 * GIB, ['m3']), await jobLimit(8 * GIB, ['m3'])]).toEqual([known, known]);
+  expect(await jobLimit(2 * GIB, ['m3'])).toBe(known);
   expect(await jobLimit(8 * GIB, [])).toBeGreaterThan(known);
 });
 

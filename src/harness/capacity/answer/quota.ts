@@ -14,7 +14,7 @@ import type { WorkloadUse } from '../limits/reach.ts';
 import type { AnswerContext, Part } from './context.ts';
 import { highest, type Meter } from './meter.ts';
 
-const { quotaDefault, quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
+const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
 
 const OUTLOOK_STATES = { fits: 'fits', uncertain: 'unknown', outgrows: 'tight', full: 'short' } as const;
 
@@ -40,9 +40,9 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   const need = highest(axes, (use) => use.databaseBytes() / quotaFullShare.value);
   const outgrownDay = runsOutOn((use) => isNearQuota(use.databaseBytes(), quota.has), axes, forecast);
   const overflowDay = findOverflowDay(context, quota.has);
-  const mayLackQuota = axes.growth(axes.horizon).some((use) => restsOnUnreadQuota(context, use));
+  const isUnread = isPartlyRead(context);
   const outlookState = outgrownDay && outlook.state === 'fits' ? 'tight' : OUTLOOK_STATES[outlook.state];
-  const state = overflowDay ? 'short' : mayLackQuota && outlook.verdict === 'pass' ? 'unknown' : outlookState;
+  const state = overflowDay ? 'short' : isUnread && outlook.verdict === 'pass' ? 'unknown' : outlookState;
   const stepsDay = 'day' in outlook ? outlook.day : undefined;
   // The outlook compares the database with a larger quota unless the current one is known.
   const days = quota.has === outlook.quotaBytes ? [stepsDay ?? outgrownDay] : [stepsDay, outgrownDay];
@@ -68,34 +68,21 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   const isCondition = state === 'tight' && outlook.verdict === 'pass';
   const meter = quotaMeter(
     context,
-    isCondition || (quota.basis !== 'current' && !isPartlyRead(context) && outgrownDay) ? sizing.quotaBytes : quota.has,
+    isCondition || (quota.basis !== 'current' && !isUnread && outgrownDay) ? sizing.quotaBytes : quota.has,
   );
   return {
     findings: [{ row, dueDay, meter }],
     actions: [
-      ...(mayLackQuota ? [{ id: 'read-quota', resource: 'quotaBytes', day: forecast.today } as const] : []),
+      ...(isUnread ? [{ id: 'read-quota', resource: 'quotaBytes', day: forecast.today } as const] : []),
       ...listQuotaActions(context, quota.has, outgrownDay),
     ],
     isCondition,
   };
 }
 
-/** Whether the quota comes from only some of the members. */
+/** Whether the quota comes from only some of the members. Any other member could stop the cluster sooner. */
 function isPartlyRead({ plan: { current, managed }, hardware }: AnswerContext): boolean {
   return !managed && current!.quotaBytes.origin === 'assumed' && Boolean(hardware.needs.order.sizing.currentQuotaBytes);
-}
-
-/** A member that was not read may still have the default quota, although the others have more. */
-function restsOnUnreadQuota(context: AnswerContext, use: WorkloadUse): boolean {
-  const defaultBytes = use.cluster.defaultQuotaBytes ?? quotaDefault.value;
-  const isRaised = context.plan.current!.quotaBytes.value > defaultBytes;
-  if (!isPartlyRead(context) || !isRaised) return false;
-  return isNearQuota(use.databaseBytes(), defaultBytes) || highBytesToday(context, use) >= defaultBytes;
-}
-
-/** Takes the use at the horizon. */
-function highBytesToday({ hardware }: AnswerContext, { cluster, overhead }: WorkloadUse): number {
-  return databaseSize(scaleAll(cluster, 1 / hardware.axes.horizon), overhead).high;
 }
 
 function currentQuota(context: AnswerContext): Pick<AnswerRow, 'basis'> & { readonly has: number } {
@@ -125,15 +112,15 @@ function findOverflowDay(
 }
 
 /** The outlook's rules for another number of jobs, whose use at the horizon is given. */
-function quotaMeter(context: AnswerContext, quotaBytes: number): Meter {
-  const { sizing } = context.hardware.needs.order;
+function quotaMeter({ hardware: { axes, needs } }: AnswerContext, quotaBytes: number): Meter {
+  const { sizing } = needs.order;
   const fullBytes = sizing.currentQuotaBytes ? quotaBytes : Math.max(quotaBytes, quotaMax.value);
   const state = (use: WorkloadUse): State => {
     const { cluster, overhead } = use;
     if (use.databaseBytes() >= alertThresholdBytes({ ...sizing, quotaBytes })) return 'tight';
-    const mayBeFull = highBytesToday(context, use) >= fullBytes;
+    const mayBeFull = databaseSize(scaleAll(cluster, 1 / axes.horizon), overhead).high >= fullBytes;
     const { restsOnSizes } = checkAssumedSizes(cluster, estimateUsage(cluster, overhead), maxDatabaseBytes(sizing));
-    return mayBeFull || restsOnSizes || restsOnUnreadQuota(context, use) ? 'unknown' : 'fits';
+    return mayBeFull || restsOnSizes ? 'unknown' : 'fits';
   };
   return { resource: 'quotaBytes', has: quotaBytes, basis: 'current', need: () => null, state };
 }
