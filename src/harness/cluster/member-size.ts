@@ -2,9 +2,8 @@
 import type { ControlClient } from './control/index.ts';
 import { httpGet } from './http.ts';
 import { parseReading } from './metrics/readings.ts';
+import { METRICS_TIMEOUT_MS } from './metrics/source.ts';
 import type { Member, Target } from './target.ts';
-
-const METRICS_TIMEOUT_MS = 5_000;
 
 export interface MemberSize {
   readonly member: string;

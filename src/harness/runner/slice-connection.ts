@@ -2,7 +2,8 @@
 import type { Clock } from '../../common/base/clock.ts';
 import { connectControl, type ControlClient } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
-import { type MemberCounters, METRICS_TIMEOUT_MS, type Moment, readMemberCounters } from './slice-counters.ts';
+import { METRICS_TIMEOUT_MS } from '../cluster/metrics/source.ts';
+import { type MemberCounters, type Moment, readMemberCounters } from './slice-counters.ts';
 
 /** Assumed: longer than a busy CI host stalls. */
 const STARTED_MEMBER_TIMEOUT_MS = 30_000;

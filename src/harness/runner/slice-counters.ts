@@ -29,9 +29,6 @@ export interface ServerUsage {
   readonly members: readonly (Change & { readonly name: string })[];
 }
 
-/** Timeout for scraping /metrics from a member under load. */
-export const METRICS_TIMEOUT_MS = 5_000;
-
 export type Moment = 'before the load' | 'after the load';
 
 export interface MemberCounters {

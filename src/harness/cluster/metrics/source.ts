@@ -7,6 +7,9 @@ import { httpGet, type HttpAccess } from '../http.ts';
 /** Source: assumed, etcd's request timeout. */
 const SEARCH_TIMEOUT_MS = 5_000;
 
+/** Timeout for scraping /metrics from a member under load. */
+export const METRICS_TIMEOUT_MS = 5_000;
+
 /** Fetches /metrics. Rejects if the response has no etcd metrics. */
 export async function fetchMetrics(url: string, timeoutMs: number, access: HttpAccess, agent?: Agent): Promise<string> {
   const { status, body } = await httpGet(`${url}/metrics`, timeoutMs, access, { agent: agent ?? false });
