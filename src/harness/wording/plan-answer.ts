@@ -64,7 +64,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
         },
   'read-quota': () => ({
     kind: 'measurement',
-    text: 'Check the quota of every member, and plan again with the smallest.',
+    text: 'Look up the quota in each member’s configuration, then plan again with the smallest value.',
     command: '--quota SIZE',
   }),
   'snapshot-count': ({ needed, saves }) => ({

@@ -9,7 +9,7 @@ export function memberQuotaWarnings(observed: ClusterQuota = {}, givenBytes = 0)
   const smallest = formatBytes(Math.min(quotaBytes, givenBytes || Infinity));
   return [
     givenBytes > quotaBytes &&
-      `The plan uses --quota ${formatBytes(givenBytes)}, but a member reports only ${smallest}. Raise it before you rely on the plan.`,
+      `The plan uses --quota ${formatBytes(givenBytes)}, but a member reports only ${smallest}. Raise that member’s quota before you rely on the plan.`,
     largestQuotaBytes !== undefined &&
       `The members’ quotas range from ${smallest} to ${formatBytes(largestQuotaBytes)}. The smallest limits the whole cluster, and each volume must hold the largest. Set the same quota on all members.`,
     !givenBytes &&
