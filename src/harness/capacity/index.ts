@@ -28,7 +28,7 @@ export { capacityFacts, clusterFromRun } from './sources/from-run.ts';
 export { apiserverRequests, LISTED_OBJECTS, observeApiserver, unknownOperationWarnings } from './sources/apiserver.ts';
 export { findStore, UNSEEN_RETENTION } from './sources/store.ts';
 export { watchWrites } from './sources/watch-writes.ts';
-export { observeEtcd, readCurrentDatabase } from './sources/database.ts';
+export { observeEtcd } from './sources/database.ts';
 export { observeBackup } from './sources/from-backup.ts';
 export { resolveCompaction, observedCluster, type Observed, type StatedCompaction } from './sources/observed.ts';
 export { hasKnownRates, deriveObjects, observedLoad, observeProfile } from './sources/from-profile.ts';

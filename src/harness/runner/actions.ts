@@ -11,7 +11,7 @@ import { AlarmAction } from '../../common/api/index.ts';
 import { pluralize } from '../format/figures.ts';
 import type { RunEvent } from '../results/run/index.ts';
 import type { Action, Profile } from '../workload/index.ts';
-import { compactHistory } from './safety.ts';
+import { compactHistory } from './compact-history.ts';
 import { pause } from '../../common/platform/clock.ts';
 
 /** Defragmenting a large database can take minutes. */

@@ -4,7 +4,7 @@ import type { ControlClient, ControlOptions } from '../cluster/control/index.ts'
 import { pluralize } from '../format/figures.ts';
 import type { Warning } from '../results/run/index.ts';
 import { readStamp } from '../workload/index.ts';
-import { buildDeleteCommand } from './safety.ts';
+import { buildDeleteCommand } from './clean-up.ts';
 
 const MAX_RUN_PREFIXES = 10;
 

@@ -10,7 +10,7 @@ import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import type { Snapshot } from '../results/run/index.ts';
 import { sum } from '../stats/index.ts';
 import type { Profile } from '../workload/index.ts';
-import { compactHistory } from './safety.ts';
+import { compactHistory } from './compact-history.ts';
 
 export type MaintenanceTimes = Omit<Snapshot, 'listedObjects'>;
 

@@ -5,29 +5,18 @@
 import { randomUUID } from 'node:crypto';
 import { AlarmType, ApiError, GrpcCode, type Message } from '../../common/api/index.ts';
 import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
-import { OperationError, UsageError, errorMessage } from '../../common/base/errors.ts';
-import { shellWord } from '../../common/base/shell.ts';
-import {
-  type CallOptions,
-  type ControlClient,
-  type ControlOptions,
-  ignoreCompacted,
-  isTransient,
-  withControl,
-} from '../cluster/control/index.ts';
+import { OperationError, UsageError } from '../../common/base/errors.ts';
+import { type ControlClient, type ControlOptions, isTransient, withControl } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
-import { parseAlarms, endpointToUrl } from '../cluster/members.ts';
+import { parseAlarms } from '../cluster/members.ts';
 import { withoutCache } from '../cluster/non-members.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { isNearQuota } from '../judge/sizing.ts';
 import { pluralize } from '../format/figures.ts';
-import type { Warning } from '../results/run/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 import { realClock } from '../../common/platform/clock.ts';
-import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { retryWhile } from './retries.ts';
-import { etcdctlCommand } from '../results/commands.ts';
 
 /**
  * Returns the key prefix of a run. The prefix is unique on an external cluster or a backup, so that the cleanup and the
@@ -182,73 +171,4 @@ const MAX_UNRESPONSIVE_MS = 5_000;
 
 function unresponsiveReason(silentMs: number): string | undefined {
   return silentMs < MAX_UNRESPONSIVE_MS ? undefined : `no member has responded for ${Math.round(silentMs / 1_000)} s`;
-}
-
-/** Deleting a hundred thousand keys at once would hold a server's write lock for seconds. */
-const DELETE_BATCH_KEYS = 1_000;
-
-/** Deletes the keys that a run wrote, and their leases. Returns a warning if the cluster does not respond. */
-export async function cleanUp(
-  control: ControlClient,
-  prefix: ByteString,
-  connection: ControlOptions,
-): Promise<Warning | undefined> {
-  try {
-    await retryWhile(isTransient, () => removeKeys(control.forCleanup, prefix), {
-      clock: realClock(),
-      signal: UNINTERRUPTIBLE,
-    });
-    return undefined;
-  } catch (error) {
-    const text =
-      `cleanup failed (${errorMessage(error)}), so keys may remain under ${prefix}/. ` +
-      `Delete them with: ${buildDeleteCommand(`${prefix}/`, connection)}`;
-    return { code: 'keys-left', text };
-  }
-}
-
-/**
- * Builds an etcdctl command that deletes a prefix. The endpoints are explicit, because the shell's environment may
- * point to another cluster.
- */
-export function buildDeleteCommand(
-  prefixToDelete: ByteString,
-  { endpoints, tls, commandTarget }: ControlOptions,
-): string {
-  const urls = endpoints.map((endpoint) =>
-    endpointToUrl(typeof endpoint === 'string' ? endpoint : endpoint.text, tls !== undefined),
-  );
-  return etcdctlCommand(`del --prefix ${shellWord(prefixToDelete)}`, { ...commandTarget, endpoints: urls });
-}
-
-async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteString): Promise<void> {
-  const range = { key: `${prefix}/`, rangeEnd: prefixEnd(`${prefix}/`) };
-  // A stopped generator's last writes may still wait for the disk. A read would overtake them, but a write queues behind them.
-  await control.deleteRange({ key: range.key });
-  const leases = new Set<bigint>();
-  for (;;) {
-    // Do not use keysOnly, because etcd 3.7 then omits the leases too.
-    const page = await control.range({ ...range, limit: DELETE_BATCH_KEYS });
-    const last = page.kvs.at(-1);
-    if (last === undefined) break;
-    for (const { lease } of page.kvs) if (lease !== 0n) leases.add(lease);
-    await control.deleteRange({ key: range.key, rangeEnd: `${last.key}\0` });
-  }
-  // Revoking a lease that has expired in the meantime fails, and that is fine.
-  await Promise.all([...leases].map((id) => control.leaseRevoke({ id }).catch(() => undefined)));
-}
-
-/** Compacting the history of a few minutes of load takes seconds. Source: assumed. */
-const COMPACTION_TIMEOUT_MS = 120_000;
-
-/**
- * Compacts to the current revision and returns it, so that new writes can reuse the space of old revisions and deleted
- * keys.
- */
-export async function compactHistory(control: ControlClient, options?: CallOptions): Promise<number> {
-  const revision = (await control.status({})).header?.revision ?? 0;
-  await control
-    .compact({ revision, physical: true }, { timeoutMs: COMPACTION_TIMEOUT_MS, ...options })
-    .catch(ignoreCompacted);
-  return revision;
 }

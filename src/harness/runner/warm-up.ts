@@ -9,7 +9,7 @@ import { withControl } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { composeProfile, parseProfile, type Profile } from '../workload/index.ts';
 import { runProfile } from './run-profile.ts';
-import { compactHistory } from './safety.ts';
+import { compactHistory } from './compact-history.ts';
 
 const PREFIX = '/etcdmark/warm-up';
 /** Warm-up duration. Six seconds made the members no faster. */

@@ -3,9 +3,8 @@ import { MIB } from '../../../common/base/byte-units.ts';
 import type { KeyValue } from '../../../common/api/index.ts';
 import { prefixEnd } from '../../../common/base/bytes.ts';
 import type { Clock } from '../../../common/base/clock.ts';
-import { type ControlClient, type ControlOptions, withControl } from '../../cluster/control/index.ts';
+import type { ControlClient } from '../../cluster/control/index.ts';
 import type { Kind } from '../../cluster/resource-counts.ts';
-import { clusterQuota } from '../../judge/member-quotas.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from '../estimate/cluster.ts';
 import { measureCompactionS } from './compaction-interval.ts';
@@ -31,7 +30,6 @@ import {
   type Store,
 } from './store.ts';
 import { watchWrites } from './watch-writes.ts';
-import { connectToLiveEndpoints, membersWithMetrics, readMemberSize } from '../../cluster/index.ts';
 
 const OBJECTS_PER_POSITION = 10;
 /** Limits the count requests after each read, which takes one per directory level. */
@@ -127,31 +125,6 @@ async function countWrites(control: Control, clock: Clock, store: Store, tally: 
   // Writes under other prefixes go to the same disk.
   if (revisions - seen > Math.max(1, MIN_UNSEEN_SHARE * revisions)) countsFor(OTHER_KIND).update += revisions - seen;
   return { writes, watchedS, first, revisions };
-}
-
-/** The largest sizes and the quota of all members, including those that are not endpoints, and the flags of local members. */
-export async function readCurrentDatabase(
-  status: FileUsage,
-  connection: ControlOptions,
-): Promise<Pick<Observed, 'present' | 'settings'>> {
-  try {
-    const target = await connectToLiveEndpoints(connection);
-    if (target.isBehindProxy) return { present: status };
-    const sizes = await withControl(target.connection, (control) =>
-      Promise.all(membersWithMetrics(target).map((member) => readMemberSize(member, target, control))),
-    );
-    const largest = (name: keyof FileUsage): number =>
-      Math.max(status[name], ...sizes.map((size) => size?.[name] ?? 0));
-    const unread = (target.others?.unreachable ?? []).map(() => undefined);
-    const present = {
-      fileBytes: largest('fileBytes'),
-      inUseBytes: largest('inUseBytes') || undefined,
-      ...clusterQuota([...sizes.map((size) => size?.quotaBytes), ...unread]),
-    };
-    return { present, settings: target.settings };
-  } catch {
-    return { present: status };
-  }
 }
 
 async function readRevision(control: Pick<ControlClient, 'range'>, root: string): Promise<number> {

@@ -8,13 +8,15 @@ import {
   observeApiserver,
   observeBackup,
   observeEtcd,
-  readCurrentDatabase,
   readMetricAlarms,
   computeTrend,
   type Observed,
   type Trend,
 } from '../../capacity/index.ts';
-import { controlOptions, withControl } from '../../cluster/control/index.ts';
+import { connectToLiveEndpoints, membersWithMetrics, readMemberSize } from '../../cluster/index.ts';
+import { clusterQuota } from '../../judge/member-quotas.ts';
+import type { FileUsage } from '../../capacity/sources/contents/running.ts';
+import { type ControlOptions, controlOptions, withControl } from '../../cluster/control/index.ts';
 import { parseAlarms } from '../../cluster/members.ts';
 import { etcdmarkCommand } from '../../results/commands.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
@@ -96,4 +98,29 @@ export async function observe(args: PlanArguments, context: TaskContext): Promis
       version,
     };
   });
+}
+
+/** The largest sizes and the quota of all members, including those that are not endpoints, and the flags of local members. */
+async function readCurrentDatabase(
+  status: FileUsage,
+  connection: ControlOptions,
+): Promise<Pick<Observed, 'present' | 'settings'>> {
+  try {
+    const target = await connectToLiveEndpoints(connection);
+    if (target.isBehindProxy) return { present: status };
+    const sizes = await withControl(target.connection, (control) =>
+      Promise.all(membersWithMetrics(target).map((member) => readMemberSize(member, target, control))),
+    );
+    const largest = (name: keyof FileUsage): number =>
+      Math.max(status[name], ...sizes.map((size) => size?.[name] ?? 0));
+    const unread = (target.others?.unreachable ?? []).map(() => undefined);
+    const present = {
+      fileBytes: largest('fileBytes'),
+      inUseBytes: largest('inUseBytes') || undefined,
+      ...clusterQuota([...sizes.map((size) => size?.quotaBytes), ...unread]),
+    };
+    return { present, settings: target.settings };
+  } catch {
+    return { present: status };
+  }
 }

@@ -18,7 +18,7 @@ import { listViolations, volumeFaultText, type JobLoad, type Knee, type Run } fr
 import { fitScalabilityLaw, sum } from '../../stats/index.ts';
 import { fitProfile, measuredMs, type Profile, dryRun } from '../../workload/index.ts';
 import { type Slo, withSlo } from '../../runner/objective.ts';
-import { compactHistory } from '../../runner/safety.ts';
+import { compactHistory } from '../../runner/compact-history.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { findObstacle, FULL_TRIAL_S, fullTrialProfile, shortTrialProfile } from './knee-trials.ts';
 import { runSearch, type SearchState } from '../search.ts';

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { connectControl } from '../../../../src/harness/cluster/control/index.ts';
 import { startTarget } from '../../../../src/harness/cluster/index.ts';
-import { cleanUp } from '../../../../src/harness/runner/safety.ts';
+import { cleanUp } from '../../../../src/harness/runner/clean-up.ts';
 
 it('deletes a key whose write was still waiting for the disk when the cleanup began', async () => {
   const target = await startTarget({ kind: 'bundled', members: 1 }, { clock: realClock() });

@@ -8,7 +8,7 @@ import { Generators } from '../../../../src/harness/runner/generators.ts';
 import { collectEnvironment } from '../../../../src/harness/host/environment.ts';
 import { runTrial } from '../../../../src/harness/tasks/run/knee.ts';
 import { runProfile } from '../../../../src/harness/runner/run-profile.ts';
-import { compactHistory } from '../../../../src/harness/runner/safety.ts';
+import { compactHistory } from '../../../../src/harness/runner/compact-history.ts';
 import { connectControl, type ControlClient } from '../../../../src/harness/cluster/control/index.ts';
 import { Caller } from '../../../../src/harness/cluster/control/caller.ts';
 import { startTarget, type Target } from '../../../../src/harness/cluster/index.ts';
