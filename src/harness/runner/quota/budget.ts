@@ -3,12 +3,13 @@ import type { MemberSize } from '../../cluster/index.ts';
 import { isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { sum } from '../../stats/index.ts';
+import type { WriteSizes } from './cost.ts';
+import { allowsPageSize, maxOverhead, PAGE_SIZES_BYTES } from './page-size.ts';
 
-/** Space that is needed besides the writes themselves. */
-export interface Reserve {
+/** Determines the space that is needed besides the estimates of the writes. */
+export interface Reserve extends WriteSizes {
   /** The tombstones of the keys that the cleanup will delete. */
   readonly cleanupBytes: number;
-  readonly largestWriteBytes: number;
 }
 
 /**
@@ -23,7 +24,7 @@ export function quotaOf({ quotaBytes }: MemberSize): number {
   return quotaBytes ?? DEFAULT_THRESHOLDS.quotaDefault.value;
 }
 
-/** How much can be written to a member before its size is read again. Can be negative. */
+/** How much a member's database can grow before its size is read again. Can be negative. */
 export function roomBytes(size: MemberSize, { cleanupBytes, largestWriteBytes }: Reserve): number {
   const quotaBytes = quotaOf(size);
   if (quotaBytes < 0) return Infinity;
@@ -51,17 +52,23 @@ export interface SizeReading {
 
 /** What a member may not have committed when a fill, a preload or a workload ended, and its last known size. */
 export interface PendingWrites extends Pick<MemberSize, 'member' | 'inUseBytes'> {
+  readonly pageBytes: number;
+  /** How much the writes can add to a database with pages of this size. */
   readonly pendingBytes: number;
 }
 
 /** The part of the pending writes by which a member has not grown. */
-function unseenBytes({ member, inUseBytes }: MemberSize, earlier: readonly PendingWrites[]): number {
-  const before = earlier.find((pending) => pending.member === member);
+function unseenBytes({ member, inUseBytes }: MemberSize, pageBytes: number, earlier: readonly PendingWrites[]): number {
+  const before = earlier.find((pending) => pending.member === member && pending.pageBytes === pageBytes);
   return before ? Math.max(0, before.pendingBytes - Math.max(0, inUseBytes - before.inUseBytes)) : 0;
 }
 
+/** A member's budget if its pages have a given size. The totals are estimated bytes, as the writers count them. */
 interface MemberBudget {
   readonly size: MemberSize;
+  readonly pageBytes: number;
+  /** The most that the database grows for each estimated byte. */
+  readonly overhead: number;
   /** The writes that the member had applied at the last reading. Its size may not include them yet. */
   readonly appliedBytes: number;
   /** The writes that its size includes for certain. */
@@ -73,57 +80,83 @@ interface MemberBudget {
  * A member's size changes only when it commits, so a reading lacks recent writes, even acknowledged ones. The budget
  * therefore grows only on evidence: a size that changed includes all that the member had applied at the reading before.
  * A member that stops responding keeps its last limit.
+ *
+ * A member has a budget for each page size that no reading has ruled out, and the lowest limit applies. With large
+ * pages, the writers thus get only a part of the room, and more when a reading shows what that part has cost.
  */
 export class WriteBudget {
-  private readonly members = new Map<string, MemberBudget>();
+  private readonly members = new Map<string, readonly MemberBudget[]>();
   private checkpoints: { readonly answeredBytes: number; readonly appliedIndex: number }[] = [];
 
   constructor(sizes: readonly MemberSize[], reserve: Reserve, earlier: readonly PendingWrites[] = []) {
     for (const size of sizes) {
-      const committedBytes = -unseenBytes(size, earlier);
-      const limitBytes = committedBytes + roomBytes(size, reserve);
-      this.members.set(size.member, { size, appliedBytes: 0, committedBytes, limitBytes });
+      const budgets = PAGE_SIZES_BYTES.filter((pageBytes) => allowsPageSize(size, pageBytes)).map((pageBytes) => {
+        const overhead = maxOverhead(pageBytes, reserve);
+        const committedBytes = -unseenBytes(size, pageBytes, earlier) / overhead;
+        const limitBytes = committedBytes + roomBytes(size, reserve) / overhead;
+        return { size, pageBytes, overhead, appliedBytes: 0, committedBytes, limitBytes };
+      });
+      this.members.set(size.member, budgets);
     }
   }
 
   /** The member that sets the limit for the total of all writers. */
   get fullest(): Pick<MemberBudget, 'size' | 'limitBytes'> {
-    return [...this.members.values()].reduce((a, b) => (b.limitBytes < a.limitBytes ? b : a));
+    return this.budgets.reduce((a, b) => (b.limitBytes < a.limitBytes ? b : a));
+  }
+
+  private get budgets(): MemberBudget[] {
+    return [...this.members.values()].flat();
   }
 
   /** Includes what was pending from earlier writes. */
   pending(sentBytes: number): PendingWrites[] {
-    return [...this.members.values()].map(({ size: { member, inUseBytes }, committedBytes }) => ({
+    return this.budgets.map(({ size: { member, inUseBytes }, pageBytes, overhead, committedBytes }) => ({
       member,
       inUseBytes,
-      pendingBytes: sentBytes - committedBytes,
+      pageBytes,
+      pendingBytes: overhead * (sentBytes - committedBytes),
     }));
   }
 
-  update({ sizes, reserve, answeredBeforeBytes, sentAfterBytes, isQuiet }: SizeReading): void {
+  update(reading: SizeReading): void {
+    const { sizes, answeredBeforeBytes } = reading;
     if (sizes.length === 0) return;
     const appliedIndex = Math.max(...sizes.map((size) => size.appliedIndex));
     this.checkpoints.push({ answeredBytes: answeredBeforeBytes, appliedIndex });
     for (const size of sizes) {
-      const before = this.members.get(size.member) ?? this.describeLatecomer(size);
-      const hasCommitted =
-        isQuiet || size.fileBytes !== before.size.fileBytes || size.inUseBytes !== before.size.inUseBytes;
-      const committedBytes = hasCommitted ? before.appliedBytes : before.committedBytes;
-      const room = roomBytes(size, reserve);
-      // The earlier limit still holds, unless other clients or a larger overhead have used up some of the room.
-      const limitBytes = Math.min(Math.max(before.limitBytes, committedBytes + room), sentAfterBytes + room);
-      const applied = this.checkpoints.findLast((checkpoint) => checkpoint.appliedIndex <= size.appliedIndex);
-      const appliedBytes = applied?.answeredBytes ?? before.appliedBytes;
-      this.members.set(size.member, { size, appliedBytes, committedBytes, limitBytes });
+      const budgets = (this.members.get(size.member) ?? this.describeLatecomer(size))
+        .filter(({ pageBytes }) => allowsPageSize(size, pageBytes))
+        .map((before) => this.advance(before, size, reading));
+      this.members.set(size.member, budgets);
     }
-    const oldestBytes = Math.min(...[...this.members.values()].map(({ appliedBytes }) => appliedBytes));
+    const oldestBytes = Math.min(...this.budgets.map(({ appliedBytes }) => appliedBytes));
     this.checkpoints = this.checkpoints.filter(({ answeredBytes }) => answeredBytes > oldestBytes);
   }
 
+  private advance(
+    before: MemberBudget,
+    size: MemberSize,
+    { reserve, sentAfterBytes, isQuiet }: SizeReading,
+  ): MemberBudget {
+    const { pageBytes } = before;
+    const hasCommitted =
+      isQuiet || size.fileBytes !== before.size.fileBytes || size.inUseBytes !== before.size.inUseBytes;
+    const committedBytes = hasCommitted ? before.appliedBytes : before.committedBytes;
+    const overhead = maxOverhead(pageBytes, reserve);
+    const room = roomBytes(size, reserve) / overhead;
+    // The earlier limit still holds, unless other clients or a larger overhead have used up some of the room.
+    const limitBytes = Math.min(Math.max(before.limitBytes, committedBytes + room), sentAfterBytes + room);
+    const applied = this.checkpoints.findLast((checkpoint) => checkpoint.appliedIndex <= size.appliedIndex);
+    const appliedBytes = applied?.answeredBytes ?? before.appliedBytes;
+    return { size, pageBytes, overhead, appliedBytes, committedBytes, limitBytes };
+  }
+
   /** A member that missed the first reading is assumed to be as far behind as the slowest other one. */
-  private describeLatecomer(size: MemberSize): MemberBudget {
-    const committedBytes = Math.min(...[...this.members.values()].map((member) => member.committedBytes));
-    return { size, appliedBytes: committedBytes, committedBytes, limitBytes: 0 };
+  private describeLatecomer(size: MemberSize): MemberBudget[] {
+    const committedBytes = Math.min(...this.budgets.map((budget) => budget.committedBytes));
+    const budget = { size, overhead: 1, appliedBytes: committedBytes, committedBytes, limitBytes: 0 };
+    return PAGE_SIZES_BYTES.map((pageBytes) => ({ ...budget, pageBytes }));
   }
 }
 

@@ -2,18 +2,19 @@
 import type { ByteString } from '../../../common/base/bytes.ts';
 import { buildBlankKeyspace, type LoadRequest, type Profile } from '../../workload/index.ts';
 
-const PAGE_BYTES = 4_096;
+/** The usual page size. The budget allows for larger pages. */
+export const PAGE_BYTES = 4_096;
 const PAGE_HEADER_BYTES = 16;
 /** An element's header plus its key, which is a 17-byte revision. A branch page has one element per leaf. */
 const ELEMENT_BYTES = 16 + 17;
 /** etcd's fill percent for the key bucket. */
-const FILL_SHARE = 0.9;
+export const FILL_SHARE = 0.9;
 const MIN_KEYS_PER_LEAF = 2;
 /** The tags, lengths, revisions, version and lease of a KeyValue. */
 const KEY_VALUE_BYTES = 24;
 /** A larger preload is extrapolated from its first objects. */
 const MAX_SAMPLES = 60_000;
-/** Assumed: enough objects to find the largest of a distribution of sizes. */
+/** Assumed: enough objects to find the range of a distribution of sizes. */
 const MIN_SAMPLES = 100;
 
 /** A revision's share of its leaf, if its neighbors have the same size. */
@@ -48,10 +49,15 @@ export function requestBytes(call: LoadRequest): number {
   return bytes;
 }
 
-/** What is known about a workload's writes before it starts. */
-export interface PlannedWrites {
-  readonly preloadBytes: number;
+/** The range of the estimates for a workload's puts. */
+export interface WriteSizes {
+  readonly smallestWriteBytes: number;
   readonly largestWriteBytes: number;
+}
+
+/** What is known about a workload's writes before it starts. */
+export interface PlannedWrites extends WriteSizes {
+  readonly preloadBytes: number;
   readonly longestKeyBytes: number;
 }
 
@@ -62,6 +68,7 @@ export function planWrites(
 ): PlannedWrites {
   const { objects, spaces } = buildBlankKeyspace(profile, prefix, seed);
   let preloadBytes = 0;
+  let smallestWriteBytes = objects.length > 0 ? Infinity : 0;
   let largestWriteBytes = 0;
   for (const space of objects) {
     const { preload } = space.kind;
@@ -70,16 +77,18 @@ export function planWrites(
     for (let object = 0; object < Math.max(sampled, MIN_SAMPLES); object++) {
       const bytes = putBytes(keyBytes, space.values.sizeOf(object, 0));
       if (object < sampled) preloadBytes += (bytes * preload) / sampled;
+      smallestWriteBytes = Math.min(smallestWriteBytes, bytes);
       largestWriteBytes = Math.max(largestWriteBytes, bytes);
     }
   }
   const longestKeyBytes = Math.max(0, ...spaces.map((space) => space.keyOf(space.kind.count).length));
-  return { preloadBytes: Math.ceil(preloadBytes), largestWriteBytes, longestKeyBytes };
+  return { preloadBytes: Math.ceil(preloadBytes), smallestWriteBytes, largestWriteBytes, longestKeyBytes };
 }
 
 export function combineWrites(all: readonly PlannedWrites[]): PlannedWrites {
   return all.reduce((a, b) => ({
     preloadBytes: a.preloadBytes + b.preloadBytes,
+    smallestWriteBytes: Math.min(a.smallestWriteBytes, b.smallestWriteBytes),
     largestWriteBytes: Math.max(a.largestWriteBytes, b.largestWriteBytes),
     longestKeyBytes: Math.max(a.longestKeyBytes, b.longestKeyBytes),
   }));

@@ -9,7 +9,7 @@ import { sum } from '../../stats/index.ts';
 import { UNUSED, type Usage } from './allowance.ts';
 import type { MemberSize } from '../../cluster/index.ts';
 import { divideBudget, type PendingWrites, type Reserve, totalRoomBytes, WriteBudget } from './budget.ts';
-import { type PlannedWrites, tombstoneBytes } from './cost.ts';
+import { type PlannedWrites, tombstoneBytes, type WriteSizes } from './cost.ts';
 import { noRoomText, outOfRoomText } from './messages.ts';
 
 /** Assumed: two of etcd's default commit intervals. */
@@ -66,7 +66,7 @@ export class QuotaGuard {
     const { sizes: current, keys } = await this.read();
     if (current.length > 0) this.lastSizes = current;
     const sizes = this.lastSizes;
-    const reserve = this.reserve(keys, planned.largestWriteBytes);
+    const reserve = this.reserve(keys, planned);
     const [fullest] = sizes.toSorted((a, b) => totalRoomBytes(a, reserve) - totalRoomBytes(b, reserve));
     const room = totalRoomBytes(fullest!, reserve);
     if (planned.preloadBytes > room) throw new NoRoomError(noRoomText(planned.preloadBytes, room, fullest!));
@@ -131,7 +131,7 @@ export class QuotaGuard {
       const largestBytes = Math.max(planned.largestWriteBytes, ...writers.map(({ usage }) => usage.largestWriteBytes));
       budget.update({
         sizes,
-        reserve: this.reserve(keys, largestBytes),
+        reserve: this.reserve(keys, { ...planned, largestWriteBytes: largestBytes }),
         answeredBeforeBytes,
         sentAfterBytes: total('sentBytes'),
         isQuiet: nowMs - active.atMs > QUIET_MS,
@@ -145,7 +145,7 @@ export class QuotaGuard {
     }
   }
 
-  private reserve(keys: number, largestWriteBytes: number): Reserve {
-    return { cleanupBytes: keys * tombstoneBytes(this.longestKeyBytes), largestWriteBytes };
+  private reserve(keys: number, { smallestWriteBytes, largestWriteBytes }: WriteSizes): Reserve {
+    return { cleanupBytes: keys * tombstoneBytes(this.longestKeyBytes), smallestWriteBytes, largestWriteBytes };
   }
 }

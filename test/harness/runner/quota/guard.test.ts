@@ -9,12 +9,13 @@ import { ManualClock } from '../../../support/manual-clock.ts';
 
 const QUOTA = 100 * MIB;
 const WRITE = 64 * 1024;
-const NOTHING = { cleanupBytes: 0, largestWriteBytes: 0 };
-const PLANNED = { preloadBytes: 0, largestWriteBytes: WRITE, longestKeyBytes: 50 };
+const NOTHING = { cleanupBytes: 0, smallestWriteBytes: 0, largestWriteBytes: 0 };
+const PLANNED = { preloadBytes: 0, smallestWriteBytes: WRITE, largestWriteBytes: WRITE, longestKeyBytes: 50 };
 
+/** One free page shows that the pages have 4 KiB. */
 const size = (inUseBytes: number, more = {}) => ({
   member: 'a',
-  fileBytes: inUseBytes,
+  fileBytes: inUseBytes + 4096,
   inUseBytes,
   quotaBytes: QUOTA,
   appliedIndex: 0,
@@ -179,8 +180,8 @@ describe('the write budget', () => {
 
   it('refuses a preload of which not even one write would be allowed', () => {
     const fragmented = size(0, { fileBytes: 79 * MIB });
-    expect(totalRoomBytes(fragmented, { cleanupBytes: 0, largestWriteBytes: 3 * MIB })).toBe(0);
-    expect(totalRoomBytes(fragmented, { cleanupBytes: 0, largestWriteBytes: MIB })).toBe(74 * MIB);
+    expect(totalRoomBytes(fragmented, { ...NOTHING, largestWriteBytes: 3 * MIB })).toBe(0);
+    expect(totalRoomBytes(fragmented, { ...NOTHING, largestWriteBytes: MIB })).toBe(74 * MIB);
   });
 
   it('does not rely on free pages, which may be too scattered for large values', () => {
