@@ -60,6 +60,7 @@ export function diagnose(
       ...summarizeEventsByMember(context),
       ...collectNotes(context),
       ...gapNotes,
+      ...(timeline.skipped ?? []),
     ],
     checks,
     members: timeline.members,

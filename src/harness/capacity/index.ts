@@ -23,7 +23,7 @@ export { defaultSizing, type PlanOptions } from './workload-plan.ts';
 export { growingLoad, type GrowingLoad, jobLoadOf } from './limits/growing-load.ts';
 export { addToTypicalCluster } from './sources/loads.ts';
 export { computeTrend, withTrend, type Trend } from './sources/from-history.ts';
-export { readMetricAlarms } from './sources/metric-alarms.ts';
+export { withMetricAlarms } from './sources/metric-alarms.ts';
 export { capacityFacts, clusterFromRun } from './sources/from-run.ts';
 export { apiserverRequests, LISTED_OBJECTS, observeApiserver, unknownOperationWarnings } from './sources/apiserver.ts';
 export { findStore, UNSEEN_RETENTION } from './sources/store.ts';

@@ -1,7 +1,7 @@
 /** Computes a plan: resource requirements, suitable disks, scaling limits, and ways to free space. */
 import { UsageError } from '../../common/base/errors.ts';
 import { findProvider, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
-import { isQuotaRead } from '../judge/member-quotas.ts';
+import { isQuotaRead } from '../judge/current-database.ts';
 import { equalizedQuota } from '../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { plannedTimeouts } from '../judge/timeouts.ts';
@@ -116,7 +116,7 @@ function describeParts(parts: PlanParts, options: PlanOptions): Omit<ComputedPla
     kind: 'plan',
     outlook,
     current: currentState(cluster),
-    file: splitFile(cluster, hardwareNow.needs),
+    file: { ...splitFile(cluster, hardwareNow.needs), ...definedOf({ member: fileMember(cluster) }) },
     source,
     members: cluster.members,
     mainAssumption: assumptions[0],
@@ -141,6 +141,11 @@ function describeParts(parts: PlanParts, options: PlanOptions): Omit<ComputedPla
       target: target && needs,
     }),
   };
+}
+
+/** A size from --database-size, or one that is projected from a run, is no member's. */
+function fileMember({ measured, present }: Cluster): string | undefined {
+  return measured && !measured.isGiven ? present?.member : undefined;
 }
 
 /** The Kubernetes or etcd limit that any workload exceeds first within the horizon. */

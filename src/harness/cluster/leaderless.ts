@@ -6,16 +6,21 @@ import { OperationError } from '../../common/base/errors.ts';
 import type { Tree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import type { ControlOptions } from './control/index.ts';
-import { fetchMetrics, findMetricsUrl, parseMemberId } from './metrics/source.ts';
+import { fetchMetrics, ownMetricsUrls, parseMemberId } from './metrics/source.ts';
 import { membersInDirectory, type StoredMember } from './stored-members.ts';
 
 /** Long enough that a slow member is not mistaken for a lost one. */
 const TIMEOUT_MS = 10_000;
 
+interface Scrape {
+  readonly metricsUrl: string;
+  readonly text: string;
+}
+
 interface LeaderlessMember extends StoredMember {
   readonly endpoint: string;
   /** Undefined if the member does not respond. */
-  readonly metrics: string | undefined;
+  readonly metrics: Scrape | undefined;
 }
 
 /**
@@ -27,16 +32,19 @@ export async function leaderlessMembers(
   tree: Tree,
   dataDirectory?: string,
 ): Promise<LeaderlessMember[] | undefined> {
-  const metricsAt = async (url: string, id?: string): Promise<string | undefined> => {
-    const source = await findMetricsUrl({ id, url }, connection, installationAt(tree, url));
-    return fetchMetrics(source, TIMEOUT_MS, connection).catch(() => undefined);
+  const metricsAt = async (url: string): Promise<Scrape | undefined> => {
+    const scrapes = ownMetricsUrls(url, installationAt(tree, url)).map(async (metricsUrl) => ({
+      metricsUrl,
+      text: await fetchMetrics(metricsUrl, TIMEOUT_MS, connection),
+    }));
+    return Promise.any(scrapes).catch(() => undefined);
   };
   const urls = connection.endpoints
     .map((endpoint) => (typeof endpoint === 'string' ? endpoint : endpoint.text))
     .map((text) => (text.includes('://') ? text : `${connection.tls === undefined ? 'http' : 'https'}://${text}`));
-  const texts = await Promise.all([...urls, ...(connection.metricsEndpoints ?? [])].map((url) => metricsAt(url)));
-  const answers = texts.filter((text) => text !== undefined);
-  if (answers.length === 0 || !answers.every((text) => /^etcd_server_has_leader 0$/m.test(text))) return undefined;
+  const scrapes = await Promise.all([...urls, ...(connection.metricsEndpoints ?? [])].map(metricsAt));
+  const answers = scrapes.filter((scrape) => scrape !== undefined);
+  if (answers.length === 0 || !answers.every(({ text }) => /^etcd_server_has_leader 0$/m.test(text))) return undefined;
   const directory = urls.map((url) => installationAt(tree, url)?.dataDirectory).find(Boolean) ?? dataDirectory;
   const stored = directory === undefined ? [] : membersInDirectory(directory);
   if (stored.length === 0) {
@@ -48,9 +56,10 @@ export async function leaderlessMembers(
     stored
       .filter(({ clientUrls }) => clientUrls.length > 0)
       .map(async (member) => {
-        const endpoint = urls.find((_, i) => parseMemberId(texts[i] ?? '') === member.id) ?? member.clientUrls[0]!;
-        const answered = answers.find((text) => parseMemberId(text) === member.id);
-        return { ...member, endpoint, metrics: answered ?? (await metricsAt(endpoint, member.id)) };
+        const isOwn = (scrape: Scrape | undefined): boolean => parseMemberId(scrape?.text ?? '') === member.id;
+        const endpoint = urls.find((_, i) => isOwn(scrapes[i])) ?? member.clientUrls[0]!;
+        const metrics = answers.find(isOwn) ?? (await metricsAt(endpoint));
+        return { ...member, endpoint, metrics: isOwn(metrics) ? metrics : undefined };
       }),
   );
 }

@@ -2,6 +2,8 @@
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { TokenKind } from './auth.ts';
 import type { ControlOptions } from './control/index.ts';
+import type { RunningCluster } from './running/read-cluster.ts';
+import { type SampledMember, sampledMembers } from './running/sampled.ts';
 import type { Run, Settings } from '../results/run/index.ts';
 
 interface Started {
@@ -58,10 +60,8 @@ export interface ListedRange {
 export interface Member {
   readonly name: string;
   readonly clientUrl: string;
-  /** The base URL of /metrics. For a running cluster, it may be unreachable. */
+  /** The base URL of /metrics. For a running cluster, use `membersWithMetrics` instead. */
   readonly metricsUrl: string;
-  /** The endpoint is a grpc-proxy, which serves a different member's metrics on each scrape. */
-  readonly isProxy?: boolean;
   /** Set only for started members, while they are running. */
   readonly pid?: number | undefined;
   readonly dataDir?: string;
@@ -85,13 +85,12 @@ export interface Target extends Readonly<Pick<Run['target'], Conditions>> {
   readonly kind: TargetSpec['kind'];
   /** etcd's version. */
   readonly version: string;
-  /** `host:port` of every member. */
+  /** `host:port` of each of `members`. */
   readonly endpoints: readonly string[];
+  /** For a running cluster, these are the endpoints that take requests. */
   readonly members: readonly Member[];
-  /** The remaining members of a running cluster. They receive no requests, but store every write. */
-  readonly others?: { readonly members: readonly Member[]; readonly unreachable: readonly string[] };
-  /** The number of voting members, if different from the length of `members`. */
-  readonly memberCount?: number;
+  /** Set only for a running cluster. */
+  readonly cluster?: RunningCluster;
   readonly connection: ControlOptions;
   /** The members' settings. For a running cluster, only the settings found on this host. */
   readonly settings: Settings;
@@ -135,6 +134,21 @@ export interface MemberFaults {
 }
 
 /** The members to scrape, including those that receive no requests. */
-export function membersWithMetrics({ members, others }: Pick<Target, 'members' | 'others'>): Member[] {
-  return [...members.filter(({ isProxy }) => !isProxy), ...(others?.members ?? [])];
+export function membersWithMetrics({ members, endpoints, cluster }: Target): SampledMember[] {
+  if (cluster !== undefined) return sampledMembers(cluster);
+  return members.map((member, i) => ({
+    name: member.name,
+    clientUrl: member.clientUrl,
+    metricsUrl: member.metricsUrl,
+    endpoint: endpoints[i]!,
+    // A restart changes it.
+    get pid() {
+      return member.pid;
+    },
+  }));
+}
+
+/** Those of `membersWithMetrics` that receive requests. */
+export function loadedMembers(target: Target): SampledMember[] {
+  return membersWithMetrics(target).filter(({ endpoint }) => endpoint !== undefined);
 }

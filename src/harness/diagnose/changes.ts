@@ -1,6 +1,7 @@
 /** Converts consecutive readings of a member into timeline samples. */
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
-import { parseAlarms } from '../cluster/members.ts';
+import { parseAlarms } from '../cluster/running/alarms.ts';
+import { databaseFromStatus } from '../cluster/running/databases.ts';
 import { changeBetween, type Reading } from '../cluster/metrics/readings.ts';
 import { type KernelCounters, processCounterIncrease } from '../host/processes.ts';
 import type { MemberSample } from '../results/diagnosis/timeline.ts';
@@ -64,6 +65,7 @@ export function createSampleConverter(metricsUrl: string, kernelAtStart: KernelC
       appliedIndex: status.raftAppliedIndex,
       databaseBytes: status.dbSize,
       inUseBytes: status.dbSizeInUse,
+      ...definedOf({ quotaBytes: databaseFromStatus(status).quotaBytes }),
     };
   };
 }

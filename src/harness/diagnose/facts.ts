@@ -9,7 +9,7 @@ import { getRequest, type HttpAccess } from '../cluster/http.ts';
 import { areKubernetesPaths, decodeKey } from '../cluster/resources.ts';
 import { countObjectsByType, sampleObjectBytes, type Kind } from '../cluster/resource-counts.ts';
 import { findKubernetesPrefix } from '../cluster/key-prefix.ts';
-import { endpointToUrl } from '../cluster/members.ts';
+import { endpointToUrl } from '../cluster/running/urls.ts';
 import { hostTree, volumeFacts } from '../host/index.ts';
 import type { ClusterFacts, EndpointFacts, ObjectKind } from '../results/diagnosis/facts.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';

@@ -3,14 +3,13 @@ import type { Clock } from '../../common/base/clock.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { connectControl, type ControlOptions } from '../cluster/control/index.ts';
-import { findMembers, endpointToUrl } from '../cluster/members.ts';
 import { INTERVAL_MS, sampleMembers } from '../cluster/metrics/sampler.ts';
-import { findMetricsUrl } from '../cluster/metrics/source.ts';
+import { endpointWarnings } from '../cluster/running/warnings.ts';
 import { hostTree } from '../host/index.ts';
-import { installationAt } from '../host/installation.ts';
 import { watchHost } from '../host/host-watch.ts';
 import { READ_TIMEOUT_MS, type MemberSample, type Timeline } from '../results/diagnosis/timeline.ts';
 import { createSampleConverter } from './changes.ts';
+import { findMembers } from './members.ts';
 
 /** Longer than the stalls and elections that a diagnosis looks for. */
 const RESPONSE_TIMEOUT_MS = 10_000;
@@ -27,6 +26,8 @@ export interface WatchOptions {
   readonly keepS?: number;
   /** Ends the watch early. The samples taken so far are still used. */
   readonly signal: AbortSignal;
+  /** Called before the first sample, with the endpoints that are used, and why the others are not. */
+  readonly onConnected?: (connection: ControlOptions, skipped: readonly string[]) => void;
   /** Called every second with the timeline so far. */
   readonly onSecond?: (timeline: Timeline) => void;
 }
@@ -35,14 +36,14 @@ export interface WatchOptions {
 export async function watchCluster(options: WatchOptions): Promise<Timeline> {
   const { connection, durationS, keepS = Infinity, clock, signal, onSecond } = options;
   const tree = hostTree();
-  const members = await findMembers(connection, tree);
-  const metricsUrls = await Promise.all(
-    members.map(({ id, endpoint }) => {
-      const url = endpointToUrl(endpoint, connection.tls !== undefined);
-      return findMetricsUrl({ id, url }, connection, installationAt(tree, url));
-    }),
-  );
-  const endpoints = members.map(({ endpoint }) => endpoint);
+  const { members: watched, cluster } = await findMembers(connection, tree);
+  const members = watched.map(({ info }) => info);
+  const endpoints = watched.map(({ endpoint }) => endpoint);
+  const found = {
+    skipped: cluster ? endpointWarnings(cluster).map(({ text }) => text) : [],
+    notStarted: (cluster?.members ?? []).flatMap(({ name, role }) => (role === 'not-started' ? name : [])),
+  };
+  options.onConnected?.(cluster?.connection ?? connection, found.skipped);
   signal.throwIfAborted();
   // The sampler cancels its own calls, and so does not record them as a member's errors.
   const control = connectControl({ ...connection, endpoints, signal: UNINTERRUPTIBLE });
@@ -51,9 +52,16 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
   const startMs = clock.nowMs();
   const second = (): number => (clock.nowMs() - startMs) / 1_000;
   const machine = watchHost({ tree, clock, members, second });
-  const timeline = (): Timeline => ({ startedAt, durationS: second(), members, samples, machine: machine.samples });
+  const timeline = (): Timeline => ({
+    startedAt,
+    durationS: second(),
+    members,
+    samples,
+    machine: machine.samples,
+    ...found,
+  });
   const sampler = sampleMembers({
-    members: members.map(({ name, local }, i) => ({ name, metricsUrl: metricsUrls[i]!, pid: local?.pid })),
+    members: watched.map(({ info, ...source }) => ({ ...source, name: info.name, pid: info.local?.pid })),
     endpoints,
     control,
     tls: connection.tls,
@@ -67,7 +75,7 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
     clock,
     onReading: (reading, i) => samples.push(toSample[i]!(reading, second())),
   });
-  const toSample = metricsUrls.map((url, i) => createSampleConverter(url, sampler.kernelAtStart[i]));
+  const toSample = watched.map(({ metricsUrl }, i) => createSampleConverter(metricsUrl, sampler.kernelAtStart[i]));
   try {
     while (!signal.aborted && second() < durationS) {
       const nextMs = Math.min(INTERVAL_MS, durationS * 1_000 - second() * 1_000);

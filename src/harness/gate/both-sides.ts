@@ -29,6 +29,8 @@ import { countWalFsyncs } from './figures.ts';
 import type { GatePlan } from './scenarios.ts';
 import { admit } from '../cluster/admission.ts';
 
+export const GATE_PREFIX = '/etcdmark/gate';
+
 export interface SideOptions extends Readonly<Record<Side, TargetSpec>> {
   readonly plan: GatePlan;
   /** Number of load generators per side. */
@@ -117,7 +119,7 @@ export class BothSides {
     for (const side of sides) {
       const left = await this.running.get(side)?.close();
       this.running.delete(side);
-      if (left !== undefined) this.log.warnings.push(left);
+      this.log.warnings.push(...(left ?? []));
     }
   }
 
@@ -229,7 +231,7 @@ export class BothSides {
       this.log.versions[side] = target.version;
       this.running.set(
         side,
-        await SliceTarget.connect(target, `/etcdmark/gate/${side}`, allowKubernetes, { clock, onResponse }),
+        await SliceTarget.connect(target, `${GATE_PREFIX}/${side}`, allowKubernetes, { clock, onResponse }),
       );
     } catch (error) {
       await target?.stop();

@@ -4,8 +4,7 @@ import type { Sizing } from '../results/run/index.ts';
 import type { AdviceInput } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';
-import type { ClusterQuota } from './member-quotas.ts';
-import { minQuotaFor, sizeEtcd, testedQuota } from './sizing.ts';
+import { type CurrentDatabase, minQuotaFor, sizeEtcd, testedQuota } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
@@ -58,7 +57,7 @@ export function sizingWithoutWorkload({ run, facts }: AdviceInput): Sizing {
   });
 }
 
-function currentDatabaseInRun({ run }: AdviceInput): ClusterQuota & { fileBytes: number } {
+function currentDatabaseInRun({ run }: AdviceInput): CurrentDatabase & { fileBytes: number } {
   return {
     fileBytes: (run.target.kind === 'endpoints' && run.server.dbSizeBytes) || 0,
     quotaBytes: testedQuota(run) ?? undefined,

@@ -20,14 +20,18 @@ import { diskLatency } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
 import type { RunCauses } from './run/cause.ts';
 import { memberChecks, overloadsSharedDisk, usesProbedVolume } from './run/disks.ts';
+import { hasDatabase } from './cluster.ts';
+import { memberAtQuota, runMembers, shownName } from './run/members.ts';
 import { isMiss, judgeRun, unplannedElections } from './run/reasons.ts';
 import { decidingProbe } from './run/workload-probe.ts';
-import { isNearQuota } from './sizing.ts';
+import { isFreedByDefragmenting } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 export type Slowdown = Record<'t' | 'beforeMs' | 'afterMs', number> & { member: string };
 export type GeneratorLag = { figure: 'scheduleLagMs' | 'serviceMs'; ownMs: number; medianMs: number };
 type CountedFindingId = 'leader-changes' | 'proposals-failed' | 'skipped-arrivals' | 'request-errors' | 'even-members';
+
+type Sizes = { measured: number; needed: number };
 
 /** `probed` is the probe's result for a check that the members missed on the same volume, if the probe met it. */
 type Disagreement = { probed?: Check | undefined };
@@ -44,7 +48,9 @@ export type FindingRuling = { readonly severity: Finding['severity']; readonly c
   | Ruling<'disk-unknown', { members: readonly string[] }>
   | Ruling<'disk-warning', { warning: Warning }>
   | Ruling<'slow-generator', { host: string; lateness: GeneratorLag[] }>
-  | Ruling<'quota-near' | 'unequal-quotas' | 'fragmented', { measured: number; needed: number }>
+  | Ruling<'quota-near', Sizes & { member: string | undefined; isFragmented: boolean }>
+  | Ruling<'unequal-quotas', Sizes & { members: readonly string[] }>
+  | Ruling<'fragmented', Sizes & { member: string | undefined }>
   | Ruling<CountedFindingId, { measured: number }>
 );
 
@@ -216,11 +222,17 @@ function slowGenerators({ generator: { each = [] } }: MeasuredRun): MaybeFinding
 function clusterFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
   const { server, target, total, events = [] } = run;
   const { fragmentedAbove, fragmentedShare } = DEFAULT_THRESHOLDS;
-  const [fileBytes, inUseBytes] = [server.dbSizeBytes ?? 0, server.dbInUseBytes ?? Infinity];
+  const members = runMembers(run).filter(hasDatabase);
+  const full = memberAtQuota(run);
   const quotaBytes = target.settings?.quotaBackendBytes ?? 0;
   // Fragmentation is irrelevant for a cluster started for the run: it is temporary and holds only etcdmark's data.
   const isStarted = target.kind !== 'endpoints';
-  const isFragmented = fileBytes >= fragmentedAbove.value && inUseBytes < fileBytes * fragmentedShare.value;
+  const [fragmented] = members
+    .filter(
+      ({ database: { fileBytes, inUseBytes = Infinity } }) =>
+        fileBytes >= fragmentedAbove.value && inUseBytes < fileBytes * fragmentedShare.value,
+    )
+    .sort((a, b) => b.database.fileBytes - a.database.fileBytes);
   const countFinding = (
     id: CountedFindingId,
     measured: number,
@@ -229,24 +241,28 @@ function clusterFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
   return [
     countFinding('leader-changes', unplannedElections(run), 'critical'),
     cause !== 'quota' &&
-      isNearQuota(fileBytes, quotaBytes) && {
+      full && {
         id: 'quota-near',
         severity: 'critical',
-        measured: fileBytes,
-        needed: quotaBytes,
+        measured: full.database.fileBytes,
+        needed: full.database.quotaBytes!,
+        member: shownName(full),
+        isFragmented: isFreedByDefragmenting(full.database),
       },
     target.largestQuotaBytes !== undefined && {
       id: 'unequal-quotas',
       severity: 'warning',
       measured: quotaBytes,
       needed: target.largestQuotaBytes,
+      members: members.flatMap((member) => (member.database.quotaBytes === quotaBytes && shownName(member)) || []),
     },
-    isFragmented &&
+    fragmented &&
       !(isStarted && events.some(({ kind }) => kind === 'compaction')) && {
         id: 'fragmented',
         severity: 'warning',
-        measured: inUseBytes,
-        needed: fileBytes,
+        measured: fragmented.database.inUseBytes!,
+        needed: fragmented.database.fileBytes,
+        member: shownName(fragmented),
       },
     !isStarted && target.members % 2 === 0 && countFinding('even-members', target.members),
     target.kind === 'bundled' && { id: 'bundled-target', severity: 'info' },

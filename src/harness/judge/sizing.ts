@@ -7,8 +7,7 @@
 import { GIB } from '../../common/base/byte-units.ts';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import type { ManagedProvider } from '../results/plan.ts';
-import type { Run, Sizing } from '../results/run/index.ts';
-import type { ClusterQuota } from './member-quotas.ts';
+import type { MemberDatabase, MemberState, Run, Sizing } from '../results/run/index.ts';
 import { RETENTIONS_S } from './plan/compaction.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from './thresholds.ts';
 import { sizeWal, type WalInput } from './wal.ts';
@@ -19,7 +18,17 @@ const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 export const MAX_DATABASE_BYTES = quotaFullShare.value * quotaMax.value;
 
 /** The database size and current quota of an existing etcd. */
-export interface CurrentDatabase extends ClusterQuota {
+export interface CurrentDatabase {
+  /** Undefined if the source does not show them. The sizes and the quota are then those of the whole cluster. */
+  readonly members?: readonly MemberState[] | undefined;
+  /** The one of several members that the sizes and the quota are from. */
+  readonly member?: string | undefined;
+  readonly quotaBytes?: number | undefined;
+  /** Set only if it is above `quotaBytes`. */
+  readonly largestQuotaBytes?: number | undefined;
+  /** The members whose quota is unknown, the quota that is assumed for them, and the largest of their files that is known. */
+  readonly unread?:
+    { readonly names: readonly string[]; readonly assumedBytes: number; readonly fileBytes: number } | undefined;
   /** The file size, including free pages. etcd compares this with the quota. */
   readonly fileBytes?: number | undefined;
   /** The file size without free pages. */
@@ -141,6 +150,14 @@ export function isNearQuota(
   { quotaFullShare }: Thresholds = DEFAULT_THRESHOLDS,
 ): boolean {
   return quotaBytes > 0 && fileBytes >= quotaBytes * quotaFullShare.value;
+}
+
+/** Whether a file that is near its quota is mostly free pages. A defragmentation then makes room without discarding any history. */
+export function isFreedByDefragmenting({ fileBytes, inUseBytes = fileBytes, quotaBytes = 0 }: MemberDatabase): boolean {
+  return (
+    isNearQuota(fileBytes, quotaBytes) &&
+    inUseBytes < DEFAULT_THRESHOLDS.fragmentedShare.value * Math.min(fileBytes, quotaBytes)
+  );
 }
 
 /**

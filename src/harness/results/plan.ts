@@ -203,6 +203,8 @@ const FilePartsSchema = object({
   ...fields(number, 'fileBytes', 'liveBytes', 'historyBytes', 'freeBytes', 'unexplainedBytes'),
   /** Set for a run on a real database: the sizes are those that it reaches if the workload continues. */
   isProjected: flag.optional(),
+  /** The one of several members that the file belongs to: the one with the least room. */
+  member: text.optional(),
 });
 export type FileParts = z.infer<typeof FilePartsSchema>;
 

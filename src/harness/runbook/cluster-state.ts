@@ -1,4 +1,5 @@
 /** Reads the cluster state that runbooks need: members, addresses, database sizes and roles. */
+import type { Message } from '../../common/api/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import {
   withControl,
@@ -9,14 +10,15 @@ import {
 import { DEFAULT_KEY_PREFIXES } from '../cluster/key-prefix.ts';
 import { NonMemberError } from '../cluster/non-members.ts';
 import { leaderlessMembers } from '../cluster/leaderless.ts';
+import { alarmedMembers, parseAlarms } from '../cluster/running/alarms.ts';
 import {
-  alarmedMembers,
-  parseAlarms,
+  assertNoProxy,
   byName,
-  listMembers,
-  endpointToUrl,
-  type ListedMember,
-} from '../cluster/members.ts';
+  readCluster,
+  type RunningCluster,
+  type RunningMember,
+} from '../cluster/running/read-cluster.ts';
+import { endpointToUrl } from '../cluster/running/urls.ts';
 import { parseMetrics, sumMetric } from '../cluster/metrics/text.ts';
 import { membersInDirectory, type StoredMember } from '../cluster/stored-members.ts';
 import { DISTRIBUTIONS, detectDistribution, type DistributionId } from '../host/distributions.ts';
@@ -36,7 +38,9 @@ export interface Overrides extends Partial<Directories> {
   readonly distribution?: DistributionId;
 }
 
-export interface ClusterMember extends ListedMember {
+export interface ClusterMember extends StoredMember {
+  /** Empty for a member that has never started. */
+  readonly endpoint: string;
   /** Set only if the member was found on this host. */
   readonly directories?: Directories;
   /** The member's status. Undefined if it is unreachable. */
@@ -103,57 +107,68 @@ const SHARED_FLAGS = [
   'max-request-bytes',
 ];
 
-export async function readCluster(
+/** `onRead` gets the cluster before anything else is asked of it, and may throw to refuse it. */
+export async function readClusterState(
   connection: ControlOptions,
   settings: ConnectionSettings,
   given: Overrides = {},
+  onRead?: (cluster: RunningCluster) => void,
 ): Promise<ClusterState> {
+  let cluster: RunningCluster;
   try {
-    const { members, hint, ...found } = await queryCluster({ ...connection, ...LONG_TIMEOUTS });
-    return { ...buildClusterState(members, settings, given, hint), ...found };
+    cluster = await readCluster({ ...connection, ...LONG_TIMEOUTS });
   } catch (error) {
-    if (error instanceof NonMemberError) throw error;
-    const members = await leaderlessMembers(connection, hostTree(), given.dataDirectory);
-    if (members === undefined) throw error;
-    const states = members.map(({ metrics, ...member }) =>
-      metrics === undefined ? member : { ...member, status: statusFromMetrics(metrics) },
+    const stored =
+      error instanceof NonMemberError
+        ? undefined
+        : await leaderlessMembers(connection, hostTree(), given.dataDirectory);
+    if (stored === undefined) throw error;
+    const states = stored.map(({ metrics, ...member }) =>
+      metrics === undefined ? member : { ...member, status: statusFromMetrics(metrics.text) },
     );
     return buildClusterState(states, settings, given);
   }
+  assertNoProxy(cluster);
+  onRead?.(cluster);
+  const members = cluster.members.map((member) => toClusterMember(member, connection.tls !== undefined));
+  const { hint, ...found } = await queryKeys(cluster.connection);
+  return { ...buildClusterState(members, settings, given, hint), ...found };
 }
 
-async function queryCluster(connection: ControlOptions): Promise<{
-  members: ClusterMember[];
+/** A step must reach the member that it names, so a load balancer's address does not count. */
+function toClusterMember(member: RunningMember, isSecure: boolean): ClusterMember {
+  const { id, name, clientUrls, peerUrls, isLearner, route } = member;
+  const own = route?.via === 'balancer' ? undefined : route;
+  const address = own?.endpoint.text ?? clientUrls[0];
+  return {
+    id,
+    name: name === id ? '' : name,
+    clientUrls,
+    peerUrls,
+    isLearner,
+    endpoint: address === undefined ? '' : endpointToUrl(address, isSecure),
+    ...definedOf({ status: own?.status && toStatus(own.status) }),
+  };
+}
+
+function queryKeys(connection: ControlOptions): Promise<{
   hint: DistributionId | undefined;
   hasQuorum: boolean;
   keys: number | undefined;
 }> {
-  return withControl(connection, async (named) => {
-    const listed = await listMembers(named);
-    const members = await Promise.all(
-      listed.members.map(async (member) => {
-        if (member.endpoint === '') return member;
-        const endpoint = endpointToUrl(member.endpoint, connection.tls !== undefined);
-        const wasAsked = named.endpoints.some(
-          ({ text }) => endpointToUrl(text, connection.tls !== undefined) === endpoint,
-        );
-        if (wasAsked && !listed.statuses.has(member.endpoint)) return { ...member, endpoint };
-        const status = await withControl({ ...connection, endpoints: [endpoint] }, (own) => fetchStatus(own, endpoint));
-        return { ...member, endpoint, ...definedOf({ status }) };
-      }),
-    );
+  return withControl(connection, async (control) => {
     const key = DEFAULT_KEY_PREFIXES.openshift;
     const countKeys = (from: string, rangeEnd: string): Promise<number | undefined> =>
-      named.range({ key: from, rangeEnd, countOnly: true, serializable: true }).then(
+      control.range({ key: from, rangeEnd, countOnly: true, serializable: true }).then(
         ({ count }) => count,
         () => undefined,
       );
     const [openshiftKeys, keys] = await Promise.all([countKeys(key, `${key}\xff`), countKeys('\0', '\0')]);
-    const hasQuorum = await named.range({ key, countOnly: true }, { timeoutMs: READ_TIMEOUT_MS }).then(
+    const hasQuorum = await control.range({ key, countOnly: true }, { timeoutMs: READ_TIMEOUT_MS }).then(
       () => true,
       () => false,
     );
-    return { members, hasQuorum, keys, hint: openshiftKeys ? 'openshift' : undefined };
+    return { hasQuorum, keys, hint: openshiftKeys ? 'openshift' : undefined };
   });
 }
 
@@ -242,20 +257,23 @@ function publicCredentials({
 /** Returns undefined if the member is unreachable. */
 export async function fetchStatus(control: ControlClient, endpoint: string): Promise<ClusterMember['status']> {
   try {
-    const status = await control.at(endpoint).status({}, { timeoutMs: STATUS_TIMEOUT_MS });
-    return {
-      version: status.version,
-      isLeader: status.leader !== 0n && status.leader === status.header?.memberId,
-      revision: status.header?.revision ?? 0,
-      appliedIndex: status.raftAppliedIndex,
-      databaseBytes: status.dbSize,
-      inUseBytes: status.dbSizeInUse,
-      alarms: parseAlarms(status.errors).alarms,
-      corruptIds: alarmedMembers(status.errors, 'CORRUPT'),
-    };
+    return toStatus(await control.at(endpoint).status({}, { timeoutMs: STATUS_TIMEOUT_MS }));
   } catch {
     return undefined;
   }
+}
+
+function toStatus(status: Message<'StatusResponse'>): ClusterMember['status'] {
+  return {
+    version: status.version,
+    isLeader: status.leader !== 0n && status.leader === status.header?.memberId,
+    revision: status.header?.revision ?? 0,
+    appliedIndex: status.raftAppliedIndex,
+    databaseBytes: status.dbSize,
+    inUseBytes: status.dbSizeInUse,
+    alarms: parseAlarms(status.errors).alarms,
+    corruptIds: alarmedMembers(status.errors, 'CORRUPT'),
+  };
 }
 
 export function latestRevision({ members }: ClusterState): number {

@@ -6,7 +6,7 @@ import { shellWord } from '../../common/base/shell.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { connectControl, type ControlClient, type ControlOptions, ignoreCompacted } from '../cluster/control/index.ts';
-import { parseAlarms } from '../cluster/members.ts';
+import { parseAlarms } from '../cluster/running/alarms.ts';
 import { pluralize, formatBytes, formatCount, formatMs } from '../format/figures.ts';
 import { stepsText } from '../results/runbook.ts';
 import { LONG_TIMEOUTS, fetchStatus, type ClusterMember, type ClusterState } from './cluster-state.ts';

@@ -5,7 +5,7 @@ import { shellWord } from '../../common/base/shell.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { type ControlClient, type ControlOptions, isTransient } from '../cluster/control/index.ts';
-import { endpointToUrl } from '../cluster/members.ts';
+import { endpointToUrl } from '../cluster/running/urls.ts';
 import { etcdctlCommand } from '../results/commands.ts';
 import type { Warning } from '../results/run/index.ts';
 import { retryWhile } from './retries.ts';

@@ -36,15 +36,18 @@ import { type Sampler, startSampler } from './metrics/sampler.ts';
 import { findLeftoverKeys } from './other-runs.ts';
 import { planWrites } from './quota/cost.ts';
 import { NoRoomError } from './quota/guard.ts';
+import type { MemberSize } from './quota/member-size.ts';
 import { noRoomWarning, UNGUARDED_WARNING } from './quota/messages.ts';
 import { guardQuota } from './quota/read-sizes.ts';
 import { RunSeries } from './run-series.ts';
-import { ClusterMonitor, assertSafe, chooseRunPrefix } from './safety.ts';
+import { type Alarm, readAlarm } from './alarms.ts';
+import { ClusterMonitor } from './cluster-monitor.ts';
+import { assertSafe, chooseRunPrefix } from './safety.ts';
 import { cleanUp } from './clean-up.ts';
 import { type RunParts, summarize, type RunMeasurements } from './summarize.ts';
 import type { SecondRecord } from './worker/recorder.ts';
 import { retryWhile } from './retries.ts';
-import { GENERATOR_LOST, INTERRUPTED } from '../results/run/faults.ts';
+import { ALARM, GENERATOR_LOST, INTERRUPTED } from '../results/run/faults.ts';
 
 export const DEFAULT_PREFIX: ByteString = '/etcdmark/registry';
 /** Grace period for operations still in flight at the end of the profile, such as a pod's lifecycle. Source: assumed. */
@@ -159,7 +162,8 @@ class ProfileRun {
   private sampler: Sampler | undefined;
   private stopReason: string | undefined;
   private hasLostGenerator = false;
-  private isOutOfRoom = false;
+  private withoutRoom: MemberSize | undefined;
+  private alarm: Alarm | undefined;
   private stopActions: () => void = () => undefined;
 
   constructor(options: ProfileRunOptions, profile: Profile, control: ControlClient, onPartial: OnPartial | undefined) {
@@ -176,7 +180,7 @@ class ProfileRun {
     const { target, clock, signal } = this.options;
     signal?.throwIfAborted();
     assertActionsAllowed(this.profile, target.faults !== undefined);
-    await assertSafe(this.control, target, this.options.allowKubernetes ?? false);
+    if (target.cluster) await assertSafe(this.control, target.cluster, this.options.allowKubernetes ?? false);
     const others =
       target.kind === 'endpoints'
         ? await retryWhile(
@@ -193,6 +197,7 @@ class ProfileRun {
     const isDrained = await this.drive(generators, startMs, status?.header?.revision ?? 0);
     const endMs = clock.nowMs();
     await this.stopSampling();
+    await this.checkAlarms();
     const parts = this.summary({ ...(await this.collect(generators, isDrained)), startMs, elapsedMs: endMs - startMs });
     const lost = this.hasLostGenerator ? [LOST_REQUESTS] : [];
     const unguarded = generators.hasUnguardedSender ? [UNGUARDED_WARNING] : [];
@@ -216,6 +221,13 @@ class ProfileRun {
       if (!this.isCutOff) throw error;
     }
     return { ...(await withGracePeriod(afterGrace, (until) => generators.interim(until))), audit: undefined };
+  }
+
+  /** A run that leaves a cluster read-only must say so, also if the monitor missed it. */
+  private async checkAlarms(): Promise<void> {
+    const { cluster } = this.options.target;
+    this.alarm = cluster && (await readAlarm(this.control, cluster).catch(() => undefined));
+    this.stopReason ??= this.alarm?.reason;
   }
 
   private async stopSampling(): Promise<void> {
@@ -255,10 +267,15 @@ class ProfileRun {
       seconds: this.seconds,
       stopReason: this.stopReason,
     });
-    const noRoom = this.isOutOfRoom
-      ? [noRoomWarning(reported.loads.length === 0, target.connection.commandTarget)]
-      : [];
-    return { ...parts, warnings: [...parts.warnings, ...noRoom, ...keySizeWarnings(this.profile, this.prefix)] };
+    const { alarm, withoutRoom } = this;
+    const isPreload = reported.loads.length === 0;
+    const warnings = [
+      ...parts.warnings,
+      ...(alarm ? [{ code: ALARM, text: alarm.text }] : []),
+      ...(withoutRoom && !alarm ? [noRoomWarning(withoutRoom, isPreload, target.connection.commandTarget)] : []),
+      ...keySizeWarnings(this.profile, this.prefix),
+    ];
+    return { ...parts, warnings };
   }
 
   /** Stops the generators and deletes the keys. Returns a warning if the cluster does not respond. */
@@ -282,8 +299,10 @@ class ProfileRun {
     } catch (error) {
       const trouble = sampler.log.events().find(({ kind }) => kind === 'leader-change' || kind === 'slow-fsync');
       if (this.options.signal?.aborted) throw error;
-      if (trouble === undefined || error instanceof NoRoomError) this.stopIfOutOfRoom(error);
-      else this.stopReason = `${errorMessage(error)} (${trouble.member}: ${trouble.text})`;
+      await this.checkAlarms();
+      if (trouble !== undefined && !(error instanceof NoRoomError))
+        this.stopReason ??= `${errorMessage(error)} (${trouble.member}: ${trouble.text})`;
+      else if (this.alarm === undefined) this.stopIfOutOfRoom(error);
       return this.summary({
         loads: [],
         watches: undefined,
@@ -323,7 +342,8 @@ class ProfileRun {
   /** Returns a function that checks the members after each round of samples, and stops the run if it must not continue. */
   private createMonitor(startMs: number): OnRound {
     const { target, clock } = this.options;
-    const monitor = target.kind === 'endpoints' && new ClusterMonitor(this.control, (reason) => this.stopEarly(reason));
+    const monitor =
+      target.cluster && new ClusterMonitor(this.control, target.cluster, (reason) => this.stopEarly(reason));
     return (latest) => {
       this.emitPartialIfDue(startMs);
       if (monitor) return monitor.onRound(latest, clock.nowMs());
@@ -338,8 +358,12 @@ class ProfileRun {
     return startSampler({
       members:
         target.kind === 'endpoints'
-          ? members.map((member) => ({ ...member, pid: installationAt(hostTree(), member.clientUrl)?.pid }))
+          ? members.map((member) => ({
+              ...member,
+              pid: member.isShared ? undefined : installationAt(hostTree(), member.clientUrl)?.pid,
+            }))
           : members,
+      endpoints: members.map(({ endpoint }) => endpoint),
       tls: target.connection.tls,
       control: this.control,
       key: this.prefix,
@@ -402,7 +426,7 @@ class ProfileRun {
   /** Throws any other error. */
   private stopIfOutOfRoom(error: unknown): void {
     if (!(error instanceof NoRoomError)) throw error;
-    this.isOutOfRoom = true;
+    this.withoutRoom = error.size;
     this.stopEarly(error.message);
   }
 

@@ -1,21 +1,19 @@
-/**
- * Protects shared clusters from a run: preflight checks, abort conditions during the run, and cleanup of the keys that
- * it wrote.
- */
+/** Protects a running cluster from a workload that must not start. */
 import { randomUUID } from 'node:crypto';
-import { AlarmType, ApiError, GrpcCode, type Message } from '../../common/api/index.ts';
+import { ApiError, GrpcCode } from '../../common/api/index.ts';
 import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
+import { shellWord } from '../../common/base/shell.ts';
+import { realClock } from '../../common/platform/clock.ts';
 import { type ControlClient, type ControlOptions, isTransient, withControl } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
-import { parseAlarms } from '../cluster/members.ts';
 import { withoutCache } from '../cluster/non-members.ts';
-import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { isNearQuota } from '../judge/sizing.ts';
+import type { RunningCluster } from '../cluster/running/read-cluster.ts';
+import { assertNoClone } from '../cluster/running/same-cluster.ts';
+import { connectToCluster } from '../cluster/running/target.ts';
 import { pluralize } from '../format/figures.ts';
-import type { Reading } from '../cluster/metrics/readings.ts';
-import { realClock } from '../../common/platform/clock.ts';
+import { listAlarm } from './alarms.ts';
 import { retryWhile } from './retries.ts';
 
 /**
@@ -29,9 +27,22 @@ export function chooseRunPrefix(
   return kind === 'endpoints' || snapshot !== undefined ? `${prefix}/${randomUUID().slice(0, 8)}` : prefix;
 }
 
-/** Runs the preflight check against an external cluster, before anything else starts. */
-export async function assertEndpointsSafe(connection: ControlOptions, allowKubernetes: boolean): Promise<void> {
-  await withControl(connection, (control) => assertSafe(control, { kind: 'endpoints', connection }, allowKubernetes));
+export interface WriteIntent {
+  readonly allowKubernetes: boolean;
+  readonly prefix: ByteString;
+  /** Whether the command has --prefix. */
+  readonly canSetPrefix: boolean;
+}
+
+/** Reads a running cluster before anything else starts. Throws if a workload must not be sent to it. */
+export async function checkRunningCluster(given: ControlOptions, intent: WriteIntent): Promise<RunningCluster> {
+  const cluster = (await connectToCluster(given)).cluster!;
+  await withControl(cluster.connection, async (control) => {
+    await assertSafe(control, cluster, intent.allowKubernetes);
+    await retried(cluster, () => assertPermitted(control, cluster.connection, intent));
+  });
+  await retried(cluster, () => assertNoClone(cluster));
+  return cluster;
 }
 
 /** Whether the cluster stores Kubernetes data. Returns false if that cannot be determined. */
@@ -45,21 +56,38 @@ export async function detectKubernetesData(connection: ControlOptions): Promise<
 /** Throws if the run must not start. */
 export async function assertSafe(
   control: ControlClient,
-  target: Pick<Target, 'kind' | 'connection'>,
+  cluster: RunningCluster,
   allowKubernetes: boolean,
 ): Promise<void> {
-  if (target.kind !== 'endpoints') return;
-  // An election can lose a request. The server then cancels it at its deadline, sometimes before the client notices that.
+  if (!allowKubernetes) await retried(cluster, () => assertNoKubernetes(control, cluster.connection.keyPrefix));
+  const alarm = await retried(cluster, () => listAlarm(control, cluster));
+  if (alarm !== undefined) throw new OperationError(`this cluster has an active alarm: ${alarm.text}`);
+}
+
+/** An election can lose a request. The server then cancels it at its deadline, sometimes before the client notices that. */
+function retried<T>({ connection: { signal } }: RunningCluster, attempt: () => Promise<T>): Promise<T> {
   const isLost = (error: unknown): boolean =>
     isTransient(error) || (error instanceof ApiError && error.code === GrpcCode.CANCELLED);
-  const retried = <T>(attempt: () => Promise<T>): Promise<T> =>
-    retryWhile(isLost, attempt, { clock: realClock(), signal: target.connection.signal });
-  if (!allowKubernetes) await retried(() => assertNoKubernetes(control, target.connection.keyPrefix));
-  const { alarms } = await retried(() => control.alarm({}));
-  if (alarms.length > 0) {
-    const names = alarms.map(({ alarm }) => (alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT'));
+  return retryWhile(isLost, attempt, { clock: realClock(), signal });
+}
+
+/** Reads and deletes a range that is empty, which changes nothing. */
+async function assertPermitted(
+  control: ControlClient,
+  { user, tls }: ControlOptions,
+  { prefix, canSetPrefix }: WriteIntent,
+): Promise<void> {
+  if (user === undefined && tls?.cert === undefined) return;
+  const key = `${prefix}/${randomUUID()}/`;
+  try {
+    await control.range({ key, rangeEnd: prefixEnd(key), countOnly: true });
+    await control.deleteRange({ key, rangeEnd: prefixEnd(key) });
+  } catch (error) {
+    if (!(error instanceof ApiError && error.name === 'permissionDenied')) throw error;
+    const who = user === undefined ? 'the user of the client certificate' : `the user ${user.name}`;
+    const choose = canSetPrefix ? 'add --prefix with a prefix that this user may use, or ' : '';
     throw new OperationError(
-      `this cluster has an active ${names.join(', ')} alarm: resolve it before running a workload`,
+      `permission denied: ${who} may not read and write under ${prefix}/: ${choose}grant access with etcdctl role grant-permission ROLE --prefix readwrite ${shellWord(`${prefix}/`)}`,
     );
   }
 }
@@ -78,97 +106,4 @@ async function assertNoKubernetes(control: ControlClient, given: string | undefi
   throw new UsageError(
     `this cluster holds ${pluralize(count, 'Kubernetes key')} under ${roots.join(' and ')}, and the workload would slow Kubernetes down: add --allow-kubernetes to run anyway`,
   );
-}
-
-interface StatusSource {
-  status(
-    request: Record<string, never>,
-  ): Promise<Pick<Message<'StatusResponse'>, 'errors' | 'leader' | 'dbSize' | 'dbSizeQuota'>>;
-}
-
-/** Monitors an external cluster under load, and reports reasons to abort the run. */
-export class ClusterMonitor {
-  private readonly control: StatusSource;
-  private readonly onStopReason: (reason: string) => void;
-  private first: readonly Reading[] | undefined;
-  private firstLeader: bigint | undefined;
-  private lastResponseMs = -Infinity;
-  private isPolling = false;
-
-  constructor(control: StatusSource, onStopReason: (reason: string) => void) {
-    this.control = control;
-    this.onStopReason = onStopReason;
-  }
-
-  /** Takes the latest reading of every member. Later rounds are compared with the first. */
-  onRound(latest: readonly Reading[], nowMs: number): void {
-    if (this.first === undefined && latest.length === 0) this.lastResponseMs = nowMs;
-    this.first ??= latest;
-    this.lastResponseMs = Math.max(this.lastResponseMs, ...latest.map(({ atMs }) => atMs));
-    const reason = stopReason(this.first, latest) ?? unresponsiveReason(nowMs - this.lastResponseMs);
-    if (reason !== undefined) this.onStopReason(reason);
-    void this.checkStatus(latest.length > 0, nowMs);
-  }
-
-  /**
-   * Polls Status for alarms, which no metric exposes. Any member can serve Status without a quorum. It is also the
-   * fallback for missing metrics.
-   */
-  private async checkStatus(hasMetrics: boolean, nowMs: number): Promise<void> {
-    if (this.isPolling) return;
-    this.isPolling = true;
-    try {
-      const { errors, leader, dbSize, dbSizeQuota } = await this.control.status({});
-      const [alarm] = parseAlarms(errors).alarms;
-      if (alarm !== undefined) this.onStopReason(`the cluster raised a ${alarm} alarm`);
-      if (hasMetrics) return;
-      this.lastResponseMs = nowMs;
-      this.firstLeader ??= leader;
-      const asReading = (values: Reading['values']): Reading[] => [{ member: 'the cluster', atMs: nowMs, values }];
-      const reason = stopReason(
-        asReading({ leaderChanges: 0 }),
-        asReading({
-          dbSizeBytes: dbSize,
-          // Status includes the quota since etcd 3.6.
-          quotaBytes: dbSizeQuota || DEFAULT_THRESHOLDS.quotaDefault.value,
-          hasLeader: Number(leader !== 0n),
-          leaderChanges: Number(leader !== this.firstLeader),
-        }),
-        dbSizeQuota > 0 ? undefined : 'the default quota (the actual quota is unknown)',
-      );
-      if (reason !== undefined) this.onStopReason(reason);
-    } catch {
-      // Ignore single failures. The run stops if no member responds for `MAX_UNRESPONSIVE_MS`.
-    } finally {
-      this.isPolling = false;
-    }
-  }
-}
-
-/** Returns the reason to abort the run, or undefined if it may continue. */
-export function stopReason(
-  first: readonly Reading[],
-  latest: readonly Reading[],
-  quota = 'its quota',
-): string | undefined {
-  for (const { member, values } of latest) {
-    const { dbSizeBytes = 0, quotaBytes = 0, hasLeader, leaderChanges } = values;
-    if (isNearQuota(dbSizeBytes, quotaBytes, DEFAULT_THRESHOLDS)) {
-      return `${member}: the database uses ${Math.round((100 * dbSizeBytes) / quotaBytes)}% of ${quota}`;
-    }
-    if (hasLeader === 0) return `${member}: no leader`;
-    const before = first.find((reading) => reading.member === member)?.values.leaderChanges;
-    if (leaderChanges !== undefined && before !== undefined && leaderChanges > before) {
-      // The counter also rises if the member finds the same leader again.
-      return `${member}: lost its leader`;
-    }
-  }
-  return undefined;
-}
-
-/** A run stops if no member responds for this long. Source: assumed, etcd's request timeout. */
-const MAX_UNRESPONSIVE_MS = 5_000;
-
-function unresponsiveReason(silentMs: number): string | undefined {
-  return silentMs < MAX_UNRESPONSIVE_MS ? undefined : `no member has responded for ${Math.round(silentMs / 1_000)} s`;
 }

@@ -2,7 +2,8 @@
 import { mapDefined } from '../../common/base/defined.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { describeHttpError } from '../cluster/http.ts';
-import { httpGet, type Target } from '../cluster/index.ts';
+import { fetchMemberMetrics } from '../cluster/metrics/source.ts';
+import { loadedMembers, type Target } from '../cluster/target.ts';
 import { changeBetween, parseReading, type Change, type Reading } from '../cluster/metrics/readings.ts';
 import { parseMetrics, sumMetric } from '../cluster/metrics/text.ts';
 import { hostTree } from '../host/index.ts';
@@ -54,25 +55,20 @@ function subtractCounters(counters: HeapCounters, other: HeapCounters): HeapCoun
   return mapDefined(counters, (value, name) => (other[name] === undefined ? undefined : value - other[name]));
 }
 
-export function readMemberCounters(
-  { kind, members, connection }: Target,
-  moment: Moment,
-  timeoutMs: number,
-): Promise<MemberCounters[]> {
+export function readMemberCounters(target: Target, moment: Moment, timeoutMs: number): Promise<MemberCounters[]> {
+  const { kind, connection } = target;
   return Promise.all(
-    members.map(async ({ name, pid, metricsUrl }) => {
+    loadedMembers(target).map(async (member) => {
+      const { name, pid, metricsUrl } = member;
       const readProcess = (): ProcessCounters => (pid === undefined ? {} : processTreeCounters(hostTree(), pid));
       const scrape = (): Promise<string> =>
-        httpGet(`${metricsUrl}/metrics`, timeoutMs, connection).then(
-          ({ body }) => body,
-          (error: unknown) => {
-            // k3s and RKE2 serve no metrics on the client port. Latency can still be compared.
-            if (kind === 'endpoints') return '';
-            connection.signal?.throwIfAborted();
-            const problem = describeHttpError(error, metricsUrl, timeoutMs, connection.tls);
-            throw new OperationError(`${metricsUrl}/metrics ${problem}`);
-          },
-        );
+        fetchMemberMetrics(member, timeoutMs, connection).catch((error: unknown) => {
+          // k3s and RKE2 serve no metrics on the client port. Latency can still be compared.
+          if (kind === 'endpoints') return '';
+          connection.signal?.throwIfAborted();
+          const problem = describeHttpError(error, metricsUrl, timeoutMs, connection.tls);
+          throw new OperationError(`${metricsUrl}/metrics ${problem}`);
+        });
       // Serving /metrics costs the member milliseconds of CPU time, which must not be attributed to the workload.
       const early = moment === 'after the load' ? readProcess() : undefined;
       const text = await scrape();
@@ -107,8 +103,8 @@ export function usageBetween(before: readonly MemberCounters[], after: readonly 
     peerBytes: sum(({ values }) => values.peerSentBytes),
     allocations: sum(({ heap }) => heap.allocations),
     allocatedBytes: sum(({ heap }) => heap.allocatedBytes),
-    rssBytes: Math.max(...members.map(({ values }) => values.rssBytes ?? NaN)) || undefined,
-    peakRssBytes: 1024 * Math.max(...after.map(({ kernel }) => kernel.peakRssKiB ?? NaN)) || undefined,
+    rssBytes: Math.max(0, ...members.map(({ values }) => values.rssBytes ?? NaN)) || undefined,
+    peakRssBytes: 1024 * Math.max(0, ...after.map(({ kernel }) => kernel.peakRssKiB ?? NaN)) || undefined,
     members,
   };
 }

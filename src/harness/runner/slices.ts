@@ -22,6 +22,8 @@ import { supportsRangeStream } from './range-stream-support.ts';
 import { assertSafe, chooseRunPrefix } from './safety.ts';
 import { cleanUp } from './clean-up.ts';
 import { compactHistory } from './compact-history.ts';
+import { loadedMembers } from '../cluster/target.ts';
+import { readAlarm } from './alarms.ts';
 import { connectTo, type ResponseListener, type SliceConnection } from './slice-connection.ts';
 import { METRICS_TIMEOUT_MS } from '../cluster/metrics/source.ts';
 import { usageBetween, type ServerUsage } from './slice-counters.ts';
@@ -106,7 +108,7 @@ export class SliceTarget {
   ): Promise<SliceTarget> {
     const connected = new SliceTarget(target, chooseRunPrefix(prefix, target), listener);
     try {
-      await assertSafe(connected.control, target, allowKubernetes);
+      if (target.cluster) await assertSafe(connected.control, target.cluster, allowKubernetes);
       return connected;
     } catch (error) {
       connected.control.close();
@@ -171,7 +173,7 @@ export class SliceTarget {
   /** Scrapes every member's metrics once per second, until aborted. */
   sample(clock: Clock, onReading: (reading: Reading) => void): { abort: () => Promise<void> } {
     const { target, control, prefix: key } = this;
-    const members = target.members.map(({ name, metricsUrl }) => ({ name, metricsUrl }));
+    const members = loadedMembers(target).map((member) => ({ ...member, pid: undefined }));
     const limits = { callTimeoutMs: METRICS_TIMEOUT_MS, metricsTimeoutMs: METRICS_TIMEOUT_MS };
     const asked = { endpoints: [], ping: 'status', asksMetricsLast: false, countedThreads: 'all threads' } as const;
     return sampleMembers({ ...asked, ...limits, members, control, key, tls: target.connection.tls, clock, onReading });
@@ -368,13 +370,14 @@ export class SliceTarget {
     this.control.close();
   }
 
-  /** Stops the target, or deletes the keys from an external cluster. Returns manual cleanup instructions if that fails. */
-  async close(): Promise<string | undefined> {
-    const isKept = this.target.kind === 'endpoints';
-    const left = isKept ? await cleanUp(this.control, this.prefix, this.target.connection) : undefined;
+  /** Stops the target, or deletes the keys from an external cluster. Returns what is left for the user to do. */
+  async close(): Promise<string[]> {
+    const { cluster, connection } = this.target;
+    const left = cluster && (await cleanUp(this.control, this.prefix, connection));
+    const alarm = cluster && (await readAlarm(this.control.forCleanup, cluster).catch(() => undefined));
     this.control.close();
     await this.target.stop();
-    return left?.text;
+    return [left, alarm].flatMap((warning) => warning?.text ?? []);
   }
 }
 

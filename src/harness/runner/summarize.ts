@@ -2,7 +2,8 @@
 import { availableParallelism } from 'node:os';
 import { definedOf } from '../../common/base/defined.ts';
 import { membersWithMetrics, walSizeBytes, type Target } from '../cluster/index.ts';
-import { clusterQuota } from '../judge/member-quotas.ts';
+import { writeWarnings } from '../cluster/running/warnings.ts';
+import { countVoters, readQuotas } from '../judge/cluster.ts';
 import { type Saturation, saturation } from '../judge/saturation.ts';
 import { combineLatencies } from '../results/histogram.ts';
 import { formatMs, formatRate, pluralize } from '../format/figures.ts';
@@ -19,6 +20,7 @@ import { measuredMs, type Profile, timedPhases } from '../workload/index.ts';
 import { collectClasses, latencyFromCounts } from './collect.ts';
 import { CONNECT_DEFAULTS } from './generators.ts';
 import { warnIfTooShortForJobs } from './measured-pace.ts';
+import { lastMemberStates } from './member-list.ts';
 import { serverStats } from './metrics/changes.ts';
 import { spanEndS, type Span } from '../results/merged-series.ts';
 import type { MemberLog } from './metrics/member-log.ts';
@@ -113,9 +115,15 @@ export function summarize(measured: RunMeasurements): RunParts {
   };
 }
 
+/** No write waits for a learner's disk. A proxy hides all members, which `isBehindProxy` says. */
 function listMembersWithoutMetrics(target: Target, log: MemberLog): string[] {
-  const watched = membersWithMetrics(target).map(({ name }) => name);
-  return [...watched.filter((name) => !log.hasCurrentFsyncMetrics(name)), ...(target.others?.unreachable ?? [])];
+  const sampled = membersWithMetrics(target);
+  const members = target.isBehindProxy ? [] : (target.cluster?.members ?? []);
+  const isLearner = (id: string | undefined): boolean => members.some((one) => one.id === id && one.role === 'learner');
+  return [
+    ...sampled.filter(({ id, name }) => !isLearner(id) && !log.hasCurrentFsyncMetrics(name)),
+    ...members.filter(({ id, role }) => role === 'voter' && !sampled.some((member) => member.id === id)),
+  ].map(({ name }) => name);
 }
 
 function collectWarnings({
@@ -135,12 +143,13 @@ function collectWarnings({
       : stoppedEarlyText(stopReason);
   const omitted = `the event list omits ${pluralize(log.omittedEvents, 'event')} of the most frequent types`;
   const unseen = listMembersWithoutMetrics(target, log);
-  const noMetrics = `cannot read metrics from ${unseen.join(', ')}, so disk latency, database size, quota and leader elections are unknown there: check that etcd is running, and add --metrics-endpoints`;
+  const noMetrics = `cannot read metrics from ${unseen.join(', ')}, so disk latency and leader elections are unknown there: check that etcd is running, and add --metrics-endpoints`;
   return [
     ...(isUnfinished || stopReason !== undefined ? [{ code: 'cut-short', text: cutShort }] : []),
     ...errorTexts(loads).map((text) => ({ code: 'request-error', text })),
     ...(audit === undefined && loads.length > 0 ? [{ code: 'no-audit', text: noAudit }] : []),
     ...(target.kind === 'endpoints' && unseen.length > 0 ? [{ code: 'no-metrics', text: noMetrics }] : []),
+    ...(target.cluster ? writeWarnings(target.cluster, target.connection.quotaBytes, 'result') : []),
     ...(log.omittedEvents > 0 ? [{ code: 'events-omitted', text: omitted }] : []),
   ];
 }
@@ -196,8 +205,11 @@ function perGeneratorStats({ loads, profile, remote }: RunMeasurements): Pick<Ge
 }
 
 function targetInfo(target: Target, log: MemberLog): TargetInfo {
-  const reported = [...log.readings.values()].map((list) => list.at(-1)?.values.quotaBytes);
-  const { quotaBytes, largestQuotaBytes } = clusterQuota(reported);
+  const memberList = target.cluster && lastMemberStates(target.cluster, log);
+  const startedQuotas = [...log.readings.values()].flatMap((list) => list.at(-1)?.values.quotaBytes ?? []);
+  const quotas = memberList ? readQuotas(memberList) : startedQuotas.filter((bytes) => bytes > 0);
+  const [quotaBytes] = quotas;
+  const largestQuotaBytes = quotas.at(-1) === quotaBytes ? undefined : quotas.at(-1);
   const settings = { ...target.settings, ...definedOf({ quotaBackendBytes: quotaBytes }) };
   const { diskModel, diskModelConfidence, diskModelFault, neighbour, volume, fill } = target;
   const { isQuotaRaised, isBehindProxy, tls, links, snapshot, flags } = target;
@@ -205,12 +217,13 @@ function targetInfo(target: Target, log: MemberLog): TargetInfo {
   return {
     kind: target.kind,
     version: target.version,
-    members: target.memberCount ?? target.members.length,
+    members: countVoters(memberList ?? []) || target.members.length,
     endpoints: [...target.endpoints],
     settings,
     ...definedOf({ diskModel, diskModelConfidence, diskModelFault, neighbour, volume, fill }),
     ...definedOf({
       largestQuotaBytes,
+      memberList,
       isQuotaRaised,
       isBehindProxy,
       tls,

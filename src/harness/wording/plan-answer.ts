@@ -62,9 +62,9 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
           text: `Plan from the cluster’s own data, because the assumed ${assumption} could fill the quota.`,
           command: isManaged ? '--database-size SIZE' : '--snapshot BACKUP',
         },
-  'read-quota': () => ({
+  'read-quota': ({ members }) => ({
     kind: 'measurement',
-    text: 'Look up the quota in each member’s configuration, then plan again with the smallest value.',
+    text: `Look up the quota in the configuration of ${listText(members)}, then plan again with the smallest value.`,
     command: '--quota SIZE',
   }),
   'snapshot-count': ({ needed, saves }) => ({
@@ -170,7 +170,10 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
   ],
   alarm: () => ['etcd has raised its NOSPACE alarm', '--endpoints, or --snapshot'],
   'only-workload': () => ['The cluster runs nothing else', '--nodes 100'],
-  quota: ({ measured }) => [`The quota is ${formatBytes(measured)}`, '--quota'],
+  quota: ({ measured, members }) => [
+    `The quota${members.length > 0 ? ` of ${listText(members)}` : ''} is ${formatBytes(measured)}`,
+    '--quota',
+  ],
   'recommended-quota': ({ measured }) => [
     `You raise the quota to ${formatBytes(measured)}, as recommended`,
     '--quota 2GiB',

@@ -55,7 +55,7 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
     etcdmarkCommand('runbook recover-space --run', target),
   ],
   defragment: (remedy, target) => [
-    `Defragment to ${shrinkText(remedy)}.`,
+    `Defragment${remedy.member ? ` ${remedy.member}` : ''} to ${shrinkText(remedy)}.`,
     etcdmarkCommand('runbook defragment --run', target),
   ],
   disarm: (_, target) => [

@@ -13,10 +13,7 @@ export function lookUpWording<Of extends Ruling, Words, Context>(
   return table[ruling.id as Of['id']](ruling, context);
 }
 
-/** `a, b and c` */
-export function listText(items: Iterable<string>): string {
-  return new Intl.ListFormat('en-GB').format(items);
-}
+export { listText } from '../format/lists.ts';
 
 /** `a, b or c` */
 export function choicesText(items: Iterable<string>): string {

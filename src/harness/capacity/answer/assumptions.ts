@@ -6,7 +6,7 @@ import { PODS_PER_NODE } from '../../workload/index.ts';
 import { hasPipelines } from '../estimate/job-objects.ts';
 import { limitedDisk } from '../limits/hardware.ts';
 import type { AnswerContext } from './context.ts';
-import { openPipelineParameters } from './quota.ts';
+import { openPipelineParameters, unreadQuota } from './quota.ts';
 
 /** Largest effect first. */
 export function listAssumptions(
@@ -20,12 +20,14 @@ export function listAssumptions(
   const { sizing, assumedSize, present } = hardware.needs.order;
   const { cluster } = workloads.find((workload) => workload.cluster.jobs) ?? workloads[0]!;
   const { jobs, leftOut } = cluster;
+  const unread = unreadQuota(context);
   const runsPipelines = hasPipelines(cluster);
   const isRaised = actions.some((action) => action.id === 'free-space' && action.remedy.id === 'raise-quota');
   const { offer, volume } = limitedDisk(hardware) ?? {};
   const product = volume && volume.confidence !== 'measured' ? parseVolumeName(volume.name).product : undefined;
   const all: (Assumption | false | undefined)[] = [
     plan.current?.alarms.origin === 'assumed' && plan.current.alarms.value.includes('NOSPACE') && { id: 'alarm' },
+    unread && { id: 'quota', measured: unread.assumedBytes, members: unread.names },
     quota.basis === 'default' &&
       !isRaised &&
       sizing.quotaBytes > quota.has! &&
@@ -54,7 +56,7 @@ export function listAssumptions(
       leftOut === 'operators' &&
       (!sizing.isMeasured || isShared) && { id: 'pods', measured: PODS_PER_NODE },
     !sizing.isMeasured && leftOut === 'all-but-load' && { id: 'only-workload' },
-    quota.basis === 'assumed' && { id: 'quota', measured: quota.has! },
+    quota.basis === 'assumed' && !unread && { id: 'quota', measured: quota.has!, members: [] },
     isGrowthAssumed && plan.horizon.months > 0 && { id: 'growth', measured: plan.growthPerMonth },
     isShared && { id: 'shared-host' },
   ];

@@ -1,7 +1,13 @@
 /** The quota's row. The outlook decides whether the database fits; this compares it with the quota that the user has. */
 import type { Action } from '../../judge/plan/answer.ts';
 import type { Remedy } from '../../judge/plan/remedies.ts';
-import { alertThresholdBytes, configuredQuota, isNearQuota, maxDatabaseBytes } from '../../judge/sizing.ts';
+import {
+  alertThresholdBytes,
+  configuredQuota,
+  type CurrentDatabase,
+  isNearQuota,
+  maxDatabaseBytes,
+} from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { AnswerRow } from '../../results/plan-answer.ts';
 import type { State } from '../../results/plan-terms.ts';
@@ -40,20 +46,25 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   const need = highest(axes, (use) => use.databaseBytes() / quotaFullShare.value);
   const outgrownDay = runsOutOn((use) => isNearQuota(use.databaseBytes(), quota.has), axes, forecast);
   const overflowDay = findOverflowDay(context, quota.has);
-  const isUnread = isPartlyRead(context);
-  const outlookState = outgrownDay && outlook.state === 'fits' ? 'tight' : OUTLOOK_STATES[outlook.state];
-  const state = overflowDay ? 'short' : isUnread && outlook.verdict === 'pass' ? 'unknown' : outlookState;
-  const stepsDay = 'day' in outlook ? outlook.day : undefined;
-  // The outlook compares the database with a larger quota unless the current one is known.
-  const days = quota.has === outlook.quotaBytes ? [stepsDay ?? outgrownDay] : [stepsDay, outgrownDay];
-  const dueDay = (state === 'unknown' ? undefined : days.flatMap((one) => one ?? []).sort()[0]) ?? forecast.today;
-  const day = state === 'fits' ? null : (overflowDay ?? dueDay);
   const worstCase = highest(axes, ({ cluster, overhead }) => {
     const usage = estimateUsage(cluster, overhead);
     return (
       Math.max(usage.databaseBytes.high, restsOnSizes ? worstDatabaseBytes(cluster, usage) : 0) / quotaFullShare.value
     );
   });
+  const unread = unreadQuota(context);
+  const mayNeedMore =
+    unread !== undefined &&
+    (outgrownDay !== null ||
+      quotaFullShare.value * worstCase(1) >= quota.has ||
+      isNearQuota(unread.fileBytes, quota.has));
+  const outlookState = outgrownDay && outlook.state === 'fits' ? 'tight' : OUTLOOK_STATES[outlook.state];
+  const state = overflowDay ? 'short' : mayNeedMore && outlook.verdict === 'pass' ? 'unknown' : outlookState;
+  const stepsDay = 'day' in outlook ? outlook.day : undefined;
+  // The outlook compares the database with a larger quota unless the current one is known.
+  const days = quota.has === outlook.quotaBytes ? [stepsDay ?? outgrownDay] : [stepsDay, outgrownDay];
+  const dueDay = (state === 'unknown' ? undefined : days.flatMap((one) => one ?? []).sort()[0]) ?? forecast.today;
+  const day = state === 'fits' ? null : (overflowDay ?? dueDay);
   // An alarm, or history that nothing compacts, is a problem at any estimated size.
   const hasAmounts = stepsDay === undefined || outgrownDay !== null;
   const row: AnswerRow = {
@@ -68,30 +79,36 @@ export function answerQuota(context: AnswerContext): QuotaPart {
   const isCondition = state === 'tight' && outlook.verdict === 'pass';
   const meter = quotaMeter(
     context,
-    isCondition || (quota.basis !== 'current' && !isUnread && outgrownDay) ? sizing.quotaBytes : quota.has,
+    isCondition || (quota.basis !== 'current' && !unread && outgrownDay) ? sizing.quotaBytes : quota.has,
   );
   return {
     findings: [{ row, dueDay, meter }],
     actions: [
-      ...(isUnread ? [{ id: 'read-quota', resource: 'quotaBytes', day: forecast.today } as const] : []),
+      ...(unread && state !== 'fits'
+        ? [{ id: 'read-quota', resource: 'quotaBytes', day: forecast.today, members: unread.names } as const]
+        : []),
       ...listQuotaActions(context, quota.has, outgrownDay),
     ],
     isCondition,
   };
 }
 
-/** Whether the quota comes from only some of the members. Any other member could stop the cluster sooner. */
-function isPartlyRead({ plan: { current, managed }, hardware }: AnswerContext): boolean {
-  return !managed && current!.quotaBytes.origin === 'assumed' && Boolean(hardware.needs.order.sizing.currentQuotaBytes);
+/** Set if the quota comes from only some of the members. Any other member could stop the cluster sooner. */
+export function unreadQuota({ workloads }: AnswerContext): CurrentDatabase['unread'] {
+  const { quotaBytes, unread } = workloads[0]!.cluster.present ?? {};
+  return quotaBytes === undefined ? undefined : unread;
 }
 
 function currentQuota(context: AnswerContext): Pick<AnswerRow, 'basis'> & { readonly has: number } {
   const { outlook, current, file, managed, presentQuotaBytes } = context.plan;
   const { sizing } = context.hardware.needs.order;
+  const unread = unreadQuota(context);
+  // A database that is too large for a quota that was read is judged by that quota.
+  if (unread && outlook.verdict === 'pass') return { has: unread.assumedBytes, basis: 'assumed' };
   const isKnown = Boolean(sizing.currentQuotaBytes) || current!.alarms.value.includes('NOSPACE');
   const has = isKnown ? outlook.quotaBytes : (configuredQuota(presentQuotaBytes) ?? current!.quotaBytes.value);
   if (has > quotaMax.value && !managed) return { has: quotaMax.value, basis: 'limit' };
-  if (isKnown) return { has, basis: sizing.currentQuotaBytes && !isPartlyRead(context) ? 'current' : 'assumed' };
+  if (isKnown) return { has, basis: sizing.currentQuotaBytes && !unread ? 'current' : 'assumed' };
   // A larger file proves that the quota is not the default.
   if (sizing.isMeasured && file!.fileBytes > has) return { has: outlook.quotaBytes, basis: 'assumed' };
   return { has, basis: has === current!.quotaBytes.value ? 'default' : 'current' };

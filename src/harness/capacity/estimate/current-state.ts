@@ -1,6 +1,6 @@
 /** The state that a plan starts from. */
 import { GIB } from '../../../common/base/byte-units.ts';
-import { isQuotaRead } from '../../judge/member-quotas.ts';
+import { isQuotaRead } from '../../judge/current-database.ts';
 import { resolveTimeouts } from '../../judge/settings.ts';
 import { isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
@@ -26,7 +26,8 @@ export function currentState(cluster: Cluster): Omit<CurrentState, 'distribution
       given: given?.quotaBytes,
       observed: !managed && isQuotaRead(present) ? quotaBytes : undefined,
       assumed:
-        quotaBytes ?? (alarms?.includes('NOSPACE') ? fileBytes : (cluster.defaultQuotaBytes ?? quotaDefault.value)),
+        (quotaBytes && (present.unread?.assumedBytes ?? quotaBytes)) ??
+        (alarms?.includes('NOSPACE') ? fileBytes : (cluster.defaultQuotaBytes ?? quotaDefault.value)),
     }),
     compaction: {
       value: cluster.replacedCompaction ?? cluster.compaction,

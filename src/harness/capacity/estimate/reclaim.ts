@@ -40,7 +40,7 @@ export function findReclaimable(
 /** The one step that shrinks the file. */
 export function reclaimStep(
   file: Reclaimable,
-  { managed, disarms }: Required<Pick<Remedy, 'managed' | 'disarms'>>,
+  { managed, member, disarms }: Required<Pick<Remedy, 'managed' | 'disarms'>> & Pick<Remedy, 'member'>,
 ): Remedy & { leavesBytes: number } {
   const compactedBytes = file.historyBytes + file.unexplainedBytes;
   const savesBytes = compactedBytes + file.freeBytes;
@@ -51,6 +51,7 @@ export function reclaimStep(
     isUpperBound: file.unexplainedBytes > 0,
     unexplainedBytes: file.unexplainedBytes,
     disarms,
+    member,
     ...sizes,
   };
 }

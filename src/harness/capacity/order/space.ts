@@ -1,5 +1,5 @@
 /** Finds the steps that keep a database within its quota, in an order that ends with etcd accepting writes. */
-import { isQuotaRead } from '../../judge/member-quotas.ts';
+import { isQuotaRead } from '../../judge/current-database.ts';
 import { IMMINENT_S, type Recovery } from '../../judge/plan/outlook.ts';
 import { isWorthwhile, largerQuota, type Remedy } from '../../judge/plan/remedies.ts';
 import { alertThresholdBytes, maxDatabaseBytes } from '../../judge/sizing.ts';
@@ -36,7 +36,7 @@ export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: numbe
   const current = currentState(cluster);
   const isBlocked = current.alarms.value.includes('NOSPACE');
   const needed = sizeCluster(withoutSlack(cluster), overhead, growth);
-  const quotaBytes = isBlocked || needed.currentQuotaBytes ? current.quotaBytes.value : needed.quotaBytes;
+  const quotaBytes = needed.currentQuotaBytes ?? (isBlocked ? current.quotaBytes.value : needed.quotaBytes);
   const limitBytes = alertThresholdBytes({ ...needed, quotaBytes });
   const unchanged = { quotaBytes, limitBytes, after: cluster };
   const todayBytes = bytesAt(cluster, overhead, 1);
@@ -128,7 +128,7 @@ function chooseChanges(cluster: Cluster, overhead: Overhead, problem: Problem): 
 
 function planFile(cluster: Cluster, overhead: Overhead, problem: Problem, changes: Changes): FilePlan {
   const [{ limitBytes, growth, dueGrowth, isBlocked }, { shrink, after }] = [problem, changes];
-  const how = { managed: cluster.present?.managed, disarms: isBlocked };
+  const how = { managed: cluster.present?.managed, member: cluster.present?.member, disarms: isBlocked };
   const file = findReclaimable(cluster, overhead, dueGrowth, isBlocked || after.replacedCompaction !== undefined);
   const reclaim = reclaimStep(file, how);
   const remainingBytes = reclaim.leavesBytes + file.unexplainedBytes;

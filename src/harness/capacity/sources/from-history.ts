@@ -1,13 +1,15 @@
 /** Derives database size, growth, and average and peak write rates from Prometheus data. */
 import { OperationError } from '../../../common/base/errors.ts';
 import type { History } from '../../cluster/metrics/history.ts';
-import type { ValueName } from '../../cluster/metrics/names.ts';
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
-import { clusterQuota, withEarlierQuota } from '../../judge/member-quotas.ts';
+import { withEarlierReading } from '../../judge/cluster.ts';
+import { currentDatabase } from '../../judge/current-database.ts';
 import type { CurrentDatabase } from '../../judge/sizing.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import { largest, sum } from '../../stats/index.ts';
 import { EVENTS } from '../estimate/cluster.ts';
+import type { MemberState } from '../../results/run/index.ts';
+import { membersFromHistory, recentMembers } from './history-members.ts';
 import type { Observed } from './observed.ts';
 
 const DAY_MS = 86_400_000;
@@ -17,8 +19,7 @@ const MIN_DAYS = 7;
 
 export interface Trend {
   readonly source: string;
-  readonly present: CurrentDatabase;
-  readonly members: number;
+  readonly members: readonly MemberState[];
   readonly writesPerS: number;
   readonly peakWritesPerS: number;
   /** Undefined if the history is too short. */
@@ -28,28 +29,14 @@ export interface Trend {
   readonly warnings: readonly string[];
 }
 
-/** Includes the peers that Prometheus has no data from. A member reports removed peers until it restarts, so the lowest count decides. */
-function countMembers(latest: readonly Reading[]): number {
-  const counts = latest.map(
-    ({ peers = {} }) => 1 + Object.values(peers).filter(({ peerRtt }) => peerRtt !== undefined).length,
-  );
-  return Math.max(latest.length, Math.min(...counts));
-}
-
-export function computeTrend({ members, stepS, warnings }: History): Trend {
+export function computeTrend(history: History): Trend {
+  const { members, warnings } = history;
   const readings = members.flatMap((member) => member.readings).sort((a, b) => a.atMs - b.atMs);
   const endMs = readings.at(-1)?.atMs ?? 0;
-  // Ignore members that have since been replaced.
-  const latest = members
-    .flatMap((member) => member.readings.slice(-1))
-    .filter(({ atMs }) => endMs - atMs <= Math.max(300, 2 * stepS) * 1000);
-  const memberCount = countMembers(latest);
-  const now = (name: ValueName): number | undefined =>
-    Math.max(0, ...latest.map(({ values }) => values[name] ?? 0)) || undefined;
+  const latest = recentMembers(history).map((member) => member.readings.at(-1)!.values);
   const steps = members.flatMap((member) => listWriteIntervals(member.readings));
   const total = (name: keyof WriteInterval): number => sum(steps, (step) => step[name]);
-  const fileBytes = now('dbSizeBytes');
-  if (fileBytes === undefined || steps.length === 0) {
+  if (!latest.some(({ dbSizeBytes }) => dbSizeBytes) || steps.length === 0) {
     throw new OperationError(
       '--prometheus: a plan needs at least two samples of etcd_mvcc_db_total_size_in_bytes and etcd_server_proposals_applied_total: try a shorter --since, and check that Prometheus stores these metrics',
     );
@@ -59,16 +46,11 @@ export function computeTrend({ members, stepS, warnings }: History): Trend {
   const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${MIN_DAYS} days.`;
   return {
     source: `${span} of Prometheus data at ${formatSeconds(total('seconds') / steps.length)} resolution`,
-    present: {
-      fileBytes,
-      inUseBytes: now('dbInUseBytes'),
-      ...clusterQuota(Array.from({ length: memberCount }, (_, i) => latest[i]?.values.quotaBytes)),
-    },
-    members: memberCount,
+    members: membersFromHistory(history),
     writesPerS: total('writes') / total('seconds'),
     peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
     growthPerMonth,
-    keys: now('keys'),
+    keys: Math.max(...latest.map(({ keys = 0 }) => keys)) || undefined,
     bytesPerWrite: total('bytes') / Math.max(1, total('writes')) || undefined,
     warnings: [
       ...warnings.map((text) => `Prometheus warning: ${text}`),
@@ -113,8 +95,8 @@ function fitMonthlyGrowth(readings: readonly Reading[], endMs: number): number |
 }
 
 /** etcd's metrics have no resource types. If another source supplies them, its rates are scaled to match the measured total. */
-export function withTrend(observed: Observed | undefined, trend: Trend): Observed {
-  const { source, writesPerS, present } = trend;
+export function withTrend(observed: Observed | undefined, trend: Trend, givenQuotaBytes?: number): Observed {
+  const { source, writesPerS } = trend;
   const known = observed?.kinds ?? [];
   const hasRates = known.some(({ updatesPerS, createsPerS }) => Boolean(updatesPerS) || Boolean(createsPerS));
   const keys = { name: 'keys', count: observed ? 0 : (trend.keys ?? 0), valueBytes: trend.bytesPerWrite };
@@ -139,19 +121,28 @@ export function withTrend(observed: Observed | undefined, trend: Trend): Observe
     })),
     sizeSpread: observed?.sizeSpread ?? 2,
     rateSpread: 1.1,
-    present: {
-      fileBytes: Math.max(present.fileBytes ?? 0, observed?.present?.fileBytes ?? 0),
-      inUseBytes: observed?.present?.inUseBytes ?? present.inUseBytes,
-      ...withEarlierQuota(observed?.present, present),
-      alarms: observed?.present?.alarms?.length
-        ? observed.present.alarms
-        : (present.alarms ?? observed?.present?.alarms),
-    },
+    present: combineDatabases(observed?.present, trend.members, givenQuotaBytes),
     burstFactor: trend.peakWritesPerS / writesPerS || 1,
     warnings: [...(observed?.warnings ?? []), ...trend.warnings],
     contents: observed?.contents,
     compactEveryS: observed?.compactEveryS,
     settings: observed?.settings,
     ...(observed?.retention && { retention: observed.retention }),
+  };
+}
+
+/** The live members are more current than their history. A backup or kube-apiserver shows no members, but may show a larger file. */
+function combineDatabases(
+  seen: CurrentDatabase | undefined,
+  members: readonly MemberState[],
+  givenQuotaBytes: number | undefined,
+): CurrentDatabase {
+  if (seen?.members !== undefined) return currentDatabase(withEarlierReading(seen.members, members), givenQuotaBytes);
+  const present = currentDatabase(members, givenQuotaBytes);
+  return {
+    ...present,
+    fileBytes: Math.max(present.fileBytes ?? 0, seen?.fileBytes ?? 0),
+    inUseBytes: seen?.inUseBytes ?? present.inUseBytes,
+    alarms: seen?.alarms?.length ? seen.alarms : (present.alarms ?? seen?.alarms),
   };
 }

@@ -1,5 +1,6 @@
 /** Builds the cluster model and the sizing for a run. */
-import type { ClusterQuota } from '../../judge/member-quotas.ts';
+import { currentDatabase } from '../../judge/current-database.ts';
+import { runMembers } from '../../judge/run/members.ts';
 import { combineSizings, testedQuota } from '../../judge/sizing.ts';
 import { isMeasured, type Facts, type LoadObjects, type Run, type Sizing } from '../../results/run/index.ts';
 import { type Cluster } from '../estimate/cluster.ts';
@@ -27,6 +28,7 @@ export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCo
     retention ? { retention, settings } : { compactEveryS: load.compactEveryS },
     stated,
   );
+  const present = currentDatabase(runMembers(run));
   // A test etcd without Kubernetes data says nothing about the size of a Kubernetes cluster.
   const isUsersDatabase =
     kind === 'endpoints' && Boolean(dbSizeBytes) && !(hasKubernetes && hasKubernetesData === false);
@@ -39,19 +41,14 @@ export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCo
     ...(snapshot && { unexplained: existingData(snapshot.sizeBytes), leftOut: undefined }),
     // Members started for the run are not an existing cluster. A run is also too short for its file size to reflect the workload.
     ...(kind === 'endpoints' && {
-      present: { fileBytes: dbSizeBytes ?? undefined, ...observedQuota(run) },
+      present,
       settings,
-      fileBytes: dbSizeBytes ?? undefined,
+      fileBytes: present.fileBytes,
       unexplained: existingData(Math.min(dbSizeStartBytes ?? 0, firstInUseBytes ?? Infinity)),
     }),
     ...(kind !== 'bundled' && { version }),
     ...(isMeasured(walFsyncMs) && { syncMs: measured('WAL fsync latency', walFsyncMs.p50, 'this run', 1.3) }),
   };
-}
-
-function observedQuota({ target: { settings, largestQuotaBytes, members }, server }: Run): ClusterQuota {
-  const read = Math.max(1, members - (server.unseenMembers?.length ?? 0));
-  return { quotaBytes: settings?.quotaBackendBytes, largestQuotaBytes, quotaReports: { read, members } };
 }
 
 /** A run does not look into the data that was there before it. */

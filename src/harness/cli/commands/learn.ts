@@ -6,10 +6,12 @@ import { seededRandom } from '../../../common/base/random.ts';
 import { shellWord } from '../../../common/base/shell.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { withoutCache } from '../../cluster/non-members.ts';
-import { startTarget } from '../../cluster/index.ts';
+import { readWithHttpErrors } from '../../cluster/running/target.ts';
+import { endpointWarnings } from '../../cluster/running/warnings.ts';
+import { listText } from '../../format/lists.ts';
 import { controlOptions, withControl } from '../../cluster/control/index.ts';
 import { COUNTERS } from '../../cluster/metrics/names.ts';
-import { fetchMetrics } from '../../cluster/metrics/source.ts';
+import { fetchMemberMetrics } from '../../cluster/metrics/source.ts';
 import { parseMetrics } from '../../cluster/metrics/text.ts';
 import { learnProfile } from '../../learn/watch-cluster.ts';
 import { printable } from '../../report/formats/characters.ts';
@@ -28,34 +30,32 @@ export const learnCommand = defineCommand({
   run: async ({ apiserver, durationS, maxRate, output, json, ...args }, context) => {
     const { clock, progress, signal, stdout, stderr } = context;
     const given = controlOptions(clusterSettings(args, context), signal);
-    // Verifies that every endpoint is an etcd server.
-    const { members, connection } = await startTarget({ kind: 'endpoints', connection: given }, { clock, signal });
-    if (members.length < given.endpoints.length)
-      progress.note(`not every endpoint responds; using ${members.map(({ name }) => name).join(', ')}`);
-
-    const proxy = members.find(({ isProxy }) => isProxy);
-    if (proxy !== undefined && apiserver === undefined) {
-      stderr.write(
-        `${proxy.name} is an etcd grpc-proxy, so the profile will not include reads. Pass the members to --endpoints, or add --apiserver.\n`,
-      );
+    const cluster = await readWithHttpErrors(given);
+    const { connection } = cluster;
+    for (const { text } of endpointWarnings(cluster)) progress.note(text);
+    const hasProxy = cluster.endpoints.some(({ kind }) => kind === 'proxy');
+    const voters = cluster.members.filter(({ role }) => role === 'voter');
+    const sources = voters.flatMap(({ metrics, hasMetrics }) => (hasMetrics ? metrics! : []));
+    if (apiserver === undefined && (sources.length < voters.length || sources.length === 0)) {
+      const names = listText(voters.flatMap(({ name, hasMetrics }) => (hasMetrics ? [] : name)));
+      const gap =
+        sources.length === 0
+          ? 'etcd metrics, so the profile will not include reads'
+          : `the metrics of ${names}, so the profile lacks the reads served there`;
+      stderr.write(`Cannot read ${gap}. Add --metrics-endpoints or --apiserver.\n`);
     }
 
     const countRangeRequests = async (until: AbortSignal): Promise<number | undefined> => {
-      if (proxy !== undefined) return undefined;
+      if (sources.length === 0) return undefined;
       const counts = await Promise.all(
-        members.map(async ({ metricsUrl }) => {
-          const served =
-            parseMetrics(await fetchMetrics(metricsUrl, METRICS_TIMEOUT_MS, { ...connection, signal: until })).get(
-              COUNTERS.requests,
-            ) ?? [];
+        sources.map(async (source) => {
+          const text = await fetchMemberMetrics(source, METRICS_TIMEOUT_MS, { ...connection, signal: until });
+          const served = parseMetrics(text).get(COUNTERS.requests) ?? [];
           return served.find(({ labels }) => labels['grpc_method'] === 'Range')?.value ?? 0;
         }),
       ).catch(() => undefined);
-      if (counts === undefined && apiserver === undefined && !until.aborted) {
-        stderr.write(
-          'Cannot read etcd metrics, so the profile will not include reads. Add --metrics-endpoints or --apiserver.\n',
-        );
-      }
+      if (counts === undefined && apiserver === undefined && !until.aborted)
+        stderr.write('A member stopped serving its metrics, so the profile will not include reads.\n');
       return counts?.reduce((sum, count) => sum + count, 0);
     };
     return withControl(connection, async (control) => {
@@ -64,10 +64,9 @@ export const learnCommand = defineCommand({
       progress.plan([counting, watching]);
       progress.begin(counting);
       const profile = await learnProfile({
-        control:
-          proxy === undefined
-            ? control
-            : { ...withoutCache(control), leaseTimeToLive: (request) => control.leaseTimeToLive(request) },
+        control: hasProxy
+          ? { ...withoutCache(control), leaseTimeToLive: (request) => control.leaseTimeToLive(request) }
+          : control,
         clock,
         signal,
         random: seededRandom(1),

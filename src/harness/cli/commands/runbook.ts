@@ -8,9 +8,12 @@ import { EXIT } from '../../../common/platform/process.ts';
 import { checksumMatches } from '../../../common/platform/snapshot-checksum.ts';
 import { withUnpacked } from '../../backup/unpack.ts';
 import { controlOptions, EndpointError } from '../../cluster/control/index.ts';
+import type { RunningCluster } from '../../cluster/running/read-cluster.ts';
+import { assertOneCluster, TwoClustersError } from '../../cluster/running/target.ts';
+import { endpointWarnings } from '../../cluster/running/warnings.ts';
 import { storedMembers, type StoredMember } from '../../cluster/stored-members.ts';
 import { pasteable } from '../../report/formats/characters.ts';
-import { readCluster, stoppedCluster } from '../../runbook/cluster-state.ts';
+import { readClusterState, stoppedCluster } from '../../runbook/cluster-state.ts';
 import { runSteps } from '../../runbook/run.ts';
 import { usesVendorProcedure, runbookToRun, writeRunbook, type Snapshot } from '../../runbook/runbooks.ts';
 import { RUNBOOKS } from '../../runbook/catalog.ts';
@@ -56,7 +59,12 @@ async function handleRunbook(name: string, args: RunbookArguments, context: Comm
       ? undefined
       : await withUnpacked(snapshot, (unpacked) => readBackup(snapshot, unpacked), { signal });
   const overrides = definedOf({ distribution, dataDirectory, walDirectory });
-  const state = await readCluster(connection, settings, overrides).catch((error: unknown) => {
+  const onRead = (found: RunningCluster): void => {
+    if (args.run) assertOneCluster(found);
+    for (const { text } of endpointWarnings(found)) progress.note(text);
+  };
+  const state = await readClusterState(connection, settings, overrides, onRead).catch((error: unknown) => {
+    if (error instanceof TwoClustersError) throw error;
     const stopped = stoppedCluster(settings, overrides, backup?.members);
     if (!args.run && usesVendorProcedure(name, stopped)) {
       progress.note(errorMessage(error));

@@ -18,7 +18,7 @@ import {
 import { type Codec, codecs } from '../../../common/wire/messages/index.ts';
 import { type Interrupt, interruptible, onInterrupt } from '../../../common/platform/interrupt.ts';
 import type { Channel } from './channel.ts';
-import { serverError, EndpointError, isServiceError } from './endpoint-errors.ts';
+import { serverError, EndpointError, isConnectionDropped, isServiceError } from './endpoint-errors.ts';
 import { type ControlOptions, DEFAULT_COMMAND_TIMEOUT_MS } from './settings.ts';
 
 export interface CallOptions {
@@ -103,7 +103,18 @@ export class Caller {
     this.#timeoutMs = timeoutMs;
   }
 
-  async unary(method: Method, request: Request, options: CallOptions = {}): Promise<Response> {
+  unary(method: Method, request: Request, options: CallOptions = {}): Promise<Response> {
+    const channel = this.#channels[0]!;
+    if (channel.pin === undefined || this.#channels.length > 1) return this.#send(method, request, options);
+    return channel.pin.ask({
+      connect: () => channel.closer(),
+      send: () => this.#send(method, request, options),
+      idOf: (response) => (response as Message<'StatusResponse'>).header?.memberId.toString(16),
+      isDropped: isConnectionDropped,
+    });
+  }
+
+  async #send(method: Method, request: Request, options: CallOptions): Promise<Response> {
     const timeoutMs = options.timeoutMs ?? this.#timeoutMs;
     return this.#atAnyEndpoint(timeoutMs, RETRYABLE_METHODS.has(method), async (channel, client, remaining) => {
       for (let attempt = 0; ; attempt++) {

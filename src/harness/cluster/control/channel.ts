@@ -1,8 +1,9 @@
 /** A lazily connected gRPC channel to one endpoint. `diagnose` explains connection failures. */
 import { isIP, type Socket } from 'node:net';
 import { type ChannelCredentials, Client, connectivityState } from '@grpc/grpc-js';
-import { diagnose, EndpointError, type Diagnosis } from './endpoint-errors.ts';
+import { diagnose, EndpointError, type Diagnosis, UnluckyConnectionError } from './endpoint-errors.ts';
 import { createChannelSecurity } from './grpc-tls.ts';
+import { MemberPin } from './member-pin.ts';
 import type { Endpoint, TlsOptions } from './settings.ts';
 
 /** Shorter than the dial timeout, because the endpoint has already failed once. */
@@ -12,6 +13,7 @@ export class Channel {
   readonly endpoint: Endpoint;
   /** The last call got no response at all, so other endpoints are tried first. */
   isSilent = false;
+  readonly pin: MemberPin | undefined;
   readonly #tls: TlsOptions | undefined;
   readonly #dialTimeoutMs: number;
   #client: Client | undefined;
@@ -20,6 +22,7 @@ export class Channel {
 
   constructor(endpoint: Endpoint, tls: TlsOptions | undefined, dialTimeoutMs: number) {
     this.endpoint = endpoint;
+    this.pin = endpoint.memberId === undefined ? undefined : new MemberPin(endpoint.memberId);
     this.#tls = (endpoint.secure ?? tls !== undefined) ? (tls ?? {}) : undefined;
     this.#dialTimeoutMs = dialTimeoutMs;
   }
@@ -32,15 +35,27 @@ export class Channel {
   async ready(timeoutMs: number): Promise<Client> {
     const client = (this.#client ??= this.#create());
     const within = Math.min(timeoutMs, this.#dialTimeoutMs);
-    if (await connected(client, within)) return client;
+    const outcome = await connect(client, within);
+    if (outcome === 'connected') return client;
     this.close();
+    const { text } = this.endpoint;
     const found = await this.diagnosis();
-    const text = found?.text ?? `did not accept a connection within ${Math.round(within)} ms`;
-    throw new EndpointError(this.endpoint.text, found?.problem ?? 'silent', text, true);
+    if (found !== undefined) throw new EndpointError(text, found.problem, found.text, true);
+    throw outcome === 'failed'
+      ? new UnluckyConnectionError(text, 'lost', 'closed the connection without responding', true)
+      : new UnluckyConnectionError(text, 'silent', `did not accept a connection within ${Math.round(within)} ms`, true);
   }
 
   diagnosis(): Promise<Diagnosis | undefined> {
     return diagnose(this.endpoint, this.#tls, Math.min(this.#dialTimeoutMs, DIAGNOSIS_TIMEOUT_MS));
+  }
+
+  /** Returns a function that closes the current connection, unless a concurrent call has already replaced it. */
+  closer(): () => void {
+    const client = (this.#client ??= this.#create());
+    return () => {
+      if (this.#client === client) this.close();
+    };
   }
 
   close(): void {
@@ -89,16 +104,16 @@ function target({ address }: Endpoint): string {
   return isIP(address.host) === 4 ? `ipv4:${address.host}:${address.port}` : `dns:${address.host}:${address.port}`;
 }
 
-async function connected(client: Client, timeoutMs: number): Promise<boolean> {
+async function connect(client: Client, timeoutMs: number): Promise<'connected' | 'failed' | 'timed out'> {
   const channel = client.getChannel();
   const deadline = Date.now() + timeoutMs;
   for (;;) {
     const state = channel.getConnectivityState(true);
-    if (state === connectivityState.READY) return true;
-    if (state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN) return false;
+    if (state === connectivityState.READY) return 'connected';
+    if (state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN) return 'failed';
     const changed = await new Promise<boolean>((resolve) => {
       channel.watchConnectivityState(state, deadline, (error) => resolve(error === undefined));
     });
-    if (!changed) return false;
+    if (!changed) return 'timed out';
   }
 }

@@ -9,7 +9,7 @@ import {
 import { UNINTERRUPTIBLE } from '../../../common/platform/interrupt.ts';
 import { type BidiStream, Caller, type CallOptions, type ServerStream, Session } from './caller.ts';
 import { Channel } from './channel.ts';
-import { type ControlOptions, DEFAULT_DIAL_TIMEOUT_MS, type Endpoint, parseEndpoint } from './settings.ts';
+import { type ControlOptions, DEFAULT_DIAL_TIMEOUT_MS, type Endpoint, endpointsOf } from './settings.ts';
 
 type RequestOf<M extends MethodName> = MessageInput<(typeof METHODS)[M]['request']>;
 type ResponseOf<M extends MethodName> = Message<(typeof METHODS)[M]['response']>;
@@ -34,8 +34,11 @@ export type ControlClient = ControlCalls & {
   readonly endpoints: readonly Endpoint[];
   /** Calls on the same connections that still work after an interrupt. */
   readonly forCleanup: ControlCalls;
-  /** Pins calls to one endpoint, for per-member RPCs such as Status and Defragment. */
-  at(endpoint: string): ControlCalls;
+  /**
+   * Pins calls to one endpoint, for per-member RPCs such as Status and Defragment. A string names one of `endpoints`. Any other
+   * endpoint object gets its own connection, which shares the client's login.
+   */
+  at(endpoint: string | Endpoint): ControlCalls;
   close(): void;
 };
 
@@ -49,24 +52,28 @@ export type ControlClient = ControlCalls & {
  * @throws UsageError for an invalid endpoint.
  */
 export function connectControl(options: ControlOptions): ControlClient {
-  const endpoints = options.endpoints.map((endpoint) =>
-    typeof endpoint === 'string' ? parseEndpoint(endpoint) : endpoint,
-  );
+  const endpoints = endpointsOf(options);
   if (endpoints.length === 0) throw new UsageError('no endpoints given: specify them as host:port,host:port');
   const dialTimeoutMs = options.dialTimeoutMs ?? DEFAULT_DIAL_TIMEOUT_MS;
   const channels = endpoints.map((endpoint) => new Channel(endpoint, options.tls, dialTimeoutMs));
   const session = new Session(options.user);
+  const opened = new Map(channels.map((channel) => [channel.endpoint, channel]));
+  const channelTo = (endpoint: string | Endpoint): Channel => {
+    if (typeof endpoint !== 'string') {
+      if (!opened.has(endpoint)) opened.set(endpoint, new Channel(endpoint, options.tls, dialTimeoutMs));
+      return opened.get(endpoint)!;
+    }
+    const channel = channels.find((candidate) => candidate.endpoint.text === endpoint);
+    if (channel === undefined) throw new UsageError(`${endpoint} is not one of the client's endpoints`);
+    return channel;
+  };
   return {
     ...createCalls(new Caller(channels, session, options.signal, options.timeoutMs)),
     endpoints,
     forCleanup: createCalls(new Caller(channels, session, UNINTERRUPTIBLE, options.timeoutMs)),
-    at(endpoint) {
-      const channel = channels.find((candidate) => candidate.endpoint.text === endpoint);
-      if (channel === undefined) throw new UsageError(`${endpoint} is not one of the client's endpoints`);
-      return createCalls(new Caller([channel], session, options.signal, options.timeoutMs));
-    },
+    at: (endpoint) => createCalls(new Caller([channelTo(endpoint)], session, options.signal, options.timeoutMs)),
     close() {
-      for (const channel of channels) channel.close();
+      for (const channel of opened.values()) channel.close();
     },
   };
 }

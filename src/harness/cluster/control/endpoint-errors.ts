@@ -273,3 +273,11 @@ export function isTransient(error: unknown): boolean {
   if (error instanceof ApiError) return error.code === GrpcCode.UNAVAILABLE;
   return error instanceof EndpointError && (error.problem === 'deadline' || error.problem === 'silent');
 }
+
+/** Whether the connection was accepted and then closed, as a load balancer does if the member that it chose is down. */
+export function isConnectionDropped(error: unknown): boolean {
+  return error instanceof EndpointError && error.problem === 'lost';
+}
+
+/** One connection failed, but the next one was answered, as happens if a load balancer first chose a member that is down. */
+export class UnluckyConnectionError extends EndpointError {}

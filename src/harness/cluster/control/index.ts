@@ -8,12 +8,21 @@
  */
 export type { CallOptions } from './caller.ts';
 export { connectControl, withControl, type ControlClient } from './connect.ts';
-export { certificateProblem, EndpointError, ignoreCompacted, isTransient } from './endpoint-errors.ts';
+export {
+  certificateProblem,
+  EndpointError,
+  ignoreCompacted,
+  isConnectionDropped,
+  isTransient,
+  UnluckyConnectionError,
+} from './endpoint-errors.ts';
 export {
   controlOptions,
+  endpointsOf,
   parseEndpoint,
   settingsFromEnvironment,
   type ConnectionSettings,
   type ControlOptions,
+  type Endpoint,
   type TlsOptions,
 } from './settings.ts';

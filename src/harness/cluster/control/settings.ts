@@ -12,6 +12,8 @@ interface ClusterHints {
   readonly metricsEndpoints?: readonly string[] | undefined;
   /** The Kubernetes key prefix, with a trailing slash. */
   readonly keyPrefix?: string | undefined;
+  /** The smallest quota of any member, from --quota. */
+  readonly quotaBytes?: number | undefined;
 }
 
 /** Raw connection settings. Missing values default as in etcdctl. */
@@ -112,6 +114,7 @@ export function controlOptions(settings: ConnectionSettings, signal: Interrupt):
     dialTimeoutMs: settings.dialTimeoutMs,
     metricsEndpoints: settings.metricsEndpoints,
     keyPrefix: settings.keyPrefix,
+    quotaBytes: settings.quotaBytes,
   };
 }
 
@@ -159,6 +162,8 @@ export interface Endpoint {
   readonly address: { readonly host: string; readonly port: number } | { readonly path: string };
   /** Whether the scheme requires TLS. Undefined without a scheme, in which case the TLS options decide. */
   readonly secure: boolean | undefined;
+  /** Set for one member behind a load balancer. A call is repeated on new connections until that member answers. */
+  readonly memberId?: string;
 }
 
 /**
@@ -183,6 +188,10 @@ export function parseEndpoint(text: string): Endpoint {
     default:
       throw new UsageError(`endpoint '${text}' has an unknown scheme (${scheme}): use http, https, unix or unixs`);
   }
+}
+
+export function endpointsOf({ endpoints }: Pick<ControlOptions, 'endpoints'>): Endpoint[] {
+  return endpoints.map((endpoint) => (typeof endpoint === 'string' ? parseEndpoint(endpoint) : endpoint));
 }
 
 function hostAndPort(text: string, rest: string): { host: string; port: number } {

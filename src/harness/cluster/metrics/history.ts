@@ -1,6 +1,7 @@
 /** Reads the history of one cluster from Prometheus, and converts it into per-member readings. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { shellWord } from '../../../common/base/shell.ts';
+import { MEMBERSHIP, type Membership, parseMembership } from './membership.ts';
 import { COUNTERS, GAUGES, HISTOGRAMS, SERVER_ID } from './names.ts';
 import { formatMatchers, queryLabels, queryRange, type Labels, type Prometheus, type Steps } from './prometheus.ts';
 import { parseReading, type Reading } from './readings.ts';
@@ -31,6 +32,8 @@ export interface MemberHistory {
   /** In time order, at most one per step. Counters are raw values; `changeBetween` handles resets. */
   readonly readings: readonly Reading[];
   readonly scrapes: readonly Scrape[];
+  /** As of the last reading. */
+  readonly membership?: Membership;
 }
 
 export interface History extends Period {
@@ -47,7 +50,7 @@ const MAX_STEPS = 1_440;
 const MARKER_METRICS = [GAUGES.hasLeader, `${HISTOGRAMS.walFsync}_count`, GAUGES.dbSizeBytes];
 
 const NAMES = [
-  ...Object.values({ ...COUNTERS, ...GAUGES }),
+  ...Object.values({ ...COUNTERS, ...GAUGES, ...MEMBERSHIP }),
   // The apply histogram has hundreds of series, and only runs use it.
   ...Object.values(HISTOGRAMS).flatMap((name) => (name === HISTOGRAMS.apply ? [] : `${name}_(bucket|sum|count)`)),
 ].join('|');
@@ -105,6 +108,7 @@ async function readMember(server: Prometheus, targets: readonly ScrapeTarget[], 
   const name = scrapeTargetName(targets[0]!);
   const readings = new Map<number, Reading>();
   const scrapes = new Map<number, Scrape>();
+  let last = { atS: -Infinity, text: '' };
   const byStep = async (query: string): Promise<Map<number, number>> =>
     new Map((await queryRange(server, query, steps)).flatMap(({ points }) => points));
   for (const { labels } of targets) {
@@ -118,7 +122,9 @@ async function readMember(server: Prometheus, targets: readonly ScrapeTarget[], 
       MARKER_METRICS.map((metric) => `timestamp(${metric}{${matchers}})`).join(' or '),
     )) {
       const lines = series.flatMap(({ head, values }) => (values.has(atS) ? `${head} ${values.get(atS)}` : []));
-      readings.set(atS, parseReading(name, scrapedS * 1_000, lines.join('\n')));
+      const text = lines.join('\n');
+      readings.set(atS, parseReading(name, scrapedS * 1_000, text));
+      if (atS > last.atS) last = { atS, text };
     }
     const tookS = await byStep(`max_over_time(scrape_duration_seconds{${matchers}}[${steps.stepS}s])`);
     for (const [atS, up] of await byStep(`min_over_time(up{${matchers}}[${steps.stepS}s])`)) {
@@ -126,7 +132,13 @@ async function readMember(server: Prometheus, targets: readonly ScrapeTarget[], 
       scrapes.set(atS, { atMs: atS * 1_000, isUp: up === 1, tookMs: (tookS.get(atS) ?? 0) * 1_000 });
     }
   }
-  return { name, id: targets[0]!.id, readings: inOrder(readings), scrapes: inOrder(scrapes) };
+  return {
+    name,
+    id: targets[0]!.id,
+    readings: inOrder(readings),
+    scrapes: inOrder(scrapes),
+    membership: parseMembership(last.text),
+  };
 }
 
 /** Sorts by time and drops duplicates, because Prometheus repeats a sample at every step until the next scrape. */

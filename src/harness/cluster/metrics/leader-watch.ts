@@ -28,7 +28,7 @@ function longer(a: Wait | undefined, b: Wait): Wait {
 }
 
 interface Options {
-  readonly control: ControlClient;
+  readonly control: { at(endpoint: string): ReturnType<ControlClient['at']> };
   readonly key: ByteString;
   /** Resolves to undefined if the member's metrics cannot be read. */
   readonly scrape: (endpoint: string) => Promise<Reading | undefined>;

@@ -9,10 +9,9 @@ import { firstLine } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../../common/platform/interrupt.ts';
 import { type CountedThreads, type KernelCounters, watchKernel } from '../../host/processes.ts';
-import type { ControlClient, TlsOptions } from '../control/index.ts';
-import type { Member } from '../target.ts';
+import type { ControlClient, Endpoint, TlsOptions } from '../control/index.ts';
 import { type Reading, parseReading } from './readings.ts';
-import { fetchMetrics } from './source.ts';
+import { fetchMemberMetrics, fetchMetrics, memberScraper, type MetricsSource } from './source.ts';
 import { LeaderWatch } from './leader-watch.ts';
 
 export const INTERVAL_MS = 1_000;
@@ -20,9 +19,9 @@ export const INTERVAL_MS = 1_000;
 const GRACE_MS = 100;
 
 export interface SamplerOptions {
-  readonly members: readonly Pick<Member, 'name' | 'metricsUrl' | 'pid'>[];
-  /** Endpoints of the first entries in `members`. For the remaining members, only metrics are read. */
-  readonly endpoints: readonly string[];
+  readonly members: readonly (MetricsSource & { readonly name: string; readonly pid?: number | undefined })[];
+  /** The endpoint of each of `members`. Of a member without one, only the metrics are read. */
+  readonly endpoints: readonly (string | Endpoint | undefined)[];
   readonly control: ControlClient;
   readonly tls: TlsOptions | undefined;
   /** A key that the user may read. */
@@ -71,14 +70,28 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
   setMaxListeners(0, ended.signal, aborted.signal);
   const limit = { timeoutMs: options.callTimeoutMs, signal: aborted.signal };
 
-  const scrape = (endpoint: string): Promise<Reading | undefined> => {
-    const { name, metricsUrl } = members[endpoints.indexOf(endpoint)]!;
-    return fetchMetrics(metricsUrl, options.metricsTimeoutMs, { tls, signal: aborted.signal }).then(
-      (text) => parseReading(name, clock.nowMs(), text),
-      () => undefined,
-    );
-  };
-  const leader = new LeaderWatch({ control, key, scrape, clock, signal: ended.signal });
+  const scrapers = members.map((member, i) => memberScraper(member, agents[i]));
+  const scrape = (index: number): Promise<string> =>
+    scrapers[index]!(() => {
+      // `abort` ends a request in flight by destroying its agent.
+      aborted.signal.throwIfAborted();
+      const access = { tls, signal: UNINTERRUPTIBLE };
+      return fetchMetrics(members[index]!.metricsUrl, options.metricsTimeoutMs, access, agents[index]);
+    });
+
+  // Several members can share an endpoint, so the leader watch knows them by name.
+  const indexOf = (name: string): number => members.findIndex((member) => member.name === name);
+  const leader = new LeaderWatch({
+    control: { at: (name) => control.at(endpoints[indexOf(name)]!) },
+    scrape: (name) =>
+      fetchMemberMetrics(members[indexOf(name)]!, options.metricsTimeoutMs, { tls, signal: aborted.signal }).then(
+        (text) => parseReading(name, clock.nowMs(), text),
+        () => undefined,
+      ),
+    key,
+    clock,
+    signal: ended.signal,
+  });
 
   /** Times errors too, because an error such as "permission denied" takes as long as a response. */
   async function timed<Value>(ask: () => Promise<Value>): Promise<Timed<Value>> {
@@ -90,7 +103,9 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
     }
   }
 
-  async function call(endpoint: string | undefined): Promise<[ping?: Timed<Reading['status']>, read?: Timed<unknown>]> {
+  async function call(
+    endpoint: string | Endpoint | undefined,
+  ): Promise<[ping?: Timed<Reading['status']>, read?: Timed<unknown>]> {
     if (endpoint === undefined) return [];
     const at = control.at(endpoint);
     const list = (): Promise<undefined> => at.memberList({ linearizable: false }, limit).then(() => undefined);
@@ -106,28 +121,34 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
     const calls = call(endpoints[index]);
     if (options.asksMetricsLast) await calls;
     const askedMs = clock.nowMs();
-    const metrics = await timed(() => {
-      // `abort` ends a request in flight by destroying its agent.
-      aborted.signal.throwIfAborted();
-      return fetchMetrics(member.metricsUrl, options.metricsTimeoutMs, { tls, signal: UNINTERRUPTIBLE }, agents[index]);
-    });
+    const metrics = await timed(() => scrape(index));
     const [ping, confirmed] = await calls;
     const silentMs = aborted.signal.aborted ? clock.nowMs() - askedMs : undefined;
     if (silentMs !== undefined && (silentMs < INTERVAL_MS || (metrics.value ?? ping?.value) !== undefined)) return;
     const parsed = parseReading(member.name, askedMs + metrics.ms, metrics.value ?? '');
-    const endpoint = members.length > 1 && (metrics.value ?? ping?.value) !== undefined ? endpoints[index] : undefined;
-    if (endpoint !== undefined && parsed.values.isLeader === 1) leader.follow(endpoint);
-    const wait = endpoint === undefined ? undefined : leader.take(endpoint);
+    const isWatched = members.length > 1 && endpoints[index] && (metrics.value ?? ping?.value) !== undefined;
+    if (isWatched && parsed.values.isLeader === 1) leader.follow(member.name);
+    const wait = isWatched ? leader.take(member.name) : undefined;
+    const status = isFrom(member, ping?.value) ? ping?.value : undefined;
     const reading = {
       ...parsed,
-      ...definedOf({ metricsError: metrics.error, status: ping?.value, kernel: kernel.read(member), silentMs }),
+      ...definedOf({ metricsError: metrics.error, status, kernel: kernel.read(member), silentMs }),
       answers: definedOf({ pingMs: ping?.ms, readMs: confirmed?.ms, answerMs: metrics.ms, ...wait }),
     };
     onReading(reading, index);
   }
 
+  /** Behind a load balancer, finding the member takes several connections, which must not count as its latency. */
+  async function findAndRead(index: number): Promise<void> {
+    const endpoint = endpoints[index];
+    const isPinned = typeof endpoint === 'object' && endpoint.memberId !== undefined;
+    if (isPinned) await timed(() => control.at(endpoint).status({}, limit));
+    if (members[index]!.isShared) await timed(() => scrape(index));
+    return read(index);
+  }
+
   const startMs = clock.nowMs();
-  const firstReadings = members.map((_, index) => read(index));
+  const firstReadings = members.map((_, index) => findAndRead(index));
   // Each member has its own loop, so a slow member gets no overlapping requests and does not delay the others.
   const loops = firstReadings.map(async (first, index) => {
     await first;
@@ -153,4 +174,8 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
   };
   const finish = (): Promise<void> => leader.settled().then(end);
   return { kernelAtStart, started: Promise.all(firstReadings), finish, abort };
+}
+
+function isFrom({ id }: MetricsSource, status: Reading['status']): boolean {
+  return id === undefined || status?.header?.memberId.toString(16) === id;
 }

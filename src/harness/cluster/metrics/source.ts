@@ -1,14 +1,21 @@
-/** Locates a member's metrics. With --listen-client-http-urls, the client port serves only gRPC. */
+/** Fetches a member's metrics. They count only for the member whose ID they carry. */
+import { errorCode } from '../../../common/base/errors.ts';
 import type { Agent } from 'node:http';
 import type { Installation } from '../../host/installation.ts';
-import type { ControlOptions } from '../control/index.ts';
+import { MemberPin } from '../control/member-pin.ts';
 import { httpGet, type HttpAccess } from '../http.ts';
-
-/** Source: assumed, etcd's request timeout. */
-const SEARCH_TIMEOUT_MS = 5_000;
 
 /** Timeout for scraping /metrics from a member under load. */
 export const METRICS_TIMEOUT_MS = 5_000;
+
+export interface MetricsSource {
+  /** The base URL of /metrics. */
+  readonly metricsUrl: string;
+  /** Undefined for a member that etcdmark started. */
+  readonly id?: string | undefined;
+  /** The URL is that of a load balancer or a proxy, and also serves the metrics of other members. */
+  readonly isShared?: boolean | undefined;
+}
 
 /** Fetches /metrics. Rejects if the response has no etcd metrics. */
 export async function fetchMetrics(url: string, timeoutMs: number, access: HttpAccess, agent?: Agent): Promise<string> {
@@ -23,30 +30,36 @@ export function parseMemberId(metrics: string): string | undefined {
   return /^etcd_server_id\{server_id="(\w+)"/m.exec(metrics)?.[1];
 }
 
+/** Calls `fetch` until it returns the metrics of the right member. */
+export type MemberScraper = (fetch: () => Promise<string>) => Promise<string>;
+
+/** `agent` holds the connection that `fetch` reuses, if it does. */
+export function memberScraper({ id, isShared }: MetricsSource, agent?: Agent): MemberScraper {
+  if (id !== undefined && isShared) {
+    const pin = new MemberPin(id);
+    const connect = () => (): void => agent?.destroy();
+    return (send) => pin.ask({ connect, send, idOf: parseMemberId, isDropped: isReset });
+  }
+  return async (fetch) => {
+    const text = await fetch();
+    const found = parseMemberId(text) ?? id;
+    if (id !== undefined && found !== id) throw new Error(`/metrics is that of another member, ${found}`);
+    return text;
+  };
+}
+
+export function fetchMemberMetrics(source: MetricsSource, timeoutMs: number, access: HttpAccess): Promise<string> {
+  return memberScraper(source)(() => fetchMetrics(source.metricsUrl, timeoutMs, access));
+}
+
+export function isReset(error: unknown): boolean {
+  return errorCode(error) === 'ECONNRESET';
+}
+
 /**
- * Returns the first URL that serves this member's metrics, trying --metrics-endpoints, the local installation and the
- * client URL. Metrics include the member ID, so the order of --metrics-endpoints does not matter. Falls back to the
- * member's own preferred URL if none responds.
+ * The URLs that may serve the metrics of the member at `clientUrl`, best first. With --listen-client-http-urls, the client port serves
+ * only gRPC. The given client URL replaces the installation's, because with TLS its hostname matches the certificate.
  */
-export async function findMetricsUrl(
-  { id, url }: { readonly id?: string | undefined; readonly url: string },
-  { metricsEndpoints = [], tls, signal }: ControlOptions,
-  installation: Installation | undefined,
-): Promise<string> {
-  // Use the given client URL, because with TLS its hostname matches the certificate.
-  const own = [
-    ...(installation?.metricsUrls.filter((metricsUrl) => !installation.clientUrls.includes(metricsUrl)) ?? []),
-    url,
-  ];
-  const candidates = [...metricsEndpoints, ...own];
-  if (candidates.length === 1) return url;
-  const fits = await Promise.all(
-    candidates.map((candidate) =>
-      fetchMetrics(candidate, SEARCH_TIMEOUT_MS, { tls, signal }).then(
-        (text) => (id !== undefined && parseMemberId(text) === id) || own.includes(candidate),
-        () => false,
-      ),
-    ),
-  );
-  return candidates[fits.indexOf(true)] ?? own[0]!;
+export function ownMetricsUrls(clientUrl: string, installation: Installation | undefined): string[] {
+  return [...(installation?.metricsUrls.filter((url) => !installation.clientUrls.includes(url)) ?? []), clientUrl];
 }

@@ -44,6 +44,8 @@ export function mergeTimelines(parts: readonly Timeline[]): Timeline {
     logLines: sum(parts.map(({ logLines = 0 }) => logLines)),
     sources: parts.flatMap(({ sources = [] }) => sources),
     gaps: parts.flatMap(({ gaps = [] }) => gaps),
+    skipped: parts.flatMap(({ skipped = [] }) => skipped),
+    notStarted: parts.flatMap(({ notStarted = [] }) => notStarted),
   };
   return { ...merged, events: reclassifyCacheChecks(withoutPlanned(merged), members.length) };
 }

@@ -54,14 +54,9 @@ export type Step =
       }
     >
   | Ruling<
-      | 'shrink-file'
-      | 'read-quota'
-      | 'measure-control-plane'
-      | 'check-durability'
-      | 'repeat-search'
-      | 'test-load'
-      | 'split-cluster'
+      'shrink-file' | 'measure-control-plane' | 'check-durability' | 'repeat-search' | 'test-load' | 'split-cluster'
     >
+  | Ruling<'read-quota', { members: readonly string[] }>
   | Ruling<'test-network' | 'closer-members', { measured: number }>;
 
 export type Action = Step & { readonly resource: AnswerResource; readonly day: string };
@@ -70,7 +65,8 @@ export type Assumption =
   | Ruling<'dedicated-volume', { isGp3: boolean }>
   | Ruling<'volume-size', { needed: number; product: string | undefined }>
   | Ruling<'drive-class', { title: string }>
-  | Ruling<'job-duration' | 'pods' | 'growth' | 'quota' | 'recommended-quota', { measured: number }>
+  | Ruling<'quota', { measured: number; members: readonly string[] }>
+  | Ruling<'job-duration' | 'pods' | 'growth' | 'recommended-quota', { measured: number }>
   | Ruling<'no-custom-resources', { hasPipelines: boolean; isManaged: boolean }>
   | Ruling<'object-size', { kind: string; measured: number }>
   | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm'>;

@@ -23,6 +23,8 @@ export type Remedy = Ruling<
     isUpperBound?: boolean;
     /** The step is needed only if the unexplained space turns out to be live data. */
     isConditional?: boolean;
+    /** The one of several members whose file the sizes describe. */
+    member?: string | undefined;
     /** The step also disarms the NOSPACE alarm. */
     disarms?: boolean;
     /** This step takes effect only after another compaction and defragmentation, which is the first step. */

@@ -12,10 +12,12 @@ import { type CauseRuling, rankCauses } from '../diagnosis/cause.ts';
 import { runSilences } from '../silences.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { checksByMember } from './disks.ts';
-import { gracefulLeaders, isMiss, type JudgedMetric } from './reasons.ts';
+import { isMiss, type JudgedMetric } from './reasons.ts';
 import { rangesPerS, watchBytesPerS, writeShare } from './request-mix.ts';
 import { LATENCY_METRIC, estimateWaits } from './time-spent.ts';
-import { isAtQuota, runTimeline, runWaits } from './timeline.ts';
+import { findInterventions } from './interventions.ts';
+import { memberAtQuota } from './members.ts';
+import { runTimeline, runWaits } from './timeline.ts';
 
 export interface RunCauses {
   /** Causes, most likely first. Empty if no measurement explains the miss. */
@@ -33,10 +35,10 @@ const COMPONENT_BY_DOUBT: Readonly<Record<string, Place>> = {
 /** Returns undefined unless the workload measurably missed a limit, or stopped at the quota or for a silent leader. */
 export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]): RunCauses | undefined {
   const isStopped = reasons.some(({ metric }) => metric === 'partial');
-  const isStoppedAtQuota = isStopped && isAtQuota(run);
+  const isStoppedAtQuota = isStopped && memberAtQuota(run) !== undefined;
   const isStoppedBySilence = isStopped && runSilences(run).length > 0;
-  // A planned restart already explains why the run is inconclusive.
-  const isStoppedByRestart = isStopped && gracefulLeaders(run).length > 0;
+  // A restart or a transfer already explains why the run is inconclusive.
+  const isStoppedByRestart = isStopped && findInterventions(run).length > 0;
   const missed = reasons.filter((reason) => isMiss(reason) && (reason.verdict === 'fail' || !isStoppedByRestart));
   if ((missed.length === 0 && !isStoppedAtQuota && !isStoppedBySilence) || volumeFaultText(run) !== undefined)
     return undefined;

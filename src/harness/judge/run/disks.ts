@@ -14,7 +14,8 @@ import { CHECKS, checksAffectedIn, lacksSamples, MEASUREMENT_DOUBTS, slowestFirs
 import { boundBlockedTime, judgeMemberDisk, type LongCall, type MemberDisk } from '../disk/members.ts';
 import type { DiskCheck, Doubt } from '../disk/types.ts';
 import { DEFAULT_THRESHOLDS, LONG_WORKLOAD_S } from '../thresholds.ts';
-import { ALL_MEMBERS, runWaits } from './timeline.ts';
+import { ALL_MEMBERS } from './members.ts';
+import { runWaits } from './timeline.ts';
 import { decidingStallMs } from '../silences.ts';
 
 /** Maps each disk check to its `metric` path in a run's reasons. */

@@ -17,9 +17,8 @@ import { DISK_METRICS, hasObservedMembers, memberChecks } from './disks.ts';
 import { findElectionConfounder, findMissConfounder, meetsThreshold } from './excuses.ts';
 import { isRead } from './request-mix.ts';
 import { GENERATOR_LOST } from '../../results/run/faults.ts';
-import { findDepartures } from '../restarts.ts';
+import { findInterventions } from './interventions.ts';
 import type { RunRuling } from './rulings.ts';
-import { runSamples } from './timeline.ts';
 import { settleByProbe, WORKLOAD_PROBE_METRIC } from './workload-probe.ts';
 
 const UNSEEN_METRIC = 'server.unseenMembers';
@@ -44,7 +43,12 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
     },
     unsafe && { id: 'unsafe-volume', metric: 'target.volume', verdict: 'fail', unsafe },
     !fault &&
-      partial && { id: 'cut-short', metric: 'partial', verdict: 'inconclusive', shutDown: gracefulLeaders(run) },
+      partial && {
+        id: 'cut-short',
+        metric: 'partial',
+        verdict: 'inconclusive',
+        intervention: findInterventions(run)[0],
+      },
     isEmpty && NOTHING_MEASURED,
     ...(fault || !hasObservedMembers(run)
       ? []
@@ -133,8 +137,8 @@ export function thresholdRulings(run: MeasuredRun): RunRuling[] {
     if (meetsThreshold(measured, threshold)) return { ...found, verdict: run.partial ? 'inconclusive' : 'pass' };
     // Limits apply to the whole workload, and the first seconds have too few requests to fail one.
     if (run.isInterrupted) return { ...found, verdict: 'inconclusive' };
-    // A planned restart fails the requests in flight.
-    if (run.partial && gracefulLeaders(run).length > 0) return { ...found, verdict: 'inconclusive' };
+    // A restart or a transfer of the leadership fails the requests in flight.
+    if (run.partial && findInterventions(run).length > 0) return { ...found, verdict: 'inconclusive' };
     // The requests of a lost generator are missing, which is no fault of the target.
     if (run.warnings?.some(({ code }) => code === GENERATOR_LOST)) return { ...found, verdict: 'inconclusive' };
     const confounder = findMissConfounder(run, threshold, measured);
@@ -142,16 +146,11 @@ export function thresholdRulings(run: MeasuredRun): RunRuling[] {
   });
 }
 
-/** The leaders of a running cluster that handed over and shut down. */
-export function gracefulLeaders(run: MeasuredRun): string[] {
-  if (run.target.kind !== 'endpoints' || !run.server.leaderChanges) return [];
-  return findDepartures(runSamples(run)).flatMap(({ member, hasHandedOver }) => (hasHandedOver ? member : []));
-}
-
-/** Counts leader changes, allowing one for each injected fault and for each graceful shutdown. */
+/** Counts leader changes, allowing one for each injected fault and for each time that a leader handed over. */
 export function unplannedElections(run: MeasuredRun): number {
   const { server, events = [] } = run;
-  const planned = gracefulLeaders(run).length + events.filter(({ kind }) => kind === 'fault').length;
+  const handovers = findInterventions(run).filter(({ kind }) => kind !== 'restart');
+  const planned = handovers.length + events.filter(({ kind }) => kind === 'fault').length;
   return Math.max(0, (server.leaderChanges ?? 0) - planned);
 }
 

@@ -2,6 +2,7 @@
 import type { Check, Reason, Threshold, VolumeFault } from '../../results/run/index.ts';
 import type { DiskCheck, DurabilityProblem } from '../disk/types.ts';
 import type { Ruling } from '../ruling.ts';
+import type { Intervention } from './interventions.ts';
 import type { Confounder } from './excuses.ts';
 
 /** The external factor that makes a missed limit inconclusive, and its code. */
@@ -14,7 +15,7 @@ interface Confounded {
 export type RunRuling = Readonly<Pick<Reason, 'metric' | 'verdict' | 'isWarning' | 'isSettledByProbe'>> &
   (
     | Ruling<'nothing-measured' | VolumeFault | 'audit' | 'modelled-fault' | 'search-miss' | 'no-fsyncs'>
-    | Ruling<'cut-short', { shutDown: readonly string[] }>
+    | Ruling<'cut-short', { intervention: Intervention | undefined }>
     | Ruling<'probe' | 'workload-probe', { doubt: Check['doubt'] }>
     | Ruling<'unsafe-volume', { unsafe: DurabilityProblem }>
     | Ruling<'member-disk', { check: DiskCheck; doubt: DiskCheck['doubt'] }>

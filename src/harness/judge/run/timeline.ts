@@ -3,12 +3,10 @@ import { definedOf } from '../../../common/base/defined.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
 import type { Buckets } from '../../results/run/buckets.ts';
 import type { Latency, MeasuredRun, RunSample } from '../../results/run/index.ts';
+import { fullestMember } from '../cluster.ts';
 import { cpuWaits, type CpuWait } from '../cpu-waits.ts';
-import { isNearQuota } from '../sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-
-/** Placeholder member name for runs that store only cluster-wide metrics. */
-export const ALL_MEMBERS = 'the cluster';
+import { ALL_MEMBERS, memberAtQuota, runMembers } from './members.ts';
 
 /** Builds a timeline from the samples in `selectedSamples`. Database size, fsyncs and commits always cover the whole run. */
 export function runTimeline(run: MeasuredRun, selectedSamples: readonly RunSample[]): Timeline {
@@ -16,18 +14,20 @@ export function runTimeline(run: MeasuredRun, selectedSamples: readonly RunSampl
   const disks = server.members ?? [{ ...server, name: ALL_MEMBERS }];
   const names = [...new Set([...all.map(({ member }) => member), ...disks.map(({ name }) => name)])];
   // etcd also returns this code for too many requests, so check the quota too.
-  const isFull = isAtQuota(run) && total.errorsByCode?.['RESOURCE_EXHAUSTED'] !== undefined;
+  const isFull = memberAtQuota(run) !== undefined && total.errorsByCode?.['RESOURCE_EXHAUSTED'] !== undefined;
   const samples = (names.length === 0 ? [ALL_MEMBERS] : names).flatMap((member): MemberSample[] => {
     const disk = disks.find(({ name }) => name === member);
     const taken = selectedSamples
       .filter((sample) => sample.member === member)
       .map((sample) => memberSample(sample, run));
+    const { database } =
+      target.memberList?.find(({ sampledAs }) => sampledAs === member) ?? fullestMember(runMembers(run)) ?? {};
     const whole = definedOf({
       syncs: disk && toBuckets(disk.walFsyncMs),
       commits: disk && toBuckets(disk.backendCommitMs),
-      databaseBytes: server.dbSizeBytes ?? undefined,
-      inUseBytes: server.dbInUseBytes ?? undefined,
-      quotaBytes: target.settings?.quotaBackendBytes,
+      databaseBytes: database?.fileBytes || undefined,
+      inUseBytes: database?.inUseBytes,
+      quotaBytes: database?.quotaBytes,
       alarms: isFull ? ['NOSPACE'] : [],
       leaderChanges: server.leaderChanges ?? undefined,
     });
@@ -61,10 +61,6 @@ export function runSamples(run: MeasuredRun): MemberSample[] {
     kind === 'member-down' ? { member, t, seconds: 0, answerMs: null } : [],
   );
   return [...answered, ...unanswered].sort((a, b) => a.t - b.t);
-}
-
-export function isAtQuota({ server, target }: MeasuredRun): boolean {
-  return isNearQuota(server.dbSizeBytes ?? 0, target.settings?.quotaBackendBytes ?? 0);
 }
 
 /** Caches CPU waits, which most rules need. */

@@ -158,6 +158,10 @@ export interface Timeline {
   /** The current timeouts, as the user stated them. */
   readonly givenTimeouts?: Pick<MemberInfo, 'heartbeatMs' | 'electionMs'> | undefined;
   readonly gaps?: readonly Gap[];
+  /** Why a given endpoint was not used. */
+  readonly skipped?: readonly string[];
+  /** The voting members that were added but never started. They are not in `members`. */
+  readonly notStarted?: readonly string[];
   /** The target of suggested commands. Undefined if it is unknown, as with a log. */
   readonly target?: CommandTarget | undefined;
 }

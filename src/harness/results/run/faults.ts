@@ -46,6 +46,9 @@ export const INTERRUPTED = 'interrupted';
 /** The warning code of a run that stopped before it could fill a running cluster. */
 export const NO_ROOM = 'no-room';
 
+/** The warning code of a run after which a running cluster has an active alarm. */
+export const ALARM = 'alarm';
+
 export function stoppedEarlyText(stopReason: string): string {
   return `the run was stopped early: ${stopReason}`;
 }

@@ -20,6 +20,7 @@ export type { Evidence, Finding, Need, Recommendation } from './advice.ts';
 export { SEVERITIES } from './advice.ts';
 export type { HostDelays, HostSplit } from './host-delays.ts';
 export type { Headroom, JobLoad, Knee, ProbeKnee } from './knee.ts';
+export type { MemberDatabase, MemberState } from './members.ts';
 export type { Sizing } from './sizing.ts';
 export { metricAt } from './metric.ts';
 export { firstResponseLimit, parsePercentile, RESPONSE_METRIC } from './percentile.ts';

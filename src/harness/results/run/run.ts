@@ -3,6 +3,7 @@ import { ReasonSchema, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
 import { KneeSchema } from './knee.ts';
 import { LatencySchema } from './latency.ts';
+import { MemberStateSchema } from './members.ts';
 import { PaceSchema, ThresholdSchema } from '../../workload/index.ts';
 import { ANSWER, EnvironmentSchema, ProbeSchema, VolumeSchema, WarningSchema } from './probe.ts';
 import { SizingSchema } from './sizing.ts';
@@ -109,7 +110,9 @@ const TargetSchema = storedObject({
   isQuotaRaised: z.boolean().optional(),
   /** Set only if the members' quotas differ. */
   largestQuotaBytes: z.number().positive().optional(),
-  /** All endpoints are etcd's grpc-proxy, so the members are unknown, and `members` counts the endpoints. */
+  /** The members of a running cluster, at the end of the run. */
+  memberList: z.array(MemberStateSchema).optional(),
+  /** All endpoints are etcd's grpc-proxy, so `members` may not count all members. */
   isBehindProxy: z.boolean().optional(),
   /** The started members used client and peer TLS. */
   tls: z.boolean().optional(),

@@ -1,6 +1,7 @@
 /** Samples member metrics into a run's MemberLog. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { type Interrupt, onInterrupt } from '../../../common/platform/interrupt.ts';
+import type { Endpoint } from '../../cluster/control/index.ts';
 import type { Reading } from '../../cluster/metrics/readings.ts';
 import { INTERVAL_MS, sampleMembers, type SamplerOptions } from '../../cluster/metrics/sampler.ts';
 import { MemberLog } from './member-log.ts';
@@ -23,7 +24,7 @@ export interface Sampler {
   stop(): Promise<void>;
 }
 
-interface Options extends Omit<SamplerOptions, keyof typeof PROBE_OPTIONS | 'endpoints' | 'onReading'> {
+interface Options extends Omit<SamplerOptions, keyof typeof PROBE_OPTIONS | 'onReading'> {
   /** Abandons the requests to unresponsive members. */
   readonly signal: Interrupt;
   /** Number of CPUs available to a local member. */
@@ -36,13 +37,12 @@ interface Options extends Omit<SamplerOptions, keyof typeof PROBE_OPTIONS | 'end
 
 /** Starts sampling, and resolves after the first round. */
 export async function startSampler({ startMs, processorsPerMember, onRound, ...options }: Options): Promise<Sampler> {
-  const { clock, control } = options;
+  const { clock, control, endpoints } = options;
   const log = new MemberLog(startMs, processorsPerMember);
-  const endpoints = control.endpoints.map(({ text }) => text);
   const firstRoundMs = clock.nowMs() + ROUND_MS;
   const termReads = new Map<string, Promise<void>>();
   // No metric has the term. If it cannot be read, etcd's counter of leader changes stands in.
-  const readTerm = async (member: string, endpoint: string): Promise<void> => {
+  const readTerm = async (member: string, endpoint: string | Endpoint): Promise<void> => {
     const limit = { timeoutMs: PROBE_OPTIONS.callTimeoutMs };
     const list = await control
       .at(endpoint)
@@ -53,7 +53,6 @@ export async function startSampler({ startMs, processorsPerMember, onRound, ...o
   const sampler = sampleMembers({
     ...options,
     ...PROBE_OPTIONS,
-    endpoints,
     onReading: (reading, index) => {
       const { member } = reading;
       record(reading, log);

@@ -1,5 +1,5 @@
 /** Decides how many bytes the writers may send to a running cluster, in total and each. */
-import type { MemberSize } from '../../cluster/index.ts';
+import type { MemberSize } from './member-size.ts';
 import { isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { sum } from '../../stats/index.ts';
@@ -20,13 +20,9 @@ const MAX_FILE_SHARE = 0.95;
 /** Each commit copies the last leaf, so two old copies of about three revisions can be waiting for reuse. Source: bbolt. */
 const LEAF_COPIES = 6;
 
-export function quotaOf({ quotaBytes }: MemberSize): number {
-  return quotaBytes ?? DEFAULT_THRESHOLDS.quotaDefault.value;
-}
-
 /** How much a member's database can grow before its size is read again. Can be negative. */
 export function roomBytes(size: MemberSize, { cleanupBytes, largestWriteBytes }: Reserve): number {
-  const quotaBytes = quotaOf(size);
+  const { quotaBytes } = size;
   if (quotaBytes < 0) return Infinity;
   if (isNearQuota(size.fileBytes, quotaBytes)) return 0;
   const dataRoomBytes = DEFAULT_THRESHOLDS.quotaFullShare.value * quotaBytes - size.inUseBytes - cleanupBytes;

@@ -7,7 +7,7 @@ import { OperationError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { sum } from '../../stats/index.ts';
 import { UNUSED, type Usage } from './allowance.ts';
-import type { MemberSize } from '../../cluster/index.ts';
+import type { MemberSize } from './member-size.ts';
 import { divideBudget, type PendingWrites, type Reserve, totalRoomBytes, WriteBudget } from './budget.ts';
 import { type PlannedWrites, tombstoneBytes, type WriteSizes } from './cost.ts';
 import { noRoomText, outOfRoomText } from './messages.ts';
@@ -20,7 +20,15 @@ const READ_AFTER_SHARE = 1 / 8;
 const QUIET_MS = 2_000;
 
 /** More writes would bring the database too close to its quota. */
-export class NoRoomError extends OperationError {}
+export class NoRoomError extends OperationError {
+  /** The member without room. */
+  readonly size: MemberSize;
+
+  constructor(message: string, size: MemberSize) {
+    super(message);
+    this.size = size;
+  }
+}
 
 /** The members that responded, and the number of keys that the cleanup will delete. */
 export type ReadSizes = () => Promise<{ readonly sizes: readonly MemberSize[]; readonly keys: number }>;
@@ -52,11 +60,11 @@ export class QuotaGuard {
   private lastSizes: readonly MemberSize[];
   private readonly history: WriteHistory;
 
-  /** `assumed` applies until a member has reported its size. */
-  constructor(read: ReadSizes, assumed: MemberSize, clock: Clock, history: WriteHistory = {}) {
+  /** `first` applies until a member has reported its size again. */
+  constructor(read: ReadSizes, first: readonly MemberSize[], clock: Clock, history: WriteHistory = {}) {
     this.history = history;
     this.read = read;
-    this.lastSizes = [assumed];
+    this.lastSizes = first;
     this.clock = clock;
   }
 
@@ -69,7 +77,7 @@ export class QuotaGuard {
     const reserve = this.reserve(keys, planned);
     const [fullest] = sizes.toSorted((a, b) => totalRoomBytes(a, reserve) - totalRoomBytes(b, reserve));
     const room = totalRoomBytes(fullest!, reserve);
-    if (planned.preloadBytes > room) throw new NoRoomError(noRoomText(planned.preloadBytes, room, fullest!));
+    if (planned.preloadBytes > room) throw new NoRoomError(noRoomText(planned.preloadBytes, room, fullest!), fullest!);
     return { sizes, reserve };
   }
 
@@ -81,7 +89,7 @@ export class QuotaGuard {
     const budget = new WriteBudget(sizes, reserve, earlier);
     const allowedBytes = Math.max(0, budget.fullest.limitBytes) / writers.length;
     const [full, ended] = [new AbortController(), new AbortController()];
-    const stop = (): void => full.abort(new NoRoomError(outOfRoomText(budget.fullest.size)));
+    const stop = (): void => full.abort(new NoRoomError(outOfRoomText(budget.fullest.size), budget.fullest.size));
     const guarded = writers.map((writer) => ({ writer, allowedBytes, usage: UNUSED }));
     // This rejects if a writer is lost, which the workload reports itself.
     this.renew(budget, guarded, planned, ended.signal).then(stop, () => undefined);

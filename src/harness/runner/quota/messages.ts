@@ -1,17 +1,24 @@
 /** Says why the quota guard stopped a workload. */
+import { isFreedByDefragmenting } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { formatBytes } from '../../format/figures.ts';
 import type { Warning } from '../../results/run/index.ts';
 import { type CommandTarget, etcdmarkCommand } from '../../results/commands.ts';
 import { NO_ROOM } from '../../results/run/faults.ts';
-import type { MemberSize } from '../../cluster/index.ts';
-import { quotaOf } from './budget.ts';
+import type { MemberSize } from './member-size.ts';
 
-export function noRoomWarning(isPreload: boolean, target: CommandTarget | undefined): Warning {
+/** `size` is that of the member without room. */
+export function noRoomWarning(size: MemberSize, isPreload: boolean, target: CommandTarget | undefined): Warning {
+  const { member, quotaOrigin } = size;
+  if (isFreedByDefragmenting(size)) {
+    const text = `The file of ${member} is mostly free pages. To release them, run ${etcdmarkCommand('runbook defragment', target)}`;
+    return { code: NO_ROOM, text };
+  }
   const less = isPreload ? 'fewer keys or smaller values' : 'smaller values, a lower rate or a shorter --duration';
+  const use = quotaOrigin === 'assumed' ? `If ${member} has a larger quota, add --quota. Otherwise, use` : 'Use';
   return {
     code: NO_ROOM,
-    text: `Use ${less}. To remove old revisions from the database, run ${etcdmarkCommand('runbook recover-space', target)}`,
+    text: `${use} ${less}. To remove old revisions from the database, run ${etcdmarkCommand('runbook recover-space', target)}`,
   };
 }
 
@@ -20,12 +27,11 @@ export const UNGUARDED_WARNING: Warning = {
   text: 'A remote load generator is from an earlier release, which can fill the database before the run stops: use this version of etcdmark on every host.',
 };
 
-function markText(size: MemberSize): string {
+function markText({ quotaBytes, quotaOrigin }: MemberSize): string {
   const share = `${100 * DEFAULT_THRESHOLDS.quotaFullShare.value}%`;
-  const quota = formatBytes(quotaOf(size));
-  return size.quotaBytes === undefined
-    ? `${share} of the default ${quota} quota (the actual quota is unknown)`
-    : `${share} of its ${quota} quota`;
+  const quota = formatBytes(quotaBytes);
+  if (quotaOrigin === 'given') return `${share} of the ${quota} from --quota`;
+  return quotaOrigin === 'assumed' ? `${share} of its assumed ${quota} quota` : `${share} of its ${quota} quota`;
 }
 
 export function noRoomText(neededBytes: number, roomBytes: number, size: MemberSize): string {

@@ -2,7 +2,7 @@
  * Bounds what writes cost in a database whose pages are larger than the estimate assumes. bbolt uses the page size of
  * the kernel that created the file. etcd does not report that size, but it reports whole numbers of pages.
  */
-import type { MemberSize } from '../../cluster/index.ts';
+import type { MemberSize } from './member-size.ts';
 import { FILL_SHARE, PAGE_BYTES, type WriteSizes } from './cost.ts';
 
 /** Source: Linux on amd64, macOS on arm64, and Linux on ppc64 and some arm64 hosts. */

@@ -1,7 +1,7 @@
 /** Finds out why a cluster is or was slow, or changed its leader. Read-only. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { withGracePeriod, unlessInterrupted } from '../../../common/platform/interrupt.ts';
-import { controlOptions } from '../../cluster/control/index.ts';
+import { type ControlOptions, controlOptions } from '../../cluster/control/index.ts';
 import { NonMemberError } from '../../cluster/non-members.ts';
 import { readFacts } from '../../diagnose/facts.ts';
 import { readLogs } from '../../diagnose/log/read-logs.ts';
@@ -52,14 +52,19 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
       progress.begin(watching);
       progress.update({ phase: watching.phase, elapsedS, leftS: Math.max(0, args.durationS - elapsedS) });
     };
+    let used = connection;
+    const onConnected = (usable: ControlOptions, skipped: readonly string[]): void => {
+      used = usable;
+      for (const text of skipped) progress.note(text);
+    };
     try {
       const live = await unlessInterrupted(
-        watchCluster({ connection, durationS: args.durationS, clock, signal, onSecond }),
+        watchCluster({ connection, durationS: args.durationS, clock, signal, onConnected, onSecond }),
         signal,
       );
       if (live !== undefined) {
         facts = await withGracePeriod(signal, (afterGrace) =>
-          readFacts(live.members, { ...connection, signal: afterGrace }, clock),
+          readFacts(live.members, { ...used, signal: afterGrace }, clock),
         );
         parts.unshift(live);
       }
@@ -154,5 +159,8 @@ export async function watchCauses(
     const verdict = causeVerdict(answer.cause);
     onChange({ schemaVersion: 1, kind: 'diagnosis', at, verdict, ...answer });
   };
-  await watchCluster({ connection, durationS: Infinity, keepS: windowS, clock, signal, onSecond });
+  const onConnected = (_: ControlOptions, skipped: readonly string[]): void => {
+    for (const text of skipped) progress.note(text);
+  };
+  await watchCluster({ connection, durationS: Infinity, keepS: windowS, clock, signal, onConnected, onSecond });
 }

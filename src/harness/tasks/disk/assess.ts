@@ -134,7 +134,7 @@ async function prepare(
   const onDisk = isStartedHere && spec.dataRoot === undefined && path !== undefined;
   const specOnDisk = onDisk ? { ...spec, dataRoot: path } : spec;
   if (args.requireMount && path !== undefined) assertOwnMount(hostTree(), path);
-  await runPreflightChecks(profiles, specOnDisk, args);
+  for (const text of await runPreflightChecks(profiles, specOnDisk, args)) context.progress.note(text);
   const scaled = profiles.map((profile) => fitProfile(profile, { rateScale: args.rateScale }));
   const { probeDurationS: durationS, enduranceBytes, requireMount } = args;
   // The probe runs the same test as `etcdmark probe`, so it leaves out the default workloads that --set does not select.

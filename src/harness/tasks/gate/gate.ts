@@ -6,6 +6,7 @@ import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
 import { withoutSecrets } from '../../../common/base/secrets.ts';
 import { readFreeBytes, type TargetSpec } from '../../cluster/index.ts';
+import type { RunningCluster } from '../../cluster/running/read-cluster.ts';
 import { SideFailure } from '../../gate/both-sides.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../../gate/measure.ts';
 import { narrowGate } from '../../gate/narrower.ts';
@@ -25,7 +26,7 @@ import { UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
 import { formatBytes } from '../../format/figures.ts';
 import { clusterField } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
-import { assertEndpointsSafe, chooseGeneratorCount, preloadedBytes, withQuotaFor } from '../../runner/index.ts';
+import { chooseGeneratorCount, preloadedBytes, withQuotaFor } from '../../runner/index.ts';
 import { storeProfiles } from '../../store/profiles.ts';
 import { describeDecision, describeSkipped, withUntested } from '../../assemble/gate.ts';
 import { faultText } from '../../wording/gate.ts';
@@ -42,6 +43,7 @@ import { admit } from '../../cluster/admission.ts';
 import { PROGRAM } from '../../gate/differences.ts';
 import { adviseTls, upgradeAdviser } from './advice.ts';
 import { loadRules } from './rules.ts';
+import { checkRunningSide, noteRunningSides, withGivenQuota } from './running-sides.ts';
 import {
   blameCandidate,
   compareSides,
@@ -103,7 +105,9 @@ export async function withPreparedGates<T>(
   const counts = { startedSides: started.length, runningSides: typed.length - started.length };
   const args = resolveMemberArguments(GATE_OPTIONS, { ...given, ...counts }, context);
   const loaded = loadSides(
-    typed.map((side) => (side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) })),
+    typed.map((side) =>
+      side.kind === 'endpoints' ? withGivenQuota(side, args.quota) : { ...side, ...memberSpec(args) },
+    ),
     context,
   );
   const specs = loaded.map(({ spec }) => spec);
@@ -160,9 +164,10 @@ async function prepareGate(
   assertSpace(parsed, plan);
   const generators = args.generators ?? chooseGeneratorCount(plan.scenarios.map(({ profile }) => profile));
   assertOpenFileLimit(generators);
+  const running: RunningCluster[] = [];
   const ready = async (loaded: LoadedSide): Promise<TargetSpec> => {
     const side = withFlags(await resolveSide(loaded, args, context), plan);
-    if (side.kind === 'endpoints') await assertEndpointsSafe(side.connection, args.allowKubernetes);
+    if (side.kind === 'endpoints') running.push(await checkRunningSide(side.connection, args.allowKubernetes));
     else await assertStartable(side, args, 'members=3 on both sides');
     // The trial start covers a real etcd.
     if (side.kind === 'bundled' && loaded.file) await assertFlagsAccepted({ ...side, members: 1 }, context);
@@ -170,11 +175,15 @@ async function prepareGate(
   };
   const baseline = await ready(sides.baseline);
   const candidate = await ready(sides.candidate).catch(blameCandidate);
+  const clusterNotes = await noteRunningSides(running, args.isSelfTest === true);
   const changes = listChanges((sides.baseline.file ?? sides.candidate.file) && differences, args);
   const setup = { changes, baseline, candidate, plan, generators, rulesFor, loads, isUpgrade, differences };
   return (progress) => {
-    for (const text of advice) progress.note(text);
-    return runGate({ ...setup, replan, notes: [...notes, ...ruleNotes] }, args, { ...context, progress });
+    for (const text of [...advice, ...clusterNotes.start]) progress.note(text);
+    return runGate({ ...setup, replan, notes: [...notes, ...clusterNotes.result, ...ruleNotes] }, args, {
+      ...context,
+      progress,
+    });
   };
 }
 

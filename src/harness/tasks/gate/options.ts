@@ -4,7 +4,7 @@ import { DEFAULT_BUDGET_S } from '../../judge/gate/rounds.ts';
 import { UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
 import { formatBytes } from '../../format/figures.ts';
 import { LABEL_OPTION } from '../options/label-option.ts';
-import { LIVE_ETCD_OPTION, RELEASES_OPTION, MEMBER_OPTIONS } from '../targets/options.ts';
+import { LIVE_ETCD_OPTION, RELEASES_OPTION, MEMBER_OPTIONS, QUOTA_OPTION } from '../targets/options.ts';
 import { GENERATORS_OPTION } from '../run/load-options.ts';
 import { option, toggle, type Option, withRules } from '../options/options.ts';
 import { measuredSeconds, seed, text, inputFile } from '../options/value-kinds.ts';
@@ -36,6 +36,11 @@ export const GATE_OPTIONS = {
       error: startedOnlyText,
     },
     { overrides: ['--tls'], when: ({ startedSides }) => startedSides === 0, error: startedOnlyText },
+    {
+      overrides: ['--quota'],
+      when: ({ runningSides }) => runningSides === 0,
+      error: () => '--quota only applies to a running cluster: add --quota-backend-bytes=BYTES to both sides instead',
+    },
     {
       overrides: ['--database-size'],
       without: ['--allow-fill', '--database-size 0'],
@@ -70,6 +75,7 @@ export const GATE_OPTIONS = {
   output: option('--output', text('DIRECTORY'), 'Directory for the pprof files of a failed gate', 'reports/runs'),
   label: LABEL_OPTION,
   seed: option('--seed', seed, 'Seed for the random order of baseline and candidate', '1'),
+  quota: QUOTA_OPTION,
   allowKubernetes: toggle('--allow-kubernetes', 'Allow load on endpoints that hold Kubernetes data'),
   allowFill: toggle('--allow-fill', 'Allow prefilling a running cluster; its database file does not shrink afterward'),
   allowCompaction: toggle('--allow-compaction', 'Allow compacting the entire history of a running cluster'),

@@ -10,7 +10,7 @@ import {
   type LoadedSpec,
   splitConfigPath,
 } from '../../cluster/config-file.ts';
-import { checkTarget, type StartedSpec, type TargetSpec } from '../../cluster/index.ts';
+import { checkStartedSpec, type StartedSpec, type TargetSpec } from '../../cluster/index.ts';
 import { trialSettings } from '../../cluster/trial-settings.ts';
 import { type Trial, tryConfigFile } from '../../cluster/trial-start.ts';
 import { listDifferences } from '../../gate/differences.ts';
@@ -172,11 +172,9 @@ function startedImageVersion({ spec, file, version }: TriedSide): string | undef
   return started === parseImage(file?.image).version ? started : undefined;
 }
 
-/** Returns a target that is known to be usable. */
+/** Returns members to start that are known to be usable, or a running cluster unchanged. */
 export async function resolveSide(side: LoadedSide, downloads: Downloads, context: TaskContext): Promise<TargetSpec> {
-  if (isStarted(side)) return configureMembers(await withBinary(side, downloads, context), context);
-  await checkTarget(side.spec);
-  return side.spec;
+  return isStarted(side) ? configureMembers(await withBinary(side, downloads, context), context) : side.spec;
 }
 
 export function blameCandidate(error: unknown): never {
@@ -195,6 +193,6 @@ async function withBinary(
 ): Promise<LoadedSpec> {
   const spec =
     given.kind === 'etcd' ? { ...given, binary: await resolveEtcd(given.binary, downloads, context) } : given;
-  await checkTarget(spec);
+  await checkStartedSpec(spec);
   return { spec, file };
 }

@@ -14,6 +14,7 @@ import { givenFlags } from '../options/options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './options.ts';
 import { DEFAULT_MEMBERS } from '../targets/options.ts';
 import { definedOf } from '../../../common/base/defined.ts';
+import { countVoters, oldestVersion } from '../../judge/cluster.ts';
 import { parseAutoCompaction } from '../../judge/plan/compaction.ts';
 import { isManagedProvider } from '../../judge/plan/managed.ts';
 import { resolveConflicts } from '../options/conflicts.ts';
@@ -67,8 +68,10 @@ export async function describeCluster(
   }
   // etcd's metrics do not show whether it serves Kubernetes, but its own auto-compaction suggests that it does not.
   const withoutApiserver = seen === undefined && stated.auto && { retention: UNSEEN_RETENTION };
-  const observed = { ...(trend === undefined ? seen! : withTrend(seen, trend)), ...withoutApiserver };
-  const { version, members = trend?.members ?? DEFAULT_MEMBERS } = seen ?? {};
+  const observed = { ...(trend === undefined ? seen! : withTrend(seen, trend, args.quota)), ...withoutApiserver };
+  const { members: listed = [] } = observed.present ?? {};
+  const members = Math.max(countVoters(listed), listed.length === 0 || seen?.mayLackMembers ? DEFAULT_MEMBERS : 0);
+  const version = seen?.version ?? oldestVersion(listed);
   return {
     source: `From ${observed.source}`,
     cluster: {

@@ -8,19 +8,20 @@ import {
   observeApiserver,
   observeBackup,
   observeEtcd,
-  readMetricAlarms,
+  withMetricAlarms,
   computeTrend,
   type Observed,
   type Trend,
 } from '../../capacity/index.ts';
-import { connectToLiveEndpoints, membersWithMetrics, readMemberSize } from '../../cluster/index.ts';
-import { clusterQuota } from '../../judge/member-quotas.ts';
-import type { FileUsage } from '../../capacity/sources/contents/running.ts';
-import { type ControlOptions, controlOptions, withControl } from '../../cluster/control/index.ts';
-import { parseAlarms } from '../../cluster/members.ts';
+import { controlOptions, endpointsOf, withControl } from '../../cluster/control/index.ts';
+import type { RunningCluster } from '../../cluster/running/read-cluster.ts';
+import { localSettings, readBusyCluster } from '../../cluster/running/target.ts';
+import { urlOf } from '../../cluster/running/urls.ts';
+import { endpointWarnings } from '../../cluster/running/warnings.ts';
+import { currentDatabase } from '../../judge/current-database.ts';
 import { etcdmarkCommand } from '../../results/commands.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
-import { findProxies, withoutCache } from '../../cluster/non-members.ts';
+import { withoutCache } from '../../cluster/non-members.ts';
 import { progressFromFraction } from '../../progress/progress.ts';
 import type { TaskContext } from '../context.ts';
 import type { PlanArguments } from './options.ts';
@@ -36,18 +37,18 @@ export async function readTrend(args: PlanArguments, context: TaskContext): Prom
   const trend = computeTrend(history);
   // etcd itself knows its alarms better than its metrics do.
   if (args.endpoints !== undefined) return trend;
-  const alarms = await readMetricAlarms(
-    prometheusServer(args.prometheus!, args, context.signal),
-    args.selector ?? '',
-    history.toMs,
-  );
-  return { ...trend, present: { ...trend.present, alarms } };
+  const server = prometheusServer(args.prometheus!, args, context.signal);
+  return { ...trend, members: await withMetricAlarms(trend.members, server, args.selector ?? '', history.toMs) };
 }
 
-export type ObservedEtcd = Observed & { readonly members?: number; readonly version?: string | undefined };
+export type ObservedEtcd = Observed & {
+  readonly version?: string | undefined;
+  /** A proxy may hide some of the members. */
+  readonly mayLackMembers?: boolean;
+};
 
 export async function observe(args: PlanArguments, context: TaskContext): Promise<ObservedEtcd | undefined> {
-  const { clock, env, progress, signal } = context;
+  const { clock, progress, signal } = context;
   const { apiserver, snapshot, compactionInterval: compactEveryS } = args;
   if (apiserver !== undefined) return observeApiserver(apiserver, clock.wallMs(), { context: args.context, signal });
   if (snapshot !== undefined) {
@@ -71,56 +72,39 @@ export async function observe(args: PlanArguments, context: TaskContext): Promis
       throw new OperationError(`--snapshot ${snapshot}: ${errorMessage(error)}`);
     });
   }
-  if (args.endpoints === undefined) return undefined;
-  const connection = controlOptions(connectionSettings(args, env), signal);
+  return args.endpoints === undefined ? undefined : observeRunning(args, context);
+}
+
+async function observeRunning(args: PlanArguments, context: TaskContext): Promise<ObservedEtcd> {
+  const { clock, env, progress, signal } = context;
+  progress.update({ phase: 'counting objects', elapsedS: 0 });
+  const settings = connectionSettings(args, env);
+  const cluster = await readBusyCluster(controlOptions(settings, signal));
+  const { connection, endpoints, members, isListComplete } = cluster;
+  const proxy = endpoints.find(({ kind }) => kind === 'proxy');
+  if (!isListComplete)
+    progress.note(`${proxy!.address} is an etcd grpc-proxy, which hides the member count: add --members N`);
+  const present = currentDatabase(members, args.quota);
+  const { fileBytes = 0, inUseBytes, alarms } = present;
   return withControl(connection, async (control) => {
-    progress.update({ phase: 'counting objects', elapsedS: 0 });
-    const { members } = await control.memberList({});
-    const [proxy] = await findProxies(control);
-    if (proxy !== undefined)
-      progress.note(`${proxy} is an etcd grpc-proxy, which hides the member count: add --members N`);
     const reader = proxy === undefined ? control : withoutCache(control);
-    const { version, dbSize = 0, dbSizeInUse = 0, errors } = (await control.status({}).catch(() => undefined)) ?? {};
-    const usage = { fileBytes: dbSize, inUseBytes: dbSizeInUse };
-    const current = await readCurrentDatabase(usage, connection);
-    const alarms = errors && [...new Set(parseAlarms(errors).alarms)];
     const store = await findStore(reader, connection.keyPrefix).catch((error: unknown) => {
       if (!alarms?.length || signal.aborted) throw error;
-      const command = etcdmarkCommand('diagnose', commandTarget(connectionSettings(args, env), context));
+      const command = etcdmarkCommand('diagnose', commandTarget(settings, context));
       throw new OperationError(`${errorMessage(error)}. A ${alarms[0]} alarm is active, so first run: ${command}`);
     });
-    const file = dbSizeInUse > 0 ? usage : undefined;
+    const file = inUseBytes ? { fileBytes, inUseBytes } : undefined;
+    const observed = await observeEtcd(reader, clock, { store, file, compactEveryS: args.compactionInterval });
     return {
-      ...(await observeEtcd(reader, clock, { store, file, compactEveryS })),
-      ...current,
-      present: { ...current.present, alarms },
-      ...(proxy === undefined && { members: members.length }),
-      version,
+      ...observed,
+      warnings: [...endpointWarnings(cluster).map(({ text }) => text), ...(observed.warnings ?? [])],
+      present,
+      settings: localSettings(givenUrls(cluster)),
+      mayLackMembers: !isListComplete,
     };
   });
 }
 
-/** The largest sizes and the quota of all members, including those that are not endpoints, and the flags of local members. */
-async function readCurrentDatabase(
-  status: FileUsage,
-  connection: ControlOptions,
-): Promise<Pick<Observed, 'present' | 'settings'>> {
-  try {
-    const target = await connectToLiveEndpoints(connection);
-    if (target.isBehindProxy) return { present: status };
-    const sizes = await withControl(target.connection, (control) =>
-      Promise.all(membersWithMetrics(target).map((member) => readMemberSize(member, target, control))),
-    );
-    const largest = (name: keyof FileUsage): number =>
-      Math.max(status[name], ...sizes.map((size) => size?.[name] ?? 0));
-    const unread = (target.others?.unreachable ?? []).map(() => undefined);
-    const present = {
-      fileBytes: largest('fileBytes'),
-      inUseBytes: largest('inUseBytes') || undefined,
-      ...clusterQuota([...sizes.map((size) => size?.quotaBytes), ...unread]),
-    };
-    return { present, settings: target.settings };
-  } catch {
-    return { present: status };
-  }
+function givenUrls({ connection }: RunningCluster): string[] {
+  return endpointsOf(connection).flatMap((endpoint) => urlOf(endpoint, connection.tls !== undefined) ?? []);
 }

@@ -14,7 +14,7 @@ import {
   type PlanOptions,
   type Size,
 } from '../../capacity/index.ts';
-import { givenQuota } from '../../judge/member-quotas.ts';
+import { currentDatabase } from '../../judge/current-database.ts';
 import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { OPENSHIFT_QUOTA_BYTES } from '../../judge/sizing.ts';
@@ -29,7 +29,7 @@ import { commandLineFor, type TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
 import { HOST_OPTIONS, type PlanArguments } from './options.ts';
 import { type MadePlan, makePlan } from './make-plan.ts';
-import { memberQuotaWarnings } from './quota-warnings.ts';
+import { planMemberWarnings } from './member-warnings.ts';
 import { describeCluster, hasProfile, resolveInputSource } from './cluster.ts';
 import { profilesSource, withGivenSize } from './cluster-models.ts';
 import { connectionSettings } from '../targets/connection-options.ts';
@@ -91,7 +91,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...definedOf({ growthPerYear }),
     warnings: [
       ...warnings,
-      ...(platform.managed ? [] : memberQuotaWarnings(known.cluster.present, args.quota)),
+      ...(platform.managed ? [] : planMemberWarnings(known.cluster.present?.members ?? [], args)),
       ...planWarnings(plan, args, platform),
     ],
     ...clusterField(stated, recommendedDisk(plan)?.syncP50Ms),
@@ -119,17 +119,21 @@ function withOptions(
   inputs: readonly Input[],
 ): Cluster {
   const { quota, distribution, heartbeatInterval, electionTimeout } = args;
+  const present = managed ? managedDatabase(cluster, managed, quota) : statedDatabase(cluster, args);
   return {
     ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
-    ...(quota && { present: { ...cluster.present, ...givenQuota(quota, cluster.present) } }),
-    ...(managed && { present: managedDatabase(cluster, managed, quota) }),
+    ...(present && { present }),
     ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES }),
     settings: {
       ...(LOWER_SNAPSHOT_COUNT.has(distribution) && { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value }),
       ...cluster.settings,
       ...definedOf({ heartbeatIntervalMs: heartbeatInterval, electionTimeoutMs: electionTimeout }),
     },
-    given: { quotaBytes: quota || undefined, heartbeatMs: heartbeatInterval, electionMs: electionTimeout },
+    given: {
+      quotaBytes: quota && quota === present?.quotaBytes ? quota : undefined,
+      heartbeatMs: heartbeatInterval,
+      electionMs: electionTimeout,
+    },
     inputs: [...(cluster.inputs ?? []), ...inputs],
     members: args.members ?? cluster.members,
     ...(args.etcdVersion !== undefined && { version: args.etcdVersion }),
@@ -148,7 +152,20 @@ function planWarnings(plan: Plan, args: PlanArguments, { managed, named, prices 
 /** A quota that was given or observed replaces the documented one. */
 function managedDatabase({ present }: Cluster, provider: ManagedProvider, givenBytes = 0): Cluster['present'] {
   const quotaBytes = givenBytes || (present?.quotaBytes ?? MANAGED_SERVICES[provider].quotaBytes);
-  return { ...present, ...givenQuota(quotaBytes), managed: provider };
+  return { ...present, quotaBytes, largestQuotaBytes: undefined, unread: undefined, managed: provider };
+}
+
+/** --quota never raises a quota that is read now. A run's quota may have been raised since, or be that of a test cluster. */
+function statedDatabase({ present }: Cluster, { quota, run }: PlanArguments): Cluster['present'] {
+  if (!quota) return present;
+  if (present?.members === undefined) return { ...present, quotaBytes: quota };
+  // For a running cluster, it has been applied already.
+  if (run === undefined) return present;
+  const members = present.members.map(({ database, ...member }) => {
+    const isRaised = database?.quotaBytes !== undefined && database.quotaBytes > 0 && database.quotaBytes < quota;
+    return { ...member, database: isRaised ? { ...database, quotaBytes: quota } : database };
+  });
+  return currentDatabase(members, quota);
 }
 
 function instanceWarnings(

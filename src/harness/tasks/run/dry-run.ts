@@ -1,6 +1,10 @@
 /** Shows what a run would send, and whether its preload fits a running cluster. Writes nothing. */
 import { errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { startTarget, type TargetSpec } from '../../cluster/index.ts';
+import { withControl } from '../../cluster/control/index.ts';
+import { TwoClustersError } from '../../cluster/running/target.ts';
+import { writeWarnings } from '../../cluster/running/warnings.ts';
+import { readAlarm } from '../../runner/alarms.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import { sum } from '../../stats/index.ts';
 import { assertPreloadFits, chooseRunPrefix, DEFAULT_PREFIX, NoRoomError, withCompaction } from '../../runner/index.ts';
@@ -13,6 +17,8 @@ import { resolveWorkload, type RunArguments } from './run.ts';
 import { RUN_OPTIONS } from './options.ts';
 import type { SweepRequest } from './sweep-option.ts';
 import { planPoints, sharedArguments } from './sweep.ts';
+
+const WOULD_STOP = 'The run would stop before it writes anything';
 
 export async function dryRunTask(args: RunArguments, context: TaskContext): Promise<DryRun> {
   const usable = resolveMemberArguments(RUN_OPTIONS, args, context);
@@ -46,26 +52,34 @@ async function preview(
   const plan = await withSnapshot(usable, args.dataRoot, context, ({ databaseBytes = 0 }) =>
     Promise.resolve(dryRun({ ...args, profile: withCompaction(profile, databaseBytes) })),
   );
-  const warning = await preloadWarning(fitProfile(profile, args), spec, args, context);
+  const found = await runningClusterWarnings(fitProfile(profile, args), spec, args, context);
   const prefix = chooseRunPrefix(args.prefix ?? DEFAULT_PREFIX, { kind: spec.kind, snapshot: usable.snapshot });
   const keys = keySizeWarnings(profile, prefix).map(({ text }) => text);
-  const warnings = [...(warning === undefined ? [] : [warning]), ...keys, ...(plan.warnings ?? [])];
+  const warnings = [...found, ...keys, ...(plan.warnings ?? [])];
   return warnings.length === 0 ? plan : { ...plan, warnings };
 }
 
-async function preloadWarning(
+/** What a run would say about a running cluster, and why it would stop. */
+async function runningClusterWarnings(
   profile: Profile,
   spec: TargetSpec,
   { prefix, seed }: RunArguments,
   { clock, signal }: TaskContext,
-): Promise<string | undefined> {
-  if (spec.kind !== 'endpoints') return undefined;
+): Promise<string[]> {
+  if (spec.kind !== 'endpoints') return [];
+  const warnings: string[] = [];
   try {
-    await assertPreloadFits({ profile, target: await startTarget(spec, { clock, signal }), prefix, seed, clock });
-    return undefined;
+    const target = await startTarget(spec, { clock, signal });
+    const cluster = target.cluster!;
+    warnings.push(...writeWarnings(cluster, spec.connection.quotaBytes, 'preview').map(({ text }) => text));
+    const alarm = await withControl(target.connection, (control) => readAlarm(control, cluster));
+    if (alarm !== undefined) return [`${WOULD_STOP}: ${alarm.text}`, ...warnings];
+    await assertPreloadFits({ profile, target, prefix, seed, clock });
+    return warnings;
   } catch (error) {
-    if (error instanceof NoRoomError) return `The run would stop before it writes anything: ${error.message}.`;
+    if (error instanceof NoRoomError || error instanceof TwoClustersError)
+      return [`${WOULD_STOP}: ${error.message}.`, ...warnings];
     if (!(error instanceof OperationError) || signal.aborted) throw error;
-    return `Cannot check whether the preload fits the cluster: ${errorMessage(error)}`;
+    return [`Cannot check whether the preload fits the cluster: ${errorMessage(error)}`, ...warnings];
   }
 }

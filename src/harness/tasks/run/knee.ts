@@ -7,9 +7,8 @@ import { seededRandom } from '../../../common/base/random.ts';
 import { AlarmType } from '../../../common/api/index.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import { CleanupError } from '../../../common/platform/interrupt.ts';
-import { type ControlClient, withControl } from '../../cluster/control/index.ts';
-import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { isNearQuota } from '../../judge/sizing.ts';
+import { withControl } from '../../cluster/control/index.ts';
+import { memberAtQuota } from '../../judge/run/members.ts';
 import { type LoadShare, MAX_TRIALS, type NextTrial, searchResult } from '../../judge/knee-search.ts';
 import { findMissAtNormalRate, type Miss, whyMissed } from '../../judge/headroom-trial.ts';
 import { missText } from '../../wording/load.ts';
@@ -275,7 +274,7 @@ export async function runTrial(
   await withControl(target.connection, async (control) => {
     if (partial) {
       const cause = warnings.find(({ code }) => code === 'cut-short')!.text;
-      const isFull = warnings.some(({ code }) => code === NO_ROOM) || (await isNearlyFull(run, control));
+      const isFull = warnings.some(({ code }) => code === NO_ROOM) || memberAtQuota(run) !== undefined;
       const why =
         !mayCompact && isFull
           ? `${cause}: add --allow-compaction to compact after each trial, and first free space with ${etcdmarkCommand('runbook recover-space', target.connection.commandTarget)}`
@@ -293,13 +292,6 @@ export async function runTrial(
     if (mayCompact) await compactHistory(control);
   });
   return { ratePerS, total, miss: whyMissed(run), walFsyncP99Ms: run.server.walFsyncMs.p99 ?? undefined };
-}
-
-/** True if the database is near its quota. Falls back to the Status RPC if the cluster has no metrics. */
-async function isNearlyFull({ server, target }: Run, control: ControlClient): Promise<boolean> {
-  const status = server.dbSizeBytes === null ? await control.status({}).catch(() => undefined) : undefined;
-  const quotaBytes = target.settings?.quotaBackendBytes || status?.dbSizeQuota || DEFAULT_THRESHOLDS.quotaDefault.value;
-  return isNearQuota(server.dbSizeBytes ?? status?.dbSize ?? 0, quotaBytes, DEFAULT_THRESHOLDS);
 }
 
 /** Formats a status line: `trial 4: 2,980/s, p99 41 ms, met the SLO; next: 4,200/s`. */

@@ -3,11 +3,19 @@ import { execaSync } from 'execa';
 import { KEPT_SEGMENTS, SEGMENT_BYTES } from '../../../common/api/limits.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
-import { checkTarget, readFreeBytes, type TargetSpec, startTarget, type StartedSpec } from '../../cluster/index.ts';
+import {
+  checkStartedSpec,
+  readFreeBytes,
+  type TargetSpec,
+  startTarget,
+  type StartedSpec,
+} from '../../cluster/index.ts';
 import { parseMemberSettings } from '../../cluster/spawned.ts';
+import { writeWarnings } from '../../cluster/running/warnings.ts';
 import { formatBytes } from '../../format/figures.ts';
 import {
-  assertEndpointsSafe,
+  checkRunningCluster,
+  DEFAULT_PREFIX,
   assertWatchesFit,
   CONNECT_DEFAULTS,
   chooseGeneratorCount,
@@ -34,13 +42,13 @@ interface RemoteGenerators {
 
 /**
  * Throws if the watches do not fit in memory, the results cannot be stored, or the target is unusable, unsafe to load
- * or short of space.
+ * or short of space. Returns what the user must know about a running cluster before the first write.
  */
 export async function runPreflightChecks(
   profiles: readonly Profile[],
   spec: TargetSpec,
-  load: LoadArguments & RemoteGenerators & { readonly path?: string | undefined },
-): Promise<void> {
+  load: LoadArguments & RemoteGenerators & { readonly path?: string | undefined; readonly prefix?: string | undefined },
+): Promise<string[]> {
   const { databaseBytes = 0 } = load;
   for (const profile of profiles) assertActionsAllowed(profile, spec.kind !== 'endpoints');
   if (load.hosts === undefined && load.kubernetes !== true) {
@@ -49,11 +57,16 @@ export async function runPreflightChecks(
   }
   const neighbourBytes = checkNeighbour(spec, load);
   if (load.output !== undefined) await prepareRunRoot(load.output);
-  await checkTarget(spec, { skipsPaused: true });
   if (spec.kind === 'endpoints') {
-    await assertEndpointsSafe(spec.connection, load.allowKubernetes);
-    return;
+    const { allowKubernetes, prefix = DEFAULT_PREFIX } = load;
+    const cluster = await checkRunningCluster(spec.connection, {
+      allowKubernetes,
+      prefix,
+      canSetPrefix: 'prefix' in load,
+    });
+    return writeWarnings(cluster, spec.connection.quotaBytes, 'start').map(({ text }) => text);
   }
+  await checkStartedSpec(spec);
   const directory = admit(spec).dataRoot;
   const freeBytes = readFreeBytes(directory);
   // Reserve two copies per member: a fill can finish before etcd purges old WAL segments, and the bundled server
@@ -86,6 +99,7 @@ export async function runPreflightChecks(
         `with ${spec.members === 1 ? '1 member' : `${spec.members} members`}: free up space, or use ${formatChoices(remedies)}`,
     );
   }
+  return [];
 }
 
 /** Assumed: a member that rejects its flags has exited by then. */

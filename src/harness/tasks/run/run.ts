@@ -66,7 +66,7 @@ async function runWorkload(
   context: TaskContext,
 ): Promise<Run> {
   const described = await describeLoad(profile, args, context);
-  await runPreflightChecks([profile], spec, args);
+  for (const text of await runPreflightChecks([profile], spec, args)) context.progress.note(text);
   const search = args.findKnee ? kneeSearch(profile, args, context) : undefined;
   const steps = loadSteps(profile.name, profile, spec, args);
   context.progress.plan(orderSteps(steps, search?.step));

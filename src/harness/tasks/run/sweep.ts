@@ -85,7 +85,9 @@ async function sweep(
 ): Promise<ResultOf<'runs'>> {
   const { clock, signal, progress, timeCpu = timeCpuSuite } = context;
   const points = planned.map(({ own, ...point }) => ({ ...point, args: { ...shared, ...own } }));
-  for (const { profile, spec, args } of points) await runPreflightChecks([profile], spec, args);
+  const notes: string[] = [];
+  for (const { profile, spec, args } of points) notes.push(...(await runPreflightChecks([profile], spec, args)));
+  for (const text of new Set(notes)) progress.note(text);
   const steps = points.map(({ name, profile, spec, args }) => loadSteps(name, profile, spec, args));
   progress.plan(steps.flatMap((own) => orderSteps(own)));
   const { parameter, values } = request;

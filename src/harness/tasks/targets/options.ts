@@ -1,6 +1,7 @@
 /** The options that select a cluster, or describe the members to start. */
 import { grouped, listOption, option, secret, toggle, withRules, type Option, type Rule } from '../options/options.ts';
 import {
+  bytesSuchAs,
   existingDirectory,
   milliseconds,
   text,
@@ -37,6 +38,13 @@ export const CONNECTION_OPTIONS = {
   ),
   etcdPrefix: option('--etcd-prefix', text('PREFIX'), 'Kubernetes key prefix (default: detected)'),
 };
+
+/** For commands that write to a running cluster. */
+export const QUOTA_OPTION = option(
+  '--quota',
+  bytesSuchAs('2GiB'),
+  'Smallest quota of any member, for members that cannot be read (default: the smallest that was read, at most 2 GiB)',
+);
 
 /** `CONNECTION_OPTIONS` for commands that default to the local etcd; see `clusterSettings`. */
 export const CLUSTER_OPTIONS = {
@@ -99,6 +107,11 @@ export const TARGET_OPTIONS = grouped('Target (default: a temporary cluster of t
       error: (flag) => `${flag} and --endpoints cannot be combined: remove ${flag}`,
     },
   ),
+  quota: withRules(QUOTA_OPTION, {
+    requires: ['--endpoints'],
+    error: () =>
+      '--quota needs --endpoints: for members that etcdmark starts, use --etcd-flag=--quota-backend-bytes=BYTES',
+  }),
   dataRoot: option(
     '--data-root',
     existingDirectory,

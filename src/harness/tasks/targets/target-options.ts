@@ -37,7 +37,7 @@ export interface WithMemberEnv {
 export function targetSpec(args: Values<typeof TARGET_OPTIONS> & WithMemberEnv, context: TaskContext): TargetSpec {
   const { etcd, endpoints, members, dataRoot, diskModel, etcdFlag, configFile, memberEnv } = args;
   if (endpoints !== undefined) {
-    const settings = connectionSettings(args, context.env);
+    const settings = { ...connectionSettings(args, context.env), quotaBytes: args.quota || undefined };
     const connection = { ...controlOptions(settings, context.signal), commandTarget: commandTarget(settings, context) };
     return { kind: 'endpoints', connection };
   }

@@ -15,7 +15,7 @@ import { sum } from '../../stats/index.ts';
 import { checkText } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
 import { COMMIT_STEP, diskText } from './disk.ts';
-import { namesText, nonEmptyTexts, spanText } from './phrases.ts';
+import { databaseText, namesText, nonEmptyTexts, spanText } from './phrases.ts';
 import { clusterRunbook } from './commands.ts';
 
 const MAX_SHOWN_RESOURCE_TYPES = 5;
@@ -50,12 +50,17 @@ export function checkLabel(name: string): string {
 }
 
 const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
-  'odd number of members': ({ voting, tolerated }) =>
-    voting === 1
+  'odd number of members': ({ voting, tolerated, notStarted }) => {
+    if (notStarted.length > 0)
+      return `Member ${namesText(notStarted)} was added but never started, and counts toward the quorum. The ${voting} that run tolerate ${pluralize(tolerated, 'failure')}.`;
+    return voting === 1
       ? 'A single member has no fault tolerance.'
-      : `${voting} members tolerate ${pluralize(tolerated, 'failure')}.`,
+      : `${voting} members tolerate ${pluralize(tolerated, 'failure')}.`;
+  },
   'one version': ({ known }) =>
-    known.length === 1 ? `All members run etcd ${known[0]}.` : `Members run different versions: ${known.join(', ')}.`,
+    known.length === 1
+      ? `All members run etcd ${known[0]![0]}.`
+      : `Members run different versions: ${known.map(([version, names]) => `${version} on ${namesText(names)}`).join('; ')}.`,
   'followers keep up': ({ verdict, member, measured }) =>
     verdict === 'pass'
       ? `Members are at most ${formatCount(measured)} entries apart.`
@@ -77,8 +82,8 @@ const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
     const slowest = `${worst.member.info.name} has the slowest disk. ${diskText(worst, context)}`;
     return commitWarning ? `${slowest} ${checkText(commitWarning)}. ${COMMIT_STEP}` : slowest;
   },
-  'room in the database': ({ fileBytes, quotaBytes, measured }) =>
-    `The database uses ${formatBytes(fileBytes)} of its ${formatBytes(quotaBytes)} quota (${formatPercent(measured)}).`,
+  'room in the database': ({ member, fileBytes, quotaBytes, measured }, { timeline }) =>
+    `${databaseText(member, timeline)} uses ${formatBytes(fileBytes)} of its ${formatBytes(quotaBytes)} quota (${formatPercent(measured)}).`,
   'equal quotas': ({ members, smallestBytes, largestBytes }) =>
     `The quota is ${formatBytes(smallestBytes)} on ${namesText(members)}, but ${formatBytes(largestBytes)} on other members.`,
   growth: ({ leftS }) =>
@@ -127,7 +132,10 @@ const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
 
 /** The sentences that follow a failed check. */
 const ADVICE: Partial<Wording<CheckRuling, string, DiagnosisContext>> = {
-  'odd number of members': () => 'An even number adds no fault tolerance, so add or remove one member.',
+  'odd number of members': ({ notStarted }) =>
+    notStarted.length > 0
+      ? 'Start it, or remove it.'
+      : 'An even number adds no fault tolerance, so add or remove one member.',
   'election timeout': ({ needed, isForStalls }) =>
     isForStalls === undefined
       ? `Brief delays can trigger a leader election. etcd's default is ${formatMs(needed)}.`

@@ -7,10 +7,10 @@ import type { StartCause } from '../../judge/diagnosis/causes/start.ts';
 import type { StartFailure } from '../../results/diagnosis/events.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
-import { formatBytes, formatSeconds, formatPercent } from '../../format/figures.ts';
+import { formatBytes, formatSeconds, formatPercent, uncapitalize } from '../../format/figures.ts';
 import type { Wording } from '../wording.ts';
 import { clusterRunbook, distributionText } from './commands.ts';
-import { atText, type CauseText, namesText, quoteText, spanText, timesText } from './phrases.ts';
+import { atText, type CauseText, databaseText, namesText, quoteText, spanText, timesText } from './phrases.ts';
 import { etcdctlCommand, etcdmarkCommand } from '../../results/commands.ts';
 
 export const ABSENCE: Wording<AbsenceCause, CauseText, DiagnosisContext> = {
@@ -103,22 +103,28 @@ function systemdText(restarts: number): string | false {
 }
 
 export const QUOTA: Wording<QuotaCause, CauseText, DiagnosisContext> = {
-  'smaller-quota': ({ members, smallestBytes, largestBytes, last }, { timeline }) => ({
-    summary: `The quota on ${namesText(members)} is too small for the database.`,
-    because: `the quota on ${namesText(members)} is too small for the database`,
-    detail: `That quota is ${formatBytes(smallestBytes)}, while other members have ${formatBytes(largestBytes)}. One full member blocks writes for the whole cluster.`,
-    evidence: [fileText(last)],
-    steps: [
-      `Restart ${namesText(members)} with --quota-backend-bytes=${largestBytes}, one member at a time.`,
-      `List the alarms: ${distributionText('alarmList', timeline)}`,
-      `If NOSPACE is the only one, clear the alarm: ${distributionText('alarmDisarm', timeline)}`,
-    ],
-  }),
+  'smaller-quota': ({ members, smallestBytes, largestBytes, last }, { timeline }) => {
+    const hasAlarm = last.alarms?.includes('NOSPACE') === true;
+    const effect = hasAlarm
+      ? `${last.member} raised a NOSPACE alarm, so etcd rejects all writes.`
+      : 'One full member blocks writes for the whole cluster.';
+    return {
+      summary: `The quota on ${namesText(members)} is too small for the database.`,
+      because: `the quota on ${namesText(members)} is too small for the database`,
+      detail: `That quota is ${formatBytes(smallestBytes)}, while other members have ${formatBytes(largestBytes)}. ${effect}`,
+      evidence: [fileText(last, timeline)],
+      steps: [
+        `Restart ${namesText(members)} with --quota-backend-bytes=${largestBytes}, one member at a time${hasAlarm ? ', and then disarm the alarm' : ''}.`,
+        `List the alarms: ${distributionText('alarmList', timeline)}`,
+        `If NOSPACE is the only one, clear the alarm: ${distributionText('alarmDisarm', timeline)}`,
+      ],
+    };
+  },
   'no-space': ({ member, last }, { timeline }) => ({
     summary: 'The database is full, so etcd rejects all writes.',
     because: 'the database is full, so etcd rejects all writes',
     remark: `${member} raised a NOSPACE alarm.`,
-    evidence: [fileText(last)],
+    evidence: [fileText(last, timeline)],
     steps: [`Free up space and clear the alarm: ${clusterRunbook('recover-space', timeline)}`],
   }),
   'was-full': ({ event, fromS, toS, remedy }, { timeline }) => ({
@@ -132,19 +138,30 @@ export const QUOTA: Wording<QuotaCause, CauseText, DiagnosisContext> = {
       }[remedy],
     ],
   }),
-  'near-quota': ({ measured, isFull, last }, { timeline }) => ({
-    summary: isFull ? 'The database is full.' : 'The database is almost full.',
-    because: isFull ? 'the database is full' : 'the database is almost full',
-    detail: `Quota usage is ${formatPercent(measured)}. At 100%, etcd rejects all writes.`,
-    evidence: [fileText(last)],
-    steps: [`Free up space now: ${clusterRunbook('recover-space', timeline)}`],
-  }),
+  'near-quota': ({ member, measured, isFull, isFragmented, last }, { timeline }) => {
+    const state = `${databaseText(member, timeline)} is ${isFull ? 'full' : 'almost full'}`;
+    return {
+      summary: `${state}.`,
+      because: uncapitalize(state),
+      detail: `Quota usage is ${formatPercent(measured)}${isFragmented ? ', mostly in free pages' : ''}. At 100%, etcd rejects all writes.`,
+      evidence: [fileText(last, timeline)],
+      steps: [
+        isFragmented
+          ? `Defragment now: ${clusterRunbook('defragment', timeline)}`
+          : `Free up space now: ${clusterRunbook('recover-space', timeline)}`,
+      ],
+    };
+  },
 };
 
-function fileText({ databaseBytes, quotaBytes, inUseBytes }: MemberSample): string | undefined {
+function fileText(
+  { member, databaseBytes, quotaBytes, inUseBytes }: MemberSample,
+  { members }: Timeline,
+): string | undefined {
   if (databaseBytes === undefined || quotaBytes === undefined) return undefined;
   const used = inUseBytes === undefined ? '' : ` (${formatBytes(inUseBytes)} in use)`;
-  return `Database size: ${formatBytes(databaseBytes)}${used}. Quota: ${formatBytes(quotaBytes)}.`;
+  const where = members.length > 1 ? ` on ${member}` : '';
+  return `Database size${where}: ${formatBytes(databaseBytes)}${used}. Quota: ${formatBytes(quotaBytes)}.`;
 }
 
 export const DAMAGE: Wording<DamageCause, CauseText, DiagnosisContext> = {

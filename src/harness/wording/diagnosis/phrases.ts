@@ -98,3 +98,8 @@ export function timesText(count: number): string {
 export function namesText(names: readonly string[]): string {
   return listText([...new Set(names)].sort());
 }
+
+/** Names the member unless it is the only one. */
+export function databaseText(member: string, { members }: Timeline): string {
+  return members.length > 1 ? `The database of ${member}` : 'The database';
+}

@@ -18,7 +18,7 @@ import {
   listViolations,
 } from '../../results/run/index.ts';
 import { checkNames, remedyText, sharedDiskText, describeDurabilityProblem, toStoredCheck } from '../disk-checks.ts';
-import { lookUpWording, type Wording } from '../wording.ts';
+import { listText, lookUpWording, type Wording } from '../wording.ts';
 import { REPAIR_VOLUME } from './reasons.ts';
 import { nextStep } from './next-steps.ts';
 
@@ -188,9 +188,9 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
     because: [{ text: pluralize(value, 'leader change'), metric: 'server.leaderChanges', value }],
     source: ETCD_MIXIN,
   }),
-  'quota-near': ({ measured: value, needed }) => ({
-    title: 'The database has almost reached its quota',
-    next: 'etcd rejects all writes once the database reaches the quota. Compact, then defragment one member at a time (the leader last), and find out what is using the space.',
+  'quota-near': ({ measured: value, needed, member, isFragmented }) => ({
+    title: `The database${member ? ` of ${member}` : ''} has almost reached its quota`,
+    next: `etcd rejects all writes once the database reaches the quota. ${isFragmented ? `The file is mostly free pages, so defragment ${member ?? 'one member at a time'}.` : 'Compact, then defragment one member at a time (the leader last), and find out what is using the space.'}`,
     because: [
       {
         text: `${formatBytes(value)} of ${formatBytes(needed)}, ${formatPercent(value / needed)}`,
@@ -201,8 +201,8 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
     ],
     source: quotaFullShare.source,
   }),
-  'unequal-quotas': ({ measured: value, needed }) => ({
-    title: `The members’ quotas range from ${formatBytes(value)} to ${formatBytes(needed)}`,
+  'unequal-quotas': ({ measured: value, needed, members }) => ({
+    title: `The members’ quotas range from ${formatBytes(value)} to ${formatBytes(needed)}${members.length > 0 ? `, with the smallest on ${listText(members)}` : ''}`,
     next: `The smallest quota limits the whole cluster, so set ${formatBytes(needed)} on all members if their volumes can hold it.`,
     because: [
       {
@@ -214,8 +214,8 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
     ],
     source: 'etcd documentation, Maintenance',
   }),
-  fragmented: ({ measured: value, needed }) => ({
-    title: 'Most of the database file is unused',
+  fragmented: ({ measured: value, needed, member }) => ({
+    title: `Most of the database file${member ? ` of ${member}` : ''} is unused`,
     text: 'Unused pages count toward the quota until the member is defragmented.',
     because: [
       {

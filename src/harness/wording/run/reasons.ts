@@ -2,6 +2,7 @@
 import { NO_ROOM } from '../../results/run/faults.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Confounder } from '../../judge/run/excuses.ts';
+import type { Intervention } from '../../judge/run/interventions.ts';
 import type { RunRuling } from '../../judge/run/rulings.ts';
 import {
   formatNearLimit,
@@ -44,12 +45,10 @@ type Words = Partial<Reason>;
 
 const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   'nothing-measured': () => ({ note: NOTHING_MEASURED }),
-  'cut-short': ({ shutDown }, { warnings, total }) => {
-    if (shutDown.length > 0) {
-      return {
-        note: `The run was stopped early, because the leader ${shutDown[0]} shut down gracefully. The results are partial.`,
-        next: 'Run the workload again when all members are back.',
-      };
+  'cut-short': ({ intervention }, { warnings, total }) => {
+    if (intervention !== undefined) {
+      const { because, next } = interventionWords(intervention);
+      return { note: `The run was stopped early, because ${because}. The results are partial.`, next };
     }
     const why = warnings?.find(({ code }) => code === 'cut-short')?.text ?? 'the run was cut short';
     const next = warnings?.find(({ code }) => code === NO_ROOM)?.text;
@@ -140,6 +139,15 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
       : `No disk metrics were collected from ${members.join(', ') || 'the members'}.${target.kind === 'endpoints' ? ' Check that etcd is running there, and set --metrics-endpoints to the metrics addresses.' : ''}`,
   }),
 };
+
+function interventionWords({ kind, member }: Intervention): Record<'because' | 'next', string> {
+  const again = 'Run the workload again when all members are back.';
+  return {
+    shutdown: { because: `the leader ${member} shut down gracefully`, next: again },
+    transfer: { because: `${member} was asked to transfer its leadership`, next: 'Run the workload again.' },
+    restart: { because: `${member} restarted`, next: `If nobody restarted ${member}, read its log. ${again}` },
+  }[kind];
+}
 
 export function describeReason(ruling: RunRuling, run: MeasuredRun): Reason {
   const { metric, verdict } = ruling;

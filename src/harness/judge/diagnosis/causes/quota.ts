@@ -1,5 +1,5 @@
 /** Detects a database that is full or almost full. Source: etcd documentation, "Maintenance". */
-import { isNearQuota } from '../../sizing.ts';
+import { isFreedByDefragmenting, isNearQuota } from '../../sizing.ts';
 import { quotaShare, type DiagnosisContext, type MemberFinding } from '../context.ts';
 import { filterByKind, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
@@ -19,22 +19,36 @@ export function unequalQuotas({ members }: DiagnosisContext): UnequalQuotas | un
 function smallerQuota(context: DiagnosisContext, last: MemberSample): QuotaCause | undefined {
   const unequal = unequalQuotas(context);
   const { databaseBytes = 0 } = last;
-  if (unequal === undefined || databaseBytes >= unequal.largestBytes) return undefined;
+  if (!unequal?.members.includes(last.member) || databaseBytes >= unequal.largestBytes) return undefined;
+  if (isFragmented(last)) return undefined;
   if (!isNearQuota(databaseBytes, unequal.smallestBytes, context.limits)) return undefined;
-  return { id: 'smaller-quota', cause: 'quota', member: unequal.members[0]!, ...unequal, last };
+  return { id: 'smaller-quota', cause: 'quota', member: last.member, ...unequal, last };
 }
 
 export type QuotaCause =
   | MemberFinding<'smaller-quota', UnequalQuotas & { last: MemberSample }>
   | MemberFinding<'no-space', { last: MemberSample }>
   | MemberFinding<'was-full', { event: MemberEvent; fromS: number; remedy: 'clear-alarm' | 'plan-quota' }>
-  | MemberFinding<'near-quota', { last: MemberSample; measured: number; isFull: boolean }>;
+  | MemberFinding<'near-quota', { last: MemberSample; measured: number; isFull: boolean; isFragmented: boolean }>;
 
+function isFragmented({ databaseBytes = 0, inUseBytes, quotaBytes }: MemberSample): boolean {
+  return isFreedByDefragmenting({ fileBytes: databaseBytes, inUseBytes, quotaBytes });
+}
+
+/** The last sample of each member, fullest first. */
+function lastSamples({ members }: DiagnosisContext): MemberSample[] {
+  return members.flatMap(({ answered }) => answered.slice(-1)).sort((a, b) => quotaShare(b) - quotaShare(a));
+}
+
+/** Every member reports the alarm. The sizes must be those of the member that raised it. */
 export function noSpace(context: DiagnosisContext): QuotaCause | undefined {
-  const last = context.members
-    .map(({ answered }) => answered.at(-1))
-    .find((sample) => sample?.alarms?.includes('NOSPACE'));
-  return last && (smallerQuota(context, last) ?? { id: 'no-space', cause: 'quota', member: last.member, last });
+  const reported = lastSamples(context).find(({ alarms }) => alarms?.includes('NOSPACE'));
+  if (reported === undefined) return undefined;
+  const raisedId = reported.alarmedIds?.['NOSPACE'];
+  const raiser = context.members.find(({ info }) => raisedId !== undefined && info.id === raisedId);
+  const withoutSizes = { member: raiser?.info.name ?? '', t: reported.t, seconds: 0, answerMs: null };
+  const last = raiser === undefined ? reported : (raiser.answered.at(-1) ?? withoutSizes);
+  return smallerQuota(context, last) ?? { id: 'no-space', cause: 'quota', member: last.member, last };
 }
 
 export function wasFull({ events }: DiagnosisContext): QuotaCause | undefined {
@@ -48,11 +62,11 @@ export function wasFull({ events }: DiagnosisContext): QuotaCause | undefined {
 
 /** A database that still accepts writes slows nothing down, so it is a run's cause only if the run stopped at the quota. */
 export function nearQuota(context: DiagnosisContext): QuotaCause | undefined {
-  const { members, limits, miss } = context;
+  const { limits, miss } = context;
   if (miss?.isStoppedAtQuota === false) return undefined;
-  const last = members
-    .map(({ answered }) => answered.at(-1))
-    .find((sample) => isNearQuota(sample?.databaseBytes ?? 0, sample?.quotaBytes ?? 0, limits));
+  const last = lastSamples(context).find(({ databaseBytes = 0, quotaBytes = 0 }) =>
+    isNearQuota(databaseBytes, quotaBytes, limits),
+  );
   if (last === undefined) return undefined;
   const [measured, needed] = [quotaShare(last), limits.quotaFullShare.value];
   return (
@@ -64,6 +78,7 @@ export function nearQuota(context: DiagnosisContext): QuotaCause | undefined {
       needed,
       last,
       isFull: measured >= 1,
+      isFragmented: isFragmented(last),
     }
   );
 }

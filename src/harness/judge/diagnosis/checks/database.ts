@@ -6,7 +6,10 @@ import type { ObjectKind } from '../../../results/diagnosis/facts.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 import { passesIf, unresponsiveMembers, type CheckRule } from './check.ts';
 
-export const quota: CheckRule<'room in the database', { measured: number; fileBytes: number; quotaBytes: number }> = {
+export const quota: CheckRule<
+  'room in the database',
+  { member: string; measured: number; fileBytes: number; quotaBytes: number }
+> = {
   id: 'room in the database',
   limit: 'quotaFullShare',
   check(context, needed) {
@@ -15,7 +18,7 @@ export const quota: CheckRule<'room in the database', { measured: number; fileBy
     if (fullest?.databaseBytes === undefined || fullest.quotaBytes === undefined) return undefined;
     const { databaseBytes: fileBytes, quotaBytes } = fullest;
     const outcome = passesIf(!isNearQuota(fileBytes, quotaBytes, limits), unresponsiveMembers(context));
-    return { ...outcome, measured: quotaShare(fullest), needed, fileBytes, quotaBytes };
+    return { ...outcome, member: fullest.member, measured: quotaShare(fullest), needed, fileBytes, quotaBytes };
   },
 };
 

@@ -1,25 +1,31 @@
 /** Checks of the members and their leader. */
+import { membersByVersion, quorumOf } from '../../cluster.ts';
 import { earlierChanges, isWatched } from '../context.ts';
 import { coveredS } from '../coverage.ts';
 import { passesIf, unresponsiveMembers, type CheckRule } from './check.ts';
 import { diagnoseTimeouts } from '../timeouts.ts';
 import { currentTimeouts } from '../timeouts-in-force.ts';
 
-export const memberCount: CheckRule<'odd number of members', { voting: number; tolerated: number }> = {
+export const memberCount: CheckRule<
+  'odd number of members',
+  { voting: number; tolerated: number; notStarted: readonly string[] }
+> = {
   id: 'odd number of members',
   source: 'etcd documentation, FAQ',
   check({ timeline }) {
     const voting = timeline.members.filter((member) => isWatched(member) && member.isLearner !== true).length;
     if (voting === 0) return undefined;
-    return { ...passesIf(voting % 2 === 1), voting, tolerated: Math.floor((voting - 1) / 2) };
+    const { notStarted = [] } = timeline;
+    const tolerated = Math.max(0, voting - quorumOf(voting + notStarted.length));
+    return { ...passesIf(voting % 2 === 1 && notStarted.length === 0), voting, tolerated, notStarted };
   },
 };
 
-export const versions: CheckRule<'one version', { known: string[] }> = {
+export const versions: CheckRule<'one version', { known: [version: string, members: string[]][] }> = {
   id: 'one version',
   source: 'etcd documentation, "Upgrading": versions should differ only during an upgrade',
   check({ timeline }) {
-    const known = [...new Set(timeline.members.flatMap(({ version }) => version ?? []))].sort();
+    const known = membersByVersion(timeline.members);
     if (known.length === 0) return undefined;
     const unread = timeline.members.filter(({ version }) => version === undefined).map(({ name }) => name);
     return { ...passesIf(known.length === 1, unread), known };

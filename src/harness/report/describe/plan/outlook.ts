@@ -22,15 +22,20 @@ export function emergencyText(plan: Plan): string | undefined {
   const { quotaBytes, steps, day } = plan.outlook;
   const { autoCompaction, isMeasured } = plannedSize(plan).order.sizing;
   const { alarms } = plan.current ?? {};
-  if (alarms?.origin === 'observed' && alarms.value.length > 0)
-    return `etcd has raised a ${alarms.value.includes('CORRUPT') ? 'CORRUPT' : 'NOSPACE'} alarm, and rejects writes.`;
+  const { member } = plan.file ?? {};
+  if (alarms?.origin === 'observed' && alarms.value.length > 0) {
+    if (alarms.value.includes('CORRUPT')) return 'etcd has raised a CORRUPT alarm, and rejects writes.';
+    return member
+      ? `etcd rejects writes, because ${member} has raised a NOSPACE alarm.`
+      : 'etcd has raised a NOSPACE alarm, and rejects writes.';
+  }
   const quota = `the ${formatBytes(quotaBytes)} quota`;
   const fileBytes = (isMeasured && plan.file?.fileBytes) || 0;
   if (isNearQuota(fileBytes, quotaBytes)) {
     const [size, share] = [formatBytes(fileBytes), `${formatPercent(fileBytes / quotaBytes)} of ${quota}`];
     return plan.file!.isProjected
       ? `At this load, the database would grow to ${size}, or ${share}.`
-      : `The ${size} database file is at ${share}.`;
+      : `The ${size} database file${member ? ` of ${member}` : ''} is at ${share}.`;
   }
   // The estimate assumes the recommended retention, so it does not describe a database that has none.
   return day === plan.horizon.from && autoCompaction?.fillsInS && steps.some(({ id }) => id === 'auto-compact')
@@ -90,7 +95,10 @@ export function fileFact({ file, order }: Plan): Fact {
     [file.unexplainedBytes, 'unexplained'],
   ] as const;
   const named = parts.map(([bytes, name]) => bytes >= 1 && `${formatBytes(bytes)} ${name}`);
-  return ['File', `${formatBytes(file.fileBytes)}${file.isProjected ? ' at this load' : ''}: ${joined(named, ', ')}`];
+  return [
+    'File',
+    `${formatBytes(file.fileBytes)}${file.isProjected ? ' at this load' : ''}${file.member ? ` on ${file.member}` : ''}: ${joined(named, ', ')}`,
+  ];
 }
 
 /** When the database, without any step, reaches the alert threshold and fills the quota. */

@@ -1,0 +1,21 @@
+/** Takes a member's database size and quota from its Status or its metrics. */
+import type { Message } from '../../../common/api/index.ts';
+import { definedOf } from '../../../common/base/defined.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import { isBefore36 } from '../../judge/wal.ts';
+import type { MemberDatabase } from '../../results/run/index.ts';
+import type { Reading } from '../metrics/readings.ts';
+
+type Status = Pick<Message<'StatusResponse'>, 'version' | 'dbSize' | 'dbSizeInUse' | 'dbSizeQuota'>;
+
+/** Status has the quota since etcd 3.6. Until 3.6.5, it reports the default quota as 0. Source: etcd, commit 4973fd42f. */
+export function databaseFromStatus({ version, dbSize, dbSizeInUse, dbSizeQuota }: Status): MemberDatabase {
+  const quotaBytes = dbSizeQuota || (isBefore36(version) ? undefined : DEFAULT_THRESHOLDS.quotaDefault.value);
+  return { fileBytes: dbSize, ...definedOf({ inUseBytes: dbSizeInUse || undefined, quotaBytes }) };
+}
+
+export function databaseFromMetrics(values: Reading['values']): MemberDatabase | undefined {
+  const { dbSizeBytes: fileBytes, dbInUseBytes, quotaBytes } = values;
+  if (!fileBytes) return undefined;
+  return { fileBytes, ...definedOf({ inUseBytes: dbInUseBytes || undefined, quotaBytes: quotaBytes || undefined }) };
+}

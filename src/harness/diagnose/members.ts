@@ -1,0 +1,92 @@
+/** Lists the members that a diagnosis watches, and finds those that run on this host. */
+import { realpathSync } from 'node:fs';
+import { definedOf } from '../../common/base/defined.ts';
+import type { ControlOptions, Endpoint } from '../cluster/control/index.ts';
+import { leaderlessMembers } from '../cluster/leaderless.ts';
+import type { MetricsSource } from '../cluster/metrics/source.ts';
+import { NonMemberError } from '../cluster/non-members.ts';
+import {
+  assertNoProxy,
+  readCluster,
+  type RunningCluster,
+  type RunningMember,
+} from '../cluster/running/read-cluster.ts';
+import { endpointToUrl } from '../cluster/running/urls.ts';
+import { volumeFacts, type Tree } from '../host/index.ts';
+import { installationAt } from '../host/installation.ts';
+import { attempt } from '../host/tree.ts';
+import type { MemberInfo } from '../results/diagnosis/schema.ts';
+
+export interface WatchedMember extends MetricsSource {
+  readonly info: MemberInfo;
+  readonly endpoint: string | Endpoint;
+}
+
+export interface FoundMembers {
+  /** Includes the members that are not in --endpoints, but none that has never started. */
+  readonly members: readonly WatchedMember[];
+  /** Undefined if the members were read from a data directory. */
+  readonly cluster?: RunningCluster;
+}
+
+/** Throws OperationError if no member responds, and NonMemberError for a proxy or kine. */
+export async function findMembers(connection: ControlOptions, tree: Tree): Promise<FoundMembers> {
+  const isSecure = connection.tls !== undefined;
+  const withLocal = (info: MemberInfo): MemberInfo => ({
+    ...info,
+    ...definedOf({ local: localMember(tree, endpointToUrl(info.endpoint, isSecure)) }),
+  });
+  const watch = (member: RunningMember): WatchedMember | [] => {
+    const { id, name, isLearner, version, route, clientUrls, metrics } = member;
+    const address = route?.endpoint.text ?? clientUrls[0];
+    if (address === undefined) return [];
+    const info = { name, endpoint: address, id, isLearner, ...definedOf({ version }) };
+    const source = metrics ?? { id, metricsUrl: endpointToUrl(address, isSecure) };
+    // A balancer's port says nothing about which process is behind it.
+    return {
+      ...source,
+      info: route?.via === 'balancer' ? info : withLocal(info),
+      endpoint: route?.endpoint ?? address,
+    };
+  };
+  try {
+    const cluster = await readCluster(connection, tree);
+    assertNoProxy(cluster);
+    return { members: cluster.members.flatMap(watch), cluster };
+  } catch (error) {
+    const stored = error instanceof NonMemberError ? undefined : await leaderlessMembers(connection, tree);
+    if (stored === undefined) throw error;
+    const members = stored.map(({ name, endpoint, id, isLearner, metrics }) => ({
+      info: withLocal({ name, endpoint, id, isLearner }),
+      id,
+      endpoint,
+      metricsUrl: metrics?.metricsUrl ?? endpointToUrl(endpoint, isSecure),
+    }));
+    return { members };
+  }
+}
+
+function localMember(tree: Tree, url: string): MemberInfo['local'] {
+  const installation = installationAt(tree, url);
+  if (installation?.pid === undefined) return undefined;
+  const { pid, dataDirectory, walDirectory, settings } = installation;
+  const ms = (name: string): number | undefined => Number(settings.get(name)) || undefined;
+  const disks = [walDirectory, dataDirectory].flatMap((directory) =>
+    directory === undefined ? [] : disksUnder(tree, directory),
+  );
+  return {
+    pid,
+    disks: [...new Set(disks)],
+    ...definedOf({
+      dataDirectory,
+      walDirectory,
+      heartbeatMs: ms('heartbeat-interval'),
+      electionMs: ms('election-timeout'),
+    }),
+  };
+}
+
+function disksUnder(tree: Tree, directory: string): string[] {
+  // For a containerized member, the directory has a different path on the host.
+  return attempt(() => volumeFacts(tree, realpathSync(directory)).disks.map(({ name }) => name)) ?? [];
+}

@@ -1,0 +1,34 @@
+/** The sizes that the quota guard works with: one for each member that stores the workload's writes. */
+import type { RereadMember } from '../../cluster/running/reread.ts';
+import { unreadMembers, withAssumedQuota, withGivenQuota, writeQuotaBytes } from '../../judge/cluster.ts';
+import type { MemberState } from '../../results/run/index.ts';
+
+export interface MemberSize {
+  readonly member: string;
+  readonly fileBytes: number;
+  readonly inUseBytes: number;
+  /** Negative if the member has no quota. */
+  readonly quotaBytes: number;
+  /** Set if the member did not report this quota. */
+  readonly quotaOrigin?: 'assumed' | 'given';
+  readonly appliedIndex: number;
+}
+
+/** `first` are the members as first read. Those that could not be read then get the assumed quota, and the sizes of the others. */
+export function memberSizes(
+  first: readonly MemberState[],
+  now: readonly (MemberState & Pick<RereadMember, 'appliedIndex'>)[],
+  givenBytes: number | undefined,
+): MemberSize[] {
+  const appliedIndex = Math.max(0, ...now.map((member) => member.appliedIndex));
+  const unreached = unreadMembers(first).filter(({ name }) => !now.some((member) => member.name === name));
+  const members = [...now, ...unreached.map((member) => ({ ...member, appliedIndex }))];
+  const complete = givenBytes
+    ? withGivenQuota(members, givenBytes)
+    : withAssumedQuota(members, writeQuotaBytes(first, undefined));
+  return complete.map(({ name, database: { fileBytes, inUseBytes = fileBytes, quotaBytes }, appliedIndex }) => {
+    const isRead = members.some((member) => member.name === name && member.database?.quotaBytes === quotaBytes);
+    const origin = !isRead && ({ quotaOrigin: givenBytes ? 'given' : 'assumed' } as const);
+    return { member: name, fileBytes, inUseBytes, quotaBytes: quotaBytes!, ...origin, appliedIndex };
+  });
+}
