@@ -12,6 +12,8 @@ import {
   type RunningMember,
 } from '../cluster/running/read-cluster.ts';
 import { endpointToUrl } from '../cluster/running/urls.ts';
+import { endpointWarnings } from '../cluster/running/warnings.ts';
+import { takesRequests } from '../judge/cluster.ts';
 import { volumeFacts, type Tree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import { attempt } from '../host/tree.ts';
@@ -64,6 +66,17 @@ export async function findMembers(connection: ControlOptions, tree: Tree): Promi
     }));
     return { members };
   }
+}
+
+/** Says why an endpoint is not used. That of a learner or of a member that is down is still watched. */
+export function unwatchedEndpoints(cluster: RunningCluster, watched: readonly MemberInfo[]): string[] {
+  const toUrl = (address: string): string => endpointToUrl(address, cluster.connection.tls !== undefined);
+  const urls = watched.map(({ endpoint }) => toUrl(endpoint));
+  const endpoints = cluster.endpoints.filter(
+    (endpoint) =>
+      takesRequests(endpoint) || endpoint.kind === 'other-cluster' || !urls.includes(toUrl(endpoint.address)),
+  );
+  return endpointWarnings({ ...cluster, endpoints }).map(({ text }) => text);
 }
 
 function localMember(tree: Tree, url: string): MemberInfo['local'] {

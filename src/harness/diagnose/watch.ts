@@ -4,12 +4,11 @@ import { pause } from '../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { connectControl, type ControlOptions } from '../cluster/control/index.ts';
 import { INTERVAL_MS, sampleMembers } from '../cluster/metrics/sampler.ts';
-import { endpointWarnings } from '../cluster/running/warnings.ts';
 import { hostTree } from '../host/index.ts';
 import { watchHost } from '../host/host-watch.ts';
 import { READ_TIMEOUT_MS, type MemberSample, type Timeline } from '../results/diagnosis/timeline.ts';
 import { createSampleConverter } from './changes.ts';
-import { findMembers } from './members.ts';
+import { findMembers, unwatchedEndpoints } from './members.ts';
 
 /** Longer than the stalls and elections that a diagnosis looks for. */
 const RESPONSE_TIMEOUT_MS = 10_000;
@@ -40,7 +39,7 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
   const members = watched.map(({ info }) => info);
   const endpoints = watched.map(({ endpoint }) => endpoint);
   const found = {
-    skipped: cluster ? endpointWarnings(cluster).map(({ text }) => text) : [],
+    skipped: cluster ? unwatchedEndpoints(cluster, members) : [],
     notStarted: (cluster?.members ?? []).flatMap(({ name, role }) => (role === 'not-started' ? name : [])),
   };
   options.onConnected?.(cluster?.connection ?? connection, found.skipped);

@@ -3,7 +3,7 @@ import { it } from 'vitest';
 import { AlarmAction, AlarmType } from '../../../src/common/api/index.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { httpGet } from '../../../src/harness/cluster/index.ts';
-import { readCluster } from '../../../src/harness/runbook/cluster-state.ts';
+import { readClusterState } from '../../../src/harness/runbook/cluster-state.ts';
 import { runSteps } from '../../../src/harness/runbook/run.ts';
 import { runbookToRun, type RunbookInputs } from '../../../src/harness/runbook/runbooks.ts';
 import { WriteLoad } from '../../server/e2e/clusters/support/load.ts';
@@ -19,7 +19,7 @@ async function run(
 ): Promise<string[]> {
   const lines: string[] = [];
   const { connection } = target;
-  const cluster = await readCluster(connection, {}, { dataDirectory: `${root}/new-{name}` });
+  const cluster = await readClusterState(connection, {}, { dataDirectory: `${root}/new-{name}` });
   const onLine = (line: string): void => {
     lines.push(line);
     if (line.includes('etcdmark is waiting for you to run')) start(line.split('\n')[1]!);

@@ -46,7 +46,7 @@ function notStartedWarning({ name }: MemberState, members: readonly MemberState[
   const voters = countVoters(members);
   return {
     code: 'member-not-started',
-    text: `Member ${name} was added but never started. It counts toward the quorum, so the cluster needs ${quorum} members, and ${voters} have started. Start it, or remove it.`,
+    text: `Member ${name} was added but never started. It counts toward the quorum, so the cluster needs ${quorum} members and has ${voters}${voters === quorum ? ': one more failure would stop it' : ''}. Start the member, or remove it.`,
   };
 }
 

@@ -52,7 +52,7 @@ export function checkLabel(name: string): string {
 const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
   'odd number of members': ({ voting, tolerated, notStarted }) => {
     if (notStarted.length > 0)
-      return `Member ${namesText(notStarted)} was added but never started, and counts toward the quorum. The ${voting} that run tolerate ${pluralize(tolerated, 'failure')}.`;
+      return `Member ${namesText(notStarted)} was added but never started, and counts toward the quorum. The ${voting} that run tolerate ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}.`;
     return voting === 1
       ? 'A single member has no fault tolerance.'
       : `${voting} members tolerate ${pluralize(tolerated, 'failure')}.`;
@@ -82,8 +82,8 @@ const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
     const slowest = `${worst.member.info.name} has the slowest disk. ${diskText(worst, context)}`;
     return commitWarning ? `${slowest} ${checkText(commitWarning)}. ${COMMIT_STEP}` : slowest;
   },
-  'room in the database': ({ member, fileBytes, quotaBytes, measured }, { timeline }) =>
-    `${databaseText(member, timeline)} uses ${formatBytes(fileBytes)} of its ${formatBytes(quotaBytes)} quota (${formatPercent(measured)}).`,
+  'room in the database': ({ member, fileBytes, quotaBytes, measured }, context) =>
+    `${databaseText(member, context)} uses ${formatBytes(fileBytes)} of its ${formatBytes(quotaBytes)} quota (${formatPercent(measured)}).`,
   'equal quotas': ({ members, smallestBytes, largestBytes }) =>
     `The quota is ${formatBytes(smallestBytes)} on ${namesText(members)}, but ${formatBytes(largestBytes)} on other members.`,
   growth: ({ leftS }) =>

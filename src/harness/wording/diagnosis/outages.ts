@@ -10,7 +10,17 @@ import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts
 import { formatBytes, formatSeconds, formatPercent, uncapitalize } from '../../format/figures.ts';
 import type { Wording } from '../wording.ts';
 import { clusterRunbook, distributionText } from './commands.ts';
-import { atText, type CauseText, databaseText, namesText, quoteText, spanText, timesText } from './phrases.ts';
+import {
+  atText,
+  type CauseText,
+  databaseText,
+  memberName,
+  namesText,
+  oneOfSeveral,
+  quoteText,
+  spanText,
+  timesText,
+} from './phrases.ts';
 import { etcdctlCommand, etcdmarkCommand } from '../../results/commands.ts';
 
 export const ABSENCE: Wording<AbsenceCause, CauseText, DiagnosisContext> = {
@@ -103,16 +113,18 @@ function systemdText(restarts: number): string | false {
 }
 
 export const QUOTA: Wording<QuotaCause, CauseText, DiagnosisContext> = {
-  'smaller-quota': ({ members, smallestBytes, largestBytes, last }, { timeline }) => {
+  'smaller-quota': ({ members: sampled, smallestBytes, largestBytes, last }, context) => {
+    const { timeline } = context;
+    const members = sampled.map((member) => memberName(member, context));
     const hasAlarm = last.alarms?.includes('NOSPACE') === true;
     const effect = hasAlarm
-      ? `${last.member} raised a NOSPACE alarm, so etcd rejects all writes.`
+      ? `${memberName(last.member, context)} raised a NOSPACE alarm, so etcd rejects all writes.`
       : 'One full member blocks writes for the whole cluster.';
     return {
       summary: `The quota on ${namesText(members)} is too small for the database.`,
       because: `the quota on ${namesText(members)} is too small for the database`,
       detail: `That quota is ${formatBytes(smallestBytes)}, while other members have ${formatBytes(largestBytes)}. ${effect}`,
-      evidence: [fileText(last, timeline)],
+      evidence: [fileText(last, context)],
       steps: [
         `Restart ${namesText(members)} with --quota-backend-bytes=${largestBytes}, one member at a time${hasAlarm ? ', and then disarm the alarm' : ''}.`,
         `List the alarms: ${distributionText('alarmList', timeline)}`,
@@ -120,12 +132,12 @@ export const QUOTA: Wording<QuotaCause, CauseText, DiagnosisContext> = {
       ],
     };
   },
-  'no-space': ({ member, last }, { timeline }) => ({
+  'no-space': ({ member, last }, context) => ({
     summary: 'The database is full, so etcd rejects all writes.',
     because: 'the database is full, so etcd rejects all writes',
-    remark: `${member} raised a NOSPACE alarm.`,
-    evidence: [fileText(last, timeline)],
-    steps: [`Free up space and clear the alarm: ${clusterRunbook('recover-space', timeline)}`],
+    remark: `${memberName(member, context)} raised a NOSPACE alarm.`,
+    evidence: [fileText(last, context)],
+    steps: [`Free up space and clear the alarm: ${clusterRunbook('recover-space', context.timeline)}`],
   }),
   'was-full': ({ event, fromS, toS, remedy }, { timeline }) => ({
     summary: `The database was full${atText(timeline, fromS)}, so etcd rejected all writes${atText(timeline, toS, 'until')}.`,
@@ -138,13 +150,14 @@ export const QUOTA: Wording<QuotaCause, CauseText, DiagnosisContext> = {
       }[remedy],
     ],
   }),
-  'near-quota': ({ member, measured, isFull, isFragmented, last }, { timeline }) => {
-    const state = `${databaseText(member, timeline)} is ${isFull ? 'full' : 'almost full'}`;
+  'near-quota': ({ member, measured, isFull, isFragmented, last }, context) => {
+    const { timeline } = context;
+    const state = `${databaseText(member, context)} is ${isFull ? 'full' : 'almost full'}`;
     return {
       summary: `${state}.`,
       because: uncapitalize(state),
       detail: `Quota usage is ${formatPercent(measured)}${isFragmented ? ', mostly in free pages' : ''}. At 100%, etcd rejects all writes.`,
-      evidence: [fileText(last, timeline)],
+      evidence: [fileText(last, context)],
       steps: [
         isFragmented
           ? `Defragment now: ${clusterRunbook('defragment', timeline)}`
@@ -156,12 +169,12 @@ export const QUOTA: Wording<QuotaCause, CauseText, DiagnosisContext> = {
 
 function fileText(
   { member, databaseBytes, quotaBytes, inUseBytes }: MemberSample,
-  { members }: Timeline,
+  context: DiagnosisContext,
 ): string | undefined {
   if (databaseBytes === undefined || quotaBytes === undefined) return undefined;
   const used = inUseBytes === undefined ? '' : ` (${formatBytes(inUseBytes)} in use)`;
-  const where = members.length > 1 ? ` on ${member}` : '';
-  return `Database size${where}: ${formatBytes(databaseBytes)}${used}. Quota: ${formatBytes(quotaBytes)}.`;
+  const name = oneOfSeveral(member, context);
+  return `Database size${name ? ` on ${name}` : ''}: ${formatBytes(databaseBytes)}${used}. Quota: ${formatBytes(quotaBytes)}.`;
 }
 
 export const DAMAGE: Wording<DamageCause, CauseText, DiagnosisContext> = {

@@ -1,4 +1,5 @@
 /** Sentences and formats that several causes share. */
+import { fullestMember } from '../../judge/cluster.ts';
 import { listText } from '../wording.ts';
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import type { DiagnosisContext, ObservedMember } from '../../judge/diagnosis/context.ts';
@@ -99,7 +100,19 @@ export function namesText(names: readonly string[]): string {
   return listText([...new Set(names)].sort());
 }
 
-/** Names the member unless it is the only one. */
-export function databaseText(member: string, { members }: Timeline): string {
-  return members.length > 1 ? `The database of ${member}` : 'The database';
+/** A run samples a member under its address, and behind a proxy has only the fullest member's sizes. */
+export function memberName(member: string, { miss }: DiagnosisContext): string {
+  const members = miss?.run.target.memberList ?? [];
+  return (members.find(({ sampledAs }) => sampledAs === member) ?? fullestMember(members))?.name ?? member;
+}
+
+/** Undefined if there is only one member. */
+export function oneOfSeveral(member: string, context: DiagnosisContext): string | undefined {
+  const { length } = context.miss?.run.target.memberList ?? context.timeline.members;
+  return length > 1 ? memberName(member, context) : undefined;
+}
+
+export function databaseText(member: string, context: DiagnosisContext): string {
+  const name = oneOfSeveral(member, context);
+  return name ? `The database of ${name}` : 'The database';
 }

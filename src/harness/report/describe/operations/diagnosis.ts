@@ -53,8 +53,9 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: Rep
   }
   const { checks, members, partial, startedAt, durationS, sources = [], memberFigures = [] } = diagnosis;
   const live = members.filter(isWatched).length;
-  const watched =
-    live === 0 ? [] : [`${pluralize(live, 'member')}, watched for ${formatSeconds(Math.round(durationS))}`];
+  const learners = members.filter((member) => isWatched(member) && member.isLearner).length;
+  const counted = `${pluralize(live - learners, 'member')}${learners > 0 ? ` and ${pluralize(learners, 'learner')}` : ''}`;
+  const watched = live === 0 ? [] : [`${counted}, watched for ${formatSeconds(Math.round(durationS))}`];
   const about = [...watched, ...sources].join('; ');
   if (options.summary) {
     const notes = evidence.map((sentence) => ({ text: sentence }));
