@@ -1,0 +1,241 @@
+/** Every command reads a real cluster the same way, in each state that people point etcdmark at. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { worstVerdict } from '../../../src/harness/results/run/index.ts';
+import { runCli, TextStream } from '../../support/cli.ts';
+import { type ClusterInState, NEWER_ETCD, startInState, type StateName } from '../../support/cluster-states.ts';
+import { describeWithNewEtcd } from '../../support/peers.ts';
+
+const LIGHT = ['--set=keys=20', '--set=rate=30', '--set=clients=3'];
+/** A preload of 21 MiB, which does not fit a quota of 16 MiB. */
+const BIG = ['--set=keys=220', '--set=value-size=100kB', '--set=rate=10', '--set=clients=3'];
+
+/** A verdict, or `refused` with an exit code. The pattern must match what the command says. `M3` stands for the ID of m3. */
+type Cell = [verdict: string, says?: string];
+
+interface Row {
+  readonly members?: number;
+  /** Options for the runs. */
+  readonly load: string[];
+  readonly dryRun: Cell;
+  readonly run: Cell;
+  readonly plan: Cell;
+  /** The verdict is the cause, if that is the quota, and otherwise the checks that fail. */
+  readonly diagnose: Cell;
+}
+
+const NO_ROOM = 'the preload needs about 21.* but m3 has only 12.* of its 16 MiB quota';
+const SMALL_M3: Row = {
+  load: BIG,
+  dryRun: ['stops', NO_ROOM],
+  run: ['inconclusive', NO_ROOM],
+  plan: ['pass', 'range from 16 MiB to 64 MiB. The smallest, on m3,'],
+  diagnose: ['equal quotas', 'The quota is 16 MiB on m3'],
+};
+const HEALTHY: Row = { load: LIGHT, dryRun: ['runs'], run: ['pass'], plan: ['pass'], diagnose: [''] };
+const M3_UNREAD = 'Only m1 and m2 are reachable, so the quota of m3 is unknown';
+const PROXY: Cell = ['', 'is an etcd grpc-proxy'];
+const saying = (text: string, diagnose: Cell): Row => ({
+  load: LIGHT,
+  dryRun: ['runs', text],
+  run: ['pass', text],
+  plan: ['pass', text],
+  diagnose,
+});
+
+const TABLE: Record<StateName, Row> = {
+  healthy: HEALTHY,
+  down: {
+    load: LIGHT,
+    dryRun: ['runs', `refused the connection.*${M3_UNREAD}. The run assumes 64 MiB`],
+    run: ['inconclusive', `${M3_UNREAD}. The run assumes 64 MiB. If it is smaller, stop now and add --quota`],
+    plan: ['pass', `${M3_UNREAD}. The plan assumes 64 MiB.*refused the connection`],
+    diagnose: ['', 'm3'],
+  },
+  small: SMALL_M3,
+  'small-down': {
+    load: [...BIG, '--quota=16MiB'],
+    dryRun: ['stops', 'm3 has only 12.* of the 16 MiB from --quota'],
+    run: ['inconclusive', 'm3 has only 12.* of the 16 MiB from --quota'],
+    plan: ['pass', M3_UNREAD],
+    diagnose: ['', 'm3'],
+  },
+  forwarded: {
+    load: [...BIG, '--quota=16MiB'],
+    dryRun: ['stops', 'Only m1 is reachable, so the quotas of m2 and m3 are unknown'],
+    run: ['inconclusive', 'Only m1 is reachable.*m2 has only 12.* from --quota'],
+    plan: ['pass', 'The quota of m2 and m3 is 64 MiB'],
+    diagnose: ['', 'm2 and m3'],
+  },
+  balancer: SMALL_M3,
+  'balancer-open': SMALL_M3,
+  'balancer-down': { ...SMALL_M3, plan: ['pass', 'The smallest, on m3,.*the quota of m2 is unknown. The plan assumes 16 MiB'], dryRun: ['stops', 'm[23] has only 12'], run: ['inconclusive', 'm[23] has only 12'] },
+  proxy: {
+    load: BIG,
+    dryRun: ['stops', 'member M3 has only 12'],
+    run: ['inconclusive', 'member M3 has only 12'],
+    plan: ['pass', 'The smallest, on member M3,'],
+    diagnose: PROXY,
+  },
+  'proxy-full': {
+    load: LIGHT,
+    dryRun: ['stops', 'member M3 has no room'],
+    run: ['inconclusive', 'database of member M3 is almost full'],
+    plan: ['fail', 'database file of member M3 is at 8.*% of the 16 MiB quota'],
+    diagnose: PROXY,
+  },
+  learner: {
+    load: BIG,
+    dryRun: ['stops', 'm4 has only 12.*is a learner'],
+    run: ['inconclusive', 'is a learner.*m4 has only 12'],
+    plan: ['pass', 'The smallest, on m4,.*is a learner'],
+    diagnose: ['equal quotas', 'The quota is 16 MiB on m4'],
+  },
+  removed: { ...HEALTHY, members: 2, diagnose: ['odd number of members', '2 members tolerate 0 failures'] },
+  unstarted: saying('added but never started.*one more failure would stop it', ['odd number of members', 'never started']),
+  fragmented: {
+    load: LIGHT,
+    dryRun: ['stops', 'm3 has no room left'],
+    run: ['inconclusive', 'The file of m3 is mostly free pages.*runbook defragment'],
+    plan: ['fail', 'Defragment m3 to shrink'],
+    diagnose: ['quota', 'The database of m3 is almost full.*runbook defragment'],
+  },
+  mixed: saying('3\\.6\\.\\d+ on m1 and m2; 3.7.3 on m3', ['one version', '3.7.3 on m3']),
+  nospace: {
+    load: LIGHT,
+    dryRun: ['stops', 'm3 raised a NOSPACE alarm'],
+    run: ['refused 1', 'm3 raised a NOSPACE alarm.*runbook recover-space'],
+    plan: ['fail', 'm3 has raised a NOSPACE alarm'],
+    diagnose: ['quota', 'm3 raised a NOSPACE alarm.*Database size on m3: .*Quota: 16 MiB.*disarm'],
+  },
+  transfer: { ...HEALTHY, run: ['inconclusive', 'm1 was asked to transfer its leadership'] },
+  rolling: { ...HEALTHY, run: ['inconclusive', 'm3 restarted'] },
+  tls: SMALL_M3,
+  limited: { ...HEALTHY, load: [...LIGHT, '--allow-kubernetes', '--prefix=/app/bench'] },
+  'two-clusters': {
+    load: LIGHT,
+    dryRun: ['stops', 'belongs to a different cluster'],
+    run: ['refused 2', 'belongs to a different cluster.*list only the endpoints of one cluster'],
+    plan: ['pass', 'belongs to a different cluster'],
+    diagnose: ['', 'belongs to a different cluster'],
+  },
+};
+
+/** These depend on how busy the host is. */
+const TIMED_METRICS = /walFsync|backendCommit|writeWait/;
+const CLUSTER_CHECKS = ['odd number of members', 'one version', 'equal quotas', 'room in the database'];
+
+const names = (Object.keys(TABLE) as StateName[]).filter((name) => name !== 'mixed' || existsSync(NEWER_ETCD));
+
+describeWithNewEtcd('a running cluster', () => {
+  describe.each(names)('in the state %s', (name) => {
+    const { members: count = 3, ...row } = TABLE[name];
+    let cluster: ClusterInState;
+    let m3 = '';
+
+    beforeAll(async () => {
+      cluster = await startInState(name);
+      if (name.startsWith('proxy')) m3 = (await cluster.members.idOf('m3')).toString(16);
+    });
+    afterAll(() => cluster?.members.close());
+
+    async function ask(argv: string[], stderr = new TextStream()) {
+      const { exitCode, stdout } = await runCli([...argv, ...cluster.options, '--json'], { stderr });
+      const result = exitCode === 1 || exitCode === 2 ? undefined : JSON.parse(stdout);
+      return { exitCode, result, said: `${stderr.text} ${stdout}`.replaceAll('\n', ' ') };
+    }
+
+    function expectCell(verdict: string, said: string, [expected, says]: Cell) {
+      expect(verdict, said.slice(0, 3_000)).toBe(expected);
+      if (says !== undefined) expect(said).toMatch(new RegExp(says.replace('M3', m3)));
+      else expect(said).not.toMatch(/Skipped an endpoint|quotas? of .{1,20} unknown|quotas range/);
+    }
+
+    it('gets a plan', async () => {
+      const { result, said } = await ask(['plan']);
+      expectCell(result?.verdict, said, row.plan);
+      expect(result.members).toBe(count);
+    });
+
+    it('gets a diagnosis', async () => {
+      const { result, said } = await ask(['diagnose', '--for=2s']);
+      const failed = result.checks.filter(({ name, verdict }) => verdict === 'fail' && CLUSTER_CHECKS.includes(name));
+      expectCell(result.cause === 'quota' ? 'quota' : failed.map(({ name }) => name).join(), said, row.diagnose);
+      expect(result.members.filter(({ isLearner }) => !isLearner)).toHaveLength(row.diagnose === PROXY ? 0 : count);
+      if (/down|forwarded|proxy/.test(name)) expect(result.verdict).not.toBe('pass');
+    });
+
+    it('gets a dry run', async () => {
+      const { said } = await ask(['run', 'mixed-read-write', ...row.load, '--dry-run']);
+      expectCell(said.includes('The run would stop') ? 'stops' : 'runs', said, row.dryRun);
+    });
+
+    it('gets a run that leaves no key and no alarm', async () => {
+      const { members, disturb } = cluster;
+      const state = () =>
+        members.retry('m1', async (etcd) => ({
+          keys: (await etcd.range({ key: '\0', rangeEnd: '\0', countOnly: true })).count,
+          alarms: (await etcd.alarm({})).alarms,
+          leases: (await etcd.leaseLeases({})).leases,
+        }));
+      const before = await state();
+      const stderr = new TextStream();
+      const output = `--output=${join(members.directory, 'runs')}`;
+      const running = ask(['run', 'mixed-read-write', ...row.load, output, `--duration=${disturb ? 20 : 1}s`], stderr);
+      if (disturb) {
+        await vi.waitUntil(() => stderr.text.includes('sending the load'), { timeout: 200_000 });
+        await new Promise((resolve) => setTimeout(resolve, 4_000));
+        await disturb();
+      }
+      const { exitCode, result, said } = await running;
+      const reasons = result?.reasons.filter(({ metric }) => !TIMED_METRICS.test(metric));
+      expectCell(result ? worstVerdict(reasons.map(({ verdict }) => verdict)) : `refused ${exitCode}`, said, row.run);
+      if (result) expect(result.target.members).toBe(count);
+      if (name === 'small-down') await members.start('m3');
+      if (name === 'two-clusters') expect((await members.at('m4', (etcd) => etcd.status({}))).header!.revision).toBe(1);
+      expect(await state()).toEqual(before);
+    });
+
+    if (name === 'balancer')
+      it('gets the same plan ten times', async () => {
+        const answers = new Set();
+        for (let i = 0; i < 10; i++) {
+          const { verdict, file, current, answer, warnings } = (await ask(['plan'])).result;
+          answers.add(JSON.stringify([verdict, file, current, answer.rows[0], warnings]));
+        }
+        expect(answers.size).toBe(1);
+      });
+
+    if (name === 'forwarded' || name === 'balancer')
+      it('takes a light load without --quota', async () => {
+        const output = `--output=${join(cluster.members.directory, 'runs')}`;
+        const { result } = await ask(['run', 'mixed-read-write', ...LIGHT, output, '--duration=1s']);
+        expect([result.partial, result.total.errors, result.total.completed > 0]).toEqual([false, 0, true]);
+        expect(result.server.unseenMembers).toEqual(name === 'forwarded' ? ['m2', 'm3'] : []);
+      });
+
+    if (name === 'forwarded')
+      it('names the hidden member that a run has filled, and still cleans up', async () => {
+        const output = `--output=${join(cluster.members.directory, 'runs')}`;
+        const { result, said } = await ask(['run', 'mixed-read-write', ...BIG, output, '--duration=5s']);
+        expect(result.verdict).not.toBe('pass');
+        expect(said).toMatch(/m3 raised a NOSPACE alarm, so etcd rejects all writes. To free space.*recover-space/);
+        const range = { key: '/etcdmark/', rangeEnd: '/etcdmark0', countOnly: true };
+        expect((await cluster.members.at('m1', (etcd) => etcd.range(range))).count).toBe(0);
+      });
+
+    if (name === 'limited')
+      it('tells the user to choose a prefix', async () => {
+        const { exitCode, said } = await ask(['run', 'mixed-read-write', ...LIGHT, '--allow-kubernetes']);
+        expect([exitCode, said]).toEqual([1, expect.stringMatching(/the user app may not .*add --prefix/)]);
+      });
+
+    if (name === 'healthy')
+      it('is refused as both sides of a gate', async () => {
+        const sides = ['--baseline', cluster.members.address('m1'), '--candidate', cluster.members.address('m2')];
+        const { exitCode, stderr } = await runCli(['gate', ...sides]);
+        expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/\(m1\).*\(m2\) are members of one cluster.*use two/)]);
+      });
+  });
+});
