@@ -1,13 +1,15 @@
 /** Deletes the keys that a run wrote. */
-import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
+import type { ByteString } from '../../common/base/bytes.ts';
 import { errorMessage } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { type ControlClient, type ControlOptions, isTransient } from '../cluster/control/index.ts';
+import { prefixRange } from '../cluster/key-ranges.ts';
 import { endpointToUrl } from '../cluster/members.ts';
 import { etcdctlCommand } from '../results/commands.ts';
 import type { Warning } from '../results/run/index.ts';
+import { readPages } from './pages.ts';
 import { retryWhile } from './retries.ts';
 
 /** Deleting a hundred thousand keys at once would hold a server's write lock for seconds. */
@@ -20,10 +22,7 @@ export async function cleanUp(
   connection: ControlOptions,
 ): Promise<Warning | undefined> {
   try {
-    await retryWhile(isTransient, () => removeKeys(control.forCleanup, prefix), {
-      clock: realClock(),
-      signal: UNINTERRUPTIBLE,
-    });
+    await removeKeys(control.forCleanup, prefix);
     return undefined;
   } catch (error) {
     const text =
@@ -47,18 +46,19 @@ export function buildDeleteCommand(
   return etcdctlCommand(`del --prefix ${shellWord(prefixToDelete)}`, { ...commandTarget, endpoints: urls });
 }
 
+/** Uses only requests that etcd accepts during a NOSPACE alarm: reads, deletions and revocations. */
 async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteString): Promise<void> {
-  const range = { key: `${prefix}/`, rangeEnd: prefixEnd(`${prefix}/`) };
+  const clock = realClock();
+  const retried = <T>(attempt: () => Promise<T>): Promise<T> =>
+    retryWhile(isTransient, attempt, { clock, signal: UNINTERRUPTIBLE });
+  const range = prefixRange(`${prefix}/`);
   // A stopped generator's last writes may still wait for the disk. A read would overtake them, but a write queues behind them.
-  await control.deleteRange({ key: range.key });
+  await retried(() => control.deleteRange({ key: range.key }));
   const leases = new Set<bigint>();
-  for (;;) {
-    // Do not use keysOnly, because etcd 3.7 then omits the leases too.
-    const page = await control.range({ ...range, limit: DELETE_BATCH_KEYS });
-    const last = page.kvs.at(-1);
-    if (last === undefined) break;
-    for (const { lease } of page.kvs) if (lease !== 0n) leases.add(lease);
-    await control.deleteRange({ key: range.key, rangeEnd: `${last.key}\0` });
+  // The pages have values, because etcd 3.7 omits the leases from a keys-only response.
+  for await (const kvs of readPages(control, range, { clock, signal: UNINTERRUPTIBLE, maxKeys: DELETE_BATCH_KEYS })) {
+    for (const { lease } of kvs) if (lease !== 0n) leases.add(lease);
+    await retried(() => control.deleteRange({ key: range.key, rangeEnd: `${kvs.at(-1)!.key}\0` }));
   }
   // Revoking a lease that has expired in the meantime fails, and that is fine.
   await Promise.all([...leases].map((id) => control.leaseRevoke({ id }).catch(() => undefined)));

@@ -3,27 +3,32 @@
  * received.
  */
 import type { Message } from '../../common/api/index.ts';
-import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
+import type { Interrupt } from '../../common/platform/interrupt.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
+import { prefixRange } from '../cluster/key-ranges.ts';
 import type { Audit } from '../results/run/index.ts';
-import { type FoundKey, KeyAudit, type Keyspace, MAX_VIOLATION_LINES, type ObjectSpace } from '../workload/index.ts';
+import { type FoundKey, KeyAudit, MAX_VIOLATION_LINES, type ObjectSpace } from '../workload/index.ts';
+import { readPages } from './pages.ts';
 import { auditWatches } from './watches.ts';
 import type { Reports } from './generators.ts';
 import { sum } from '../stats/index.ts';
 
-/** Keys per Range request, similar to the paged lists of kube-apiserver's watch cache. */
+/** The maximum number of keys per Range request, similar to the paged lists of kube-apiserver's watch cache. */
 const PAGE_KEYS = 2_000;
 
 interface AuditInput extends Reports {
   readonly control: ControlClient;
   readonly clock: Clock;
+  /** Ends the retries. The audit matters most after stalls and elections, which can also fail its reads. */
+  readonly signal: Interrupt;
 }
 
-export async function finalAudit({ control, clock, keyspace, loads, watches }: AuditInput): Promise<Audit> {
+export async function finalAudit(input: AuditInput): Promise<Audit> {
+  const { keyspace, loads, watches } = input;
   const ledgers = loads.map((load) => load.ledger);
   const audit = new KeyAudit(ledgers, (space, object) => keyspace.spaces[space]!.keyOf(object));
-  const atMs = await findKeys(control, clock, keyspace, (found) => audit.found(found));
+  const atMs = await findKeys(input, (found) => audit.found(found));
   const keys = audit.finish(atMs);
   const watch = watches === undefined ? undefined : auditWatches(watches, ledgers, keyspace);
   const violations = [
@@ -42,27 +47,16 @@ export async function finalAudit({ control, clock, keyspace, loads, watches }: A
   };
 }
 
-/**
- * Calls `onFound` for every key of the profile, reading each resource at a single revision. Resolves with the time of
- * the last response.
- */
+/** Calls `onFound` for every key of the profile. Resolves with the time of the last response. */
 async function findKeys(
-  control: ControlClient,
-  clock: Clock,
-  { spaces }: Keyspace,
+  { control, clock, signal, keyspace: { spaces } }: AuditInput,
   onFound: (key: FoundKey) => void,
 ): Promise<number> {
   for (const prefix of new Set(spaces.map((space) => space.resourcePrefix))) {
     // Several kinds of objects can share a resource.
     const candidates = spaces.filter((space) => space.resourcePrefix === prefix);
-    let key: ByteString = prefix;
-    let revision = 0;
-    for (let more = true; more;) {
-      const page = await control.range({ key, rangeEnd: prefixEnd(prefix), limit: PAGE_KEYS, revision });
-      revision = page.header?.revision ?? revision;
-      for (const kv of page.kvs) onFound(foundKey(kv, candidates));
-      more = page.more && page.kvs.length > 0;
-      key = `${page.kvs.at(-1)?.key ?? key}\0`;
+    for await (const kvs of readPages(control, prefixRange(prefix), { clock, signal, maxKeys: PAGE_KEYS })) {
+      for (const kv of kvs) onFound(foundKey(kv, candidates));
     }
   }
   return clock.nowMs();

@@ -414,9 +414,7 @@ class ProfileRun {
   private async audit(reports: Reports): Promise<Audit | undefined> {
     const { clock, afterGrace: signal } = this.options;
     try {
-      // The audit matters most after stalls and elections, which can also fail its reads.
-      const attempt = (): Promise<Audit> => finalAudit({ control: this.control, clock, ...reports });
-      return await retryWhile(isTransient, attempt, { clock, signal });
+      return await finalAudit({ control: this.control, clock, signal, ...reports });
     } catch (error) {
       // The cluster may not respond after a fault. Keep the measurements, and return a run without an audit.
       this.stopReason ??= `the final consistency check could not be completed: ${errorMessage(error)}`;

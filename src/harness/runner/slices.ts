@@ -275,7 +275,15 @@ export class SliceTarget {
     if (hasLargePreload(profile)) this.audited.add(profile.objects);
     const keyViolations = isAudited
       ? loads.flatMap((load) => load.violations)
-      : (await finalAudit({ control: this.control, clock, ...reports, watches: undefined })).violations;
+      : (
+          await finalAudit({
+            control: this.control,
+            clock,
+            signal: this.target.connection.signal,
+            ...reports,
+            watches: undefined,
+          })
+        ).violations;
     return {
       violations: [...keyViolations, ...violations.filter((violation) => !late.includes(violation))],
       lateWatches: late,

@@ -7,7 +7,11 @@ import { cleanUp } from '../../../src/harness/runner/clean-up.ts';
 function clusterOf(keys: string[]): { control: ControlClient; revoked: bigint[] } {
   const revoked: bigint[] = [];
   const control = {
-    range: () => Promise.resolve({ kvs: keys.slice(0, 1).map((key) => ({ key, lease: 7n })) }),
+    range: () =>
+      Promise.resolve({
+        kvs: keys.slice(0, 1).map((key) => ({ key, value: Buffer.from('1'), lease: 7n })),
+        more: keys.length > 1,
+      }),
     deleteRange: ({ rangeEnd }) => Promise.resolve(void (rangeEnd && keys.shift())),
     leaseRevoke: ({ id }: { id: bigint }) => Promise.resolve(void revoked.push(id)),
   } as unknown as ControlClient;
