@@ -4,10 +4,11 @@ import { assertWithin, INPUT_LIMITS } from '../../../common/base/input-limits.ts
 import type { Interrupt } from '../../../common/platform/interrupt.ts';
 import { type Metrics, sumMetric } from '../../cluster/metrics/text.ts';
 import { formatSeconds, formatPercent } from '../../format/figures.ts';
-import { largest, sum } from '../../stats/index.ts';
+import { sum } from '../../stats/index.ts';
 import { type ApiserverAccess, scrapeApiserver } from './apiserver-source.ts';
-import { RENEW_LEASE_S } from '../estimate/cluster.ts';
+import { EVENTS, RENEW_LEASE_S } from '../estimate/cluster.ts';
 import { type Observed, type ObservedKind, mergeSmallKinds } from './observed.ts';
+import { findMainEtcd } from './split-etcd.ts';
 import { resourceName } from '../../cluster/resources.ts';
 
 /** Metric names, from the newest Kubernetes version to the oldest. */
@@ -182,10 +183,12 @@ export function observeMetrics(metrics: Metrics, atMs: number | undefined): Obse
   const counts = byKind(metrics, 'objects');
   const bytes = byKind(metrics, 'objectBytes');
   const requests = countRequests(metrics, counts);
-  const fileSizes = findSamples(metrics, 'fileBytes').map(({ value }) => value);
-  const present = { fileBytes: largest(fileSizes, 0) };
-  if (counts.size + requests.size === 0 && present.fileBytes > 0)
-    return { present, source: 'kube-apiserver’s database size metric', sizeSpread: 1, rateSpread: 1, kinds: [] };
+  const main = findMainEtcd(findSamples(metrics, 'fileBytes'), bytes.get(EVENTS));
+  const present = { fileBytes: main.fileBytes };
+  if (counts.size + requests.size === 0 && present.fileBytes > 0) {
+    const source = 'kube-apiserver’s database size metric';
+    return { present, source, sizeSpread: 1, rateSpread: 1, kinds: [], warnings: main.warnings };
+  }
   const starts = metrics.get(STARTED) ?? [];
   assertUsable(counts, requests, starts.length);
   const hasOnlyCounts = requests.size === 0;
@@ -195,7 +198,9 @@ export function observeMetrics(metrics: Metrics, atMs: number | undefined): Obse
   const renewedS = renewalSeconds(counts, requests);
   const isDated = sinceStartS > 0;
   const uptimeS = isDated ? sinceStartS : (renewedS ?? 0);
-  const names = [...new Set([...counts.keys(), ...requests.keys()])];
+  const names = [...new Set([...counts.keys(), ...requests.keys()])].filter(
+    (name) => main.hasEvents || name !== EVENTS,
+  );
   const kinds = names.map((name) => observeKind(name, { counts, bytes, requests }, uptimeS));
   return {
     present,
@@ -204,7 +209,7 @@ export function observeMetrics(metrics: Metrics, atMs: number | undefined): Obse
     rateSpread: sinceStartS >= MIN_UPTIME_S ? RATE_SPREAD.usual : RATE_SPREAD.rough,
     kinds: kinds.filter(({ count, updatesPerS = 0, createsPerS = 0 }) => count + updatesPerS + createsPerS > 0),
     rateWarnings: rateWarnings(uptimeS, isDated, renewedS),
-    warnings: [...countWarnings(counts, hasOnlyCounts), ...unknownOperationWarnings(requests)],
+    warnings: [...main.warnings, ...countWarnings(counts, hasOnlyCounts), ...unknownOperationWarnings(requests)],
   };
 }
 
