@@ -1,7 +1,6 @@
 /** Finds the prefix under which Kubernetes stores its objects. kube-apiserver's --etcd-prefix can have any value. */
-import { ApiError } from '../../common/api/index.ts';
-import { prefixEnd } from '../../common/base/bytes.ts';
-import type { ControlClient } from './control/index.ts';
+import { countKeys, ifPermitted, prefixRange, type Ranges } from './key-ranges.ts';
+import { searchDirectories } from './key-search.ts';
 
 /** Source: kube-apiserver's default, and cluster-etcd-operator pkg/cmd/monitor/health/health.go. */
 export const DEFAULT_KEY_PREFIXES = { kubernetes: '/registry/', openshift: '/kubernetes.io/' };
@@ -37,42 +36,67 @@ export function inferKubernetesPrefix(key: string): string | undefined {
   return likely === undefined || WORKLOAD_PREFIX.test(likely) || API_GROUP.test(likely) ? undefined : likely;
 }
 
-/** If neither field is set, all keys were searched and none belongs to Kubernetes. */
+/**
+ * kube-apiserver writes this key at each compaction, outside its prefix. The value is the revision to compact to, which is that of the
+ * previous write. Source: pkg/storage/etcd3/compact.go of kubernetes/apiserver.
+ */
+export const COMPACTION_KEY = 'compact_rev_key';
+
+/** Assumed: ten times as many as in Kamaji's benchmark. */
+const MAX_CONTROL_PLANES = 1_000;
+
+/** If neither field is set, there is no sign of Kubernetes. */
 export interface PrefixSearch {
   readonly prefix?: string;
-  /** Why the search is incomplete, as a clause. */
+  /** Why Kubernetes cannot be ruled out, as a clause. */
   readonly unknown?: string;
 }
 
-/** etcd loads the values of a page even for keys-only reads. Source: assumed, to limit a search to seconds. */
-const PAGE_KEYS = 2_000;
-const MAX_PAGES = 250;
+/** Tries the `given` prefix and the default prefixes, then searches the directories. Works without a leader. */
+export async function findKubernetesPrefix(control: Ranges, given?: string): Promise<PrefixSearch> {
+  const [usual] = await filterUsed(control, [given ?? [], Object.values(DEFAULT_KEY_PREFIXES)].flat());
+  if (usual !== undefined) return { prefix: usual };
+  const { prefixes, ...doubt } = await searchPrefixes(control, 1);
+  return prefixes[0] === undefined ? doubt : { prefix: prefixes[0] };
+}
 
-/** Tries the `given` prefix and the default prefixes, then scans all key names. Works without a leader. */
-export async function findKubernetesPrefix(
-  control: Pick<ControlClient, 'range'>,
-  given?: string,
-): Promise<PrefixSearch> {
-  /** Returns undefined if permission is denied. */
-  const keysIn = async (key: string, rangeEnd: string, limit: number): Promise<string[] | undefined> => {
-    try {
-      const { kvs } = await control.range({ key, rangeEnd, limit, keysOnly: true, serializable: true });
-      return kvs.map((kv) => kv.key);
-    } catch (error) {
-      if (error instanceof ApiError && error.name === 'permissionDenied') return undefined;
-      throw error;
-    }
+export interface ControlPlanes extends Pick<PrefixSearch, 'unknown'> {
+  readonly prefixes: readonly string[];
+}
+
+/** Finds the prefixes of all control planes: first the default ones, and then the others in key order. */
+export async function findControlPlanes(control: Ranges): Promise<ControlPlanes> {
+  const usual = await filterUsed(control, Object.values(DEFAULT_KEY_PREFIXES));
+  const { prefixes, ...doubt } = await searchPrefixes(control, MAX_CONTROL_PLANES);
+  return { prefixes: [...new Set([...usual, ...prefixes.toSorted()])], ...doubt };
+}
+
+/** The prefixes that have keys which the user may read. */
+async function filterUsed(control: Ranges, prefixes: readonly string[]): Promise<string[]> {
+  const used: string[] = [];
+  for (const prefix of new Set(prefixes)) {
+    if (await ifPermitted(countKeys(control, prefixRange(prefix)))) used.push(prefix);
+  }
+  return used;
+}
+
+async function searchPrefixes(control: Ranges, maxPrefixes: number): Promise<ControlPlanes> {
+  const exists = async (key: string): Promise<boolean> => (await countKeys(control, { key, rangeEnd: `${key}\0` })) > 0;
+  const match = async (key: string, directories: readonly string[]): Promise<string | undefined> => {
+    const inferred = inferKubernetesPrefix(key);
+    if (inferred !== undefined) return objectRoots(inferred).find((root) => key.startsWith(root));
+    // The first key of a control plane is often a custom resource, which does not reveal the prefix.
+    const hasNamespace = await Promise.all(directories.map((directory) => exists(`${directory}namespaces/default`)));
+    return directories[hasNamespace.indexOf(true)];
   };
-  for (const prefix of [given ?? [], Object.values(DEFAULT_KEY_PREFIXES)].flat()) {
-    if ((await keysIn(prefix, prefixEnd(prefix), 1))?.length === 1) return { prefix };
-  }
-  for (let page = 0, from = '\0'; page < MAX_PAGES; page++) {
-    const keys = await keysIn(from, '\0', PAGE_KEYS);
-    if (keys === undefined) return { unknown: 'the user does not have permission to read all keys' };
-    const prefix = keys.map(inferKubernetesPrefix).find((prefix) => prefix !== undefined);
-    if (prefix !== undefined) return { prefix };
-    if (keys.length < PAGE_KEYS) return {};
-    from = `${keys.at(-1)}\0`;
-  }
-  return { unknown: `only the first ${(PAGE_KEYS * MAX_PAGES).toLocaleString('en')} keys were searched` };
+  const search = await ifPermitted(searchDirectories(control, match, maxPrefixes));
+  if (search === undefined) return { prefixes: [], unknown: 'the user does not have permission to read all keys' };
+  const prefixes = search.matches.map((root) =>
+    root === OPENSHIFT_RESOURCE_PREFIX ? DEFAULT_KEY_PREFIXES.openshift : root,
+  );
+  if (prefixes.length > 0 || search.isComplete || !(await exists(COMPACTION_KEY))) return { prefixes };
+  return {
+    prefixes,
+    unknown: `kube-apiserver has written its ${COMPACTION_KEY}, and there are too many keys to search all`,
+  };
 }

@@ -2,21 +2,37 @@
  * Counts the objects of each resource type without reading them all, by skipping from the first key of one type to the
  * first key of the next.
  */
+import { MIB } from '../../common/base/byte-units.ts';
 import { prefixEnd } from '../../common/base/bytes.ts';
-import type { ControlClient } from './control/index.ts';
 import { inferKubernetesPrefix, objectRoots } from './key-prefix.ts';
+import { type CountedRange, countKeys, keyValueBytes, prefixRange, type Ranges } from './key-ranges.ts';
+import { sampleKeys } from './key-sample.ts';
 import { hasNonSensitiveNames, resourceFromPath } from './resources.ts';
 import { sum } from '../stats/index.ts';
 
 export interface Kind {
   /** The resource type as it appears in keys, such as `pods` or `cert-manager.io/certificates`. */
   readonly name: string;
-  /** The key prefix with a trailing slash, or the full key for a standalone key. */
+  /** The key prefix with a trailing slash. */
   readonly prefix: string;
   readonly count: number;
 }
 
-type Ranges = Pick<ControlClient, 'range'>;
+export interface TypeCounts {
+  /** Largest first. */
+  readonly kinds: Kind[];
+  /** The keys that belong to none of the types. Their names can be secrets. */
+  readonly rest: CountedRange[];
+}
+
+/** Assumed: more resource types than a cluster has objects of, even with the custom resources of several cloud providers. */
+const MAX_KUBERNETES_TYPES = 1_000;
+/** Assumed: Kubernetes has a few keys without a type, such as `health`. More of them belong to another application. */
+const MAX_STRAY_NAMES = 3;
+/** Built-in resource types have no digits, and API groups have dots. */
+const KUBERNETES_TYPE = /^\D+$|\./;
+/** Assumed: enough for a rough mean size. */
+const SIZE_SAMPLE = { positions: 3, maxBytes: 2 * MIB };
 
 /**
  * Source: kube-apiserver stores services and endpoints under one name, and OpenShift's oauth-apiserver does so for all
@@ -25,36 +41,44 @@ type Ranges = Pick<ControlClient, 'range'>;
 const GROUPED = /^(services|oauth)$|\./;
 
 /**
- * Returns the resource types, largest first. `prefix` is --etcd-prefix with a trailing slash. Stops after more than
- * `maxTypes` types.
+ * Counts the keys under `prefix`, which has a trailing slash. With `maxTypes`, the keys are not those of Kubernetes: a type can have any
+ * name, and the first key without a type ends the listing.
  */
-export async function countObjectsByType(control: Ranges, prefix: string, maxTypes = Infinity): Promise<Kind[]> {
-  const kinds = await Promise.all(objectRoots(prefix).map((root) => countTypesUnder(control, root, maxTypes)));
-  return kinds.flat().sort((a, b) => b.count - a.count);
-}
-
-async function countTypesUnder(control: Ranges, root: string, maxTypes: number): Promise<Kind[]> {
+export async function countObjectsByType(control: Ranges, prefix: string, maxTypes?: number): Promise<TypeCounts> {
   const kinds: Kind[] = [];
-  // etcd counts all keys in a range even with limit 1, so search one initial letter at a time.
-  const letters = Array.from('abcdefghijklmnopqrstuvwxyz{', (letter) => root + letter);
-  for (const [i, end] of [...letters, prefixEnd(root)].entries()) {
-    for (let from = i === 0 ? root : letters[i - 1]!; from < end && kinds.length <= maxTypes;) {
-      const { kvs } = await control.range({ key: from, rangeEnd: end, limit: 1, keysOnly: true, serializable: true });
+  const rest: CountedRange[] = [];
+  const isDone = (): boolean =>
+    maxTypes === undefined ? kinds.length >= MAX_KUBERNETES_TYPES : kinds.length >= maxTypes || rest.length > 0;
+  for (const { root, key: start, rangeEnd } of objectRoots(prefix).flatMap(splitByInitial)) {
+    for (let from = start; from < rangeEnd;) {
+      if (isDone()) {
+        rest.push({ key: from, rangeEnd, count: await countKeys(control, { key: from, rangeEnd }) });
+        break;
+      }
+      const { kvs, count } = await control.range({ key: from, rangeEnd, limit: 1, keysOnly: true, serializable: true });
       const key = kvs[0]?.key;
       if (key === undefined) break;
-      const prefix = resourceTypePrefix(key, root);
-      if (prefix === undefined) {
-        kinds.push({ name: key.slice(root.length), prefix: key, count: 1 });
-        from = `${key}\0`;
-        continue;
+      const typePrefix = resourceTypePrefix(key, root);
+      const name = typePrefix?.slice(root.length, -1) ?? '';
+      const isType = typePrefix !== undefined && (maxTypes !== undefined || KUBERNETES_TYPE.test(name));
+      if (!isType && rest.length >= MAX_STRAY_NAMES) {
+        rest.push({ key, rangeEnd, count });
+        break;
       }
-      const typeScope = { key: prefix, rangeEnd: prefixEnd(prefix) };
-      const { count } = await control.range({ ...typeScope, countOnly: true, serializable: true });
-      kinds.push({ name: prefix.slice(root.length, -1), prefix, count });
-      from = typeScope.rangeEnd;
+      const range = typePrefix === undefined ? { key, rangeEnd: `${key}\0` } : prefixRange(typePrefix);
+      const counted = { ...range, count: await countKeys(control, range) };
+      if (isType) kinds.push({ name, prefix: typePrefix, count: counted.count });
+      else rest.push(counted);
+      from = range.rangeEnd;
     }
   }
-  return kinds;
+  return { kinds: kinds.sort((a, b) => b.count - a.count), rest: rest.filter(({ count }) => count > 0) };
+}
+
+/** etcd visits all keys of a range even with limit 1, so the types are listed one initial letter at a time. */
+function splitByInitial(root: string): { root: string; key: string; rangeEnd: string }[] {
+  const starts = [root, ...Array.from('abcdefghijklmnopqrstuvwxyz{', (letter) => root + letter)];
+  return starts.map((key, i) => ({ root, key, rangeEnd: starts[i + 1] ?? prefixEnd(root) }));
 }
 
 /** Returns undefined for a key directly below the root. */
@@ -78,8 +102,8 @@ export function describeKey(key: string): { readonly resource: string | undefine
 }
 
 /** Mean size in bytes of a sample of objects, including their keys. The values are discarded immediately. */
-export async function sampleObjectBytes(control: Ranges, { prefix }: Kind, limit = 20): Promise<number | undefined> {
-  const { kvs } = await control.range({ key: prefix, rangeEnd: prefixEnd(prefix), limit, serializable: true });
-  if (kvs.length === 0) return undefined;
-  return sum(kvs, ({ key, value }) => key.length + value.length) / kvs.length;
+export async function sampleObjectBytes(control: Ranges, { prefix, count }: Kind): Promise<number | undefined> {
+  const { objects } = await sampleKeys(control, [{ ...prefixRange(prefix), group: prefix, count }], SIZE_SAMPLE);
+  if (objects.length === 0) return undefined;
+  return sum(objects, ({ kv, weight }) => weight * keyValueBytes(kv)) / sum(objects, ({ weight }) => weight);
 }

@@ -97,8 +97,7 @@ async function readObjectFacts(
   try {
     const { prefix } = await findKubernetesPrefix(control, given);
     if (prefix === undefined) return {};
-    // A single key under the prefix is not a resource type, and its name may be a secret.
-    const kinds = (await countObjectsByType(control, prefix)).filter((kind) => kind.prefix.endsWith('/'));
+    const { kinds } = await countObjectsByType(control, prefix);
     if (!areKubernetesPaths(kinds.map(({ name }) => name))) return {};
     const sized: ObjectKind[] = [];
     for (const [i, kind] of kinds.entries()) {

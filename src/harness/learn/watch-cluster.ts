@@ -13,6 +13,7 @@ import {
   watchWrites,
 } from '../capacity/index.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
+import { decodeKey } from '../cluster/resources.ts';
 import { Learner, type ReadRates } from './learner.ts';
 import { sum } from '../stats/index.ts';
 
@@ -52,7 +53,13 @@ export function estimateWatchBytesPerS({ kinds }: Observed): number {
 /** Resolves with a profile, ready to be serialized as YAML. */
 export async function learnProfile(options: LearnOptions): Promise<object> {
   const { control, clock, signal, durationS, apiserver, rangesServed, onSecond } = options;
-  const store = await findStore(control, options.keyPrefix);
+  const found = await findStore(control, options.keyPrefix);
+  if (found.otherControlPlanes.length > 0) {
+    options.onWarning(
+      `This etcd holds ${found.otherControlPlanes.length + 1} Kubernetes control planes. The profile has only the objects and writes under ${decodeKey(found.root)}. To learn another control plane, set --etcd-prefix.`,
+    );
+  }
+  const store = { ...found, otherControlPlanes: [], otherRanges: [] };
   const observed = await observeEtcd(control, clock, { places: SAMPLES_PER_RESOURCE, store });
   observed.warnings?.forEach(options.onWarning);
   options.onCost(estimateWatchBytesPerS(observed));

@@ -1,12 +1,17 @@
 /** Finds keys that a killed run has left in a cluster. */
+import { MIB } from '../../common/base/byte-units.ts';
 import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import type { ControlClient, ControlOptions } from '../cluster/control/index.ts';
+import { readFirstKeys } from '../cluster/key-ranges.ts';
+import { withoutCache } from '../cluster/non-members.ts';
 import { pluralize } from '../format/figures.ts';
 import type { Warning } from '../results/run/index.ts';
 import { readStamp } from '../workload/index.ts';
 import { buildDeleteCommand } from './clean-up.ts';
 
 const MAX_RUN_PREFIXES = 10;
+/** Assumed: the values that etcd may load for this check. */
+const MAX_LOADED_BYTES = 6 * MIB;
 
 /**
  * Warns about keys from other runs, but never deletes them, because those runs may still be active. Only prefixes in
@@ -19,8 +24,11 @@ export async function findLeftoverKeys(
 ): Promise<Warning[]> {
   const warnings: Warning[] = [];
   const rangeEnd = prefixEnd(`${prefix}/`);
-  for (let key = `${prefix}/`, i = 0; i < MAX_RUN_PREFIXES; i++) {
-    const [first] = (await control.range({ key, rangeEnd, limit: 1 })).kvs;
+  let loadedBytes = 0;
+  for (let key = `${prefix}/`, i = 0; i < MAX_RUN_PREFIXES && loadedBytes < MAX_LOADED_BYTES; i++) {
+    const page = await readFirstKeys(withoutCache(control), { key, rangeEnd }, 1);
+    loadedBytes += page.loadedBytes;
+    const [first] = page.kvs;
     if (first === undefined) break;
     const [name = ''] = first.key.slice(prefix.length + 1).split('/');
     const runPrefix = `${prefix}/${name}/`;

@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest';
-import { findKubernetesPrefix, inferKubernetesPrefix } from '../../../src/harness/cluster/key-prefix.ts';
+import { MIB } from '../../../src/common/base/byte-units.ts';
+import {
+  findControlPlanes,
+  findKubernetesPrefix,
+  inferKubernetesPrefix,
+} from '../../../src/harness/cluster/key-prefix.ts';
+import { controlPlaneKeys, KEY_LAYOUTS, meteredEtcd, numbered } from '../../support/metered-etcd.ts';
 
 it.each([
   ['/registry/anything', '/registry/'],
@@ -17,13 +23,7 @@ it.each([
   expect(inferKubernetesPrefix(key)).toBe(prefix);
 });
 
-function store(keys: readonly string[]): Parameters<typeof findKubernetesPrefix>[0] {
-  const range = ({ key = '', rangeEnd = '', limit = 0 }): Promise<object> => {
-    const found = keys.filter((one) => one >= key && (rangeEnd === '\0' || one < rangeEnd));
-    return Promise.resolve({ kvs: found.slice(0, limit).map((one) => ({ key: one })) });
-  };
-  return { range } as unknown as ReturnType<typeof store>;
-}
+const store = (keys: readonly string[]) => meteredEtcd(keys).control;
 
 it('finds the Kubernetes prefix after many other keys, and prefers a given prefix that has keys', async () => {
   const others = Array.from({ length: 5_000 }, (_, i) => `/app/${10_000 + i}`);
@@ -31,4 +31,49 @@ it('finds the Kubernetes prefix after many other keys, and prefers a given prefi
   expect(await findKubernetesPrefix(store([...others, '/z/minions/one']))).toEqual({ prefix: '/z/' });
   expect(await findKubernetesPrefix(store([...others, '/registry/a']), '/app/')).toEqual({ prefix: '/app/' });
   expect(await findKubernetesPrefix(store(['/registry/a']), '/typo/')).toEqual({ prefix: '/registry/' });
+});
+
+it.each(Object.entries(KEY_LAYOUTS))('searches 100,000 keys in %s at a bounded cost', async (_, keyOf) => {
+  const keys = numbered(100_000, keyOf).sort();
+  const { control, cost } = meteredEtcd(keys);
+  expect(await findKubernetesPrefix(control)).toEqual({});
+  expect(cost.requests).toBeLessThan(1_000);
+  for (const prefix of [
+    '/',
+    '/0/',
+    '/app/k8s/',
+    '/kube/',
+    '/z/',
+    '/zones/eu/prod/blue/',
+    'k8s/',
+    '/tenants/0a1b2c3d/',
+  ]) {
+    expect(await findKubernetesPrefix(store([...keys, ...controlPlaneKeys(prefix)]))).toEqual({ prefix });
+  }
+});
+
+it.each(Object.entries(KEY_LAYOUTS))('loads at most 20 MiB to search large values in %s', async (_, keyOf) => {
+  const keys = numbered(2_000, keyOf);
+  const valueBytes = (key: string) => (key.startsWith('/z/') ? 100 : 1.5 * MIB);
+  const { control, cost } = meteredEtcd(keys, valueBytes);
+  expect(await findKubernetesPrefix(control)).toEqual({});
+  expect(cost.loadedBytes).toBeLessThan(20 * MIB);
+  const shared = meteredEtcd([...keys, ...controlPlaneKeys('/z/')], valueBytes);
+  expect(await findKubernetesPrefix(shared.control)).toEqual({ prefix: '/z/' });
+});
+
+it('does not rule out Kubernetes if it skipped keys in an etcd that kube-apiserver compacts', async () => {
+  const keys = numbered(100_000, KEY_LAYOUTS['one directory']);
+  expect(await findKubernetesPrefix(store([...keys, 'compact_rev_key']))).toHaveProperty('unknown');
+  expect(await findKubernetesPrefix(store(['/app/a', 'compact_rev_key']))).toEqual({});
+});
+
+it('finds each of 500 control planes, the default one first', async () => {
+  const prefixes = ['/registry/', ...numbered(499, (i) => `/cluster-${i}/`).sort()];
+  expect(await findControlPlanes(store(prefixes.flatMap(controlPlaneKeys)))).toEqual({ prefixes });
+});
+
+it('counts the two prefixes of OpenShift as one control plane', async () => {
+  const keys = [...controlPlaneKeys('/kubernetes.io/'), '/openshift.io/images/a', '/openshift.io/routes/a/b'];
+  expect(await findControlPlanes(store(keys))).toEqual({ prefixes: ['/kubernetes.io/'] });
 });

@@ -35,7 +35,7 @@ const KEYS = [
 
 describe('counting and sizing Kubernetes objects', () => {
   it('counts the objects of each resource type, largest count first', async () => {
-    const kinds = await countObjectsByType(store(KEYS).control, '/registry/');
+    const { kinds, rest } = await countObjectsByType(store(KEYS).control, '/registry/');
     expect(kinds.slice(0, 2)).toEqual([
       { name: 'pods', prefix: '/registry/pods/', count: 300 },
       { name: 'podtemplates', prefix: '/registry/podtemplates/', count: 2 },
@@ -43,12 +43,12 @@ describe('counting and sizing Kubernetes objects', () => {
     expect(kinds.slice(2).map(({ name, count }) => `${name} ${count}`)).toEqual([
       'cert-manager.io/certificates 1',
       'cert-manager.io/issuers 1',
-      'health 1',
       'healthy 1',
       'priorityclasses 1',
       'services/endpoints 1',
       'services/specs 1',
     ]);
+    expect(rest).toMatchObject([{ key: '/registry/health', count: 1 }]);
   });
 
   it('does not rescan a large resource type for every other type', async () => {
@@ -59,16 +59,19 @@ describe('counting and sizing Kubernetes objects', () => {
 
   it('includes resource types under the OpenShift prefix', async () => {
     const { control } = store(['/kubernetes.io/pods/default/a', '/openshift.io/images/b']);
-    expect((await countObjectsByType(control, '/kubernetes.io/')).map(({ name }) => name)).toEqual(['pods', 'images']);
+    expect((await countObjectsByType(control, '/kubernetes.io/')).kinds.map(({ name }) => name)).toEqual([
+      'pods',
+      'images',
+    ]);
   });
 
   it('returns no resource types for an empty cluster', async () => {
-    expect(await countObjectsByType(store([]).control, '/registry/')).toEqual([]);
+    expect(await countObjectsByType(store([]).control, '/registry/')).toEqual({ kinds: [], rest: [] });
   });
 
   it('estimates the mean object size from a sample', async () => {
-    const [kind] = await countObjectsByType(store(KEYS).control, '/registry/');
-    expect(await sampleObjectBytes(store(KEYS).control, kind!, 5)).toBe(33);
+    const [kind] = (await countObjectsByType(store(KEYS).control, '/registry/')).kinds;
+    expect(await sampleObjectBytes(store(KEYS).control, kind!)).toBeCloseTo(34, 0);
     expect(await sampleObjectBytes(store([]).control, kind!)).toBeUndefined();
   });
 });

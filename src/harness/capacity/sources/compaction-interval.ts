@@ -5,20 +5,17 @@
 import { ApiError, type KeyValue } from '../../../common/api/index.ts';
 import { byteStringFrom } from '../../../common/base/bytes.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
+import { COMPACTION_KEY } from '../../cluster/key-prefix.ts';
+import { prefixRange } from '../../cluster/key-ranges.ts';
 import { largest } from '../../stats/index.ts';
-import { prefixRange } from './store.ts';
 
 export const MASTERLEASES = 'masterleases';
 /** Source: recorded from kube-apiserver 1.34.4. */
 const MASTERLEASE_PERIOD_S = 10;
 /** Assumed: one renewal more or less would change a shorter time by more than a third. */
 const MIN_RENEWALS = 3;
-
-/**
- * kube-apiserver writes this key at each compaction. The value is the revision to compact to, which is that of the previous write.
- * Source: pkg/storage/etcd3/compact.go of kubernetes/apiserver.
- */
-export const COMPACTION_KEY = 'compact_rev_key';
+/** Assumed: one of this many kube-apiservers ran throughout the interval. */
+const MAX_MASTERLEASES = 10;
 
 /** The revision in a value of `COMPACTION_KEY`, or 0 before the first compaction. */
 export function compactionTarget(value: Uint8Array): number {
@@ -38,7 +35,14 @@ export async function measureCompactionS(
   root: string,
 ): Promise<number | undefined> {
   const leasesAt = async (revision: number): Promise<readonly KeyValue[]> =>
-    (await control.range({ ...prefixRange(`${root}${MASTERLEASES}/`), revision, serializable: true })).kvs;
+    (
+      await control.range({
+        ...prefixRange(`${root}${MASTERLEASES}/`),
+        revision,
+        limit: MAX_MASTERLEASES,
+        serializable: true,
+      })
+    ).kvs;
   try {
     const [mark] = (await control.range({ key: COMPACTION_KEY, serializable: true })).kvs;
     const previousRevision = mark === undefined ? 0 : compactionTarget(mark.value);

@@ -6,11 +6,12 @@ import { OperationError } from '../../../common/base/errors.ts';
 import { readBolt, type BoltReader } from '../../../common/bolt/reader.ts';
 import { storedRevisions } from '../../../common/bolt/revisions.ts';
 import { storedAlarms } from '../../backup/for-workload.ts';
-import { inferKubernetesPrefix } from '../../cluster/key-prefix.ts';
+import { COMPACTION_KEY, inferKubernetesPrefix } from '../../cluster/key-prefix.ts';
 import { isBuiltInResource } from '../../cluster/resources.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from '../estimate/cluster.ts';
-import { COMPACTION_KEY, compactionTarget, MASTERLEASES, elapsedFromRenewalsS } from './compaction-interval.ts';
+import { compactionTarget, MASTERLEASES, elapsedFromRenewalsS } from './compaction-interval.ts';
+import { ControlPlaneTally, sharedEtcdWarnings } from './control-planes.ts';
 import { summarizeContents } from './contents/summary.ts';
 import { Tally } from './contents/tally.ts';
 import { isKubernetesObject } from './contents/writer.ts';
@@ -21,6 +22,7 @@ import {
   resourceTypeFromKey,
   MAX_KINDS,
   NO_KEYS,
+  OTHER_KIND,
   inferRetention,
   type Store,
 } from './store.ts';
@@ -69,6 +71,7 @@ export async function observeBackup(
   }
   const [fileBytes, inUseBytes] = [file.sizeBytes(), bolt.inUseBytes()];
   const tally = new Tally(store, inUseBytes / WRITER_SAMPLE_COUNT);
+  const otherControlPlanes = new ControlPlaneTally(store.root);
   const recent = new Map<string, typeof NO_WRITES>();
   const renewals = new Map<string, number>();
   let measuredEveryS: number | undefined;
@@ -82,6 +85,7 @@ export async function observeBackup(
     if (key === '') continue;
     hasPrefix ||= key.startsWith(keyPrefix!);
     const kind = tally.add(key, value);
+    if (kind === OTHER_KIND && store.isKubernetes) otherControlPlanes.add(key, value);
     if (value === undefined || main <= compactedAt) continue;
     if (kind === MASTERLEASES) renewals.set(key, (renewals.get(key) ?? 0) + 1);
     if (key === COMPACTION_KEY && compactionTarget(value) === compactedAt)
@@ -103,7 +107,9 @@ export async function observeBackup(
     ? formatSeconds(measuredS)
     : `${formatSeconds(compactEveryS)} to ${formatSeconds(2 * compactEveryS)}`;
   return {
-    ...(!isKubernetes && { retention, warnings: [...warnings, NO_RATES] }),
+    ...(isKubernetes
+      ? { warnings: sharedEtcdWarnings(store.root, otherControlPlanes.count()) }
+      : { retention, warnings: [...warnings, NO_RATES] }),
     source: historyS ? `an etcd backup with ${span} of write history` : 'an etcd backup',
     present: { fileBytes, inUseBytes, alarms: storedAlarms(bolt) },
     compactEveryS: measuredEveryS,

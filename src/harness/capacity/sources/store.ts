@@ -1,28 +1,43 @@
 /** Detects whether an etcd holds Kubernetes data or that of another application, such as Patroni or APISIX, which may never compact it. */
 import { ApiError } from '../../../common/api/index.ts';
-import { type ByteString, prefixEnd } from '../../../common/base/bytes.ts';
+import { MIB } from '../../../common/base/byte-units.ts';
+import type { ByteString } from '../../../common/base/bytes.ts';
 import { OperationError } from '../../../common/base/errors.ts';
-import type { ControlClient } from '../../cluster/control/index.ts';
-import { findKubernetesPrefix, objectRoots } from '../../cluster/key-prefix.ts';
+import { COMPACTION_KEY, findControlPlanes, objectRoots } from '../../cluster/key-prefix.ts';
+import {
+  type CountedRange,
+  countKeys,
+  ifPermitted,
+  prefixRange,
+  type Ranges,
+  rangesOutside,
+  readFirstKeys,
+} from '../../cluster/key-ranges.ts';
 import { countObjectsByType, type Kind, resourceTypePrefix } from '../../cluster/resource-counts.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import type { Observed } from './observed.ts';
 import { areKubernetesPaths, resourceFromPath, decodeKey } from '../../cluster/resources.ts';
 import { RETENTIONS_S } from '../../judge/plan/compaction.ts';
 
-type Ranges = Pick<ControlClient, 'range'>;
-
 export interface Store {
   /** The common key prefix. An empty root matches all keys. */
   readonly root: ByteString;
   readonly isKubernetes: boolean;
   readonly kinds: readonly Kind[];
+  /** The Kubernetes control planes outside `root`, with the number of their keys. */
+  readonly otherControlPlanes: readonly Kind[];
+  /** All remaining keys that the user may read. */
+  readonly otherRanges: readonly CountedRange[];
 }
 
 /** The resource type of keys that cannot be classified. */
 export const OTHER_KIND = 'other';
 /** Assumed: with more directories than this, they are object names rather than resource types. */
 export const MAX_KINDS = 30;
+/** Assumed: the values that etcd may load to list the directories of another application. */
+const MAX_LISTING_BYTES = 4 * MIB;
+/** Both default prefixes, which other applications also use, and one more. */
+const MAX_TRIED_PREFIXES = 3;
 export const NO_KEYS =
   'this etcd has no keys, so its workload cannot be estimated: use etcdmark plan with --nodes N or --profile';
 
@@ -64,36 +79,72 @@ export function firstDirectory(key: ByteString): ByteString {
   return /^\/?[^/]+\//.exec(key)?.[0] ?? '';
 }
 
-/** The range of all keys under `root`. etcd rejects an empty key, so an empty root starts at `\0`. */
-export function prefixRange(root: ByteString): { key: ByteString; rangeEnd: ByteString } {
-  return { key: root || '\0', rangeEnd: prefixEnd(root) };
-}
+/** The keys that a plan describes by resource type, and those under the same root that have none. */
+type Described = Pick<Store, 'root' | 'isKubernetes' | 'kinds' | 'otherRanges'>;
 
-/** Throws OperationError if there are no keys, or if not all can be searched. */
+/** Accounts for every key. Throws OperationError if there are no keys, or if Kubernetes can be neither found nor ruled out. */
 export async function findStore(control: Ranges, given?: string): Promise<Store> {
-  const below = (root: string): ReturnType<Ranges['range']> =>
-    control.range({ ...prefixRange(root), limit: 1, keysOnly: true, serializable: true });
-  const { prefix, unknown } = await findKubernetesPrefix(control, given);
-  const search = prefix !== undefined && prefix === given ? await findKubernetesPrefix(control) : { prefix, unknown };
-  if (prefix !== undefined && (search.prefix ?? search.unknown) !== undefined) {
-    // A single key directly under the root is not a resource type.
-    const kinds = (await countObjectsByType(control, prefix)).filter((kind) => kind.prefix.endsWith('/'));
-    if (areKubernetesPaths(kinds.map(({ name }) => name))) return { root: prefix, isKubernetes: true, kinds };
-  }
-  if (unknown !== undefined) {
+  const { prefixes, unknown } = await findControlPlanes(control);
+  const hasGivenKeys = given !== undefined && Boolean(await ifPermitted(countKeys(control, prefixRange(given))));
+  // An application's directories can have the names of resource types, so a given prefix alone does not indicate Kubernetes.
+  const candidates = !hasGivenKeys ? prefixes : prefixes.length > 0 || unknown !== undefined ? [given] : [];
+  const kubernetes = await describeKubernetes(control, candidates.slice(0, MAX_TRIED_PREFIXES));
+  if (kubernetes === undefined && unknown !== undefined && !hasGivenKeys && prefixes.length === 0) {
     throw new OperationError(`found no Kubernetes data in this etcd, but ${unknown}: add --etcd-prefix PREFIX`);
   }
-  const { count, kvs } = await below(given ?? '');
+  const described = kubernetes ?? (await describeApplication(control, given));
+  const rejected = candidates.slice(0, candidates.indexOf(described.root) + 1);
+  const others = described.isKubernetes ? prefixes.filter((prefix) => !rejected.includes(prefix)) : [];
+  return addOtherKeys(control, described, others);
+}
+
+/** Describes the first of the prefixes that has Kubernetes resource types. */
+async function describeKubernetes(control: Ranges, prefixes: readonly ByteString[]): Promise<Described | undefined> {
+  for (const root of prefixes) {
+    const { kinds, rest } = await countObjectsByType(control, root);
+    if (!areKubernetesPaths(kinds.map(({ name }) => name))) continue;
+    return { root, isKubernetes: true, kinds, otherRanges: rest.filter(({ key }) => key !== `${root}health`) };
+  }
+  return undefined;
+}
+
+async function describeApplication(control: Ranges, given: ByteString | undefined): Promise<Described> {
+  const { count, kvs, loadedBytes } = await readFirstKeys(control, prefixRange(given ?? ''), 1);
   if (count === 0) {
     throw new OperationError(
       given === undefined ? NO_KEYS : `this etcd has no keys under ${given}: check --etcd-prefix`,
     );
   }
-  const directory = firstDirectory(kvs[0]!.key);
-  const root = given ?? ((await below(directory)).count === count ? directory : '');
-  const kinds = root === given || hasKnownKinds(root) ? await countObjectsByType(control, root, MAX_KINDS) : [];
-  const hasKinds = kinds.length > 0 && kinds.length <= MAX_KINDS && kinds.every((kind) => kind.prefix.endsWith('/'));
-  return { root, isKubernetes: false, kinds: hasKinds ? kinds : [{ name: OTHER_KIND, prefix: root, count }] };
+  const root = given ?? (await findCommonDirectory(control, kvs[0]!.key));
+  const undivided = { root, isKubernetes: false, kinds: [{ name: OTHER_KIND, prefix: root, count }], otherRanges: [] };
+  if (root !== given && !hasKnownKinds(root)) return undivided;
+  const maxKinds = Math.min(MAX_KINDS, Math.floor(MAX_LISTING_BYTES / loadedBytes));
+  const { kinds, rest } = await countObjectsByType(control, root, maxKinds);
+  return kinds.length > 0 && rest.length === 0 ? { ...undivided, kinds } : undivided;
+}
+
+/** The first directory of the first key if it has all keys, or else an empty string. */
+async function findCommonDirectory(control: Ranges, firstKey: ByteString): Promise<ByteString> {
+  const directory = firstDirectory(firstKey);
+  if (directory === '') return '';
+  return (await countKeys(control, rangesOutside([directory]).at(-1)!)) === 0 ? directory : '';
+}
+
+/** Counts the keys outside the described root. `prefixes` are those of the other control planes. */
+async function addOtherKeys(control: Ranges, described: Described, prefixes: readonly ByteString[]): Promise<Store> {
+  const { root } = described;
+  if (root === '') return { ...described, otherControlPlanes: [] };
+  const otherControlPlanes: Kind[] = [];
+  for (const prefix of prefixes.filter((prefix) => !prefix.startsWith(root) && !root.startsWith(prefix))) {
+    otherControlPlanes.push({ name: OTHER_KIND, prefix, count: await countKeys(control, prefixRange(prefix)) });
+  }
+  const counted = [...objectRoots(root), ...otherControlPlanes.map(({ prefix }) => prefix), COMPACTION_KEY];
+  const otherRanges = [...described.otherRanges];
+  for (const range of rangesOutside(counted)) {
+    const count = await ifPermitted(countKeys(control, range));
+    if (count) otherRanges.push({ ...range, count });
+  }
+  return { ...described, otherControlPlanes, otherRanges };
 }
 
 /** The directory whose subdirectories are the resource types; empty if there are none. */

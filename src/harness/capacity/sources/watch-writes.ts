@@ -4,7 +4,8 @@ import type { Clock } from '../../../common/base/clock.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
 import { objectRoots } from '../../cluster/key-prefix.ts';
-import { resourceTypeFromKey, prefixRange, resourceRoot, type Store } from './store.ts';
+import { type KeyRange, prefixRange } from '../../cluster/key-ranges.ts';
+import { resourceTypeFromKey, resourceRoot, type Store } from './store.ts';
 
 interface Write {
   readonly kind: string;
@@ -21,9 +22,7 @@ export async function* watchWrites(
   { clock, durationS, signal }: { clock: Clock; durationS: number; signal?: AbortSignal | undefined },
 ): AsyncGenerator<Write> {
   const stream = await control.watch(signal && { signal });
-  for (const root of objectRoots(store.root)) {
-    stream.send({ createRequest: { ...prefixRange(root), progressNotify: true } });
-  }
+  for (const range of listWatchedRanges(store)) stream.send({ createRequest: { ...range, progressNotify: true } });
   const end = clock.after(1000 * durationS, () => stream.cancel());
   try {
     for await (const { events, canceled, cancelReason } of stream) {
@@ -39,6 +38,15 @@ export async function* watchWrites(
     end.cancel();
     stream.cancel();
   }
+}
+
+function listWatchedRanges({ root, otherControlPlanes, otherRanges }: Store): KeyRange[] {
+  const roots = objectRoots(root);
+  const outside = otherRanges.filter(({ key }) => !roots.some((each) => key.startsWith(each)));
+  return [
+    ...[...roots, ...otherControlPlanes.map(({ prefix }) => prefix)].map(prefixRange),
+    ...outside.map(({ key, rangeEnd }) => ({ key, rangeEnd })),
+  ];
 }
 
 /** etcd gives no reason if a watch fell behind a compaction. */

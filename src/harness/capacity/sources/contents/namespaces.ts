@@ -1,22 +1,22 @@
 /** Finds the namespaces with the most objects of a resource type, by bisecting the namespace list with count-only requests. */
+import { MIB } from '../../../../common/base/byte-units.ts';
 import { type ByteString, prefixEnd } from '../../../../common/base/bytes.ts';
-import type { ControlClient } from '../../../cluster/control/index.ts';
+import { countKeys, prefixRange, type Ranges } from '../../../cluster/key-ranges.ts';
 import type { Kind } from '../../../cluster/resource-counts.ts';
-import { prefixRange, type Store } from '../store.ts';
+import type { Store } from '../store.ts';
 
-type Ranges = Pick<ControlClient, 'range'>;
-
-/** One page of keys, as in the prefix search. */
-const MAX_NAMESPACES = 2_000;
+/** Assumed: the namespaces to list, and the bytes that etcd may load for that. */
+const MAX_LISTED = { namespaces: 2_000, bytes: 4 * MIB };
 /** Count requests per resource type. Eleven are enough to find a namespace that has most of the objects. */
 const MAX_COUNT_REQUESTS = 24;
 const MAX_RESULTS = 2;
 
-/** Lists the namespaces in the key order of their objects. */
-export async function listNamespaces(control: Ranges, { kinds }: Store): Promise<ByteString[]> {
+/** Lists the namespaces in the key order of their objects. `valueBytes` is the mean size of a Namespace. */
+export async function listNamespaces(control: Ranges, { kinds }: Store, valueBytes: number): Promise<ByteString[]> {
   const prefix = kinds.find(({ name }) => name === 'namespaces')?.prefix;
   if (prefix === undefined) return [];
-  const page = { ...prefixRange(prefix), limit: MAX_NAMESPACES, keysOnly: true, serializable: true };
+  const limit = Math.min(MAX_LISTED.namespaces, Math.ceil(MAX_LISTED.bytes / valueBytes));
+  const page = { ...prefixRange(prefix), limit, keysOnly: true, serializable: true };
   const directories = (await control.range(page)).kvs.map(({ key }) => `${key.slice(prefix.length)}/`);
   return directories.sort().map((directory) => directory.slice(0, -1));
 }
@@ -28,7 +28,7 @@ export async function countInNamespaces(
   names: readonly ByteString[],
 ): Promise<number> {
   const range = { key: `${prefix}${names[0]}/`, rangeEnd: prefixEnd(`${prefix}${names.at(-1)}/`) };
-  return (await control.range({ ...range, countOnly: true, serializable: true })).count;
+  return countKeys(control, range);
 }
 
 /** The result can be empty if the objects are spread evenly. */

@@ -1,6 +1,6 @@
 /** Estimates the contents of a running etcd from its key counts, an object sample and a short watch. Reads no additional values. */
-import type { KeyValue } from '../../../../common/api/index.ts';
 import type { ControlClient } from '../../../cluster/control/index.ts';
+import type { WeightedObject } from '../../../cluster/key-sample.ts';
 import { sum } from '../../../stats/index.ts';
 import type { Contents } from '../../../results/plan.ts';
 import { resourceFromPath } from '../../../cluster/resources.ts';
@@ -15,12 +15,6 @@ const MAX_KINDS = 5;
 const MAX_WRITTEN_NAMESPACES = 2;
 /** Source: bbolt merges a page that is less than a quarter full, so unused space within pages cannot explain more. */
 const MIN_EXPLAINED_SHARE = 0.25;
-
-/** A sampled object, and the number of keys that it stands for. */
-export interface WeightedObject {
-  readonly kv: KeyValue;
-  readonly weight: number;
-}
 
 /** The sampled objects of one resource type. */
 export interface Sample {
@@ -135,7 +129,8 @@ async function countByNamespace(
       paths: store.kinds.filter((kind) => resourceFromPath(kind.name) === name),
     }),
   );
-  const all = counted.length === 0 ? [] : await listNamespaces(control, store);
+  const namespaceBytes = sampleMean(samples.get('namespaces')?.objects ?? [], 'valueBytes');
+  const all = counted.length === 0 ? [] : await listNamespaces(control, store, namespaceBytes);
   const names = new Set(
     counted.flatMap(({ written }) => largest(written, MAX_WRITTEN_NAMESPACES).map(([name]) => name)),
   );
