@@ -48,13 +48,12 @@ export async function sampleKeys(
 ): Promise<KeySample> {
   const objects: WeightedObject[] = [];
   const unread = [...ranges];
-  const keysPerSample = ({ group, count }: GroupRange): number => count / (1 + directlyIn(group, objects).length);
   let visitsLeft = MAX_VISITS.keys + MAX_VISITS.passes * sum(ranges, ({ count }) => count);
   let loadedBytes = 0;
   for (let position = 0; position < positions && loadedBytes < maxBytes; position++) {
     const [next] = unread
       .filter(({ count }) => count <= visitsLeft)
-      .sort((a, b) => keysPerSample(b) - keysPerSample(a));
+      .sort((a, b) => priority(b, objects) - priority(a, objects));
     if (next === undefined) break;
     unread.splice(unread.indexOf(next), 1);
     const limit = chooseLimit(objects, next, (maxBytes - loadedBytes) / (positions - position));
@@ -78,6 +77,12 @@ export async function sampleKeys(
     for (const object of alike) object.weight += range.count / alike.length;
   }
   return { objects, loadedBytes };
+}
+
+/** Favors directories with few samples. The square root lets a small directory have its turn, because its values can be the large ones. */
+function priority({ group, count }: GroupRange, objects: readonly WeightedObject[]): number {
+  const directory = group.slice(0, group.lastIndexOf('/') + 1);
+  return Math.sqrt(count) / (1 + directlyIn(directory, objects).length);
 }
 
 /** The number of objects that fit into `bytes`. The first read takes only one, because no size is known yet. */

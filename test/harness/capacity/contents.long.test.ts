@@ -203,7 +203,7 @@ describe('the content analysis of a running etcd', () => {
     return { ...(await observing).contents!, read };
   }
 
-  it('finds the namespaces with the most objects and writes, sampling 50 values per resource type', async () => {
+  it('finds the namespaces with the most objects and writes, sampling about 50 values per resource type', async () => {
     const { kinds, rewritten, freeBytes, read } = await observed(100e6);
     expect(kinds.slice(0, 2)).toMatchObject([
       { name: 'workflows.argoproj.io', namespace: { name: 'team-9' }, writer: 'workflow-controller' },
@@ -211,7 +211,7 @@ describe('the content analysis of a running etcd', () => {
     ]);
     expect(kinds[0]!.historyBytes / (45 * 1e6)).toBeCloseTo(1);
     expect([rewritten[0]?.name, rewritten[0]?.writes, freeBytes]).toEqual(['busy', 10, 30e6]);
-    expect([read.values <= 101, read.requests < 120]).toEqual([true, true]);
+    expect([read.values <= 105, read.requests < 120]).toEqual([true, true]);
   });
 
   it('reports the history size as unknown if the observed writes do not explain the database size', async () => {

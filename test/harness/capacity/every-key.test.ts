@@ -41,6 +41,16 @@ describe.each(Object.entries(KEY_LAYOUTS))('an etcd with its keys in %s', (_, ke
   });
 });
 
+it.each(['/app/blobs/', '/app/uploads/', '/uploads/'])(
+  'finds 500 large values in %s among 100,000 small ones',
+  async (directory) => {
+    const keys = [...numbered(100_000, KEY_LAYOUTS['one directory']), ...numbered(500, (i) => `${directory}${i}`)];
+    const { liveShare, cost } = await observe(keys, (key) => (key.startsWith(directory) ? MIB : 200));
+    expect(liveShare).toBeCloseTo(1);
+    expect(cost.loadedBytes).toBeLessThan(64 * MIB);
+  },
+);
+
 describe('an etcd with keys outside the described prefix', () => {
   const valueBytes = (key: string) => (/pods|minions/.test(key) ? 6_000 : key.includes('secrets') ? 3_000 : 300);
   const tenants = numbered(30, (i) => `/tenant-${10 + i}/`).flatMap(controlPlaneKeys);
