@@ -1,4 +1,5 @@
 /** Finds the prefix under which Kubernetes stores its objects. kube-apiserver's --etcd-prefix can have any value. */
+import { definedOf } from '../../common/base/defined.ts';
 import { countKeys, ifPermitted, prefixRange, type Ranges } from './key-ranges.ts';
 import { searchDirectories } from './key-search.ts';
 
@@ -56,19 +57,21 @@ export interface PrefixSearch {
 export async function findKubernetesPrefix(control: Ranges, given?: string): Promise<PrefixSearch> {
   const [usual] = await filterUsed(control, [given ?? [], Object.values(DEFAULT_KEY_PREFIXES)].flat());
   if (usual !== undefined) return { prefix: usual };
-  const { prefixes, ...doubt } = await searchPrefixes(control, 1);
-  return prefixes[0] === undefined ? doubt : { prefix: prefixes[0] };
+  const { prefixes, unknown } = await searchPrefixes(control, 1);
+  return definedOf({ prefix: prefixes[0], unknown });
 }
 
 export interface ControlPlanes extends Pick<PrefixSearch, 'unknown'> {
   readonly prefixes: readonly string[];
+  /** False if the search skipped keys, among which there can be more control planes. */
+  readonly isComplete: boolean;
 }
 
 /** Finds the prefixes of all control planes: first the default ones, and then the others in key order. */
 export async function findControlPlanes(control: Ranges): Promise<ControlPlanes> {
   const usual = await filterUsed(control, Object.values(DEFAULT_KEY_PREFIXES));
-  const { prefixes, ...doubt } = await searchPrefixes(control, MAX_CONTROL_PLANES);
-  return { prefixes: [...new Set([...usual, ...prefixes.toSorted()])], ...doubt };
+  const search = await searchPrefixes(control, MAX_CONTROL_PLANES);
+  return { ...search, prefixes: [...new Set([...usual, ...search.prefixes.toSorted()])] };
 }
 
 /** The prefixes that have keys which the user may read. */
@@ -90,13 +93,16 @@ async function searchPrefixes(control: Ranges, maxPrefixes: number): Promise<Con
     return directories[hasNamespace.indexOf(true)];
   };
   const search = await ifPermitted(searchDirectories(control, match, maxPrefixes));
-  if (search === undefined) return { prefixes: [], unknown: 'the user does not have permission to read all keys' };
+  if (search === undefined)
+    return { prefixes: [], isComplete: false, unknown: 'the user does not have permission to read all keys' };
   const prefixes = search.matches.map((root) =>
     root === OPENSHIFT_RESOURCE_PREFIX ? DEFAULT_KEY_PREFIXES.openshift : root,
   );
-  if (prefixes.length > 0 || search.isComplete || !(await exists(COMPACTION_KEY))) return { prefixes };
+  const { isComplete } = search;
+  if (prefixes.length > 0 || isComplete || !(await exists(COMPACTION_KEY))) return { prefixes, isComplete };
   return {
     prefixes,
+    isComplete,
     unknown: `kube-apiserver has written its ${COMPACTION_KEY}, and there are too many keys to search all`,
   };
 }

@@ -56,7 +56,7 @@ export async function learnProfile(options: LearnOptions): Promise<object> {
   const found = await findStore(control, options.keyPrefix);
   if (found.otherControlPlanes.length > 0) {
     options.onWarning(
-      `This etcd holds ${found.otherControlPlanes.length + 1} Kubernetes control planes. The profile has only the objects and writes under ${decodeKey(found.root)}. To learn another control plane, set --etcd-prefix.`,
+      `This etcd holds several Kubernetes control planes. The profile has only the objects and writes under ${decodeKey(found.root)}. To learn another control plane, set --etcd-prefix.`,
     );
   }
   const store = { ...found, otherControlPlanes: [], otherRanges: [] };

@@ -10,6 +10,7 @@ import { render } from '../../../src/harness/index.ts';
 import { remediesForFile } from '../../../src/harness/judge/plan/remedies.ts';
 import { runCli } from '../../support/cli.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
+import { controlPlaneKeys } from '../../support/metered-etcd.ts';
 import { fakeWatch } from './fake-watch.ts';
 import { fileSaver, planned } from './planned.ts';
 
@@ -165,6 +166,12 @@ describe('the content analysis of a backup', () => {
       ['clusterrolebindings', 'zespół-管理者'],
       ['oauthaccesstokens', undefined],
     ]);
+  });
+
+  it('says how many control planes share the etcd, and which one the plan describes', async () => {
+    const tenants = ['/blue/', '/green/', '/red/'].flatMap(controlPlaneKeys);
+    const { warnings } = await planned('--snapshot', backupOf(tenants.map((key) => [key, json(['x'])])), '--disk=gp3');
+    expect(warnings).toContainEqual(expect.stringMatching(/holds 3 .* under \/blue\//));
   });
 
   it('reports key groups but no key names for a known non-Kubernetes application', async () => {

@@ -65,11 +65,20 @@ describe('an etcd with keys outside the described prefix', () => {
     expect(warnings).toEqual([expect.stringMatching(`holds 30 .* under ${described}`)]);
   });
 
-  it.each(['/app/', '/registry/'])('counts another application’s keys under %s as live data', async (directory) => {
-    const keys = [...controlPlaneKeys('/registry/'), ...numbered(5_000, (i) => `${directory}${i}`)];
-    const { counts, liveShare, warnings } = await observe(keys, valueBytes);
-    expect([counts['other'], liveShare, warnings]).toEqual([5_000, expect.closeTo(1), []]);
+  it('still counts every key if large values end the search for control planes', async () => {
+    const { counts, warnings } = await observe(tenants, (key) => (key.includes('acme') ? MIB : 300));
+    expect(counts['other']).toBe((29 * tenants.length) / 30);
+    expect(warnings).toEqual([expect.stringContaining('at least')]);
   });
+
+  it.each(['/app/', '/app/pods/web/', '/registry/'])(
+    'counts another application’s keys under %s as live data',
+    async (directory) => {
+      const keys = [...controlPlaneKeys('/registry/'), ...numbered(5_000, (i) => `${directory}${i}`)];
+      const { counts, liveShare, warnings } = await observe(keys, valueBytes);
+      expect([counts['other'], liveShare, warnings]).toEqual([5_000, expect.closeTo(1), []]);
+    },
+  );
 
   it('adds nothing for the keys that kube-apiserver writes outside its resource types', async () => {
     const keys = [...controlPlaneKeys('/registry/'), '/registry/health', 'compact_rev_key'];

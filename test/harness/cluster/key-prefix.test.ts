@@ -70,10 +70,10 @@ it('does not rule out Kubernetes if it skipped keys in an etcd that kube-apiserv
 
 it('finds each of 500 control planes, the default one first', async () => {
   const prefixes = ['/registry/', ...numbered(499, (i) => `/cluster-${i}/`).sort()];
-  expect(await findControlPlanes(store(prefixes.flatMap(controlPlaneKeys)))).toEqual({ prefixes });
+  expect(await findControlPlanes(store(prefixes.flatMap(controlPlaneKeys)))).toEqual({ prefixes, isComplete: true });
 });
 
 it('counts the two prefixes of OpenShift as one control plane', async () => {
   const keys = [...controlPlaneKeys('/kubernetes.io/'), '/openshift.io/images/a', '/openshift.io/routes/a/b'];
-  expect(await findControlPlanes(store(keys))).toEqual({ prefixes: ['/kubernetes.io/'] });
+  expect(await findControlPlanes(store(keys))).toMatchObject({ prefixes: ['/kubernetes.io/'] });
 });

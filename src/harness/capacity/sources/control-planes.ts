@@ -31,9 +31,9 @@ export class ControlPlaneTally {
 }
 
 /** `others` is the number of control planes besides the one under `root`. */
-export function sharedEtcdWarnings(root: ByteString, others: number): string[] {
+export function sharedEtcdWarnings(root: ByteString, others: number, isExact = true): string[] {
   if (others === 0) return [];
   return [
-    `This etcd holds ${others + 1} Kubernetes control planes. The plan’s nodes and pods are those under ${decodeKey(root)}, and all other keys count as live data ("other") that grows with those pods. To describe another control plane, set --etcd-prefix.`,
+    `This etcd holds ${isExact ? '' : 'at least '}${others + 1} Kubernetes control planes. The plan’s nodes and pods are those under ${decodeKey(root)}, and all other keys count as live data ("other") that grows with those pods. To describe another control plane, set --etcd-prefix.`,
   ];
 }

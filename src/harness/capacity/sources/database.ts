@@ -71,7 +71,9 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
   const historyS = isKubernetes ? meanHistoryS(reading.compactEveryS ?? compactEveryS ?? COMPACT_EVERY_S) : ageS;
   return {
     compactEveryS,
-    ...(isKubernetes ? { warnings: sharedEtcdWarnings(root, store.otherControlPlanes.length) } : inferRetention(ageS)),
+    ...(isKubernetes
+      ? { warnings: sharedEtcdWarnings(root, store.otherControlPlanes.length, store.isSearchComplete) }
+      : inferRetention(ageS)),
     ...(file && { contents: await estimateContents(control, { store, samples, tally, watchedS, historyS }, file) }),
     source: `a sample of etcd’s objects and ${formatSeconds(Number(watchedS.toPrecision(2)))} of observed writes`,
     sizeSpread: 1.2,

@@ -26,6 +26,8 @@ export interface Store {
   readonly kinds: readonly Kind[];
   /** The Kubernetes control planes outside `root`, with the number of their keys. */
   readonly otherControlPlanes: readonly Kind[];
+  /** False if `otherRanges` can have more control planes. */
+  readonly isSearchComplete: boolean;
   /** All remaining keys that the user may read. */
   readonly otherRanges: readonly CountedRange[];
 }
@@ -84,7 +86,7 @@ type Described = Pick<Store, 'root' | 'isKubernetes' | 'kinds' | 'otherRanges'>;
 
 /** Accounts for every key. Throws OperationError if there are no keys, or if Kubernetes can be neither found nor ruled out. */
 export async function findStore(control: Ranges, given?: string): Promise<Store> {
-  const { prefixes, unknown } = await findControlPlanes(control);
+  const { prefixes, unknown, isComplete } = await findControlPlanes(control);
   const hasGivenKeys = given !== undefined && Boolean(await ifPermitted(countKeys(control, prefixRange(given))));
   // An application's directories can have the names of resource types, so a given prefix alone does not indicate Kubernetes.
   const candidates = !hasGivenKeys ? prefixes : prefixes.length > 0 || unknown !== undefined ? [given] : [];
@@ -95,7 +97,7 @@ export async function findStore(control: Ranges, given?: string): Promise<Store>
   const described = kubernetes ?? (await describeApplication(control, given));
   const rejected = candidates.slice(0, candidates.indexOf(described.root) + 1);
   const others = described.isKubernetes ? prefixes.filter((prefix) => !rejected.includes(prefix)) : [];
-  return addOtherKeys(control, described, others);
+  return { ...described, ...(await countOtherKeys(control, described, others)), isSearchComplete: isComplete };
 }
 
 /** Describes the first of the prefixes that has Kubernetes resource types. */
@@ -131,11 +133,17 @@ async function findCommonDirectory(control: Ranges, firstKey: ByteString): Promi
 }
 
 /** Counts the keys outside the described root. `prefixes` are those of the other control planes. */
-async function addOtherKeys(control: Ranges, described: Described, prefixes: readonly ByteString[]): Promise<Store> {
+async function countOtherKeys(
+  control: Ranges,
+  described: Described,
+  prefixes: readonly ByteString[],
+): Promise<Pick<Store, 'otherControlPlanes' | 'otherRanges'>> {
   const { root } = described;
-  if (root === '') return { ...described, otherControlPlanes: [] };
+  if (root === '') return { otherControlPlanes: [], otherRanges: [] };
   const otherControlPlanes: Kind[] = [];
   for (const prefix of prefixes.filter((prefix) => !prefix.startsWith(root) && !root.startsWith(prefix))) {
+    // One key can resemble a Kubernetes object by chance, but every control plane has namespaces.
+    if ((await countKeys(control, prefixRange(`${prefix}namespaces/`))) === 0) continue;
     otherControlPlanes.push({ name: OTHER_KIND, prefix, count: await countKeys(control, prefixRange(prefix)) });
   }
   const counted = [...objectRoots(root), ...otherControlPlanes.map(({ prefix }) => prefix), COMPACTION_KEY];
@@ -144,7 +152,7 @@ async function addOtherKeys(control: Ranges, described: Described, prefixes: rea
     const count = await ifPermitted(countKeys(control, range));
     if (count) otherRanges.push({ ...range, count });
   }
-  return { ...described, otherControlPlanes, otherRanges };
+  return { otherControlPlanes, otherRanges };
 }
 
 /** The directory whose subdirectories are the resource types; empty if there are none. */
