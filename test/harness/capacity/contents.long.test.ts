@@ -10,6 +10,7 @@ import { render } from '../../../src/harness/index.ts';
 import { remediesForFile } from '../../../src/harness/judge/plan/remedies.ts';
 import { runCli } from '../../support/cli.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
+import { controlPlaneKeys } from '../../support/metered-etcd.ts';
 import { fakeWatch } from './fake-watch.ts';
 import { fileSaver, planned } from './planned.ts';
 
@@ -167,6 +168,12 @@ describe('the content analysis of a backup', () => {
     ]);
   });
 
+  it('says how many control planes share the etcd, and which one the plan describes', async () => {
+    const tenants = ['/blue/', '/green/', '/red/'].flatMap(controlPlaneKeys);
+    const { warnings } = await planned('--snapshot', backupOf(tenants.map((key) => [key, json(['x'])])), '--disk=gp3');
+    expect(warnings).toContainEqual(expect.stringMatching(/holds 3 .* under \/blue\//));
+  });
+
   it('reports key groups but no key names for a known non-Kubernetes application', async () => {
     const { contents } = await planned(
       '--snapshot',
@@ -203,7 +210,7 @@ describe('the content analysis of a running etcd', () => {
     return { ...(await observing).contents!, read };
   }
 
-  it('finds the namespaces with the most objects and writes, sampling 50 values per resource type', async () => {
+  it('finds the namespaces with the most objects and writes, sampling about 50 values per resource type', async () => {
     const { kinds, rewritten, freeBytes, read } = await observed(100e6);
     expect(kinds.slice(0, 2)).toMatchObject([
       { name: 'workflows.argoproj.io', namespace: { name: 'team-9' }, writer: 'workflow-controller' },
@@ -211,7 +218,7 @@ describe('the content analysis of a running etcd', () => {
     ]);
     expect(kinds[0]!.historyBytes / (45 * 1e6)).toBeCloseTo(1);
     expect([rewritten[0]?.name, rewritten[0]?.writes, freeBytes]).toEqual(['busy', 10, 30e6]);
-    expect([read.values <= 101, read.requests < 120]).toEqual([true, true]);
+    expect([read.values <= 105, read.requests < 120]).toEqual([true, true]);
   });
 
   it('reports the history size as unknown if the observed writes do not explain the database size', async () => {

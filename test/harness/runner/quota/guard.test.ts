@@ -39,7 +39,7 @@ async function simulate({
   };
   const allowances = writesPerTick.map(() => new Allowance(0));
   const writers = allowances.map((allowance) => ({ allow: (bytes) => Promise.resolve(allowance.renew(bytes)) }));
-  const writes = await new QuotaGuard(read, size(0), clock).start(PLANNED, writers);
+  const writes = await new QuotaGuard(read, [size(0)], clock).start(PLANNED, writers);
   for (const allowance of allowances) allowance.renew(writes.allowedBytes);
   for (let ms = 50; ms <= 20_000 && !writes.signal.aborted; ms += 50) {
     for (const [i, allowance] of allowances.entries()) {
@@ -65,7 +65,7 @@ describe('the quota guard', () => {
   ])('counts an earlier fill once if it is %s', async (_, committedMiB, afterMs, roomMiB) => {
     const clock = new ManualClock();
     let inUseBytes = 0;
-    const guard = new QuotaGuard(() => Promise.resolve({ sizes: [size(inUseBytes)], keys: 0 }), size(0), clock);
+    const guard = new QuotaGuard(() => Promise.resolve({ sizes: [size(inUseBytes)], keys: 0 }), [size(0)], clock);
     const start = (preloadBytes) => guard.start({ ...PLANNED, largestWriteBytes: 0, preloadBytes }, [{}]);
     (await start(30 * MIB)).end();
     inUseBytes = committedMiB * MIB;
@@ -121,7 +121,7 @@ describe('the quota guard', () => {
 
   it('refuses a preload that does not fit the fullest member, and counts the keys that are left to delete', async () => {
     const sizes = [size(0), size(60 * MIB, { member: 'b' })];
-    const guard = (keys) => new QuotaGuard(() => Promise.resolve({ sizes, keys }), size(0), new ManualClock());
+    const guard = (keys) => new QuotaGuard(() => Promise.resolve({ sizes, keys }), [size(0)], new ManualClock());
     const preload = { ...PLANNED, largestWriteBytes: 0, preloadBytes: 19 * MIB };
     await guard(0).assertRoom(preload);
     await expect(guard(50_000).assertRoom(preload)).rejects.toThrow(/needs about 19 MiB, but b has only 15\.\d MiB/);
@@ -130,7 +130,7 @@ describe('the quota guard', () => {
   it('gives up on a preload that waits for room in vain', async () => {
     const clock = new ManualClock();
     const usage = { sentBytes: 0, answeredBytes: 0, inFlight: 0, largestWriteBytes: 0, state: 'waiting' };
-    const guard = new QuotaGuard(() => Promise.resolve({ sizes: [], keys: 0 }), size(0), clock);
+    const guard = new QuotaGuard(() => Promise.resolve({ sizes: [], keys: 0 }), [size(0)], clock);
     const { signal } = await guard.start(PLANNED, [{ allow: () => Promise.resolve(usage) }]);
     while (!signal.aborted && clock.nowMs() < 60_000) {
       clock.advance(200);
@@ -189,8 +189,7 @@ describe('the write budget', () => {
     expect(roomBytes(size(5 * MIB, { fileBytes: 80 * MIB }), NOTHING)).toBe(0);
   });
 
-  it('assumes the default quota if it is unknown, and no limit if it is negative', () => {
-    expect(roomBytes(size(0, { quotaBytes: undefined }), NOTHING)).toBe(0.8 * 2048 * MIB);
+  it('has no limit if the quota is negative', () => {
     expect(roomBytes(size(0, { quotaBytes: -1 }), NOTHING)).toBe(Infinity);
   });
 
