@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { GIB, MIB } from '../../../src/common/base/byte-units.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { capacityFacts, computeTrend, deriveObjects, withTrend } from '../../../src/harness/capacity/index.ts';
-import { clusterQuota } from '../../../src/harness/judge/member-quotas.ts';
+import { currentDatabase } from '../../../src/harness/judge/current-database.ts';
 import { sizeKeptQuota } from '../../../src/harness/judge/plan/answer.ts';
 import { sizeDatabase } from '../../../src/harness/judge/sizing.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
@@ -16,21 +16,21 @@ import { fileSaver, planned } from './planned.ts';
 const save = fileSaver();
 const objectsOf = (name) => deriveObjects(loadProfile(name), {});
 
-function trendOf(quotas, peerIds = []) {
+function trendOf(quotas) {
   const members = quotas.map((quotaBytes, i) => ({
     name: `m${i}`,
+    id: `${i}`,
     scrapes: [],
     readings: [1, 2].map((t) => ({
       member: `m${i}`,
       atMs: t * 60_000,
       values: { dbSizeBytes: MIB, proposalsApplied: t, quotaBytes },
-      peers: Object.fromEntries(
-        [...(peerIds[i] ?? '')].map((id) => [id, { values: {}, peerRtt: { bounds: [], count: 0, sumS: 0 } }]),
-      ),
     })),
   }));
   return computeTrend({ fromMs: 0, toMs: 120_000, stepS: 60, warnings: [], members });
 }
+
+const quotasOf = ({ quotaBytes, largestQuotaBytes, unread }) => [quotaBytes, largestQuotaBytes, unread?.names.join()];
 
 function runWith(quotaBytes, largestQuotaBytes, server = {}, name = 'steady-state') {
   const built = buildRun({ name, kind: 'endpoints', durationS: 2 });
@@ -46,39 +46,54 @@ const fileOf = (run) => save('run.json', JSON.stringify(run));
 const row = (plan, name) => plan.answer.rows.find(({ resource }) => resource === name);
 
 it.each([
-  [[2 * GIB, 2 * GIB, 2 * GIB], 2 * GIB, undefined, 3],
-  [[2 * GIB, 16 * MIB, 10 * GIB], 16 * MIB, 10 * GIB, 3],
-  [[undefined, 16 * MIB, undefined], 16 * MIB, undefined, 1],
-  [[-1, 4 * GIB, -1], 4 * GIB, undefined, 3],
-  [[undefined, undefined, undefined], undefined, undefined, 0],
-])('reads the quotas %j from Prometheus', (quotas, quotaBytes, largestQuotaBytes, read) => {
-  expect(withTrend(undefined, trendOf(quotas)).present).toEqual({
-    fileBytes: MIB,
-    quotaBytes,
-    largestQuotaBytes,
-    quotaReports: { read, members: 3 },
-  });
+  [[2 * GIB, 2 * GIB, 2 * GIB], 2 * GIB, undefined, undefined],
+  [[2 * GIB, 16 * MIB, 10 * GIB], 16 * MIB, 10 * GIB, undefined],
+  [[undefined, 16 * MIB, undefined], 16 * MIB, undefined, 'm0,m2'],
+  [[-1, 4 * GIB, -1], 4 * GIB, undefined, undefined],
+  [[undefined, undefined, undefined], undefined, undefined, 'm0,m1,m2'],
+])('reads the quotas %j from Prometheus', (quotas, ...expected) => {
+  expect(quotasOf(withTrend(undefined, trendOf(quotas)).present)).toEqual(expected);
 });
 
 it.each([
-  ['a peer without data', ['bc', 'ac'], 3],
-  ['no replaced peer', ['bcd', 'acd', 'ab'], 3],
-])('counts %s as a member in Prometheus', (_name, peerIds, members) => {
-  const trend = trendOf(
-    peerIds.map(() => GIB),
-    peerIds,
-  );
-  expect(trend).toMatchObject({ members, present: { quotaReports: { read: peerIds.length, members } } });
-});
-
-it.each([
-  ['ignores it if every member was read', [2, 2, 2], [1, 2, 2], [2, undefined, 3]],
-  ['takes a smaller quota of an unread member from it', [2, undefined, undefined], [2, 1, 4], [1, 4, 3]],
-  ['keeps a smaller quota that it lacks', [1, undefined, undefined], [2], [1, 2, 1]],
+  ['ignores it if every member was read', [2, 2, 2], [1, 2, 2], [2, undefined, undefined]],
+  ['takes a smaller quota of an unread member from it', [2, undefined, undefined], [2, 1, 4], [1, 4, undefined]],
+  ['leaves a member unread that it lacks too', [1, undefined, undefined], [2, 2], [1, 2, 'm2']],
 ])('with both --endpoints and Prometheus, %s', (_name, now, earlier, expected) => {
-  const observed = { kinds: [], source: '', sizeSpread: 1, rateSpread: 1, present: clusterQuota(now) };
-  const { quotaBytes, largestQuotaBytes, quotaReports } = withTrend(observed, trendOf(earlier)).present;
-  expect([quotaBytes, largestQuotaBytes, quotaReports.read, quotaReports.members]).toEqual([...expected, 3]);
+  const observed = {
+    kinds: [],
+    source: '',
+    sizeSpread: 1,
+    rateSpread: 1,
+    present: currentDatabase(trendOf(now).members),
+  };
+  expect(quotasOf(withTrend(observed, trendOf(earlier)).present)).toEqual(expected);
+});
+
+describe('a run that stored its members', () => {
+  const member = (name, fileMiB, inUseMiB, quotaMiB) => {
+    const database = { fileBytes: fileMiB * MIB, inUseBytes: inUseMiB * MIB, quotaBytes: quotaMiB * MIB };
+    return { name, role: 'voter', database };
+  };
+  const stored = (...memberList) => {
+    const run = runWith(256 * MIB, 2 * GIB, {
+      dbSizeBytes: Math.max(...memberList.map((one) => one.database.fileBytes)),
+    });
+    return runResult({ ...run, target: { ...run.target, memberList } });
+  };
+  const codes = ({ findings }) => findings.map(({ code }) => code);
+
+  it('does not compare one member’s file with another’s quota', async () => {
+    const run = stored(member('m1', 250, 30, 2048), member('m2', 30, 30, 256));
+    expect(codes(run)).not.toContain('quota-near');
+    expect((await runCli(['advise', fileOf(run)])).stdout).toMatch(/file of m1 is unused/);
+    expect(row(await planned('--run', fileOf(run)), 'quotaBytes').has).toBe(256 * MIB);
+  });
+
+  it('names the member that is nearly full, and only defragments free pages', () => {
+    const { findings } = stored(member('m1', 1800, 30, 2048), member('m2', 30, 30, 256));
+    expect(JSON.stringify(findings.find(({ code }) => code === 'quota-near'))).toMatch(/of m1 has.*so defragment m1/);
+  });
 });
 
 describe('a run on members with different quotas', () => {
@@ -145,7 +160,9 @@ it.each([
 
 it.each([
   ['8GiB', '3GiB', ['m3'], 'inconclusive'],
-  ['2GiB', '0.5GiB', ['m3'], 'inconclusive'],
+  ['2GiB', '0.5GiB', ['m3'], 'pass'],
+  ['8GiB', '0.5GiB', ['m3'], 'pass'],
+  ['8GiB', '1.2GiB', ['m3'], 'inconclusive'],
   ['2GiB', '3GiB', ['m3'], 'fail'],
   ['8GiB', '3GiB', [], 'pass'],
 ])('with a quota of %s, %s of data and %j unread, the plan is %s', async (quota, size, unseenMembers, verdict) => {
@@ -155,7 +172,10 @@ it.each([
   const isOpen = verdict === 'inconclusive';
   expect(plan.verdict).toBe(verdict);
   expect(row(plan, 'quotaBytes').basis).toBe(unseenMembers.length > 0 ? 'assumed' : 'current');
-  expect(plan.answer.actions.some(({ id }) => id === 'read-quota')).toBe(unseenMembers.length > 0);
+  expect(plan.answer.actions.some(({ id }) => id === 'read-quota')).toBe(
+    unseenMembers.length > 0 && verdict !== 'pass',
+  );
+  expect(plan.answer.assumptions.some(({ text }) => text === 'The quota of m3 is 2 GiB')).toBe(unseenMembers.length > 0);
   expect((await runCli(['plan', ...args])).stdout.includes('a member’s quota is')).toBe(isOpen);
   if (isOpen) expect((await planned(...args, `--quota=${quota}`)).verdict).toBe('pass');
 });
@@ -172,7 +192,7 @@ describe('a cluster with a raised quota and an unread member', () => {
   const summary = ({ verdict, reason, answer }) => [verdict, reason, answer.actions[0]?.id];
 
   it('is inconclusive in the JSON and the CSV', async () => {
-    const args = ['--run', file(), '--disk=gp3:50GiB'];
+    const args = ['--run', file(), '--disk=gp3:50GiB', '--database-size=1.5GiB'];
     expect(summary(await planned(...args))).toEqual(['inconclusive', 'measure-first', 'read-quota']);
     expect((await runCli(['plan', ...args, '--format=csv'])).stdout).toMatch(
       /,quota,current,.*,inconclusive,inconclusive,/,
@@ -210,7 +230,7 @@ it('says that it assumes the quota of an unread member, and does not overwrite i
   const file = fileOf(runWith(2 * GIB, undefined, { unseenMembers: ['m3'] }));
   const plan = await planned('--run', file);
   expect(plan.current.quotaBytes).toEqual({ value: 2 * GIB, origin: 'assumed' });
-  expect(plan.warnings).toEqual([expect.stringContaining('Only 2 of 3 members')]);
+  expect(plan.warnings).toEqual([expect.stringContaining('The quota of m3 is unknown. The plan assumes 2 GiB')]);
   expect(planSettingsText(plan, 'flags')).not.toMatch(/^--quota/m);
   expect((await planned('--run', file, '--quota=2GiB')).warnings).toEqual([]);
 });

@@ -1,6 +1,6 @@
 /** Pastes the runbooks for plain etcd into a shell, one after the other on the same real cluster. */
 import { it } from 'vitest';
-import { findMembers } from '../../../src/harness/cluster/members.ts';
+import { findMembers } from '../../../src/harness/diagnose/members.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 import { withOperator } from './operator.ts';
@@ -60,7 +60,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'runbook commands pasted into a s
       const last = await revision();
       await Promise.all(names.slice(-majority).map(kill));
       // The silent endpoints belong to members that the survivor names.
-      expect(await findMembers(target.connection, hostTree())).toHaveLength(size);
+      expect((await findMembers(target.connection, hostTree())).members).toHaveLength(size);
       const lostQuorum = await print('lost-quorum', '--member', names[0]!);
       expect(lostQuorum).toContain(`Recovers to revision ${last}, the latest on ${names[0]}.`);
       await paste(lostQuorum, (step) => {

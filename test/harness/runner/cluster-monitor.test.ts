@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseReading } from '../../../src/harness/cluster/metrics/readings.ts';
-import { ClusterMonitor, stopReason } from '../../../src/harness/runner/safety.ts';
+import { ClusterMonitor, stopReason } from '../../../src/harness/runner/cluster-monitor.ts';
 
 describe('stopReason', () => {
   const at = (text: string) => [parseReading('m1', 0, text)];
@@ -18,6 +18,12 @@ describe('stopReason', () => {
     expect(stopReason(healthy, at(text))).toBe(trouble);
   });
 
+  it('stops a run for a restart, which resets the counter of leader changes', () => {
+    const since = (startedAtS, changes) =>
+      at(`process_start_time_seconds ${startedAtS}\netcd_server_leader_changes_seen_total ${changes}\n`);
+    expect(stopReason(since(100, 3), since(200, 1))).toBe('m1 restarted');
+  });
+
   it('does not stop a run on a healthy cluster', () => {
     expect(stopReason(healthy, healthy)).toBeUndefined();
     expect(
@@ -27,11 +33,15 @@ describe('stopReason', () => {
 });
 
 describe('monitoring a cluster without metrics', () => {
-  const healthy = { errors: [], leader: 1n, dbSize: 1, dbSizeQuota: 100 };
+  const healthy = { header: { memberId: 1n }, errors: [], leader: 1n, raftTerm: 2, dbSize: 1, dbSizeQuota: 100 };
+  const members = ['1', '2'].map((id) => ({ id, name: `m${id}`, role: 'voter' }));
+  const cluster = { members, endpoints: [], connection: {} };
   it.each([
     [healthy, []],
-    [{ ...healthy, leader: 2n }, ['the cluster: lost its leader']],
-    [{ ...healthy, dbSize: 90 }, ['the cluster: the database uses 90% of its quota']],
+    [{ ...healthy, leader: 2n }, ['m1: lost its leader']],
+    [{ ...healthy, raftTerm: 4 }, ['m1: lost its leader']],
+    [{ ...healthy, errors: ['memberID:2 alarm:NOSPACE '] }, ['m2 raised a NOSPACE alarm']],
+    [{ ...healthy, dbSize: 90 }, ['m1: the database uses 90% of its quota']],
     [undefined, ['no member has responded for 6 s']],
   ])(
     'stops the run only if Status shows a new leader or a nearly full database, or fails (%#)',
@@ -42,7 +52,7 @@ describe('monitoring a cluster without metrics', () => {
         const answer = answers.shift();
         return answer === undefined ? Promise.reject(new Error('refused')) : Promise.resolve(answer);
       };
-      const monitor = new ClusterMonitor({ status }, (reason) => reasons.add(reason));
+      const monitor = new ClusterMonitor({ status }, cluster, (reason) => reasons.add(reason));
       for (const nowMs of [0, 3_000, 6_000]) {
         monitor.onRound([], nowMs);
         await new Promise(setImmediate);
