@@ -31,7 +31,8 @@ export { endpointUrls } from './running/urls.ts';
 export { httpGet } from './http.ts';
 export { releasedEtcd } from './release.ts';
 export { RELEASES_URL } from './releases-url.ts';
-export type { ListedRange, Member, MemberFaults, StartedSpec, Target, TargetSpec } from './target.ts';
+export type { Member } from './member.ts';
+export type { ListedRange, MemberFaults, StartedSpec, Target, TargetSpec } from './target.ts';
 
 /** Semi-space size in MiB. Node's default of 16 costs each member 25 MiB more and is no faster. */
 const SEMI_SPACE_FLAG = '--max-semi-space-size=2';

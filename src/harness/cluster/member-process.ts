@@ -3,7 +3,7 @@ import { execa } from 'execa';
 import { OperationError, errorCode, errorMessage } from '../../common/base/errors.ts';
 import { hostTree } from '../host/index.ts';
 import { redactLogLine } from './safe-log.ts';
-import type { Member } from './target.ts';
+import type { Member } from './member.ts';
 import { attempt } from '../host/tree.ts';
 
 const KEPT_LOG_CHUNKS = 40;

@@ -2,6 +2,7 @@
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { TokenKind } from './auth.ts';
 import type { ControlOptions } from './control/index.ts';
+import type { Member } from './member.ts';
 import type { RunningCluster } from './running/read-cluster.ts';
 import { type SampledMember, sampledMembers } from './running/sampled.ts';
 import type { Run, Settings } from '../results/run/index.ts';
@@ -55,16 +56,6 @@ export interface ListedRange {
   readonly rangeEnd: ByteString;
   /** Whether a list continues with the objects that the workload created. */
   readonly withCreated: boolean;
-}
-
-export interface Member {
-  readonly name: string;
-  readonly clientUrl: string;
-  /** The base URL of /metrics. For a running cluster, use `membersWithMetrics` instead. */
-  readonly metricsUrl: string;
-  /** Set only for started members, while they are running. */
-  readonly pid?: number | undefined;
-  readonly dataDir?: string;
 }
 
 type Conditions =

@@ -3,7 +3,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../host/tree.ts';
 import { largest, sum } from '../stats/index.ts';
-import type { Member } from './target.ts';
+import type { Member } from './member.ts';
 
 /**
  * Size of the largest WAL directory, including preallocated files. Undefined unless every member's WAL is in a known

@@ -23,8 +23,7 @@ function scripted(address, ids, list = () => LIST) {
     };
     return { status: () => answer(() => ({})), memberList: () => answer(() => ({ members: list() })) };
   };
-  const control = { endpoints: [parseEndpoint(address)], at: connect, ...connect() };
-  return Object.assign(control, { counts, close: () => Object.assign(control, connect()) });
+  return { endpoints: [parseEndpoint(address)], at: connect, counts, ...connect() };
 }
 
 async function ask(...args) {
@@ -38,8 +37,8 @@ describe('an endpoint', () => {
     ['a member’s own address needs one connection', 'm2:2379', [2n], ['voter', '2', 1]],
     ['a forwarded port is a voter', 'localhost:1', [2n], ['voter', '2', 9]],
     ['a balancer is asked until each member has answered', 'lb:1', [1n, 1n, 2n, 2n, 3n], ['balancer', '123', 5]],
-    ['a member that is down costs a bounded number of connections', 'lb:1', [DOWN, 1n, 3n], ['balancer', '13', 50]],
-    ['nothing but dropped connections is unreachable', 'lb:1', [DOWN], ['unreachable', '', 4]],
+    ['a member that is down costs a bounded number of connections', 'lb:1', [1n, DOWN, 3n], ['balancer', '13', 49]],
+    ['nothing but dropped connections is unreachable', 'lb:1', [DOWN], ['unreachable', '', 1]],
   ])('%s', async (_, address, ids, expected) => {
     expect(await ask(address, ids)).toEqual(expected);
   });

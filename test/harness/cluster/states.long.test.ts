@@ -2,10 +2,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { realClock } from '../../../src/common/platform/clock.ts';
 import { worstVerdict } from '../../../src/harness/results/run/index.ts';
 import { runCli, TextStream } from '../../support/cli.ts';
 import { type ClusterInState, NEWER_ETCD, startInState, type StateName } from '../../support/cluster-states.ts';
 import { describeWithNewEtcd } from '../../support/peers.ts';
+import { startRealEtcd } from '../../support/real-etcd.ts';
 
 const LIGHT = ['--set=keys=20', '--set=rate=30', '--set=clients=3'];
 /** A preload of 21 MiB, which does not fit a quota of 16 MiB. */
@@ -70,7 +72,12 @@ const TABLE: Record<StateName, Row> = {
   },
   balancer: SMALL_M3,
   'balancer-open': SMALL_M3,
-  'balancer-down': { ...SMALL_M3, plan: ['pass', 'The smallest, on m3,.*the quota of m2 is unknown. The plan assumes 16 MiB'], dryRun: ['stops', 'm[23] has only 12'], run: ['inconclusive', 'm[23] has only 12'] },
+  'balancer-down': {
+    ...SMALL_M3,
+    plan: ['pass', 'The smallest, on m3,.*the quota of m2 is unknown. The plan assumes 16 MiB'],
+    dryRun: ['stops', 'm[23] has only 12'],
+    run: ['inconclusive', 'm[23] has only 12'],
+  },
   proxy: {
     load: BIG,
     dryRun: ['stops', 'member M3 has only 12'],
@@ -93,7 +100,10 @@ const TABLE: Record<StateName, Row> = {
     diagnose: ['equal quotas', 'The quota is 16 MiB on m4'],
   },
   removed: { ...HEALTHY, members: 2, diagnose: ['odd number of members', '2 members tolerate 0 failures'] },
-  unstarted: saying('added but never started.*one more failure would stop it', ['odd number of members', 'never started']),
+  unstarted: saying('added but never started.*one more failure would stop it', [
+    'odd number of members',
+    'never started',
+  ]),
   fragmented: {
     load: LIGHT,
     dryRun: ['stops', 'm3 has no room left'],
@@ -126,6 +136,12 @@ const TABLE: Record<StateName, Row> = {
 const TIMED_METRICS = /walFsync|backendCommit|writeWait/;
 const CLUSTER_CHECKS = ['odd number of members', 'one version', 'equal quotas', 'room in the database'];
 
+/** A plan watches the writes for 10 s, and these clusters have none. */
+function hurriedClock() {
+  const clock = realClock();
+  return { ...clock, after: (delayMs, callback) => clock.after(delayMs / 20, callback) };
+}
+
 const names = (Object.keys(TABLE) as StateName[]).filter((name) => name !== 'mixed' || existsSync(NEWER_ETCD));
 
 describeWithNewEtcd('a running cluster', () => {
@@ -141,7 +157,8 @@ describeWithNewEtcd('a running cluster', () => {
     afterAll(() => cluster?.members.close());
 
     async function ask(argv: string[], stderr = new TextStream()) {
-      const { exitCode, stdout } = await runCli([...argv, ...cluster.options, '--json'], { stderr });
+      const clock = argv[0] === 'plan' ? hurriedClock() : undefined;
+      const { exitCode, stdout } = await runCli([...argv, ...cluster.options, '--json'], { stderr, clock });
       const result = exitCode === 1 || exitCode === 2 ? undefined : JSON.parse(stdout);
       return { exitCode, result, said: `${stderr.text} ${stdout}`.replaceAll('\n', ' ') };
     }
@@ -231,11 +248,43 @@ describeWithNewEtcd('a running cluster', () => {
         expect([exitCode, said]).toEqual([1, expect.stringMatching(/the user app may not .*add --prefix/)]);
       });
 
+    if (['learner', 'down', 'balancer', 'two-clusters'].includes(name))
+      it('can be learned from, and gets a runbook for its own members', async () => {
+        const output = `--output=${join(cluster.members.directory, 'learned.yaml')}`;
+        const learned = await ask(['learn', '--for=1s', output]);
+        expect([learned.exitCode, learned.said.includes('Skipped an endpoint')]).toEqual([0, name !== 'balancer']);
+        const { said } = await ask(['runbook', 'defragment']);
+        // A step must not go through the balancer, which would pick any member.
+        if (name === 'balancer') expect(said).not.toMatch(new RegExp(`${cluster.options[1]} defrag`));
+        else expect(said).toContain('Skipped an endpoint');
+        if (name === 'two-clusters') expect((await ask(['runbook', 'defragment', '--run'])).exitCode).toBe(2);
+      });
+
     if (name === 'healthy')
       it('is refused as both sides of a gate', async () => {
         const sides = ['--baseline', cluster.members.address('m1'), '--candidate', cluster.members.address('m2')];
         const { exitCode, stderr } = await runCli(['gate', ...sides]);
-        expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/\(m1\).*\(m2\) are members of one cluster.*use two/)]);
+        expect([exitCode, stderr]).toEqual([
+          2,
+          expect.stringMatching(/\(m1\).*\(m2\) are members of one cluster.*use two/),
+        ]);
       });
+  });
+});
+
+describeWithNewEtcd('two clusters that were started with the same flags', () => {
+  it('have the same IDs, and are still told apart before a write', async () => {
+    // The IDs follow from the name and the advertised peer URL.
+    const flags = [
+      '--initial-advertise-peer-urls=http://localhost:2380',
+      '--initial-cluster=real=http://localhost:2380',
+    ];
+    const [a, b] = await Promise.all([startRealEtcd(flags), startRealEtcd(flags)]);
+    try {
+      const { exitCode, stderr } = await runCli(['run', 'steady-state', '--endpoints', `${a.endpoint},${b.endpoint}`]);
+      expect([exitCode, stderr]).toEqual([2, expect.stringContaining(`${b.endpoint} belongs to a different cluster`)]);
+    } finally {
+      await Promise.all([a.stop(), b.stop()]);
+    }
   });
 });

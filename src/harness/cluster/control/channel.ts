@@ -1,13 +1,16 @@
 /** A lazily connected gRPC channel to one endpoint. `diagnose` explains connection failures. */
 import { isIP, type Socket } from 'node:net';
 import { type ChannelCredentials, Client, connectivityState } from '@grpc/grpc-js';
-import { diagnose, EndpointError, type Diagnosis, UnluckyConnectionError } from './endpoint-errors.ts';
+import { diagnose, EndpointError, type Diagnosis } from './endpoint-errors.ts';
 import { createChannelSecurity } from './grpc-tls.ts';
 import { MemberPin } from './member-pin.ts';
 import type { Endpoint, TlsOptions } from './settings.ts';
 
 /** Shorter than the dial timeout, because the endpoint has already failed once. */
 const DIAGNOSIS_TIMEOUT_MS = 500;
+
+/** A load balancer closes a connection if the member that it chose is down. The next one may reach another member. */
+const MAX_CONNECTIONS = 4;
 
 export class Channel {
   readonly endpoint: Endpoint;
@@ -17,6 +20,7 @@ export class Channel {
   readonly #tls: TlsOptions | undefined;
   readonly #dialTimeoutMs: number;
   #client: Client | undefined;
+  #closes = 0;
   /** Sockets with a TLS handshake in progress. */
   readonly #handshakes = new Set<Socket>();
 
@@ -33,20 +37,29 @@ export class Channel {
    * @throws EndpointError (with `unsent`) if the connection fails or takes longer than the dial timeout.
    */
   async ready(timeoutMs: number): Promise<Client> {
-    const client = (this.#client ??= this.#create());
     const within = Math.min(timeoutMs, this.#dialTimeoutMs);
-    const outcome = await connect(client, within);
-    if (outcome === 'connected') return client;
-    this.close();
-    const { text } = this.endpoint;
-    const found = await this.diagnosis();
-    if (found !== undefined) throw new EndpointError(text, found.problem, found.text, true);
-    throw outcome === 'failed'
-      ? new UnluckyConnectionError(text, 'lost', 'closed the connection without responding', true)
-      : new UnluckyConnectionError(text, 'silent', `did not accept a connection within ${Math.round(within)} ms`, true);
+    const closes = this.#closes;
+    for (let connections = 1; ; connections++) {
+      const client = (this.#client ??= this.#create());
+      const outcome = await connect(client, within);
+      if (outcome === 'connected') return client;
+      if (this.#client === client) this.#disconnect();
+      const { problem, text } =
+        (await this.diagnosis()) ??
+        ({
+          problem: outcome === 'failed' ? 'lost' : 'silent',
+          text:
+            outcome === 'failed'
+              ? 'closed the connection without responding'
+              : `did not accept a connection within ${Math.round(within)} ms`,
+        } as const);
+      if (problem !== 'lost' || connections === MAX_CONNECTIONS || this.#closes > closes)
+        throw new EndpointError(this.endpoint.text, problem, text, true);
+    }
   }
 
   diagnosis(): Promise<Diagnosis | undefined> {
+    if (this.endpoint.hasAnswered) return Promise.resolve(undefined);
     return diagnose(this.endpoint, this.#tls, Math.min(this.#dialTimeoutMs, DIAGNOSIS_TIMEOUT_MS));
   }
 
@@ -54,11 +67,17 @@ export class Channel {
   closer(): () => void {
     const client = (this.#client ??= this.#create());
     return () => {
-      if (this.#client === client) this.close();
+      if (this.#client === client) this.#disconnect();
     };
   }
 
+  /** A call that is connecting fails, but a later call connects again. */
   close(): void {
+    this.#closes++;
+    this.#disconnect();
+  }
+
+  #disconnect(): void {
     this.#client?.close();
     this.#client = undefined;
     // grpc-js leaks these sockets. A server that never responds would keep the process alive.

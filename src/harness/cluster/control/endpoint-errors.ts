@@ -278,6 +278,3 @@ export function isTransient(error: unknown): boolean {
 export function isConnectionDropped(error: unknown): boolean {
   return error instanceof EndpointError && error.problem === 'lost';
 }
-
-/** One connection failed, but the next one was answered, as happens if a load balancer first chose a member that is down. */
-export class UnluckyConnectionError extends EndpointError {}

@@ -14,7 +14,6 @@ export {
   ignoreCompacted,
   isConnectionDropped,
   isTransient,
-  UnluckyConnectionError,
 } from './endpoint-errors.ts';
 export {
   controlOptions,

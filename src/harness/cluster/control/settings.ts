@@ -162,6 +162,11 @@ export interface Endpoint {
   readonly address: { readonly host: string; readonly port: number } | { readonly path: string };
   /** Whether the scheme requires TLS. Undefined without a scheme, in which case the TLS options decide. */
   readonly secure: boolean | undefined;
+  /**
+   * The address is known to be etcd's, so no second connection examines a failed one. Behind a round-robin balancer, that connection would
+   * always take the turn of the same member.
+   */
+  readonly hasAnswered?: boolean;
   /** Set for one member behind a load balancer. A call is repeated on new connections until that member answers. */
   readonly memberId?: string;
 }

@@ -1,7 +1,7 @@
 /** Asks one endpoint what it is, and which members it leads to. */
 import { ApiError, type Message } from '../../../common/api/index.ts';
 import type { EndpointKind } from '../../judge/cluster.ts';
-import { type ControlClient, type Endpoint, isConnectionDropped, UnluckyConnectionError } from '../control/index.ts';
+import { type ControlClient, type Endpoint, isConnectionDropped } from '../control/index.ts';
 import { NonMemberError } from '../non-members.ts';
 import type { StoredMember } from '../stored-members.ts';
 import { collectByMember } from './collect.ts';
@@ -27,25 +27,19 @@ export interface EndpointAnswer {
 
 type Calls = ReturnType<ControlClient['at']>;
 
-/** A new connection to a load balancer can lead to a member that is down. */
-const MAX_FIRST_CONNECTIONS = 4;
 /** A busy proxy seems to pick members at random, and then misses one of three with a probability of 1 in 6,000. */
 const ASKS_THROUGH_PROXY = 24;
 
 /** `control` has only this endpoint. Throws NonMemberError for kine, which supports neither the reads nor the cleanup. */
 export async function askEndpoint(control: ControlClient, isSecure: boolean): Promise<EndpointAnswer> {
   const endpoint = control.endpoints[0]!;
-  for (let connections = 1; ; connections++) {
-    try {
-      return await classify(control, endpoint, isSecure);
-    } catch (error) {
-      if (error instanceof NonMemberError || !(error instanceof Error)) throw error;
-      if (isLearnerError(error)) return { endpoint, kind: 'learner', members: [] };
-      const mayBeBalancer = isConnectionDropped(error) || error instanceof UnluckyConnectionError;
-      if (!mayBeBalancer || connections === MAX_FIRST_CONNECTIONS)
-        return { endpoint, kind: 'unreachable', members: [], error };
-      control.close();
-    }
+  try {
+    return await classify(control, endpoint, isSecure);
+  } catch (error) {
+    if (error instanceof NonMemberError || !(error instanceof Error)) throw error;
+    return isLearnerError(error)
+      ? { endpoint, kind: 'learner', members: [] }
+      : { endpoint, kind: 'unreachable', members: [], error };
   }
 }
 
@@ -66,7 +60,7 @@ async function classify(control: ControlClient, endpoint: Endpoint, isSecure: bo
   const started = list.filter(({ clientUrls }) => clientUrls.length > 0);
   const others = await collectByMember({
     // A copy of the endpoint gets a new connection.
-    ask: () => askMember(control.at({ ...endpoint })),
+    ask: () => askMember(control.at({ ...endpoint, hasAnswered: true })),
     idOf: ({ id }) => id,
     isComplete: (answers) => started.every(({ id }) => id === first.id || answers.has(id)),
     isDropped: isConnectionDropped,

@@ -165,7 +165,7 @@ function findGivenRoute(id: string, answers: readonly EndpointAnswer[]): Route |
   for (const [kind, via] of Object.entries(ROUTES)) {
     for (const { endpoint, members } of answers.filter((answer) => answer.kind === kind)) {
       const answer = members.find((member) => member.id === id);
-      const route = { via, endpoint: via === 'balancer' ? { ...endpoint, memberId: id } : endpoint };
+      const route = { via, endpoint: via === 'balancer' ? { ...endpoint, hasAnswered: true, memberId: id } : endpoint };
       if (answer !== undefined) return { ...route, status: answer.status };
     }
   }

@@ -15,13 +15,13 @@ export function runTimeline(run: MeasuredRun, selectedSamples: readonly RunSampl
   const names = [...new Set([...all.map(({ member }) => member), ...disks.map(({ name }) => name)])];
   // etcd also returns this code for too many requests, so check the quota too.
   const isFull = memberAtQuota(run) !== undefined && total.errorsByCode?.['RESOURCE_EXHAUSTED'] !== undefined;
-  const samples = (names.length === 0 ? [ALL_MEMBERS] : names).flatMap((member): MemberSample[] => {
+  const fullest = fullestMember(runMembers(run));
+  const samples = (names.length === 0 ? [fullest?.name ?? ALL_MEMBERS] : names).flatMap((member): MemberSample[] => {
     const disk = disks.find(({ name }) => name === member);
     const taken = selectedSamples
       .filter((sample) => sample.member === member)
       .map((sample) => memberSample(sample, run));
-    const { database } =
-      target.memberList?.find(({ sampledAs }) => sampledAs === member) ?? fullestMember(runMembers(run)) ?? {};
+    const { database } = target.memberList?.find(({ sampledAs }) => sampledAs === member) ?? fullest ?? {};
     const whole = definedOf({
       syncs: disk && toBuckets(disk.walFsyncMs),
       commits: disk && toBuckets(disk.backendCommitMs),

@@ -1,5 +1,4 @@
 /** Sentences and formats that several causes share. */
-import { fullestMember } from '../../judge/cluster.ts';
 import { listText } from '../wording.ts';
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import type { DiagnosisContext, ObservedMember } from '../../judge/diagnosis/context.ts';
@@ -100,10 +99,9 @@ export function namesText(names: readonly string[]): string {
   return listText([...new Set(names)].sort());
 }
 
-/** A run samples a member under its address, and behind a proxy has only the fullest member's sizes. */
+/** A run samples a member under its address. */
 export function memberName(member: string, { miss }: DiagnosisContext): string {
-  const members = miss?.run.target.memberList ?? [];
-  return (members.find(({ sampledAs }) => sampledAs === member) ?? fullestMember(members))?.name ?? member;
+  return miss?.run.target.memberList?.find(({ sampledAs }) => sampledAs === member)?.name ?? member;
 }
 
 /** Undefined if there is only one member. */
