@@ -46,18 +46,21 @@ export const COMPACTION_KEY = 'compact_rev_key';
 /** Assumed: ten times as many as in Kamaji's benchmark. */
 const MAX_CONTROL_PLANES = 1_000;
 
-/** If neither field is set, there is no sign of Kubernetes. */
+/** Without `prefix` and `unknown`, there is no sign of Kubernetes. */
 export interface PrefixSearch {
   readonly prefix?: string;
   /** Why Kubernetes cannot be ruled out, as a clause. */
   readonly unknown?: string;
+  /** Nothing points to Kubernetes, but the search skipped keys. */
+  readonly isPartial?: true;
 }
 
 /** Tries the `given` prefix and the default prefixes, then searches the directories. Works without a leader. */
 export async function findKubernetesPrefix(control: Ranges, given?: string): Promise<PrefixSearch> {
   const [usual] = await filterUsed(control, [given ?? [], Object.values(DEFAULT_KEY_PREFIXES)].flat());
   if (usual !== undefined) return { prefix: usual };
-  const { prefixes, unknown } = await searchPrefixes(control, 1);
+  const { prefixes, unknown, isComplete } = await searchPrefixes(control, 1);
+  if (prefixes.length === 0 && unknown === undefined && !isComplete) return { isPartial: true };
   return definedOf({ prefix: prefixes[0], unknown });
 }
 

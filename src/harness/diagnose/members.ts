@@ -1,7 +1,7 @@
 /** Lists the members that a diagnosis watches, and finds those that run on this host. */
 import { realpathSync } from 'node:fs';
 import { definedOf } from '../../common/base/defined.ts';
-import type { ControlOptions, Endpoint } from '../cluster/control/index.ts';
+import { type ControlOptions, type Endpoint, endpointsOf } from '../cluster/control/index.ts';
 import { leaderlessMembers } from '../cluster/leaderless.ts';
 import type { MetricsSource } from '../cluster/metrics/source.ts';
 import { NonMemberError } from '../cluster/non-members.ts';
@@ -13,7 +13,7 @@ import {
 } from '../cluster/running/read-cluster.ts';
 import { endpointToUrl } from '../cluster/running/urls.ts';
 import { endpointWarnings } from '../cluster/running/warnings.ts';
-import { takesRequests } from '../judge/cluster.ts';
+import { type EndpointState, takesRequests } from '../judge/cluster.ts';
 import { volumeFacts, type Tree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import { attempt } from '../host/tree.ts';
@@ -21,7 +21,8 @@ import type { MemberInfo } from '../results/diagnosis/schema.ts';
 
 export interface WatchedMember extends MetricsSource {
   readonly info: MemberInfo;
-  readonly endpoint: string | Endpoint;
+  /** Undefined if only the member's metrics are read. */
+  readonly endpoint: string | Endpoint | undefined;
 }
 
 export interface FoundMembers {
@@ -38,6 +39,10 @@ export async function findMembers(connection: ControlOptions, tree: Tree): Promi
     ...info,
     ...definedOf({ local: localMember(tree, endpointToUrl(info.endpoint, isSecure)) }),
   });
+  // An address that nobody gave, and that has not answered as this member, may be that of a different etcd.
+  const mayLogIn = (address: string): boolean =>
+    connection.user === undefined ||
+    endpointsOf(connection).some(({ text }) => endpointToUrl(text, isSecure) === endpointToUrl(address, isSecure));
   const watch = (member: RunningMember): WatchedMember | [] => {
     const { id, name, isLearner, version, route, clientUrls, metrics } = member;
     const address = route?.endpoint.text ?? clientUrls[0];
@@ -48,7 +53,7 @@ export async function findMembers(connection: ControlOptions, tree: Tree): Promi
     return {
       ...source,
       info: route?.via === 'balancer' ? info : withLocal(info),
-      endpoint: route?.endpoint ?? address,
+      endpoint: route?.endpoint ?? (mayLogIn(address) ? address : undefined),
     };
   };
   try {
@@ -69,14 +74,16 @@ export async function findMembers(connection: ControlOptions, tree: Tree): Promi
 }
 
 /** Says why an endpoint is not used. That of a learner or of a member that is down is still watched. */
-export function unwatchedEndpoints(cluster: RunningCluster, watched: readonly MemberInfo[]): string[] {
+export function endpointProblems(cluster: RunningCluster, watched: readonly MemberInfo[]): string[] {
   const toUrl = (address: string): string => endpointToUrl(address, cluster.connection.tls !== undefined);
-  const urls = watched.map(({ endpoint }) => toUrl(endpoint));
-  const endpoints = cluster.endpoints.filter(
-    (endpoint) =>
-      takesRequests(endpoint) || endpoint.kind === 'other-cluster' || !urls.includes(toUrl(endpoint.address)),
-  );
-  return endpointWarnings({ ...cluster, endpoints }).map(({ text }) => text);
+  const memberAt = ({ address, kind }: EndpointState): MemberInfo | undefined =>
+    kind === 'other-cluster' ? undefined : watched.find(({ endpoint }) => toUrl(endpoint) === toUrl(address));
+  const silent = cluster.endpoints.flatMap((endpoint) => {
+    const { name } = memberAt(endpoint) ?? {};
+    return name && endpoint.error ? `${name} did not answer at the start: ${endpoint.error.message}.` : [];
+  });
+  const endpoints = cluster.endpoints.filter((endpoint) => takesRequests(endpoint) || !memberAt(endpoint));
+  return [...silent, ...endpointWarnings({ ...cluster, endpoints }).map(({ text }) => text)];
 }
 
 function localMember(tree: Tree, url: string): MemberInfo['local'] {

@@ -4,11 +4,12 @@ import { pause } from '../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { connectControl, type ControlOptions } from '../cluster/control/index.ts';
 import { INTERVAL_MS, sampleMembers } from '../cluster/metrics/sampler.ts';
+import type { RunningCluster } from '../cluster/running/read-cluster.ts';
 import { hostTree } from '../host/index.ts';
 import { watchHost } from '../host/host-watch.ts';
 import { READ_TIMEOUT_MS, type MemberSample, type Timeline } from '../results/diagnosis/timeline.ts';
 import { createSampleConverter } from './changes.ts';
-import { findMembers, unwatchedEndpoints } from './members.ts';
+import { findMembers, endpointProblems } from './members.ts';
 
 /** Longer than the stalls and elections that a diagnosis looks for. */
 const RESPONSE_TIMEOUT_MS = 10_000;
@@ -25,8 +26,8 @@ export interface WatchOptions {
   readonly keepS?: number;
   /** Ends the watch early. The samples taken so far are still used. */
   readonly signal: AbortSignal;
-  /** Called before the first sample, with the endpoints that are used, and why the others are not. */
-  readonly onConnected?: (connection: ControlOptions, skipped: readonly string[]) => void;
+  /** Called before the first sample, with the cluster unless only its stored data could be read, and what is wrong with any endpoint. */
+  readonly onConnected?: (cluster: RunningCluster | undefined, skipped: readonly string[]) => void;
   /** Called every second with the timeline so far. */
   readonly onSecond?: (timeline: Timeline) => void;
 }
@@ -39,13 +40,17 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
   const members = watched.map(({ info }) => info);
   const endpoints = watched.map(({ endpoint }) => endpoint);
   const found = {
-    skipped: cluster ? unwatchedEndpoints(cluster, members) : [],
+    skipped: cluster ? endpointProblems(cluster, members) : [],
     notStarted: (cluster?.members ?? []).flatMap(({ name, role }) => (role === 'not-started' ? name : [])),
   };
-  options.onConnected?.(cluster?.connection ?? connection, found.skipped);
+  options.onConnected?.(cluster, found.skipped);
   signal.throwIfAborted();
   // The sampler cancels its own calls, and so does not record them as a member's errors.
-  const control = connectControl({ ...connection, endpoints, signal: UNINTERRUPTIBLE });
+  const control = connectControl({
+    ...connection,
+    endpoints: endpoints.flatMap((endpoint) => endpoint ?? []),
+    signal: UNINTERRUPTIBLE,
+  });
   const samples: MemberSample[] = [];
   const startedAt = new Date(clock.wallMs()).toISOString();
   const startMs = clock.nowMs();

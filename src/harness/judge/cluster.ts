@@ -67,7 +67,7 @@ export function writeQuotaBytes(members: readonly MemberState[], givenBytes: num
     : assumedBytes;
 }
 
-function largestInUseBytes(members: readonly MemberState[]): number {
+export function largestInUseBytes(members: readonly MemberState[]): number {
   return Math.max(0, ...members.map(({ database }) => database?.inUseBytes ?? database?.fileBytes ?? 0));
 }
 

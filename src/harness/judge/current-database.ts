@@ -27,9 +27,11 @@ export function currentDatabase(members: readonly MemberState[], givenBytes?: nu
   const { fileBytes, inUseBytes, quotaBytes: reportedBytes = 0 } = fullest?.database ?? {};
   const quotaBytes = reportedBytes > 0 ? reportedBytes : givenBytes || undefined;
   const largestBytes = largestQuotaBytes(members, givenBytes);
+  // The file of a member that was not reached is only an estimate.
+  const isOwnFile = isAlarmed || members.some(({ name, database }) => name === fullest?.name && database);
   return definedOf({
     members,
-    member: fullest && storingMembers(members).length > 1 ? shownName(fullest) : undefined,
+    member: fullest && isOwnFile && storingMembers(members).length > 1 ? shownName(fullest) : undefined,
     fileBytes: fileBytes || undefined,
     inUseBytes,
     quotaBytes,

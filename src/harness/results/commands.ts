@@ -12,6 +12,8 @@ export interface CommandTarget {
   readonly userName?: string | undefined;
   readonly metricsEndpoints?: readonly string[] | undefined;
   readonly keyPrefix?: string | undefined;
+  /** The endpoints are a forwarded port, a load balancer or a proxy, and this host cannot reach every member itself. */
+  readonly hidesMembers?: boolean | undefined;
   /** The names of the ETCDCTL_* variables that are set in the user's shell. */
   readonly variables?: readonly string[] | undefined;
 }
@@ -28,6 +30,8 @@ export function etcdmarkCommand(
   return withOptions(`etcdmark ${command}`, {
     ...options,
     ...connectionFlags(target),
+    // A runbook acts on each member in turn.
+    ...(target?.hidesMembers && command.startsWith('runbook') && { '--endpoints': 'ADDRESS_OF_EACH_MEMBER' }),
     '--metrics-endpoints': target?.metricsEndpoints?.join(',') ?? false,
     '--etcd-prefix': target?.keyPrefix ?? false,
   });

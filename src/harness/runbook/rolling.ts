@@ -1,7 +1,7 @@
 /** Rolling runbooks, which change one member at a time. */
 import { UsageError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
-import { leaderLast, latestRevision, type ClusterState } from './cluster-state.ts';
+import { type ClusterMember, leaderLast, latestRevision, type ClusterState } from './cluster-state.ts';
 import {
   ctl,
   statusCheckStep,
@@ -51,6 +51,9 @@ export function upgrade(cluster: ClusterState, { to }: RunbookInputs): Procedure
   const target = to ?? `${major}.${minor + 1}`;
   if (members.every(({ status }) => status!.version === target))
     throw new UsageError(`all members already run etcd ${target}`);
+  // A target without a patch number is reached by any release of a newer minor version.
+  const isDone = ({ status }: ClusterMember): boolean =>
+    status!.version === target || (toMinor > minor && status!.version.startsWith(`${target}.`));
   const leader = members.find(({ status }) => status?.isLeader);
   const successor = members.find((member) => member !== leader);
   return {
@@ -78,7 +81,7 @@ export function upgrade(cluster: ClusterState, { to }: RunbookInputs): Procedure
           ),
         ],
       },
-      ...leaderLast(members).flatMap((member): Step[] => [
+      ...leaderLast(members.filter((member) => !isDone(member))).flatMap((member): Step[] => [
         ...moveLeader(member, successor),
         {
           title: `On ${member.name}: stop etcd, install etcd ${target}, and start it. Continue only when the member is healthy`,

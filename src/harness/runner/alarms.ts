@@ -6,6 +6,9 @@ import type { RunningCluster } from '../cluster/running/read-cluster.ts';
 import { etcdmarkCommand } from '../results/commands.ts';
 
 export interface Alarm {
+  readonly name: string;
+  /** In hexadecimal. */
+  readonly memberId: string;
   /** `m3 raised a NOSPACE alarm` */
   readonly reason: string;
   /** The reason, its effect and the way out. */
@@ -55,5 +58,5 @@ function describeAlarm(
     name === 'NOSPACE'
       ? `To free space and disarm it, run ${etcdmarkCommand('runbook recover-space', connection.commandTarget)}`
       : `To see how to repair it, run ${etcdmarkCommand('diagnose', connection.commandTarget)}`;
-  return { reason, text: `${reason}, so etcd rejects all writes. ${wayOut}` };
+  return { name, memberId: ids[name]!, reason, text: `${reason}, so etcd rejects all writes. ${wayOut}` };
 }

@@ -34,7 +34,7 @@ export {
   type Slice,
   type Observer,
 } from './slices.ts';
-export { checkRunningCluster, chooseRunPrefix, detectKubernetesData } from './safety.ts';
+export { type CheckedCluster, checkRunningCluster, chooseRunPrefix, detectKubernetesData } from './safety.ts';
 export {
   LOAD_PROCESS,
   startLocalGenerator,

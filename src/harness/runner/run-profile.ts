@@ -266,6 +266,7 @@ class ProfileRun {
       log: this.sampler!.log,
       seconds: this.seconds,
       stopReason: this.stopReason,
+      alarm: this.alarm,
     });
     const { alarm, withoutRoom } = this;
     const isPreload = reported.loads.length === 0;

@@ -12,6 +12,7 @@ import { withoutCache } from '../cluster/non-members.ts';
 import type { RunningCluster } from '../cluster/running/read-cluster.ts';
 import { assertNoClone } from '../cluster/running/same-cluster.ts';
 import { connectToCluster } from '../cluster/running/target.ts';
+import { writeWarnings } from '../cluster/running/warnings.ts';
 import { pluralize } from '../format/figures.ts';
 import { listAlarm } from './alarms.ts';
 import { retryWhile } from './retries.ts';
@@ -34,15 +35,28 @@ export interface WriteIntent {
   readonly canSetPrefix: boolean;
 }
 
+export interface CheckedCluster {
+  readonly cluster: RunningCluster;
+  /** What the user must know before the first write. */
+  readonly warnings: readonly string[];
+}
+
+const PARTIAL_SEARCH =
+  'This cluster has too many keys to search all, but shows no sign of Kubernetes. If it serves Kubernetes under a custom prefix, stop now.';
+
 /** Reads a running cluster before anything else starts. Throws if a workload must not be sent to it. */
-export async function checkRunningCluster(given: ControlOptions, intent: WriteIntent): Promise<RunningCluster> {
+export async function checkRunningCluster(given: ControlOptions, intent: WriteIntent): Promise<CheckedCluster> {
   const cluster = (await connectToCluster(given)).cluster!;
-  await withControl(cluster.connection, async (control) => {
-    await assertSafe(control, cluster, intent.allowKubernetes);
+  const doubts = await withControl(cluster.connection, async (control) => {
+    const found = await assertSafe(control, cluster, intent.allowKubernetes);
     await retried(cluster, () => assertPermitted(control, cluster.connection, intent));
+    return found;
   });
   await retried(cluster, () => assertNoClone(cluster));
-  return cluster;
+  return {
+    cluster,
+    warnings: [...writeWarnings(cluster, given.quotaBytes, 'start').map(({ text }) => text), ...doubts],
+  };
 }
 
 /** Whether the cluster stores Kubernetes data. Returns false if that cannot be determined. */
@@ -53,15 +67,18 @@ export async function detectKubernetesData(connection: ControlOptions): Promise<
   return found?.prefix !== undefined;
 }
 
-/** Throws if the run must not start. */
+/** Throws if the run must not start. Returns what could not be ruled out. */
 export async function assertSafe(
   control: ControlClient,
   cluster: RunningCluster,
   allowKubernetes: boolean,
-): Promise<void> {
-  if (!allowKubernetes) await retried(cluster, () => assertNoKubernetes(control, cluster.connection.keyPrefix));
+): Promise<string[]> {
+  const doubts = allowKubernetes
+    ? []
+    : await retried(cluster, () => assertNoKubernetes(control, cluster.connection.keyPrefix));
   const alarm = await retried(cluster, () => listAlarm(control, cluster));
   if (alarm !== undefined) throw new OperationError(`this cluster has an active alarm: ${alarm.text}`);
+  return doubts;
 }
 
 /** An election can lose a request. The server then cancels it at its deadline, sometimes before the client notices that. */
@@ -92,14 +109,15 @@ async function assertPermitted(
   }
 }
 
-async function assertNoKubernetes(control: ControlClient, given: string | undefined): Promise<void> {
-  const { prefix, unknown } = await findKubernetesPrefix(withoutCache(control), given);
+/** Returns what could not be ruled out. */
+export async function assertNoKubernetes(control: ControlClient, given: string | undefined): Promise<string[]> {
+  const { prefix, unknown, isPartial } = await findKubernetesPrefix(withoutCache(control), given);
   if (unknown !== undefined) {
     throw new UsageError(
       `cannot tell whether this cluster holds Kubernetes data, because ${unknown}. If it does, the workload would slow Kubernetes down: add --allow-kubernetes to run anyway`,
     );
   }
-  if (prefix === undefined) return;
+  if (prefix === undefined) return isPartial ? [PARTIAL_SEARCH] : [];
   const roots = objectRoots(prefix);
   let count = 0;
   for (const key of roots) count += (await control.range({ key, rangeEnd: prefixEnd(key), countOnly: true })).count;

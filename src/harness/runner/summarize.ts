@@ -17,6 +17,7 @@ import type {
 } from '../results/run/index.ts';
 import { shareOfTime, steadyState, sum } from '../stats/index.ts';
 import { measuredMs, type Profile, timedPhases } from '../workload/index.ts';
+import type { Alarm } from './alarms.ts';
 import { collectClasses, latencyFromCounts } from './collect.ts';
 import { CONNECT_DEFAULTS } from './generators.ts';
 import { warnIfTooShortForJobs } from './measured-pace.ts';
@@ -56,6 +57,8 @@ export interface RunMeasurements {
   readonly elapsedMs: number;
   /** Why the run was stopped early; undefined if it was not. */
   readonly stopReason: string | undefined;
+  /** The alarm that is active after the run. */
+  readonly alarm?: Alarm | undefined;
   readonly remote?: RemoteGenerators | undefined;
 }
 
@@ -84,7 +87,7 @@ export function summarize(measured: RunMeasurements): RunParts {
     ...(stopReason === INTERRUPTED && { isInterrupted: true }),
     ...(plannedS && { schedule: { plannedS, plannedPerS: total.scheduled / plannedS, tookS: measuredS } }),
     seed: measured.seed,
-    target: targetInfo(target, log),
+    target: targetInfo(measured),
     profile: profileInfo(profile),
     operations,
     total,
@@ -204,8 +207,8 @@ function perGeneratorStats({ loads, profile, remote }: RunMeasurements): Pick<Ge
   return { startSkewMs: remote.startSkewMs, each };
 }
 
-function targetInfo(target: Target, log: MemberLog): TargetInfo {
-  const memberList = target.cluster && lastMemberStates(target.cluster, log);
+function targetInfo({ target, log, alarm }: RunMeasurements): TargetInfo {
+  const memberList = target.cluster && lastMemberStates(target.cluster, log, alarm);
   const startedQuotas = [...log.readings.values()].flatMap((list) => list.at(-1)?.values.quotaBytes ?? []);
   const quotas = memberList ? readQuotas(memberList) : startedQuotas.filter((bytes) => bytes > 0);
   const [quotaBytes] = quotas;

@@ -62,3 +62,7 @@ it('tells a learner from a voter', () => {
 it('counts the peers if Prometheus drops the member IDs', () => {
   expect(listed({ ...member('a', { probed: 'bc' }), id: undefined })).toHaveLength(3);
 });
+
+it('keeps a member that serves, although a lagging one has not heard of it', () => {
+  expect(listed(member('a', { known: 'a' }), member('b', { known: 'ab' }))).toEqual(['a', 'b']);
+});

@@ -63,6 +63,6 @@ describeWithPeers(['etcd'], 'a cluster with one small quota', () => {
     await expect.poll(() => control.range({ key: 'a' }).then(Boolean, () => false)).toBe(true);
     const degraded = await planned('--endpoints', `${endpoint},${stopped.endpoint}`);
     expect(degraded.current.quotaBytes).toEqual({ value: 16 * MIB, origin: 'assumed' });
-    expect(degraded.warnings.join()).toContain('Only 2 of 3 members');
+    expect(degraded.warnings.join()).toContain('the quota of m2 is unknown');
   });
 });

@@ -90,6 +90,15 @@ describe('a run that stored its members', () => {
     expect(row(await planned('--run', fileOf(run)), 'quotaBytes').has).toBe(256 * MIB);
   });
 
+  it('is unknown if a member without a quota has a file near the assumed one', async () => {
+    const stateWith = async (fileMiB) => {
+      const unread = { name: 'm2', role: 'voter', database: { fileBytes: fileMiB * MIB, inUseBytes: 30 * MIB } };
+      const run = stored(member('m1', 30, 30, 8192), unread);
+      return row(await planned('--run', fileOf(run), '--database-size=30MiB'), 'quotaBytes').state;
+    };
+    expect([await stateWith(30), await stateWith(1900)]).toEqual(['fits', 'unknown']);
+  });
+
   it('names the member that is nearly full, and only defragments free pages', () => {
     const { findings } = stored(member('m1', 1800, 30, 2048), member('m2', 30, 30, 256));
     expect(JSON.stringify(findings.find(({ code }) => code === 'quota-near'))).toMatch(/of m1 has.*so defragment m1/);
@@ -175,7 +184,9 @@ it.each([
   expect(plan.answer.actions.some(({ id }) => id === 'read-quota')).toBe(
     unseenMembers.length > 0 && verdict !== 'pass',
   );
-  expect(plan.answer.assumptions.some(({ text }) => text === 'The quota of m3 is 2 GiB')).toBe(unseenMembers.length > 0);
+  expect(plan.answer.assumptions.some(({ text }) => text === 'The quota of m3 is 2 GiB')).toBe(
+    unseenMembers.length > 0,
+  );
   expect((await runCli(['plan', ...args])).stdout.includes('a member’s quota is')).toBe(isOpen);
   if (isOpen) expect((await planned(...args, `--quota=${quota}`)).verdict).toBe('pass');
 });

@@ -53,7 +53,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'an unhealthy cluster', () => {
       expect.soft(diagnosis).toContain(`${name} is not responding`);
       expect.soft(runbook).toContain(`Remove ${name}`);
       expect.soft(plan).toContain('"kind": "plan"');
-      expect.soft(learned).toContain('not every endpoint responds');
+      expect.soft(learned).toContain('Skipped an endpoint');
       expect.soft(run).toMatch(/^ {2}"verdict": "(inconclusive|fail)"/m);
     }));
 });

@@ -99,7 +99,7 @@ const CONNECTION = '--cacert --cert --key --insecure-skip-tls-verify --user --me
 const FILES = '--report --junit --markdown';
 const OF_FLEET = `${CLUSTER} --plan --budget --strict-commits --strict-host --warn-above-ms --accept --duration --details --json ${FILES}`;
 const TIMEOUTS = '--heartbeat-interval --election-timeout';
-const OF_LOAD = `${CLUSTER} ${CONNECTION} ${TIMEOUTS} --duration --rate-scale --seed --client --generators --label --peer --strict-commits --json`;
+const OF_LOAD = `${CLUSTER} ${CONNECTION} ${TIMEOUTS} --quota --duration --rate-scale --seed --client --generators --label --peer --strict-commits --json`;
 
 const CALLS: readonly Call[] = [
   { line: 'fleet probe --kubernetes --print-yaml' },
@@ -127,7 +127,7 @@ const CALLS: readonly Call[] = [
   {
     line: 'gate --baseline=@none --self-test=1',
     isInterrupted: true,
-    later: `${CLUSTER} --snapshot --tls --link-rtt-ms --time-budget --rules --accepted --releases --seed --label --history --generators`,
+    later: `${CLUSTER} --snapshot --tls --link-rtt-ms --time-budget --rules --accepted --releases --seed --label --history --generators --quota`,
   },
   { line: 'plan --nodes=3 --disk=gp3 --details' },
   { line: 'plan --apiserver=@inputs/apiserver.txt --disk=gp3 --json' },

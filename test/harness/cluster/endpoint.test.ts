@@ -45,7 +45,7 @@ describe('an endpoint', () => {
 
   it('is a balancer even if all members advertise its address', async () => {
     const list = () => LIST.map((member) => ({ ...member, clientUrls: ['http://lb:1'] }));
-    expect(await ask('lb:1', [1n, 2n, 3n], list)).toEqual(['balancer', '123', 3]);
+    expect(await ask('lb:1', [1n, 2n, 3n], list)).toEqual(['balancer', '123', 5]);
   });
 
   it('is a learner if it refuses to list the members', async () => {

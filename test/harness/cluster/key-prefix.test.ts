@@ -27,7 +27,7 @@ const store = (keys: readonly string[]) => meteredEtcd(keys).control;
 
 it('finds the Kubernetes prefix after many other keys, and prefers a given prefix that has keys', async () => {
   const others = Array.from({ length: 5_000 }, (_, i) => `/app/${10_000 + i}`);
-  expect(await findKubernetesPrefix(store(others))).toEqual({});
+  expect(await findKubernetesPrefix(store(others))).toEqual({ isPartial: true });
   expect(await findKubernetesPrefix(store([...others, '/z/minions/one']))).toEqual({ prefix: '/z/' });
   expect(await findKubernetesPrefix(store([...others, '/registry/a']), '/app/')).toEqual({ prefix: '/app/' });
   expect(await findKubernetesPrefix(store(['/registry/a']), '/typo/')).toEqual({ prefix: '/registry/' });
@@ -36,7 +36,7 @@ it('finds the Kubernetes prefix after many other keys, and prefers a given prefi
 it.each(Object.entries(KEY_LAYOUTS))('searches 100,000 keys in %s at a bounded cost', async (_, keyOf) => {
   const keys = numbered(100_000, keyOf).sort();
   const { control, cost } = meteredEtcd(keys);
-  expect(await findKubernetesPrefix(control)).toEqual({});
+  expect(await findKubernetesPrefix(control)).toEqual({ isPartial: true });
   expect(cost.requests).toBeLessThan(1_000);
   for (const prefix of [
     '/',
@@ -56,7 +56,7 @@ it.each(Object.entries(KEY_LAYOUTS))('loads at most 20 MiB to search large value
   const keys = numbered(2_000, keyOf);
   const valueBytes = (key: string) => (key.startsWith('/z/') ? 100 : 1.5 * MIB);
   const { control, cost } = meteredEtcd(keys, valueBytes);
-  expect(await findKubernetesPrefix(control)).toEqual({});
+  expect(await findKubernetesPrefix(control)).toEqual({ isPartial: true });
   expect(cost.loadedBytes).toBeLessThan(20 * MIB);
   const shared = meteredEtcd([...keys, ...controlPlaneKeys('/z/')], valueBytes);
   expect(await findKubernetesPrefix(shared.control)).toEqual({ prefix: '/z/' });

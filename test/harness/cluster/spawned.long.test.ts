@@ -82,7 +82,7 @@ describeWithPeers(['etcd'], 'a real etcd cluster started by etcdmark', () => {
     const { endpoints: all, members, version } = await start(3);
     const endpoints = all.slice(0, 1);
     const same = await startTarget({ kind: 'endpoints', connection: { endpoints } }, { clock });
-    expect(same).toMatchObject({ kind: 'endpoints', version, endpoints, memberCount: 3 });
+    expect(same).toMatchObject({ kind: 'endpoints', version, endpoints, cluster: { members: { length: 3 } } });
     expect(same.faults).toBeUndefined();
     await same.stop();
     expect(isAlive(members[0]!.pid!)).toBe(true);

@@ -1,11 +1,13 @@
 /** Every command reads a real cluster the same way, in each state that people point etcdmark at. */
 import { existsSync } from 'node:fs';
+import { createServer } from 'node:http2';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { worstVerdict } from '../../../src/harness/results/run/index.ts';
 import { runCli, TextStream } from '../../support/cli.ts';
-import { type ClusterInState, NEWER_ETCD, startInState, type StateName } from '../../support/cluster-states.ts';
+import { type ClusterInState, NEWER_ETCD, startInState, type StateName, STATES } from '../../support/cluster-states.ts';
+import { EtcdMembers } from '../../support/etcd-members.ts';
 import { describeWithNewEtcd } from '../../support/peers.ts';
 import { startRealEtcd } from '../../support/real-etcd.ts';
 
@@ -237,7 +239,10 @@ describeWithNewEtcd('a running cluster', () => {
         const output = `--output=${join(cluster.members.directory, 'runs')}`;
         const { result, said } = await ask(['run', 'mixed-read-write', ...BIG, output, '--duration=5s']);
         expect(result.verdict).not.toBe('pass');
-        expect(said).toMatch(/m3 raised a NOSPACE alarm, so etcd rejects all writes. To free space.*recover-space/);
+        expect(result.cause).toMatchObject({ cause: 'quota', member: 'm3' });
+        expect(said).toMatch(
+          /m3 raised a NOSPACE alarm, so etcd rejects all writes. To free space.*recover-space --endpoints ADDRESS_OF_EACH_MEMBER/,
+        );
         const range = { key: '/etcdmark/', rangeEnd: '/etcdmark0', countOnly: true };
         expect((await cluster.members.at('m1', (etcd) => etcd.range(range))).count).toBe(0);
       });
@@ -258,6 +263,28 @@ describeWithNewEtcd('a running cluster', () => {
         if (name === 'balancer') expect(said).not.toMatch(new RegExp(`${cluster.options[1]} defrag`));
         else expect(said).toContain('Skipped an endpoint');
         if (name === 'two-clusters') expect((await ask(['runbook', 'defragment', '--run'])).exitCode).toBe(2);
+      });
+
+    if (name === 'two-clusters')
+      it('is refused behind one balancer', async () => {
+        for (const names of [
+          ['m1', 'm4'],
+          ['m4', 'm1'],
+        ]) {
+          const { exitCode, stderr } = await runCli([
+            'run',
+            'steady-state',
+            '--endpoints',
+            await cluster.members.relay(...names),
+          ]);
+          expect([exitCode, stderr]).toEqual([2, expect.stringContaining('leads to members of several clusters')]);
+        }
+      });
+
+    if (name === 'mixed')
+      it('gets a runbook that upgrades only the remaining members', async () => {
+        const { said } = await ask(['runbook', 'upgrade']);
+        expect([...said.matchAll(/On (m\d): stop etcd/g)].map(([, member]) => member)).toEqual(['m2', 'm1']);
       });
 
     if (name === 'healthy')
@@ -285,6 +312,35 @@ describeWithNewEtcd('two clusters that were started with the same flags', () => 
       expect([exitCode, stderr]).toEqual([2, expect.stringContaining(`${b.endpoint} belongs to a different cluster`)]);
     } finally {
       await Promise.all([a.stop(), b.stop()]);
+    }
+  });
+});
+
+describeWithNewEtcd('an advertised address that leads to a different server', () => {
+  it('gets no login', async () => {
+    const members = new EtcdMembers({ isHidden: true });
+    const seen = [];
+    const stranger = createServer((request, response) => {
+      seen.push([request.url, request.headers.token]);
+      response
+        .writeHead(200, {
+          'content-type': 'application/grpc',
+          'grpc-status': '16',
+          'grpc-message': 'etcdserver: invalid auth token',
+        })
+        .end();
+    }).on('sessionError', () => {});
+    try {
+      await members.startThree();
+      const [, , ...login] = await STATES.limited.enter(members);
+      stranger.listen(Number(members.address('m2', 'closed').split(':')[1]), '127.0.0.1');
+      const options = ['--endpoints', members.address('m1'), ...login];
+      await runCli(['plan', ...options], { clock: hurriedClock() });
+      await runCli(['diagnose', '--for=1s', ...options]);
+      expect(new Set(seen.map(String))).toEqual(new Set(['/etcdserverpb.Maintenance/Status,']));
+    } finally {
+      stranger.close();
+      await members.close();
     }
   });
 });

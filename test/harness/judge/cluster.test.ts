@@ -24,7 +24,12 @@ describe('the member with the least room', () => {
     ['is not one without a quota', members([60, 1, -1], [1, 1, 16]), undefined, ['m2', 1, 16]],
     ['keeps a quota that --quota exceeds', members([9, 9, 64], [8, 8, 16]), 32, ['m2', 8, 16]],
     ['gets --quota if that is smaller', members([9, 9, 64], [8, 8, 64]), 32, ['m1', 9, 32]],
-    ['is an unread one for --quota, without another’s free pages', members([30, 2, 64], undefined), 16, ['m2', 2, 16]],
+    [
+      'is an unread one for --quota, without another’s free pages',
+      members([30, 2, 64], undefined),
+      16,
+      [undefined, 2, 16],
+    ],
     ['is a read one if --quota is larger', members([2, 2, 64], undefined), 128, ['m1', 2, 64]],
   ])('%s', (_, list, givenMiB, expected) => {
     expect(inMiB(currentDatabase(list, givenMiB && givenMiB * MIB))).toEqual(expected);
@@ -87,6 +92,15 @@ describe('an unread member', () => {
     const [m1, m2] = members([1, 1, 8 * 1024], undefined);
     expect(currentDatabase([m1, m2]).unread).toMatchObject({ names: ['m2'], assumedBytes: 2 * GIB });
     expect(currentDatabase([m1, { ...m2, role: 'not-started' }]).unread).toBeUndefined();
+  });
+});
+
+it('keeps guarding a member that stops answering, with its own quota and the others’ data', () => {
+  const [first, now] = [members([1, 1, 256], [1, 1, 16]), members([14, 13, 256])];
+  expect(memberSizes(first, now, undefined)[1]).toMatchObject({
+    member: 'm2',
+    inUseBytes: 13 * MIB,
+    quotaBytes: 16 * MIB,
   });
 });
 

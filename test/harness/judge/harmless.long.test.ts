@@ -172,8 +172,7 @@ describeWithPeers(['etcd'], 'a plan for a running etcd', () => {
     const etcd = await startRealEtcd([`--quota-backend-bytes=${16 * GIB}`]);
     const connection = { endpoints: [etcd.endpoint] };
     try {
-      const { present } = await readCurrentDatabase({ fileBytes: 0, inUseBytes: 0 }, connection);
-      const { quotaBytes, fileBytes } = present!;
+      const { quotaBytes, fileBytes } = currentDatabase((await readCluster(connection)).members);
       expect(quotaBytes).toBe(16 * GIB);
       expect(fileBytes).toBeGreaterThan(0);
     } finally {

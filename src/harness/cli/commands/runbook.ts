@@ -10,7 +10,7 @@ import { withUnpacked } from '../../backup/unpack.ts';
 import { controlOptions, EndpointError } from '../../cluster/control/index.ts';
 import type { RunningCluster } from '../../cluster/running/read-cluster.ts';
 import { assertOneCluster, TwoClustersError } from '../../cluster/running/target.ts';
-import { endpointWarnings } from '../../cluster/running/warnings.ts';
+import { clusterWarnings } from '../../cluster/running/warnings.ts';
 import { storedMembers, type StoredMember } from '../../cluster/stored-members.ts';
 import { pasteable } from '../../report/formats/characters.ts';
 import { readClusterState, stoppedCluster } from '../../runbook/cluster-state.ts';
@@ -61,7 +61,7 @@ async function handleRunbook(name: string, args: RunbookArguments, context: Comm
   const overrides = definedOf({ distribution, dataDirectory, walDirectory });
   const onRead = (found: RunningCluster): void => {
     if (args.run) assertOneCluster(found);
-    for (const { text } of endpointWarnings(found)) progress.note(text);
+    for (const { text } of clusterWarnings(found)) progress.note(text);
   };
   const state = await readClusterState(connection, settings, overrides, onRead).catch((error: unknown) => {
     if (error instanceof TwoClustersError) throw error;

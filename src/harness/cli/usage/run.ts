@@ -9,7 +9,12 @@ import { SUMMARIES } from '../summaries.ts';
 
 const SCHEDULE_FLAGS = ['profile', '--set', '--sweep', '--nodes', '--pods', '--duration', '--rate-scale', '--seed'];
 /** A dry run checks whether the preload fits a running cluster. */
-const RUNNING_CLUSTER_FLAGS = [...Object.values(CONNECTION_OPTIONS).map(({ flag }) => flag), '--prefix', '--quota'];
+const RUNNING_CLUSTER_FLAGS = [
+  ...Object.values(CONNECTION_OPTIONS).map(({ flag }) => flag),
+  '--prefix',
+  '--quota',
+  '--allow-kubernetes',
+];
 
 export const RUN_USAGE = defineUsage({
   name: 'run',

@@ -27,6 +27,8 @@ export interface EndpointAnswer {
 
 type Calls = ReturnType<ControlClient['at']>;
 
+/** Even if all members have answered, a round-robin balancer may have those of another cluster next. */
+const MIN_CONNECTIONS = 4;
 /** A busy proxy seems to pick members at random, and then misses one of three with a probability of 1 in 6,000. */
 const ASKS_THROUGH_PROXY = 24;
 
@@ -58,11 +60,12 @@ async function classify(control: ControlClient, endpoint: Endpoint, isSecure: bo
   const direct = { endpoint, kind: list ? 'voter' : 'learner', members: [first], ...(list && { list }) } as const;
   if (list === undefined || isAdvertised(endpoint, isSecure, first.id, list)) return direct;
   const started = list.filter(({ clientUrls }) => clientUrls.length > 0);
+  let asks = 0;
   const others = await collectByMember({
     // A copy of the endpoint gets a new connection.
     ask: () => askMember(control.at({ ...endpoint, hasAnswered: true })),
     idOf: ({ id }) => id,
-    isComplete: (answers) => started.every(({ id }) => id === first.id || answers.has(id)),
+    isComplete: (answers) => asks++ >= MIN_CONNECTIONS && started.every(({ id }) => id === first.id || answers.has(id)),
     isDropped: isConnectionDropped,
   });
   const members = [...new Map([[first.id, first], ...others]).values()];

@@ -1,12 +1,13 @@
 /** Reads a running cluster. Every command that takes --endpoints starts here. */
 import type { Message } from '../../../common/api/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { OperationError } from '../../../common/base/errors.ts';
-import { type ClusterState, type EndpointState, takesRequests } from '../../judge/cluster.ts';
+import { OperationError, UsageError } from '../../../common/base/errors.ts';
+import { type ClusterState, type EndpointState, storingMembers, takesRequests } from '../../judge/cluster.ts';
 import { hostTree, type Tree } from '../../host/index.ts';
 import { installationAt } from '../../host/installation.ts';
+import type { CommandTarget } from '../../results/commands.ts';
 import type { MemberState } from '../../results/run/index.ts';
-import { connectControl, type ControlClient, type ControlOptions } from '../control/index.ts';
+import { connectControl, type ControlClient, type ControlOptions, withControl } from '../control/index.ts';
 import { type Endpoint, endpointsOf, parseEndpoint } from '../control/index.ts';
 import { parseMembership } from '../metrics/membership.ts';
 import { parseReading } from '../metrics/readings.ts';
@@ -17,7 +18,7 @@ import { alarmsOf } from './alarms.ts';
 import { databaseFromMetrics, databaseFromStatus } from './databases.ts';
 import { askEndpoint, askMember, type EndpointAnswer } from './endpoint.ts';
 import { findMetrics, type FoundMetrics } from './find-metrics.ts';
-import { ownClientUrls, urlOf } from './urls.ts';
+import { isAdvertised, ownClientUrls, urlOf } from './urls.ts';
 
 /** How a member's Status is read. A proxy passes each call to the next member. */
 interface Route {
@@ -54,6 +55,10 @@ export async function readCluster(given: ControlOptions, tree: Tree = hostTree()
     given.signal?.throwIfAborted();
     const first = asked.find(takesRequests);
     if (first === undefined) throw asked.find(({ error }) => error)?.error ?? onlyLearnersError(asked[0]!);
+    if (!isSameCluster(first, first))
+      throw new UsageError(
+        `${first.endpoint.text} leads to members of several clusters: use an address of only one of them`,
+      );
     const answers = asked.map((answer) => (isSameCluster(answer, first) ? answer : asOtherCluster(answer)));
     const { members, isListComplete } = await readMembers(answers, clients[asked.indexOf(first)]!, given, tree);
     given.signal?.throwIfAborted();
@@ -74,6 +79,22 @@ export async function readCluster(given: ControlOptions, tree: Tree = hostTree()
   } finally {
     for (const control of clients) control.close();
   }
+}
+
+/** Marks the target of suggested commands if they could not reach each member through it. */
+export function withMemberAccess(
+  target: CommandTarget,
+  { members, endpoints, connection }: RunningCluster,
+): CommandTarget {
+  const isSecure = connection.tls !== undefined;
+  const isOwn = (endpoint: Endpoint): boolean =>
+    members.some(({ id }) => isAdvertised(endpoint, isSecure, id, members));
+  const isIndirect = !endpoints.filter(takesRequests).some(({ endpoint }) => isOwn(endpoint));
+  const isHidden = ({ route }: RunningMember): boolean => route?.via !== 'endpoint' && route?.via !== 'advertised';
+  const hasProxy = endpoints.some(({ kind }) => kind === 'proxy');
+  return hasProxy || (isIndirect && storingMembers(members).some(isHidden))
+    ? { ...target, hidesMembers: true }
+    : target;
 }
 
 /** For a command that needs each member's own address. */
@@ -125,14 +146,15 @@ async function readMembers(
     clientUrls: one.clientUrls.filter((url) => !silentUrls.includes(url)),
   }));
   const shared = answers.filter(({ kind }) => kind === 'balancer' || kind === 'proxy');
-  const [metrics, advertised] = await Promise.all([
-    findMetrics(reachable, toUrls(shared.map(({ endpoint }) => endpoint)), connection, tree),
-    Promise.all(
-      reachable.map(({ id, clientUrls, isConfirmed }) =>
-        findAdvertisedRoute(id, isConfirmed ? [] : clientUrls, control, connection),
-      ),
-    ),
-  ]);
+  const finding = findMetrics(reachable, toUrls(shared.map(({ endpoint }) => endpoint)), connection, tree);
+  const advertised = await Promise.all(
+    reachable.map(async ({ id, clientUrls, isConfirmed }) => {
+      // Only a login needs to wait for the metrics.
+      const confirmedUrl = connection.user && (await finding).get(id)?.metricsUrl;
+      return findAdvertisedRoute(id, isConfirmed ? [] : clientUrls, confirmedUrl, control, connection);
+    }),
+  );
+  const metrics = await finding;
   const routes = new Map(started.map(({ id }, i) => [id, advertised[i] ?? given.get(id)]));
   // A proxy hides the member list and the names. The metrics of etcd 3.6 also show the members that the proxy does not use.
   const peerIds = [...metrics.values()].flatMap(({ text }) => parseMembership(text).knownPeerIds ?? []);
@@ -172,13 +194,18 @@ function findGivenRoute(id: string, answers: readonly EndpointAnswer[]): Route |
   return undefined;
 }
 
-/** From this host, an advertised address can lead to a different etcd. */
+/**
+ * From this host, an advertised address can lead to a different etcd, which must not get the user's login. `confirmedUrl` has served this
+ * member's metrics.
+ */
 async function findAdvertisedRoute(
   id: string,
   urls: readonly string[],
+  confirmedUrl: string | undefined,
   control: ControlClient,
-  { user, tls }: ControlOptions,
+  connection: ControlOptions,
 ): Promise<Route | undefined> {
+  const { user, tls } = connection;
   // A login that the user protects with TLS must not be sent without it.
   const isProtected = user !== undefined && (control.endpoints[0]!.secure ?? tls !== undefined);
   const routes = await Promise.all(
@@ -187,7 +214,10 @@ async function findAdvertisedRoute(
       .map(async (url): Promise<Route | undefined> => {
         try {
           const endpoint = parseEndpoint(url);
-          const answer = await askMember(control.at(endpoint));
+          const anonymous = { ...connection, user: undefined, endpoints: [endpoint] };
+          const answer = await (url === confirmedUrl
+            ? askMember(control.at(endpoint))
+            : withControl(anonymous, askMember));
           return answer.id === id ? { via: 'advertised', endpoint, status: answer.status } : undefined;
         } catch {
           return undefined;

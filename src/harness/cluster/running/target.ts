@@ -8,7 +8,7 @@ import type { Settings } from '../../results/run/index.ts';
 import { type ControlOptions, EndpointError } from '../control/index.ts';
 import { fetchVersion } from '../http.ts';
 import type { Target } from '../target.ts';
-import { readCluster, type RunningCluster } from './read-cluster.ts';
+import { readCluster, type RunningCluster, withMemberAccess } from './read-cluster.ts';
 import { endpointUrls } from './urls.ts';
 
 /** Assumed: etcd's request timeout. A member that needs longer to answer is skipped. */
@@ -17,7 +17,9 @@ const ENDPOINT_TIMEOUT_MS = 5_000;
 /** Like `readCluster`, but with the patience that a member under load needs. */
 export async function readBusyCluster(given: ControlOptions, timeoutMs = ENDPOINT_TIMEOUT_MS): Promise<RunningCluster> {
   const cluster = await readCluster({ ...given, timeoutMs, dialTimeoutMs: given.dialTimeoutMs ?? timeoutMs });
-  return { ...cluster, connection: { ...given, endpoints: cluster.connection.endpoints } };
+  const { endpoints } = cluster.connection;
+  const commandTarget = given.commandTarget && withMemberAccess(given.commandTarget, cluster);
+  return { ...cluster, connection: { ...given, endpoints, ...definedOf({ commandTarget }) } };
 }
 
 /** Throws OperationError if no endpoint is usable, and UsageError if the endpoints belong to several clusters. */

@@ -14,7 +14,7 @@ import {
 } from '../../judge/cluster.ts';
 import type { MemberState, Warning } from '../../results/run/index.ts';
 
-function clusterWarnings(cluster: ClusterState): Warning[] {
+export function clusterWarnings(cluster: ClusterState): Warning[] {
   return [...endpointWarnings(cluster), ...memberWarnings(cluster.members)];
 }
 

@@ -16,7 +16,7 @@ import { isMiss, type JudgedMetric } from './reasons.ts';
 import { rangesPerS, watchBytesPerS, writeShare } from './request-mix.ts';
 import { LATENCY_METRIC, estimateWaits } from './time-spent.ts';
 import { findInterventions } from './interventions.ts';
-import { memberAtQuota } from './members.ts';
+import { memberAtQuota, memberWithoutSpace } from './members.ts';
 import { runTimeline, runWaits } from './timeline.ts';
 
 export interface RunCauses {
@@ -35,7 +35,7 @@ const COMPONENT_BY_DOUBT: Readonly<Record<string, Place>> = {
 /** Returns undefined unless the workload measurably missed a limit, or stopped at the quota or for a silent leader. */
 export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]): RunCauses | undefined {
   const isStopped = reasons.some(({ metric }) => metric === 'partial');
-  const isStoppedAtQuota = isStopped && memberAtQuota(run) !== undefined;
+  const isStoppedAtQuota = isStopped && (memberWithoutSpace(run) ?? memberAtQuota(run)) !== undefined;
   const isStoppedBySilence = isStopped && runSilences(run).length > 0;
   // A restart or a transfer already explains why the run is inconclusive.
   const isStoppedByRestart = isStopped && findInterventions(run).length > 0;

@@ -1,7 +1,7 @@
 /** The members of a run's cluster. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { MemberState, Run } from '../../results/run/index.ts';
-import { fullestMember, type WithDatabase } from '../cluster.ts';
+import { fullestMember, membersWithAlarm, type WithDatabase } from '../cluster.ts';
 import { isNearQuota } from '../sizing.ts';
 
 /** Stands for all members in a run that stores only cluster-wide figures. */
@@ -27,6 +27,11 @@ export function runMembers({ target, server }: Pick<Run, 'target' | 'server'>): 
 export function memberAtQuota(run: Pick<Run, 'target' | 'server'>): WithDatabase<MemberState> | undefined {
   const fullest = fullestMember(runMembers(run));
   return fullest && isNearQuota(fullest.database.fileBytes, fullest.database.quotaBytes ?? 0) ? fullest : undefined;
+}
+
+/** The member that raised NOSPACE during the run. */
+export function memberWithoutSpace({ target }: Pick<Run, 'target'>): MemberState | undefined {
+  return membersWithAlarm(target.memberList ?? [], 'NOSPACE')[0];
 }
 
 /** The name to show for a member, or undefined if the figures are those of the whole cluster. */

@@ -6,13 +6,21 @@ import type { Latency, MeasuredRun, RunSample } from '../../results/run/index.ts
 import { fullestMember } from '../cluster.ts';
 import { cpuWaits, type CpuWait } from '../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { ALL_MEMBERS, memberAtQuota, runMembers } from './members.ts';
+import { ALL_MEMBERS, memberAtQuota, memberWithoutSpace, runMembers } from './members.ts';
 
 /** Builds a timeline from the samples in `selectedSamples`. Database size, fsyncs and commits always cover the whole run. */
 export function runTimeline(run: MeasuredRun, selectedSamples: readonly RunSample[]): Timeline {
   const { startedAt, durationS, server, target, total, events = [], samples: all = [] } = run;
   const disks = server.members ?? [{ ...server, name: ALL_MEMBERS }];
-  const names = [...new Set([...all.map(({ member }) => member), ...disks.map(({ name }) => name)])];
+  const alarmed = memberWithoutSpace(run);
+  const alarmedName = alarmed && (alarmed.sampledAs ?? alarmed.name);
+  const names = [
+    ...new Set([
+      ...all.map(({ member }) => member),
+      ...disks.map(({ name }) => name),
+      ...(alarmedName ? [alarmedName] : []),
+    ]),
+  ];
   // etcd also returns this code for too many requests, so check the quota too.
   const isFull = memberAtQuota(run) !== undefined && total.errorsByCode?.['RESOURCE_EXHAUSTED'] !== undefined;
   const fullest = fullestMember(runMembers(run));
@@ -21,14 +29,15 @@ export function runTimeline(run: MeasuredRun, selectedSamples: readonly RunSampl
     const taken = selectedSamples
       .filter((sample) => sample.member === member)
       .map((sample) => memberSample(sample, run));
-    const { database } = target.memberList?.find(({ sampledAs }) => sampledAs === member) ?? fullest ?? {};
+    const { database } =
+      target.memberList?.find(({ sampledAs, name }) => (sampledAs ?? name) === member) ?? fullest ?? {};
     const whole = definedOf({
       syncs: disk && toBuckets(disk.walFsyncMs),
       commits: disk && toBuckets(disk.backendCommitMs),
       databaseBytes: database?.fileBytes || undefined,
       inUseBytes: database?.inUseBytes,
       quotaBytes: database?.quotaBytes,
-      alarms: isFull ? ['NOSPACE'] : [],
+      alarms: (alarmed ? member === alarmedName : isFull) ? ['NOSPACE'] : [],
       leaderChanges: server.leaderChanges ?? undefined,
     });
     const last = { member, t: 0, seconds: 0, answerMs: 0, ...taken.pop(), ...whole };

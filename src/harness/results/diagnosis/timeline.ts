@@ -158,7 +158,7 @@ export interface Timeline {
   /** The current timeouts, as the user stated them. */
   readonly givenTimeouts?: Pick<MemberInfo, 'heartbeatMs' | 'electionMs'> | undefined;
   readonly gaps?: readonly Gap[];
-  /** Why a given endpoint was not used. */
+  /** What was wrong with the given endpoints at the start. */
   readonly skipped?: readonly string[];
   /** The voting members that were added but never started. They are not in `members`. */
   readonly notStarted?: readonly string[];

@@ -24,7 +24,7 @@ export const MemberStateSchema = storedObject({
   version: z.string().optional(),
   /** Absent if the member could not be read. */
   database: MemberDatabaseSchema.optional(),
-  /** The alarms that this member raised. Absent if the source does not show alarms. */
+  /** The alarms that this member raised. Absent if none is known. */
   alarms: z.array(z.string()).readonly().optional(),
   /** The member's name in a run's samples and events. */
   sampledAs: z.string().optional(),

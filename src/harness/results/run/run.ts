@@ -99,6 +99,7 @@ const TargetSchema = storedObject({
     userName: z.string().optional(),
     metricsEndpoints: z.array(z.string()).readonly().optional(),
     keyPrefix: z.string().optional(),
+    hidesMembers: z.boolean().optional(),
     variables: z.array(z.string()).readonly().optional(),
   }).optional(),
   dataDirectory: z.string().optional(),

@@ -1,6 +1,6 @@
 /** The sizes that the quota guard works with: one for each member that stores the workload's writes. */
 import type { RereadMember } from '../../cluster/running/reread.ts';
-import { unreadMembers, withAssumedQuota, withGivenQuota, writeQuotaBytes } from '../../judge/cluster.ts';
+import { largestInUseBytes, withAssumedQuota, withGivenQuota, writeQuotaBytes } from '../../judge/cluster.ts';
 import type { MemberState } from '../../results/run/index.ts';
 
 export interface MemberSize {
@@ -14,15 +14,25 @@ export interface MemberSize {
   readonly appliedIndex: number;
 }
 
-/** `first` are the members as first read. Those that could not be read then get the assumed quota, and the sizes of the others. */
+/**
+ * `first` are the members as first read, and `now` those that still answer. Each of the others will store the same data when it catches up,
+ * so it counts with their size, and with its own quota or the assumed one.
+ */
 export function memberSizes(
   first: readonly MemberState[],
   now: readonly (MemberState & Pick<RereadMember, 'appliedIndex'>)[],
   givenBytes: number | undefined,
 ): MemberSize[] {
   const appliedIndex = Math.max(0, ...now.map((member) => member.appliedIndex));
-  const unreached = unreadMembers(first).filter(({ name }) => !now.some((member) => member.name === name));
-  const members = [...now, ...unreached.map((member) => ({ ...member, appliedIndex }))];
+  const inUseBytes = largestInUseBytes(now);
+  const silent = first
+    .filter(({ name }) => !now.some((member) => member.name === name))
+    .map(({ database, ...member }) => ({
+      ...member,
+      database: database && { ...database, inUseBytes, fileBytes: Math.max(database.fileBytes, inUseBytes) },
+      appliedIndex,
+    }));
+  const members = [...now, ...silent];
   const complete = givenBytes
     ? withGivenQuota(members, givenBytes)
     : withAssumedQuota(members, writeQuotaBytes(first, undefined));

@@ -36,7 +36,8 @@ function markText({ quotaBytes, quotaOrigin }: MemberSize): string {
 
 export function noRoomText(neededBytes: number, roomBytes: number, size: MemberSize): string {
   const room = roomBytes > 0 ? `only ${formatBytes(roomBytes)}` : 'no room';
-  return `the preload needs about ${formatBytes(neededBytes)}, but ${size.member} has ${room} left below ${markText(size)}`;
+  const reserve = roomBytes > 0 ? ', after a reserve for rewritten pages' : '';
+  return `the preload needs about ${formatBytes(neededBytes)}, but ${size.member} has ${room} left below ${markText(size)}${reserve}`;
 }
 
 export function outOfRoomText(size: MemberSize): string {

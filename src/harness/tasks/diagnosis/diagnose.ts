@@ -1,7 +1,8 @@
 /** Finds out why a cluster is or was slow, or changed its leader. Read-only. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { withGracePeriod, unlessInterrupted } from '../../../common/platform/interrupt.ts';
-import { type ControlOptions, controlOptions } from '../../cluster/control/index.ts';
+import { controlOptions } from '../../cluster/control/index.ts';
+import { type RunningCluster, withMemberAccess } from '../../cluster/running/read-cluster.ts';
 import { NonMemberError } from '../../cluster/non-members.ts';
 import { readFacts } from '../../diagnose/facts.ts';
 import { readLogs } from '../../diagnose/log/read-logs.ts';
@@ -53,9 +54,12 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
       progress.update({ phase: watching.phase, elapsedS, leftS: Math.max(0, args.durationS - elapsedS) });
     };
     let used = connection;
-    const onConnected = (usable: ControlOptions, skipped: readonly string[]): void => {
-      used = usable;
+    let target = commandTarget(settings, context);
+    const onConnected = (cluster: RunningCluster | undefined, skipped: readonly string[]): void => {
       for (const text of skipped) progress.note(text);
+      if (cluster === undefined) return;
+      used = cluster.connection;
+      target = withMemberAccess(target, cluster);
     };
     try {
       const live = await unlessInterrupted(
@@ -82,7 +86,7 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
         progress.note('no etcd is responding on this host; using only logs and stored metrics');
       else parts[0] = { ...parts[0], gaps: [...(parts[0].gaps ?? []), gap] };
     }
-    if (isTargetKnown && parts[0]) parts[0] = { ...parts[0], target: commandTarget(settings, context) };
+    if (isTargetKnown && parts[0]) parts[0] = { ...parts[0], target };
   }
   if (parts.length === 0) signal.throwIfAborted();
   parts[0] = { ...parts[0]!, ...given };
@@ -159,8 +163,9 @@ export async function watchCauses(
     const verdict = causeVerdict(answer.cause);
     onChange({ schemaVersion: 1, kind: 'diagnosis', at, verdict, ...answer });
   };
-  const onConnected = (_: ControlOptions, skipped: readonly string[]): void => {
+  const onConnected = (cluster: RunningCluster | undefined, skipped: readonly string[]): void => {
     for (const text of skipped) progress.note(text);
+    if (cluster !== undefined) given.target = withMemberAccess(given.target, cluster);
   };
   await watchCluster({ connection, durationS: Infinity, keepS: windowS, clock, signal, onConnected, onSecond });
 }

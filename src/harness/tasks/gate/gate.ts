@@ -6,7 +6,6 @@ import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
 import { withoutSecrets } from '../../../common/base/secrets.ts';
 import { readFreeBytes, type TargetSpec } from '../../cluster/index.ts';
-import type { RunningCluster } from '../../cluster/running/read-cluster.ts';
 import { SideFailure } from '../../gate/both-sides.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../../gate/measure.ts';
 import { narrowGate } from '../../gate/narrower.ts';
@@ -26,7 +25,7 @@ import { UPGRADE_PRESET } from '../../judge/gate/upgrade.ts';
 import { formatBytes } from '../../format/figures.ts';
 import { clusterField } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
-import { chooseGeneratorCount, preloadedBytes, withQuotaFor } from '../../runner/index.ts';
+import { type CheckedCluster, chooseGeneratorCount, preloadedBytes, withQuotaFor } from '../../runner/index.ts';
 import { storeProfiles } from '../../store/profiles.ts';
 import { describeDecision, describeSkipped, withUntested } from '../../assemble/gate.ts';
 import { faultText } from '../../wording/gate.ts';
@@ -164,7 +163,7 @@ async function prepareGate(
   assertSpace(parsed, plan);
   const generators = args.generators ?? chooseGeneratorCount(plan.scenarios.map(({ profile }) => profile));
   assertOpenFileLimit(generators);
-  const running: RunningCluster[] = [];
+  const running: CheckedCluster[] = [];
   const ready = async (loaded: LoadedSide): Promise<TargetSpec> => {
     const side = withFlags(await resolveSide(loaded, args, context), plan);
     if (side.kind === 'endpoints') running.push(await checkRunningSide(side.connection, args.allowKubernetes));

@@ -7,7 +7,7 @@ import { areOneCluster } from '../../cluster/running/same-cluster.ts';
 import { writeWarnings } from '../../cluster/running/warnings.ts';
 import { listText } from '../../format/lists.ts';
 import { takesRequests } from '../../judge/cluster.ts';
-import { checkRunningCluster } from '../../runner/index.ts';
+import { type CheckedCluster, checkRunningCluster } from '../../runner/index.ts';
 import { GATE_PREFIX } from '../../gate/both-sides.ts';
 
 type RunningSpec = Extract<TargetSpec, { kind: 'endpoints' }>;
@@ -16,23 +16,22 @@ export function withGivenQuota(side: RunningSpec, quotaBytes: number | undefined
   return { ...side, connection: { ...side.connection, quotaBytes: quotaBytes || undefined } };
 }
 
-export function checkRunningSide(connection: ControlOptions, allowKubernetes: boolean): Promise<RunningCluster> {
+export function checkRunningSide(connection: ControlOptions, allowKubernetes: boolean): Promise<CheckedCluster> {
   return checkRunningCluster(connection, { allowKubernetes, prefix: GATE_PREFIX, canSetPrefix: false });
 }
 
 /** Returns what to say before the first write, and in the result. Throws if the sides are different members of one cluster. */
 export async function noteRunningSides(
-  sides: readonly RunningCluster[],
+  sides: readonly CheckedCluster[],
   isSelfTest: boolean,
 ): Promise<Record<'start' | 'result', string[]>> {
   const [baseline, candidate] = sides;
-  if (baseline && candidate && !isSelfTest) await assertTwoClusters(baseline, candidate);
-  const notes = (moment: 'start' | 'result'): string[] => [
-    ...new Set(
-      sides.flatMap((side) => writeWarnings(side, side.connection.quotaBytes, moment).map(({ text }) => text)),
-    ),
-  ];
-  return { start: notes('start'), result: notes('result') };
+  if (baseline && candidate && !isSelfTest) await assertTwoClusters(baseline.cluster, candidate.cluster);
+  const kept = sides.flatMap(({ cluster }) => writeWarnings(cluster, cluster.connection.quotaBytes, 'result'));
+  return {
+    start: [...new Set(sides.flatMap(({ warnings }) => warnings))],
+    result: [...new Set(kept.map(({ text }) => text))],
+  };
 }
 
 /** The same members on both sides show the gate's noise, and a proxy on one side shows its cost. Both are valid questions. */

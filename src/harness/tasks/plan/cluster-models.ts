@@ -15,10 +15,13 @@ import {
 import type { StatedCluster } from '../../results/run/index.ts';
 import type { PlanArguments } from './options.ts';
 import { DEFAULT_MEMBERS } from '../targets/options.ts';
+import type { CommandTarget } from '../../results/commands.ts';
 import type { ClusterArguments } from '../options/your-cluster.ts';
 
 /** The cluster model, and any other measurements from its source. */
 export interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom'> {
+  /** Set for a running cluster. */
+  readonly commandTarget?: CommandTarget | undefined;
   readonly apiserverBytes?: number | undefined;
   readonly stated?: StatedCluster | undefined;
   readonly version?: string | undefined;

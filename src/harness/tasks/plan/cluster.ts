@@ -80,6 +80,7 @@ export async function describeCluster(
     },
     version,
     apiserverBytes: seen?.apiserverBytes,
+    commandTarget: seen?.commandTarget,
     growthPerMonth: trend?.growthPerMonth,
   };
 }

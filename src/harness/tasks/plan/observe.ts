@@ -19,7 +19,7 @@ import { localSettings, readBusyCluster } from '../../cluster/running/target.ts'
 import { urlOf } from '../../cluster/running/urls.ts';
 import { endpointWarnings } from '../../cluster/running/warnings.ts';
 import { currentDatabase } from '../../judge/current-database.ts';
-import { etcdmarkCommand } from '../../results/commands.ts';
+import { type CommandTarget, etcdmarkCommand } from '../../results/commands.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
 import { withoutCache } from '../../cluster/non-members.ts';
 import { progressFromFraction } from '../../progress/progress.ts';
@@ -45,6 +45,7 @@ export type ObservedEtcd = Observed & {
   readonly version?: string | undefined;
   /** A proxy may hide some of the members. */
   readonly mayLackMembers?: boolean;
+  readonly commandTarget?: CommandTarget | undefined;
 };
 
 export async function observe(args: PlanArguments, context: TaskContext): Promise<ObservedEtcd | undefined> {
@@ -79,7 +80,10 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
   const { clock, env, progress, signal } = context;
   progress.update({ phase: 'counting objects', elapsedS: 0 });
   const settings = connectionSettings(args, env);
-  const cluster = await readBusyCluster(controlOptions(settings, signal));
+  const cluster = await readBusyCluster({
+    ...controlOptions(settings, signal),
+    commandTarget: commandTarget(settings, context),
+  });
   const { connection, endpoints, members, isListComplete } = cluster;
   const proxy = endpoints.find(({ kind }) => kind === 'proxy');
   if (!isListComplete)
@@ -90,7 +94,7 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
     const reader = proxy === undefined ? control : withoutCache(control);
     const store = await findStore(reader, connection.keyPrefix).catch((error: unknown) => {
       if (!alarms?.length || signal.aborted) throw error;
-      const command = etcdmarkCommand('diagnose', commandTarget(settings, context));
+      const command = etcdmarkCommand('diagnose', connection.commandTarget);
       throw new OperationError(`${errorMessage(error)}. A ${alarms[0]} alarm is active, so first run: ${command}`);
     });
     const file = inUseBytes ? { fileBytes, inUseBytes } : undefined;
@@ -101,6 +105,7 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
       present,
       settings: localSettings(givenUrls(cluster)),
       mayLackMembers: !isListComplete,
+      commandTarget: connection.commandTarget,
     };
   });
 }

@@ -24,7 +24,6 @@ import { formatBytes, formatMs } from '../../format/figures.ts';
 import { clusterField, type StatedCluster } from '../../results/run/index.ts';
 import { growthText } from '../../wording/sizing.ts';
 import type { Pace } from '../../workload/index.ts';
-import { commandTarget } from '../../cluster/command-target.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
 import { HOST_OPTIONS, type PlanArguments } from './options.ts';
@@ -32,7 +31,6 @@ import { type MadePlan, makePlan } from './make-plan.ts';
 import { planMemberWarnings } from './member-warnings.ts';
 import { describeCluster, hasProfile, resolveInputSource } from './cluster.ts';
 import { profilesSource, withGivenSize } from './cluster-models.ts';
-import { connectionSettings } from '../targets/connection-options.ts';
 import { statedCluster } from '../options/your-cluster.ts';
 import { type Platform, selectPlatform, defaultDisks } from './platform.ts';
 
@@ -60,8 +58,6 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   const clusters = [known, ...others]
     .map(({ cluster }) => withNodes(cluster, args))
     .map((cluster, i) => ({ ...withOptions(cluster, args, managed, inputs), workload: loads[i]?.name }));
-  const connection =
-    args.endpoints === undefined ? undefined : commandTarget(connectionSettings(args, context.env), context);
   const { plan, complete } = makePlan({
     ...known,
     ...(others.length > 0 && { source: profilesSource(profiles.map(({ name }) => name)) }),
@@ -79,7 +75,6 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     peerRttMs: args.peerRttMs ?? known.peerRttMs,
     nowMs: context.clock.wallMs(),
     target: resolveWhatIf(clusters, args.whatIf, stated),
-    commandTarget: connection,
     givenParameters: Object.keys(stated.parameters ?? {}),
     arePodsGiven: (stated.pods ?? args.whatIf?.pods) !== undefined,
     isGrowthAssumed: growthOrigin === 'assumed',
@@ -97,7 +92,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...clusterField(stated, recommendedDisk(plan)?.syncP50Ms),
     ...(load && args.whatIf === undefined && { profile: load.name, profiles: loads.map(({ name }) => name) }),
     ...loads.reduce<Pace>((all, { pace }) => ({ ...pace, ...all }), {}),
-    command: commandLineFor(context.argv, connection),
+    command: commandLineFor(context.argv, known.commandTarget),
   };
   return { plan: described, complete };
 }

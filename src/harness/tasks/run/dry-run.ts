@@ -1,10 +1,12 @@
 /** Shows what a run would send, and whether its preload fits a running cluster. Writes nothing. */
-import { errorMessage, OperationError } from '../../../common/base/errors.ts';
+import { errorMessage, OperationError, UsageError } from '../../../common/base/errors.ts';
 import { startTarget, type TargetSpec } from '../../cluster/index.ts';
-import { withControl } from '../../cluster/control/index.ts';
+import { type ControlOptions, withControl } from '../../cluster/control/index.ts';
 import { TwoClustersError } from '../../cluster/running/target.ts';
 import { writeWarnings } from '../../cluster/running/warnings.ts';
 import { readAlarm } from '../../runner/alarms.ts';
+import { noRoomWarning } from '../../runner/quota/messages.ts';
+import { assertNoKubernetes } from '../../runner/safety.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import { sum } from '../../stats/index.ts';
 import { assertPreloadFits, chooseRunPrefix, DEFAULT_PREFIX, NoRoomError, withCompaction } from '../../runner/index.ts';
@@ -63,23 +65,37 @@ async function preview(
 async function runningClusterWarnings(
   profile: Profile,
   spec: TargetSpec,
-  { prefix, seed }: RunArguments,
+  { prefix, seed, allowKubernetes }: RunArguments,
   { clock, signal }: TaskContext,
 ): Promise<string[]> {
   if (spec.kind !== 'endpoints') return [];
   const warnings: string[] = [];
+  let suggested = spec.connection.commandTarget;
   try {
     const target = await startTarget(spec, { clock, signal });
     const cluster = target.cluster!;
+    suggested = target.connection.commandTarget;
     warnings.push(...writeWarnings(cluster, spec.connection.quotaBytes, 'preview').map(({ text }) => text));
     const alarm = await withControl(target.connection, (control) => readAlarm(control, cluster));
     if (alarm !== undefined) return [`${WOULD_STOP}: ${alarm.text}`, ...warnings];
+    if (!allowKubernetes) warnings.push(...(await kubernetesWarnings(target.connection)));
     await assertPreloadFits({ profile, target, prefix, seed, clock });
     return warnings;
   } catch (error) {
-    if (error instanceof NoRoomError || error instanceof TwoClustersError)
-      return [`${WOULD_STOP}: ${error.message}.`, ...warnings];
+    if (error instanceof TwoClustersError) return [`${WOULD_STOP}: ${error.message}.`];
+    if (error instanceof NoRoomError)
+      return [`${WOULD_STOP}: ${error.message}. ${noRoomWarning(error.size, true, suggested).text}`, ...warnings];
     if (!(error instanceof OperationError) || signal.aborted) throw error;
     return [`Cannot check whether the preload fits the cluster: ${errorMessage(error)}`, ...warnings];
   }
+}
+
+function kubernetesWarnings(connection: ControlOptions): Promise<string[]> {
+  return withControl(connection, (control) => assertNoKubernetes(control, connection.keyPrefix)).then(
+    () => [],
+    (error: unknown) => {
+      if (!(error instanceof UsageError)) throw error;
+      return [`${WOULD_STOP}: ${error.message}.`];
+    },
+  );
 }

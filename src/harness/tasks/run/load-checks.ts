@@ -11,7 +11,6 @@ import {
   type StartedSpec,
 } from '../../cluster/index.ts';
 import { parseMemberSettings } from '../../cluster/spawned.ts';
-import { writeWarnings } from '../../cluster/running/warnings.ts';
 import { formatBytes } from '../../format/figures.ts';
 import {
   checkRunningCluster,
@@ -48,7 +47,7 @@ export async function runPreflightChecks(
   profiles: readonly Profile[],
   spec: TargetSpec,
   load: LoadArguments & RemoteGenerators & { readonly path?: string | undefined; readonly prefix?: string | undefined },
-): Promise<string[]> {
+): Promise<readonly string[]> {
   const { databaseBytes = 0 } = load;
   for (const profile of profiles) assertActionsAllowed(profile, spec.kind !== 'endpoints');
   if (load.hosts === undefined && load.kubernetes !== true) {
@@ -59,12 +58,8 @@ export async function runPreflightChecks(
   if (load.output !== undefined) await prepareRunRoot(load.output);
   if (spec.kind === 'endpoints') {
     const { allowKubernetes, prefix = DEFAULT_PREFIX } = load;
-    const cluster = await checkRunningCluster(spec.connection, {
-      allowKubernetes,
-      prefix,
-      canSetPrefix: 'prefix' in load,
-    });
-    return writeWarnings(cluster, spec.connection.quotaBytes, 'start').map(({ text }) => text);
+    const intent = { allowKubernetes, prefix, canSetPrefix: 'prefix' in load };
+    return (await checkRunningCluster(spec.connection, intent)).warnings;
   }
   await checkStartedSpec(spec);
   const directory = admit(spec).dataRoot;

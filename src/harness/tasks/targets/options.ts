@@ -43,7 +43,7 @@ export const CONNECTION_OPTIONS = {
 export const QUOTA_OPTION = option(
   '--quota',
   bytesSuchAs('2GiB'),
-  'Smallest quota of any member, for members that cannot be read (default: the smallest that was read, at most 2 GiB)',
+  'Smallest quota of any member; needed if a member cannot be read and has less than the others or 2 GiB',
 );
 
 /** `CONNECTION_OPTIONS` for commands that default to the local etcd; see `clusterSettings`. */

@@ -18,6 +18,7 @@ it('records a single member-down event, and resumes scraping the member on a new
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const clock = realClock();
   const sampler = await startSampler({
+    endpoints: [],
     members: [
       { name: 'a', metricsUrl: url },
       { name: 'without metrics', metricsUrl: `${url}/never` },
