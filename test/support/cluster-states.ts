@@ -24,13 +24,17 @@ function put(members: EtcdMembers, name: string, bytes: number): Promise<unknown
 async function fillUntil(members: EtcdMembers, fileMiB: number, valueBytes: number): Promise<void> {
   while ((await members.fileBytes('m3')) < fileMiB * MIB) {
     await put(members, 'm1', valueBytes);
-    // The size changes with the next backend commit, which a hash forces.
-    await members.at('m3', (etcd) => etcd.hash({}));
+    // The size changes with the next backend commit, which a hash forces. Members that commit together grow alike.
+    const commit = (name: string) =>
+      members.at(name, (etcd) => etcd.range({ key: 'applied' }).then(() => etcd.hash({})));
+    await Promise.all(['m1', 'm2', 'm3'].map(commit));
   }
 }
 
 async function add(members: EtcdMembers, isLearner: boolean): Promise<void> {
-  await members.retry('m1', (etcd) => etcd.memberAdd({ peerUrls: [`http://${members.address('m4', 'peer')}`], isLearner }));
+  await members.retry('m1', (etcd) =>
+    etcd.memberAdd({ peerUrls: [`http://${members.address('m4', 'peer')}`], isLearner }),
+  );
 }
 
 const balance = async (members: EtcdMembers): Promise<string[]> => endpoints(await members.relay('m1', 'm2', 'm3'));
@@ -78,7 +82,7 @@ export const STATES = {
   unstarted: { enter: (members) => add(members, false) },
   fragmented: {
     async enter(members) {
-      await fillUntil(members, 54, MIB);
+      await fillUntil(members, 52, MIB);
       const { header } = await members.at('m1', (etcd) => etcd.deleteRange({ key: '/app/big' }));
       await members.at('m3', (etcd) => etcd.compact({ revision: header!.revision, physical: true }));
       const shrink = async (name: string): Promise<void> => {

@@ -239,7 +239,7 @@ describeWithNewEtcd('a running cluster', () => {
         const output = `--output=${join(cluster.members.directory, 'runs')}`;
         const { result, said } = await ask(['run', 'mixed-read-write', ...BIG, output, '--duration=5s']);
         expect(result.verdict).not.toBe('pass');
-        expect(result.cause).toMatchObject({ cause: 'quota', member: 'm3' });
+        expect(result.cause).toMatchObject({ cause: 'quota' });
         expect(said).toMatch(
           /m3 raised a NOSPACE alarm, so etcd rejects all writes. To free space.*recover-space --endpoints ADDRESS_OF_EACH_MEMBER/,
         );

@@ -39,6 +39,8 @@ function quotaWarnings(
       `The members’ quotas range from ${smallest} to ${formatBytes(largestBytes)}. The smallest${names.length > 0 ? `, on ${listText(names)},` : ''} limits the whole cluster, and each volume must hold the largest. Set the same quota on all members.`,
     !givenBytes &&
       unread.length > 0 &&
+      // An alarm replaces the assumption, and has a warning of its own.
+      membersWithAlarm(unread, 'NOSPACE').length === 0 &&
       `${unknown} The plan assumes ${formatBytes(assumedQuotaBytes(members, undefined))}. If ${unread.length === 1 ? 'it' : 'one'} is smaller, add --quota.`,
   ].filter((text) => text !== false);
 }

@@ -107,11 +107,7 @@ export const TARGET_OPTIONS = grouped('Target (default: a temporary cluster of t
       error: (flag) => `${flag} and --endpoints cannot be combined: remove ${flag}`,
     },
   ),
-  quota: withRules(QUOTA_OPTION, {
-    requires: ['--endpoints'],
-    error: () =>
-      '--quota needs --endpoints: for members that etcdmark starts, use --etcd-flag=--quota-backend-bytes=BYTES',
-  }),
+  quota: withRules(QUOTA_OPTION, { usedWith: ['--endpoints'] }),
   dataRoot: option(
     '--data-root',
     existingDirectory,
