@@ -3,11 +3,16 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { describe, afterAll, beforeAll, expect, it } from 'vitest';
 import { describeWithPeers } from '../support/peers.ts';
 import { expectAssessment, ROOT, SHORT_ASSESSMENT, VERDICT_EXIT_CODES } from './support.ts';
 
-describeWithPeers(['podman', 'runc'], 'the container image', () => {
+// Building the image takes minutes, so CI leaves it to .ci/release.
+const describeImage = process.env['WITHOUT_IMAGE']
+  ? (name, body) => describe.skip(`${name} (skipped: WITHOUT_IMAGE is set)`, body)
+  : (name, body) => describeWithPeers(['podman', 'runc'], name, body);
+
+describeImage('the container image', () => {
   let folder: string;
   let runRoot: string;
   let podman: string[];

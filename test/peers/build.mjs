@@ -3,16 +3,19 @@
  *
  *     npm run peers [-- VERSION|load-tool|h2spec...]
  *
- * The result is in dist/peers/. Needs Go and access to a Go module proxy. What exists already is skipped.
+ * The result is in dist/peers/. Needs Go and access to a Go module proxy. What exists already is skipped, and what was
+ * built before is copied from etcdmark-peers/ in the user's cache directory.
  */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { createHash } from 'node:crypto';
+import { copyFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { fileURLToPath, URL } from 'node:url';
 import { isVersion, PEERS_FOLDER, VERSIONS } from './peers.mjs';
 
 const MAIN = fileURLToPath(new URL('main.go', import.meta.url));
+const CACHE = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'etcdmark-peers');
 /** The programs and the Go packages that they are built from. etcd itself is main.go. */
 const PROGRAMS = { etcd: '.', etcdctl: 'go.etcd.io/etcd/etcdctl/v3', etcdutl: 'go.etcd.io/etcd/etcdutl/v3' };
 const MODULES = ['server', 'etcdctl', 'etcdutl'].map((name) => `go.etcd.io/etcd/${name}/v3`);
@@ -34,28 +37,23 @@ const wanted = asked.length > 0 ? asked : [...VERSIONS, ...TOOLS.keys()];
 const wrong = wanted.find((name) => !TOOLS.has(name) && !isVersion(name));
 if (wrong !== undefined)
   fail(`'${wrong}' is neither a version of etcd, such as ${VERSIONS[0]}, nor ${[...TOOLS.keys()].join(' or ')}`);
-try {
-  execFileSync('go', ['version'], { stdio: 'ignore' });
-} catch {
-  fail('Go is not installed');
-}
 for (const name of wanted) {
-  if (TOOLS.has(name)) build(name, ...TOOLS.get(name));
-  else
-    build(
-      name,
-      MODULES.map((module) => `${module}@v${name}`),
-      PROGRAMS,
-    );
-}
-
-function build(name, modules, programs) {
+  const [modules, programs] = TOOLS.get(name) ?? [MODULES.map((module) => `${module}@v${name}`), PROGRAMS];
   const folder = join(PEERS_FOLDER, name);
   const title = TOOLS.has(name) ? name : `etcd ${name}`;
-  if (existsSync(folder)) {
-    console.log(`${title}: ${folder}`);
-    return;
+  if (!existsSync(folder)) {
+    const recipe = JSON.stringify([modules, programs, readFileSync(MAIN, 'utf8'), process.platform, process.arch]);
+    const cached = join(CACHE, `${name}-${createHash('sha256').update(recipe).digest('hex').slice(0, 12)}`);
+    if (existsSync(cached)) copyWhole(cached, folder);
+    else {
+      build(title, modules, programs, folder);
+      keep(folder, cached);
+    }
   }
+  console.log(`${title}: ${folder}`);
+}
+
+function build(title, modules, programs, folder) {
   const work = mkdtempSync(join(tmpdir(), 'etcdmark-peer-'));
   const go = (...args) =>
     execFileSync('go', args, {
@@ -65,22 +63,35 @@ function build(name, modules, programs) {
       // The build is faster without debug information, and with less garbage collection in the compiler.
       env: { ...process.env, GOFLAGS: '-mod=mod -ldflags=-w', GOGC: '400' },
     });
+  let problem;
   try {
     copyFileSync(MAIN, join(work, 'main.go'));
     go('mod', 'init', 'peer');
     go('get', ...modules);
     for (const [program, from] of Object.entries(programs)) go('build', '-o', join('built', program), from);
-    mkdirSync(PEERS_FOLDER, { recursive: true });
-    // Copied, because the temporary directory can be on another file system. Renamed at the end, so that an interrupted build
-    // leaves no incomplete folder.
-    cpSync(join(work, 'built'), `${folder}.part`, { recursive: true });
-    renameSync(`${folder}.part`, folder);
-    console.log(`${title}: ${folder}`);
+    copyWhole(join(work, 'built'), folder);
   } catch (error) {
-    fail(`cannot build ${title}: ${error.stderr?.trim().split('\n').at(-1) || error.message}`);
-  } finally {
-    rmSync(work, { recursive: true, force: true });
+    problem =
+      error.code === 'ENOENT' ? 'Go is not installed' : error.stderr?.trim().split('\n').at(-1) || error.message;
   }
+  rmSync(work, { recursive: true, force: true });
+  if (problem !== undefined) fail(`cannot build ${title}: ${problem}`);
+}
+
+/** The cache only saves time, so one that cannot be written is no error. */
+function keep(folder, cached) {
+  try {
+    copyWhole(folder, cached);
+  } catch (error) {
+    console.error(`cannot cache ${folder}: ${error.message}`);
+  }
+}
+
+/** Renames at the end, so that an interrupted copy leaves no incomplete folder. */
+function copyWhole(from, to) {
+  mkdirSync(dirname(to), { recursive: true });
+  cpSync(from, `${to}.part`, { recursive: true });
+  renameSync(`${to}.part`, to);
 }
 
 function fail(message) {

@@ -8,7 +8,7 @@ const PRIMITIVES = [
   [ts.TypeFlags.BooleanLike, 'boolean'],
 ] as const;
 
-/** Such as `PlanResult.disks[].name string`, for every field of every exported type of a built checkout. */
+/** Such as `PlanResult.disks[].name string`, for every field of every exported type of a built checkout. A literal gets a line too. */
 export function listTypePaths(checkout: string): string[] {
   const entry = join(checkout, 'dist/harness/index.d.ts');
   const program = ts.createProgram([entry], { strict: true, module: ts.ModuleKind.NodeNext, types: [] });
@@ -19,7 +19,9 @@ export function listTypePaths(checkout: string): string[] {
     if (parents.includes(type)) return [];
     if (type.isUnion()) return type.types.flatMap((member) => walk(member, path, parents));
     const primitive = PRIMITIVES.find(([flags]) => type.flags & flags);
-    if (primitive) return [`${path} ${primitive[1]}`];
+    const isLiteral = type.flags & (ts.TypeFlags.BooleanLiteral | ts.TypeFlags.StringLiteral);
+    const literal = isLiteral && /^[\w"-]+$/.exec(checker.typeToString(type))?.[0];
+    if (primitive) return [`${path} ${primitive[1]}`, ...(literal ? [`${path} ${literal}`] : [])];
     const below = (child: ts.Type | undefined, step: string): string[] =>
       child ? walk(child, path + step, [...parents, type]) : [];
     if (checker.isArrayLikeType(type)) return below(type.getNumberIndexType(), '[]');
@@ -44,9 +46,10 @@ type Field<T, K> = T extends object ? (K extends keyof Named<T> ? Named<T>[K] : 
 type Item<T> = T extends readonly (infer I)[] ? I : never;
 type Value<T> = T extends object ? (string extends keyof T ? T[string & keyof T] : never) : never;
 type Has<T, Primitive, Path> = [Extract<T, Primitive>] extends [never] ? Path : true;
+type Holds<T, Literal, Path> = [Literal] extends [T] ? true : Path;
 type Check<T extends true> = T;`;
 
-/** The program compiles only if every path exists and can hold its primitive type. Each error names its path. */
+/** The program compiles only if every path exists and can hold its primitive type or literal. Each error names its path. */
 export function consumerOf(paths: readonly string[]): string {
   const lines = [HEADER];
   const aliases = new Map<string, string>();
@@ -64,7 +67,8 @@ export function consumerOf(paths: readonly string[]): string {
   for (const line of paths) {
     const [path, primitive] = line.split(' ');
     const alias = aliasOf(path!);
-    lines.push(`export type C${lines.length} = Check<Has<${alias}, ${primitive}, '${line}'>>;`);
+    const test = PRIMITIVES.some(([, name]) => name === primitive) ? 'Has' : 'Holds';
+    lines.push(`export type C${lines.length} = Check<${test}<${alias}, ${primitive}, '${line}'>>;`);
   }
   return lines.join('\n');
 }

@@ -53,6 +53,12 @@ it('the type compatibility check reports a field that was removed or changed typ
   expect(errors.match(/PlanResult[\w. ]+/g)).toEqual(['PlanResult.nodez number', 'PlanResult.nodes string']);
 });
 
+it('the type compatibility check reports a field that lost a value', async () => {
+  expect(releasedPaths().filter((path) => path.endsWith('.serializable false'))).not.toEqual([]);
+  const errors = await compile(['PlanResult.isQuotaFull true', 'PlanResult.isQuotaFull false']);
+  expect(errors.match(/PlanResult[\w. ]+/g)).toEqual(['PlanResult.isQuotaFull false']);
+});
+
 it('keeps the types of previously released library options', async () => {
   copyFileSync(join(import.meta.dirname, 'api-options.ts'), join(project, 'options.mts'));
   expect(await typeErrors([join(project, 'options.mts')])).toBe('');

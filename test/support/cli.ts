@@ -1,5 +1,6 @@
 /** Runs an etcdmark command in this process and returns its output. */
 import { Writable } from 'node:stream';
+import type { CommandLoaders } from '../../src/harness/cli/load-command.ts';
 import { runProgram } from '../../src/harness/cli/program.ts';
 import type { Substitutes } from '../../src/harness/tasks/context.ts';
 
@@ -17,23 +18,28 @@ export async function runCli(
     isTerminal?: boolean;
     stdout?: TextStream;
     stderr?: TextStream;
+    commands?: CommandLoaders;
   } = {},
 ): Promise<CliOutcome> {
   const stdout = Object.assign(options.stdout ?? new TextStream(), { isTTY: options.isTerminal === true });
   const { stderr = new TextStream() } = options;
-  const exitCode = await runProgram(argv, {
-    stdout,
-    stderr,
+  const exitCode = await runProgram(
     argv,
-    version: '0.0.0-test',
-    env: options.env ?? {},
-    timeCpu: options.timeCpu ?? (() => ({ meanMs: 0.51, p50Ms: 0.5, stdDevMs: 0.05 })),
-    warmUpS: 0.2,
-    clock: options.clock,
-    preloadRetryMs: options.preloadRetryMs,
-    measurers: options.measurers,
-    signal: options.signal ?? new AbortController().signal,
-  });
+    {
+      stdout,
+      stderr,
+      argv,
+      version: '0.0.0-test',
+      env: options.env ?? {},
+      timeCpu: options.timeCpu ?? (() => ({ meanMs: 0.51, p50Ms: 0.5, stdDevMs: 0.05 })),
+      warmUpS: 0.2,
+      clock: options.clock,
+      preloadRetryMs: options.preloadRetryMs,
+      measurers: options.measurers,
+      signal: options.signal ?? new AbortController().signal,
+    },
+    options.commands,
+  );
   return { exitCode, stdout: stdout.text, stderr: stderr.text };
 }
 

@@ -36,12 +36,11 @@ export const BytesSchema = numeric(z.int().positive(), {
   factorOf: (unit) => (unit === '' ? 1 : SIZE_BYTES.factorOf(unit)),
 });
 
-/** An option that is off by default. Parameters supply it as text. `false` is dropped, so that it equals an omitted key. */
+/** An option that is off by default. Parameters supply it as text. */
 export const SwitchSchema = z
   .union([z.boolean(), z.string().transform(parseTransform(parseSwitch, (text) => `"${text}" is not true or false`))], {
     error: 'must be true or false',
   })
-  .transform((isOn) => isOn || undefined)
   .optional();
 
 function parseSwitch(text: string): boolean | undefined {

@@ -27,7 +27,7 @@ function requestsOf(parameters): string[] {
 it('stores the same values as the default load if the new parameters are set to their defaults', () => {
   const values = profileValues(loadProfile('mixed-read-write'));
   expect(profileValues(mixed({ serializable: 'false', watchers: '0' }))).toEqual(values);
-  expect(Object.keys(values).filter((path) => /serializable|keySize|watches/.test(path))).toEqual([]);
+  expect(Object.keys(values).filter((path) => /keySize|watches/.test(path))).toEqual([]);
 });
 
 it('sends serializable reads as their own class, and pads the keys of reads and puts', () => {

@@ -1,6 +1,6 @@
 /** The conditions that runs must share for a difference between them to be attributable to etcd. */
 import type { Run, Volume } from '../../results/run/index.ts';
-import { formatProfileValues } from '../../results/run/profile-values.ts';
+import { comparedProfileValues, formatProfileValues } from '../../results/run/profile-values.ts';
 import { sum } from '../../stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 
@@ -77,7 +77,7 @@ function exceedsTolerance(a: number, b: number): boolean {
 
 /** The first edited value. Another release can spell the same profile differently, and histories must survive an upgrade. */
 function editedProfileCondition(a: Run, b: Run): Conditions {
-  const [before, after] = [a.profile.values, b.profile.values];
+  const [before, after] = [a, b].map(comparedProfileValues);
   if (!before || !after || a.environment.etcdmark !== b.environment.etcdmark) return {};
   // --database-size can be the change under test, and it adds a compaction.
   const isOneFilled = !a.cluster?.databaseBytes !== !b.cluster?.databaseBytes;

@@ -6,6 +6,7 @@ import { summaryWithDifferences } from '../describe/gate/differences.ts';
 import { absoluteThreshold, shownInterval, showsDifference } from '../describe/gate/metric.ts';
 import { formatLabels } from '../describe/parts.ts';
 import { shownMetric } from '../metric.ts';
+import { metricColumnNames } from './metric-names.ts';
 import { type CsvTable, tabulate, toPercent } from './table.ts';
 
 const UNIT_NAMES: Readonly<Record<Unit, string>> = {
@@ -75,13 +76,11 @@ export function historyTable({ series }: ResultOf<'history'>): CsvTable {
     entries.map((entry, index) => ({ name, entry, trends, index })),
   );
   const metrics = new Set(series.flatMap(({ trends }) => trends.map(({ metric }) => metric)));
-  const metricColumns = [...metrics].map(
-    (key) =>
-      [
-        `${shownMetric(key).name} (${unitName(key)})`,
-        ({ trends, index }: (typeof rows)[number]) => trends.find(({ metric }) => metric === key)?.values[index],
-      ] as const,
-  );
+  const metricColumns = [...metrics].flatMap((key) => {
+    const read = ({ trends, index }: (typeof rows)[number]): number | null | undefined =>
+      trends.find(({ metric }) => metric === key)?.values[index];
+    return metricColumnNames(key).map((name) => [`${name} (${unitName(key)})`, read] as const);
+  });
   return tabulate(rows, {
     Series: ({ name }) => name,
     'Started (UTC)': ({ entry }) => entry.startedAt,

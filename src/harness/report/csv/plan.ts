@@ -1,58 +1,128 @@
 /** The table of a plan. */
+import { mapDefined } from '../../../common/base/defined.ts';
+import { STATE_VERDICTS } from '../../judge/plan/answer.ts';
 import type { AnsweredPlan, StoredPlan } from '../../results/plan.ts';
 import { planDiskVerdict, plannedSize } from '../../judge/plan/chosen.ts';
 import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
-import type { AnswerRow } from '../../results/plan-answer.ts';
+import type { AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
 import type { Limit, Reach } from '../../results/plan-limits.ts';
 import { isUnknownToday, MAX_MONTHS_PAST_HORIZON } from '../../results/plan-terms.ts';
 import { type Headroom, worstVerdict } from '../../results/run/index.ts';
-import { monthlyCosts } from '../describe/plan/cost.ts';
+import { monthlyCosts, orderedHost, orderPricePerMonth } from '../describe/plan/cost.ts';
+import { isOrder } from '../describe/plan/headline.ts';
 import { stepText } from '../describe/plan/limits.ts';
 import { forecastMonth } from '../describe/plan/outlook.ts';
-import { actionText, hasAnswer, type RowCells, rowCells } from '../describe/plan/rows.ts';
+import { actionText, hasAnswer, rowCells } from '../describe/plan/rows.ts';
 import { HEADROOM_COLUMNS } from './probes.ts';
-import { columnsOfPart, type CsvTable, tabulate, toPercent } from './table.ts';
+import { type Columns, columnsOfPart, type CsvTable, tabulate, toPercent } from './table.ts';
 
-/** The answer's rows and columns come first. The released ones follow, and each row fills only its own columns. */
-export function planTable(plan: StoredPlan): CsvTable {
-  if (plan.limits === undefined) return legacyTable(plan);
-  const limits = limitsTable(plan, plan.limits);
-  if (!hasAnswer(plan)) return limits;
-  const [[answerHeader = [], ...answerRows], [limitHeader = [], ...limitRows]] = [answerTable(plan), limits];
-  const blank = ({ length }: readonly unknown[]): undefined[] => Array.from({ length });
-  return [
-    [...answerHeader, ...limitHeader],
-    ...answerRows.map((row) => [...row, ...blank(limitHeader)]),
-    ...limitRows.map((row) => [...blank(answerHeader), ...row]),
-  ];
+/** A row is one of the answer's, or else a limit. Both kinds fill the columns that say what the row is about, and those of the whole plan. */
+interface Row {
+  readonly answer?: AnswerRow;
+  readonly limit?: Limit;
 }
 
-function answerTable(plan: AnsweredPlan): CsvTable {
-  const { rows, actions } = plan.answer;
-  const cell =
-    (name: keyof RowCells) =>
-    (row: AnswerRow): string =>
-      rowCells(plan, row)[name];
-  return tabulate(rows, {
-    'Per member': cell('name'),
-    'You have': cell('has'),
-    'Needed now': cell('today'),
-    'Needed at the horizon': cell('atHorizon'),
+export function planTable(plan: StoredPlan): CsvTable {
+  if (plan.limits === undefined) return legacyTable(plan);
+  const limitRows = plan.limits.map((limit): Row => ({ limit }));
+  const ofLimits = columnsOfPart(limitColumns(plan), ({ limit }: Row) => limit);
+  if (!hasAnswer(plan)) return tabulate(limitRows, { ...ofLimits, ...planColumns(plan) });
+  const ofAnswer = (columns: Columns<AnswerRow>): Columns<Row> => columnsOfPart(columns, ({ answer }: Row) => answer);
+  const shared = mapDefined(
+    ofAnswer(sharedColumns(plan)),
+    (read, name) => (row: Row) => read(row) ?? ofLimits[name]!(row),
+  );
+  return tabulate([...plan.answer.rows.map((answer): Row => ({ answer })), ...limitRows], {
+    ...ofAnswer(answerColumns(plan)),
+    ...ofLimits,
+    ...shared,
+    ...planColumns(plan),
+    ...ofAnswer(amountColumns(plan)),
+    ...orderColumns(plan),
+  });
+}
+
+function answerColumns(plan: AnsweredPlan): Columns<AnswerRow> {
+  return {
+    'Per member': (row) => rowCells(plan, row).name,
+    'You have': ({ has }) => has,
+    'Needed now': ({ today }) => today,
+    'Needed at the horizon': ({ atHorizon }) => atHorizon,
     State: ({ state }) => state,
-    From: cell('from'),
+    From: (row) => rowCells(plan, row).from,
     Action: (row) =>
-      actions
+      plan.answer.actions
         .filter(({ resource }) => resource === row.resource)
         .map((action) => actionText(plan, action))
         .join(' '),
-  });
+  };
+}
+
+/** What a row of the answer has in the columns that every limit fills. */
+function sharedColumns(plan: AnsweredPlan): Columns<AnswerRow> {
+  return {
+    Resource: ({ resource }) => resource,
+    Hardware: (row) => rowCells(plan, row).has,
+    Measured: ({ basis }) => basis === 'probed',
+    Verdict: ({ state }) => STATE_VERDICTS[state],
+  };
+}
+
+/** What the amounts in `answerColumns` mean. */
+function amountColumns({ answer: { question } }: AnsweredPlan): Columns<AnswerRow> {
+  const load = question.jobs ? 'jobs' : question.nodes === undefined ? 'multiple' : 'nodes';
+  const units: Readonly<Record<AnswerResource, string | undefined>> = {
+    quotaBytes: 'bytes',
+    sizeBytes: 'bytes',
+    iops: 'IOPS',
+    mibPerS: 'MiB/s',
+    diskLoad: load,
+    diskDatabaseBytes: 'bytes',
+    fsyncMs: 'ms',
+    disk: undefined,
+    memoryBytes: 'bytes',
+    cpus: 'vCPUs',
+    nodes: 'nodes',
+    pods: 'pods',
+    runLoad: 'multiple',
+    networkMs: 'ms',
+  };
+  return {
+    Unit: ({ resource }) => units[resource],
+    Basis: ({ basis }) => basis,
+    'Worst case now': ({ worstCase }) => worstCase?.today,
+    'Worst case at the horizon': ({ worstCase }) => worstCase?.atHorizon,
+  };
+}
+
+/** The total is for hosts that run only etcd. */
+function planColumns(plan: StoredPlan): Columns<Row> {
+  const { storage, instances } = monthlyCosts(plan);
+  return {
+    'Plan verdict': () => plan.verdict,
+    [`Storage cost (${plan.prices.currency}/month)`]: () => storage,
+    [`Total cost (${plan.prices.currency}/month)`]: () =>
+      storage === null || instances === null ? null : storage + instances,
+  };
+}
+
+/** Empty unless the plan orders the hosts. */
+function orderColumns(plan: AnsweredPlan): Columns<Row> {
+  const host = isOrder(plan) ? orderedHost(plan) : undefined;
+  return {
+    Members: () => plan.members,
+    'Ordered host': () => host?.type,
+    'Ordered vCPUs': () => host?.cpus,
+    'Ordered memory (bytes)': () => host?.memoryBytes,
+    [`Order cost (${plan.prices.currency}/month)`]: () => host && orderPricePerMonth(plan),
+  };
 }
 
 /** Assumed: without growth there are no dates, so this multiple of the load ends the extrapolation. */
 const MAX_FACTOR_WITHOUT_GROWTH = 10;
 
 /** Cells are empty where they extrapolate beyond the dates that a report gives. */
-function limitsTable(plan: StoredPlan, limits: readonly Limit[]): CsvTable {
+function limitColumns(plan: StoredPlan): Columns<Limit> {
   const { growthPerMonth, horizon } = plan;
   const maxFactor =
     growthPerMonth > 0 ? (1 + growthPerMonth) ** (horizon.months + MAX_MONTHS_PAST_HORIZON) : MAX_FACTOR_WITHOUT_GROWTH;
@@ -60,8 +130,7 @@ function limitsTable(plan: StoredPlan, limits: readonly Limit[]): CsvTable {
     (size?.growthFactor ?? Infinity) <= maxFactor ? size : undefined;
   const isActionable = (limit: Limit): boolean =>
     near(limit) !== undefined || forecastMonth(plan, limit.day) !== undefined;
-  const { storage, instances } = monthlyCosts(plan);
-  return tabulate(limits, {
+  return {
     Resource: ({ resource }) => resource,
     Hardware: ({ hardware }) => hardware,
     Disk: ({ disk }) => disk,
@@ -85,11 +154,7 @@ function limitsTable(plan: StoredPlan, limits: readonly Limit[]): CsvTable {
         plan.host?.shortfalls.find((each) => each.resource === resource)?.verdict ?? 'pass',
         resource === 'memory' && plan.host?.isUnverified ? 'inconclusive' : 'pass',
       ]),
-    'Plan verdict': () => plan.verdict,
-    [`Storage cost (${plan.prices.currency}/month)`]: () => storage,
-    [`Total cost (${plan.prices.currency}/month)`]: () =>
-      storage === null || instances === null ? null : storage + instances,
-  });
+  };
 }
 
 /** A count beyond Kubernetes' limit means nothing. */

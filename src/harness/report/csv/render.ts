@@ -17,7 +17,7 @@ import { fleetTable, probesTable } from './probes.ts';
 import { assessmentTable, gridTable, runsTable, runTable } from './runs.ts';
 import { type CsvTable, toCsv } from './table.ts';
 
-const MAIN_TABLES: { readonly [Kind in Result['kind']]: (result: ResultOf<Kind>) => CsvTable } = {
+export const MAIN_TABLES: { readonly [Kind in Result['kind']]: (result: ResultOf<Kind>) => CsvTable } = {
   run: runTable,
   runs: runsTable,
   assessment: assessmentTable,

@@ -1,6 +1,7 @@
 /** The monthly cost of a plan. */
 import { recommendedDisk, plannedSize } from '../../../judge/plan/chosen.ts';
-import type { Plan } from '../../../results/plan.ts';
+import type { Answer } from '../../../results/plan-answer.ts';
+import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import { pluralize } from '../../../format/figures.ts';
 import { joined } from '../phrases.ts';
 
@@ -14,6 +15,22 @@ export function formatMoney(amount: number | null, { prices: { currency } }: Pla
 export function monthlyCosts(plan: Plan): Record<'storage' | 'instances', number | null> {
   const instance = plan.host?.isGiven ? undefined : plannedSize(plan).order.machine?.instance;
   return { storage: recommendedDisk(plan)?.pricePerMonth ?? null, instances: instance?.pricePerMonth ?? null };
+}
+
+/** The host that a plan orders: one for the whole control plane, or else one for etcd alone. */
+export function orderedHost({
+  answer,
+  host,
+}: AnsweredPlan): Pick<NonNullable<Answer['sharedHost']>, 'type' | 'cpus' | 'memoryBytes'> {
+  return answer.sharedHost ?? host!;
+}
+
+/** The price of the ordered hosts and volumes. Null if either is unknown. */
+export function orderPricePerMonth(plan: AnsweredPlan): number | null {
+  const { storage, instances } = monthlyCosts(plan);
+  const { sharedHost } = plan.answer;
+  const hosts = sharedHost ? (sharedHost.pricePerMonth ?? null) : instances;
+  return storage === null || hosts === null ? null : storage + hosts;
 }
 
 export function pricesText(plan: Plan): string | undefined {

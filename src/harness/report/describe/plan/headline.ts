@@ -11,7 +11,7 @@ import { formatBytes, formatCount, formatMonth, pluralize } from '../../../forma
 import { joined } from '../phrases.ts';
 import { listText } from '../../../wording/wording.ts';
 import { extrapolationText } from './caveats.ts';
-import { formatMoney } from './cost.ts';
+import { formatMoney, orderedHost, orderPricePerMonth } from './cost.ts';
 import { databaseText, growthFactor, horizonText } from './growth.ts';
 import { sizeText } from './host.ts';
 import { emergencyText } from './outlook.ts';
@@ -168,8 +168,9 @@ function basisText({ measuredLimit, order }: AnsweredPlan, disk: DiskOption | un
 }
 
 /** `3 × m7i.large`, or `3 hosts of 2 vCPUs and 8 GiB` */
-export function hostsText({ answer, host, members }: AnsweredPlan): string {
-  const ordered = answer.sharedHost ?? host!;
+export function hostsText(plan: AnsweredPlan): string {
+  const { members } = plan;
+  const ordered = orderedHost(plan);
   return ordered.type ? `${members} × ${ordered.type}` : `${pluralize(members, 'host')} of ${sizeText(ordered)}`;
 }
 
@@ -179,21 +180,21 @@ export function orderText(plan: AnsweredPlan): string | undefined {
   const { sharedHost } = plan.answer;
   const storage = recommendedDisk(plan)?.pricePerMonth ?? NaN;
   const alone = plannedSize(plan).order.machine?.instance;
-  const [total, aloneTotal] = [(sharedHost ?? alone)?.pricePerMonth, alone?.pricePerMonth].map(
-    (price) => (price ?? NaN) + storage,
-  );
+  const total = orderPricePerMonth(plan);
+  const aloneTotal = (alone?.pricePerMonth ?? NaN) + storage;
   const money = (amount: number): string => formatMoney(Math.round(amount), plan, 0);
   const { nodes, jobs } = plan.answer.question;
   const [count, noun] = jobs ? [jobs, 'job'] : [nodes ?? 0, 'node'];
   const later = wholeCount(growthFactor(plan) * count);
   const covers = later > count ? `covers growth to ${pluralize(later, noun)}, and ` : '';
-  const cost = !Number.isNaN(total)
-    ? `That ${covers}costs about ${money(total!)} per month.`
-    : !Number.isNaN(storage) && `The volumes cost about ${money(storage)} per month.`;
+  const cost =
+    total !== null
+      ? `That ${covers}costs about ${money(total)} per month.`
+      : !Number.isNaN(storage) && `The volumes cost about ${money(storage)} per month.`;
   const host = plan.host!;
   if (sharedHost === undefined) return joined([cost, host.controlPlane && 'The hosts are sized for etcd alone.'], ' ');
   const isSmaller = host.cpus < sharedHost.cpus || host.memoryBytes < sharedHost.memoryBytes;
-  const smaller = `For etcd without the rest of the control plane, ${host.type ?? `a host of ${sizeText(host)}`} is enough${Number.isNaN(aloneTotal) ? '' : `: ${money(aloneTotal!)}`}.`;
+  const smaller = `For etcd without the rest of the control plane, ${host.type ?? `a host of ${sizeText(host)}`} is enough${Number.isNaN(aloneTotal) ? '' : `: ${money(aloneTotal)}`}.`;
   return joined([cost, isSmaller && smaller], ' ');
 }
 

@@ -1,0 +1,70 @@
+/** The passes of CI cover every test once, and provide the programs that their tests ask for. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { filesOf, listTestFiles, PASSES } from '../../.ci/passes.mjs';
+
+const ROOT = join(import.meta.dirname, '../..');
+const read = (path) => readFileSync(join(ROOT, path), 'utf8');
+const names = Object.keys(PASSES);
+const files = Object.fromEntries(names.map((name) => [name, filesOf(name)]));
+
+it('has every test file in exactly one pass', () => {
+  const passesOf = (path) => names.filter((name) => files[name].includes(path));
+  expect(listTestFiles()).toContain('test/ci/passes.test.ts');
+  expect(listTestFiles().filter((path) => passesOf(path).length !== 1)).toEqual([]);
+});
+
+it('has no test file whose path contains another’s, because Vitest would select both', () => {
+  const all = listTestFiles();
+  expect(all.filter((path) => all.some((other) => other !== path && other.includes(path)))).toEqual([]);
+});
+
+/** The package or peer that has a program, if its name differs. */
+const SOURCES = {
+  etcd: '3.6.16',
+  etcdctl: '3.6.16',
+  promtool: 'prometheus',
+  nghttp: 'nghttp2-client',
+  h2load: 'nghttp2-client',
+  nbdfuse: 'libnbd-bin',
+  'qemu-storage-daemon': 'qemu-system-common',
+};
+/** Every pass needs bash, and Go builds the peers. Only .ci/release tests the image. */
+const NOT_INSTALLED = ['bash', 'go', 'podman', 'runc'];
+
+it.each(names)('installs the programs that the tests of %s need', (name) => {
+  const { packages = [], peers = [] } = PASSES[name];
+  const missing = files[name].flatMap((path) => {
+    const text = read(path);
+    const calls = text.match(/(?:describeWithPeers\(\s*\[[^\]]*\]|(?:peerPath|findPeer)\('[^']+')/g) ?? [];
+    const programs = calls.flatMap((call) => [...call.matchAll(/'([^']+)'/g)].map(([, program]) => program));
+    const needed = [...programs, ...(/\bhasSshd\b.*from/.test(text) ? ['openssh-server'] : [])];
+    const isProvided = (program) => [...packages, ...peers, ...NOT_INSTALLED].includes(SOURCES[program] ?? program);
+    return needed.filter((program) => !isProvided(program)).map((program) => `${path}: ${program}`);
+  });
+  expect(missing).toEqual([]);
+});
+
+it('lists the passes, and refuses an unknown one', async () => {
+  const run = execa({ cwd: ROOT, reject: false });
+  expect((await run`.ci/run --list`).stdout.split('\n')).toEqual(names);
+  expect(await run`.ci/run plans`).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining("unknown pass 'plans'"),
+  });
+});
+
+it('runs every pass for a pull request, with pinned actions and read-only permissions', () => {
+  const { permissions, jobs } = parse(read('.github/workflows/ci.yml'));
+  const { strategy, steps } = jobs.pass;
+  expect([permissions, strategy.matrix.pass]).toEqual([{ contents: 'read' }, names]);
+  expect(steps.filter(({ uses }) => uses && !/@[0-9a-f]{40}$/.test(uses))).toEqual([]);
+  expect(steps.flatMap(({ run }) => run ?? [])).toEqual(['.ci/run ${{ matrix.pass }}']);
+});
+
+it('names every pass in CONTRIBUTING.md', () => {
+  expect(names.filter((name) => !read('CONTRIBUTING.md').includes(`| \`${name}\` `))).toEqual([]);
+});
