@@ -37,8 +37,9 @@ const CASES = {
   sweep: ['report ../829534e/sweep.json'],
   assessment: ['report ../876e679/assess'],
   'disk-comparison': ['report ../../results/disk-comparison.json'],
-  probe: ['report ../829534e/probe-knee.json'],
-  probes: ['report ../25d3ced/history'],
+  probe: ['report ../23672f2/probe-knee.json'],
+  'probe-history': ['report ../25d3ced/history'],
+  probes: ['report ../23672f2/probe-knee.json', (probe) => ({ kind: 'probes', probes: [probe] })],
   fleet: ['report ../25d3ced/fleet.json'],
   plan: ['plan --nodes 300 --disk gp3,io2'],
   'plan-host': ['plan --jobs 200 --disk gp3 --instance m6i.large'],
@@ -49,8 +50,8 @@ const CASES = {
   gates: ['report ../../results/gates.json'],
   'gate-self-test': ['report ../../results/gates.json', (gates) => ({ ...gates, kind: 'gate-self-test' })],
   comparison: ['compare ../9c4d3be/run ../2722733/run'],
-  history: ['report ../25d3ced/gate-history.jsonl'],
-  'history-of-all-metrics': ['report ../25d3ced/gate-history.jsonl', withAllMetrics],
+  history: ['report ../9c4d3be/gate-history.jsonl'],
+  'history-of-all-metrics': ['report ../9c4d3be/gate-history.jsonl', withAllMetrics],
   diagnosis: ['report ../25d3ced/diagnosis-live.json'],
   'diagnosis-of-logs': ['report ../25d3ced/diagnosis.json'],
   backup: ['report ../25d3ced/backup.json'],
@@ -58,7 +59,7 @@ const CASES = {
   'advice-verified': ['profiles', () => stored('../results/advice-verified.json')],
   'dry-run': ['run ci-200-jobs --dry-run'],
   disks: ['disks'],
-  profile: ['profiles show mixed-read-write'],
+  profile: ['profiles show mixed-read-write', (profile) => ({ ...profile, kind: 'profile' })],
   profiles: ['profiles'],
   'profile-check': ['profiles check event-flood'],
   runbooks: ['runbook'],
@@ -104,6 +105,9 @@ beforeAll(async () => {
   if (RECORDED !== undefined && !existsSync(join(RELEASES, RECORDED.release, FILE))) await record(RECORDED);
 });
 
+/** These describe one limit of a plan. The rows of its answer have none, and a limit that is many years away has no figures. */
+const OF_ONE_LIMIT = /^(Size \(bytes\)|Limit used|Max load|Runs out|Fails above|Next step)/;
+
 const kinds = new Set();
 
 it.each(Object.keys(CASES))('the table of %s keeps its released columns', async (name) => {
@@ -113,9 +117,12 @@ it.each(Object.keys(CASES))('the table of %s keeps its released columns', async 
   const released = filesIn(RELEASES, FILE).flatMap((file) => JSON.parse(readFileSync(file, 'utf8'))[name] ?? []);
   expect(released).not.toEqual([]);
   const columns = released.flatMap(Object.entries);
+  const mayHaveGaps = (header) => result.kind === 'plan' && OF_ONE_LIMIT.test(header);
   expect(columns.filter(([header]) => !(header in now)).map(([header]) => `${header} is gone`)).toEqual([]);
   expect(
-    columns.filter(([header, isFilled]) => isFilled && !now[header]).map(([header]) => `${header} has gaps`),
+    columns
+      .filter(([header, isFilled]) => isFilled && !now[header] && !mayHaveGaps(header))
+      .map(([header]) => `${header} has gaps`),
   ).toEqual([]);
 });
 

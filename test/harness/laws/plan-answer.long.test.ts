@@ -72,12 +72,17 @@ describe.each(INPUTS)('the answer for %j', (options) => {
   });
 
   it('has the same rows in every format', async () => {
-    for (const [format, settings] of [['text', { summary: true, width: 200 }], ['markdown'], ['html'], ['csv']]) {
+    for (const [format, settings] of [['text', { summary: true, width: 200 }], ['markdown'], ['html']]) {
       const text = words(await render(result, format, settings));
       for (const { name, has, today, atHorizon } of rows.map((row) => rowCells(result, row)))
         for (const cell of [name, has === 'unknown' ? '' : has, today, atHorizon])
           expect(text, format).toContain(words(cell));
     }
+    const [, ...lines] = (await render(result, 'csv')).split('\n').map((line) => line.split(',').slice(0, 5));
+    const amount = (value) => (value === null ? '' : String(Number(value.toFixed(6))));
+    expect(lines.slice(0, rows.length)).toEqual(
+      rows.map((row) => [rowCells(result, row).name, ...[row.has, row.today, row.atHorizon].map(amount), row.state]),
+    );
   });
 
   it('fits a screen, under a headline of one sentence without options', async () => {

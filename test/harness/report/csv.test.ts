@@ -101,16 +101,35 @@ it('has the answer of a plan, and then its limits up to a few years past the hor
   const rows = parse(await render(plan, 'csv'));
   const [answer, limits] = [rows.slice(0, 3), rows.slice(3)];
   expect(answer.map((row) => [row['Per member'], row.State, row.Action !== '', row.Resource])).toEqual([
-    ['Quota', 'tight', true, ''],
-    ['IOPS', 'fits', false, ''],
-    ['Throughput', 'fits', false, ''],
+    ['Quota', 'tight', true, 'quotaBytes'],
+    ['IOPS', 'fits', false, 'iops'],
+    ['Throughput', 'fits', false, 'mibPerS'],
   ]);
+  expect(answer.map((row) => [Number(row['You have']), Number(row['Needed now']), row.Unit])).toEqual(
+    plan.answer.rows.map(({ has, today }, i) => [has, expect.closeTo(today, 5), ['bytes', 'IOPS', 'MiB/s'][i]]),
+  );
+  expect(new Set(rows.map((row) => row['Plan verdict']))).toEqual(new Set([plan.verdict]));
   expect(limits.map((row) => row.Resource)).toEqual(plan.limits.map(({ resource }) => resource));
   const [{ nodes, day }] = plan.limits;
   expect(limits.map((row) => [row['Max load (nodes)'], row['Runs out (UTC)']])).toEqual([
     [String(nodes), day],
     ...limits.slice(1).map(() => ['', '']),
   ]);
+});
+
+it('has the host and the price that a plan orders, in every row', async () => {
+  const plan = JSON.parse((await runCli(['plan', '--nodes=300', '--disk=gp3,io2', '--json'])).stdout);
+  const { type, pricePerMonth } = plan.answer.sharedHost;
+  for (const row of parse(await render(plan, 'csv'))) {
+    const [storage, total, order] = ['Storage', 'Total', 'Order'].map((name) =>
+      Number(row[`${name} cost (USD/month)`]),
+    );
+    expect([row['Ordered host'], order, total < order]).toEqual([
+      type,
+      expect.closeTo(pricePerMonth + storage, 5),
+      true,
+    ]);
+  }
 });
 
 const PLAN = 'plan --nodes 3 --disk gp3';
