@@ -79,9 +79,16 @@ describe.each(INPUTS)('the answer for %j', (options) => {
           expect(text, format).toContain(words(cell));
     }
     const [, ...lines] = (await render(result, 'csv')).split('\n').map((line) => line.split(',').slice(0, 5));
-    const amount = (value) => (value === null ? '' : String(Number(value.toFixed(6))));
+    const amount =
+      ({ resource }) =>
+      (value) =>
+        value === null ? '' : String(resource.endsWith('Bytes') ? Math.round(value) : Number(value.toFixed(6)));
     expect(lines.slice(0, rows.length)).toEqual(
-      rows.map((row) => [rowCells(result, row).name, ...[row.has, row.today, row.atHorizon].map(amount), row.state]),
+      rows.map((row) => [
+        rowCells(result, row).name,
+        ...[row.has, row.today, row.atHorizon].map(amount(row)),
+        row.state,
+      ]),
     );
   });
 

@@ -106,7 +106,11 @@ it('has the answer of a plan, and then its limits up to a few years past the hor
     ['Throughput', 'fits', false, 'mibPerS'],
   ]);
   expect(answer.map((row) => [Number(row['You have']), Number(row['Needed now']), row.Unit])).toEqual(
-    plan.answer.rows.map(({ has, today }, i) => [has, expect.closeTo(today, 5), ['bytes', 'IOPS', 'MiB/s'][i]]),
+    plan.answer.rows.map(({ has, today }, i) => [
+      has,
+      i === 0 ? Math.round(today) : today,
+      ['bytes', 'IOPS', 'MiB/s'][i],
+    ]),
   );
   expect(new Set(rows.map((row) => row['Plan verdict']))).toEqual(new Set([plan.verdict]));
   expect(limits.map((row) => row.Resource)).toEqual(plan.limits.map(({ resource }) => resource));

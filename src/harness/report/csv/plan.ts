@@ -28,10 +28,7 @@ export function planTable(plan: StoredPlan): CsvTable {
   const ofLimits = columnsOfPart(limitColumns(plan), ({ limit }: Row) => limit);
   if (!hasAnswer(plan)) return tabulate(limitRows, { ...ofLimits, ...planColumns(plan) });
   const ofAnswer = (columns: Columns<AnswerRow>): Columns<Row> => columnsOfPart(columns, ({ answer }: Row) => answer);
-  const shared = mapDefined(
-    ofAnswer(sharedColumns(plan)),
-    (read, name) => (row: Row) => read(row) ?? ofLimits[name]!(row),
-  );
+  const shared = mapDefined(ofAnswer(SHARED_COLUMNS), (read, name) => (row: Row) => read(row) ?? ofLimits[name]!(row));
   return tabulate([...plan.answer.rows.map((answer): Row => ({ answer })), ...limitRows], {
     ...ofAnswer(answerColumns(plan)),
     ...ofLimits,
@@ -42,12 +39,17 @@ export function planTable(plan: StoredPlan): CsvTable {
   });
 }
 
+/** An estimate can have a fraction of a byte. */
+function amount({ resource }: AnswerRow, value: number | null | undefined): number | null | undefined {
+  return value && resource.endsWith('Bytes') ? Math.round(value) : value;
+}
+
 function answerColumns(plan: AnsweredPlan): Columns<AnswerRow> {
   return {
     'Per member': (row) => rowCells(plan, row).name,
-    'You have': ({ has }) => has,
-    'Needed now': ({ today }) => today,
-    'Needed at the horizon': ({ atHorizon }) => atHorizon,
+    'You have': (row) => amount(row, row.has),
+    'Needed now': (row) => amount(row, row.today),
+    'Needed at the horizon': (row) => amount(row, row.atHorizon),
     State: ({ state }) => state,
     From: (row) => rowCells(plan, row).from,
     Action: (row) =>
@@ -59,14 +61,12 @@ function answerColumns(plan: AnsweredPlan): Columns<AnswerRow> {
 }
 
 /** What a row of the answer has in the columns that every limit fills. */
-function sharedColumns(plan: AnsweredPlan): Columns<AnswerRow> {
-  return {
-    Resource: ({ resource }) => resource,
-    Hardware: (row) => rowCells(plan, row).has,
-    Measured: ({ basis }) => basis === 'probed',
-    Verdict: ({ state }) => STATE_VERDICTS[state],
-  };
-}
+const SHARED_COLUMNS: Columns<AnswerRow> = {
+  Resource: ({ resource }) => resource,
+  Hardware: ({ basis }) => (basis === 'recommended' ? 'recommended' : 'current'),
+  Measured: ({ basis }) => basis === 'probed',
+  Verdict: ({ state }) => STATE_VERDICTS[state],
+};
 
 /** What the amounts in `answerColumns` mean. */
 function amountColumns({ answer: { question } }: AnsweredPlan): Columns<AnswerRow> {
@@ -90,8 +90,8 @@ function amountColumns({ answer: { question } }: AnsweredPlan): Columns<AnswerRo
   return {
     Unit: ({ resource }) => units[resource],
     Basis: ({ basis }) => basis,
-    'Worst case now': ({ worstCase }) => worstCase?.today,
-    'Worst case at the horizon': ({ worstCase }) => worstCase?.atHorizon,
+    'Worst case now': (row) => amount(row, row.worstCase?.today),
+    'Worst case at the horizon': (row) => amount(row, row.worstCase?.atHorizon),
   };
 }
 
