@@ -6,7 +6,7 @@
  *     node .ci/passes.mjs peers PASS...         what `npm run peers` builds for them
  *     node .ci/passes.mjs files PASS...         their test files
  */
-import { readdirSync } from 'node:fs';
+import { readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, URL } from 'node:url';
 
@@ -14,7 +14,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const ETCD = '3.6.16';
 const NEWER_ETCD = '3.7.3';
 const SSH = ['openssh-client', 'openssh-server'];
-const FUSE = ['fuse3', 'libfuse3-dev', 'pkg-config', 'gcc', 'curl', 'iproute2'];
+const FUSE = ['fuse3', 'libfuse3-dev', 'pkg-config', 'gcc', 'curl', 'iproute2', 'e2fsprogs'];
 
 /** Matches the long tests below these paths in test/. */
 const long = (...paths) => new RegExp(`^test/(${paths.join('|')}).*\\.(long|mock|alone)\\.test\\.ts$`);
@@ -45,10 +45,10 @@ export const PASSES = {
     packages: [...FUSE, 'etcd-server', 'openssl', 'prometheus', 'victoria-metrics'],
     peers: [ETCD, NEWER_ETCD],
   },
-  load: { files: long('harness/(runner|gate|judge|stats)/'), packages: ['openssl'], peers: [ETCD] },
+  load: { files: long('harness/(runner|gate|judge|stats)/'), packages: [...FUSE, 'openssl'], peers: [ETCD] },
   cli: {
     files: long('harness/cli/', 'harness/api'),
-    packages: [...SSH, 'openssl', 'prometheus', 'zsh'],
+    packages: [...SSH, 'openssl', 'prometheus', 'zsh', 'fio'],
     peers: [ETCD],
   },
   released: {
@@ -67,7 +67,7 @@ export function filesOf(name) {
   return listTestFiles().filter((path) => PASSES[name].files?.test(path));
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {
   const [part, ...names] = process.argv.slice(2);
   const listed = names.flatMap((name) => (part === 'files' ? filesOf(name) : (PASSES[name][part] ?? [])));
   for (const line of new Set(part === undefined ? Object.keys(PASSES) : listed)) console.log(line);

@@ -32,6 +32,12 @@ const SOURCES = {
   nbdfuse: 'libnbd-bin',
   'qemu-storage-daemon': 'qemu-system-common',
 };
+/** How tests look for other programs. */
+const OWN_CHECKS = [
+  [/\bhasSshd\b.*from/, 'openssh-server'],
+  [/\bhasFio\b =/, 'fio'],
+  [/pkg-config[ \w-]* fuse3/, 'libfuse3-dev'],
+];
 /** Every pass needs bash, and Go builds the peers. Only .ci/release tests the image. */
 const NOT_INSTALLED = ['bash', 'go', 'podman', 'runc'];
 
@@ -41,7 +47,7 @@ it.each(names)('installs the programs that the tests of %s need', (name) => {
     const text = read(path);
     const calls = text.match(/(?:describeWithPeers\(\s*\[[^\]]*\]|(?:peerPath|findPeer)\('[^']+')/g) ?? [];
     const programs = calls.flatMap((call) => [...call.matchAll(/'([^']+)'/g)].map(([, program]) => program));
-    const needed = [...programs, ...(/\bhasSshd\b.*from/.test(text) ? ['openssh-server'] : [])];
+    const needed = [...programs, ...OWN_CHECKS.flatMap(([pattern, program]) => (pattern.test(text) ? program : []))];
     const isProvided = (program) => [...packages, ...peers, ...NOT_INSTALLED].includes(SOURCES[program] ?? program);
     return needed.filter((program) => !isProvided(program)).map((program) => `${path}: ${program}`);
   });
@@ -55,6 +61,11 @@ it('lists the passes, and refuses an unknown one', async () => {
     exitCode: 2,
     stderr: expect.stringContaining("unknown pass 'plans'"),
   });
+});
+
+it('fails if it cannot read the passes', async () => {
+  const { exitCode } = await execa({ cwd: ROOT, reject: false, env: { NODE_OPTIONS: '--no-such-option' } })`.ci/run`;
+  expect(exitCode).not.toBe(0);
 });
 
 it('runs every pass for a pull request, with pinned actions and read-only permissions', () => {

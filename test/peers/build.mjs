@@ -7,7 +7,7 @@
  * built before is copied from etcdmark-peers/ in the user's cache directory.
  */
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { copyFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -90,8 +90,14 @@ function keep(folder, cached) {
 /** Renames at the end, so that an interrupted copy leaves no incomplete folder. */
 function copyWhole(from, to) {
   mkdirSync(dirname(to), { recursive: true });
-  cpSync(from, `${to}.part`, { recursive: true });
-  renameSync(`${to}.part`, to);
+  // Several checkouts can fill the cache at once.
+  const part = `${to}.${randomUUID()}.part`;
+  try {
+    cpSync(from, part, { recursive: true });
+    renameSync(part, to);
+  } finally {
+    rmSync(part, { recursive: true, force: true });
+  }
 }
 
 function fail(message) {

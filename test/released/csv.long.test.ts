@@ -105,10 +105,13 @@ beforeAll(async () => {
   if (RECORDED !== undefined && !existsSync(join(RELEASES, RECORDED.release, FILE))) await record(RECORDED);
 });
 
-/** These describe one limit of a plan. The rows of its answer have none, and a limit that is many years away has no figures. */
-const OF_ONE_LIMIT = /^(Size \(bytes\)|Limit used|Runs out|Fails above|Next step)/;
-/** The same, and a search that measured no capacity has none either. 1.6.0 printed "at least 0". */
-const CAPACITY = /^Max load/;
+const MAY_HAVE_GAPS = {
+  // These describe one limit. The rows of the answer have none, and a limit that is many years away has no figures.
+  plan: /^(Size \(bytes\)|Limit used|Max load|Runs out|Fails above|Next step)/,
+  // For a search that measured no capacity, 1.6.0 printed "at least 0".
+  probe: /^Max load/,
+  probes: /^Max load/,
+};
 
 const kinds = new Set();
 
@@ -119,7 +122,7 @@ it.each(Object.keys(CASES))('the table of %s keeps its released columns', async 
   const released = filesIn(RELEASES, FILE).flatMap((file) => JSON.parse(readFileSync(file, 'utf8'))[name] ?? []);
   expect(released).not.toEqual([]);
   const columns = released.flatMap(Object.entries);
-  const mayHaveGaps = (header) => CAPACITY.test(header) || (result.kind === 'plan' && OF_ONE_LIMIT.test(header));
+  const mayHaveGaps = (header) => MAY_HAVE_GAPS[result.kind]?.test(header);
   expect(columns.filter(([header]) => !(header in now)).map(([header]) => `${header} is gone`)).toEqual([]);
   expect(
     columns

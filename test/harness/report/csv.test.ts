@@ -112,6 +112,7 @@ it('has the answer of a plan, and then its limits up to a few years past the hor
       ['bytes', 'IOPS', 'MiB/s'][i],
     ]),
   );
+  expect(answer.map((row) => row.Verdict)).toEqual(['inconclusive', 'pass', 'pass']);
   expect(new Set(rows.map((row) => row['Plan verdict']))).toEqual(new Set([plan.verdict]));
   expect(limits.map((row) => row.Resource)).toEqual(plan.limits.map(({ resource }) => resource));
   const [{ nodes, day }] = plan.limits;

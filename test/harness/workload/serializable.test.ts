@@ -42,3 +42,14 @@ it.each([
   const { stdout, stderr } = await runCli(['compare', ...files, '--json']);
   expect(`${stdout}${stderr}`.includes('sources.gets.serializable')).toBe(isChange);
 });
+
+it('does not hide a real edit that follows it', async () => {
+  const files = [{ 'sources.gets.serializable': 'false', 'watches.all.count': 1 }, { 'watches.all.count': 100 }].map(
+    (values, i) => {
+      const run = buildRun({ durationS: 3 });
+      return save(`${i}.json`, JSON.stringify({ ...run, id: `${i}`, profile: { ...run.profile, values } }));
+    },
+  );
+  const { stdout, stderr } = await runCli(['compare', ...files, '--json']);
+  expect(`${stdout}${stderr}`).toContain("the profile's watches.all.count");
+});
