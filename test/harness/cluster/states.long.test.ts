@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { worstVerdict } from '../../../src/harness/results/run/index.ts';
-import { runCli, TextStream } from '../../support/cli.ts';
+import { runCli } from '../../support/cli.ts';
 import { type ClusterInState, NEWER_ETCD, startInState, type StateName, STATES } from '../../support/cluster-states.ts';
 import { EtcdMembers } from '../../support/etcd-members.ts';
 import { describeWithNewEtcd } from '../../support/peers.ts';
@@ -158,11 +158,11 @@ describeWithNewEtcd('a running cluster', () => {
     });
     afterAll(() => cluster?.members.close());
 
-    async function ask(argv: string[], stderr = new TextStream()) {
+    async function ask(argv: string[]) {
       const clock = argv[0] === 'plan' ? hurriedClock() : undefined;
-      const { exitCode, stdout } = await runCli([...argv, ...cluster.options, '--json'], { stderr, clock });
+      const { exitCode, stdout, stderr } = await runCli([...argv, ...cluster.options, '--json'], { clock });
       const result = exitCode === 1 || exitCode === 2 ? undefined : JSON.parse(stdout);
-      return { exitCode, result, said: `${stderr.text} ${stdout}`.replaceAll('\n', ' ') };
+      return { exitCode, result, said: `${stderr} ${stdout}`.replaceAll('\n', ' ') };
     }
 
     function expectCell(verdict: string, said: string, [expected, says]: Cell) {
@@ -179,8 +179,10 @@ describeWithNewEtcd('a running cluster', () => {
 
     it('gets a diagnosis', async () => {
       const { result, said } = await ask(['diagnose', '--for=2s']);
+      // A busy host can be the first cause.
+      const isFull = result.causes.some(({ cause }) => cause === 'quota');
       const failed = result.checks.filter(({ name, verdict }) => verdict === 'fail' && CLUSTER_CHECKS.includes(name));
-      expectCell(result.cause === 'quota' ? 'quota' : failed.map(({ name }) => name).join(), said, row.diagnose);
+      expectCell(isFull ? 'quota' : failed.map(({ name }) => name).join(), said, row.diagnose);
       expect(result.members.filter(({ isLearner }) => !isLearner)).toHaveLength(row.diagnose === PROXY ? 0 : count);
       if (/down|forwarded|proxy/.test(name)) expect(result.verdict).not.toBe('pass');
     });
@@ -199,12 +201,12 @@ describeWithNewEtcd('a running cluster', () => {
           leases: (await etcd.leaseLeases({})).leases,
         }));
       const before = await state();
-      const stderr = new TextStream();
       const output = `--output=${join(members.directory, 'runs')}`;
-      const running = ask(['run', 'mixed-read-write', ...row.load, output, `--duration=${disturb ? 20 : 1}s`], stderr);
+      const running = ask(['run', 'mixed-read-write', ...row.load, output, `--duration=${disturb ? 20 : 1}s`]);
       if (disturb) {
-        await vi.waitUntil(() => stderr.text.includes('sending the load'), { timeout: 200_000 });
-        await new Promise((resolve) => setTimeout(resolve, 4_000));
+        // The preload has 20 writes, so the rest are the workload's.
+        const revision = async () => (await members.at('m1', (etcd) => etcd.status({}))).header.revision;
+        await vi.waitUntil(async () => (await revision()) > 50, { timeout: 200_000, interval: 100 });
         await disturb();
       }
       const { exitCode, result, said } = await running;
