@@ -5,12 +5,8 @@ import { type ControlOptions, type Endpoint, endpointsOf } from '../cluster/cont
 import { leaderlessMembers } from '../cluster/leaderless.ts';
 import type { MetricsSource } from '../cluster/metrics/source.ts';
 import { NonMemberError } from '../cluster/non-members.ts';
-import {
-  assertNoProxy,
-  readCluster,
-  type RunningCluster,
-  type RunningMember,
-} from '../cluster/running/read-cluster.ts';
+import { assertNoProxy, readCluster, type RunningCluster } from '../cluster/running/read-cluster.ts';
+import type { RunningMember } from '../cluster/running/read-members.ts';
 import { endpointToUrl } from '../cluster/running/urls.ts';
 import { endpointWarnings } from '../cluster/running/warnings.ts';
 import { type EndpointState, takesRequests } from '../judge/cluster.ts';

@@ -19,7 +19,6 @@ export interface EndpointState {
 export interface ClusterState {
   /** In hexadecimal. */
   readonly id?: string | undefined;
-  readonly leaderId?: string | undefined;
   readonly members: readonly MemberState[];
   readonly endpoints: readonly EndpointState[];
 }

@@ -11,13 +11,8 @@ import { DEFAULT_KEY_PREFIXES } from '../cluster/key-prefix.ts';
 import { NonMemberError } from '../cluster/non-members.ts';
 import { leaderlessMembers } from '../cluster/leaderless.ts';
 import { alarmedMembers, parseAlarms } from '../cluster/running/alarms.ts';
-import {
-  assertNoProxy,
-  byName,
-  readCluster,
-  type RunningCluster,
-  type RunningMember,
-} from '../cluster/running/read-cluster.ts';
+import { assertNoProxy, readCluster, type RunningCluster } from '../cluster/running/read-cluster.ts';
+import { byName, type RunningMember } from '../cluster/running/read-members.ts';
 import { endpointToUrl } from '../cluster/running/urls.ts';
 import { parseMetrics, sumMetric } from '../cluster/metrics/text.ts';
 import { membersInDirectory, type StoredMember } from '../cluster/stored-members.ts';

@@ -8,7 +8,8 @@ import { fetchMemberMetrics, METRICS_TIMEOUT_MS } from '../metrics/source.ts';
 import { alarmsOf } from './alarms.ts';
 import { collectByMember } from './collect.ts';
 import { databaseFromMetrics, databaseFromStatus } from './databases.ts';
-import type { RunningCluster, RunningMember } from './read-cluster.ts';
+import type { RunningCluster } from './read-cluster.ts';
+import type { RunningMember } from './read-members.ts';
 
 type Status = Message<'StatusResponse'>;
 

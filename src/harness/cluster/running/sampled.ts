@@ -1,7 +1,8 @@
 /** Says how to sample each member of a running cluster. */
 import type { Endpoint } from '../control/index.ts';
 import type { MetricsSource } from '../metrics/source.ts';
-import type { RunningCluster, RunningMember } from './read-cluster.ts';
+import type { RunningCluster } from './read-cluster.ts';
+import type { RunningMember } from './read-members.ts';
 import { urlOf } from './urls.ts';
 
 export interface SampledMember extends MetricsSource {
