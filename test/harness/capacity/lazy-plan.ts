@@ -10,10 +10,10 @@ import {
 function lazy(part, fields, whole) {
   let isChanged = false;
   const owner = (key) => (isChanged || key in fields ? whole() : part);
-  const change =
-    (method) =>
-    (_, ...args) =>
-      (isChanged = true) && Reflect[method](whole(), ...args.slice(0, 2));
+  const changed = () => {
+    isChanged = true;
+    return whole();
+  };
   return new Proxy(
     {},
     {
@@ -21,8 +21,8 @@ function lazy(part, fields, whole) {
       has: (_, key) => key in owner(key),
       ownKeys: () => Reflect.ownKeys(whole()),
       getOwnPropertyDescriptor: (_, key) => Reflect.getOwnPropertyDescriptor(whole(), key),
-      set: change('set'),
-      deleteProperty: change('deleteProperty'),
+      set: (_, key, value) => Reflect.set(changed(), key, value),
+      deleteProperty: (_, key) => Reflect.deleteProperty(changed(), key),
     },
   );
 }

@@ -38,7 +38,9 @@ export function findMainEtcd(sizes: readonly SizeSample[], eventBytes = 0): Main
   const hasEvents = eventBytes > otherBytes;
   const others = otherSizes.size === 1 ? 'The other one has' : 'The largest of the others has';
   const { value: defaultBytes } = DEFAULT_THRESHOLDS.quotaDefault;
-  const share = isNearQuota(otherBytes, defaultBytes) ? `, which is ${formatPercent(otherBytes / defaultBytes)} of etcd’s default quota` : '';
+  const share = isNearQuota(otherBytes, defaultBytes)
+    ? `, which is ${formatPercent(otherBytes / defaultBytes)} of etcd’s default quota`
+    : '';
   const warning =
     `This control plane has ${otherSizes.size + 1} etcd clusters. The plan describes only the main one (${MAIN_CLUSTER_ID}), and assumes that it stores ${hasEvents ? 'all objects' : 'all objects except events'}. ` +
     `${others} a ${formatBytes(otherBytes)} database file${share}: plan it with --endpoints or --snapshot.`;
