@@ -21,7 +21,8 @@ function digestOf(profile: Profile): string {
     valueBytes(call),
   ]);
   const load = [warmup, phases, objects, sources, watches, actions, memberFlags, requests];
-  return createHash('sha256').update(JSON.stringify(load)).digest('hex').slice(0, 16);
+  const json = JSON.stringify(load, (key, value) => (key === 'serializable' && value === false ? undefined : value));
+  return createHash('sha256').update(json).digest('hex').slice(0, 16);
 }
 
 it('keeps the requests of every built-in profile unchanged, at full length and at 10 s', () => {
