@@ -1,8 +1,9 @@
 /** The passes of CI cover every test once, and provide the programs that their tests ask for. */
-import { readFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { filesOf, listTestFiles, PASSES } from '../../.ci/passes.mjs';
 
@@ -66,6 +67,28 @@ it('lists the passes, and refuses an unknown one', async () => {
 it('fails if it cannot read the passes', async () => {
   const { exitCode } = await execa({ cwd: ROOT, reject: false, env: { NODE_OPTIONS: '--no-such-option' } })`.ci/run`;
   expect(exitCode).not.toBe(0);
+});
+
+it.each([
+  ['nothing', []],
+  ['tsc', ['lint']],
+  ['test:install', ['install']],
+  ['test/harness/capacity', ['plan']],
+])('runs and reports every pass if %s fails', async (failing, failed) => {
+  const root = mkdtempSync(join(tmpdir(), 'etcdmark-ci-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  cpSync(join(ROOT, '.ci'), join(root, '.ci'), { recursive: true });
+  symlinkSync(join(ROOT, 'test'), join(root, 'test'));
+  const stub = (path, text) => writeFileSync(join(root, path), `#!/bin/sh\n${text}\n`, { mode: 0o700 });
+  for (const path of ['npm', 'npx', '.ci/lint']) stub(path, `case "$*" in *${failing}*) exit 1 ;; esac`);
+  stub('dpkg-query', 'echo install ok installed');
+  const env = { PATH: `${root}:${process.env.PATH}` };
+  const { exitCode, stdout } = await execa({ cwd: root, env, reject: false })`.ci/run`;
+  const summary = stdout.split('\n').slice(-names.length - 1, -1);
+  expect(summary.map((line) => line.replace(/ +\d+ s +/, ' '))).toEqual(
+    names.map((name) => `${name} ${failed.includes(name) ? 'FAILED' : 'passed'}`),
+  );
+  expect(exitCode).toBe(failed.length);
 });
 
 it('runs every pass for a pull request, with pinned actions and read-only permissions', () => {

@@ -122,6 +122,16 @@ it('has the answer of a plan, and then its limits up to a few years past the hor
   ]);
 });
 
+it('has the cost of the actions of each row of the answer', async () => {
+  const plan = JSON.parse(
+    (await runCli(['plan', '--nodes=120', '--disk=gp3', '--instance=m6i.large', '--json'])).stdout,
+  );
+  const { resource, addedPricePerMonth } = plan.answer.actions.find(({ kind }) => kind === 'purchase');
+  const rows = parse(await render(plan, 'csv'));
+  const costOf = (name) => rows.find((row) => row.Resource === name)['Added cost (USD/month)'];
+  expect([costOf('quotaBytes'), Number(costOf(resource))]).toEqual(['0', expect.closeTo(addedPricePerMonth, 5)]);
+});
+
 it('has the host and the price that a plan orders, in every row', async () => {
   const plan = JSON.parse((await runCli(['plan', '--nodes=300', '--disk=gp3,io2', '--json'])).stdout);
   const { type, pricePerMonth } = plan.answer.sharedHost;

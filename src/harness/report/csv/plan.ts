@@ -8,6 +8,7 @@ import type { AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
 import type { Limit, Reach } from '../../results/plan-limits.ts';
 import { isUnknownToday, MAX_MONTHS_PAST_HORIZON } from '../../results/plan-terms.ts';
 import { type Headroom, worstVerdict } from '../../results/run/index.ts';
+import { sum } from '../../stats/index.ts';
 import { monthlyCosts, orderedHost, orderPricePerMonth } from '../describe/plan/cost.ts';
 import { isOrder } from '../describe/plan/headline.ts';
 import { stepText } from '../describe/plan/limits.ts';
@@ -28,7 +29,10 @@ export function planTable(plan: StoredPlan): CsvTable {
   const ofLimits = columnsOfPart(limitColumns(plan), ({ limit }: Row) => limit);
   if (!hasAnswer(plan)) return tabulate(limitRows, { ...ofLimits, ...planColumns(plan) });
   const ofAnswer = (columns: Columns<AnswerRow>): Columns<Row> => columnsOfPart(columns, ({ answer }: Row) => answer);
-  const shared = mapDefined(ofAnswer(SHARED_COLUMNS), (read, name) => (row: Row) => read(row) ?? ofLimits[name]!(row));
+  const shared = mapDefined(
+    ofAnswer(sharedColumns(plan)),
+    (read, name) => (row: Row) => read(row) ?? ofLimits[name]!(row),
+  );
   return tabulate([...plan.answer.rows.map((answer): Row => ({ answer })), ...limitRows], {
     ...ofAnswer(answerColumns(plan)),
     ...ofLimits,
@@ -60,13 +64,21 @@ function answerColumns(plan: AnsweredPlan): Columns<AnswerRow> {
   };
 }
 
-/** What a row of the answer has in the columns that every limit fills. */
-const SHARED_COLUMNS: Columns<AnswerRow> = {
-  Resource: ({ resource }) => resource,
-  Hardware: ({ basis }) => (basis === 'recommended' ? 'recommended' : 'current'),
-  Measured: ({ basis }) => basis === 'probed',
-  Verdict: ({ state }) => STATE_VERDICTS[state],
-};
+/** What a row of the answer has in the columns that it shares with the limits. */
+function sharedColumns({ answer, prices }: AnsweredPlan): Columns<AnswerRow> {
+  return {
+    Resource: ({ resource }) => resource,
+    Hardware: ({ basis }) => (basis === 'recommended' ? 'recommended' : 'current'),
+    Measured: ({ basis }) => basis === 'probed',
+    Verdict: ({ state }) => STATE_VERDICTS[state],
+    // A purchase without a price leaves the sum unknown.
+    [`Added cost (${prices.currency}/month)`]: (row) =>
+      sum(
+        answer.actions.filter(({ resource }) => resource === row.resource),
+        ({ kind, addedPricePerMonth }) => addedPricePerMonth ?? (kind === 'purchase' ? NaN : 0),
+      ),
+  };
+}
 
 /** What the amounts in `answerColumns` mean. */
 function amountColumns({ answer: { question } }: AnsweredPlan): Columns<AnswerRow> {
