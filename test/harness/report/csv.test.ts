@@ -124,7 +124,7 @@ it('has the answer of a plan, and then its limits up to a few years past the hor
 
 it('has the cost of the actions of each row of the answer', async () => {
   const plan = JSON.parse(
-    (await runCli(['plan', '--nodes=120', '--disk=gp3', '--instance=m6i.large', '--json'])).stdout,
+    (await runCli(['plan', '--nodes=400', '--disk=gp3', '--instance=m6i.large', '--json'])).stdout,
   );
   const { resource, addedPricePerMonth } = plan.answer.actions.find(({ kind }) => kind === 'purchase');
   const rows = parse(await render(plan, 'csv'));
