@@ -8,7 +8,7 @@ import { connectControl, type ControlOptions, type Endpoint, endpointsOf } from 
 import { NonMemberError } from '../non-members.ts';
 import { askEndpoint, type EndpointAnswer } from './endpoint.ts';
 import { type MemberListing, readMembers, type RunningMember } from './read-members.ts';
-import { isAdvertised } from './urls.ts';
+import { isMemberAddress } from './urls.ts';
 
 export interface RunningCluster extends ClusterState, MemberListing {
   readonly members: readonly RunningMember[];
@@ -57,9 +57,9 @@ export function withMemberAccess(
   { members, endpoints, connection }: RunningCluster,
 ): CommandTarget {
   const isSecure = connection.tls !== undefined;
-  const isOwn = (endpoint: Endpoint): boolean =>
-    members.some(({ id }) => isAdvertised(endpoint, isSecure, id, members));
-  const isIndirect = !endpoints.filter(takesRequests).some(({ endpoint }) => isOwn(endpoint));
+  const isIndirect = !endpoints
+    .filter(takesRequests)
+    .some(({ endpoint }) => isMemberAddress(endpoint, isSecure, members));
   const isHidden = ({ route }: RunningMember): boolean => route?.via !== 'endpoint' && route?.via !== 'advertised';
   const hasProxy = endpoints.some(({ kind }) => kind === 'proxy');
   return hasProxy || (isIndirect && storingMembers(members).some(isHidden))

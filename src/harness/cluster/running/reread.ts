@@ -1,11 +1,10 @@
-/** Reads the databases and alarms of a cluster's members again. */
+/** Reads the databases of a cluster's members again. */
 import type { Message } from '../../../common/api/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { MemberState } from '../../results/run/index.ts';
 import type { ControlClient } from '../control/index.ts';
 import { parseReading } from '../metrics/readings.ts';
 import { fetchMemberMetrics, METRICS_TIMEOUT_MS } from '../metrics/source.ts';
-import { alarmsOf } from './alarms.ts';
 import { collectByMember } from './collect.ts';
 import { databaseFromMetrics, databaseFromStatus } from './databases.ts';
 import type { RunningCluster } from './read-cluster.ts';
@@ -21,7 +20,6 @@ export interface RereadMember extends MemberState {
 /** Returns the members that answer. Each keeps the quota that was first read, if it does not report one now. */
 export async function rereadMembers(cluster: RunningCluster, control: ControlClient): Promise<RereadMember[]> {
   const { members, connection } = cluster;
-  const ids = members.map(({ id }) => id);
   const proxied = await readThroughProxy(members, control);
   const reread = async ({
     id,
@@ -41,9 +39,8 @@ export async function rereadMembers(cluster: RunningCluster, control: ControlCli
       : proxied.get(id);
     const known = definedOf({ quotaBytes: database?.quotaBytes });
     if (status !== undefined && memberIdOf(status) === id) {
-      const alarms = alarmsOf(id, ids, status.errors);
       const now = { ...known, ...databaseFromStatus(status) };
-      return [{ id, name, role, alarms, database: now, appliedIndex: status.raftAppliedIndex }];
+      return [{ id, name, role, database: now, appliedIndex: status.raftAppliedIndex }];
     }
     const text = hasMetrics ? await fetchMemberMetrics(metrics!, METRICS_TIMEOUT_MS, connection).catch(() => '') : '';
     const { values } = parseReading(name, 0, text);

@@ -3,7 +3,7 @@ import { realClock, pause } from '../../../common/platform/clock.ts';
 import { type ControlOptions, type Endpoint, endpointsOf, withControl } from '../control/index.ts';
 import type { RunningCluster } from './read-cluster.ts';
 import { TwoClustersError } from './target.ts';
-import { isAdvertised } from './urls.ts';
+import { isMemberAddress } from './urls.ts';
 
 /** The lease expires by itself if it cannot be revoked. */
 const LEASE_TTL_S = 60;
@@ -15,8 +15,7 @@ const LOOKUP_EVERY_MS = 100;
 export async function assertNoClone({ connection, members }: RunningCluster): Promise<void> {
   const [first, ...others] = endpointsOf(connection);
   const isSecure = connection.tls !== undefined;
-  const isOwn = (endpoint: Endpoint): boolean =>
-    members.some(({ id }) => isAdvertised(endpoint, isSecure, id, members));
+  const isOwn = (endpoint: Endpoint): boolean => isMemberAddress(endpoint, isSecure, members);
   if (others.length === 0 || [first!, ...others].every(isOwn)) return;
   const through = (endpoint: Endpoint): ControlOptions => ({ ...connection, endpoints: [endpoint] });
   const clone = others[(await sharesLeases(through(first!), others.map(through))).indexOf(false)];

@@ -42,3 +42,8 @@ export function isAdvertised(
 ): boolean {
   return ownClientUrls(id, list).includes(urlOf(endpoint, isSecure) ?? '');
 }
+
+/** Whether the endpoint is the own address of one of the members. */
+export function isMemberAddress(endpoint: Endpoint, isSecure: boolean, list: readonly StoredMember[]): boolean {
+  return list.some(({ id }) => isAdvertised(endpoint, isSecure, id, list));
+}

@@ -1,8 +1,9 @@
 /** Connects the quota guard to a running cluster. */
-import { type ByteString, prefixEnd } from '../../../common/base/bytes.ts';
+import type { ByteString } from '../../../common/base/bytes.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
 import type { Target } from '../../cluster/index.ts';
+import { countKeys, prefixRange } from '../../cluster/key-ranges.ts';
 import { rereadMembers } from '../../cluster/running/reread.ts';
 import { QuotaGuard, type ReadSizes, type WriteHistory } from './guard.ts';
 import { memberSizes } from './member-size.ts';
@@ -20,12 +21,11 @@ export function guardQuota(
   if (cluster === undefined) return undefined;
   const { quotaBytes: givenBytes } = cluster.connection;
   let keys = 0;
-  const countKeys = async (): Promise<void> => {
-    const range = { key: `${prefix}/`, rangeEnd: prefixEnd(`${prefix}/`), countOnly: true, serializable: true };
-    keys = (await control.range(range).catch(() => undefined))?.count ?? keys;
+  const recountKeys = async (): Promise<void> => {
+    keys = await countKeys(control, prefixRange(`${prefix}/`)).catch(() => keys);
   };
   const read: ReadSizes = async () => {
-    const [now] = await Promise.all([rereadMembers(cluster, control), countKeys()]);
+    const [now] = await Promise.all([rereadMembers(cluster, control), recountKeys()]);
     return { sizes: now.length === 0 ? [] : memberSizes(cluster.members, now, givenBytes), keys };
   };
   // If no member ever reports its size, only the workload's own writes can be counted.

@@ -42,7 +42,6 @@ export async function readTrend(args: PlanArguments, context: TaskContext): Prom
 }
 
 export type ObservedEtcd = Observed & {
-  readonly version?: string | undefined;
   /** A proxy may hide some of the members. */
   readonly mayLackMembers?: boolean;
   readonly commandTarget?: CommandTarget | undefined;
