@@ -43,7 +43,7 @@ export function memberScraper({ id, isShared }: MetricsSource, agent?: Agent): M
   return async (fetch) => {
     const text = await fetch();
     const found = parseMemberId(text) ?? id;
-    if (id !== undefined && found !== id) throw new Error(`/metrics is that of another member, ${found}`);
+    if (id !== undefined && found !== id) throw new Error(`/metrics came from another member (ID ${found})`);
     return text;
   };
 }

@@ -11,7 +11,7 @@ export function planMemberWarnings(members: readonly MemberState[], args: PlanAr
   const corrupt = membersWithAlarm(members, 'CORRUPT').map(({ name }) => name);
   const isNamed = corrupt.length > 0 && corrupt.length < storingMembers(members).length;
   return [
-    ...(isNamed ? [`The CORRUPT alarm is that of ${listText(corrupt)}.`] : []),
+    ...(isNamed ? [`The CORRUPT alarm was raised for ${listText(corrupt)}.`] : []),
     ...quotaWarnings(members, args),
     ...memberWarnings(members).map(({ text }) => text),
   ];
