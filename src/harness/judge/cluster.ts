@@ -14,6 +14,8 @@ export interface EndpointState {
   readonly kind: EndpointKind;
   /** Why an unreachable endpoint cannot be used. */
   readonly error?: Error;
+  /** Set for a load balancer that also leads to another cluster. */
+  readonly isMixed?: boolean;
 }
 
 export interface ClusterState {

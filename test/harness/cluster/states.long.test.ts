@@ -283,6 +283,19 @@ describeWithNewEtcd('a running cluster', () => {
         }
       });
 
+    if (name === 'two-clusters')
+      it('is read as one of them behind one balancer, with a warning', async () => {
+        for (const command of [
+          ['run', 'steady-state', '--dry-run'],
+          ['diagnose', '--for', '2s'],
+        ]) {
+          const endpoint = await cluster.members.relay('m4', 'm1');
+          const { exitCode, stdout, stderr } = await runCli([...command, '--endpoints', endpoint]);
+          expect(exitCode).not.toBe(2);
+          expect(`${stdout} ${stderr}`.replace(/\s+/g, ' ')).toContain('leads to members of several clusters');
+        }
+      });
+
     if (name === 'mixed')
       it('gets a runbook that upgrades only the remaining members', async () => {
         const { said } = await ask(['runbook', 'upgrade']);

@@ -1,6 +1,6 @@
 /** Reads a running cluster. Every command that takes --endpoints starts here. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { OperationError, UsageError } from '../../../common/base/errors.ts';
+import { OperationError } from '../../../common/base/errors.ts';
 import { hostTree, type Tree } from '../../host/index.ts';
 import { type ClusterState, type EndpointState, storingMembers, takesRequests } from '../../judge/cluster.ts';
 import type { CommandTarget } from '../../results/commands.ts';
@@ -27,11 +27,12 @@ export async function readCluster(given: ControlOptions, tree: Tree = hostTree()
     given.signal?.throwIfAborted();
     const first = asked.find(takesRequests);
     if (first === undefined) throw asked.find(({ error }) => error)?.error ?? onlyLearnersError(asked[0]!);
-    if (!isSameCluster(first, first))
-      throw new UsageError(
-        `${first.endpoint.text} leads to members of several clusters: use an address of only one of them`,
-      );
-    const answers = asked.map((answer) => (isSameCluster(answer, first) ? answer : asOtherCluster(answer)));
+    const isMixed = !isSameCluster(first, first);
+    const used = isMixed ? withFirstCluster(first) : first;
+    const answers = asked.map((answer) => {
+      if (answer === first) return used;
+      return isSameCluster(answer, first) ? answer : asOtherCluster(answer);
+    });
     const { members, isListComplete } = await readMembers(answers, clients[asked.indexOf(first)]!, given, tree);
     given.signal?.throwIfAborted();
     return {
@@ -43,6 +44,7 @@ export async function readCluster(given: ControlOptions, tree: Tree = hostTree()
         address: endpoint.text,
         kind,
         ...definedOf({ error }),
+        ...(isMixed && endpoint === used.endpoint && { isMixed }),
       })),
       connection: { ...given, endpoints: answers.filter(takesRequests).map(({ endpoint }) => endpoint) },
     };
@@ -85,6 +87,13 @@ function isSameCluster({ members }: EndpointAnswer, { members: [reference], list
     ({ id, clusterId }) =>
       clusterId === (reference?.clusterId ?? clusterId) && (list?.some((member) => member.id === id) ?? true),
   );
+}
+
+/** Drops the members of other clusters, and sends all later requests to the member that answered first. */
+function withFirstCluster(answer: EndpointAnswer): EndpointAnswer {
+  const members = answer.members.filter((member) => isSameCluster({ ...answer, members: [member] }, answer));
+  const { id: memberId } = answer.members[0]!;
+  return { ...answer, members, endpoint: { ...answer.endpoint, hasAnswered: true, memberId } };
 }
 
 function asOtherCluster({ endpoint }: EndpointAnswer): EndpointAnswer {

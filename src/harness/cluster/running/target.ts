@@ -58,13 +58,20 @@ export async function readWithHttpErrors(
 
 /** For a command that writes. It would clean up only one of the clusters. */
 export function assertOneCluster({ endpoints }: RunningCluster): void {
+  const mixed = endpoints.find(({ isMixed }) => isMixed);
+  if (mixed !== undefined) throw new TwoClustersError(mixed.address);
   const foreign = endpoints.find(({ kind }) => kind === 'other-cluster');
   if (foreign !== undefined) throw new TwoClustersError(foreign.address, endpoints.find(takesRequests)!.address);
 }
 
 export class TwoClustersError extends UsageError {
-  constructor(foreign: string, first: string) {
-    super(`${foreign} belongs to a different cluster than ${first}: list only the endpoints of one cluster`);
+  /** Without `first`, the one address leads to both clusters. */
+  constructor(foreign: string, first?: string) {
+    super(
+      first === undefined
+        ? `${foreign} leads to members of several clusters: use an address of only one of them`
+        : `${foreign} belongs to a different cluster than ${first}: list only the endpoints of one cluster`,
+    );
   }
 }
 

@@ -18,8 +18,12 @@ export function clusterWarnings(cluster: ClusterState): Warning[] {
   return [...endpointWarnings(cluster), ...memberWarnings(cluster.members)];
 }
 
-export function endpointWarnings({ endpoints }: ClusterState): Warning[] {
+export function endpointWarnings({ endpoints, members }: ClusterState): Warning[] {
   return endpoints.flatMap((endpoint) => {
+    if (endpoint.isMixed) {
+      const text = `${endpoint.address} leads to members of several clusters. Only the cluster of ${namesOf(members)} was read: use an address of only one of them.`;
+      return { code: 'endpoint-skipped', text };
+    }
     const reason = skipReason(endpoint, endpoints.find(takesRequests)!);
     return reason === undefined ? [] : { code: 'endpoint-skipped', text: `Skipped an endpoint: ${reason}.` };
   });
