@@ -4,13 +4,14 @@ import { currentVolume, recommendedDisk } from '../judge/plan/chosen.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
 import { alertThresholdBytes, MAX_DATABASE_BYTES } from '../judge/sizing.ts';
 import type { ClusterNeeds, Plan, StoredNeeds, StoredPlan } from '../results/plan.ts';
-import { worstFirst } from '../results/run/index.ts';
 import { largestKind } from './estimate/assumed-size.ts';
-import { type Hardware, limitedDisk, offerGauge, type Resource } from './limits/hardware.ts';
+import { findReach } from './limits/capacity.ts';
+import { capacityGauges } from '../judge/plan/volume.ts';
+import { type Hardware, listDisks, plannedDisk, type PlannedDisk } from './limits/hardware.ts';
 import { jobsFit } from './limits/jobs-fit.ts';
 import { legacyAllowedJobs, legacyClusterSize, legacyDiskGrowth, legacyVolumeLimit } from './limits/legacy-limits.ts';
-import { computeLimits, listResources } from './limits/limits.ts';
-import { findGrowth, findReach } from './limits/reach.ts';
+import { computeLimits, listResources, type Resource } from './limits/limits.ts';
+import { findGrowth } from './limits/reach.ts';
 import type { SizedDisk } from './order/disks.ts';
 import { diskSpeed } from '../judge/plan/fit.ts';
 import type { Gauge } from '../judge/plan/gauges.ts';
@@ -21,7 +22,7 @@ import { maxBy, maxOfEach } from './order/covering.ts';
 import { legacyOrderQuota, legacyQuotaDates, legacyQuotaEstimate } from './order/legacy-quota.ts';
 import { listRemedies } from './order/remedies.ts';
 import { computeWriteLoad, currentBytes, type SizedWorkload } from './order/sized-workload.ts';
-import type { PlanParts } from './plan.ts';
+import type { PlanParts } from './parts.ts';
 import { hasFullQuota, untilSizeLimit, type WorkloadPlan } from './workload-plan.ts';
 import { GIB } from '../../common/base/byte-units.ts';
 
@@ -30,18 +31,13 @@ export function withReleasedFields(
   parts: PlanParts,
   describeRemedy: (remedy: Remedy) => StoredPlan['remedies'][number],
 ): StoredPlan {
-  const { workloads, hardware, hardwareNow, host, headroom } = parts;
-  const { planned, forecast } = workloads[0]!;
-  const [allNow, allPlanned] = [workloads.map(({ now }) => now), workloads.map((each) => each.planned)];
-  const { cluster } = maxBy(allNow, currentBytes);
+  const { cluster, workloads, forecast, hardware, hardwareNow } = parts;
+  const { planned } = workloads[0]!;
+  const allNow = workloads.map((workload) => workload.now);
+  const allPlanned = workloads.map((workload) => workload.planned);
   const now = releasedNeeds(plan, hardwareNow, allNow);
   const needs = target ? releasedNeeds(target, hardware, allPlanned) : now;
-  const resources = listResources(hardware, {
-    host,
-    outlook: worstFirst(workloads.map(({ outlook }) => outlook))[0]!,
-    workloads,
-    tested: headroom && { headroom, writesPerS: computeWriteLoad(cluster).writesPerS },
-  });
+  const resources = listResources(parts);
   const limits = computeLimits(resources, hardware.axes, forecast);
   const days = workloads.map((workload) => enoughUntil(workload, target ?? plan, hardware.axes.horizon));
   return {
@@ -49,7 +45,7 @@ export function withReleasedFields(
     ...now,
     ...(target && { target: needs }),
     limits,
-    requirements: listRequirements(hardware, host, limits, forecast),
+    requirements: listRequirements(parts, limits),
     ...legacyQuotaDates(needs, forecast),
     carries: largestCluster(needs, hardware, allPlanned),
     largest: largestKind(needs)!,
@@ -66,7 +62,7 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
   const { volumes, axes } = hardware;
   const { order, nodes } = needs;
   const { cluster } = maxBy(workloads, currentBytes);
-  const gauges = hardware.needs.disks.map((offer) => offerGauge(hardware, offer));
+  const disks = listDisks(hardware);
   const { memoryLimitBytes, newerMemoryLimitBytes } = maxOfEach(workloads.map(({ memory }) => memory.limits));
   const addMemoryAt = (limitBytes = Infinity, version?: string): number | undefined => {
     const bytes = Math.min(...workloads.map(({ memory }) => memory.maxDatabaseBytesWith(limitBytes, version)));
@@ -79,7 +75,7 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
     disks: needs.disks.map((offer, i) => ({
       ...offer,
       growthFactor: legacyDiskGrowth(volumes[i]!, axes, nodes),
-      carries: findReach(axes, gauges[i]!).reach,
+      carries: findReach(axes, capacityGauges(volumes[i]!, disks[i]!.gauges), volumes[i]).reach,
     })),
     order: {
       ...order,
@@ -87,13 +83,13 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
       ...definedOf({
         present: order.present && {
           ...order.present,
-          growthFactor: earlierLimit(order.present.growthFactor, findGrowth(axes, copyLack(volumes[0]!)).size),
+          growthFactor: earlierLimit(
+            order.present.growthFactor,
+            findGrowth(axes, (use) => copyGauge(volumes[0]!).state(use) !== 'fits').size,
+          ),
           lacks: [...order.present.lacks, ...copyShortfall(needs)],
         },
-        volumeLimit:
-          (order.present ?? volumes.length === 1)
-            ? legacyVolumeLimit(recommendationGauge(gauges[0]!, volumes[0]!), axes, nodes)
-            : undefined,
+        volumeLimit: (order.present ?? volumes.length === 1) ? recommendationLimit(disks[0]!, hardware) : undefined,
         memoryLimitBytes,
         newerMemoryLimitBytes,
         addMemoryAtBytes: addMemoryAt(memoryLimitBytes),
@@ -104,14 +100,16 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
 }
 
 /** These fields compare a volume with the recommendation for a new one, which includes the throughput to copy the database. */
-function recommendationGauge(gauge: Gauge, volume: SizedDisk): Gauge {
-  const findCopyLack = copyLack(volume);
-  return { ...gauge, findLack: (use) => gauge.findLack(use) ?? findCopyLack(use) };
+function recommendationLimit(
+  { volume, gauges }: PlannedDisk,
+  { axes, needs }: Hardware,
+): StoredNeeds['order']['volumeLimit'] {
+  return legacyVolumeLimit(capacityGauges(volume, gauges), copyGauge(volume), volume, axes, needs.nodes);
 }
 
-function copyLack(volume: SizedDisk): Gauge['findLack'] {
-  const mibPerS = volume.confidence === 'measured' ? Infinity : diskSpeed(volume).mibPerS;
-  return (use) => (mibPerS < copyMiBPerS(use.disk()) ? { resource: 'mibPerS' } : undefined);
+function copyGauge(volume: SizedDisk): Gauge {
+  const has = volume.confidence === 'measured' ? Infinity : diskSpeed(volume).mibPerS;
+  return { resource: 'mibPerS', has, state: (use) => (has < copyMiBPerS(use.disk()) ? 'tight' : 'fits') };
 }
 
 /** Null means no limit. */
@@ -132,9 +130,8 @@ function largestCluster(
   hardware: Hardware,
   workloads: readonly SizedWorkload[],
 ): StoredPlan['carries'] {
-  const disk = limitedDisk(hardware);
-  const volumeLimit =
-    disk && legacyVolumeLimit(recommendationGauge(disk.gauge, disk.volume), hardware.axes, needs.nodes);
+  const disk = plannedDisk(hardware);
+  const volumeLimit = disk && recommendationLimit(disk, hardware);
   // Without --nodes, each profile has its own node count, and limits in nodes are not comparable.
   const sizes = workloads
     .filter(({ cluster }) => cluster.nodes === needs.nodes)

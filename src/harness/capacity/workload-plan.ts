@@ -19,7 +19,8 @@ import { currentBytes, MIN_BURST_FACTOR, type SizedWorkload, sizeWorkload } from
 import { sizeCluster, DEFAULT_GROWTH_FACTOR, withRetention, retentionOf } from './order/sizing.ts';
 import type { ManagedProvider } from '../results/plan.ts';
 import { currentState } from './estimate/current-state.ts';
-import { computeOutlook } from './limits/outlook.ts';
+import { collectQuotaEvidence, describeOutlook } from './limits/quota-outlook.ts';
+import type { QuotaEvidence } from '../judge/plan/quota.ts';
 import { withMeasuredFile } from './estimate/file-parts.ts';
 import { MONTH_S, Forecast } from './limits/forecast.ts';
 import type { HostOptions } from './limits/host.ts';
@@ -63,7 +64,8 @@ export interface WorkloadPlan {
   /** All forecasts apply to the --what-if cluster, which may have more pods per node. */
   readonly planned: SizedWorkload;
   readonly forecast: Forecast;
-  readonly outlook: ComputedPlan['outlook'];
+  readonly quota: QuotaEvidence;
+  readonly outlook: Omit<ComputedPlan['outlook'], 'verdict'>;
   readonly assumptions: readonly string[];
   readonly inputs: readonly Input[];
 }
@@ -89,8 +91,10 @@ export function planWorkload(options: PlanOptions, months: number, growth: numbe
   );
   // A smaller --what-if cluster does not help one that is full today.
   const subject = planned.space.due === undefined && hasFullQuota(now) ? now : planned;
-  const outlook = computeOutlook(subject, forecast, currentBytes(now), assumptions);
-  return { now, planned, forecast, outlook, assumptions, inputs: listInputs({ ...options, cluster: compacted }) };
+  const quota = collectQuotaEvidence(subject, forecast, currentBytes(now));
+  const outlook = describeOutlook(subject, forecast, quota, assumptions.slice(0, 2).join(' and the ') || 'write rate');
+  const inputs = listInputs({ ...options, cluster: compacted });
+  return { now, planned, forecast, quota, outlook, assumptions, inputs };
 }
 
 export function hasFullQuota(workload: SizedWorkload): boolean {

@@ -3,9 +3,8 @@ import { decidingResult } from '../judge/gate/ranking.ts';
 import { buildGrid } from '../judge/disk-grid.ts';
 import { workloadReasons } from '../judge/assessment.ts';
 import { assessmentDecision } from '../assemble/run.ts';
-import { plannedSize } from '../judge/plan/chosen.ts';
+import { planReason } from '../judge/plan/reason.ts';
 import { findSweeps, judgeSweeps } from '../judge/run/sweep.ts';
-import type { Plan } from '../results/plan.ts';
 import { type Probe, type Run, worstFirst } from '../results/run/index.ts';
 import { flat, headlineText } from './blocks.ts';
 import { describe } from './render.ts';
@@ -67,24 +66,6 @@ function decidingReasonCode(result: Result): string {
     case 'backup':
       return result.verdict === 'fail' ? 'bad-backup' : 'not-checked';
   }
-}
-
-function planReason(plan: Plan): string {
-  const { disk, present, restsOnSizes } = plannedSize(plan).order;
-  if (plan.current?.alarms.value.includes('CORRUPT')) return 'corrupt';
-  if (plan.isQuotaFull) return 'quota-full';
-  if (plan.network && plan.network.verdict === plan.verdict) return 'slow-network';
-  if (plan.host?.verdict === 'fail') return 'raise-host';
-  if (disk === null && plan.managed === undefined) return 'no-disk';
-  if (plan.beyond !== undefined) return 'beyond-limits';
-  const isQuotaOpen = plan.answer?.state === 'unknown' && plan.answer.rows[0]!.state === 'unknown';
-  if (restsOnSizes || plan.outlook.state === 'uncertain' || isQuotaOpen) return 'measure-first';
-  if (plan.outlook.verdict !== 'pass') return 'shrink-database';
-  if (plan.host && plan.host.verdict === plan.verdict) return 'raise-host';
-  const needsUpgrade =
-    plan.answer?.actions.some(({ id }) => id === 'upgrade-volume' || id === 'faster-volume') ??
-    present?.lacks.some(({ isAssumed }) => !isAssumed);
-  return needsUpgrade ? 'raise-disk' : 'probe-first';
 }
 
 function probeReason({ warnings, decidedBy = 'wal-fsync' }: Probe): string {

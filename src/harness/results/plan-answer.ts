@@ -31,6 +31,9 @@ const RowSchema = object({
     .optional()
     .describe('The upper end of a need that depends on something unmeasured.'),
   day: text.nullable().describe('The day on which the state begins. Null if the row fits.'),
+  needsOnlySetting: flag
+    .optional()
+    .describe('The row is tight until an action changes a setting, which does not keep the plan from passing.'),
 });
 export type AnswerRow = z.infer<typeof RowSchema>;
 
@@ -46,7 +49,7 @@ const ActionSchema = object({
 export type AnswerAction = z.infer<typeof ActionSchema>;
 
 export const AnswerSchema = object({
-  state: state.describe('The worst state of the rows, except for a quota that only needs to be raised.'),
+  state: state.describe('The worst state of the rows, except for those that only need a setting.'),
   question: object({
     nodes: number.optional().describe('Absent if unknown.'),
     jobs: number.optional().describe('Concurrent CI jobs. Absent if there are none.'),

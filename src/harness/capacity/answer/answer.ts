@@ -1,50 +1,77 @@
-/** Computes a plan's answer: a row per resource, the actions that the rows need, and the assumptions. */
+/** Builds a plan's answer from its rows: their actions, their limits and their assumptions. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { type Action, type DecidedAnswer, worstState } from '../../judge/plan/answer.ts';
+import { type Action, answerState, type DecidedAnswer } from '../../judge/plan/answer.ts';
 import type { AnswerRow } from '../../results/plan-answer.ts';
+import type { Host } from '../../results/plan-limits.ts';
+import type { PlanParts } from '../parts.ts';
 import { listAssumptions } from './assumptions.ts';
-import type { AnswerContext } from './context.ts';
-import { listDiskActions } from './disk-actions.ts';
-import { findDiskRows } from './disk.ts';
-import { answerHost, chooseSharedHost } from './host.ts';
-import { answerOtherLimits } from './other-limits.ts';
-import { answerQuota } from './quota.ts';
+import { listHostActions } from './host-actions.ts';
 import { findJobLimit } from './job-limit.ts';
+import { listOtherActions } from './other-rows.ts';
+import { listQuotaActions } from './quota-actions.ts';
+import type { Row } from './row.ts';
+import { type Rows, shownRows } from './rows.ts';
+import { listVolumeActions } from './volume-actions.ts';
 
-export function computeAnswer(context: AnswerContext, isGrowthAssumed: boolean): DecidedAnswer {
-  const { plan, question, hardware } = context;
-  const quota = answerQuota(context);
-  // A managed cluster has only its quota.
-  const disk = plan.host && findDiskRows(context, quota.findings[0]!.row);
-  const sharedHost = chooseSharedHost(context);
-  const host = disk && answerHost(context, disk.instance, sharedHost);
-  const others = answerOtherLimits(context);
-  const rest = [...(host?.findings ?? []), ...others.findings];
-  // The owner of a full database has hardware, and needs no order.
-  const isShown = ({ basis, state }: AnswerRow): boolean =>
-    basis !== 'recommended' || state !== 'fits' || plan.outlook.state !== 'full' || !plan.order.sizing.isMeasured;
-  const rows = [...quota.findings, ...(disk?.shown ?? []), ...rest].map(({ row }) => row).filter(isShown);
-  const all = [...quota.findings, ...(disk?.volume ?? []), ...(disk?.instance ?? []), ...rest];
-  const actions = [quota.actions, disk ? listDiskActions(context, disk) : [], host?.actions ?? [], others.actions]
-    .flat()
-    .sort((a, b) => a.day.localeCompare(b.day) || Number(addsSpace(b)) - Number(addsSpace(a)));
-  const { isGiven, hostCoversBytes = 0 } = plan.host ?? {};
-  const hasMemoryLimit = isGiven && hostCoversBytes > 0 && hostCoversBytes < hardware.needs.order.sizing.quotaBytes;
+export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined): DecidedAnswer {
+  const shown = shownRows(parts, rows).map(toAnswerRow);
+  const actions = listActions(parts, rows);
   return {
-    state: worstState(rows.slice(quota.isCondition ? 1 : 0).map(({ state }) => state)),
-    question,
-    rows,
+    state: answerState(shown),
+    question: parts.question,
+    rows: shown,
     actions,
-    assumptions: listAssumptions(context, { rows, actions }, isGrowthAssumed),
+    assumptions: listAssumptions(parts, rows, actions),
     ...definedOf({
-      sharedHost,
-      jobLimit: question.jobs ? findJobLimit(question.jobs, all, hardware.axes) : undefined,
-      memoryLimitDatabaseBytes: hasMemoryLimit ? hostCoversBytes : undefined,
+      sharedHost: rows.host?.shared,
+      jobLimit: findJobLimit(parts, rows),
+      memoryLimitDatabaseBytes: memoryLimitBytes(parts, host),
     }),
   };
+}
+
+function toAnswerRow({
+  resource,
+  state,
+  has,
+  basis,
+  today,
+  atHorizon,
+  worstCase,
+  day,
+  needsOnlySetting,
+}: Row): AnswerRow {
+  return {
+    resource,
+    state,
+    has,
+    basis,
+    today,
+    atHorizon,
+    ...definedOf({ worstCase }),
+    day,
+    ...definedOf({ needsOnlySetting }),
+  };
+}
+
+/** In order of date. */
+function listActions(parts: PlanParts, { quota, volume, host, others }: Rows): Action[] {
+  const actions = [
+    ...listQuotaActions(parts, quota),
+    ...(volume ? listVolumeActions(parts, volume) : []),
+    ...(host ? listHostActions(parts, host) : []),
+    ...listOtherActions(others),
+  ];
+  return actions.sort((a, b) => a.day.localeCompare(b.day) || Number(addsSpace(b)) - Number(addsSpace(a)));
 }
 
 /** A defragmentation and a larger quota need the space, so it comes first. */
 function addsSpace({ id, resource }: Action): boolean {
   return resource === 'sizeBytes' && (id === 'upgrade-volume' || id === 'faster-volume');
+}
+
+/** Undefined unless the user's host runs out of memory before the database fills the quota. */
+function memoryLimitBytes({ hardware }: PlanParts, host: Host | undefined): number | undefined {
+  const limitBytes = host?.isGiven ? host.hostCoversBytes : 0;
+  return limitBytes > 0 && limitBytes < hardware.needs.order.sizing.quotaBytes ? limitBytes : undefined;
 }

@@ -1,12 +1,15 @@
 /** Fills the fields that `limits` has replaced, from the same gauges. Programs still read them from a plan's JSON. */
-import type { Gauge, Lack } from '../../judge/plan/gauges.ts';
+import { isAtLeast } from '../../judge/plan/answer.ts';
+import { type Gauge, readState } from '../../judge/plan/gauges.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
 import { MAX_DATABASE_BYTES } from '../../judge/sizing.ts';
 import { keepsUp } from '../../judge/plan/fit.ts';
 import type { Estimate, StoredNeeds, StoredPlan } from '../../results/plan.ts';
 import type { Candidate } from '../order/disks.ts';
-import type { Resource } from './hardware.ts';
+import type { State } from '../../results/plan-terms.ts';
+import { describeLimit, findLimiting } from './capacity.ts';
+import type { Resource } from './limits.ts';
 import { type Axes, findEdge } from './reach.ts';
 import type { Cluster } from '../estimate/cluster.ts';
 import { scaleEstimate } from '../estimate/estimate.ts';
@@ -17,36 +20,44 @@ type AllowedJobs = NonNullable<NonNullable<StoredPlan['jobsFit']>['allowed']>;
 
 export function legacyAllowedJobs(
   resources: readonly Resource[],
-  instanceDisk: Gauge,
+  instanceDisk: readonly Gauge[],
   axes: Axes,
   { growth, quotaJobs, givenJobs }: Record<'growth' | 'quotaJobs' | 'givenJobs', number>,
 ): AllowedJobs {
   const hardware = [
     ...resources.filter(({ fields }) => fields.resource !== 'quota'),
-    { fields: { resource: 'disk' } as const, gauge: instanceDisk },
+    { fields: { resource: 'disk' } as const, gauges: instanceDisk },
   ];
   const axis = axes.jobsAfter(growth);
-  const findAllowed = (counts: (lack: Lack | undefined) => boolean): AllowedJobs => {
+  const findAllowed = (endState: State): AllowedJobs => {
     const { size, reason } = findEdge(
       axis,
-      (use) => hardware.find(({ gauge }) => counts(gauge.findLack(use)))?.fields.resource,
+      (use) => hardware.find(({ gauges }) => isAtLeast(readState(gauges, [use]), endState))?.fields.resource,
       { isWhole: true },
     );
     if (size === null || size >= quotaJobs) return { jobs: quotaJobs, limit: 'quota' };
     return { jobs: size, limit: reason === 'disk' ? 'volume' : reason! };
   };
-  const known = findAllowed((lack) => lack !== undefined);
-  if (known.jobs > 0 || hardware.some(({ gauge: { fails } }) => fails && axis(givenJobs).some(fails))) return known;
+  const known = findAllowed('unknown');
+  if (known.jobs > 0 || hardware.some(({ gauges }) => readState(gauges, axis(givenJobs)) === 'short')) return known;
   // A script that sets the CI concurrency from this must not stop all jobs for lack of evidence.
-  const jobs = Math.min(givenJobs, findAllowed((lack) => lack !== undefined && !lack.isUnknown).jobs);
+  const jobs = Math.min(givenJobs, findAllowed('tight').jobs);
   return jobs > 0 ? { ...known, jobs, isUnverified: true } : known;
 }
 
 /** Counts nodes, even in a plan for jobs. */
-export function legacyVolumeLimit({ findLack }: Gauge, axes: Axes, nodes: number): StoredPlan['order']['volumeLimit'] {
+export function legacyVolumeLimit(
+  gauges: readonly Gauge[],
+  copyGauge: Gauge,
+  disk: Candidate,
+  axes: Axes,
+  nodes: number,
+): StoredPlan['order']['volumeLimit'] {
   const { size, reason } = findEdge(axes.nodes, (use) => {
-    const lack = findLack(use);
-    return lack?.isUnknown ? lack.resource : lack && (lack.resource ?? 'iops');
+    const limiting = findLimiting(gauges, use);
+    if (limiting === undefined) return copyGauge.state(use) !== 'fits' && 'mibPerS';
+    const { limitedBy } = describeLimit(limiting, gauges, use, disk);
+    return limiting.state(use) === 'unknown' ? limitedBy : (limitedBy ?? 'iops');
   });
   return size === null ? undefined : { resource: reason!, growthFactor: size / (nodes || 1) };
 }

@@ -28,7 +28,7 @@ export function findMemoryLimit(workloads: readonly SizedWorkload[], axes: Axes,
         settings: { snapshotCount },
       };
       const memory = memoryUsage(withMeasuredFile({ ...plain, measured }, overhead), overhead);
-      return gauge.share!({ ...use, memory: () => memory }) > 1;
+      return gauge.need!({ ...use, memory: () => memory }) > gauge.has;
     });
   const todayBytes = Math.max(...uses.map((use) => use.disk().databaseBytes));
   const sizes = [

@@ -4,7 +4,7 @@ import { GIB } from '../../../common/base/byte-units.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { InstanceResources } from '../../../common/disk-models/index.ts';
 import { recommendedDisk } from '../../judge/plan/chosen.ts';
-import type { ComputedPlan } from '../../judge/plan/computed.ts';
+import type { Remedy } from '../../judge/plan/remedies.ts';
 import { shortfallsWithNeeds } from '../../judge/plan/fit.ts';
 import { chooseInstance } from '../../judge/plan/instance.ts';
 import type { DiskLoad } from '../../judge/plan/load.ts';
@@ -13,7 +13,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { NextStep, Reach } from '../../results/plan-limits.ts';
 import { coveringNeed, coveringUpgrade, maxOfEach } from '../order/covering.ts';
 import { monthlyPrice, type SizedDisk } from '../order/disks.ts';
-import { carriedGrowth, type Hardware, hostResources, limitedDisk } from './hardware.ts';
+import { carriedGrowth, type Hardware, hostResources, listDisks, plannedDisk } from './hardware.ts';
 import { largerHost, type PlannedHost } from './host.ts';
 
 /** Assumed: an upgrade should carry this many times the load, which lasts about 20 months at the default growth. */
@@ -24,8 +24,8 @@ export function nextDiskStep(hardware: Hardware, reach: Reach): NextStep {
   if (reach.isLowerBound) return { id: 'measure', ...UNPRICED };
   if (reach.limitedBy === undefined) return { id: 'replace-disk', ...UNPRICED };
   const { needs, volumes, axes } = hardware;
-  const { volume } = limitedDisk(hardware)!;
-  const planned = needs.order.present && needs.disks[1];
+  const { volume } = plannedDisk(hardware)!;
+  const planned = needs.order.present && listDisks(hardware)[1];
   // The plan's own upgrade is sized for the horizon.
   if (planned && carriedGrowth(hardware, planned)! > reach.growthFactor!) return upgradeStep(hardware, volumes[1]!, {});
   const loads = [
@@ -42,7 +42,7 @@ export function nextDiskStep(hardware: Hardware, reach: Reach): NextStep {
 
 /** Includes the instance that can use the volume's `speed`. */
 function upgradeStep(hardware: Hardware, larger: SizedDisk, speed: Partial<InstanceResources>): NextStep {
-  const { offer, volume } = limitedDisk(hardware)!;
+  const { offer, volume } = plannedDisk(hardware)!;
   const raised = (key: keyof SizedDisk['sized'], unit = 1): number | undefined =>
     larger.sized[key] > volume.sized[key] ? unit * larger.sized[key] : undefined;
   const { instance, addedPricePerMonth } = changeInstance(hardware, speed);
@@ -85,7 +85,7 @@ function changeInstance(
   const { machine, sustained, writtenBytesPerYear = 0 } = hardware.needs.order;
   if (machine?.instance === undefined) return UNPRICED;
   const current = { ...hostResources(hardware.needs), ...sustained! };
-  const diskName = limitedDisk(hardware)!.volume.name;
+  const diskName = plannedDisk(hardware)!.volume.name;
   const need = maxOfEach([current, { ...current, ...wanted }]);
   const { instance } = chooseInstance(machine.provider, need, { ...hardware, diskName, writtenBytesPerYear });
   if (instance === undefined || instance.type === machine.instance.type) return UNPRICED;
@@ -93,7 +93,7 @@ function changeInstance(
   return { instance: instance.type, addedPricePerMonth: knownPrice(added) };
 }
 
-export function nextQuotaStep(hardware: Hardware, quotaBytes: number, { steps }: ComputedPlan['outlook']): NextStep {
+export function nextQuotaStep(hardware: Hardware, quotaBytes: number, steps: readonly Remedy[]): NextStep {
   const { sizing } = hardware.needs.order;
   const maxBytes = DEFAULT_THRESHOLDS.quotaMax.value;
   if (steps.some(({ id }) => id !== 'raise-quota')) return { id: 'take-steps', ...UNPRICED };
@@ -103,7 +103,7 @@ export function nextQuotaStep(hardware: Hardware, quotaBytes: number, { steps }:
   if (sizing.quotaReason === 'fixed' || quotaBytes >= maxBytes) return { id: 'shrink', ...UNPRICED };
   const raised = withVolumeSizes({ ...sizing, quotaBytes: Math.min(maxBytes, 2 * quotaBytes) });
   const step = { id: 'raise-quota', quotaBytes: raised.quotaBytes } as const;
-  const planned = recommendedDisk(hardware.needs) ?? limitedDisk(hardware)?.offer;
+  const planned = recommendedDisk(hardware.needs) ?? plannedDisk(hardware)?.offer;
   return GIB * (planned?.sizeGiB ?? 0) >= raised.volumeBytes
     ? { ...step, addedPricePerMonth: 0 }
     : { ...step, sizeBytes: raised.volumeBytes, ...UNPRICED };

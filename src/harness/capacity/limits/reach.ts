@@ -3,17 +3,23 @@ import { newCache } from '../../../common/base/cache.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { wholeCount } from '../../judge/plan/limits.ts';
 import { maxGrowthFactor } from '../../judge/plan/fit.ts';
-import type { Gauge, Lack, Use } from '../../judge/plan/gauges.ts';
+import type { Use } from '../../judge/plan/gauges.ts';
 import { cpuUse } from '../../judge/plan/instance.ts';
 import { type WriteLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
+import { maxDatabaseBytes } from '../../judge/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { minSnapshotCount } from '../../judge/wal.ts';
 import type { Reach } from '../../results/plan-limits.ts';
+import type { Sizing } from '../../results/run/index.ts';
 import { firstTrue } from '../../stats/index.ts';
+import { worstDatabaseBytes } from '../estimate/assumed-size.ts';
 import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from '../estimate/cluster.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { memoryUsage } from '../estimate/memory.ts';
-import { expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
+import { databaseSize, estimateUsage, expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
 import { computeDiskLoad, computeWriteLoad, type SizedWorkload } from '../order/sized-workload.ts';
+import { sizeCluster } from '../order/sizing.ts';
+import type { Forecast } from './forecast.ts';
 
 export interface WorkloadUse extends Use {
   readonly workload: string | undefined;
@@ -34,7 +40,9 @@ export interface Axes {
   /** The growth factor at the horizon. */
   readonly horizon: number;
   readonly growth: Axis;
-  /** The same, without the free space in the database file. */
+  /** The uses at the horizon and today. */
+  readonly ends: () => readonly WorkloadUse[];
+  /** Like `growth`, without the free space in the database file. */
   readonly defragmented: Axis;
   readonly nodes: Axis;
   readonly jobs: Axis;
@@ -48,15 +56,25 @@ function cached<Value, Key = void>(compute: (key: Key) => Value): (key: Key) => 
   return (key) => cache(key, () => compute(key));
 }
 
-/** `nodes` is the plan's node count. A workload with another count is scaled by the same factor. */
-export function buildAxes(
-  workloads: readonly SizedWorkload[],
-  nodes: number,
-  horizon: number,
-  isStrict: boolean | undefined,
-): Axes {
+interface PlannedSize {
+  /** The plan's node count. A workload with another count is scaled by the same factor. */
+  readonly nodes: number;
+  /** The growth factor at the horizon. */
+  readonly horizon: number;
+  /** Covers all workloads. */
+  readonly sizing: Sizing;
+  readonly isStrict: boolean | undefined;
+}
+
+export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedSize): Axes {
+  const { nodes, horizon } = planned;
   const axis = (subjects: readonly SizedWorkload[], resize: (cluster: Cluster, size: number) => Cluster): Axis =>
-    cached((size) => subjects.map((subject) => describeUse((cluster) => resize(cluster, size), subject, isStrict)));
+    cached((size) => subjects.map((subject) => describeUse((cluster) => resize(cluster, size), subject, planned)));
+  // The quota is set today, for all sizes up to the horizon. Any other cluster would get its own.
+  const growth = cached((factor: number) => {
+    const sizing = factor >= 1 && factor <= horizon ? planned.sizing : undefined;
+    return workloads.map((workload) => describeUse((cluster) => scaleAll(cluster, factor), workload, planned, sizing));
+  });
   const withJobs = workloads.filter(({ tuned }) => tuned.jobs?.atOnce);
   const jobsAfter = (factor: number): Axis =>
     axis(withJobs, (cluster, jobs) => scaleAll(scaleJobs(withoutSlack(cluster), jobs / cluster.jobs!.atOnce), factor));
@@ -67,7 +85,8 @@ export function buildAxes(
     unit: withJobs.length > 0 ? 'jobs' : hasNodes ? 'nodes' : undefined,
     count: withJobs[0]?.tuned.jobs!.atOnce ?? (hasNodes ? nodes : 1),
     horizon,
-    growth: axis(workloads, scaleAll),
+    growth,
+    ends: () => [...growth(horizon), ...growth(1)],
     defragmented: axis(workloads, (cluster, factor) => scaleAll(withoutSlack(cluster), factor)),
     nodes: axis(workloads, (cluster, size) => scaleNodes(withoutSlack(cluster), size / (nodes || 1))),
     jobs: jobsAfter(1),
@@ -79,20 +98,19 @@ export function buildAxes(
 function describeUse(
   resize: (cluster: Cluster) => Cluster,
   { tuned, stored, space, overhead, sizing, cluster: given }: SizedWorkload,
-  isStrict: boolean | undefined,
+  { horizon, isStrict }: PlannedSize,
+  plannedSizing?: Sizing,
 ): WorkloadUse {
   const cluster = resize(tuned);
   const kept = space.after === given ? cluster : resize(stored);
   const writes = cached(() => computeWriteLoad(cluster, isStrict));
-  // A plan for this size would choose its own snapshot count.
-  const disk = cached(() => ({
-    ...computeDiskLoad({ ...kept, settings: given.settings ?? {} }, overhead),
-    ...writes(),
-  }));
+  const untuned = { ...kept, settings: given.settings ?? {} };
+  const ownSizing = cached(() => sizeCluster(untuned, overhead, 1));
+  const disk = cached(() => ({ ...computeDiskLoad(untuned, overhead, plannedSizing ?? ownSizing()), ...writes() }));
   const memory = cached(() => {
     // The recommended count stays until this size needs a lower one, or makes its snapshots too frequent.
     const isOutgrown = sizing.snapshotCount < minSnapshotCount(computeWriteLoad(cluster).writesPerS);
-    const snapshotCount = Math.min(disk().sizing.snapshotCount, isOutgrown ? Infinity : sizing.snapshotCount);
+    const snapshotCount = Math.min(ownSizing().snapshotCount, isOutgrown ? Infinity : sizing.snapshotCount);
     return memoryUsage({ ...kept, settings: { snapshotCount } }, overhead);
   });
   return {
@@ -102,6 +120,15 @@ function describeUse(
     nodes: isWorkloadOnly(cluster) ? 0 : wholeCount(cluster.nodes),
     pods: cluster.pods,
     databaseBytes: () => expectedDatabaseBytes(cluster, overhead),
+    mayFill(quotaBytes) {
+      // An unknown quota may be raised to the maximum.
+      const fullBytes = sizing.currentQuotaBytes ? quotaBytes : Math.max(quotaBytes, DEFAULT_THRESHOLDS.quotaMax.value);
+      const highBytes = databaseSize(scaleAll(cluster, 1 / horizon), overhead).high;
+      return (
+        highBytes >= fullBytes ||
+        worstDatabaseBytes(cluster, estimateUsage(cluster, overhead)) > maxDatabaseBytes(sizing)
+      );
+    },
     writes,
     disk,
     memory,
@@ -169,15 +196,9 @@ export function findSize<Reason>(
   return { ...grown, ...counted, workload: grown.workload, size: { growthFactor: grown.size, ...count } };
 }
 
-export function findReach(axes: Axes, { findLack }: Gauge): { reach: Reach; workload: string | undefined } {
-  const { size, reason = {}, workload } = findSize<Lack>(axes, findLack);
-  const { isUnknown = false, isMeasured = false, resource: limitedBy } = reason;
-  // A resource that is certainly short today needs no measurement.
-  const isLowerBound =
-    isUnknown &&
-    !axes
-      .growth(1)
-      .map(findLack)
-      .some((lack) => lack && !lack.isUnknown);
-  return { reach: { ...size, isLowerBound, isMeasured, ...definedOf({ limitedBy }) }, workload };
+/** The first day on which the cluster has a reason against it. Null if it has none through the horizon. */
+export function findFirstDay(findReason: (use: WorkloadUse) => unknown, axes: Axes, forecast: Forecast): string | null {
+  if (axes.growth(1).some(findReason)) return forecast.today;
+  if (!axes.growth(axes.horizon).some(findReason)) return null;
+  return forecast.laterDay(findGrowth(axes, findReason).size ?? Infinity);
 }

@@ -1,26 +1,24 @@
-/** A plan's main table: what each member has, what it needs today and at the horizon, and when that runs out. */
+/** The deprecated `requirements`: what each member has, what it needs today and at the horizon, and when that runs out. */
 import { diskState } from '../../judge/plan/disk-state.ts';
-import { shortfalls } from '../../judge/plan/fit.ts';
-import type { Use } from '../../judge/plan/gauges.ts';
-import { hostNeed, instanceDiskGauge } from '../../judge/plan/host.ts';
-import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import { type Gauge, readState, type Use } from '../../judge/plan/gauges.ts';
+import { memoryNeed } from '../../judge/plan/host.ts';
+import { quotaGauge } from '../../judge/plan/quota.ts';
 import type { Limit, Requirement } from '../../results/plan-limits.ts';
 import { coveringNeed } from '../order/covering.ts';
-import type { Forecast } from './forecast.ts';
-import { type Hardware, limitedDisk, volumeBytes } from './hardware.ts';
-import { type PlannedHost, runsOutOn } from './host.ts';
-import { type Axes, findGrowth } from './reach.ts';
+import type { PlanParts } from '../parts.ts';
+import { plannedDisk } from './hardware.ts';
+import { type Axes, findFirstDay, findGrowth } from './reach.ts';
+
+function runsOutOn(gauges: readonly Gauge[], { hardware, forecast }: PlanParts): string | null {
+  return findFirstDay((use) => readState(gauges, [use]) !== 'fits', hardware.axes, forecast);
+}
 
 function needed({ growth, horizon }: Axes, figure: (use: Use) => number): Pick<Requirement, 'today' | 'atHorizon'> {
   return { today: Math.max(...growth(1).map(figure)), atHorizon: Math.max(...growth(horizon).map(figure)) };
 }
 
-export function listRequirements(
-  hardware: Hardware,
-  host: PlannedHost,
-  limits: readonly Limit[],
-  forecast: Forecast,
-): Requirement[] {
+export function listRequirements(parts: PlanParts, limits: readonly Limit[]): Requirement[] {
+  const { hardware, host, forecast } = parts;
   const { axes, needs } = hardware;
   const limit = limits.find(({ resource }) => resource === 'quota')!;
   const day = limit.day !== null && limit.day <= forecast.horizonDay ? limit.day : null;
@@ -28,7 +26,7 @@ export function listRequirements(
     resource: 'quotaBytes',
     has: day || limit.hardware === 'current' ? limit.quotaBytes! : needs.order.sizing.quotaBytes,
     basis: limit.hardware,
-    ...needed(axes, (use) => use.databaseBytes() / DEFAULT_THRESHOLDS.quotaFullShare.value),
+    ...needed(axes, quotaGauge(limit.quotaBytes!).need!),
     day,
   };
   if (needs.disks.length === 0) return [quota];
@@ -36,48 +34,45 @@ export function listRequirements(
     resource: 'memoryBytes',
     has: host.memoryBytes,
     basis: host.isGiven ? 'current' : 'recommended',
-    ...needed(axes, (use) => hostNeed(use, host.sharing).memoryBytes),
-    day: runsOutOn(host.gauges.memory.findLack, axes, forecast),
+    ...needed(axes, (use) => memoryNeed(use, host.sharing)),
+    day: runsOutOn([host.gauges.memory], parts),
   };
   const cpus: Requirement = {
     resource: 'cpus',
     has: host.cpus,
     basis: 'current',
-    ...needed(axes, (use) => hostNeed(use, host.sharing).cpus),
-    day: runsOutOn(host.gauges.cpu.findLack, axes, forecast),
+    ...needed(axes, host.gauges.cpu.need!),
+    day: runsOutOn([host.gauges.cpu], parts),
   };
-  return [quota, ...diskRequirements(hardware, host, forecast), memory, ...(host.isGiven && cpus.day ? [cpus] : [])];
+  return [quota, ...diskRequirements(parts), memory, ...(host.isGiven && cpus.day ? [cpus] : [])];
 }
 
-function diskRequirements(hardware: Hardware, { speed }: PlannedHost, forecast: Forecast): Requirement[] {
+function diskRequirements(parts: PlanParts): Requirement[] {
+  const { hardware, host, forecast } = parts;
   const { axes, needs } = hardware;
-  const { offer, volume } = limitedDisk(hardware)!;
-  const isCurrent = needs.order.present !== undefined;
+  const { offer, volume, gauges } = plannedDisk(hardware)!;
   const isProbed = volume.confidence === 'measured';
-  const basis = isCurrent || isProbed || needs.order.disk === null ? 'current' : 'recommended';
-  const sizeBytes = volumeBytes(volume, isCurrent);
-  const isShort = (key: string, use: Use): boolean =>
-    shortfalls(volume, use.disk(), sizeBytes).some(({ resource }) => resource === key);
+  const basis = needs.order.present || isProbed || needs.order.disk === null ? 'current' : 'recommended';
   const size: Requirement = {
     resource: 'sizeBytes',
-    has: Number.isFinite(sizeBytes) ? sizeBytes : null,
+    has: Number.isFinite(gauges.size.has) ? gauges.size.has : null,
     basis,
-    // A probe measures free space, which needs no allowance for the filesystem.
-    ...needed(axes, (use) => use.disk().sizing[isProbed ? 'minVolumeBytes' : 'volumeBytes']),
-    day: runsOutOn((use) => isShort('sizeBytes', use), axes, forecast),
+    ...needed(axes, gauges.size.need!),
+    day: runsOutOn([gauges.size], parts),
   };
   // A drive class stands for many products.
   const isUnknown = offer.iops === null && !isProbed;
   const speeds = (['iops', 'mibPerS'] as const).map((key): Requirement => {
-    const [own, cap = Infinity] = [offer.withCredits?.[key] ?? offer[key], speed[key]];
-    const { findLack } = instanceDiskGauge({ [key]: cap });
+    const own = offer.withCredits?.[key] ?? offer[key];
+    const caps = host.gauges.disk.filter(({ resource }) => host.isGiven && resource === key);
+    const cap = caps[0]?.has ?? Infinity;
     return {
       resource: key,
       ...(cap < (own ?? Infinity)
         ? { has: cap, basis: 'instance' }
         : { has: isUnknown ? null : own, basis: own === offer[key] ? basis : 'burst' }),
       ...needed(axes, (use) => coveringNeed([use.disk()], volume.savedS)[key]),
-      day: runsOutOn((use) => isShort(key, use) || findLack(use), axes, forecast),
+      day: runsOutOn([gauges[key], ...caps], parts),
     };
   });
   if (offer.ruling.id !== 'measured-limit') return [size, ...speeds];
@@ -92,7 +87,7 @@ function diskRequirements(hardware: Hardware, { speed }: PlannedHost, forecast: 
     has: factor ? Math.max(...axes.growth(factor).map((use) => use.disk().writesPerS)) : null,
     basis: 'measured',
     ...needed(axes, (use) => use.disk().writesPerS),
-    day: runsOutOn(isBeyond, axes, forecast),
+    day: findFirstDay(isBeyond, axes, forecast),
   };
   return [size, writes, ...speeds.filter((row) => row.basis === 'instance')];
 }

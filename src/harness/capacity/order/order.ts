@@ -2,6 +2,9 @@
 import { GIB } from '../../../common/base/byte-units.ts';
 import { findProvider, type PriceList, type ProviderName, type Speed } from '../../../common/disk-models/index.ts';
 import type { ComputedNeeds } from '../../judge/plan/computed.ts';
+import { isAtLeast, STATE_VERDICTS } from '../../judge/plan/answer.ts';
+import { readState } from '../../judge/plan/gauges.ts';
+import { capacityGauges } from '../../judge/plan/volume.ts';
 import { chooseInstance } from '../../judge/plan/instance.ts';
 import { chooseBestDisks, downgradePass } from '../../judge/plan/chosen.ts';
 import { diskNeed } from '../../judge/plan/need.ts';
@@ -31,7 +34,7 @@ import {
   maxOfEach,
 } from './covering.ts';
 import { modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from '../estimate/needs.ts';
-import { type Hardware, volumeGauge } from '../limits/hardware.ts';
+import { gaugesOf, type Hardware } from '../limits/hardware.ts';
 import { type Axes, buildAxes, findGrowth } from '../limits/reach.ts';
 import { computeDiskLoad, computeWriteLoad, currentBytes, type SizedWorkload } from './sized-workload.ts';
 import type { ClusterNeeds, WorkloadNeeds } from '../../results/plan.ts';
@@ -105,15 +108,16 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
   const loads = demands.map(({ load }) => load);
   const hasCurrentVolume = disks.length === 1 && describesExistingVolume(disks[0]!);
   const volumes = disks.map((disk) => coveringVolume(disk, loads, hasCurrentVolume));
-  const axes = buildAxes(workloads, cluster.nodes, growth, options.isStrict);
+  const axes = buildAxes(workloads, { nodes: cluster.nodes, horizon: growth, sizing, isStrict: options.isStrict });
   const present = hasCurrentVolume ? assessCurrentVolume(volumes[0]!, loads, axes) : undefined;
   const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) && coveringUpgrade(volumes[0]!, loads);
   if (larger) volumes.push(larger);
   const database = largestDatabase(workloads, 'tuned');
   const speedOf = (disk: SizedDisk): DiskSpeed =>
     volumeSpeed(disk, instanceSpeed(options.host?.given?.type, disk.name));
-  const offers = volumes.map((disk) => ({
+  const offers = volumes.map((disk, i) => ({
     ...coveringOffer(disk, demands),
+    verdict: STATE_VERDICTS[readState(Object.values(gaugesOf(disk, hasCurrentVolume && i === 0)), axes.ends())],
     ...(!speedOf(disk).isAssumed && {
       defragmentPauseS: maintenanceSeconds(database(readValue), speedOf(disk)).defragmentS,
     }),
@@ -243,12 +247,10 @@ function assessCurrentVolume(
     const same = all.filter((lack) => lack.resource === resource);
     return { ...maxBy(same, ({ needs }) => needs), isAssumed: same.every(({ isAssumed }) => isAssumed) };
   });
-  const { findLack } = volumeGauge(disk, true);
+  const gauges = capacityGauges(disk, gaugesOf(disk, true));
   // An assumed shortfall does not set an upgrade date.
-  const { size: growthFactor } = findGrowth(axes, (use) => {
-    const lack = findLack(use);
-    return lack?.isUnknown && lacks.some(({ isAssumed }) => !isAssumed) ? undefined : lack;
-  });
+  const endState = lacks.some(({ isAssumed }) => !isAssumed) ? 'tight' : 'unknown';
+  const { size: growthFactor } = findGrowth(axes, (use) => isAtLeast(readState(gauges, [use]), endState));
   return { isSizeKnown: (disk.given?.sizeGiB ?? disk.volume?.sizeBytes) !== undefined, lacks, growthFactor };
 }
 

@@ -1,6 +1,6 @@
 /** Finds the steps that keep a database within its quota, in an order that ends with etcd accepting writes. */
 import { isQuotaRead } from '../../judge/current-database.ts';
-import { IMMINENT_S, type Recovery } from '../../judge/plan/outlook.ts';
+import { IMMINENT_S, type Recovery } from '../../judge/plan/quota.ts';
 import { isWorthwhile, largerQuota, type Remedy } from '../../judge/plan/remedies.ts';
 import { alertThresholdBytes, maxDatabaseBytes } from '../../judge/sizing.ts';
 import { type Cluster, scaleAll } from '../estimate/cluster.ts';

@@ -6,7 +6,6 @@ import type { Resources, Sizing, Verdict } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { equalizedQuota, withVolumeSizes } from '../sizing.ts';
 import type { FitRuling } from './fit.ts';
-import type { Gauge, Use } from './gauges.ts';
 import type { Remedy } from './remedies.ts';
 
 export const STATE_VERDICTS: Readonly<Record<State, Verdict>> = {
@@ -30,10 +29,9 @@ export function sizeKeptQuota(sizing: Sizing, quota: AnswerRow): Sizing | undefi
   return keptBytes && keptBytes < sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptBytes }) : undefined;
 }
 
-export function gaugeState({ findLack, fails }: Gauge, use: Use): State {
-  if (fails?.(use)) return 'short';
-  const lack = findLack(use);
-  return lack === undefined ? 'fits' : lack.isUnknown ? 'unknown' : 'tight';
+/** The worst state of the rows. A row that only needs a setting does not keep a plan from passing. */
+export function answerState(rows: readonly AnswerRow[]): State {
+  return worstState(rows.map(({ state, needsOnlySetting }) => (needsOnlySetting ? 'fits' : state)));
 }
 
 /** What to do. Prices are for all members. */

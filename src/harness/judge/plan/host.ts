@@ -1,11 +1,11 @@
 /** Decides whether a host is large enough for etcd, and for the control plane that shares it. */
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
-import type { HostSize } from '../../results/plan-limits.ts';
+import type { State } from '../../results/plan-terms.ts';
 import { APISERVER_SHARE, controlPlaneBytes } from './control-plane.ts';
 import type { Gauge, Use } from './gauges.ts';
 import { instanceSize, memoryToReserve, MIN_RECOMMENDED_CPUS, SYSTEM_BYTES } from './instance.ts';
-import { isSufficient, MAX_BURST_BUCKET_S } from './need.ts';
+import { isSufficient, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
 import { controlPlaneCpus, hasOwnSizing, publishedSizing } from './published-sizings.ts';
 
 /** What is known about the rest of the control plane. */
@@ -52,13 +52,10 @@ export function memoryNeed(use: Use, sharing: Sharing | undefined, hostBytes = I
   );
 }
 
-/** The smallest host that has the recommended margin. */
-export function hostNeed(use: Use, sharing: Sharing | undefined): HostSize {
+/** The vCPUs with the recommended margin. */
+export function cpuNeed(use: Use, sharing: Sharing | undefined): number {
   const sharedCpus = sharing ? controlPlaneCpus(use.nodes, sharing.distribution) : 0;
-  return {
-    cpus: Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(use.cpu().targetCpus), sharedCpus),
-    memoryBytes: memoryNeed(use, sharing),
-  };
+  return Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(use.cpu().targetCpus), sharedCpus);
 }
 
 /** Whether the distribution's sizing ends below this cluster, and no measurement replaces it. */
@@ -67,41 +64,38 @@ export function lacksEvidence({ nodes }: Use, { apiserver, distribution }: Shari
 }
 
 export function memoryGauge(hostBytes: number, sharing: Sharing | undefined): Gauge {
-  const share = (use: Use): number => memoryNeed(use, sharing, hostBytes) / hostBytes;
-  return {
-    share,
-    findLack: (use) => (share(use) > 1 ? {} : sharing && lacksEvidence(use, sharing) ? { isUnknown: true } : undefined),
-    fails(use) {
-      const { usedBytes } = use.memory();
-      // The assumed system memory alone must not fail a host.
-      const otherBytes = Math.max(sharedMemory(use, sharing).minBytes, Math.min(SYSTEM_BYTES, hostBytes / 2));
-      return usedBytes + otherBytes > hostBytes;
-    },
+  const need = (use: Use): number => memoryNeed(use, sharing, hostBytes);
+  const minimum = (use: Use): number => {
+    // The assumed system memory alone must not fail a host.
+    const otherBytes = Math.max(sharedMemory(use, sharing).minBytes, Math.min(SYSTEM_BYTES, hostBytes / 2));
+    return use.memory().usedBytes + otherBytes;
   };
+  const state = (use: Use): State => {
+    if (hostBytes < minimum(use)) return 'short';
+    if (hostBytes < need(use)) return 'tight';
+    return sharing && lacksEvidence(use, sharing) ? 'unknown' : 'fits';
+  };
+  return { resource: 'memoryBytes', has: hostBytes, need, state };
 }
 
 export function cpuGauge(cpus: number, sharing: Sharing | undefined): Gauge {
-  return {
-    share(use) {
-      const needed = hostNeed(use, sharing).cpus;
-      return (needed > Math.min(cpus, MIN_RECOMMENDED_CPUS) ? needed : use.cpu().targetCpus) / cpus;
-    },
-    findLack: (use) => (hostNeed(use, sharing).cpus > cpus ? {} : undefined),
-    fails: (use) => use.cpu().usedCpus > cpus,
+  const need = (use: Use): number => cpuNeed(use, sharing);
+  const state = (use: Use): State => {
+    if (cpus < use.cpu().usedCpus) return 'short';
+    return cpus < need(use) ? 'tight' : 'fits';
   };
+  return { resource: 'cpus', has: cpus, need, state };
 }
 
 /** An instance's sustained disk limits. An instance can burst, so they are compared with the sustained need. */
-export function instanceDiskGauge(speed: Partial<Speed>): Gauge {
-  const findShort = (use: Use, hasMargin: boolean): keyof Speed | undefined =>
-    (['iops', 'mibPerS'] as const).find(
-      (key) => !isSufficient(key, speed[key] ?? Infinity, use.disk(), MAX_BURST_BUCKET_S, hasMargin),
-    );
-  return {
-    findLack(use) {
-      const resource = findShort(use, true);
-      return resource && { resource };
-    },
-    fails: (use) => findShort(use, false) !== undefined,
-  };
+export function instanceDiskGauges(speed: Partial<Speed>): Gauge[] {
+  return (['iops', 'mibPerS'] as const).flatMap((resource) => {
+    const has = speed[resource];
+    if (has === undefined) return [];
+    const state = (use: Use): State => {
+      if (isSufficient(resource, has, use.disk(), MAX_BURST_BUCKET_S, true)) return 'fits';
+      return isSufficient(resource, has, use.disk(), MAX_BURST_BUCKET_S, false) ? 'tight' : 'short';
+    };
+    return { resource, has, need: (use) => speedNeed(use.disk(), MAX_BURST_BUCKET_S)[resource], state };
+  });
 }

@@ -1,7 +1,7 @@
 /** The headline of a disk comparison: which disk to use, and why. */
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../../judge/disk-grid.ts';
-import { isDriveClass } from '../../../judge/plan/gauges.ts';
+import { isDriveClass } from '../../../judge/plan/volume.ts';
 import { KUBERNETES_LIMITS } from '../../../judge/plan/limits.ts';
 import type { StoredPlan } from '../../../results/plan.ts';
 import { formatBytes, formatMs, pluralize } from '../../../format/figures.ts';

@@ -1,6 +1,6 @@
-/** Puts dates on a workload's steps, and asks the judge for its outlook. */
+/** What a workload's database does to its quota over time, and when its steps are due. */
 import type { ComputedPlan } from '../../judge/plan/computed.ts';
-import { decideOutlook, type Recovery } from '../../judge/plan/outlook.ts';
+import { outlookState, type QuotaEvidence, type Recovery, restsOnAssumption } from '../../judge/plan/quota.ts';
 import { largerQuota, type Remedy } from '../../judge/plan/remedies.ts';
 import { alertThresholdBytes } from '../../judge/sizing.ts';
 import { currentState } from '../estimate/current-state.ts';
@@ -8,36 +8,43 @@ import type { Forecast } from './forecast.ts';
 import { databaseSize } from '../estimate/needs.ts';
 import type { SizedWorkload } from '../order/sized-workload.ts';
 
-export function computeOutlook(
-  workload: SizedWorkload,
-  forecast: Forecast,
-  todayBytes: number,
-  assumptions: readonly string[],
-): ComputedPlan['outlook'] {
+export function collectQuotaEvidence(workload: SizedWorkload, forecast: Forecast, todayBytes: number): QuotaEvidence {
   const { cluster, overhead, space, sizing, assumedSizes } = workload;
-  const { quotaBytes, limitBytes, after } = space;
   const { alarms, compaction } = currentState(cluster);
-  const recovery = scheduleSteps(workload, forecast);
-  const decided = decideOutlook({
-    quotaBytes,
+  return {
+    quotaBytes: space.quotaBytes,
     isQuotaKnown: Boolean(sizing.currentQuotaBytes),
     todayBytes,
     planned: databaseSize(cluster, overhead),
     today: forecast.today,
-    recovery,
+    recovery: scheduleSteps(workload, forecast),
     hasAlarm: alarms.value.length > 0,
     fillsInS: compaction.origin === 'assumed' ? undefined : sizing.autoCompaction?.fillsInS,
     restsOnSizes: assumedSizes.restsOnSizes ?? false,
     isMeasured: sizing.isMeasured,
-    assumption: assumptions.slice(0, 2).join(' and the ') || 'write rate',
-  });
+  };
+}
+
+/** The stored outlook, which gets its verdict from the quota's row. `assumption` names the inputs that affect the size most. */
+export function describeOutlook(
+  { cluster, space }: SizedWorkload,
+  forecast: Forecast,
+  evidence: QuotaEvidence,
+  assumption: string,
+): Omit<ComputedPlan['outlook'], 'verdict'> {
+  const { quotaBytes, recovery } = evidence;
+  const state = outlookState(evidence);
   const outlook = {
-    ...decided,
-    forecast: { alert: forecast.reachesUnchanged(limitBytes), full: forecast.reachesUnchanged(quotaBytes) },
+    state,
+    quotaBytes,
+    steps: [],
+    ...recovery,
+    ...(state !== 'full' && restsOnAssumption(evidence) && { assumption }),
+    forecast: { alert: forecast.reachesUnchanged(space.limitBytes), full: forecast.reachesUnchanged(quotaBytes) },
   };
   if (!recovery?.steps.some(({ savesBytes }) => savesBytes > 0)) return outlook;
   const untilDue = forecast.byMonth(cluster).filter(({ month }) => month < recovery.day.slice(0, 7));
-  return { ...outlook, byMonth: [...untilDue, ...forecast.byMonth(after).slice(untilDue.length)] };
+  return { ...outlook, byMonth: [...untilDue, ...forecast.byMonth(space.after).slice(untilDue.length)] };
 }
 
 function scheduleSteps(workload: SizedWorkload, forecast: Forecast): Recovery | undefined {

@@ -1,0 +1,73 @@
+/** The rows that appear only if they do not fit: Kubernetes' limits, the load that a run sustained, and the network. */
+import type { Action, Step } from '../../judge/plan/answer.ts';
+import { exceedsLimit, wholeCount } from '../../judge/plan/limits.ts';
+import { judgeNetwork } from '../../judge/plan/network.ts';
+import type { Plan } from '../../results/plan.ts';
+import type { PlanParts } from '../parts.ts';
+import { untilSizeLimit } from '../workload-plan.ts';
+import { constantRow, type Row } from './row.ts';
+
+/** Each of these rows has exactly one action. */
+export interface OtherRow {
+  readonly row: Row;
+  readonly step: Step;
+}
+
+export function readOtherRows(parts: PlanParts): OtherRow[] {
+  return [readSizeLimit(parts), readRunLoad(parts), readNetwork(parts)].filter((found) => found !== undefined);
+}
+
+export function listOtherActions(others: readonly OtherRow[]): Action[] {
+  return others.map(({ row, step }) => ({ ...step, resource: row.resource, day: row.dueDay }));
+}
+
+/** The Kubernetes or etcd limit that any workload exceeds first within the horizon. */
+export function findExceededLimit({ workloads, hardware: { needs, axes } }: PlanParts): Plan['beyond'] {
+  const exceeded = workloads.flatMap((workload) => {
+    const { limit, factor } = untilSizeLimit(workload, needs.order.sizing, axes.horizon);
+    if (!exceedsLimit(limit, 1)) return [];
+    return { figure: limit.id, most: limit.needed, day: workload.forecast.dueDay(factor) };
+  });
+  return exceeded.sort((a, b) => a.day.localeCompare(b.day))[0];
+}
+
+export function readNetworkLatency({ options, cluster }: PlanParts): Plan['network'] {
+  return options.managed ? undefined : judgeNetwork(options.peerRttMs, cluster.members);
+}
+
+function readSizeLimit(parts: PlanParts): OtherRow | undefined {
+  const { axes, needs } = parts.hardware;
+  const limit = findExceededLimit(parts);
+  // The limit of the database is in the quota's row.
+  if (limit === undefined || limit.figure === 'databaseBytes') return undefined;
+  const { figure: resource, most: has, day } = limit;
+  const today = wholeCount(needs[resource]);
+  const atHorizon = wholeCount(axes.horizon * needs[resource]);
+  return {
+    row: { resource, state: 'tight', has, basis: 'limit', today, atHorizon, day, dueDay: day },
+    step: { id: 'split-cluster' },
+  };
+}
+
+function readRunLoad({ hardware: { axes, needs }, forecast }: PlanParts): OtherRow | undefined {
+  const { headroom } = needs.order;
+  if (!headroom?.isShort) return undefined;
+  const day = forecast.dueDay(headroom.factor);
+  const amounts = { has: headroom.factor, today: 1, atHorizon: axes.horizon };
+  return {
+    row: { resource: 'runLoad', state: 'unknown', basis: 'probed', ...amounts, day, dueDay: day },
+    step: { id: 'test-load' },
+  };
+}
+
+function readNetwork(parts: PlanParts): OtherRow | undefined {
+  const network = readNetworkLatency(parts);
+  if (network === undefined || network.verdict === 'pass') return undefined;
+  const isShort = network.verdict === 'fail';
+  const state = isShort ? 'short' : 'unknown';
+  const has = isShort ? network.followerWriteMs : network.slowestReadMs;
+  return {
+    row: constantRow({ resource: 'networkMs', state, has, basis: 'current' }, network.limitMs, parts),
+    step: { id: isShort ? 'closer-members' : 'test-network', measured: network.peerRttMs },
+  };
+}

@@ -1,0 +1,118 @@
+/** The row of the quota. */
+import type { Use } from '../../judge/plan/gauges.ts';
+import { needsAtMostRaise, quotaGauge, quotaState } from '../../judge/plan/quota.ts';
+import { configuredQuota, type CurrentDatabase, isNearQuota } from '../../judge/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import { worstDatabaseBytes } from '../estimate/assumed-size.ts';
+import { currentState } from '../estimate/current-state.ts';
+import { splitFile } from '../estimate/file-parts.ts';
+import { estimateUsage } from '../estimate/needs.ts';
+import { findFirstDay } from '../limits/reach.ts';
+import type { PlanParts } from '../parts.ts';
+import { readAmounts, type Row } from './row.ts';
+
+const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
+
+export interface QuotaRow extends Row {
+  readonly has: number;
+  /** The day on which the database reaches the alert threshold of `has`. Null if it does not within the horizon. */
+  readonly alertDay: string | null;
+}
+
+export function readQuotaRow(parts: PlanParts): QuotaRow {
+  const { hardware, forecast, fullest } = parts;
+  const { has, basis } = currentQuota(parts);
+  const gauge = quotaGauge(has);
+  const firstDayOf = (isReached: (use: Use) => boolean): string | null =>
+    findFirstDay(isReached, hardware.axes, forecast);
+  const alertDay = firstDayOf((use) => isNearQuota(use.databaseBytes(), has));
+  const overflows = cannotRaiseInTime(parts);
+  const state = quotaState(fullest.quota, {
+    losesMargin: alertDay !== null,
+    overflows,
+    mayHitUnreadQuota: unreadQuota(parts) !== undefined && (alertDay !== null || mayFillUnreadQuota(parts, has)),
+  });
+  const dueDay = state === 'unknown' ? forecast.today : findDueDay(parts, has, alertDay);
+  const day = overflows ? firstDayOf((use) => use.databaseBytes() > has)! : dueDay;
+  const { today, atHorizon } = readAmounts(gauge.need!, parts);
+  // An alarm, or history that nothing compacts, is a problem at any estimated size. No amount would explain the state.
+  const isAboutSize = fullest.quota.recovery === undefined || alertDay !== null;
+  const beginsBeforeAlert = state !== 'fits' && state !== 'unknown' && day === forecast.today && alertDay !== day;
+  return {
+    resource: 'quotaBytes',
+    state,
+    has,
+    basis,
+    today: isAboutSize && !beginsBeforeAlert ? today : null,
+    atHorizon: isAboutSize ? atHorizon : null,
+    ...(state === 'unknown' && { worstCase: readWorstCase(parts) }),
+    day: state === 'fits' ? null : day,
+    ...(state === 'tight' && needsAtMostRaise(fullest.quota) && { needsOnlySetting: true }),
+    dueDay,
+    alertDay,
+    gauge,
+  };
+}
+
+/** Set if the quota comes from only some of the members. Any other member could stop the cluster sooner. */
+export function unreadQuota({ cluster: { present } }: PlanParts): CurrentDatabase['unread'] {
+  return present?.quotaBytes === undefined ? undefined : present.unread;
+}
+
+/** The quota of the existing etcd, or of the members that a run started. Null if it is unknown. */
+export function presentQuotaBytes({ cluster, hardware }: PlanParts): number | null | undefined {
+  const { currentQuotaBytes } = hardware.needs.order.sizing;
+  return currentQuotaBytes === undefined ? cluster.testedQuotaBytes : currentQuotaBytes;
+}
+
+function currentQuota(parts: PlanParts): Pick<QuotaRow, 'has' | 'basis'> {
+  const { options, cluster, hardware, hardwareNow, fullest } = parts;
+  const { sizing } = hardware.needs.order;
+  const current = currentState(cluster);
+  const unread = unreadQuota(parts);
+  // A database that is too large for a quota that was read is judged by that quota.
+  if (unread && needsAtMostRaise(fullest.quota)) return { has: unread.assumedBytes, basis: 'assumed' };
+  const isKnown = Boolean(sizing.currentQuotaBytes) || current.alarms.value.includes('NOSPACE');
+  const has = isKnown
+    ? fullest.quota.quotaBytes
+    : (configuredQuota(presentQuotaBytes(parts)) ?? current.quotaBytes.value);
+  if (has > quotaMax.value && !options.managed) return { has: quotaMax.value, basis: 'limit' };
+  if (isKnown) return { has, basis: sizing.currentQuotaBytes && !unread ? 'current' : 'assumed' };
+  // A larger file proves that the quota is not the default.
+  if (sizing.isMeasured && splitFile(cluster, hardwareNow.needs).fileBytes > has)
+    return { has: fullest.quota.quotaBytes, basis: 'assumed' };
+  return { has, basis: has === current.quotaBytes.value ? 'default' : 'current' };
+}
+
+/** Whether the database exceeds a known quota at once, or even the recommended quota within the horizon. */
+function cannotRaiseInTime({ fullest, hardware: { axes, needs } }: PlanParts): boolean {
+  const { isQuotaKnown, quotaBytes, recovery } = fullest.quota;
+  const exceedsAt = (factor: number, bytes: number): boolean =>
+    axes.growth(factor).some((use) => use.databaseBytes() > bytes);
+  if (recovery === undefined || fullest.outlook.state === 'full' || needsAtMostRaise(fullest.quota)) return false;
+  const largestBytes = Math.max(quotaBytes, needs.order.sizing.quotaBytes);
+  return (isQuotaKnown && exceedsAt(1, quotaBytes)) || exceedsAt(axes.horizon, largestBytes);
+}
+
+function mayFillUnreadQuota(parts: PlanParts, quotaBytes: number): boolean {
+  const highestBytes = quotaFullShare.value * readWorstCase(parts).today;
+  return highestBytes >= quotaBytes || isNearQuota(unreadQuota(parts)!.fileBytes, quotaBytes);
+}
+
+/** The steps are dated for the quota that they start from. If the user's quota is another one, its alert may come first. */
+function findDueDay({ fullest, forecast }: PlanParts, quotaBytes: number, alertDay: string | null): string {
+  const stepsDay = fullest.quota.recovery?.day;
+  if (stepsDay === undefined) return alertDay ?? forecast.today;
+  const isAlertFirst = quotaBytes !== fullest.quota.quotaBytes && alertDay !== null && alertDay < stepsDay;
+  return isAlertFirst ? alertDay : stepsDay;
+}
+
+/** The quota that the high end of the estimate needs. */
+function readWorstCase(parts: PlanParts): NonNullable<Row['worstCase']> {
+  const { restsOnSizes } = parts.hardware.needs.order;
+  return readAmounts(({ cluster, overhead }) => {
+    const usage = estimateUsage(cluster, overhead);
+    const highestBytes = Math.max(usage.databaseBytes.high, restsOnSizes ? worstDatabaseBytes(cluster, usage) : 0);
+    return highestBytes / quotaFullShare.value;
+  }, parts);
+}

@@ -1,0 +1,60 @@
+/** Reads a gauge from today to the horizon, which gives a row of the answer. */
+import { isAtLeast } from '../../judge/plan/answer.ts';
+import { type Gauge, readState } from '../../judge/plan/gauges.ts';
+import type { AnswerRow } from '../../results/plan-answer.ts';
+import type { State } from '../../results/plan-terms.ts';
+import { findFirstDay, type WorkloadUse } from '../limits/reach.ts';
+import type { PlanParts } from '../parts.ts';
+
+export interface Row extends AnswerRow {
+  /** When to act: the day on which the margin is lost, which can be before the row's state begins. */
+  readonly dueDay: string;
+  /** Judges the resource under other loads. Absent if the row does not depend on the load. */
+  readonly gauge?: Gauge;
+}
+
+export function readRow(gauge: Gauge, basis: Row['basis'], parts: PlanParts): Row {
+  const { hardware, forecast } = parts;
+  const { axes } = hardware;
+  const state = readState([gauge], axes.ends());
+  const firstDayOf = (level: State): string | null =>
+    findFirstDay((use) => isAtLeast(gauge.state(use), level), axes, forecast);
+  const day = state === 'fits' ? null : firstDayOf(state);
+  return {
+    resource: gauge.resource,
+    state,
+    has: Number.isFinite(gauge.has) ? gauge.has : null,
+    basis,
+    ...(gauge.need ? readAmounts(gauge.need, parts) : { today: null, atHorizon: null }),
+    day,
+    dueDay: (state === 'short' ? firstDayOf('tight') : day) ?? forecast.today,
+    gauge,
+  };
+}
+
+/** The most that any workload needs, today and at the horizon. */
+export function readAmounts(
+  need: (use: WorkloadUse) => number,
+  { hardware: { axes } }: PlanParts,
+): Record<'today' | 'atHorizon', number> {
+  const highestAt = (factor: number): number => Math.max(...axes.growth(factor).map(need));
+  return { today: highestAt(1), atHorizon: highestAt(axes.horizon) };
+}
+
+/** A row that is the same from today on. */
+export function constantRow(
+  row: Pick<Row, 'resource' | 'state' | 'has' | 'basis'>,
+  need: number | null,
+  { forecast: { today } }: PlanParts,
+): Row {
+  return { ...row, today: need, atHorizon: need, day: today, dueDay: today };
+}
+
+export function earliestDueDay(rows: readonly Row[]): string {
+  return rows.map(({ dueDay }) => dueDay).sort()[0]!;
+}
+
+/** Whether the row is known to lack something, which alone justifies a purchase. */
+export function isLacking({ state }: Pick<Row, 'state'>): boolean {
+  return isAtLeast(state, 'tight');
+}
