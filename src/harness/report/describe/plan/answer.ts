@@ -1,41 +1,36 @@
-/** Renders a plan's answer: as the terminal's summary, and as the first screen of its report. */
+/** Renders a plan's answer as the terminal's summary, and the parts that its report shares. */
 import type { AnsweredPlan } from '../../../results/plan.ts';
-import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
-import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
+import { currentVolume } from '../../../judge/plan/chosen.ts';
+import type { AnswerAction } from '../../../results/plan-answer.ts';
 import { formatBytes } from '../../../format/figures.ts';
 import {
   answer,
   type AnswerBlock,
   type Blocks,
   blocksForFormat,
-  type CheckRow,
   type DataTable,
   type Fact,
   facts,
-  flat,
-  htmlOnly,
   list,
   note,
-  only,
   section,
   table,
 } from '../../blocks.ts';
 import { toText } from '../../formats/text.ts';
-import { fractionOf, joined } from '../phrases.ts';
+import { joined } from '../phrases.ts';
 import { largestFact } from './contents.ts';
 import { comparisonTable, io2Text, probeFact, shownDisks } from './disks.ts';
 import { clusterLine, nameText } from './growth.ts';
 import { detailText, headlineText, hostsText, isOrder, orderText } from './headline.ts';
 import { hostToOrderFact } from './host.ts';
-import { legendText } from './legend.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
-import { actionText, columnTitles, isLatency, rowCells, STATES, hasAction } from './rows.ts';
+import { actionText, columnTitles, rowCells, STATES } from './rows.ts';
 import { summarySettings } from './settings.ts';
 
 export const SUBJECT = 'Capacity plan';
 
-function headline(plan: AnsweredPlan): AnswerBlock {
+export function headline(plan: AnsweredPlan): AnswerBlock {
   return {
     subject: joined([SUBJECT, nameText(plan)]),
     verdict: plan.verdict,
@@ -45,7 +40,7 @@ function headline(plan: AnsweredPlan): AnswerBlock {
   };
 }
 
-function rowsTable(plan: AnsweredPlan): DataTable {
+export function rowsTable(plan: AnsweredPlan): DataTable {
   const { has, today, atHorizon } = columnTitles(plan);
   const rows = plan.answer.rows.map((row) => rowCells(plan, row));
   const hasDates = rows.some(({ from }, i) => from !== '' && plan.answer.rows[i]!.day !== plan.horizon.from);
@@ -58,31 +53,6 @@ function rowsTable(plan: AnsweredPlan): DataTable {
   };
 }
 
-/** A tight quota's need can far exceed it, so it shows why it is not short. */
-function stateText(plan: AnsweredPlan, { resource, state }: AnswerRow, from: string): string {
-  const { sizing } = plannedSize(plan).order;
-  if (resource === 'quotaBytes' && state === 'tight' && hasAction(plan, 'raise-quota'))
-    return `or ${formatBytes(sizing.quotaBytes)} once raised`;
-  const when = from !== 'now' && state !== 'unknown' && `${from === 'the change' ? 'after' : 'from'} ${from}`;
-  return joined([STATES[state].word.toLowerCase(), when], ' ');
-}
-
-/** The bar shows the need at the horizon as a share of what a member has. */
-function rowWithBar(plan: AnsweredPlan, row: AnswerRow): CheckRow {
-  const { mark, name, has, today, atHorizon, from } = rowCells(plan, row);
-  if (isLatency(row))
-    return { mark, name, value: has, limit: `must be ${today}`, share: fractionOf(row.has, row.today ?? undefined) };
-  if (row.resource === 'disk') return { mark, name, value: has, limit: '' };
-  const state = row.state !== 'fits' && stateText(plan, row, from);
-  return {
-    mark,
-    name,
-    value: today === atHorizon ? today : `${today} → ${atHorizon}`,
-    limit: joined([row.has === null ? 'not measured' : `of ${has}`, row.has !== null && state], ', '),
-    share: fractionOf(row.atHorizon, row.has ?? undefined),
-  };
-}
-
 /** Explains an action that is due before the date in its row. */
 function earlyText({ answer: { rows, actions } }: AnsweredPlan): string | false {
   const isEarly = ({ resource, day, kind }: AnswerAction): boolean =>
@@ -91,7 +61,7 @@ function earlyText({ answer: { rows, actions } }: AnsweredPlan): string | false 
   return actions.some(isEarly) && 'A step is due when the margin ends, which is before the shortage begins.';
 }
 
-function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean, isSummary = false): Blocks {
+export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean, isSummary = false): Blocks {
   const items = plan.answer.actions.map((action) => ({
     text: actionText(plan, action),
     code: hasCommands ? action.command : undefined,
@@ -106,41 +76,13 @@ function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean,
   );
 }
 
-function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max = Infinity): Blocks {
+export function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max = Infinity): Blocks {
   const rows = assumptions.slice(0, max).map(({ text, flags }) => [text, flags]);
   return table({ columns: ['Assumes', 'If not'], rows, words: true });
 }
 
-/** The top of the report. The page's first screen has no flags, so its commands follow below. */
-export function reportAnswer(plan: AnsweredPlan): Blocks {
-  const head = { ...headline(plan), second: { text: detailText(plan) } };
-  const about = joined([clusterLine(plan), plan.source, `planned on ${plan.horizon.from}`]);
-  const { today, atHorizon } = columnTitles(plan);
-  const label = `${today} per member${atHorizon ? ` → ${atHorizon.replace('By', 'by')}` : ''}, with margins`;
-  const assumed = plan.answer.assumptions.map(({ text }) => text);
-  const aside = flat([actionsSection(plan, 'To do', false), facts([hostFact(plan)])]);
-  const settings = flat([note(legendText(plan)), assumed.length > 0 && section('Assumes', list(assumed))]);
-  return [
-    only(
-      ['text', 'markdown'],
-      [answer({ ...head, about, comparison: rowsTable(plan) }), actionsSection(plan, 'To do', true)],
-    ),
-    htmlOnly(
-      answer({
-        ...head,
-        about,
-        groups: [{ label, rows: plan.answer.rows.map((row) => rowWithBar(plan, row)) }],
-        aside,
-        settings,
-      }),
-      plan.answer.actions.some(({ command }) => command) && actionsSection(plan, 'Commands', true),
-    ),
-    section('Change an assumption', assumptionsTable(plan)),
-  ];
-}
-
 /** What to order if the headline does not say so. */
-function hostFact(plan: AnsweredPlan): Fact {
+export function hostFact(plan: AnsweredPlan): Fact {
   if (isEmergency(plan)) return ['Hosts', undefined];
   if (!isOrder(plan)) return hostToOrderFact(plan);
   return ['Order', plan.answer.state === 'fits' ? undefined : joined([`${hostsText(plan)}.`, orderText(plan)], ' ')];

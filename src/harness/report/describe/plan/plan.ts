@@ -24,7 +24,8 @@ import {
 import type { ReportOptions } from '../../options.ts';
 import { paceText } from '../run/pace.ts';
 import { databaseContentsSection } from './contents.ts';
-import { reportAnswer, summaryAnswer } from './answer.ts';
+import { summaryAnswer } from './answer.ts';
+import { reportAnswer } from './first-screen.ts';
 import { describePlanWithoutOrder, storedConclusion } from './earlier.ts';
 import { allEstimates, databaseEstimateText, resourceTypeTable } from './estimates.ts';
 import { hasAnswer } from './rows.ts';
