@@ -100,6 +100,25 @@ export interface CheckRow {
   readonly share?: number | undefined;
 }
 
+/** One resource of a plan. */
+export interface NeedRow {
+  readonly mark: Mark;
+  readonly name: string;
+  /** What a member has, followed by what it needs. */
+  readonly amounts: readonly Item[];
+  /** The last need as a fraction of what a member has, drawn as a bar. */
+  readonly share: number | undefined;
+  readonly state: Item;
+}
+
+export interface NeedsTable {
+  /** The headings of the rows' amounts. */
+  readonly columns: readonly string[];
+  readonly rows: readonly NeedRow[];
+  /** Shown below the rows, and before the panel on a phone. */
+  readonly below: readonly Block[];
+}
+
 /** Failures come first. Other rows keep their order. */
 export function worstMarksFirst<Marked extends { readonly mark: Mark }>(all: readonly Marked[]): Marked[] {
   const rankOf = ({ mark }: Marked): number => (mark === 'fail' ? 0 : mark === 'inconclusive' ? 1 : 2);
@@ -132,8 +151,8 @@ export interface AnswerBlock {
   readonly groups?: readonly CheckGroup[];
   /** The main settings. HTML shows them beside the checks, and an overlong summary in place of `settings`. */
   readonly panel?: FigurePanel | undefined;
-  /** What HTML shows beside the checks and the settings. */
-  readonly aside?: readonly Block[];
+  /** Replaces `checks` in the HTML report of a plan. */
+  readonly needs?: NeedsTable;
   /** Replaces `checks` when rows have several values. */
   readonly comparison?: DataTable | undefined;
   /** Recommended etcd settings. */

@@ -194,7 +194,7 @@ it.each([
   ['--nodes 150 --provider aws', '--require-mount'],
 ])('gives %s the next step %s', async (flags, command) => {
   const page = await render(await plan(flags), 'markdown');
-  expect(page.slice(page.lastIndexOf('Next: '))).toContain(command);
+  expect(page.slice(page.lastIndexOf('Next step'))).toContain(command);
 });
 
 it('opens the report with the state, a bar per row and the actions, and without options', async () => {

@@ -11,25 +11,36 @@ import { type TimeMark, withMarks } from './time.ts';
 /** Below this share of the quota, a linear axis would flatten the curve against zero. */
 const MIN_LINEAR_SHARE = 0.15;
 
+/** Below this share of the recommended quota, its line would squeeze the curve and the current quota together. */
+const MIN_RECOMMENDED_SHARE = 0.5;
+
 const ALERT_DASH = [7, 4];
 const RECOMMENDED_DASH = [2, 3];
 
 /** Describes the alert threshold, in the same words for the headline, the text and the chart. */
-export function alertText({ outlook: { quotaBytes }, managed }: Plan): string {
+export function alertText({ outlook, managed }: Plan, quotaBytes = outlook.quotaBytes): string {
   const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
   return quotaBytes > quotaMax.value && !managed
     ? `${formatPercent(quotaFullShare.value)} of etcd’s ${formatBytes(quotaMax.value)} recommended maximum`
     : `${formatPercent(quotaFullShare.value)} of the ${formatBytes(quotaBytes)} quota`;
 }
 
+/** The quota of the answer's row. The outlook assumes the recommended quota for a cluster that has etcd's default. */
+function chartedQuotaBytes({ answer, outlook }: Plan): number {
+  const row = answer?.rows.find(({ resource }) => resource === 'quotaBytes');
+  return (row?.basis === 'default' ? row.has : null) ?? outlook.quotaBytes;
+}
+
 /** The days on which the user must act. If there are none before the horizon, the horizon itself is marked. */
 function dateMarks(plan: Plan): TimeMark[] {
   const { beyond, horizon, answer, outlook, byMonth } = plan;
+  const isOutlookCharted = chartedQuotaBytes(plan) === outlook.quotaBytes;
+  const fullText = isOutlookCharted ? 'quota full' : `${formatBytes(outlook.quotaBytes)} quota full`;
   const events = [
     ['take the steps', outlook.day],
     ['upgrade the volume', answer?.actions.find(({ id }) => id === 'upgrade-volume')?.day],
     ['Kubernetes limit reached', beyond?.figure === 'databaseBytes' ? undefined : beyond?.day],
-    ['quota full without the steps', outlook.forecast?.full.value],
+    [`${fullText} without the steps`, outlook.forecast?.full.value],
   ] as const;
   const due = events
     .flatMap(([what, day]) =>
@@ -49,8 +60,9 @@ function dateMarks(plan: Plan): TimeMark[] {
 export function monthsChart(plan: Plan): Chart {
   const { byMonth, horizon, outlook } = plan;
   const { sizing } = plannedSize(plan).order;
-  const { quotaBytes } = outlook;
-  const recommendedBytes = sizing.quotaBytes !== quotaBytes ? sizing.quotaBytes : undefined;
+  const quotaBytes = chartedQuotaBytes(plan);
+  const isNearRecommended = byMonth.at(-1)!.highBytes >= MIN_RECOMMENDED_SHARE * sizing.quotaBytes;
+  const recommendedBytes = sizing.quotaBytes !== quotaBytes && isNearRecommended ? sizing.quotaBytes : undefined;
   const [curve, after] = [byMonth, outlook.byMonth ?? []].map((points) =>
     points.map((point, at) => ({ ...point, at })),
   );
@@ -74,7 +86,7 @@ export function monthsChart(plan: Plan): Chart {
     legend: [
       { label: 'database size', mark: 'line', colorName: 'accent' },
       ...(outlook.byMonth ? [afterEntry] : []),
-      { label: `alert at ${alertText(plan)}`, mark: 'line', colorName: 'second', dash: ALERT_DASH },
+      { label: `alert at ${alertText(plan, quotaBytes)}`, mark: 'line', colorName: 'second', dash: ALERT_DASH },
       limitEntry(`${formatBytes(quotaBytes)} quota`),
       ...(recommendedBytes ? [recommendedEntry] : []),
     ],
@@ -169,12 +181,13 @@ function layers(
     rules([quotaBytes], { color: COLOR.fail }),
     rules(recommendedBytes ? [recommendedBytes] : [], { color: COLOR.fail, strokeDash: RECOMMENDED_DASH }),
     rules(alerts, { color: COLOR.second, strokeDash: ALERT_DASH }),
-    layer(values, { type: 'line', color, strokeWidth: 2 }, at),
     layer(
       valuesOf(after),
       { type: 'area', color: COLOR.third, fillOpacity: 0.12 },
       { x, y: y('low'), y2: { field: 'high' } },
     ),
     layer(valuesOf(after), { type: 'line', color: COLOR.third, strokeWidth: 2 }, at),
+    // The curves coincide until the steps are taken, so this one goes on top.
+    layer(values, { type: 'line', color, strokeWidth: 2 }, at),
   ];
 }

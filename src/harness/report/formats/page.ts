@@ -12,6 +12,8 @@ import {
   type Figure,
   type FigurePanel,
   type Item,
+  type NeedRow,
+  type NeedsTable,
   type Section,
   MARKS,
 } from '../blocks.ts';
@@ -162,14 +164,13 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
   const badge = block.badge ?? (verdict && { mark: verdict, word: MARKS[verdict].word });
   const chip = badge && html`<span aria-hidden="true">${MARKS[badge.mark].sign}</span> ${badge.word}`;
-  const { comparison } = block;
+  const { comparison, needs } = block;
+  const inner = { ...place, within: 'Settings' };
   const results = [
     checksHtml(block),
+    needs && html`<div class="needs">${needsHtml(needs)}${await blocksHtml(needs.below, inner)}</div>`,
     comparison && (comparison.title ? titledTableHtml(comparison) : tableHtml(comparison)),
   ];
-  const inner = { ...place, within: 'Settings' };
-  const { aside = [] } = block;
-  const asideHtml = aside.length > 0 && html`<aside class="settings">${await blocksHtml(aside, inner)}</aside>`;
   const settingsHtml = settings.length > 0 && html`<div class="settings">${await blocksHtml(settings, inner)}</div>`;
   const overview = panel ? html`<div class="overview">${results}${figurePanelHtml(panel)}</div>` : results;
   const figureTiles =
@@ -177,22 +178,14 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     html`<ul class="tiles">
       ${figures.map(figureHtml)}
     </ul>`;
-  return html`<header class="verdict ${verdict ?? 'plain'}">
+  return html`<header class="verdict ${badge?.mark ?? 'plain'}">
     <p class="eyebrow">etcdmark · ${prose(subject)}</p>
     ${chip && html`<p class="chip">${chip}${qualifier && html` <small>${qualifier}</small>`}</p>`}
     ${isFirst ? html`<h1>${prose(headline)}</h1>` : html`<h3 class="h1">${prose(headline)}</h3>`}
     ${detail && html`<p class="second">${prose(detail)}</p>`}
-    ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${figureTiles}
-    ${
-      asideHtml
-        ? html`<div class="columns">
-            <div>${overview}</div>
-            ${asideHtml}${settingsHtml}
-          </div>`
-        : overview
-    }
+    ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${figureTiles} ${overview}
     ${notes.length > 0 && listHtml(notes)} ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
-    ${!asideHtml && settingsHtml} ${about && html`<p class="target">${prose(about)}</p>`}
+    ${settingsHtml} ${about && html`<p class="target">${prose(about)}</p>`}
   </header>`;
 }
 
@@ -222,6 +215,28 @@ function checksHtml({ checks, groups }: Answer): HtmlValue {
       ${parts}
     </table>`
   );
+}
+
+function needsHtml({ columns, rows }: NeedsTable): Html {
+  const rowHtml = ({ mark, name, amounts, share, state }: NeedRow): Html =>
+    html`<tr>
+      <th scope="row">${sign(mark)}${prose(name)}</th>
+      ${amounts.map((amount) => html`<td class="amount">${itemHtml(amount)}</td>`)}
+      <td class="bar ${mark}">${share !== undefined && barHtml(share)}</td>
+      <td class="state">${itemHtml(state)}</td>
+    </tr>`;
+  return html`<table>
+    <thead>
+      <tr>
+        <th scope="col">Per member</th>
+        ${columns.map((column) => html`<th scope="col" class="amount">${prose(column)}</th>`)}
+        <th scope="col" colspan="2" class="state">Status</th>
+      </tr>
+    </thead>
+    <tbody>
+      ${rows.map(rowHtml)}
+    </tbody>
+  </table>`;
 }
 
 function figurePanelHtml({ title, figures, note }: FigurePanel): Html {

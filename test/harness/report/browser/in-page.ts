@@ -36,6 +36,7 @@ interface Canvas2d {
 declare const document: {
   readonly documentElement: PageElement;
   querySelectorAll(selector: string): Iterable<PageElement>;
+  createRange(): { selectNodeContents(node: PageElement): void; getClientRects(): Iterable<Box> };
   createElement(name: 'canvas'): { getContext(kind: '2d', options: object): Canvas2d };
 };
 
@@ -72,6 +73,37 @@ export function overflowingTables(): (string | null)[] {
 /** The width in px that the content needs. */
 export function contentWidth(): number {
   return document.documentElement.scrollWidth;
+}
+
+/** The elements whose content is cut off, scrolls sideways, or leaves the header. */
+export function cutOffElements(): string[] {
+  const isCutOff = (element: PageElement): boolean => {
+    const frame = element.closest('header') ?? document.documentElement;
+    const leavesFrame = element.getBoundingClientRect().right > frame.getBoundingClientRect().right + 1;
+    return leavesFrame || (element.clientWidth > 0 && element.scrollWidth > element.clientWidth + 1);
+  };
+  return [...document.querySelectorAll('nav, nav *, header, header *:not(svg *), .scroll, .facts, pre')]
+    .filter(isCutOff)
+    .map((element) => `${element.tagName}: ${(element.textContent ?? '').trim().slice(0, 60)}`);
+}
+
+/** The texts that wrap into three or more lines of fewer than `minChars` characters on average. */
+export function squeezedTexts(minChars: number): string[] {
+  return [...document.querySelectorAll('h1, p, dd, th, td, small, .actions li')].flatMap((element) => {
+    const range = document.createRange();
+    range.selectNodeContents(element);
+    const boxes = [...range.getClientRects()].filter(({ width }) => width > 0).sort((a, b) => a.top - b.top);
+    // The boxes of one line differ by a few pixels if their fonts do.
+    const lines = boxes.filter((box, i) => i === 0 || box.top > boxes[i - 1]!.top + 8).length;
+    const text = (element.textContent ?? '').trim();
+    return lines >= 3 && text.length < minChars * lines ? text : [];
+  });
+}
+
+/** The distinct widths in px of the tables and labeled values below the header. */
+export function tableWidths(): number[] {
+  const tables = [...document.querySelectorAll('main > section :is(.scroll, .facts):not(figure *)')];
+  return [...new Set(tables.map((table) => Math.round(table.getBoundingClientRect().width)))];
 }
 
 export function pageGround(): string {

@@ -73,9 +73,9 @@ function measuredLimitText({ measuredLimit, disks }: Plan): string | undefined {
   );
 }
 
-/** What the estimate leaves out, and how to include it. */
-export function notIncludedText({ leftOut, managed, order }: Plan): string | undefined {
-  if (leftOut === undefined || order.sizing.isMeasured) return undefined;
+/** What the estimate leaves out, and how to include it. An answer has that among its assumptions. */
+export function notIncludedText({ answer, leftOut, managed, order }: Plan): string | undefined {
+  if (answer !== undefined || leftOut === undefined || order.sizing.isMeasured) return undefined;
   const texts = {
     operators: 'Operators and their custom resources, which can be most of a database.',
     'all-but-load': 'All objects outside this workload, such as custom resources.',

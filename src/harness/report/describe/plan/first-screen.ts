@@ -1,65 +1,91 @@
 /** Renders a plan's answer as the first screen of its report. */
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { plannedSize } from '../../../judge/plan/chosen.ts';
-import type { AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import { formatBytes } from '../../../format/figures.ts';
-import { answer, type Blocks, type CheckRow, facts, flat, htmlOnly, list, note, only, section } from '../../blocks.ts';
+import {
+  answer,
+  type Blocks,
+  facts,
+  flat,
+  htmlOnly,
+  type Item,
+  type NeedRow,
+  type NeedsTable,
+  note,
+  only,
+} from '../../blocks.ts';
 import { fractionOf, joined } from '../phrases.ts';
-import { actionsSection, assumptionsTable, headline, hostFact, rowsTable } from './answer.ts';
+import { actionsSection, headline, hostFact, rowsTable } from './answer.ts';
 import { clusterLine } from './growth.ts';
 import { detailText } from './headline.ts';
-import { legendText } from './legend.ts';
 import { columnTitles, hasAction, isLatency, rowCells, STATES } from './rows.ts';
+import { answerSettingsPanel } from './settings.ts';
 
-/** A tight quota's need can far exceed it, so it shows why it is not short. */
-function stateText(plan: AnsweredPlan, { resource, state }: AnswerRow, from: string): string {
-  const { sizing } = plannedSize(plan).order;
-  if (resource === 'quotaBytes' && state === 'tight' && hasAction(plan, 'raise-quota'))
-    return `or ${formatBytes(sizing.quotaBytes)} once raised`;
-  const when = from !== 'now' && state !== 'unknown' && `${from === 'the change' ? 'after' : 'from'} ${from}`;
-  return joined([STATES[state].word.toLowerCase(), when], ' ');
+const LEGEND = 'Needs include safety margins. A bar shows the need, and its tick what a member has.';
+
+/** The resources whose minimum can be far below their need. */
+const RESOURCES_WITH_MINIMUM: readonly AnswerResource[] = ['sizeBytes', 'iops', 'mibPerS', 'memoryBytes', 'cpus'];
+
+/** Says why a row is not short, although its need may far exceed what a member has. */
+function stateReason(plan: AnsweredPlan, { resource, state }: AnswerRow): string | undefined {
+  if (state === 'unknown') return 'needs a measurement';
+  if (state !== 'tight') return undefined;
+  if (resource === 'quotaBytes' && hasAction(plan, 'raise-quota'))
+    return `${formatBytes(plannedSize(plan).order.sizing.quotaBytes)} once raised`;
+  return RESOURCES_WITH_MINIMUM.includes(resource) ? 'meets only the minimum' : undefined;
 }
 
-/** The bar shows the need at the horizon as a share of what a member has. */
-function rowWithBar(plan: AnsweredPlan, row: AnswerRow): CheckRow {
+function stateText({ state }: AnswerRow, from: string): string {
+  const { word } = STATES[state];
+  if (state === 'fits' || state === 'unknown') return word;
+  if (from === 'now') return `${word} now`;
+  return from === 'the change' ? `${word} after the change` : `${word} from ${from}`;
+}
+
+function withAside(text: string, aside: string | undefined): Item {
+  return aside === undefined ? { text } : { text, aside };
+}
+
+/** Each cell has one amount. A worst case is not a need, so it is small print below the last one. */
+function needRow(plan: AnsweredPlan, { worstCase, ...row }: AnswerRow): NeedRow {
   const { mark, name, has, today, atHorizon, from } = rowCells(plan, row);
-  if (isLatency(row))
-    return { mark, name, value: has, limit: `must be ${today}`, share: fractionOf(row.has, row.today ?? undefined) };
-  if (row.resource === 'disk') return { mark, name, value: has, limit: '' };
-  const state = row.state !== 'fits' && stateText(plan, row, from);
+  const worst = rowCells(plan, { ...row, ...worstCase }).atHorizon;
+  const lastNeed = withAside(atHorizon, worst === atHorizon ? undefined : `worst case ${worst}`);
+  const hasGrowth = columnTitles(plan).atHorizon !== undefined;
   return {
     mark,
     name,
-    value: today === atHorizon ? today : `${today} → ${atHorizon}`,
-    limit: joined([row.has === null ? 'not measured' : `of ${has}`, row.has !== null && state], ', '),
-    share: fractionOf(row.atHorizon, row.has ?? undefined),
+    amounts: [{ text: has }, ...(hasGrowth ? [{ text: today }] : []), lastNeed],
+    share: isLatency(row)
+      ? fractionOf(row.has, row.today ?? undefined)
+      : fractionOf(row.atHorizon, row.has ?? undefined),
+    state: withAside(stateText(row, from), stateReason(plan, row)),
   };
 }
 
-/** The top of the report. The page's first screen has no flags, so its commands follow below. */
+function needsTable(plan: AnsweredPlan): NeedsTable {
+  const { has, today, atHorizon } = columnTitles(plan);
+  return {
+    columns: [has, today, atHorizon ?? []].flat(),
+    rows: plan.answer.rows.map((row) => needRow(plan, row)),
+    below: flat([note(LEGEND), actionsSection(plan, 'To do', false), facts([hostFact(plan)])]),
+  };
+}
+
 export function reportAnswer(plan: AnsweredPlan): Blocks {
-  const head = { ...headline(plan), second: { text: detailText(plan) } };
-  const about = joined([clusterLine(plan), plan.source, `planned on ${plan.horizon.from}`]);
-  const { today, atHorizon } = columnTitles(plan);
-  const label = `${today} per member${atHorizon ? ` → ${atHorizon.replace('By', 'by')}` : ''}, with margins`;
-  const assumed = plan.answer.assumptions.map(({ text }) => text);
-  const aside = flat([actionsSection(plan, 'To do', false), facts([hostFact(plan)])]);
-  const settings = flat([note(legendText(plan)), assumed.length > 0 && section('Assumes', list(assumed))]);
+  const head = {
+    ...headline(plan),
+    second: { text: detailText(plan) },
+    about: joined([clusterLine(plan), plan.source, `planned on ${plan.horizon.from}`]),
+  };
   return [
-    only(
-      ['text', 'markdown'],
-      [answer({ ...head, about, comparison: rowsTable(plan) }), actionsSection(plan, 'To do', true)],
-    ),
-    htmlOnly(
-      answer({
-        ...head,
-        about,
-        groups: [{ label, rows: plan.answer.rows.map((row) => rowWithBar(plan, row)) }],
-        aside,
-        settings,
-      }),
-      plan.answer.actions.some(({ command }) => command) && actionsSection(plan, 'Commands', true),
-    ),
-    section('Change an assumption', assumptionsTable(plan)),
+    only(['text', 'markdown'], [answer({ ...head, comparison: rowsTable(plan) }), actionsSection(plan, 'To do', true)]),
+    htmlOnly(answer({ ...head, needs: needsTable(plan), panel: plan.managed ? undefined : answerSettingsPanel(plan) })),
   ];
+}
+
+/** The page's first screen has no flags, so the commands of its actions follow further down. */
+export function commandsSection(plan: AnsweredPlan): Blocks {
+  return plan.answer.actions.some(({ command }) => command) && htmlOnly(actionsSection(plan, 'Commands', true));
 }

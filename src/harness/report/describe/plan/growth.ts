@@ -8,6 +8,7 @@ import { type Blocks, chart, paragraph } from '../../blocks.ts';
 import { monthsChart } from '../../charts/growth.ts';
 import { joined } from '../phrases.ts';
 import { listText } from '../../../wording/wording.ts';
+import { findRow } from './coverage.ts';
 import { forecastText } from './outlook.ts';
 
 /** Whether the node count is real. A profile's default node count is only a placeholder. */
@@ -27,6 +28,11 @@ export function growthFactor({ growthPerMonth, horizon }: Plan): number {
 /** `through Dec 2028`, or `at this size` for a plan without growth. */
 export function horizonText(plan: Plan): string {
   return growthFactor(plan) > 1 ? `through ${formatMonth(plan.horizon.until)}` : 'at this size';
+}
+
+/** The heading of a column of needs at the horizon. */
+export function horizonTitle(plan: Plan): string {
+  return growthFactor(plan) > 1 ? `Needed by ${formatMonth(plan.horizon.until)}` : 'Needed';
 }
 
 /** The cluster's name, and any other labels. Empty without --label. */
@@ -109,7 +115,7 @@ export function databaseText(plan: Plan): string {
   const isFilling = order.sizing.isMeasured
     ? !uncompactedFile && plan.databaseBytes.value > (plan.file?.fileBytes ?? Infinity)
     : plan.outlook.state === 'full' ||
-      plan.databaseBytes.value > (plan.answer?.rows[0]?.has ?? Infinity) ||
+      plan.databaseBytes.value > (findRow(plan, 'quotaBytes')?.has ?? Infinity) ||
       order.sizing.autoCompaction !== undefined;
   const compacted = order.sizing.autoCompaction && !uncompactedFile ? ' with compaction' : '';
   const sizes = [
@@ -128,8 +134,9 @@ export function databaseGrowth(plan: Plan): Blocks {
   const estimate =
     low !== high &&
     `The estimate for ${formatMonth(plan.horizon.until)} is ${formatBytes(bytes)}${plan.outlook.byMonth ? ' without the steps' : ''}, with a range of ${low} to ${high}.`;
-  return [
-    paragraph(joined([forecastText(plan), estimate], ' ')),
-    plan.horizon.months > 0 && chart('months-chart', () => monthsChart(plan)),
-  ];
+  return paragraph(joined([forecastText(plan), estimate], ' '));
+}
+
+export function growthChart(plan: Plan): Blocks {
+  return plan.horizon.months > 0 && chart('months-chart', () => monthsChart(plan));
 }

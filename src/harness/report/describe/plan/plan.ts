@@ -24,17 +24,18 @@ import {
 import type { ReportOptions } from '../../options.ts';
 import { paceText } from '../run/pace.ts';
 import { databaseContentsSection } from './contents.ts';
-import { summaryAnswer } from './answer.ts';
-import { reportAnswer } from './first-screen.ts';
+import { assumptionsTable, summaryAnswer } from './answer.ts';
+import { coversDisk, coversInstance } from './coverage.ts';
+import { commandsSection, reportAnswer } from './first-screen.ts';
 import { describePlanWithoutOrder, storedConclusion } from './earlier.ts';
 import { allEstimates, databaseEstimateText, resourceTypeTable } from './estimates.ts';
 import { hasAnswer } from './rows.ts';
 import { retentionFact, assumedSizeText, notIncludedText, testedFact } from './caveats.ts';
 import { nextStepSection, hostRequirements } from './requirements.ts';
 import { io2Text, shownDisks, diskDetails } from './disks.ts';
-import { databaseGrowth } from './growth.ts';
+import { databaseGrowth, growthChart } from './growth.ts';
 import { planSettings } from './settings.ts';
-import { volumeTable } from './volume.ts';
+import { volumeReasons, volumeTable } from './volume.ts';
 import { fileFact, isEmergency } from './outlook.ts';
 import { maintenanceSection } from '../maintenance.ts';
 import { findSlowRestart } from '../../../judge/maintenance.ts';
@@ -48,7 +49,9 @@ export function describePlan(plan: StoredPlan, { summary = false }: ReportOption
       : [storedConclusion(plan, true), section('Warnings', warningList(plan))];
   return [
     hasAnswer(plan) ? reportAnswer(plan) : storedConclusion(plan, false),
+    growthChart(plan),
     section('Warnings', warningList(plan)),
+    hasAnswer(plan) && commandsSection(plan),
     plan.managed ? managedReport(plan, plan.managed) : fullReport(plan),
   ];
 }
@@ -62,14 +65,25 @@ function warningList(plan: Plan): Blocks {
   return list(texts.map((text) => ({ mark: 'warning', text })));
 }
 
+/** Whether the report compares disks and their prices. */
+function offersDisks(plan: Plan): boolean {
+  return coversDisk(plan) && !isEmergency(plan);
+}
+
+function hardwareSection(plan: Plan): Blocks {
+  return section(
+    'Hardware',
+    offersDisks(plan)
+      ? diskDetails(plan)
+      : [table(volumeTable(plan)), collapsed('How the volume was sized', list(volumeReasons(plan)))],
+    facts([testedFact(plan), ['Disk type', offersDisks(plan) ? io2Text(plan) : undefined]]),
+    hostRequirements(plan),
+  );
+}
+
 function fullReport(plan: Plan): Blocks {
   return [
-    section(
-      'Hardware',
-      isEmergency(plan) ? table(volumeTable(plan)) : diskDetails(plan),
-      facts([testedFact(plan), ['Disk type', isEmergency(plan) ? undefined : io2Text(plan)]]),
-      hostRequirements(plan),
-    ),
+    hardwareSection(plan),
     planSettings(plan),
     section(
       'Database',
@@ -86,6 +100,7 @@ function fullReport(plan: Plan): Blocks {
     maintenanceTimes(plan),
     section(
       'Assumptions',
+      hasAnswer(plan) && assumptionsTable(plan),
       plan.target === undefined && paragraph(paceText(plan)),
       facts([['Not included', notIncludedText(plan)], retentionFact(plan)]),
       list(inputItems(plan)),
@@ -124,6 +139,7 @@ function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
     section('Database', databaseGrowth(plan), table(fileTable(plan))),
     section(
       'Assumptions',
+      hasAnswer(plan) && assumptionsTable(plan),
       facts([managedQuotaFact(plan, provider), ['Not included', notIncludedText(plan)], retentionFact(plan)]),
       list(inputItems({ ...plan, inputs })),
       reportOnly(paragraph('Quota source:'), list([linkItem(MANAGED_SERVICES[provider].source)])),
@@ -132,18 +148,37 @@ function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
   ];
 }
 
-function inputItems({ inputs }: Plan): Item[] {
-  return ['Measured', 'Given', 'Assumed'].flatMap((title) => {
-    const names = inputs.filter(({ origin }) => origin === title.toLowerCase()).map(({ name }) => name);
-    return names.length === 0 ? [] : { title: `${title}:`, text: `${names.join('; ')}.` };
+/** The inputs that an answer's assumptions repeat: the option that replaces each, and how the input's name begins. */
+const REPEATED_INPUTS = [
+  ['--growth', 'growth of'],
+  ['--pods', 'number of pods'],
+  ['job-duration', 'the default job-duration'],
+] as const;
+
+function isAmongAssumptions({ answer }: Plan, name: string): boolean {
+  return REPEATED_INPUTS.some(
+    ([option, prefix]) => name.startsWith(prefix) && answer?.assumptions.some(({ flags }) => flags.includes(option)),
+  );
+}
+
+function inputItems(plan: Plan): Item[] {
+  const inputs = plan.inputs.filter(({ name }) => !isAmongAssumptions(plan, name));
+  const titles = {
+    measured: 'Measured:',
+    given: 'Given:',
+    assumed: plan.answer?.assumptions.length ? 'Also assumed:' : 'Assumed:',
+  };
+  return Object.entries(titles).flatMap(([origin, title]) => {
+    const names = inputs.filter((input) => input.origin === origin).map(({ name }) => name);
+    return names.length === 0 ? [] : { title, text: `${names.join('; ')}.` };
   });
 }
 
 function sourceList(plan: Plan): Blocks {
-  const disks = shownDisks(plan);
+  const disks = coversDisk(plan) ? shownDisks(plan) : [];
   const priceSources =
-    !isEmergency(plan) && disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
-  const { provider } = plannedSize(plan).order.machine ?? {};
+    offersDisks(plan) && disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
+  const provider = coversInstance(plan) ? plannedSize(plan).order.machine?.provider : undefined;
   const instanceSources = [
     (plan.host?.isGiven ? findInstanceType(plan.host.type ?? '') : provider && PROVIDERS[provider])?.source ?? [],
     plan.host?.controlPlane?.published.map(({ source }) => source) ?? [],

@@ -5,9 +5,21 @@ import { currentVolume, planDiskVerdict, plannedSize, recommendedDisk } from '..
 import { DRIVE_YEARS } from '../../../judge/plan/instance.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatNumber, formatRate } from '../../../format/figures.ts';
-import { type Blocks, type Fact, facts, collapsed, line, note, paste, section, table } from '../../blocks.ts';
-import { ifKnown, roughly, joined } from '../phrases.ts';
+import {
+  type Blocks,
+  type Fact,
+  facts,
+  collapsed,
+  line,
+  note,
+  paragraph,
+  paste,
+  section,
+  table,
+} from '../../blocks.ts';
+import { ifKnown, midSentence, roughly, joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
+import { coversDisk, coversInstance } from './coverage.ts';
 import { controlPlaneFact, givenHostFact } from './host.ts';
 import { speedText } from './volume.ts';
 import { evictionText } from '../settings/setting-rows.ts';
@@ -18,10 +30,11 @@ export function hostRequirements(plan: Plan): Blocks {
   const { today } = plan.order;
   const wearText = (bytes: number): string =>
     `At least ${terabytes(bytes)} written per year at the average write rate. A probe reports more, because it runs a burst every minute.`;
-  const basis = `Sized for ${pluralize(plan.horizon.months, 'month')} of growth, bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full list requests, compaction, defragmentation and a snapshot transfer to a new member. Assumes a dedicated volume.`;
+  const basis = `Sized for ${pluralize(plan.horizon.months, 'month')} of growth, bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full list requests, compaction, defragmentation and a snapshot transfer to a new member.`;
+  const guideHost = coversInstance(plan) ? `an entire ${guide.machine} instance` : 'a dedicated host';
   const comparisons = [
     today && `Without growth, the recommended volume has ${formatBytes(today.sizeBytes)}, ${speedText(plan, today)}.`,
-    `For ${pluralize(guide.nodes, 'node')}, etcd’s hardware guide suggests an entire ${guide.machine} instance (${guide.cpus} vCPUs, ${guide.memoryGB} GB, ${formatCount(guide.iops)} IOPS, ${formatCount(guide.megabytesPerS)} MB/s).`,
+    `For ${pluralize(guide.nodes, 'node')}, etcd’s hardware guide suggests ${guideHost} (${guide.cpus} vCPUs, ${guide.memoryGB} GB, ${formatCount(guide.iops)} IOPS, ${formatCount(guide.megabytesPerS)} MB/s).`,
   ];
   return [
     facts([
@@ -30,7 +43,7 @@ export function hostRequirements(plan: Plan): Blocks {
       memoryFact(plan),
       // A cloud provider replaces worn drives.
       ['Drive wear', machine && machine.provider !== 'metal' ? undefined : ifKnown(writtenBytesPerYear, wearText)],
-      ['Workload', basis],
+      ['Workload', joined([basis, plan.answer === undefined && 'Assumes a dedicated volume.'], ' ')],
     ]),
     workloadTable(plan),
     collapsed('Comparison with today’s size and the etcd hardware guide', note(joined(comparisons, ' '))),
@@ -79,7 +92,7 @@ function memoryFact(plan: Plan): Fact {
     ),
     newerMemoryBytes < machineMemoryBytes &&
       `A dedicated host with ${formatBytes(newerMemoryBytes)} is enough for etcd 3.6 or later.`,
-    evictionText(maintenance),
+    coversDisk(plan) && evictionText(maintenance),
   ];
   return ['Memory', joined(sentences, ' ')];
 }
@@ -90,13 +103,14 @@ function hostText(plan: Plan): string {
   const { enduranceBytes } = order.machine ?? {};
   const disk =
     enduranceBytes === undefined
-      ? `sustained disk performance of ${speedText(plan, order.sustained ?? order)}`
+      ? `sustained disk performance of ${speedText(plan, order.sustained ?? order)} (with fast maintenance)`
       : `a drive with power-loss protection, rated for ${terabytes(enduranceBytes)}W over ${DRIVE_YEARS} years`;
   return `${order.cpus} vCPUs, ${formatBytes(machineMemoryBytes)} of memory, and ${disk}`;
 }
 
 function instanceFact(plan: Plan): Fact {
   if (plan.host?.isGiven) return givenHostFact(plan.host);
+  if (!coversInstance(plan)) return ['Host', `For etcd alone: ${hostText(plan)}`];
   const { machine } = plannedSize(plan).order;
   const { instance } = machine ?? {};
   const others = choicesText(machine?.types.slice(1) ?? []);
@@ -112,19 +126,18 @@ function instanceFact(plan: Plan): Fact {
 }
 
 /** An existing cluster has its own data to plan from. A new volume can be verified before etcd uses it. */
-function findNextStep(plan: Plan): { title: string; commands: string[] } | undefined {
+function findNextStep(plan: Plan): { text: string; commands: string[] } | undefined {
   const { command = 'etcdmark plan', host, order } = plan;
   if (currentVolume(plan)?.isDurabilityInDoubt) return undefined;
   const bare = Object.fromEntries(OUTPUT_FLAGS.map((flag) => [flag, false]));
   if (planDiskVerdict(plan) === 'fail' && !currentVolume(plan) && command.includes('--disk'))
-    return { title: 'Next: compare other disks', commands: [withOptions(command, { ...bare, '--disk': false })] };
-  if (order.sizing.isMeasured)
-    return { title: 'Next: check the disks, on a member’s host', commands: ['etcdmark diagnose'] };
+    return { text: 'Compare other disks', commands: [withOptions(command, { ...bare, '--disk': false })] };
+  if (order.sizing.isMeasured) return { text: 'Check the disks, on a member’s host', commands: ['etcdmark diagnose'] };
   if (order.sizing.isKubernetes && (host?.isGiven || order.sizing.currentQuotaBytes || plan.target))
-    return { title: 'Next: plan from the cluster’s own data', commands: ['etcdmark plan --apiserver ~/.kube/config'] };
+    return { text: 'Plan from the cluster’s own data', commands: ['etcdmark plan --apiserver ~/.kube/config'] };
   const isProbed = (currentVolume(plan) ?? recommendedDisk(plan))?.confidence === 'measured';
   return {
-    title: `Next: verify ${isProbed ? 'each member’s' : 'a real'} volume before etcd uses it`,
+    text: `Verify ${isProbed ? 'each member’s' : 'a real'} volume before etcd uses it`,
     commands: [
       `${withOptions(command, { ...bare, '--json': true })} > plan.json`,
       'etcdmark probe /var/lib/etcd --plan plan.json --require-mount',
@@ -137,11 +150,11 @@ const OUTPUT_FLAGS = ['--output', '--report', '--force', '--format', '--details'
 /** For a summary, which has a next step only if there is nothing else to do. */
 export function nextStep(plan: Plan): Blocks {
   const isDone = plan.answer?.state === 'fits' || (planDiskVerdict(plan) === 'fail' && !currentVolume(plan));
-  const { title, commands = [] } = (isDone && !plan.managed ? findNextStep(plan) : undefined) ?? {};
-  return [line(title), commands.map((text) => line(`  ${text}`))];
+  const next = isDone && !plan.managed ? findNextStep(plan) : undefined;
+  return next && [line(`Next: ${midSentence(next.text)}`), next.commands.map((command) => line(`  ${command}`))];
 }
 
 export function nextStepSection(plan: Plan): Blocks {
   const next = findNextStep(plan);
-  return next && section(next.title, paste(next.commands.join('\n')));
+  return next && section('Next step', paragraph(`${next.text}:`), paste(next.commands.join('\n')));
 }

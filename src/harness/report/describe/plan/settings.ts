@@ -21,10 +21,11 @@ import {
   walText,
   uncompactedText,
 } from '../../../wording/sizing.ts';
-import { type Blocks, type Fact, facts, type FigurePanel, section } from '../../blocks.ts';
+import { type Blocks, type Fact, facts, type Figure, type FigurePanel, section } from '../../blocks.ts';
 import type { SettingFormat } from '../../setting-formats.ts';
 import { joined } from '../phrases.ts';
 import { slowNetworkText } from './caveats.ts';
+import { findRow } from './coverage.ts';
 import {
   compactionRow,
   quotaRow,
@@ -44,9 +45,10 @@ const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAUL
 export function summarySettings(plan: AnsweredPlan): Fact[] {
   const { sizing } = plannedSize(plan).order;
   const { quotaBytes, volumeBytes, quotaReason } = sizing;
-  const [quota, ...rows] = plan.answer.rows;
+  const { rows } = plan.answer;
+  const quota = findRow(plan, 'quotaBytes');
   // The row shows at most the maximum quota.
-  const isLarger = quotaBytes > (equalizedQuota(sizing) ?? quota!.has!);
+  const isLarger = quotaBytes > (equalizedQuota(sizing) ?? quota?.has ?? Infinity);
   const room = quotaReason === 'custom-resources' ? 'operators' : 'the high estimate';
   // A volume that is judged by the recommended quota must not look too small for an optional one.
   const isOptional = rows.every(({ resource, state }) => resource !== 'sizeBytes' || state === 'fits');
@@ -70,7 +72,6 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
     plan.network && leastWriteMs
       ? `, or ${formatMs(leastWriteMs - peerRttMs + plan.network.followerWriteMs)} through a follower`
       : '';
-  const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
   const electionMs = Number(recommendedValue('election-timeout'));
   const current = knownTimeouts(plan);
   return [
@@ -81,7 +82,7 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
       },
       current,
       current && plan.current?.heartbeatMs.origin === 'assumed' && 'Assumes the default heartbeat interval.',
-      !isSummary && isRttAssumed && roundTripText(rttAcrossZones.value, true),
+      !isSummary && assumedRoundTripText(plan),
     ),
     ...(electionMs > (current?.electionMs ?? electionDefault.value) ? [verifyRow('plan.json')] : []),
     [
@@ -97,6 +98,11 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
       ? [snapshotRow(sizing.snapshotCount, isSummary ? undefined : walText(sizing))]
       : []),
   ];
+}
+
+function assumedRoundTripText({ inputs }: Plan): string | undefined {
+  const isAssumed = inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
+  return isAssumed ? roundTripText(rttAcrossZones.value, true) : undefined;
 }
 
 function knownTimeouts({ current }: Plan): Timeouts | undefined {
@@ -220,26 +226,46 @@ export function planSettings(plan: Plan): Blocks {
   );
 }
 
-/** The main settings, for a report's first screen. */
+/** The values that a cluster has today. A figure without one is compared with etcd's default. */
+type CurrentSettings = Partial<Record<'heartbeatMs' | 'electionMs' | 'quotaBytes', number | null | undefined>>;
+
+function mainFigures(plan: Plan, current: CurrentSettings = {}): Figure[] {
+  const settings = [
+    ['Heartbeat interval', 'heartbeat-interval', formatMs, current.heartbeatMs],
+    ['Election timeout', 'election-timeout', formatMs, current.electionMs],
+    ['Quota', 'quota-backend-bytes', formatBytes, current.quotaBytes],
+  ] as const;
+  return settings.flatMap(([label, name, format, value]) => {
+    const advised = safeSettings(plan).find(({ setting }) => setting === name);
+    return settingFigure(label, advised && { ...advised, current: value ?? null }, format) ?? [];
+  });
+}
+
+/** The main settings, for the first screen of a report that includes a plan. */
 export function planSettingsPanel(plan: Plan): FigurePanel {
-  const figure = (label: string, name: string, format: (value: number) => string): FigurePanel['figures'] =>
-    safeSettings(plan).flatMap(
-      (advised) => (advised.setting === name && settingFigure(label, { ...advised, current: null }, format)) || [],
-    );
-  const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
   const notes = [
-    isRttAssumed && roundTripText(rttAcrossZones.value, true),
+    assumedRoundTripText(plan),
     plan.outlook.verdict !== 'pass' && 'If this load never pauses, the database may outgrow the quota.',
     requiredSettingsText(plan),
     slowNetworkText(plan),
   ];
+  return { title: SETTINGS_TITLE, figures: mainFigures(plan), note: joined(notes, ' ') };
+}
+
+/** The main settings, for the first screen of a plan. The rows and actions beside them have the caveats. */
+export function answerSettingsPanel(plan: AnsweredPlan): FigurePanel {
+  const quota = findRow(plan, 'quotaBytes');
+  const { sizing } = plannedSize(plan).order;
+  const { heartbeatMs, electionMs } = plan.current ?? {};
+  const isOptional = quota?.state === 'fits' && sizing.quotaBytes > (quota.has ?? Infinity);
+  const current = {
+    heartbeatMs: heartbeatMs?.origin === 'assumed' ? undefined : heartbeatMs?.value,
+    electionMs: electionMs?.origin === 'assumed' ? undefined : electionMs?.value,
+    quotaBytes: quota?.basis === 'current' ? quota.has : sizing.currentQuotaBytes,
+  };
   return {
     title: SETTINGS_TITLE,
-    figures: [
-      ...figure('Heartbeat interval', 'heartbeat-interval', formatMs),
-      ...figure('Election timeout', 'election-timeout', formatMs),
-      ...figure('Quota', 'quota-backend-bytes', formatBytes),
-    ],
-    note: joined(notes, ' '),
+    figures: mainFigures(plan, current),
+    note: isOptional ? 'The larger quota is optional.' : '',
   };
 }

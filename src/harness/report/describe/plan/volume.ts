@@ -11,6 +11,8 @@ import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, ta
 import { iopsChart } from '../../charts/iops.ts';
 import { joined, roughly } from '../phrases.ts';
 import { formatMoney } from './cost.ts';
+import { coversDisk, findRow } from './coverage.ts';
+import { horizonTitle } from './growth.ts';
 import { isEmergency } from './outlook.ts';
 
 /** Formats a size, IOPS or throughput. Throughput uses the unit of the disk's provider. */
@@ -36,19 +38,50 @@ const ROWS = [
   ['Throughput', 'mibPerS'],
 ] as const;
 
+/** The needs at the horizon. Those that the answer has a row for are that row's. */
+function volumeNeed(plan: Plan): Resources {
+  const { order, diskSizeBytes } = plannedSize(plan);
+  return {
+    sizeBytes: findRow(plan, 'sizeBytes')?.atHorizon ?? diskSizeBytes,
+    iops: findRow(plan, 'iops')?.atHorizon ?? order.iops,
+    mibPerS: findRow(plan, 'mibPerS')?.atHorizon ?? order.mibPerS,
+  };
+}
+
+/** Without a row for the throughput, the plan only has the amount that includes maintenance. */
+function throughputLabel(plan: Plan): string {
+  const isRowMissing = plan.answer !== undefined && !findRow(plan, 'mibPerS')?.atHorizon;
+  return isRowMissing ? 'Throughput for fast maintenance' : 'Throughput';
+}
+
+/** The amounts above a need, each with a label that says what it is for. */
+function listLargerNeeds(plan: Plan, key: keyof Resources): [label: string, amount: string][] {
+  const { order, diskSizeBytes } = plannedSize(plan);
+  const need = volumeNeed(plan)[key];
+  const worstCase = findRow(plan, key)?.worstCase?.atHorizon ?? need;
+  const candidates = [
+    ['worst case: no bursts', worstCase, worstCase > need],
+    ['for fast maintenance', order.mibPerS, key === 'mibPerS' && order.mibPerS > worstCase],
+    ['for a new volume', diskSizeBytes, key === 'sizeBytes' && diskSizeBytes > need],
+  ] as const;
+  return candidates
+    .filter(([, , isLarger]) => isLarger)
+    .map(([label, amount]) => [`\u00a0\u00a0${label}`, formatResource(plan, key, amount)]);
+}
+
 /** The requirements at the horizon, next to the current volume and the volume to order. */
 export function volumeTable(plan: Plan): DataTable {
-  const { order, diskSizeBytes } = plannedSize(plan);
+  const { order } = plannedSize(plan);
   const [present, chosen] = [currentVolume(plan), recommendedDisk(plan)];
   const { isSizeKnown = false } = order.present ?? {};
   const isDefault = !isSizeKnown && present?.confidence !== 'measured' && !present?.name.includes(':');
-  const provisioned =
-    chosen !== present && chosen?.iops !== null && (present || !isEmergency(plan)) ? chosen : undefined;
+  const isOffered = coversDisk(plan) && (present !== undefined || !isEmergency(plan));
+  const provisioned = isOffered && chosen !== present && chosen?.iops !== null ? chosen : undefined;
   const needed = (resources: Resources): string[] => ROWS.map(([, key]) => formatResource(plan, key, resources[key]));
   const columns = [
-    ['Recommended', ...needed({ ...order, sizeBytes: diskSizeBytes })],
+    [plan.answer ? horizonTitle(plan) : 'Recommended', ...needed(volumeNeed(plan))],
     order.minimum && [
-      'Minimum',
+      plan.answer ? 'Minimum (no margin)' : 'Minimum',
       ...needed({ ...order.minimum, sizeBytes: keptSizing(plan)?.minVolumeBytes ?? order.minimum.sizeBytes }),
     ],
     present && [isDefault ? `${present.name} default` : 'Current', ...volumeCells(plan, present, isSizeKnown)],
@@ -56,7 +89,10 @@ export function volumeTable(plan: Plan): DataTable {
   ].filter((column) => column !== undefined);
   return {
     columns: ['Per member', ...columns.map(([title]) => title!)],
-    rows: ROWS.map(([name], i) => [name, ...columns.map((cells) => cells[i + 1]!)]),
+    rows: ROWS.flatMap(([name, key], i) => [
+      [key === 'mibPerS' ? throughputLabel(plan) : name, ...columns.map((cells) => cells[i + 1]!)],
+      ...listLargerNeeds(plan, key).map((cells) => [...cells, ...columns.slice(1).map(() => '')]),
+    ]),
   };
 }
 
@@ -78,20 +114,24 @@ export function volumeReasons(plan: Plan): Item[] {
   if (order.steps === undefined) return [];
   const [present, chosen] = [currentVolume(plan), recommendedDisk(plan)];
   const { savedS, title = 'the volume' } = chosen ?? present ?? {};
-  const isLarger = chosen !== undefined && present === undefined && chosen.sizeGiB * GIB > diskSizeBytes;
+  const isLarger =
+    coversDisk(plan) && chosen !== undefined && present === undefined && chosen.sizeGiB * GIB > diskSizeBytes;
   const { quotaBytes, walBytes } = keptSizing(plan) ?? order.sizing;
   const size = [
     `The minimum holds a full ${formatBytes(quotaBytes)} quota, a second copy during defragmentation, and ${formatBytes(walBytes)} of WAL.`,
+    'The need adds room for a backup of the database, and is rounded up to a multiple of 10 GiB.',
     isLarger && 'The volume to order is larger than that, because its performance scales with its size.',
   ];
   const speed = [
-    `Below the minimum, the estimated workload fails the disk checks. The recommendation is at least ${SAFETY_FACTOR} times the minimum, with enough throughput to copy the database during maintenance.`,
+    `Below the minimum, the estimated workload fails the disk checks. The need is at least ${SAFETY_FACTOR} times the minimum. Fast maintenance also takes enough throughput to copy the database.`,
+    order.sizing.isKubernetes &&
+      'Most IOPS go to the burst of a single rollout, so a small cluster needs nearly as many as a large one.',
     order.iops > (order.sustained?.iops ?? Infinity) &&
       'The instance’s baseline IOPS can be lower, because the peaks last less than a second.',
   ];
   const burst = [
     savedS === undefined
-      ? `No burst allowance is published for ${title}, so the recommendation and the modeled latencies assume none.`
+      ? `No burst allowance is published for ${title}, so the worst case and the modeled latencies assume none.`
       : `The plan assumes that ${title} accumulates ${formatMs(1000 * savedS)} of unused IOPS, as it does in published tests.`,
     (chosen ?? present)?.withCredits &&
       'Burst credits are included, because the average load stays below half of the baseline.',
@@ -99,7 +139,7 @@ export function volumeReasons(plan: Plan): Item[] {
   return [
     { title: 'Volume size:', text: joined(size, ' ') },
     { title: 'IOPS and throughput:', text: joined(speed, ' ') },
-    { title: 'Burst allowance:', text: joined(burst, ' ') },
+    ...(coversDisk(plan) ? [{ title: 'Burst allowance:', text: joined(burst, ' ') }] : []),
   ];
 }
 
