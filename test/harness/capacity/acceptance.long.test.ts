@@ -119,7 +119,9 @@ it.each([1, 3, 8, 10, 16, 100])('needs room for two copies of a current quota of
 it('shows the minimum that a probe checks, and warns that the optional quota needs more', async () => {
   const plan = await planned('--nodes=50', '--quota=2GiB', '--disk=gp3:100GiB');
   const text = (await render(plan, 'text', { details: true })).replaceAll(/\s+/g, ' ');
-  expect(text).toMatch(/Volume 20 GiB 4\.42 GiB 100 GiB .*Raise from 2 GiB to 8 GiB\.[^.]*\. It is optional\./);
+  expect(text).toMatch(
+    /Volume 10 GiB 4\.42 GiB 100 GiB for the larger quota 20 GiB .*Raise from 2 GiB to 8 GiB\.[^.]*\. It is optional\./,
+  );
   expect(settingsWarning(plan)).toBe('The larger quota is optional, and needs a 20 GiB volume.');
 });
 

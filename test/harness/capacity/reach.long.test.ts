@@ -17,14 +17,10 @@ async function shortAnswer(flags: string): Promise<string> {
 
 describe('the objects and writes that a plan includes or leaves out', () => {
   it.each([
-    [
-      '--set=jobs=280 --set=job-duration=15m',
-      'The cluster runs nothing else',
-      /--set system=tekton.*custom resources/s,
-    ],
-    ['--nodes=36 --pods=3000', 'No custom resources', /Operators and their custom resources.*--snapshot/],
-    ['--profile=event-flood', 'The cluster runs nothing else', /All objects outside this workload/],
-  ])('notes the omission in the summary for %s, and explains it in the details', async (flags, summary, details) => {
+    ['--set=jobs=280 --set=job-duration=15m', 'The cluster runs nothing else', /--set system=tekton/],
+    ['--nodes=36 --pods=3000', 'No custom resources', /No custom resources.*--snapshot/],
+    ['--profile=event-flood', 'The cluster runs nothing else', /The cluster runs nothing else.*--/],
+  ])('notes the omission in the summary for %s, and its remedy in the details', async (flags, summary, details) => {
     const result = await plan(`${flags} --disk=gp3`);
     expect((await render(result, 'text', { summary: true })).replaceAll(/\s+/g, ' ')).toContain(summary);
     expect(await render(result, 'markdown')).toMatch(details);

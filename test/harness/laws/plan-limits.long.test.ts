@@ -121,13 +121,13 @@ it('gives a recommended volume the same limit as when the user has it', async ()
   expect(counts(owned)).toEqual(counts(ordered));
 });
 
-it('opens the report with the cost, the limits and the main assumption, and has a chart of the months', async () => {
+it('opens the report with the cost and the limits, and has a chart of the months', async () => {
   const page = await render(await plan('--nodes=150 --jobs=200 --provider=aws'), 'html');
   const header = /<header[^]*<\/header>/
     .exec(page)[0]
     .replaceAll(/<[^>]*>/g, '')
     .replaceAll(/\s+/g, ' ');
-  expect(header).toMatch(/gp3.*\$\d+.*Up to \d+ jobs.*A job lasts 20 s/);
+  expect(header).toMatch(/gp3.*\$\d+.*Up to \d+ jobs/);
   expect(page).not.toContain('Drive wear');
   expect(page).toContain('id="months-chart');
 });

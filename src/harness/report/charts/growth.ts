@@ -9,7 +9,7 @@ import { type Chart, COLOR } from './draw.ts';
 import { type TimeMark, withMarks } from './time.ts';
 
 /** Below this share of the quota, a linear axis would flatten the curve against zero. */
-const MIN_LINEAR_SHARE = 0.15;
+const MIN_LINEAR_SHARE = 0.25;
 
 /** Below this share of the recommended quota, its line would squeeze the curve and the current quota together. */
 const MIN_RECOMMENDED_SHARE = 0.5;

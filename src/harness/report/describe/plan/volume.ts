@@ -62,7 +62,11 @@ function listLargerNeeds(plan: Plan, key: keyof Resources): [label: string, amou
   const candidates = [
     ['worst case: no bursts', worstCase, worstCase > need],
     ['for fast maintenance', order.mibPerS, key === 'mibPerS' && order.mibPerS > worstCase],
-    ['for a new volume', diskSizeBytes, key === 'sizeBytes' && diskSizeBytes > need],
+    [
+      keptSizing(plan) ? 'for the larger quota' : 'for a new volume',
+      diskSizeBytes,
+      key === 'sizeBytes' && diskSizeBytes > need,
+    ],
   ] as const;
   return candidates
     .filter(([, , isLarger]) => isLarger)
