@@ -74,7 +74,9 @@ describe.each(INPUTS)('the answer for %j', (options) => {
   it('has the same rows in every format', async () => {
     for (const [format, settings] of [['text', { summary: true, width: 200 }], ['markdown'], ['html']]) {
       const text = words(await render(result, format, settings));
-      for (const { name, has, today, atHorizon } of rows.map((row) => rowCells(result, row)))
+      // The page shows a worst case apart from the need.
+      const shown = format === 'html' ? rows.map((row) => ({ ...row, worstCase: undefined })) : rows;
+      for (const { name, has, today, atHorizon } of shown.map((row) => rowCells(result, row)))
         for (const cell of [name, has === 'unknown' ? '' : has, today, atHorizon])
           expect(text, format).toContain(words(cell));
     }
