@@ -15,6 +15,7 @@ import { sizeAt } from './limits/scaling.ts';
 import { hasAssumedSizes } from './estimate/job-objects.ts';
 import { modelDatabaseSize, databaseSize, type Overhead, computeOverhead } from './estimate/needs.ts';
 import { nearestSizeLimit } from './order/order.ts';
+import { listAssumedRequests } from './estimate/burst-requests.ts';
 import { currentBytes, MIN_BURST_FACTOR, type SizedWorkload, sizeWorkload } from './order/sized-workload.ts';
 import { sizeCluster, DEFAULT_GROWTH_FACTOR, withRetention, retentionOf } from './order/sizing.ts';
 import type { ManagedProvider } from '../results/plan.ts';
@@ -152,6 +153,7 @@ function listInputs({ cluster, objects = [], peerRttMs, isStrict, managed }: Pla
   return [
     ...(measured ? [{ name: `a database file of ${formatBytes(measured.fileBytes)}`, origin }] : []),
     ...inputs,
+    ...(managed ? [] : listAssumedRequests(cluster)),
     ...(isStrict && !managed ? [{ name: 'the strict limit for backend commits', origin: 'given' } as const] : []),
     {
       name: compactionName(cluster),

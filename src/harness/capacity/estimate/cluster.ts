@@ -1,5 +1,6 @@
 /** The cluster model of a plan: its objects, their write rates, and its etcd configuration. */
 import { assumed, type Figure, type Input, measured, type Read } from './estimate.ts';
+import { type Requests, scaleRequests } from './requests.ts';
 import type { CurrentDatabase } from '../../judge/sizing.ts';
 import { defaultSnapshotCount, isBefore36 } from '../../judge/wal.ts';
 import type { LoadObjects, Settings } from '../../results/run/index.ts';
@@ -31,7 +32,9 @@ export interface ObjectKind {
   readonly revokedShare?: number | undefined;
   /** The mean size of written values relative to `valueBytes`. A few large objects can receive most of the writes. */
   readonly writeFactor?: number | undefined;
-  /** The dimension that the count and the write rates scale with. */
+  /** The known rates of reads, watch events and lease renewals. The others are assumed from the writes. */
+  readonly requests?: Requests | undefined;
+  /** The dimension that the count and the rates scale with. */
   readonly growsWith: 'nodes' | 'pods' | 'jobs' | 'load' | 'nothing';
   /** Marks objects of finished jobs. At most `most` of them are retained, regardless of `count`. */
   readonly isFinished?: boolean | undefined;
@@ -182,14 +185,15 @@ export function resizeCluster(cluster: Cluster, size: Size, restFactor = 1): Clu
   };
 }
 
-/** Scales the count and the write rates of a resource type. */
+/** Scales the count and the request rates of a resource type. */
 export function scaleKind(kind: ObjectKind, factor: number): ObjectKind {
   const times =
     (quantity: Quantity): Quantity =>
     (read) =>
       factor * quantity(read);
   const [count, updatesPerS, createsPerS] = [times(kind.count), times(kind.updatesPerS), times(kind.createsPerS)];
-  return { ...kind, at: undefined, count, updatesPerS, createsPerS };
+  const requests = kind.requests && scaleRequests(kind.requests, factor);
+  return { ...kind, at: undefined, count, updatesPerS, createsPerS, requests };
 }
 
 /** Scales nodes, pods, jobs and other workloads alike, as growth over time does. */

@@ -4,8 +4,7 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { wholeCount } from '../../judge/plan/limits.ts';
 import { maxGrowthFactor } from '../../judge/plan/fit.ts';
 import type { Gauge, Lack, Use } from '../../judge/plan/gauges.ts';
-import { cpuUse } from '../../judge/plan/instance.ts';
-import { type WriteLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
+import type { WriteLoad } from '../../judge/plan/load.ts';
 import { minSnapshotCount } from '../../judge/wal.ts';
 import type { Reach } from '../../results/plan-limits.ts';
 import { firstTrue } from '../../stats/index.ts';
@@ -13,7 +12,7 @@ import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from '.
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { memoryUsage } from '../estimate/memory.ts';
 import { expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
-import { computeDiskLoad, computeWriteLoad, type SizedWorkload } from '../order/sized-workload.ts';
+import { computeCpuUse, computeDiskLoad, computeWriteLoad, type SizedWorkload } from '../order/sized-workload.ts';
 
 export interface WorkloadUse extends Use {
   readonly workload: string | undefined;
@@ -105,7 +104,7 @@ function describeUse(
     writes,
     disk,
     memory,
-    cpu: () => cpuUse(writeRatesWithBursts(computeWriteLoad(cluster)).burstWritesPerS),
+    cpu: () => computeCpuUse(cluster),
   };
 }
 

@@ -1,10 +1,12 @@
 /** What one workload needs at a plan's horizon, whichever disk is chosen. */
+import { type CpuUse, cpuUse } from '../../judge/plan/cpu.ts';
 import { cpusFor } from '../../judge/plan/instance.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
 import { maxDatabaseBytes, withVolumeSizes } from '../../judge/sizing.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { checkAssumedSizes } from '../estimate/assumed-size.ts';
 import { type Cluster, scaleAll } from '../estimate/cluster.ts';
+import { burstRequestRates } from '../estimate/burst-requests.ts';
 import { readValue } from '../estimate/estimate.ts';
 import { planMemory } from '../estimate/memory.ts';
 import {
@@ -62,7 +64,7 @@ export function sizeWorkload(cluster: Cluster, overhead: Overhead, growth: numbe
     storedAtHorizon,
     sizing,
     memory,
-    cpus: cpusFor(writeRatesWithBursts(computeWriteLoad(atHorizon)).burstWritesPerS, memory.sizes.machineMemoryBytes),
+    cpus: cpusFor(computeCpuUse(atHorizon), memory.sizes.machineMemoryBytes),
     assumedSizes: checkAssumedSizes(tuned, usesWithoutSteps, maxDatabaseBytes(sizing)),
   };
 }
@@ -81,6 +83,22 @@ export function computeWriteLoad(cluster: Cluster, isStrict?: boolean): WriteLoa
     burstFactor: Math.max(MIN_BURST_FACTOR, cluster.burstFactor ?? 0),
     isStrict,
   };
+}
+
+/** The CPU use of the leader in a burst. */
+export function computeCpuUse(cluster: Cluster): CpuUse {
+  const load = computeWriteLoad(cluster);
+  const { burstWritesPerS, burstWalBytesPerS, burstRevocationsPerS = 0 } = writeRatesWithBursts(load);
+  const factors = { ofWrites: burstWritesPerS / (load.writesPerS || 1), min: MIN_BURST_FACTOR };
+  return cpuUse(
+    {
+      ...burstRequestRates(cluster, factors),
+      // Each lease that is revoked was granted with one more write.
+      writesPerS: burstWritesPerS + burstRevocationsPerS,
+      writtenBytesPerS: burstWalBytesPerS,
+    },
+    cluster.members,
+  );
 }
 
 export function computeDiskLoad(

@@ -7,6 +7,7 @@ import { formatSeconds, formatPercent } from '../../format/figures.ts';
 import { sum } from '../../stats/index.ts';
 import { type ApiserverAccess, scrapeApiserver } from './apiserver-source.ts';
 import { EVENTS, RENEW_LEASE_S } from '../estimate/cluster.ts';
+import type { KnownRates } from '../estimate/requests.ts';
 import { type Observed, type ObservedKind, mergeSmallKinds } from './observed.ts';
 import { findMainEtcd } from './split-etcd.ts';
 import { resourceName } from '../../cluster/resources.ts';
@@ -52,6 +53,7 @@ export async function observeApiserver(target: string, nowMs: number, access: Ap
     ...NAMES.objects,
     ...NAMES.objectBytes,
     ...NAMES.requests,
+    ...NAMES.fetched,
     ...NAMES.fileBytes,
     STARTED,
     LAST_GC,
@@ -89,21 +91,20 @@ export async function apiserverRequests(target: string, signal: Interrupt): Prom
   return countRequests(metrics, byKind(metrics, 'objects'));
 }
 
-/** The operations that plans and profiles use. */
-const OPERATIONS = [
+const KEY_LIST_OPERATIONS = ['listOnlyKeys'];
+const COUNT_OPERATIONS = ['listWithCount', 'count'];
+const READ_OPERATIONS = [
   'get',
   'updateGet',
   'deleteGet',
   'getCurrentResourceVersion',
   'list',
   'listStream',
-  'listOnlyKeys',
-  'listWithCount',
-  'count',
-  'create',
-  'update',
-  'delete',
+  ...KEY_LIST_OPERATIONS,
+  ...COUNT_OPERATIONS,
 ];
+/** The operations that plans and profiles use. */
+const OPERATIONS = [...READ_OPERATIONS, 'create', 'update', 'delete'];
 
 type Counts = ReadonlyMap<string, number>;
 type Requests = ReadonlyMap<string, Counts>;
@@ -247,6 +248,20 @@ function observeKind(
     // Churn is measured by deletes, which excludes objects that stay. Events are the exception, because etcd deletes them when their
     // lease expires.
     createsPerS: perS(name === 'events' ? 'create' : 'delete'),
+    requests: uptimeS > 0 ? { mean: observeReads(requests.get(name), count, uptimeS) } : undefined,
+  };
+}
+
+/** The metrics show neither the watch events nor the size of a response. */
+function observeReads(requests: Counts | undefined, objects: number, uptimeS: number): KnownRates {
+  const perS = (operations: readonly string[]): number =>
+    sum(operations, (operation) => requests?.get(operation) ?? 0) / uptimeS;
+  const keysPerS = objects * perS(KEY_LIST_OPERATIONS);
+  const listedKeysPerS = perS([LISTED_OBJECTS]) + keysPerS;
+  return {
+    readsPerS: perS(READ_OPERATIONS),
+    scannedKeysPerS: listedKeysPerS + objects * perS(COUNT_OPERATIONS),
+    listedKeysPerS,
   };
 }
 

@@ -1,16 +1,17 @@
-/** Derives database size, growth, and average and peak write rates from Prometheus data. */
+/** Derives database size, growth, and average and peak request rates from Prometheus data. */
 import { OperationError } from '../../../common/base/errors.ts';
 import type { History } from '../../cluster/metrics/history.ts';
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
-import { withEarlierReading } from '../../judge/cluster.ts';
+import { countVoters, withEarlierReading } from '../../judge/cluster.ts';
 import { currentDatabase } from '../../judge/current-database.ts';
 import type { CurrentDatabase } from '../../judge/sizing.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import { largest, sum } from '../../stats/index.ts';
 import { EVENTS } from '../estimate/cluster.ts';
+import { type KnownRates, type Requests, scaleRequests } from '../estimate/requests.ts';
 import type { MemberState } from '../../results/run/index.ts';
 import { membersFromHistory, recentMembers } from './history-members.ts';
-import type { Observed } from './observed.ts';
+import type { Observed, ObservedKind } from './observed.ts';
 
 const DAY_MS = 86_400_000;
 const DAYS_PER_MONTH = 365.25 / 12;
@@ -22,6 +23,8 @@ export interface Trend {
   readonly members: readonly MemberState[];
   readonly writesPerS: number;
   readonly peakWritesPerS: number;
+  /** Undefined if Prometheus does not store the gRPC metrics. */
+  readonly requests?: Requests | undefined;
   /** Undefined if the history is too short. */
   readonly growthPerMonth: number | undefined;
   readonly keys: number | undefined;
@@ -34,8 +37,8 @@ export function computeTrend(history: History): Trend {
   const readings = members.flatMap((member) => member.readings).sort((a, b) => a.atMs - b.atMs);
   const endMs = readings.at(-1)?.atMs ?? 0;
   const latest = recentMembers(history).map((member) => member.readings.at(-1)!.values);
-  const steps = members.flatMap((member) => listWriteIntervals(member.readings));
-  const total = (name: keyof WriteInterval): number => sum(steps, (step) => step[name]);
+  const steps = members.flatMap((member) => listIntervals(member.readings));
+  const total = (name: 'seconds' | 'writes' | 'bytes'): number => sum(steps, (step) => step[name]);
   if (!latest.some(({ dbSizeBytes }) => dbSizeBytes) || steps.length === 0) {
     throw new OperationError(
       '--prometheus: a plan needs at least two samples of etcd_mvcc_db_total_size_in_bytes and etcd_server_proposals_applied_total: try a shorter --since, and check that Prometheus stores these metrics',
@@ -44,11 +47,13 @@ export function computeTrend(history: History): Trend {
   const span = formatSeconds((endMs - readings[0]!.atMs) / 1000);
   const growthPerMonth = fitMonthlyGrowth(readings, endMs);
   const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${MIN_DAYS} days.`;
+  const states = membersFromHistory(history);
   return {
     source: `${span} of Prometheus data at ${formatSeconds(total('seconds') / steps.length)} resolution`,
-    members: membersFromHistory(history),
+    members: states,
     writesPerS: total('writes') / total('seconds'),
     peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
+    requests: measureRequests(steps, Math.max(1, countVoters(states))),
     growthPerMonth,
     keys: Math.max(...latest.map(({ keys = 0 }) => keys)) || undefined,
     bytesPerWrite: total('bytes') / Math.max(1, total('writes')) || undefined,
@@ -59,18 +64,43 @@ export function computeTrend(history: History): Trend {
   };
 }
 
-interface WriteInterval {
+interface Interval {
   readonly seconds: number;
   readonly writes: number;
   readonly bytes: number;
+  readonly reads: number | undefined;
+  readonly sentBytes: number | undefined;
+}
+
+/** Each interval is that of one member, and each member serves its own clients. */
+function measureRequests(intervals: readonly Interval[], members: number): Requests | undefined {
+  const mean: KnownRates = {};
+  const peak: KnownRates = {};
+  for (const [rate, counter] of [
+    ['readsPerS', 'reads'],
+    ['sentBytesPerS', 'sentBytes'],
+  ] as const) {
+    const known = intervals.filter((interval) => interval[counter] !== undefined);
+    if (known.length === 0) continue;
+    mean[rate] = (members * sum(known, (interval) => interval[counter]!)) / sum(known, ({ seconds }) => seconds);
+    peak[rate] = members * largest(known.map((interval) => interval[counter]! / interval.seconds));
+  }
+  return Object.keys(mean).length > 0 ? { mean, peak } : undefined;
 }
 
 /** The applied proposals metric is a log index. On startup it jumps from zero to the cluster's index, which must not count as writes. */
-function listWriteIntervals(readings: readonly Reading[]): WriteInterval[] {
+function listIntervals(readings: readonly Reading[]): Interval[] {
   return readings.slice(1).flatMap((after, i) => {
     const [from = 0, to = 0] = [readings[i]!, after].map(({ values }) => values.proposalsApplied);
     const { seconds, values, isRestarted } = changeBetween(readings[i]!, after);
-    return isRestarted || from === 0 || to < from ? [] : { seconds, writes: to - from, bytes: values.putBytes ?? 0 };
+    if (isRestarted || from === 0 || to < from) return [];
+    return {
+      seconds,
+      writes: to - from,
+      bytes: values.putBytes ?? 0,
+      reads: values.ranges,
+      sentBytes: values.clientSentBytes,
+    };
   });
 }
 
@@ -112,12 +142,14 @@ export function withTrend(observed: Observed | undefined, trend: Trend, givenQuo
     ({ name, updatesPerS = 0, createsPerS = 0 }) => updatesPerS + (name === EVENTS ? 1 : 2) * createsPerS,
   );
   const scaled = (perS: number | undefined): number | undefined => perS && (perS * writesPerS) / seenPerS;
+  const totalWeight = sum(kinds, ({ count }) => 1 + count);
   return {
     source: observed === undefined ? source : `${observed.source}, and ${source}`,
     kinds: kinds.map((kind) => ({
       ...kind,
       updatesPerS: scaled(kind.updatesPerS),
       createsPerS: scaled(kind.createsPerS),
+      requests: withMeasuredRequests(kind, trend.requests, (1 + kind.count) / totalWeight),
     })),
     sizeSpread: observed?.sizeSpread ?? 2,
     rateSpread: 1.1,
@@ -129,6 +161,17 @@ export function withTrend(observed: Observed | undefined, trend: Trend, givenQuo
     settings: observed?.settings,
     ...(observed?.retention && { retention: observed.retention }),
   };
+}
+
+/** Gives a resource type its `share` of the measured rates, and keeps the rates that only its own source knows. */
+function withMeasuredRequests(
+  { requests }: ObservedKind,
+  measured: Requests | undefined,
+  share: number,
+): Requests | undefined {
+  if (measured === undefined) return requests;
+  const { mean, peak } = scaleRequests(measured, share);
+  return { mean: { ...requests?.mean, ...mean }, peak };
 }
 
 /** The live members are more current than their history. A backup or kube-apiserver shows no members, but may show a larger file. */

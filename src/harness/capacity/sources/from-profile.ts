@@ -1,7 +1,7 @@
-/** Derives the objects and write rates of a workload profile that runs continuously. */
+/** Derives the objects and request rates of a workload profile that runs continuously. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { formatSeconds } from '../../format/figures.ts';
-import type { LoadObjects } from '../../results/run/index.ts';
+import type { LoadObjects, RequestRates } from '../../results/run/index.ts';
 import {
   toPodSource,
   buildBlankKeyspace,
@@ -21,6 +21,7 @@ import { listAssumedInputs, assumedParameters } from './assumed-parameters.ts';
 import { COMPACT_EVERY_S, EVENTS, NODE_LEASES } from '../estimate/cluster.ts';
 import type { Input } from '../estimate/estimate.ts';
 import { type Observed, sampledRateSpread } from './observed.ts';
+import { deriveRequests, type StoredObject } from './profile-requests.ts';
 import { isBuiltInResource, resourceFromPath } from '../../cluster/resources.ts';
 import { UNSEEN_RETENTION } from './store.ts';
 
@@ -66,7 +67,12 @@ export function observeProfile(profile: Profile, stated: Stated = {}): Observed 
       ? [{ name: `an event TTL of ${formatSeconds(objects.eventTtlS)}`, origin: ttlOrigin } as const]
       : []),
   ];
-  return { ...observed, ...(isLearned(profile) && !profile.learned && { origin: 'given' }), inputs };
+  const warnings = [...(observed.warnings ?? []), ...profile.sources.filter(isUnpaced).map(unpacedReadsWarning)];
+  return { ...observed, ...(isLearned(profile) && !profile.learned && { origin: 'given' }), inputs, warnings };
+}
+
+function unpacedReadsWarning({ name }: Source): string {
+  return `The source "${name}" has no fixed request rate, so the plan does not count its CPU use. Set its rate, or use plan --run with a run of this workload.`;
 }
 
 /** Releases up to 1.2.0 did not write the key `learned`, but only `learn` writes whole distributions. */
@@ -157,9 +163,13 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
     eventTtlS !== undefined && areEvents(object) ? 1000 * eventTtlS : undefined;
   const levels = phaseLevels(profile);
   const unpacedPerS = reachedPerS / Math.max(1, profile.sources.filter(isUnpaced).length);
+  const operationsPerS = (source: Source, level: number, requestsPerOperation = 1): number =>
+    isUnpaced(source)
+      ? unpacedPerS / requestsPerOperation
+      : arrivalsPerS(source) * (source.pace === 'phases' ? level : 1);
   const effectsAt = (level: number): Required<Effect>[] =>
     profile.sources.flatMap((source) => {
-      const perS = isUnpaced(source) ? unpacedPerS : arrivalsPerS(source) * (source.pace === 'phases' ? level : 1);
+      const perS = operationsPerS(source, level);
       return listEffects(source).map(({ object, updates = 0, creates = 0, revocations = 0, lifeMs = 0 }) => ({
         object,
         updates: perS * updates,
@@ -169,8 +179,7 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
         lifeMs: source.model === 'rollout' ? lifeMs : (statedLifeMs(object) ?? lifeMs),
       }));
     });
-  const writesAt = (level: number): number =>
-    sum(effectsAt(level), ({ updates, creates, lifeMs }) => updates + (lifeMs === Infinity ? 1 : 2) * creates);
+  const writesAt = (level: number): number => sum(effectsAt(level), countChanges);
   const { objects } = buildBlankKeyspace(profile, '/plan', 1);
   const kinds = objects.map(({ name, kind, values }) => {
     const effects = effectsAt(levels.usual).filter(({ object }) => object === name);
@@ -213,21 +222,44 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
     return ('eventLease' in source ? source.eventLease?.ttl : undefined) ?? [];
   });
   const ttlS = eventTtlS ?? (ownTtlMs === undefined ? undefined : ownTtlMs / 1000);
-  const parts = splitIntoParts(profile, new Map(objects.map(({ name }, i) => [name, kinds[i]!])));
+  const requestsAt = (level: number): RequestRates[] => {
+    const effects = effectsAt(level);
+    const stored = objects.map(({ name }, i): StoredObject => {
+      const own = effects.filter(({ object }) => object === name);
+      const { count, valueBytes } = kinds[i]!;
+      return { name, count, valueBytes, changesPerS: Math.max(0, sum(own, countChanges)) };
+    });
+    return deriveRequests(profile, stored, (source, requests) => operationsPerS(source, level, requests));
+  };
+  const kindsByObject = new Map(objects.map(({ name }, i) => [name, kinds[i]!]));
+  const split = splitIntoParts(profile, kindsByObject);
+  // A job writes over its lifetime, so a short push of jobs is spread over a plan's burst.
+  const peakLevel = split.jobs ? levels.overBurst : levels.highest;
+  const meanRequests = requestsAt(levels.usual);
+  const peakRequests = requestsAt(peakLevel);
+  const parts = objects.flatMap(({ name }, i) => {
+    const part = split.parts.get(name);
+    return part ? { ...part, requests: { mean: meanRequests[i]!, peak: peakRequests[i]! } } : [];
+  });
   return {
     isKubernetes: modelsKubernetes(profile),
     hasFixedRates: hasKnownRates(profile),
     ...(compactionsPerS > 0 && { compactEveryS: 1 / compactionsPerS }),
     ...(ttlS !== undefined && { eventTtlS: ttlS }),
     ...(learned && { learned: { durationS: learned.duration / 1000, compactEveryS: measuredEveryS } }),
-    ...parts,
+    ...split,
+    parts,
     kinds: mergeByResource(
       kinds.map((kind) => ({ ...kind, count: Math.round(kind.count) })),
       compactEveryS,
     ),
-    // A job writes over its lifetime, so a short push of jobs is spread over a plan's burst.
-    burstFactor: writesAt(parts.jobs ? levels.overBurst : levels.highest) / writesAt(levels.usual) || 1,
+    burstFactor: writesAt(peakLevel) / writesAt(levels.usual) || 1,
   };
+}
+
+/** An object that is not kept is deleted again. */
+function countChanges({ updates, creates, lifeMs }: Required<Effect>): number {
+  return updates + (lifeMs === Infinity ? 1 : 2) * creates;
 }
 
 type Kinds = LoadObjects['kinds'];
@@ -240,11 +272,13 @@ function revokedShareField(revocationsPerS: number, createsPerS: number): Pick<K
   return revocationsPerS > 0 ? { revokedShare: revocationsPerS / createsPerS } : {};
 }
 
-/** `kinds` is keyed by the profile's object names. */
+type Part = NonNullable<LoadObjects['parts']>[number];
+
+/** `kinds` and the resulting `parts` are keyed by the profile's object names. */
 function splitIntoParts(
   profile: Profile,
   kinds: ReadonlyMap<string, Kinds[number]>,
-): Omit<LoadObjects, 'kinds' | 'burstFactor'> {
+): Pick<LoadObjects, 'jobs' | 'usualCluster'> & { readonly parts: ReadonlyMap<string, Part> } {
   const { pipelines, sources, cluster } = profile;
   const usual = isLearned(profile) ? undefined : profile.baseObjects;
   const isWholeCluster = isLearned(profile) || (usual === undefined && Math.max(cluster.nodes, cluster.pods) > 1);
@@ -253,7 +287,7 @@ function splitIntoParts(
     .find(({ ownerObject }) => ownerObject);
   const jobObjects = pipelines?.objects ?? [source?.object, source?.ownerObject, source?.eventObject];
   const own = [...kinds].filter(([object]) => !usual?.includes(object));
-  const parts = own.map(([object, kind]): NonNullable<LoadObjects['parts']>[number] => {
+  const parts = own.map(([object, kind]): Part => {
     const { object: finished, ...kept } = pipelines?.finished.find((entry) => entry.object === object) ?? {};
     const isClusterObject = isWholeCluster || (usual === undefined && kind.name === NODE_LEASES);
     const growsWith = jobObjects.includes(object) ? 'jobs' : isClusterObject ? undefined : 'load';
@@ -276,7 +310,8 @@ function splitIntoParts(
     : pods?.createsPerS && plainJobsPace(profile, pods);
   const jobs =
     pace && pace.atOnce > 0 ? { ...pace, parts: parts.filter((part) => part.growsWith === 'jobs') } : undefined;
-  return { parts, ...(jobs && { jobs }), ...(usual && { usualCluster: cluster }) };
+  const partsByObject = new Map(own.map(([object], i) => [object, parts[i]!]));
+  return { parts: partsByObject, ...(jobs && { jobs }), ...(usual && { usualCluster: cluster }) };
 }
 
 /** Assumed: the share of a job's duration in which its pod may not exist yet, or no longer. */

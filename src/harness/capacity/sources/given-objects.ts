@@ -3,6 +3,7 @@ import { sum } from '../../stats/index.ts';
 import { isWorkloadKind, isWorkloadOnly, none, type Cluster, type ObjectKind } from '../estimate/cluster.ts';
 import { readValue } from '../estimate/estimate.ts';
 import { computeOverhead } from '../estimate/needs.ts';
+import { mergeRequests } from '../estimate/requests.ts';
 
 /** A resource type with a known count and size. */
 export interface GivenObjects {
@@ -34,6 +35,7 @@ export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): C
       createsPerS: (read) => sum(parts, (part) => part.createsPerS(read)),
       keptShare: firstPart?.keptShare,
       revokedShare: firstPart?.revokedShare,
+      requests: mergeRequests(parts),
       pageFactor: alone.pages.value,
     });
   }

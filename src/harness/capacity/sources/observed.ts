@@ -13,12 +13,13 @@ import {
   type ObjectKind,
   type Quantity,
 } from '../estimate/cluster.ts';
+import { mergeRequests } from '../estimate/requests.ts';
 import { addToTypicalCluster, withJobsMix } from './loads.ts';
 import type { Settings } from '../../results/run/index.ts';
 import type { Compaction } from '../../results/current-state.ts';
 import { parseAutoCompaction, NO_COMPACTION, maxHistoryS } from '../../judge/plan/compaction.ts';
 
-export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most'> {
+export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most' | 'requests'> {
   /** Inferred from the name by default. */
   readonly growsWith?: ObjectKind['growsWith'] | undefined;
   /** The resource, as kubectl names it. */
@@ -223,6 +224,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
         ...(kind.keyBytes !== undefined && { keyBytes: kind.keyBytes }),
         keptShare,
         revokedShare: kind.revokedShare,
+        requests: kind.requests,
         writeFactor: writeBytes && writeBytes / bytes.value,
         updatesPerS: withAssumed('rates', times(updatesPerS, known?.updatesPerS)),
         createsPerS: withAssumed('rates', times(createsPerS, known?.createsPerS)),
@@ -298,6 +300,7 @@ export function mergeSmallKinds(kinds: readonly ObservedKind[]): readonly Observ
     writeBytes: sum(small, (kind) => writesOf(kind) * writeBytesOf(kind)) / sum(small, writesOf) || undefined,
     updatesPerS: sum(small, (kind) => kind.updatesPerS ?? 0) || undefined,
     createsPerS: sum(small, (kind) => kind.createsPerS ?? 0) || undefined,
+    requests: mergeRequests(small),
   };
   const isSmall = new Set(small);
   return [...kinds.filter((kind) => !isSmall.has(kind)), added];

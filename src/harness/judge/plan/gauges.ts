@@ -3,8 +3,8 @@ import { type DiskModel, isUnlisted, modelQuantileMs } from '../../../common/dis
 import type { Headroom, Resources } from '../../results/run/index.ts';
 import type { ModelRuling } from '../disk-models.ts';
 import { MAX_DATABASE_BYTES } from '../sizing.ts';
+import type { CpuUse } from './cpu.ts';
 import { diskSpeed, isProbablySlow, isTooSlow, judgeRevocations, shortfalls } from './fit.ts';
-import type { cpuUse } from './instance.ts';
 import type { DiskLoad } from './load.ts';
 import { diskState } from './disk-state.ts';
 
@@ -16,7 +16,7 @@ export interface Use {
   readonly databaseBytes: () => number;
   readonly disk: () => DiskLoad;
   readonly memory: () => Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>;
-  readonly cpu: () => ReturnType<typeof cpuUse>;
+  readonly cpu: () => CpuUse;
 }
 
 /** Why the margin is missing. `isUnknown` means that only the evidence for it is. */

@@ -8,28 +8,15 @@ import {
   type ProviderName,
 } from '../../../common/disk-models/index.ts';
 import type { ClusterNeeds } from '../../results/plan.ts';
+import type { CpuUse } from './cpu.ts';
 
-/**
- * CPU usage of the leader of three members with TLS, per write with one read and two watch events. Source: test/bench/plan-cpu.mjs on etcd
- * 3.6.16.
- */
-const CPU = { baseCpus: 0.13, secondsPerWrite: 0.0002 };
-/** Assumed: the other half is for compaction and the garbage collector. */
-const BUSY_SHARE = 0.5;
 /** Source: etcd's hardware guide. */
 export const MIN_RECOMMENDED_CPUS = 2;
 /** Source: every size in etcd's hardware guide has this ratio. */
 const MEMORY_BYTES_PER_CPU = 4 * GIB;
 
-/** The CPUs that etcd uses in a burst, and the same with the recommended margin. */
-export function cpuUse(burstWritesPerS: number): Record<'usedCpus' | 'targetCpus', number> {
-  const usedCpus = CPU.baseCpus + burstWritesPerS * CPU.secondsPerWrite;
-  return { usedCpus, targetCpus: usedCpus / BUSY_SHARE };
-}
-
 /** The recommendation is rounded up to a power of two, as instance sizes are. */
-export function cpusFor(burstWritesPerS: number, hostBytes: number): { minimum: number; recommended: number } {
-  const { usedCpus, targetCpus } = cpuUse(burstWritesPerS);
+export function cpusFor({ usedCpus, targetCpus }: CpuUse, hostBytes: number): { minimum: number; recommended: number } {
   return {
     minimum: Math.ceil(usedCpus),
     recommended: Math.max(MIN_RECOMMENDED_CPUS, hostBytes / MEMORY_BYTES_PER_CPU, instanceSize(targetCpus)),

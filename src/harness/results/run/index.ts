@@ -26,6 +26,7 @@ export { metricAt } from './metric.ts';
 export { firstResponseLimit, parsePercentile, RESPONSE_METRIC } from './percentile.ts';
 export { schemaWarning, parseProbe, parseRun, serializeProbe, serializeRun } from './parse.ts';
 export { RUN_SCHEMA_VERSION } from './run.ts';
+export type { RequestRates } from './run.ts';
 export {
   volumeFaultCode,
   volumeFaultText,

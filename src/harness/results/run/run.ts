@@ -343,6 +343,21 @@ const AssumedInputSchema = storedObject({
   scales: z.array(z.enum(['count', 'rates'])),
 });
 
+/** The requests besides writes, for the whole cluster. */
+const RequestRatesSchema = z.object({
+  /** Range requests. Each page of a list is one. */
+  readsPerS: z.number().nonnegative(),
+  /** The keys that lists and counts visit in etcd's index. */
+  scannedKeysPerS: z.number().nonnegative(),
+  /** The keys that lists return. */
+  listedKeysPerS: z.number().nonnegative(),
+  watchEventsPerS: z.number().nonnegative(),
+  /** The bytes of the values in responses and watch events. */
+  sentBytesPerS: z.number().nonnegative(),
+  renewalsPerS: z.number().nonnegative(),
+});
+export type RequestRates = z.infer<typeof RequestRatesSchema>;
+
 const LoadKindSchema = storedObject({
   name: z.string(),
   count,
@@ -386,6 +401,8 @@ const LoadObjectsSchema = storedObject({
       LoadKindSchema.extend({
         count: z.number().nonnegative(),
         growsWith: z.enum(['jobs', 'load']).optional(),
+        /** The rates on average, and in the busiest phase. Releases up to 1.8.0 did not store them. */
+        requests: storedObject({ mean: RequestRatesSchema.loose(), peak: RequestRatesSchema.loose() }).optional(),
         isFinished: z.boolean().optional(),
         most: count.optional(),
       }),

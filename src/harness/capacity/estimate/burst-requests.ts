@@ -1,0 +1,54 @@
+/** The reads, watch events and lease renewals of a cluster in a burst. */
+import type { RequestRates } from '../../results/run/index.ts';
+import { sum } from '../../stats/index.ts';
+import type { Cluster, ObjectKind } from './cluster.ts';
+import { type Input, readValue } from './estimate.ts';
+import { buildRates, VALUES_PER_EVENT } from './requests.ts';
+
+/** Assumed for a source without these rates: a controller reads what it writes, and two kube-apiservers watch it. */
+const PER_WRITE = { reads: 1, watchEvents: 2 };
+
+interface BurstFactors {
+  /** Applies to the rates that are assumed from the writes. */
+  readonly ofWrites: number;
+  /** Applies to the known rates, unless their peak is higher. */
+  readonly min: number;
+}
+
+export function burstRequestRates({ kinds }: Cluster, factors: BurstFactors): RequestRates {
+  const parts = kinds.map((kind) => kindRates(kind, factors));
+  return buildRates((name) => sum(parts, (part) => part[name]));
+}
+
+function kindRates(kind: ObjectKind, factors: BurstFactors): RequestRates {
+  const { requests, keptShare = 0 } = kind;
+  const known = (name: keyof RequestRates): number | undefined => {
+    const meanPerS = requests?.mean[name];
+    return meanPerS && Math.max(factors.min * meanPerS, requests?.peak?.[name] ?? 0);
+  };
+  const deletesPerS = (1 - keptShare) * kind.createsPerS(readValue);
+  const writesPerS = factors.ofWrites * (kind.updatesPerS(readValue) + kind.createsPerS(readValue) + deletesPerS);
+  const readsPerS = known('readsPerS') ?? PER_WRITE.reads * writesPerS;
+  const watchEventsPerS = known('watchEventsPerS') ?? PER_WRITE.watchEvents * writesPerS;
+  const listedKeysPerS = known('listedKeysPerS') ?? 0;
+  const valuesPerS = readsPerS + listedKeysPerS + VALUES_PER_EVENT * watchEventsPerS;
+  return {
+    readsPerS,
+    scannedKeysPerS: known('scannedKeysPerS') ?? 0,
+    listedKeysPerS,
+    watchEventsPerS,
+    sentBytesPerS: known('sentBytesPerS') ?? valuesPerS * kind.valueBytes(readValue),
+    renewalsPerS: known('renewalsPerS') ?? 0,
+  };
+}
+
+/** Names the rates that the source does not know. */
+export function listAssumedRequests({ kinds }: Cluster): Input[] {
+  const isKnown = (name: keyof RequestRates): boolean =>
+    kinds.some(({ requests }) => requests?.mean[name] !== undefined);
+  if (isKnown('watchEventsPerS')) return [];
+  const name = isKnown('readsPerS')
+    ? `${PER_WRITE.watchEvents} watch events per write, and no lease renewals`
+    : `${PER_WRITE.reads} read and ${PER_WRITE.watchEvents} watch events per write, and no lease renewals`;
+  return [{ name, origin: 'assumed' }];
+}
