@@ -30,15 +30,24 @@ const FIT_ROUNDS = 10_000;
 const [file = join(scratch, 'measured.json')] = process.argv.slice(2);
 const runs = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {};
 
-function toProfile(workload) {
+function toProfile({ objects, sources, watches }) {
   const phases = [{ name: 'load', kind: 'hold', duration: `${DURATION_S}s` }];
-  return { schemaVersion: 1, name: 'cpu', description: 'CPU cost', warmup: `${WARMUP_S}s`, phases, ...workload };
+  return {
+    schemaVersion: 1,
+    name: 'cpu',
+    description: 'CPU cost',
+    warmup: `${WARMUP_S}s`,
+    phases,
+    objects,
+    sources,
+    watches,
+  };
 }
 
-async function runWorkload(workload) {
+async function runWorkload(workload, members) {
   const profile = join(scratch, 'cpu.yaml');
   writeFileSync(profile, JSON.stringify(toProfile(workload)));
-  const { samples, schedule } = await etcdmark('run', profile, '--etcd', ETCD, '--members', `${MEMBERS}`, '--tls');
+  const { samples, schedule } = await etcdmark('run', profile, '--etcd', ETCD, '--members', `${members}`, '--tls');
   return { samples, schedule };
 }
 
@@ -56,7 +65,8 @@ function deriveLoad(workload, share) {
 }
 
 async function measure(name, workload) {
-  runs[name] ??= await runWorkload(workload);
+  const { members = MEMBERS } = workload;
+  runs[name] ??= await runWorkload(workload, members);
   writeFileSync(file, JSON.stringify(runs));
   const { samples, schedule } = runs[name];
   const steady = samples.filter(({ t }) => t > FIRST_SAMPLE_S && t < WARMUP_S + DURATION_S);
@@ -64,12 +74,12 @@ async function measure(name, workload) {
   const medianOf = (metric) => median(leader.map(({ metrics }) => metrics[metric] ?? 0));
   const meanSentBytesPerS = (list) => sum(list, ({ metrics }) => metrics.clientSentBytesPerS ?? 0) / list.length;
   return {
-    name,
+    members,
     load: deriveLoad(workload, schedule.plannedS / schedule.tookS),
     cpus: medianOf('cpuPercent') / 100,
     otherCpus: medianOf('otherProgramsCpus'),
     // The load generator's eight connections do not divide evenly among three members.
-    clientShare: meanSentBytesPerS(leader) / (MEMBERS * meanSentBytesPerS(steady)),
+    clientShare: meanSentBytesPerS(leader) / (members * meanSentBytesPerS(steady)),
   };
 }
 
@@ -96,7 +106,7 @@ async function measureAll(title, workloads) {
   const points = [];
   for (const [name, workload] of Object.entries(workloads)) {
     const point = await measure(name, workload);
-    const { usedCpus } = cpuUse(point.load, MEMBERS);
+    const { usedCpus } = cpuUse(point.load, point.members);
     const ratio = usedCpus / point.cpus;
     const figures = [point.cpus, usedCpus, ratio, point.otherCpus].map((figure) => figure.toFixed(2).padStart(8));
     console.log(name.padEnd(36) + figures.join(''));

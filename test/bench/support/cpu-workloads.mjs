@@ -62,4 +62,11 @@ export const HELD_OUT = {
     sources: [source('update', 600), source('get', 600)],
     watches: watches(2),
   },
+  // A single member gets more of the two CPUs, so this checks a higher use than any that is fitted.
+  'one member': {
+    members: 1,
+    objects: { ...objects(3000, '1kB'), ...LOCKS },
+    sources: [source('get', 4000), source('put', 100), renewals(2000)],
+    watches: watches(200),
+  },
 };

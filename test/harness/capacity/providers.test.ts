@@ -86,13 +86,13 @@ it('recommends under 3,000 IOPS for one node, and caps capacity at the Kubernete
 });
 
 it.each([
-  [400, 8, 1, 2],
-  [400, 16, 1, 4],
-  [5000, 8, 2, 4],
-  [9000, 32, 2, 8],
+  [0.2, 8, 1, 2],
+  [0.2, 16, 1, 4],
+  [1.1, 8, 2, 4],
+  [1.9, 32, 2, 8],
 ])(
-  'bursts of %i writes/s and %i GiB of memory need at least %i CPUs, with %i recommended',
-  (writesPerS, memoryGiB, minimum, recommended) => {
-    expect(cpusFor(writesPerS, memoryGiB * 2 ** 30)).toEqual({ minimum, recommended });
+  'bursts that use %d CPUs and %i GiB of memory need at least %i CPUs, with %i recommended',
+  (usedCpus, memoryGiB, minimum, recommended) => {
+    expect(cpusFor({ usedCpus, targetCpus: 2 * usedCpus }, memoryGiB * 2 ** 30)).toEqual({ minimum, recommended });
   },
 );

@@ -37,18 +37,20 @@ function kindRates(kind: ObjectKind, factors: BurstFactors): RequestRates {
     scannedKeysPerS: known('scannedKeysPerS') ?? 0,
     listedKeysPerS,
     watchEventsPerS,
-    sentBytesPerS: known('sentBytesPerS') ?? valuesPerS * kind.valueBytes(readValue),
+    readBytesPerS: known('readBytesPerS') ?? valuesPerS * kind.valueBytes(readValue),
     renewalsPerS: known('renewalsPerS') ?? 0,
   };
 }
 
 /** Names the rates that the source does not know. */
 export function listAssumedRequests({ kinds }: Cluster): Input[] {
-  const isKnown = (name: keyof RequestRates): boolean =>
-    kinds.some(({ requests }) => requests?.mean[name] !== undefined);
-  if (isKnown('watchEventsPerS')) return [];
-  const name = isKnown('readsPerS')
-    ? `${PER_WRITE.watchEvents} watch events per write, and no lease renewals`
-    : `${PER_WRITE.reads} read and ${PER_WRITE.watchEvents} watch events per write, and no lease renewals`;
-  return [{ name, origin: 'assumed' }];
+  const { reads, watchEvents } = PER_WRITE;
+  const unwatched = kinds.filter(({ requests }) => requests?.mean.watchEventsPerS === undefined);
+  if (unwatched.length === 0) return [];
+  const assumed = (name: string): Input[] => [{ name, origin: 'assumed' }];
+  if (unwatched.length < kinds.length)
+    return assumed(`${reads} read and ${watchEvents} watch events per write outside the workload`);
+  if (kinds.some(({ requests }) => requests?.mean.readsPerS !== undefined))
+    return assumed(`${watchEvents} watch events per write and no lease renewals`);
+  return assumed(`${reads} read and ${watchEvents} watch events per write and no lease renewals`);
 }

@@ -21,7 +21,7 @@ const NO_REQUESTS: RequestRates = {
   scannedKeysPerS: 0,
   listedKeysPerS: 0,
   watchEventsPerS: 0,
-  sentBytesPerS: 0,
+  readBytesPerS: 0,
   renewalsPerS: 0,
 };
 

@@ -140,6 +140,8 @@ function countRequests(metrics: Metrics, counts: Counts): Requests {
   };
   for (const { labels, value } of findSamples(metrics, 'requests'))
     add(resourceFromLabels(labels), labels['operation'] ?? '', value);
+  // The listed objects alone, as in the output of grep apiserver_storage, must not pass for a count of the requests.
+  if (kinds.size === 0) return kinds;
   for (const { labels, value } of findSamples(metrics, 'fetched')) {
     // Since 1.37, this also counts the lists that the watch cache serves.
     if ((labels['storage'] ?? 'etcd') === 'etcd') add(resourceFromLabels(labels), LISTED_OBJECTS, value);

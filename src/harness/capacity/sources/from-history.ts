@@ -78,7 +78,7 @@ function measureRequests(intervals: readonly Interval[], members: number): Reque
   const peak: KnownRates = {};
   for (const [rate, counter] of [
     ['readsPerS', 'reads'],
-    ['sentBytesPerS', 'sentBytes'],
+    ['readBytesPerS', 'sentBytes'],
   ] as const) {
     const known = intervals.filter((interval) => interval[counter] !== undefined);
     if (known.length === 0) continue;

@@ -71,7 +71,7 @@ function watchRates(
   return {
     object,
     watchEventsPerS: sum(watched, eventsPerS),
-    sentBytesPerS: sum(watched, (stored) => eventsPerS(stored) * VALUES_PER_EVENT * stored.valueBytes),
+    readBytesPerS: sum(watched, (stored) => eventsPerS(stored) * VALUES_PER_EVENT * stored.valueBytes),
   };
 }
 
@@ -81,10 +81,11 @@ function listRequests(source: Source, profile: Profile, objects: readonly Stored
   const gets = (readsPerS: number, name = object): OperationRequests => ({
     object: name,
     readsPerS,
-    sentBytesPerS: readsPerS * objects.find((stored) => stored.name === name)!.valueBytes,
+    readBytesPerS: readsPerS * objects.find((stored) => stored.name === name)!.valueBytes,
   });
   const range = objectsInRange(object, profile, objects);
   const keys = sum(range, ({ count }) => count);
+  const rangeBytes = sum(range, ({ count, valueBytes }) => count * valueBytes);
   switch (source.model) {
     case 'get':
     case 'apply':
@@ -102,8 +103,9 @@ function listRequests(source: Source, profile: Profile, objects: readonly Stored
       return [{ object, readsPerS: 1 }];
     case 'count':
       return [{ object, readsPerS: 1, scannedKeysPerS: keys }];
+    // etcd 3.6 loads the values too, and drops them from the response.
     case 'list-keys':
-      return [{ object, readsPerS: 1, scannedKeysPerS: keys, listedKeysPerS: keys }];
+      return [{ object, readsPerS: 1, scannedKeysPerS: keys, listedKeysPerS: keys, readBytesPerS: rangeBytes }];
     case 'list': {
       const pages = source.page === 0 ? 1 : Math.max(1, Math.ceil(keys / source.page));
       return [
@@ -113,7 +115,7 @@ function listRequests(source: Source, profile: Profile, objects: readonly Stored
           // Each page counts all keys from its start to the end of the range.
           scannedKeysPerS: (keys * (pages + 1)) / 2,
           listedKeysPerS: keys,
-          sentBytesPerS: sum(range, ({ count, valueBytes }) => count * valueBytes),
+          readBytesPerS: rangeBytes,
         },
       ];
     }

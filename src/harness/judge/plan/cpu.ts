@@ -14,17 +14,17 @@ export interface CpuUse {
 }
 
 /** Source of these two constants: test/bench/plan-cpu.mjs, on three members of etcd 3.6.16 with TLS. */
-const BASE_CPUS = 0.085;
-/** CPU seconds per write, per byte and so on, in the member that does the work. */
+const BASE_CPUS = 0.076;
+/** The CPU time of one write, one byte and so on, in the member that handles it. */
 const CPU_SECONDS: Readonly<Record<keyof CpuLoad, number>> = {
-  writesPerS: 4.7e-5,
-  writtenBytesPerS: 1.8e-9,
-  renewalsPerS: 3.5e-5,
-  readsPerS: 5.0e-5,
-  scannedKeysPerS: 2.5e-8,
-  listedKeysPerS: 4.3e-7,
-  watchEventsPerS: 7.6e-6,
-  sentBytesPerS: 1.7e-10,
+  writesPerS: 5.1e-5,
+  writtenBytesPerS: 2.7e-9,
+  renewalsPerS: 3.7e-5,
+  readsPerS: 5.4e-5,
+  scannedKeysPerS: 2.8e-8,
+  listedKeysPerS: 3.7e-7,
+  watchEventsPerS: 8.0e-6,
+  readBytesPerS: 4.6e-10,
 };
 /** Assumed: the other half is for compaction and the garbage collector. */
 const BUSY_SHARE = 0.5;
@@ -39,7 +39,7 @@ export function leaderLoad(load: CpuLoad, members: number): CpuLoad {
     scannedKeysPerS: load.scannedKeysPerS / members,
     listedKeysPerS: load.listedKeysPerS / members,
     watchEventsPerS: load.watchEventsPerS / members,
-    sentBytesPerS: load.sentBytesPerS / members,
+    readBytesPerS: load.readBytesPerS / members,
   };
 }
 

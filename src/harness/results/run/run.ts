@@ -352,8 +352,8 @@ const RequestRatesSchema = z.object({
   /** The keys that lists return. */
   listedKeysPerS: z.number().nonnegative(),
   watchEventsPerS: z.number().nonnegative(),
-  /** The bytes of the values in responses and watch events. */
-  sentBytesPerS: z.number().nonnegative(),
+  /** The bytes of the values that reads load and that watch events carry. */
+  readBytesPerS: z.number().nonnegative(),
   renewalsPerS: z.number().nonnegative(),
 });
 export type RequestRates = z.infer<typeof RequestRatesSchema>;

@@ -1,0 +1,167 @@
+/** The request rates that each source supplies, and the CPU use that follows from them. */
+import { describe, expect, it } from 'vitest';
+import { type Cluster, scaleAll, scaleJobs } from '../../../src/harness/capacity/estimate/cluster.ts';
+import { mergeRequests } from '../../../src/harness/capacity/estimate/requests.ts';
+import { listAssumedRequests } from '../../../src/harness/capacity/estimate/burst-requests.ts';
+import {
+  computeTrend,
+  deriveObjects,
+  observedLoad,
+  observeProfile,
+  withTrend,
+} from '../../../src/harness/capacity/index.ts';
+import { computeCpuUse } from '../../../src/harness/capacity/order/sized-workload.ts';
+import { observeMetrics } from '../../../src/harness/capacity/sources/apiserver.ts';
+import { withObjects } from '../../../src/harness/capacity/sources/given-objects.ts';
+import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
+import { loadProfile } from '../../../src/harness/profiles/load.ts';
+import { assumedCluster, clusterFromLoad } from '../../../src/harness/tasks/plan/cluster-models.ts';
+import { composeProfile, parseProfile, type Profile } from '../../../src/harness/workload/index.ts';
+
+/** 1,000 keys of 1 kB. Each source has 100 operations per second unless it says otherwise. */
+function profileOf(sources: object[], fields: object = {}): Profile {
+  const written = {
+    schemaVersion: 1,
+    name: 'requests',
+    description: 'Requests',
+    phases: [{ name: 'usual', kind: 'hold', duration: '30s' }],
+    objects: { entry: { resource: 'entries', count: 1000, preload: 1000, size: '1kB' } },
+    sources: sources.map((source, i) => ({ name: `source-${i}`, arrivals: perS(100), ...source })),
+    ...fields,
+  };
+  return composeProfile(parseProfile(written, 'requests'), () => undefined);
+}
+
+const perS = (rate: number) => ({ kind: 'poisson', rate: `${rate}/s` });
+const on = (model: string, fields: object = {}) => ({ model, object: 'entry', ...fields });
+const meanRates = (profile: Profile) => mergeRequests(observeProfile(profile).kinds)!.mean;
+const clusterOf = (profile: Profile): Cluster => clusterFromLoad(observeProfile(profile), undefined);
+const IDLE_CPUS = computeCpuUse(clusterOf(profileOf([{ model: 'compact' }]))).usedCpus;
+const addedCpus = (cluster: Cluster): number => computeCpuUse(cluster).usedCpus - IDLE_CPUS;
+const LEASES = on('lease', { ttl: '10s', keepAlives: 200, keepAliveEvery: '3s' });
+
+describe('a profile', () => {
+  it.each([
+    [on('get'), { readsPerS: 100, readBytesPerS: 1e5 }],
+    [on('mixed', { reads: '80%' }), { readsPerS: 80 }],
+    [on('apply', { unchanged: '100%' }), { readsPerS: 100 }],
+    [on('replace'), { readsPerS: 100 }],
+    [on('update'), { readsPerS: 0, watchEventsPerS: 0 }],
+    [on('cached-list'), { readsPerS: 100, readBytesPerS: 0 }],
+    [on('watch'), { readsPerS: 100 }],
+    [{ model: 'health' }, { readsPerS: 100 }],
+    [on('count'), { scannedKeysPerS: 1e5, listedKeysPerS: 0 }],
+    [on('list-keys'), { listedKeysPerS: 1e5, readBytesPerS: 1e8 }],
+    [on('list', { page: 0 }), { readsPerS: 100, scannedKeysPerS: 1e5, listedKeysPerS: 1e5, readBytesPerS: 1e8 }],
+    [on('list', { page: 250 }), { readsPerS: 400, scannedKeysPerS: 2.5e5, listedKeysPerS: 1e5 }],
+    [LEASES, { renewalsPerS: 20_000 }],
+  ])('with %j has the rates %j', (source, rates) => {
+    expect(meanRates(profileOf([source]))).toMatchObject(rates);
+  });
+
+  it.each([
+    ['put', 'all', 50_000],
+    ['replace', 'all', 100_000],
+    ['put', 'one', 50],
+  ])('with %s and 500 watches of scope %s has %i events per second', (model, scope, events) => {
+    const watches = [{ name: 'clients', object: 'entry', count: 500, scope }];
+    expect(meanRates(profileOf([on(model)], { watches })).watchEventsPerS).toBe(events);
+  });
+
+  it('counts the events of every object under a watched prefix', () => {
+    const objects = {
+      entry: { resource: 'entries/a', count: 10, size: '1kB' },
+      all: { resource: 'entries', count: 10, size: '1kB' },
+    };
+    const watches = [{ name: 'clients', object: 'all', count: 5 }];
+    expect(meanRates(profileOf([on('put')], { objects, watches })).watchEventsPerS).toBe(500);
+  });
+
+  it('is sized for a burst of reads while its writes are steady', () => {
+    const phases = [
+      { name: 'usual', kind: 'hold', duration: '1000s' },
+      { name: 'peak', kind: 'burst', duration: '1s', level: 12 },
+    ];
+    const sources = [on('get', { arrivals: perS(10_000) }), on('put', { pace: 'steady', arrivals: perS(1) })];
+    const ratio = addedCpus(clusterOf(profileOf(sources, { phases }))) / addedCpus(clusterOf(profileOf(sources)));
+    expect(ratio).toBeCloseTo(12 / 3, 1);
+  });
+
+  it('warns about reads without a rate, which only a run supplies', () => {
+    const profile = profileOf([on('list', { page: 250, arrivals: { kind: 'closed', clients: 10 } })]);
+    expect(observeProfile(profile).warnings).toEqual([expect.stringContaining('source-0')]);
+    const { kinds } = observedLoad(deriveObjects(profile, { reachedPerS: 400 }), 'a run');
+    expect(mergeRequests(kinds)!.mean).toMatchObject({ readsPerS: 400, listedKeysPerS: 1e5 });
+  });
+});
+
+describe('the CPU use', () => {
+  it('grows with the load', () => {
+    const cluster = clusterOf(profileOf([on('list'), LEASES]));
+    expect(addedCpus(scaleAll(cluster, 2)) / addedCpus(cluster)).toBeCloseTo(2, 1);
+  });
+
+  it('counts twice the events for twice the jobs', () => {
+    const cluster = clusterOf(loadProfile('ci-200-jobs'));
+    const eventsPerS = ({ kinds }: Cluster): number => mergeRequests(kinds)!.mean.watchEventsPerS!;
+    expect(eventsPerS(scaleJobs(cluster, 2)) / eventsPerS(cluster)).toBeCloseTo(2, 1);
+  });
+
+  it('spreads reads over the members, but not lease renewals', () => {
+    const ratio = (source: object): number => {
+      const cluster = clusterOf(profileOf([source]));
+      return addedCpus({ ...cluster, members: 1 }) / addedCpus({ ...cluster, members: 5 });
+    };
+    expect(ratio(on('get', { arrivals: perS(10_000) }))).toBeCloseTo(5, 1);
+    expect(ratio(LEASES)).toBe(1);
+  });
+
+  it('keeps the reads of objects that --object replaces', () => {
+    const cluster = clusterOf(profileOf([on('get')]));
+    const replaced = withObjects(cluster, [{ name: 'entries', count: 10, valueBytes: 1000 }]);
+    expect(computeCpuUse(replaced)).toEqual(computeCpuUse(cluster));
+  });
+
+  it('states the assumed rates of a typical cluster, and assumes none for a profile', () => {
+    const { cluster } = assumedCluster({}, 5000);
+    expect(listAssumedRequests(cluster)).toMatchObject([{ origin: 'assumed' }]);
+    expect(computeCpuUse(cluster).targetCpus).toBeLessThan(2);
+    expect(listAssumedRequests(clusterOf(profileOf([on('get')])))).toEqual([]);
+  });
+});
+
+it('reads the rates of gets, lists and counts from kube-apiserver’s metrics', () => {
+  const metrics = parseMetrics(`process_start_time_seconds 0
+apiserver_storage_objects{resource="pods"} 2000
+etcd_requests_total{operation="get",type="pods"} 50000
+etcd_requests_total{operation="list",type="pods"} 900
+etcd_requests_total{operation="listWithCount",type="pods"} 100
+apiserver_storage_list_fetched_objects_total{resource="pods"} 450000
+`);
+  const { mean } = mergeRequests(observeMetrics(metrics, 100_000).kinds)!;
+  expect(mean).toEqual({ readsPerS: 510, listedKeysPerS: 4500, scannedKeysPerS: 6500 });
+});
+
+it('takes no rates from metrics that have listed objects, but no requests', () => {
+  const metrics = parseMetrics(`apiserver_storage_objects{resource="pods"} 2000
+apiserver_storage_list_fetched_objects_total{resource="pods"} 450000
+`);
+  expect(mergeRequests(observeMetrics(metrics, 100_000).kinds)).toBeUndefined();
+});
+
+it('adds up the members’ reads from Prometheus', () => {
+  const members = ['a', 'b', 'c'].map((name) => ({
+    name,
+    scrapes: [],
+    readings: [0, 1000, 6000].map((ranges, i) => ({
+      member: name,
+      atMs: 10_000 * i,
+      values: { dbSizeBytes: 1e8, proposalsApplied: 1 + 100 * i, keys: 1000, ranges },
+    })),
+  }));
+  const trend = computeTrend({ fromMs: 0, toMs: 20_000, stepS: 10, warnings: [], members });
+  expect(mergeRequests(withTrend(undefined, trend).kinds)).toEqual({
+    mean: { readsPerS: 900 },
+    peak: { readsPerS: 1500 },
+  });
+});
