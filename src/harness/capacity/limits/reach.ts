@@ -4,8 +4,7 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { wholeCount } from '../../judge/plan/limits.ts';
 import { maxGrowthFactor } from '../../judge/plan/fit.ts';
 import type { Use } from '../../judge/plan/gauges.ts';
-import { cpuUse } from '../../judge/plan/instance.ts';
-import { type WriteLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
+import type { WriteLoad } from '../../judge/plan/load.ts';
 import { maxDatabaseBytes } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { minSnapshotCount } from '../../judge/wal.ts';
@@ -17,7 +16,7 @@ import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from '.
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { memoryUsage } from '../estimate/memory.ts';
 import { databaseSize, estimateUsage, expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
-import { computeDiskLoad, computeWriteLoad, type SizedWorkload } from '../order/sized-workload.ts';
+import { computeCpuUse, computeDiskLoad, computeWriteLoad, type SizedWorkload } from '../order/sized-workload.ts';
 import { sizeCluster } from '../order/sizing.ts';
 import type { Forecast } from './forecast.ts';
 
@@ -132,7 +131,7 @@ function describeUse(
     writes,
     disk,
     memory,
-    cpu: () => cpuUse(writeRatesWithBursts(computeWriteLoad(cluster)).burstWritesPerS),
+    cpu: () => computeCpuUse(cluster),
   };
 }
 

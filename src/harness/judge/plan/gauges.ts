@@ -2,7 +2,7 @@
 import type { AnswerResource } from '../../results/plan-answer.ts';
 import type { State } from '../../results/plan-terms.ts';
 import { worstState } from './answer.ts';
-import type { cpuUse } from './instance.ts';
+import type { CpuUse } from './cpu.ts';
 import type { DiskLoad } from './load.ts';
 
 /** What a cluster of one size asks of a member. A search needs only some of the figures, so each is computed on demand. */
@@ -15,7 +15,7 @@ export interface Use {
   readonly mayFill: (quotaBytes: number) => boolean;
   readonly disk: () => DiskLoad;
   readonly memory: () => Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>;
-  readonly cpu: () => ReturnType<typeof cpuUse>;
+  readonly cpu: () => CpuUse;
 }
 
 export interface Gauge {

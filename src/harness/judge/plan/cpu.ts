@@ -1,0 +1,51 @@
+/** Estimates the CPU use of the leader, which is the busiest member, from the requests that the cluster serves. */
+import type { RequestRates } from '../../results/run/index.ts';
+
+/** The load on the whole cluster. */
+export interface CpuLoad extends RequestRates {
+  readonly writesPerS: number;
+  readonly writtenBytesPerS: number;
+}
+
+export interface CpuUse {
+  readonly usedCpus: number;
+  /** The same with the recommended margin. */
+  readonly targetCpus: number;
+}
+
+/** Source of these two constants: test/bench/plan-cpu.mjs, on three members of etcd 3.6.16 with TLS. */
+const BASE_CPUS = 0.076;
+/** The CPU time of one write, one byte and so on, in the member that handles it. */
+const CPU_SECONDS: Readonly<Record<keyof CpuLoad, number>> = {
+  writesPerS: 5.1e-5,
+  writtenBytesPerS: 2.7e-9,
+  renewalsPerS: 3.7e-5,
+  readsPerS: 5.4e-5,
+  scannedKeysPerS: 2.8e-8,
+  listedKeysPerS: 3.7e-7,
+  watchEventsPerS: 8.0e-6,
+  readBytesPerS: 4.6e-10,
+};
+/** Assumed: the other half is for compaction and the garbage collector. */
+const BUSY_SHARE = 0.5;
+
+/** The leader handles every write and lease renewal. Assumed: the clients that read and watch are spread evenly over the members. */
+export function leaderLoad(load: CpuLoad, members: number): CpuLoad {
+  return {
+    writesPerS: load.writesPerS,
+    writtenBytesPerS: load.writtenBytesPerS,
+    renewalsPerS: load.renewalsPerS,
+    readsPerS: load.readsPerS / members,
+    scannedKeysPerS: load.scannedKeysPerS / members,
+    listedKeysPerS: load.listedKeysPerS / members,
+    watchEventsPerS: load.watchEventsPerS / members,
+    readBytesPerS: load.readBytesPerS / members,
+  };
+}
+
+export function cpuUse(load: CpuLoad, members: number): CpuUse {
+  const rates = leaderLoad(load, members);
+  const names = Object.keys(CPU_SECONDS) as (keyof CpuLoad)[];
+  const usedCpus = names.reduce((cpus, name) => cpus + rates[name] * CPU_SECONDS[name], BASE_CPUS);
+  return { usedCpus, targetCpus: usedCpus / BUSY_SHARE };
+}
