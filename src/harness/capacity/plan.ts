@@ -1,19 +1,16 @@
 /** Computes a plan: resource requirements, suitable disks, scaling limits, and ways to free space. */
 import { UsageError } from '../../common/base/errors.ts';
 import { findProvider, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
-import { isQuotaRead } from '../judge/current-database.ts';
 import { equalizedQuota } from '../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { plannedTimeouts } from '../judge/timeouts.ts';
-import type { ComputedNeeds, ComputedPlan } from '../judge/plan/computed.ts';
+import type { ComputedPlan } from '../judge/plan/computed.ts';
 import { exceedsLimit } from '../judge/plan/limits.ts';
-import { formatRetention } from '../format/figures.ts';
 import { type Headroom, worstFirst } from '../results/run/index.ts';
-import { longestPlannedSyncMs } from '../judge/plan/chosen.ts';
 import { scaleAll, type Cluster, isWorkloadOnly } from './estimate/cluster.ts';
 import type { Input } from './estimate/estimate.ts';
 import { recommendResources } from './order/order.ts';
 import { maxBy } from './order/covering.ts';
+import { recommendSettings } from './order/settings.ts';
 import { currentBytes } from './order/sized-workload.ts';
 import { DEFAULT_HORIZON } from './defaults.ts';
 import type { Plan } from '../results/plan.ts';
@@ -187,26 +184,4 @@ function selectPrices(options: PlanOptions): { provider: ProviderName | undefine
   // For compatibility, a plan for named disks always has a price list's region and date, even if none of the disks is on that list.
   const lacksRegion = !prices.region && options.provider === undefined;
   return { provider, prices: lacksRegion ? PROVIDERS.aws.prices : prices };
-}
-
-/** For an existing cluster, a snippet sets a value only if the current value is known. */
-function recommendSettings({ present, settings = {} }: Cluster, needs: ComputedNeeds, rttMs: number): Plan['settings'] {
-  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longestPlannedSyncMs(needs), settings);
-  const { quotaBytes, snapshotCount, replacedSnapshotCount, autoCompaction } = needs.order.sizing;
-  const raised = [
-    ['heartbeat-interval', heartbeatMs, settings.heartbeatIntervalMs],
-    ['election-timeout', electionMs, settings.electionTimeoutMs],
-    ['quota-backend-bytes', quotaBytes, isQuotaRead(present) ? present!.quotaBytes : undefined],
-  ] as const;
-  const others = [
-    autoCompaction && { setting: 'auto-compaction-retention', recommended: formatRetention(autoCompaction.retentionS) },
-    replacedSnapshotCount && { setting: 'snapshot-count', recommended: snapshotCount },
-  ];
-  return [
-    ...raised.map(([setting, recommended, current]) => {
-      const answer = present !== undefined && current === undefined ? 'set' : 'change';
-      return { setting, recommended, answer } as const;
-    }),
-    ...others.flatMap((other) => (other ? ({ ...other, answer: 'change' } as const) : [])),
-  ];
 }
