@@ -1,8 +1,8 @@
 /**
  * Sizes one etcd member: its quota, its WAL, and the volume that holds both. Every command uses these rules.
  *
- * Three quotas appear here: the current quota of an existing etcd, the recommended quota (`Sizing.quotaBytes`), and the maximum quota that
- * etcd recommends (`quotaMax`).
+ * Three quotas appear here: the current quota of an existing etcd, the recommended quota (`Sizing.quotaBytes`), and the maximum quota,
+ * which is the largest that etcd recommends (`quotaMax`) or the user's own if that is larger.
  */
 import { GIB } from '../../common/base/byte-units.ts';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
@@ -14,7 +14,7 @@ import { sizeWal, type WalInput } from './wal.ts';
 
 const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 
-/** The alert threshold of the maximum quota. */
+/** The alert threshold of the largest quota that etcd recommends. For a given cluster, use `maxDatabaseBytes`. */
 export const MAX_DATABASE_BYTES = quotaFullShare.value * quotaMax.value;
 
 /** The database size and current quota of an existing etcd. */
@@ -43,6 +43,8 @@ export interface SizingInput
   extends Pick<Sizing, 'databaseBytes' | 'peakBytes' | 'isKubernetes' | 'isMeasured'>, WalInput {
   /** Undefined for a new cluster. */
   readonly present?: CurrentDatabase | undefined;
+  /** The quota of a run's members. A quota in `present` takes precedence. */
+  readonly testedQuotaBytes?: number | null | undefined;
   /** The size of the database file, unless it will be defragmented first. The quota must leave room above it. */
   readonly fileBytes?: number | undefined;
   /** The size of the file before that. A new quota must hold it, because it may be set first. */
@@ -54,6 +56,7 @@ export interface SizingInput
 
 export function sizeEtcd(input: SizingInput): Sizing {
   const { databaseBytes, peakBytes, isKubernetes, isMeasured, present, autoCompaction } = input;
+  const maxQuotaBytes = maxQuotaOf(input);
   return withVolumeSizes({
     databaseBytes,
     peakBytes,
@@ -62,9 +65,15 @@ export function sizeEtcd(input: SizingInput): Sizing {
     ...chooseQuota(input),
     ...(present && { currentQuotaBytes: present.quotaBytes ?? null }),
     ...(present?.largestQuotaBytes && { largestQuotaBytes: present.largestQuotaBytes }),
+    ...(maxQuotaBytes > quotaMax.value && { maxQuotaBytes }),
     ...sizeWal(input),
     ...(autoCompaction && { autoCompaction }),
   });
+}
+
+/** The largest quota to plan for. etcd accepts a quota above the one that it recommends, so a user who has one keeps all of it. */
+export function maxQuotaOf({ present, testedQuotaBytes }: Pick<SizingInput, 'present' | 'testedQuotaBytes'>): number {
+  return Math.max(quotaMax.value, present?.largestQuotaBytes ?? present?.quotaBytes ?? testedQuotaBytes ?? 0);
 }
 
 /** The quota that a run's members had. Null if it is unknown, or if etcdmark raised it. */
@@ -129,7 +138,7 @@ function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReas
     heldBytes < leastBytes
       ? leastBytes
       : minQuotaFor(heldBytes < quotaMax.value ? quotaFullShare.value * heldBytes : heldBytes);
-  if (bytes >= MAX_DATABASE_BYTES) return { quotaBytes, quotaReason: 'maximum' };
+  if (isNearQuota(bytes, maxQuotaOf(input))) return { quotaBytes, quotaReason: 'maximum' };
   return { quotaBytes, quotaReason: targetBytes > neededBytes ? 'custom-resources' : 'database' };
 }
 
@@ -161,27 +170,28 @@ export function isFreedByDefragmenting({ fileBytes, inUseBytes = fileBytes, quot
 }
 
 /**
- * The database size to choose the quota for. Unused quota costs nothing, so this is the high estimate, capped at what the maximum quota
- * holds.
+ * The database size to choose the quota for. Unused quota costs nothing, so this is the high estimate, capped at what etcd's largest
+ * recommended quota holds.
  */
 export function cappedHighEstimate({ value, high }: Readonly<Record<'value' | 'high', number>>): number {
   return Math.max(value, Math.min(high, MAX_DATABASE_BYTES - 1));
 }
 
+type QuotaLimits = Pick<Sizing, 'quotaBytes' | 'quotaReason' | 'maxQuotaBytes'>;
+
 /** Beyond this size, the remedy is a smaller database, because the quota cannot or should not be raised. */
-export function maxDatabaseBytes({ quotaBytes, quotaReason }: Pick<Sizing, 'quotaBytes' | 'quotaReason'>): number {
-  return quotaReason === 'fixed' ? quotaFullShare.value * quotaBytes : MAX_DATABASE_BYTES;
+export function maxDatabaseBytes({ quotaBytes, quotaReason, maxQuotaBytes = quotaMax.value }: QuotaLimits): number {
+  return quotaFullShare.value * (quotaReason === 'fixed' ? quotaBytes : maxQuotaBytes);
 }
 
 /** The alert threshold of the recommended quota or of the maximum quota, whichever is lower. */
-export function alertThresholdBytes(sizing: Pick<Sizing, 'quotaBytes' | 'quotaReason'>): number {
+export function alertThresholdBytes(sizing: QuotaLimits): number {
   return Math.min(quotaFullShare.value * sizing.quotaBytes, maxDatabaseBytes(sizing));
 }
 
 /** The longest auto-compaction retention that needs no larger quota than the shortest one does. */
 export function chooseRetention(peakBytesWith: (retentionS: number) => number, quotaBytes = 0): number {
-  // Even under a larger quota, a database above `MAX_DATABASE_BYTES` would have to shrink.
-  const roomBytes = Math.min(quotaFullShare.value * quotaBytes, MAX_DATABASE_BYTES);
+  const roomBytes = quotaFullShare.value * quotaBytes;
   const quotas = RETENTIONS_S.map((retentionS) => peakBytesWith(retentionS)).map((bytes) =>
     bytes < roomBytes ? 0 : minQuotaFor(bytes),
   );
@@ -226,6 +236,7 @@ export function combineSizings(sizings: readonly [Sizing, ...Sizing[]]): Sizing 
     .sort((a, b) => a.retentionS - b.retentionS || (a.fillsInS ?? Infinity) - (b.fillsInS ?? Infinity));
   const { currentQuotaBytes, largestQuotaBytes } =
     sizings.find((sizing) => sizing.currentQuotaBytes !== undefined) ?? {};
+  const maxQuotaBytes = Math.max(...sizings.map((sizing) => sizing.maxQuotaBytes ?? 0));
   return withVolumeSizes({
     databaseBytes: highest('databaseBytes'),
     peakBytes: highest('peakBytes'),
@@ -235,6 +246,7 @@ export function combineSizings(sizings: readonly [Sizing, ...Sizing[]]): Sizing 
     quotaReason,
     ...(currentQuotaBytes !== undefined && { currentQuotaBytes }),
     ...(largestQuotaBytes && { largestQuotaBytes }),
+    ...(maxQuotaBytes > 0 && { maxQuotaBytes }),
     snapshotCount,
     ...(replacedSnapshotCount && { replacedSnapshotCount }),
     walBytes: highest('walBytes'),

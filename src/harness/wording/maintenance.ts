@@ -1,9 +1,11 @@
 /** Messages about maintenance times, and about the memory that keeps the database cached. */
 import { type SlowRestart, STARTUP_DEADLINE_S } from '../judge/maintenance.ts';
 import type { MemoryShortage } from '../judge/memory.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { formatBytes, formatCount } from '../format/figures.ts';
 import type { Warning } from '../results/run/index.ts';
 import { roughTimeText } from '../results/run/describe.ts';
+import type { Maintenance } from '../results/run/maintenance.ts';
 
 export const MAINTENANCE_ERROR_TEXT = 'maintenance model (measured: back-test on etcd 3.6.16)';
 
@@ -15,6 +17,11 @@ export function slowRestartWarning({ fileBytes, restartS, neededMibPerS }: SlowR
       ? `Provision at least ${formatCount(neededMibPerS)} MiB/s, or extend the startup probe.`
       : 'Shrink the database, or extend the startup probe.',
   );
+}
+
+export function largeQuotaText(quotaBytes: number, { database, defragmentS, catchUpS }: Maintenance): string {
+  const advisedBytes = DEFAULT_THRESHOLDS.quotaMax.value;
+  return `The ${formatBytes(quotaBytes)} quota is above the ${formatBytes(advisedBytes)} that etcd recommends, and maintenance takes longer as the database grows. At ${formatBytes(database.fileBytes)}, a defragmentation pauses a member for about ${roughTimeText(defragmentS.value)}, and a new member takes about ${roughTimeText(catchUpS.value)} to catch up.`;
 }
 
 export function lowMemoryWarning({ databaseBytes, neededBytes, availableBytes, isLimit }: MemoryShortage): Warning {

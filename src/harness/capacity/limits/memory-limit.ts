@@ -1,6 +1,6 @@
 /** The database size at which a host's memory runs short. */
 import { GIB, MIB } from '../../../common/base/byte-units.ts';
-import { MAX_DATABASE_BYTES } from '../../judge/sizing.ts';
+import { maxDatabaseBytes } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Gauge } from '../../judge/plan/gauges.ts';
 import { firstTrue, roundNumbers } from '../../stats/index.ts';
@@ -31,9 +31,11 @@ export function findMemoryLimit(workloads: readonly SizedWorkload[], axes: Axes,
       return gauge.share!({ ...use, memory: () => memory }) > 1;
     });
   const todayBytes = Math.max(...uses.map((use) => use.disk().databaseBytes));
+  const maxBytes = Math.max(...workloads.map(({ sizing }) => maxDatabaseBytes(sizing)));
   const sizes = [
     ...roundNumbers(1, 999).map((count) => count * MIB),
-    ...roundNumbers(10, (10 * MAX_DATABASE_BYTES) / GIB).map((count) => (count * GIB) / 10),
+    ...roundNumbers(10, (10 * maxBytes) / GIB).map((count) => (count * GIB) / 10),
+    maxBytes,
   ].filter((bytes) => bytes > todayBytes);
   if (sizes.length === 0 || lacksWith(todayBytes)) return 0;
   if (!lacksWith(sizes.at(-1)!)) return Infinity;

@@ -30,6 +30,7 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
     isKubernetes: hasKubernetes,
     isMeasured: measured !== undefined || cluster.hasRealDatabase === true,
     present,
+    testedQuotaBytes: cluster.testedQuotaBytes,
     fileBytes: cluster.fileBytes ?? 0,
     currentFileBytes: Math.max(measured?.fileBytes ?? 0, present?.fileBytes ?? 0),
     writesPerS: writes(readValue),

@@ -1,7 +1,6 @@
 /** Cluster size limits: those above which no plan passes, and those above which plans were not validated. */
 import { GIB } from '../../../common/base/byte-units.ts';
 import type { Ruling } from '../ruling.ts';
-import { MAX_DATABASE_BYTES } from '../sizing.ts';
 
 export const KUBERNETES_LIMITS = {
   nodes: 5000,
@@ -18,10 +17,7 @@ export type SizeLimit = Limit<'nodes' | 'pods' | 'databaseBytes'>;
 export type ValidatedLimit = Limit<keyof typeof VALIDATED_SIZES>;
 
 /** The Kubernetes or etcd limit that a growing cluster reaches first. */
-export function nearestLimit(
-  today: Readonly<Record<SizeLimit['id'], number>>,
-  databaseBytes = MAX_DATABASE_BYTES,
-): SizeLimit {
+export function nearestLimit(today: Readonly<Record<SizeLimit['id'], number>>, databaseBytes: number): SizeLimit {
   const { nodes, pods } = KUBERNETES_LIMITS;
   return nearest(today, { nodes, pods, databaseBytes });
 }

@@ -15,9 +15,11 @@ const ALERT_DASH = [7, 4];
 const RECOMMENDED_DASH = [2, 3];
 
 /** Describes the alert threshold, in the same words for the headline, the text and the chart. */
-export function alertText({ outlook: { quotaBytes }, managed }: Plan): string {
+export function alertText(plan: Plan): string {
+  const { quotaBytes } = plan.outlook;
+  const { sizing } = plannedSize(plan).order;
   const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
-  return quotaBytes > quotaMax.value && !managed
+  return quotaBytes > quotaMax.value && sizing.maxQuotaBytes === undefined && !plan.managed
     ? `${formatPercent(quotaFullShare.value)} of etcd’s ${formatBytes(quotaMax.value)} recommended maximum`
     : `${formatPercent(quotaFullShare.value)} of the ${formatBytes(quotaBytes)} quota`;
 }

@@ -22,6 +22,8 @@ export const SizingSchema = storedObject({
   currentQuotaBytes: bytes.nullish(),
   /** Set only if the members' quotas differ. `currentQuotaBytes` is then the smallest. */
   largestQuotaBytes: bytes.optional(),
+  /** The user's quota, if it is above etcd's recommended maximum. It then replaces that maximum. */
+  maxQuotaBytes: bytes.optional(),
   /** The `--snapshot-count` that `walBytes` assumes. */
   snapshotCount: z.number(),
   /** The current or default count, and the WAL size with it. Set only if that count must be lowered. */

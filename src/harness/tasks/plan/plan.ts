@@ -22,6 +22,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { ManagedProvider, Plan } from '../../results/plan.ts';
 import { formatBytes, formatMs } from '../../format/figures.ts';
 import { clusterField, type StatedCluster } from '../../results/run/index.ts';
+import { largeQuotaText } from '../../wording/maintenance.ts';
 import { growthText } from '../../wording/sizing.ts';
 import type { Pace } from '../../workload/index.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
@@ -139,7 +140,11 @@ function planWarnings(plan: Plan, args: PlanArguments, { managed, named, prices 
   const planned = plannedSize(plan).disks.map(({ name }) => name);
   const platformWarnings = managed
     ? [...managedQuotaWarnings(plan, managed, args), ...managedHostWarnings(managed, args)]
-    : [...peerRttWarnings(plan), ...(args.instance ? instanceWarnings(args.instance, named) : [])];
+    : [
+        ...largeQuotaWarnings(plan),
+        ...peerRttWarnings(plan),
+        ...(args.instance ? instanceWarnings(args.instance, named) : []),
+      ];
   const priceWarnings = prices?.listWarnings(planned) ?? [];
   return [...oversizedObjectWarnings(args), ...platformWarnings, ...plan.warnings, ...priceWarnings];
 }
@@ -173,6 +178,11 @@ function instanceWarnings(
     disks.some(({ name }) => name.startsWith('instance-nvme')) &&
       `${type} does not come with a local NVMe drive. For instance-nvme, choose a type that does, and describe it with --cpus and --memory.`,
   ].filter((text) => text !== false);
+}
+
+function largeQuotaWarnings(plan: Plan): string[] {
+  const { sizing, maintenance } = plannedSize(plan).order;
+  return sizing.maxQuotaBytes && maintenance ? [largeQuotaText(sizing.maxQuotaBytes, maintenance)] : [];
 }
 
 function peerRttWarnings({ network }: Plan): string[] {
