@@ -100,14 +100,13 @@ export function unreadQuota({ workloads }: AnswerContext): CurrentDatabase['unre
 }
 
 function currentQuota(context: AnswerContext): Pick<AnswerRow, 'basis'> & { readonly has: number } {
-  const { outlook, current, file, managed, presentQuotaBytes } = context.plan;
+  const { outlook, current, file, presentQuotaBytes } = context.plan;
   const { sizing } = context.hardware.needs.order;
   const unread = unreadQuota(context);
   // A database that is too large for a quota that was read is judged by that quota.
   if (unread && outlook.verdict === 'pass') return { has: unread.assumedBytes, basis: 'assumed' };
   const isKnown = Boolean(sizing.currentQuotaBytes) || current!.alarms.value.includes('NOSPACE');
   const has = isKnown ? outlook.quotaBytes : (configuredQuota(presentQuotaBytes) ?? current!.quotaBytes.value);
-  if (has > quotaMax.value && !managed) return { has: quotaMax.value, basis: 'limit' };
   if (isKnown) return { has, basis: sizing.currentQuotaBytes && !unread ? 'current' : 'assumed' };
   // A larger file proves that the quota is not the default.
   if (sizing.isMeasured && file!.fileBytes > has) return { has: outlook.quotaBytes, basis: 'assumed' };

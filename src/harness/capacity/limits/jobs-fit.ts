@@ -2,7 +2,7 @@
 import { hasAssumedSizes, PRUNED_AFTER_S, withFewerFinished } from '../estimate/job-objects.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
-import { cappedHighEstimate } from '../../judge/sizing.ts';
+import { cappedHighEstimate, maxQuotaOf } from '../../judge/sizing.ts';
 import { scaleAll, resizeCluster, type Cluster } from '../estimate/cluster.ts';
 import type { Estimate, StoredPlan } from '../../results/plan.ts';
 import { databaseSize, type Overhead } from '../estimate/needs.ts';
@@ -38,7 +38,7 @@ export function jobsFit(
     return Math.min(size ?? Infinity, KUBERNETES_LIMITS.pods);
   };
   const quotas = new Set(
-    [quotaDefault.value, quotaMax.value, ...plannedQuotas].filter((bytes) => bytes <= quotaMax.value),
+    [quotaDefault.value, quotaMax.value, ...plannedQuotas].filter((bytes) => bytes <= maxQuotaOf(cluster)),
   );
   const savesBytes = pruned ? databaseSize(kept, overhead).value - databaseSize(pruned, overhead).value : 0;
   return {

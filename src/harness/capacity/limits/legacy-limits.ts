@@ -2,7 +2,7 @@
 import type { Gauge, Lack } from '../../judge/plan/gauges.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
-import { MAX_DATABASE_BYTES } from '../../judge/sizing.ts';
+import { maxQuotaOf } from '../../judge/sizing.ts';
 import { keepsUp } from '../../judge/plan/fit.ts';
 import type { Estimate, StoredNeeds, StoredPlan } from '../../results/plan.ts';
 import type { Candidate } from '../order/disks.ts';
@@ -72,7 +72,7 @@ export function legacyClusterSize(
   volumeLimit: StoredNeeds['order']['volumeLimit'],
 ): StoredPlan['carries'] {
   const { nodes, pods } = cluster;
-  const database = growthUntil(cluster, overhead, MAX_DATABASE_BYTES);
+  const database = growthUntil(cluster, overhead, DEFAULT_THRESHOLDS.quotaFullShare.value * maxQuotaOf(cluster));
   const limits: Limit[] = [{ growth: database, limit: 'database' }];
   if (nodes > 0 && cluster.hasKubernetes !== false) {
     const value = Math.min(KUBERNETES_LIMITS.nodes / nodes, KUBERNETES_LIMITS.pods / pods);

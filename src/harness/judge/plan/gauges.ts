@@ -2,7 +2,7 @@
 import { type DiskModel, isUnlisted, modelQuantileMs } from '../../../common/disk-models/index.ts';
 import type { Headroom, Resources } from '../../results/run/index.ts';
 import type { ModelRuling } from '../disk-models.ts';
-import { MAX_DATABASE_BYTES } from '../sizing.ts';
+import { maxDatabaseBytes } from '../sizing.ts';
 import { diskSpeed, isProbablySlow, isTooSlow, judgeRevocations, shortfalls } from './fit.ts';
 import type { cpuUse } from './instance.ts';
 import type { DiskLoad } from './load.ts';
@@ -72,7 +72,10 @@ export function diskGauge(model: DiskModel, sizeBytes: number): Gauge {
       if (resource) return { resource: ownLack ? undefined : resource, isUnknown: isAssumed || isAboveSearch };
       if (judgeRevocations(model, load).length > 0) return {};
       // A drive class has no IOPS limit to reach, so its estimate ends at the largest database.
-      return ownLack ?? (hasIopsLimit || load.databaseBytes <= MAX_DATABASE_BYTES ? undefined : { isUnknown: true });
+      return (
+        ownLack ??
+        (hasIopsLimit || load.databaseBytes <= maxDatabaseBytes(load.sizing) ? undefined : { isUnknown: true })
+      );
     },
     fails: limit && limit.failedFactor === undefined && !limit.isLowerBound ? undefined : fails,
   };
