@@ -21,6 +21,7 @@ import type { ManagedProvider } from '../results/plan.ts';
 import { currentState } from './estimate/current-state.ts';
 import { computeOutlook } from './limits/outlook.ts';
 import { withMeasuredFile } from './estimate/file-parts.ts';
+import { withPagedKinds } from './estimate/memory.ts';
 import { MONTH_S, Forecast } from './limits/forecast.ts';
 import type { HostOptions } from './limits/host.ts';
 import { TRANSFER_BYTES_PER_S } from '../judge/maintenance.ts';
@@ -74,7 +75,7 @@ export function planWorkload(options: PlanOptions, months: number, growth: numbe
   const { growthPerMonth, nowMs, target, objects = [] } = options;
   const compacted = withRetention(options.cluster, growth);
   const overheadNow = computeOverhead(compacted);
-  const cluster = calibrateCluster(compacted, objects, overheadNow);
+  const cluster = withPagedKinds(calibrateCluster(compacted, objects, overheadNow), overheadNow);
   if (cluster.kinds.length === 0 || !(databaseSize(cluster, overheadNow).value > 0)) return undefined;
 
   const size = (given: Cluster, overhead = computeOverhead(given)): SizedWorkload =>

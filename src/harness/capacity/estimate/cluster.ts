@@ -66,6 +66,8 @@ export interface Cluster {
   readonly nodes: number;
   readonly pods: number;
   readonly kinds: readonly ObjectKind[];
+  /** The resource types whose full list does not fit in one response today, so that clients already read them in pages. */
+  readonly pagedKinds?: readonly string[];
   readonly members: number;
   readonly compaction: Compaction;
   readonly compactionOrigin?: Input['origin'];

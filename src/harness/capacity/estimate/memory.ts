@@ -17,22 +17,39 @@ interface Memory {
   readonly maxDatabaseBytesWith: (limitBytes: number, version?: string) => number;
 }
 
-/** The size of a full list of the largest resource type. */
-function largestListBytes({ kinds }: Needs): number {
-  return Math.max(...kinds.map(({ count, valueBytes }) => count * valueBytes));
+/** The largest response that etcd sends. Source: `maxSendBytes` in etcd's server/etcdserver/api/v3rpc/grpc.go. */
+const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
+
+function fullListBytes({ count, valueBytes }: Needs['kinds'][number]): number {
+  return count * valueBytes;
+}
+
+/** Marks the resource types that no working client lists in one response. `cluster` has today's size. */
+export function withPagedKinds(cluster: Cluster, overhead: Overhead): Cluster {
+  const { kinds } = estimateUsage(cluster, overhead, pointEstimate);
+  const paged = kinds.filter((kind) => fullListBytes(kind) > MAX_RESPONSE_BYTES);
+  return { ...cluster, pagedKinds: paged.map(({ name }) => name) };
+}
+
+/**
+ * The largest list that a client may request in one response. A list that outgrows a response later counts up to that limit, because the
+ * member must serve it until then.
+ */
+function largestListBytes({ kinds }: Needs, { pagedKinds = [] }: Cluster, maxListBytes: number): number {
+  const listed = kinds.filter(({ name }) => !pagedKinds.includes(name));
+  return Math.min(maxListBytes, Math.max(0, ...listed.map(fullListBytes)));
 }
 
 /** An unknown version counts as etcd 3.5, which needs the most memory. */
 export function memoryUsage(
   cluster: Cluster,
   overhead: Overhead,
+  maxListBytes = MAX_RESPONSE_BYTES,
 ): Record<'databaseBytes' | 'liveBytes' | 'listBytes' | 'usedBytes' | 'peakBytes', number> {
   const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead, pointEstimate);
-  const [databaseBytes, listBytes, usedBytes] = [
-    needs.databaseBytes.value,
-    largestListBytes(needs),
-    needs.memoryBytes.value,
-  ];
+  const databaseBytes = needs.databaseBytes.value;
+  const listBytes = largestListBytes(needs, cluster, maxListBytes);
+  const usedBytes = needs.memoryBytes.value;
   return {
     databaseBytes,
     liveBytes: needs.liveBytes.value,
@@ -55,8 +72,12 @@ export function planMemory(cluster: Cluster, overhead: Overhead, omitsCustomReso
   const { limitBytes, hostBytes } = sizesFor(planned);
   const newer = sizesFor(memoryUsage({ ...cluster, version: '3.6' }, overhead));
   // Memory rises linearly with more of the same objects. The current file is left out, because it hides their growth.
-  const [single, double] = [1, 2].map((factor) => memoryUsage(scaleAll(withoutSlack(cluster), factor), overhead));
-  const slope = (double!.peakBytes - single!.peakBytes) / (double!.databaseBytes - single!.databaseBytes);
+  // So is the limit on a list, which would understate the rise before that limit.
+  const usageAt = (factor: number): ReturnType<typeof memoryUsage> =>
+    memoryUsage(scaleAll(withoutSlack(cluster), factor), overhead, Infinity);
+  const single = usageAt(1);
+  const double = usageAt(2);
+  const slope = (double.peakBytes - single.peakBytes) / (double.databaseBytes - single.databaseBytes);
   return {
     sizes: {
       machineMemoryBytes: hostBytes,
