@@ -8,16 +8,21 @@ import { toStoredAction, toStoredAssumption } from '../wording/plan-answer.ts';
 import { toStoredRemedy } from '../wording/remedies.ts';
 
 export function planResult({ target, ...plan }: ComputedPlan, commandTarget?: CommandTarget): AnsweredPlan {
-  const { answer, outlook } = plan;
+  const { answer, outlook, managed } = plan;
+  const { autoCompaction } = (target ?? plan).order.sizing;
+  const forCluster = (remedy: Remedy): Remedy => ({ ...remedy, managed, isByApiserver: autoCompaction?.isByApiserver });
+  const actions = answer.actions.map((action) =>
+    action.id === 'free-space' ? { ...action, remedy: forCluster(action.remedy) } : action,
+  );
   return {
     ...plan,
     answer: {
       ...answer,
-      actions: answer.actions.map((action) => toStoredAction(action, commandTarget)),
+      actions: actions.map((action) => toStoredAction(action, commandTarget)),
       assumptions: answer.assumptions.map(toStoredAssumption),
     },
     disks: plan.disks.map(addDiskMessages),
-    outlook: { ...outlook, steps: outlook.steps.map((step) => toStoredRemedy(step, commandTarget)) },
+    outlook: { ...outlook, steps: outlook.steps.map((step) => toStoredRemedy(forCluster(step), commandTarget)) },
     ...(target && { target: { ...target, disks: target.disks.map(addDiskMessages) } }),
   };
 }

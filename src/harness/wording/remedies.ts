@@ -66,10 +66,16 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
     'Find and replace the corrupt member, and then plan again. Do not disarm the alarm before that.',
     etcdmarkCommand('diagnose', target),
   ],
-  'auto-compact': (remedy) => [
-    'Enable auto-compaction on each member, so that the history stops growing.',
-    retentionFlags(remedy),
-  ],
+  'auto-compact': (remedy) => {
+    if (!remedy.isByApiserver)
+      return ['Enable auto-compaction on each member, so that the history stops growing.', retentionFlags(remedy)];
+    return remedy.managed
+      ? ['Ask your provider to turn on kube-apiserver’s compaction, so that the history stops growing.']
+      : [
+          'Turn on compaction in each kube-apiserver, so that the history stops growing.',
+          `--etcd-compaction-interval=${formatRetention(remedy.needed!)}`,
+        ];
+  },
   'shorter-retention': (remedy) => [
     `Shorten the retention on each member to save ${saving(remedy)} of history.`,
     retentionFlags(remedy),

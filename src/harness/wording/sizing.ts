@@ -41,13 +41,18 @@ export function growthText({ growthPerMonth, growthPerYear }: Pick<Plan, 'growth
 
 const DAY_S = 86_400;
 
+function missingCompactionText({ isOff, isByApiserver }: NonNullable<Sizing['autoCompaction']>): string {
+  if (isByApiserver) return 'Compaction is off in kube-apiserver';
+  return isOff ? 'Auto-compaction is off' : 'No compaction was observed';
+}
+
 /** Warns about missing compaction, or a retention that is too long. Returns undefined if the history is compacted soon enough. */
 export function uncompactedText({ autoCompaction, currentQuotaBytes, quotaBytes }: Sizing): string | undefined {
   if (autoCompaction === undefined) return undefined;
-  const { fillsInS, replacedBytes, isOff } = autoCompaction;
+  const { fillsInS, replacedBytes } = autoCompaction;
   if (replacedBytes !== undefined)
     return `The history retention is too long. With it, the database reaches ${formatBytes(replacedBytes)} at this write rate`;
-  const finding = isOff ? 'Auto-compaction is off' : 'No compaction was observed';
+  const finding = missingCompactionText(autoCompaction);
   if (fillsInS === undefined) return `${finding}. Without it, the history grows until the quota is full`;
   return `${finding}. Without it, the ${formatBytes(currentQuotaBytes ?? quotaBytes)} quota fills up in about ${fillTimeText(fillsInS)} at this write rate`;
 }

@@ -10,7 +10,15 @@ import {
 import { alertThresholdBytes, maxDatabaseBytes } from '../../judge/sizing.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { largestKind } from '../estimate/assumed-size.ts';
-import { scaleAll, type ObjectKind, EVENTS, scaleKind, EVENT_TTL_S, type Cluster } from '../estimate/cluster.ts';
+import {
+  COMPACT_EVERY_S,
+  scaleAll,
+  type ObjectKind,
+  EVENTS,
+  scaleKind,
+  EVENT_TTL_S,
+  type Cluster,
+} from '../estimate/cluster.ts';
 import { readValue } from '../estimate/estimate.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { PRUNED_AFTER_S, withFewerFinished } from '../estimate/job-objects.ts';
@@ -134,10 +142,10 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
   }
   const isEvent = ({ name }: ObjectKind): boolean => name === EVENTS;
   const keptShare = Math.min(1, MIN_SETTINGS.eventTtlS / inferEventTtlS(cluster));
-  const everyS = Math.max(
-    MIN_SETTINGS.compactEveryS,
-    Math.ceil(compaction.mode === 'interval' ? compaction.everyS / 2 : 0),
-  );
+  const everyS =
+    compaction.mode === 'interval'
+      ? Math.max(MIN_SETTINGS.compactEveryS, Math.ceil(compaction.everyS / 2))
+      : COMPACT_EVERY_S;
   const runs = kinds.find(({ name, isFinished }) => isFinished && name.includes('.'));
   const all: (Change | false | undefined)[] = [
     runs && {
@@ -157,7 +165,7 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
         count: (read) => keptShare * kind.count(read),
       })),
     },
-    compaction.mode === 'interval' && {
+    {
       id: 'compact-sooner',
       needed: everyS,
       apply: (subject) => ({ ...subject, compaction: { mode: 'interval', everyS } }),

@@ -21,7 +21,11 @@ export function recommendSettings(
     ['quota-backend-bytes', quotaBytes, isQuotaRead(present) ? present!.quotaBytes : undefined],
   ] as const;
   const others = [
-    autoCompaction && { setting: 'auto-compaction-retention', recommended: formatRetention(autoCompaction.retentionS) },
+    autoCompaction &&
+      !autoCompaction.isByApiserver && {
+        setting: 'auto-compaction-retention',
+        recommended: formatRetention(autoCompaction.retentionS),
+      },
     replacedSnapshotCount && { setting: 'snapshot-count', recommended: snapshotCount },
   ];
   return [

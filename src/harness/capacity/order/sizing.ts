@@ -1,6 +1,7 @@
 /** Applies the sizing rules to a cluster. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { chooseRetention, cappedHighEstimate, isNearQuota, keepTestedQuota, sizeEtcd } from '../../judge/sizing.ts';
+import { APISERVER_COMPACTION } from '../../judge/plan/compaction.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { scaleAll, type Cluster } from '../estimate/cluster.ts';
 import { readValue } from '../estimate/estimate.ts';
@@ -57,6 +58,7 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
       ? {
           fillsInS: secondsUntilUsed(cluster, overhead, present?.quotaBytes ?? sizing.quotaBytes),
           isOff: cluster.compactionOrigin === 'given' || undefined,
+          isByApiserver: hasKubernetes || undefined,
         }
       : { replacedBytes: databaseSize({ ...cluster, compaction }, overhead).value };
   return { ...sizing, autoCompaction: { retentionS: retentionOf(cluster), ...definedOf(current) } };
@@ -74,13 +76,19 @@ export function secondsUntilUsed(cluster: Cluster, overhead: Overhead, bytes: nu
   return isGrowing ? Math.max(0, bytes - usedBytes) / growthBytesPerS : undefined;
 }
 
+/** The minimum age of the history that a compaction keeps. Zero if that is not set as a time. */
 export function retentionOf({ compaction }: Cluster): number {
+  if (compaction.mode === 'interval') return compaction.everyS;
   return compaction.mode === 'periodic' ? compaction.retentionS : 0;
 }
 
-/** A cluster that nothing compacts is sized with the retention that is recommended for it. */
+/** A cluster that nothing compacts is sized with kube-apiserver's default interval, or without Kubernetes with the recommended retention. */
 export function withRetention(cluster: Cluster, growth: number): Cluster {
-  return cluster.compaction.mode === 'none' ? withShorterRetention(cluster, computeOverhead(cluster), growth) : cluster;
+  const { compaction, hasKubernetes = true } = cluster;
+  if (compaction.mode !== 'none') return cluster;
+  return hasKubernetes
+    ? { ...cluster, compaction: APISERVER_COMPACTION, replacedCompaction: compaction }
+    : withShorterRetention(cluster, computeOverhead(cluster), growth);
 }
 
 /** Replaces the compaction of an etcd without Kubernetes by the recommended retention, unless that would keep more history. */

@@ -49,9 +49,10 @@ export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: numbe
   const fillsUp =
     isUncompacted(cluster) &&
     (secondsUntilUsed(cluster, overhead, limitBytes) ?? Infinity) <= Math.max(horizonS, IMMINENT_S);
-  // An estimated database that fits with the recommended retention needs only that setting, and no steps.
-  const isDueNow =
-    (fillsUp && cluster.measured !== undefined) || Math.max(todayBytes, cluster.measured?.fileBytes ?? 0) >= limitBytes;
+  // A new etcd that fits with the recommended retention needs only that setting, and no steps. Kubernetes compacts by default, so a
+  // cluster that has turned that off exists already.
+  const exists = cluster.measured !== undefined || cluster.hasKubernetes !== false;
+  const isDueNow = (fillsUp && exists) || Math.max(todayBytes, cluster.measured?.fileBytes ?? 0) >= limitBytes;
   if (!isDueNow && bytesAt(cluster, overhead, growth) < limitBytes) return isBlocked ? onlyStep('disarm') : unchanged;
 
   const dueGrowth =

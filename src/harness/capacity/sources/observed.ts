@@ -72,6 +72,7 @@ export interface Observed extends Pick<
 
 /** kube-apiserver's --etcd-compaction-interval and etcd's own auto-compaction, as far as the user has stated them. */
 export interface StatedCompaction {
+  /** Zero if kube-apiserver does not compact. */
   readonly everyS?: number | undefined;
   readonly auto?: Compaction | undefined;
 }
@@ -88,6 +89,7 @@ export function resolveCompaction(
   const ownOrigin = stated.auto ? 'given' : 'measured';
   if (retention === undefined) {
     const everyS = stated.everyS ?? compactEveryS ?? COMPACT_EVERY_S;
+    if (everyS === 0) return { compaction: auto ?? NO_COMPACTION, compactionOrigin: auto ? ownOrigin : 'given' };
     // If both compact, the shorter history applies.
     if (auto?.mode === 'periodic' && auto.retentionS < everyS) return { compaction: auto, compactionOrigin: ownOrigin };
     const compactionOrigin = stated.everyS ? 'given' : compactEveryS ? 'measured' : 'assumed';

@@ -25,6 +25,8 @@ export type Remedy = Ruling<
     isConditional?: boolean;
     /** The one of several members whose file the sizes describe. */
     member?: string | undefined;
+    /** kube-apiserver compacts the history, rather than etcd itself. */
+    isByApiserver?: boolean | undefined;
     /** The step also disarms the NOSPACE alarm. */
     disarms?: boolean;
     /** This step takes effect only after another compaction and defragmentation, which is the first step. */

@@ -41,6 +41,8 @@ export const SizingSchema = storedObject({
     fillsInS: z.number().optional(),
     /** The user stated that auto-compaction is off. */
     isOff: z.literal(true).optional(),
+    /** kube-apiserver's compaction is off. The sizes assume that it is turned on, and `retentionS` is its interval. */
+    isByApiserver: z.literal(true).optional(),
     /** The database size with the current retention, if there is one. */
     replacedBytes: bytes.optional(),
   }).optional(),

@@ -132,6 +132,13 @@ export const seconds = quantity(
   'a duration: write a number with a unit, such as 30s or 5m',
 );
 
+/** The period of a recurring task, in seconds. Zero turns the task off, and needs no unit. */
+export const periodSeconds: ValueKind<number> = {
+  ...seconds,
+  parse: (value, flag) =>
+    /^0+$/.test(value.trim()) || parseQuantity(value, DURATION_MS, flag) === 0 ? 0 : seconds.parse(value, flag),
+};
+
 /** A measurement duration, checked against the input limit. */
 export const measuredSeconds: ValueKind<number> = {
   ...seconds,

@@ -2,7 +2,7 @@
 import { hasKnownRates, type Observed, observeProfile } from '../../capacity/index.ts';
 import { computePace, type Pace, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
-import type { PlanArguments } from './options.ts';
+import { activeCompactionS, type PlanArguments } from './options.ts';
 import { selectProfileNames, loadSelectedProfiles } from '../options/selected-profiles.ts';
 
 interface NamedProfile {
@@ -24,7 +24,7 @@ export function selectPlannedProfiles(
     .filter(({ name }, i) => names.indexOf(name) === i);
   const loads = all.filter(({ profile }) => hasKnownRates(profile));
   const warnings = all.filter((load) => !loads.includes(load)).map(({ name }) => unplannedWarning(name));
-  const retention = { compactEveryS: args.compactionInterval, eventTtlS: args.eventTtl };
+  const retention = { compactEveryS: activeCompactionS(args), eventTtlS: args.eventTtl };
   return {
     loads: (loads.length > 0 ? loads : all).map(({ name, profile }) => ({
       name,

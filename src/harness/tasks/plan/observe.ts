@@ -24,7 +24,7 @@ import { commandTarget } from '../../cluster/command-target.ts';
 import { withoutCache } from '../../cluster/non-members.ts';
 import { progressFromFraction } from '../../progress/progress.ts';
 import type { TaskContext } from '../context.ts';
-import type { PlanArguments } from './options.ts';
+import { activeCompactionS, type PlanArguments } from './options.ts';
 import { prometheusServer, readPrometheusHistory } from '../diagnosis/prometheus-history.ts';
 import { connectionSettings } from '../targets/connection-options.ts';
 import { throwIfInterrupted } from '../../../common/platform/interrupt.ts';
@@ -49,7 +49,8 @@ export type ObservedEtcd = Observed & {
 
 export async function observe(args: PlanArguments, context: TaskContext): Promise<ObservedEtcd | undefined> {
   const { clock, progress, signal } = context;
-  const { apiserver, snapshot, compactionInterval: compactEveryS } = args;
+  const { apiserver, snapshot } = args;
+  const compactEveryS = activeCompactionS(args);
   if (apiserver !== undefined) return observeApiserver(apiserver, clock.wallMs(), { context: args.context, signal });
   if (snapshot !== undefined) {
     const phase = 'reading the backup';
@@ -97,7 +98,7 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
       throw new OperationError(`${errorMessage(error)}. A ${alarms[0]} alarm is active, so first run: ${command}`);
     });
     const file = inUseBytes ? { fileBytes, inUseBytes } : undefined;
-    const observed = await observeEtcd(reader, clock, { store, file, compactEveryS: args.compactionInterval });
+    const observed = await observeEtcd(reader, clock, { store, file, compactEveryS: activeCompactionS(args) });
     return {
       ...observed,
       warnings: [...endpointWarnings(cluster).map(({ text }) => text), ...(observed.warnings ?? [])],

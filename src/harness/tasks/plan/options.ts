@@ -22,6 +22,7 @@ import {
   parsePercentage,
   percent,
   rate,
+  periodSeconds,
   seconds,
   text,
   wholeNumber,
@@ -238,8 +239,8 @@ export const PLAN_OPTIONS = {
   members: option('--members', memberCount, 'Number of etcd members (default: the current number, or 3)'),
   compactionInterval: option(
     '--compaction-interval',
-    seconds,
-    'kube-apiserver’s --etcd-compaction-interval (default: measured if possible, otherwise 5m)',
+    periodSeconds,
+    'kube-apiserver’s --etcd-compaction-interval, or 0 for off (default: measured if possible, otherwise 5m)',
   ),
   autoCompactionMode: option(
     '--auto-compaction-mode',
@@ -279,3 +280,8 @@ export const PLAN_OPTIONS = {
 };
 
 export type PlanArguments = Values<typeof PLAN_OPTIONS>;
+
+/** The stated compaction interval. Undefined if compaction is off, which says nothing about the age of the history. */
+export function activeCompactionS({ compactionInterval }: PlanArguments): number | undefined {
+  return compactionInterval === 0 ? undefined : compactionInterval;
+}
