@@ -8,9 +8,14 @@ import { toStoredAction, toStoredAssumption } from '../wording/plan-answer.ts';
 import { toStoredRemedy } from '../wording/remedies.ts';
 
 export function planResult({ target, ...plan }: ComputedPlan, commandTarget?: CommandTarget): AnsweredPlan {
-  const { answer, outlook, managed } = plan;
+  const { answer, outlook, managed, members } = plan;
   const { autoCompaction } = (target ?? plan).order.sizing;
-  const forCluster = (remedy: Remedy): Remedy => ({ ...remedy, managed, isByApiserver: autoCompaction?.isByApiserver });
+  const forCluster = (remedy: Remedy): Remedy => ({
+    ...remedy,
+    managed,
+    members,
+    isByApiserver: autoCompaction?.isByApiserver,
+  });
   const actions = answer.actions.map((action) =>
     action.id === 'free-space' ? { ...action, remedy: forCluster(action.remedy) } : action,
   );

@@ -12,7 +12,7 @@ const share = (remedy: Remedy): string => `${Math.ceil(100 * (remedy.share ?? 1)
 
 /** Source: Argo's manual, "Running at Massive Scale" and "Environment Variables". */
 const ARGO_WRITE_ADVICE =
-  ' Increase DEFAULT_REQUEUE_TIME in the Argo controller, or set ALWAYS_OFFLOAD_NODE_STATUS if Argo has a database.';
+  ' To make Argo write less, increase DEFAULT_REQUEUE_TIME in its controller, or set ALWAYS_OFFLOAD_NODE_STATUS if Argo has a database.';
 const TEKTON_ADVICE =
   'archive them, and set ttlSecondsAfterFinished in Tekton’s event-based pruner. If you use the Tekton operator, disable its daily pruner first.';
 const EKS_UPDATE = 'aws eks update-cluster-config --name CLUSTER';
@@ -42,6 +42,23 @@ function shrinkText({ savesBytes, leavesBytes = 0, unexplainedBytes = 0, isLater
   return savesBytes > 2 * unexplainedBytes
     ? `shrink the file to ${most} or less`
     : `shrink the file by up to ${saved}, depending on how much of it is live data`;
+}
+
+/** A cluster of one or two members has no quorum while a member restarts. */
+function restartText(members: number | undefined): string {
+  if (members === 1) return 'Restart etcd, which is unavailable until its only member is back.';
+  return members === 2
+    ? 'Restart one member at a time. With two members, etcd is unavailable during each restart.'
+    : 'Restart one member at a time.';
+}
+
+function fewerWritesText(remedy: Remedy): string {
+  const argoAdvice = remedy.kind === 'workflows.argoproj.io' ? ARGO_WRITE_ADVICE : '';
+  if (remedy.isOfJobs)
+    return `Run ${share(remedy)} fewer CI jobs in this cluster to free ${saving(remedy)}: lower the runners’ concurrency limit, or move jobs to another cluster.${argoAdvice}`;
+  if (remedy.kind === 'pods')
+    return `Reduce pod churn by ${share(remedy)} to free ${saving(remedy)}: look for frequent CronJobs, rollouts, autoscaling and crash loops.`;
+  return `Find the clients that write ${remedy.kind} most often, and reduce these writes by ${share(remedy)} to free ${saving(remedy)}.${argoAdvice}`;
 }
 
 function retentionFlags({ needed }: Remedy): string {
@@ -104,9 +121,7 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
     `Let kube-apiserver store events in a second etcd cluster to free ${saving(remedy)}.`,
     '--etcd-servers-overrides=/events#https://EVENTS-ETCD:2379',
   ],
-  'fewer-writes': (remedy) => [
-    `Write ${remedy.kind} ${share(remedy)} less often to free ${saving(remedy)}.${remedy.kind === 'workflows.argoproj.io' ? ARGO_WRITE_ADVICE : ''}`,
-  ],
+  'fewer-writes': (remedy) => [fewerWritesText(remedy)],
   'prune-tekton': (remedy) => [pruneText(remedy, TEKTON_ADVICE)],
   'prune-argo': (remedy) => [pruneText(remedy, 'archive them, and set ttlStrategy and podGC.')],
   'prune-jobs': (remedy) => [pruneText(remedy, 'set ttlSecondsAfterFinished.')],
@@ -140,8 +155,8 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
   'split-data': ({ needed }) => [
     `Split the data across several clusters, or limit its growth. Removing objects cannot keep it below ${formatBytes(needed!)}.`,
   ],
-  'raise-quota': ({ needed, isConditional, isMinimum, volumeBytes }) => [
-    `${isConditional ? 'Unless the compaction frees most of the file, raise' : 'Raise'} the quota to ${formatBytes(needed!)}${isMinimum ? ', unless it is already larger' : ''}. This requires volumes of ${volumeBytes ? `${formatBytes(volumeBytes)} or more` : 'the recommended size'}. Restart one member at a time.`,
+  'raise-quota': ({ needed, isConditional, isMinimum, volumeBytes, members }) => [
+    `${isConditional ? 'Unless the compaction frees most of the file, raise' : 'Raise'} the quota to ${formatBytes(needed!)}${isMinimum ? ', unless it is already larger' : ''}. This requires volumes of ${volumeBytes ? `${formatBytes(volumeBytes)} or more` : 'the recommended size'}. ${restartText(members)}`,
     `--quota-backend-bytes=${needed}`,
   ],
   // Source: AWS, EKS best practices guide.

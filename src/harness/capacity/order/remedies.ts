@@ -9,6 +9,7 @@ import {
 } from '../../judge/plan/remedies.ts';
 import { alertThresholdBytes, maxDatabaseBytes } from '../../judge/sizing.ts';
 import type { Sizing } from '../../results/run/index.ts';
+import { sum } from '../../stats/index.ts';
 import { largestKind } from '../estimate/assumed-size.ts';
 import {
   COMPACT_EVERY_S,
@@ -78,12 +79,7 @@ export function shrinkContents(
   let reduced = after;
   while (removals.length < MAX_REMOVAL.kinds && bytesAt(reduced, growth) >= maxBytes) {
     const share = 1 - (TARGET_SHARE * maxBytes) / bytesAt(reduced, growth);
-    const removal = removeLargest(
-      reduced,
-      overhead,
-      share,
-      removals.map(({ kind }) => kind),
-    );
+    const removal = removeLargest(reduced, overhead, share, removals);
     if (removal === undefined) break;
     removals.push(removal);
     reduced = removal.apply(reduced);
@@ -182,16 +178,17 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
   return all.flatMap((change) => (change && canChange(change.id, present?.managed) ? change : []));
 }
 
-/** Removes `share` of the whole database from its largest part that users control, other than the `reduced` resource types. */
+/** Removes `share` of the whole database from its largest part that users control, other than those that `earlier` removals reduced. */
 function removeLargest(
   cluster: Cluster,
   overhead: Overhead,
   share: number,
-  reduced: readonly Remedy['kind'][] = [],
+  earlier: readonly Change[] = [],
 ): Change | undefined {
   const { unexplained, contents, present } = cluster;
   const { kinds, databaseBytes } = estimateUsage(cluster, overhead);
   const bytes = share * databaseBytes.value;
+  const reduced = earlier.map(({ kind }) => kind);
   const largest = largestKind({ kinds: kinds.filter(({ name }) => !isSystemKind(name) && !reduced.includes(name)) });
   const kindBytes = largest ? largest.liveBytes + largest.historyBytes : 0;
   if (unexplained !== undefined && unexplained.bytes > kindBytes) {
@@ -201,13 +198,13 @@ function removeLargest(
   }
   if (largest === undefined || kindBytes === 0) return undefined;
   const { name, liveBytes, historyBytes } = largest;
+  const isMostlyHistory = historyBytes > liveBytes && name !== SMALL_KINDS;
+  const canRunFewerJobs = isMostlyHistory && !earlier.some(({ isOfJobs }) => isOfJobs);
+  if (canRunFewerJobs && isWrittenByJobs(cluster, name)) return runFewerJobs(cluster, overhead, name, bytes);
   const writer = contents?.kinds.find((kind) => kind.name === name)?.writer;
   const removed = Math.min(MAX_REMOVAL.share, bytes / (kindBytes * overhead.file.value));
   return {
-    id:
-      historyBytes > liveBytes && name !== SMALL_KINDS
-        ? 'fewer-writes'
-        : removalRemedy(name, writer, cluster.hasKubernetes),
+    id: isMostlyHistory ? 'fewer-writes' : removalRemedy(name, writer, cluster.hasKubernetes),
     kind: name,
     share: removed,
     isSpread: name === SMALL_KINDS,
@@ -216,6 +213,25 @@ function removeLargest(
       (kind) => scaleKind(kind, 1 - removed),
     ),
   };
+}
+
+function isJobKind({ growsWith }: ObjectKind): boolean {
+  return growsWith === 'jobs';
+}
+
+/** Whether CI jobs cause most writes of a resource type. */
+function isWrittenByJobs({ kinds }: Cluster, name: string): boolean {
+  const parts = kinds.filter((kind) => kind.name === name);
+  const writesPerS = (kind: ObjectKind): number => kind.updatesPerS(readValue) + kind.createsPerS(readValue);
+  return sum(parts.filter(isJobKind), writesPerS) > sum(parts, writesPerS) / 2;
+}
+
+/** Frees `bytes` with fewer jobs. Users control the number of jobs, but not how often each one writes the resource type `name`. */
+function runFewerJobs(cluster: Cluster, overhead: Overhead, name: string, bytes: number): Change {
+  const without = (share: number): Change['apply'] => changeKinds(isJobKind, (kind) => scaleKind(kind, 1 - share));
+  const jobBytes = expectedDatabaseBytes(cluster, overhead) - expectedDatabaseBytes(without(1)(cluster), overhead);
+  const share = Math.min(MAX_REMOVAL.share, bytes / jobBytes);
+  return { id: 'fewer-writes', kind: name, share, isOfJobs: true, apply: without(share) };
 }
 
 /** The event TTL. If it is unknown, a low event count relative to the event rate shows that it is below the default. */

@@ -27,12 +27,16 @@ export type Remedy = Ruling<
     member?: string | undefined;
     /** kube-apiserver compacts the history, rather than etcd itself. */
     isByApiserver?: boolean | undefined;
+    /** The number of voting members. */
+    members?: number;
     /** The step also disarms the NOSPACE alarm. */
     disarms?: boolean;
     /** This step takes effect only after another compaction and defragmentation, which is the first step. */
     repeatsFirst?: boolean;
     /** The current quota is unknown, so it may already be larger. */
     isMinimum?: boolean;
+    /** CI jobs cause the writes, so `share` is a share of the jobs. */
+    isOfJobs?: boolean;
     /** The objects belong to many small resource types. */
     isSpread?: boolean;
     /** When a larger tier reaches its alert threshold; null if not within the horizon. */

@@ -103,7 +103,8 @@ function givenHost({ instance, cpus, memory }: PlanArguments): NonNullable<PlanO
 }
 
 function versionInput(given: string | undefined, measured: string | undefined): Input {
-  const version = given ?? measured ?? '3.6 (the recommended memory also covers 3.5)';
+  const version =
+    given ?? measured ?? '3.5 or later (the recommended memory and WAL size are for 3.5, which needs the most)';
   return { name: `etcd ${version}`, origin: inputOrigin(given, measured) };
 }
 
