@@ -112,12 +112,15 @@ export function databaseText(plan: Plan): string {
       plan.databaseBytes.value > (plan.answer?.rows[0]?.has ?? Infinity) ||
       order.sizing.autoCompaction !== undefined;
   const compacted = order.sizing.autoCompaction && !uncompactedFile ? ' with compaction' : '';
+  // The quota's row shows the need without the steps, so the size without them comes first.
+  const isGrownFirst = plan.outlook.byMonth !== undefined && !uncompactedFile && later !== planned;
+  const afterSteps = isGrownFirst
+    ? `${later}${byHorizon}, or ${sizeAfterSteps(plan)} after the steps`
+    : `${sizeAfterSteps(plan)}${byHorizon} after the steps`;
   const sizes = [
     `${now} ${isFilling || plan.file?.isProjected ? `at this load${compacted}` : 'now'}`,
     plan.target && `${planned} after the change`,
-    uncompactedFile || plan.outlook.byMonth
-      ? `${sizeAfterSteps(plan)}${byHorizon} after the steps`
-      : later !== planned && `${later}${byHorizon}`,
+    uncompactedFile || plan.outlook.byMonth ? afterSteps : later !== planned && `${later}${byHorizon}`,
   ];
   return `Database: ${joined(sizes, ', ')}.`;
 }
