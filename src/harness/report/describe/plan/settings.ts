@@ -191,7 +191,10 @@ export function settingsWarning(plan: Plan): string | undefined {
 function buildSnippets(plan: Plan): Snippets {
   const { currentQuotaBytes, isKubernetes, snapshotCount } = plannedSize(plan).order.sizing;
   return {
-    settings: safeSettings(plan),
+    // A snippet repeats the values that stay, so that it is complete.
+    settings: safeSettings(plan).map((advised) =>
+      advised.answer === 'keep' ? { ...advised, answer: 'change' } : advised,
+    ),
     isNew: currentQuotaBytes === undefined,
     isKubernetes,
     snapshotCount,
