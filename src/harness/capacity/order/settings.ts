@@ -4,35 +4,32 @@ import { isQuotaRead } from '../../judge/current-database.ts';
 import { longestPlannedSyncMs } from '../../judge/plan/chosen.ts';
 import type { ComputedNeeds } from '../../judge/plan/computed.ts';
 import { plannedTimeouts } from '../../judge/timeouts.ts';
+import type { Known } from '../../results/current-state.ts';
 import type { Plan } from '../../results/plan.ts';
 import type { Cluster } from '../estimate/cluster.ts';
+import { currentState } from '../estimate/current-state.ts';
 
-/** For an existing cluster, a snippet sets a value only if the current value is known. */
-export function recommendSettings(
-  { present, settings = {} }: Cluster,
-  needs: ComputedNeeds,
-  rttMs: number,
-): Plan['settings'] {
-  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longestPlannedSyncMs(needs), settings);
+type Setting = Plan['settings'][number];
+
+export function recommendSettings(cluster: Cluster, needs: ComputedNeeds, rttMs: number): Setting[] {
+  const { present, settings = {} } = cluster;
   const { quotaBytes, snapshotCount, replacedSnapshotCount, autoCompaction } = needs.order.sizing;
-  const raised = [
-    ['heartbeat-interval', heartbeatMs, settings.heartbeatIntervalMs],
-    ['election-timeout', electionMs, settings.electionTimeoutMs],
-    ['quota-backend-bytes', quotaBytes, isQuotaRead(present) ? present!.quotaBytes : undefined],
-  ] as const;
-  const others = [
-    autoCompaction &&
-      !autoCompaction.isByApiserver && {
-        setting: 'auto-compaction-retention',
-        recommended: formatRetention(autoCompaction.retentionS),
-      },
-    replacedSnapshotCount && { setting: 'snapshot-count', recommended: snapshotCount },
+  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longestPlannedSyncMs(needs), settings);
+  const current = currentState(cluster);
+  const compare = (setting: string, recommended: number, { value }: Known<number>, isKnown: boolean): Setting => {
+    // A new cluster has the defaults, but an existing one may have any value.
+    if (present !== undefined && !isKnown) return { setting, recommended, answer: 'set' };
+    return { setting, recommended, answer: recommended > value ? 'change' : 'keep' };
+  };
+  const advised = [
+    compare('heartbeat-interval', heartbeatMs, current.heartbeatMs, settings.heartbeatIntervalMs !== undefined),
+    compare('election-timeout', electionMs, current.electionMs, settings.electionTimeoutMs !== undefined),
+    compare('quota-backend-bytes', quotaBytes, current.quotaBytes, isQuotaRead(present)),
   ];
-  return [
-    ...raised.map(([setting, recommended, current]) => {
-      const answer = present !== undefined && current === undefined ? 'set' : 'change';
-      return { setting, recommended, answer } as const;
-    }),
-    ...others.flatMap((other) => (other ? ({ ...other, answer: 'change' } as const) : [])),
-  ];
+  if (autoCompaction && !autoCompaction.isByApiserver) {
+    const recommended = formatRetention(autoCompaction.retentionS);
+    advised.push({ setting: 'auto-compaction-retention', recommended, answer: 'change' });
+  }
+  if (replacedSnapshotCount) advised.push({ setting: 'snapshot-count', recommended: snapshotCount, answer: 'change' });
+  return advised;
 }
