@@ -20,7 +20,7 @@ export function forecastMonth({ horizon }: Plan, day: string | null | undefined)
 /** The headline for a database that is in trouble already. Undefined if only its estimate is too large. */
 export function emergencyText(plan: Plan): string | undefined {
   const { quotaBytes, steps, day } = plan.outlook;
-  const { autoCompaction, isMeasured } = plannedSize(plan).order.sizing;
+  const { autoCompaction, currentQuotaBytes, isMeasured } = plannedSize(plan).order.sizing;
   const { alarms } = plan.current ?? {};
   const { member } = plan.file ?? {};
   if (alarms?.origin === 'observed' && alarms.value.length > 0) {
@@ -38,9 +38,13 @@ export function emergencyText(plan: Plan): string | undefined {
       : `The ${size} database file${member ? ` of ${member}` : ''} is at ${share}.`;
   }
   // The estimate assumes the recommended retention, so it does not describe a database that has none.
-  return day === plan.horizon.from && autoCompaction?.fillsInS && steps.some(({ id }) => id === 'auto-compact')
-    ? `Without compaction, the history fills ${quota} in about ${fillTimeText(autoCompaction.fillsInS)}.`
-    : undefined;
+  const mustCompactNow = day === plan.horizon.from && steps.some(({ id }) => id === 'auto-compact');
+  if (!mustCompactNow || !autoCompaction?.fillsInS) return undefined;
+  const fillTime = fillTimeText(autoCompaction.fillsInS);
+  const mayBeSmaller = !currentQuotaBytes && quotaBytes > (plan.answer?.rows[0]?.has ?? Infinity);
+  return mayBeSmaller
+    ? `Without compaction, the history fills even the recommended ${formatBytes(quotaBytes)} quota in about ${fillTime}.`
+    : `Without compaction, the history fills ${quota} in about ${fillTime}.`;
 }
 
 /** A full database needs its steps first, so its report leaves out the choice of hardware and its prices. */
