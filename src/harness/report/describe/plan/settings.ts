@@ -40,6 +40,8 @@ import { hasAction } from './rows.ts';
 
 const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
+const APISERVER_COMPACTION_TEXT = 'These settings assume that you first turn on compaction in kube-apiserver.';
+
 /** The settings that no action covers, without their caveats. */
 export function summarySettings(plan: AnsweredPlan): Fact[] {
   const { sizing } = plannedSize(plan).order;
@@ -158,7 +160,8 @@ function requiredSettingsText(plan: Plan): string | undefined {
   const { sizing } = plannedSize(plan).order;
   const { autoCompaction, replacedSnapshotCount, snapshotCount } = sizing;
   const sentences = [
-    autoCompaction && 'This requires auto-compaction, so enable it first.',
+    autoCompaction &&
+      (autoCompaction.isByApiserver ? APISERVER_COMPACTION_TEXT : 'This requires auto-compaction, so enable it first.'),
     replacedSnapshotCount &&
       (needsShorterWal(sizing) || plan.host?.needsSnapshotCount) &&
       (snapshotCount < DEFAULT_THRESHOLDS.snapshotCount.value
@@ -185,7 +188,8 @@ export function settingsWarning(plan: Plan): string | undefined {
   const space =
     keptSizing(plan) && `The larger quota is optional, and needs a ${formatBytes(sizing.volumeBytes)} volume.`;
   const steps = plan.outlook.byMonth && 'These settings assume that you first take the plan’s steps to free space.';
-  return joined([slowNetworkText(plan), space, steps], ' ') || undefined;
+  const compaction = sizing.autoCompaction?.isByApiserver && APISERVER_COMPACTION_TEXT;
+  return joined([slowNetworkText(plan), space, steps, compaction], ' ') || undefined;
 }
 
 function buildSnippets(plan: Plan): Snippets {
