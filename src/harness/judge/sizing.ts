@@ -191,7 +191,8 @@ export function alertThresholdBytes(sizing: QuotaLimits): number {
 
 /** The longest auto-compaction retention that needs no larger quota than the shortest one does. */
 export function chooseRetention(peakBytesWith: (retentionS: number) => number, quotaBytes = 0): number {
-  const roomBytes = quotaFullShare.value * quotaBytes;
+  // Optional history must not take the database beyond the size that etcd recommends, even under a larger quota.
+  const roomBytes = Math.min(quotaFullShare.value * quotaBytes, MAX_DATABASE_BYTES);
   const quotas = RETENTIONS_S.map((retentionS) => peakBytesWith(retentionS)).map((bytes) =>
     bytes < roomBytes ? 0 : minQuotaFor(bytes),
   );

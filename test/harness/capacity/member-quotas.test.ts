@@ -155,6 +155,7 @@ describe('a run on members with different quotas', () => {
     expect(plan.warnings).toEqual([
       expect.stringContaining('a member reports only 64 MiB'),
       expect.stringContaining('range from 64 MiB to 12 GiB'),
+      expect.stringContaining('above the 8 GiB that etcd recommends'),
     ]);
   });
 });
