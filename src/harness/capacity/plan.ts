@@ -1,13 +1,8 @@
 /** Computes a plan in steps: the needs, a row per resource, the actions for those rows, and then the fields of the stored plan. */
 import { definedOf } from '../../common/base/defined.ts';
-import { isQuotaRead } from '../judge/current-database.ts';
 import { answerState, STATE_VERDICTS } from '../judge/plan/answer.ts';
-import { longestPlannedSyncMs } from '../judge/plan/chosen.ts';
-import type { ComputedNeeds, ComputedPlan } from '../judge/plan/computed.ts';
+import type { ComputedPlan } from '../judge/plan/computed.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { plannedTimeouts } from '../judge/timeouts.ts';
-import { formatRetention } from '../format/figures.ts';
-import type { Plan } from '../results/plan.ts';
 import { buildAnswer } from './answer/answer.ts';
 import { findExceededLimit, readNetworkLatency } from './answer/other-rows.ts';
 import { presentQuotaBytes } from './answer/quota-row.ts';
@@ -17,6 +12,7 @@ import { assumedQuotaWarnings, currentState } from './estimate/current-state.ts'
 import type { Input } from './estimate/estimate.ts';
 import { splitFile } from './estimate/file-parts.ts';
 import { findMeasuredLimit } from './limits/measured-limit.ts';
+import { recommendSettings } from './order/settings.ts';
 import { computeParts, type PlanParts } from './parts.ts';
 import { describeHost } from './stored-host.ts';
 import { hasFullQuota, type PlanOptions, type WorkloadPlan } from './workload-plan.ts';
@@ -97,26 +93,4 @@ function listWarnings({ workloads, fullest }: PlanParts): string[] {
       warnings.push('This workload needs its own steps to stay within the quota. Plan it alone to see them.');
     return workloads.length > 1 ? warnings.map((text) => `${cluster.workload}: ${text}`) : warnings;
   });
-}
-
-/** For an existing cluster, a snippet sets a value only if the current value is known. */
-function recommendSettings({ present, settings = {} }: Cluster, needs: ComputedNeeds, rttMs: number): Plan['settings'] {
-  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longestPlannedSyncMs(needs), settings);
-  const { quotaBytes, snapshotCount, replacedSnapshotCount, autoCompaction } = needs.order.sizing;
-  const raised = [
-    ['heartbeat-interval', heartbeatMs, settings.heartbeatIntervalMs],
-    ['election-timeout', electionMs, settings.electionTimeoutMs],
-    ['quota-backend-bytes', quotaBytes, isQuotaRead(present) ? present!.quotaBytes : undefined],
-  ] as const;
-  const others = [
-    autoCompaction && { setting: 'auto-compaction-retention', recommended: formatRetention(autoCompaction.retentionS) },
-    replacedSnapshotCount && { setting: 'snapshot-count', recommended: snapshotCount },
-  ];
-  return [
-    ...raised.map(([setting, recommended, current]) => {
-      const answer = present !== undefined && current === undefined ? 'set' : 'change';
-      return { setting, recommended, answer } as const;
-    }),
-    ...others.flatMap((other) => (other ? ({ ...other, answer: 'change' } as const) : [])),
-  ];
 }

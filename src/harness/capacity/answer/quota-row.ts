@@ -11,7 +11,7 @@ import { findFirstDay } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
 import { readAmounts, type Row } from './row.ts';
 
-const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
+const { quotaFullShare } = DEFAULT_THRESHOLDS;
 
 export interface QuotaRow extends Row {
   readonly has: number;
@@ -66,7 +66,7 @@ export function presentQuotaBytes({ cluster, hardware }: PlanParts): number | nu
 }
 
 function currentQuota(parts: PlanParts): Pick<QuotaRow, 'has' | 'basis'> {
-  const { options, cluster, hardware, hardwareNow, fullest } = parts;
+  const { cluster, hardware, hardwareNow, fullest } = parts;
   const { sizing } = hardware.needs.order;
   const current = currentState(cluster);
   const unread = unreadQuota(parts);
@@ -76,7 +76,6 @@ function currentQuota(parts: PlanParts): Pick<QuotaRow, 'has' | 'basis'> {
   const has = isKnown
     ? fullest.quota.quotaBytes
     : (configuredQuota(presentQuotaBytes(parts)) ?? current.quotaBytes.value);
-  if (has > quotaMax.value && !options.managed) return { has: quotaMax.value, basis: 'limit' };
   if (isKnown) return { has, basis: sizing.currentQuotaBytes && !unread ? 'current' : 'assumed' };
   // A larger file proves that the quota is not the default.
   if (sizing.isMeasured && splitFile(cluster, hardwareNow.needs).fileBytes > has)

@@ -2,7 +2,7 @@
 import { type DiskModel, isUnlisted, modelQuantileMs, type Speed } from '../../../common/disk-models/index.ts';
 import type { State } from '../../results/plan-terms.ts';
 import { worstFirst } from '../../results/run/index.ts';
-import { MAX_DATABASE_BYTES } from '../sizing.ts';
+import { maxDatabaseBytes } from '../sizing.ts';
 import { diskState } from './disk-state.ts';
 import { diskSpeed, type FitRuling, isProbablySlow, judgeFit, judgeRevocations, shortfalls } from './fit.ts';
 import type { Gauge, Use } from './gauges.ts';
@@ -91,7 +91,7 @@ export function capacityGauges(model: DiskModel, { size, iops, mibPerS, health }
     if (fault && judgeRevocations(model, use.disk()).length > 0) return 'unknown';
     // A drive class has no IOPS limit to reach, so its estimate ends at the largest database.
     const isOpenEnded = iops.has === Infinity && diskState(model, use.disk()).basis === 'estimated';
-    return isOpenEnded && use.disk().databaseBytes > MAX_DATABASE_BYTES ? 'unknown' : 'fits';
+    return isOpenEnded && use.disk().databaseBytes > maxDatabaseBytes(use.disk().sizing) ? 'unknown' : 'fits';
   };
   return [size, iops, mibPerS, { ...health, state }];
 }

@@ -20,7 +20,7 @@ const RECOMMENDED_DASH = [2, 3];
 /** Describes the alert threshold, in the same words for the headline, the text and the chart. */
 export function alertText({ outlook, managed }: Plan, quotaBytes = outlook.quotaBytes): string {
   const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
-  return quotaBytes > quotaMax.value && !managed
+  return quotaBytes > quotaMax.value && sizing.maxQuotaBytes === undefined && !plan.managed
     ? `${formatPercent(quotaFullShare.value)} of etcd’s ${formatBytes(quotaMax.value)} recommended maximum`
     : `${formatPercent(quotaFullShare.value)} of the ${formatBytes(quotaBytes)} quota`;
 }

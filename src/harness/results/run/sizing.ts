@@ -22,6 +22,8 @@ export const SizingSchema = storedObject({
   currentQuotaBytes: bytes.nullish(),
   /** Set only if the members' quotas differ. `currentQuotaBytes` is then the smallest. */
   largestQuotaBytes: bytes.optional(),
+  /** The user's quota, if it is above etcd's recommended maximum. It then replaces that maximum. */
+  maxQuotaBytes: bytes.optional(),
   /** The `--snapshot-count` that `walBytes` assumes. */
   snapshotCount: z.number(),
   /** The current or default count, and the WAL size with it. Set only if that count must be lowered. */
@@ -39,6 +41,8 @@ export const SizingSchema = storedObject({
     fillsInS: z.number().optional(),
     /** The user stated that auto-compaction is off. */
     isOff: z.literal(true).optional(),
+    /** kube-apiserver's compaction is off. The sizes assume that it is turned on, and `retentionS` is its interval. */
+    isByApiserver: z.literal(true).optional(),
     /** The database size with the current retention, if there is one. */
     replacedBytes: bytes.optional(),
   }).optional(),

@@ -41,6 +41,8 @@ import { hasAction } from './rows.ts';
 
 const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
+const APISERVER_COMPACTION_TEXT = 'These settings assume that you first turn on compaction in kube-apiserver.';
+
 /** The settings that no action covers, without their caveats. */
 export function summarySettings(plan: AnsweredPlan): Fact[] {
   const { sizing } = plannedSize(plan).order;
@@ -164,7 +166,8 @@ function requiredSettingsText(plan: Plan): string | undefined {
   const { sizing } = plannedSize(plan).order;
   const { autoCompaction, replacedSnapshotCount, snapshotCount } = sizing;
   const sentences = [
-    autoCompaction && 'This requires auto-compaction, so enable it first.',
+    autoCompaction &&
+      (autoCompaction.isByApiserver ? APISERVER_COMPACTION_TEXT : 'This requires auto-compaction, so enable it first.'),
     replacedSnapshotCount &&
       (needsShorterWal(sizing) || plan.host?.needsSnapshotCount) &&
       (snapshotCount < DEFAULT_THRESHOLDS.snapshotCount.value
@@ -191,13 +194,17 @@ export function settingsWarning(plan: Plan): string | undefined {
   const space =
     keptSizing(plan) && `The larger quota is optional, and needs a ${formatBytes(sizing.volumeBytes)} volume.`;
   const steps = plan.outlook.byMonth && 'These settings assume that you first take the plan’s steps to free space.';
-  return joined([slowNetworkText(plan), space, steps], ' ') || undefined;
+  const compaction = sizing.autoCompaction?.isByApiserver && APISERVER_COMPACTION_TEXT;
+  return joined([slowNetworkText(plan), space, steps, compaction], ' ') || undefined;
 }
 
 function buildSnippets(plan: Plan): Snippets {
   const { currentQuotaBytes, isKubernetes, snapshotCount } = plannedSize(plan).order.sizing;
   return {
-    settings: safeSettings(plan),
+    // A snippet repeats the values that stay, so that it is complete.
+    settings: safeSettings(plan).map((advised) =>
+      advised.answer === 'keep' ? { ...advised, answer: 'change' } : advised,
+    ),
     isNew: currentQuotaBytes === undefined,
     isKubernetes,
     snapshotCount,
