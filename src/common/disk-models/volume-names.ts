@@ -134,7 +134,7 @@ function findViolatedRule(type: VolumeType, given: Partial<Volume>): string | un
 
 const THROUGHPUT = /:[\d\s.,]+[a-z]*\s*\/\s*s(ec)?\s*(?=:|$)/gi;
 
-/** A value is a file path if it ends in .json or contains a slash outside a throughput such as `:125MiB/s`. */
+/** A value is a file path if it ends in .json, in any case, or contains a slash outside a throughput such as `:125MiB/s`. */
 export function isModelFile(text: string): boolean {
-  return text.replace(THROUGHPUT, '').includes('/') || text.endsWith('.json');
+  return text.replace(THROUGHPUT, '').includes('/') || text.toLowerCase().endsWith('.json');
 }
