@@ -6,6 +6,7 @@ import { shellWord } from '../base/shell.ts';
 import { mistakeText } from '../base/schema-mistakes.ts';
 import { findDiskModel } from './catalogue.ts';
 import type { DiskModel } from './model.ts';
+import { withProbeFacts } from './probe-facts.ts';
 import { upgradeModel } from './upgrade-model.ts';
 import { isModelFile } from './volume-names.ts';
 
@@ -109,7 +110,7 @@ const ModelFileSchema = z.strictObject({
     .optional(),
 });
 
-export function serializeModel({ savedS: _savedS, ...model }: DiskModel): string {
+export function serializeModel({ savedS: _savedS, probe: _probe, ...model }: DiskModel): string {
   return JSON.stringify({ schemaVersion: DISK_MODEL_VERSION, kind: 'disk-model', ...model }, null, 1) + '\n';
 }
 
@@ -133,7 +134,7 @@ export function parseModel(text: string, name: string): DiskModel {
     );
   }
   const { schemaVersion: _version, kind: _kind, note, episodes, stalls, objection, volume, ...model } = result.data;
-  return upgradeModel({ ...model, ...definedOf({ note, episodes, stalls, objection, volume }) });
+  return withProbeFacts(upgradeModel({ ...model, ...definedOf({ note, episodes, stalls, objection, volume }) }));
 }
 
 /** Loads a model by name or file path. Throws UsageError. */

@@ -63,8 +63,17 @@ export interface DiskModel {
     /** The read or write throughput may be that of a burst. */
     readonly mayBeBurst?: true | undefined;
   };
+  /** Set for a probed model. Derived from its other fields, so model files omit it. */
+  readonly probe?: ProbeFacts;
   /** I/O from another process that competes for the volume's rate limits. Set per run, so model files omit it. */
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };
+}
+
+export interface ProbeFacts {
+  /** The probe or its trials were shorter than the default, and can have missed stalls. */
+  readonly isProvisional: boolean;
+  /** The probe found a cloud volume of unknown type, and did not outlast the burst credits that some types have. */
+  readonly mayHaveCredits: boolean;
 }
 
 export type ProbedWrites = Readonly<

@@ -3,6 +3,7 @@ import { GIB } from '../base/byte-units.ts';
 import { definedOf } from '../base/defined.ts';
 import type { DiskModel, MeasuredLimit } from './model.ts';
 import { modelQuantileMs } from './modelled-volume.ts';
+import { probedDurationS } from './probe-facts.ts';
 
 const DURABILITY_DOUBT = /filesystem$|cache flushes|does not reach the disk|cache acknowledges/;
 /** A latency failure took the place of the doubt about these volume classes. */
@@ -65,8 +66,8 @@ function hasQueueTail(model: DiskModel): boolean {
 }
 
 /** Full trials took as long as the first probe. */
-function deriveTrialS({ sources, latency, objection }: DiskModel): number | undefined {
-  const samples = Number(/(\d+) samples$/.exec(sources[0] ?? '')?.[1]);
-  const probedS = latency.kind === 'measured' ? samples / latency.tables[0]!.ratePerS : NaN;
+function deriveTrialS(model: DiskModel): number | undefined {
+  const { objection } = model;
+  const probedS = probedDurationS(model) ?? Infinity;
   return probedS < (objection?.verdict === 'fail' ? EARLY_STOP_S : Infinity) ? probedS : undefined;
 }

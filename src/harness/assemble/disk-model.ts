@@ -9,10 +9,17 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { type DiskModel, flatLimit, type LimitModel, type QuantilePoint } from '../../common/disk-models/index.ts';
+import {
+  MIN_FULL_PROBE_S,
+  probedTitle,
+  PROVISIONAL_NOTE,
+  withProbeFacts,
+} from '../../common/disk-models/probe-facts.ts';
 import { slowWakeUpMs } from '../judge/disk/cause.ts';
+import { mayBeBurst } from '../judge/disk/credits.ts';
 import { isOnlyOverloaded } from '../judge/disk/load-dependence.ts';
 import { probedWrites } from '../judge/disk/probed-writes.ts';
-import { diskFsyncMs, findBlockingCheck, MIN_FULL_PROBE_S } from '../judge/disk/stored.ts';
+import { diskFsyncMs, findBlockingCheck } from '../judge/disk/stored.ts';
 import { UNCONFIRMED_MISS } from '../judge/knee-search.ts';
 import { minSpeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
 import type { Writes } from '../judge/plan/predicted-latency.ts';
@@ -55,10 +62,10 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
   const writesPerSync = Math.max(1, probe.deviceUse?.writesPerSync ?? 1);
   const objection = modelObjection(probe);
   const passedLoad = objection ? undefined : findPassedLoad(probe);
-  const { readBytesPerS, pagewiseBytesPerS, mayBeBurst } = probedSpeed(probe);
-  return {
+  const speed = probedSpeed(probe);
+  return withProbeFacts({
     name,
-    title: `${probe.volume.class ?? 'volume'} at ${probe.path}, measured${beside}`,
+    title: probedTitle(probe.namedVolume?.name ?? probe.volume.class ?? 'volume', probe.path) + beside,
     asOf: probe.startedAt?.slice(0, 10) ?? 'unknown',
     sources: [`etcdmark probe ${probe.path} --recipe ${probe.recipe ?? 'wal'}: ${probe.walFsyncMs.count} samples`],
     confidence: 'measured',
@@ -67,7 +74,9 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     // The latencies already include the size of the probe's records.
     bytesPerS: INSTANT_BYTES_PER_S,
     latency: { kind: 'measured', tables },
+    // Earlier releases read only the first limit of each unit.
     limits: [
+      ...(probe.namedVolume?.creditLimits ?? []),
       ...burstLimit(probe, writesPerSync),
       ...saturationLimit(probe, writesPerSync),
       ...(probe.traits?.bytesPerS ? [flatLimit('bytes', probe.traits.bytesPerS)] : []),
@@ -77,9 +86,9 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     volume: definedOf({
       sizeBytes: probe.database?.roomBytes ?? probe.volume.freeBytes ?? undefined,
       iops: probe.traits?.iops,
-      readBytesPerS,
-      pagewiseBytesPerS,
-      mayBeBurst,
+      readBytesPerS: speed.readBytesPerS,
+      pagewiseBytesPerS: speed.pagewiseBytesPerS,
+      mayBeBurst: speed.mayBeBurst,
       unthrottledSyncMs: unthrottledSyncMs(probe),
       limit: measuredLimit(probe),
       failedAt: failedLoad(probe),
@@ -87,17 +96,23 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       passedLoad,
       probedFor: passedLoad && probe.plan && minSpeed(probe.plan, { savedS: MAX_BURST_BUCKET_S }),
     }),
-  };
+  });
 }
 
-/** With several steps, `durationS` is that of one step, and each latency table comes from a single step. */
-function modelNote({ knee, warnings, traits, durationS = 0 }: Probe): string | undefined {
-  const short = Math.round(durationS) < MIN_FULL_PROBE_S && 'The probe was short, so this model is provisional.';
+function modelNote(probe: Probe): string | undefined {
+  const { knee, warnings, ladder, phases, durationS = 0 } = probe;
+  // With several steps, `durationS` is that of one step, and a stall in any of them counts.
+  const totalS = durationS * ((ladder ?? phases)?.length ?? 1);
+  const short = Math.round(totalS) < MIN_FULL_PROBE_S && PROVISIONAL_NOTE;
   const stall = knee && warnings.find(({ code }) => code === 'stall')?.text;
-  return (
-    [short, stall, traits?.mayBeBurst && 'The measured throughput may be a burst.'].filter(Boolean).join(' ') ||
-    undefined
-  );
+  return [short, stall, burstNote(probe)].filter(Boolean).join(' ') || undefined;
+}
+
+function burstNote(probe: Probe): string | undefined {
+  if (!mayBeBurst(probe)) return undefined;
+  return probe.namedVolume
+    ? 'The volume has burst credits, so its baseline applies to a load that uses them up.'
+    : 'The measured IOPS and throughput may be a burst.';
 }
 
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
@@ -234,10 +249,11 @@ function modelObjection(probe: Probe): DiskModel['objection'] {
   const kind = definedOf({ kind: objectionKind(probe) });
   if (verdict === 'inconclusive') return { verdict, ...kind, text: `inconclusive when probed, because ${because}` };
   const profile = probe.load?.name;
+  const workload = probe.plan ? 'the plan’s' : `the ${profile}`;
   return {
     verdict: 'fail',
     ...kind,
     profile,
-    text: profile === undefined ? text : `${text} with the ${profile} workload`,
+    text: profile === undefined ? text : `${text} with ${workload} workload`,
   };
 }

@@ -44,6 +44,7 @@ const PROBED_REASONS: readonly (string | undefined)[] = [
   'unconfirmed-limit',
   'larger-database',
   'sleeps',
+  'provisional',
 ];
 
 export function buildGrid(input: GridInput): DiskGrid {

@@ -1,6 +1,9 @@
 /** Verdicts for disk models, and for runs on a simulated disk. */
+import { definedOf } from '../../common/base/defined.ts';
 import { type DiskModel, modelQuantileMs } from '../../common/disk-models/index.ts';
+import type { DiskOption } from '../results/plan.ts';
 import type { Verdict } from '../results/run/index.ts';
+import { creditLimits } from './disk/credits.ts';
 import { stallLimitMs } from './disk/stalls.ts';
 import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
@@ -11,6 +14,7 @@ const HEARTBEAT_MS = DEFAULT_THRESHOLDS.heartbeatDefault.value;
 export type ModelRuling = { readonly verdict: Verdict } & (
   | Ruling<'assumed' | 'p99', { measured: number; needed: number; isProbed: boolean }>
   | Ruling<'stall' | 'hiccups', { measured: number }>
+  | Ruling<'provisional'>
   | Ruling<'objection', { objection: NonNullable<DiskModel['objection']> }>
 );
 
@@ -27,7 +31,28 @@ export function judgeModel(model: DiskModel, wasProbedForLoad = model.volume?.pr
   // Such a probe has already evaluated the effect of these latency spikes.
   const hasHiccups = p999Ms >= HEARTBEAT_MS && !wasProbedForLoad;
   if (hasHiccups) return { id: 'hiccups', verdict: 'inconclusive', measured: p999Ms };
+  if (model.probe?.isProvisional) return { id: 'provisional', verdict: 'inconclusive' };
   return { id: 'p99', verdict: 'pass', ...p99 };
+}
+
+/** Returns what a plan stores about a model's burst credits, and about the probe behind it. */
+export function describeEvidence({
+  probe,
+  asOf,
+  limits,
+  volume,
+}: DiskModel): Pick<DiskOption, 'creditLimits' | 'probe'> {
+  const known = creditLimits(limits);
+  return definedOf({
+    creditLimits: known.length > 0 ? known : undefined,
+    probe:
+      probe &&
+      definedOf({
+        day: /^\d{4}-\d\d-\d\d$/.test(asOf) ? asOf : undefined,
+        load: volume?.passedLoad?.size,
+        mayHaveCredits: probe.mayHaveCredits || undefined,
+      }),
+  });
 }
 
 /** A fitted distribution has no maximum, so its longest outlier counts. */

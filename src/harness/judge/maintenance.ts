@@ -9,6 +9,7 @@ import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { Probe } from '../results/run/index.ts';
 import type { DiskSpeed, MaintainedDatabase, Maintenance, MaintenanceBasis } from '../results/run/maintenance.ts';
+import { canBurst } from './disk/credits.ts';
 
 export type Operation = Exclude<keyof Maintenance, keyof MaintenanceBasis>;
 
@@ -52,13 +53,14 @@ export function filledTo(
   return { fileBytes: bytes, keys: (keys * bytes) / Math.max(1, inUseBytes) };
 }
 
-export function probedSpeed({ traits }: Pick<Probe, 'traits'>): DiskSpeed {
+export function probedSpeed(probe: Pick<Probe, 'traits' | 'volume' | 'namedVolume'>): DiskSpeed {
+  const { traits } = probe;
   if (!traits?.bytesPerS) return ASSUMED_DISK;
   const { bytesPerS, coldRead } = traits;
   return {
     writeBytesPerS: bytesPerS,
     ...definedOf({ readBytesPerS: coldRead?.bytesPerS, pagewiseBytesPerS: coldRead?.pagewiseBytesPerS }),
-    ...([traits, coldRead].some((speed) => speed?.mayBeBurst) && { mayBeBurst: true }),
+    ...([traits, coldRead].some((speed) => speed?.mayBeBurst) && canBurst(probe) && { mayBeBurst: true }),
   };
 }
 

@@ -4,6 +4,7 @@ import type { Preallocation } from '../../common/base/disk.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
 import { reachedLimits } from '../judge/disk/activity.ts';
 import { slowWakeUpMs } from '../judge/disk/cause.ts';
+import { canBeNamedVolume } from '../judge/disk/credits.ts';
 import { isCompactionThrottled } from '../judge/disk/hidden-slowness.ts';
 import { worstStealShare } from '../judge/disk/host.ts';
 import { judgeP99 } from '../judge/disk/percentile.ts';
@@ -49,6 +50,8 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
   const isLikeFio = parts.recipe.fioFlags !== undefined;
   const windows = collectWindows(result, isLikeFio);
   const preallocation = parts.preparation === 'fallocate' ? 'fallocate' : 'none';
+  const volume = describeVolume(facts, parts.freeBytes);
+  const { namedVolume } = parts.options;
   const document: MeasuredProbe['document'] = {
     schemaVersion: PROBE_SCHEMA_VERSION,
     kind: 'probe',
@@ -60,6 +63,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     ...rest,
     ...clusterField(cluster, main.syncMs.p50),
     ...(plan?.minimum && { plan: { ...plan, minimum: plan.minimum } }),
+    ...(namedVolume && canBeNamedVolume(namedVolume, volume) && { namedVolume }),
     ...(sizing && {
       database: {
         ...database,
@@ -90,7 +94,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
       transparentHugePages: facts.host.transparentHugePages ?? null,
       cpuGovernor: facts.host.cpuGovernor ?? null,
     },
-    volume: describeVolume(facts, parts.freeBytes),
+    volume,
     warnings: [...(rest.warnings ?? []), ...parts.warnings],
   };
   const observations = {

@@ -35,6 +35,8 @@ export interface ProbeOptions extends RecipeOptions {
   readonly cluster?: StatedCluster;
   /** The database size; by default estimated from the workload. */
   readonly database?: Probe['database'] | undefined;
+  /** The volume that `plan` names. */
+  readonly namedVolume?: Probe['namedVolume'];
   readonly plannedDatabase?: PlannedDatabase | undefined;
   /** What the free space is checked against. By default the sizing of an unmeasured Kubernetes cluster. */
   readonly sizing?: Sizing | undefined;

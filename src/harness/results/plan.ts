@@ -1,7 +1,7 @@
 /** The schema of a stored plan. */
 import * as z from 'zod';
 import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
-import { ResourcesSchema } from './run/probe.ts';
+import { CreditLimitSchema, ResourcesSchema } from './run/probe.ts';
 import { RecommendationSchema } from './run/advice.ts';
 import { SizingSchema } from './run/sizing.ts';
 import { StatedClusterSchema } from './run/cluster.ts';
@@ -54,6 +54,15 @@ const DiskOptionSchema = object({
   meetsOrder: flag,
   /** The probe could not confirm that fsync reaches stable storage. */
   isDurabilityInDoubt: z.literal(true).optional(),
+  /** What the probe behind a measured disk tested. Releases up to 1.8.0 did not store it. */
+  probe: object({
+    /** The date of the probe, as YYYY-MM-DD. */
+    day: text.optional(),
+    /** The load that the disk passed. Absent for the load of a plan or of a replayed profile. */
+    load: object({ unit: z.enum(['nodes', 'jobs']), count: number }).optional(),
+    /** The disk is a cloud volume of unknown type, and the plan assumes that it has no burst credits. */
+    mayHaveCredits: z.literal(true).optional(),
+  }).optional(),
   /** The code of the rule that `text` describes. Releases up to 1.2.0 stored neither this nor `recommended`. */
   reason: text.optional(),
   /** The IOPS and throughput recommended for this disk, which depend on its burst allowance. */
@@ -61,6 +70,8 @@ const DiskOptionSchema = object({
   ...fields(number, 'longestSyncMs', 'sizeGiB'),
   /** Null if unknown. The price is for all members. */
   ...fields(number.nullable(), 'iops', 'mibPerS', 'pricePerMonth'),
+  /** The rate limits that have burst credits, for `probe --plan`. Releases up to 1.8.0 did not store them. */
+  creditLimits: listOf(CreditLimitSchema).optional(),
   /** The disk's limits with burst credits. Set only if the workload never exhausts them. */
   withCredits: object(fields(number, 'iops', 'mibPerS')).optional(),
   /** `savedS` is the disk's burst allowance in seconds of unused IOPS, if known. */

@@ -80,6 +80,8 @@ const NO_CACHE = 'Find the storage layer that acknowledges fsync from a cache, a
 const DEDICATED_CPUS = 'Repeat the test on a host with dedicated CPUs.';
 const FIND_PAUSES =
   'Find what pauses this host, such as VM snapshots, live migration or a frozen container, and exempt etcd’s hosts from it.';
+const HIGHER_BASELINE =
+  'The plan’s load uses up the burst credits of the volume that it names. Use a volume with a higher baseline. If you probed another volume, name that one in plan --disk, and probe again.';
 const DIAGNOSE = 'To check whether this still happens, run etcdmark diagnose.';
 export const MORE_CPUS = 'Stop other processes on this host, or use a host with more CPUs.';
 export const NO_HEADROOM = 'The disk has no spare capacity for this workload.';
@@ -146,6 +148,10 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
     'the p99 is too close to the limit',
     'fio reports too few percentiles for a verdict. Run etcdmark probe on that disk.',
   ],
+  'burst-credits': [
+    'the probe ran on burst credits, and the volume’s baseline lacks the plan’s margin',
+    HIGHER_BASELINE,
+  ],
   probe: ['the disk probe was inconclusive'],
 };
 
@@ -172,6 +178,7 @@ export function remedyText(code: string, { durationFlag = '--duration', hasLinks
     'larger-volume': 'Use a larger volume.',
     'more-iops': 'Increase the volume’s IOPS, and check the instance’s IOPS limit.',
     'more-throughput': 'Increase the volume’s throughput, and check the instance’s throughput limit.',
+    'higher-baseline': HIGHER_BASELINE,
     'find-stalls': 'Look for other I/O on this disk or its host, or use a dedicated disk.',
     'own-disk': 'Give etcd a dedicated disk, or move the other I/O to another disk.',
     'more-cpu-quota': 'Raise or remove the CPU limit of this container or cgroup.',

@@ -18,6 +18,7 @@ const FIT: Wording<FitRuling, string> = {
     `fsync p99 is ${formatMs(measured)} ${isProbed ? 'as probed' : 'as modeled'} (limit ${formatMs(needed)})`,
   stall: ({ measured }) => `the disk stalls for ${formatMs(measured)}, long enough to trigger a leader election`,
   hiccups: ({ measured }) => `fsync p99.9 is ${formatMs(measured)}, long enough to delay heartbeats`,
+  provisional: () => 'the probe was short and can have missed stalls, so probe for the full duration',
   'below-minimum': ({ check }) =>
     `${formatCheck(check.measured ?? 0, check.unit)} is below the minimum of ${formatCheck(check.needed ?? 0, check.unit)}`,
   'beyond-limits': () => 'the disk is sufficient for the estimated workload',

@@ -129,7 +129,7 @@ it.each([
 ])('is no worse for %i nodes after a probe confirms the limits of gp3', async (nodes, host) => {
   const options = { nodes, months: 0, ...host };
   const load = describedLoad({ profile: [], set: [], nodes }, {});
-  const probe = await virtualProbe({ disk: limitedTo(3000) }, { ...load, durationS: 15 });
+  const probe = await virtualProbe({ disk: limitedTo(3000) }, load);
   const disk = save('disk.json', serializeModel(modelFromProbe(probe, 'disk.json')));
   const [modeled, probed] = [await plan({ ...options, disk: 'gp3' }), await plan({ ...options, disk })];
   expect(STATES.indexOf(probed.answer.state)).toBeLessThanOrEqual(STATES.indexOf(modeled.answer.state));

@@ -10,7 +10,7 @@ import { limitedTo, virtualProbe } from './virtual-probe.ts';
 const save = fileSaver();
 const nodes = (count) => describedLoad({ profile: [], set: [], nodes: count }, {});
 const jobs = (count) => describedLoad({ profile: [], set: [['jobs', String(count)]] }, {});
-const probeOn = (iops, load) => virtualProbe({ disk: limitedTo(iops) }, { ...load, durationS: 15 });
+const probeOn = (iops, load) => virtualProbe({ disk: limitedTo(iops) }, { ...load, durationS: 60 });
 const modelOf = (probe) => parseModel(serializeModel(modelFromProbe(probe, 'disk.json')), 'disk.json');
 const planWith = (probe, ...words) => planned(`--disk=${save('disk.json', serializeModel(modelOf(probe)))}`, ...words);
 

@@ -140,7 +140,10 @@ describe('a disk model saved from a probe', () => {
   const all = (ms: number) => new Array<number>(600).fill(ms);
   const load = { name: 'ci-200-jobs', writesPerS: 300, bytesPerS: 2e6, writesPerChain: 1 };
   const saved = (more: Partial<Probe>) =>
-    parseModel(serializeModel(modelFromProbe(probe(all(2), { load, p99IntervalMs: [1, 3], ...more }), 'mine')), 'mine');
+    parseModel(
+      serializeModel(modelFromProbe(probe(all(2), { load, durationS: 60, p99IntervalMs: [1, 3], ...more }), 'mine')),
+      'mine',
+    );
   const busy = { code: 'cpu-wait', text: '', rulesOutVerdict: true } as const;
   const slowCommits = { backendCommitMs: latencyFromDurations(all(140)) };
 

@@ -13,7 +13,7 @@ import {
   type Speed,
   type Volume,
 } from '../../../common/disk-models/index.ts';
-import { judgeModel, longestModelledMs } from '../../judge/disk-models.ts';
+import { describeEvidence, judgeModel, longestModelledMs } from '../../judge/disk-models.ts';
 import type { JudgedDiskOption } from '../../judge/plan/computed.ts';
 import { diskNeed, speedNeed } from '../../judge/plan/need.ts';
 import { judgeFit, shortfalls, diskSpeed, speedUnderLoad } from '../../judge/plan/fit.ts';
@@ -137,6 +137,7 @@ export function evaluateDisk(disk: SizedDisk, demand: Demand): JudgedDiskOption 
     sources,
     note: disk.note,
     ...(disk.objection?.kind === 'durability' && { isDurabilityInDoubt: true }),
+    ...describeEvidence(disk),
     verdict,
     ruling,
     ...fit,

@@ -356,7 +356,7 @@ export function slowestFirst(a: RuleResult, b: RuleResult): number {
 function applyDoubts(id: CheckId, subject: Subject, found: RuleResult, thresholds: Thresholds): DiskCheck {
   const { unit, source, remedy, warns } = CHECKS[id];
   const { member, fromS, toS, doubts = [] } = subject;
-  const outside = doubts.find((doubt) => doubtApplies(doubt, id, found));
+  const outside = found.isExact ? undefined : doubts.find((doubt) => doubtApplies(doubt, id, found));
   const verdict = outside ? 'inconclusive' : found.verdict;
   const isWarning = (verdict === 'pass' && found.isWarning) || undefined;
   const needsRemedy = (verdict !== 'pass' || (isWarning && warns)) && found.doubt !== 'not-measured';

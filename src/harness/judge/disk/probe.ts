@@ -1,11 +1,14 @@
 /** Applies the disk checks to a measured probe, and selects remedies. */
 import { MIB } from '../../../common/base/byte-units.ts';
 import { definedOf } from '../../../common/base/defined.ts';
+import type { LimitModel } from '../../../common/disk-models/index.ts';
 import { type Band, type Latency, type Probe, type Verdict, worstFirst } from '../../results/run/index.ts';
+import { withMargin } from '../plan/need.ts';
 import { minVolumeFor } from '../sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type DiskCause, diskCause, otherWriterCause } from './cause.ts';
 import { type DiskLimits, judgeDisk, lacksSamples, thresholdsFor } from './checks.ts';
+import { baselineSpeed, hasUsedCredits } from './credits.ts';
 import {
   asWarning,
   HOST_DOUBTS,
@@ -18,7 +21,7 @@ import {
 } from './host.ts';
 import { mayIoCauseDelays } from './host-split.ts';
 import { classifyBand, confidentVerdict } from './percentile.ts';
-import type { DiskCheck, HostCheck, UnjudgedProbe } from './types.ts';
+import type { CheckId, DiskCheck, Doubt, HostCheck, UnjudgedProbe } from './types.ts';
 import { longestProbedMs } from './stored.ts';
 import type { VolumeFigures } from './volume.ts';
 import { doubtsFor, findDurabilityProblem, type Observations, type ProbeWarning, probeWarnings } from './warnings.ts';
@@ -83,7 +86,7 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   const found = judgeDisk(
     [whole, ...windows].map((subject) => ({
       ...subject,
-      doubts: [...doubts, ...hostDoubts(subject, document.hostDelays)],
+      doubts: [...doubts, ...creditDoubts(document), ...hostDoubts(subject, document.hostDelays)],
     })),
     buildProbeLimits(document),
   );
@@ -140,14 +143,34 @@ export function volumeFigures({
   database,
   traits,
   sizing,
-}: Pick<Probe, 'plan' | 'database' | 'traits' | 'sizing'>): VolumeFigures {
+  namedVolume,
+}: Pick<Probe, 'plan' | 'database' | 'traits' | 'sizing' | 'namedVolume'>): VolumeFigures {
   const { roomBytes: sizeBytes, quotaBytes, isGiven } = database ?? {};
   const stated = isGiven && quotaBytes !== undefined ? { sizeBytes: minVolumeFor(quotaBytes) } : undefined;
   return {
     has: definedOf({ sizeBytes, iops: traits?.iops, mibPerS: traits && traits.bytesPerS / MIB }),
+    exact: baselineSpeed(listSpentLimits(namedVolume)),
     minimum: plan?.minimum ?? stated,
     recommended: sizing,
   };
+}
+
+/** The limits whose burst credits the plan's load uses up. */
+function listSpentLimits(namedVolume: Probe['namedVolume']): readonly LimitModel[] {
+  return namedVolume === undefined || namedVolume.doCreditsLast ? [] : namedVolume.creditLimits;
+}
+
+/** A probe stands in for a plan's margin only at the speed that it tested, so a baseline that it exceeded needs that margin. */
+function creditDoubts(document: UnjudgedProbe): Doubt[] {
+  const { plan, namedVolume } = document;
+  if (plan === undefined) return [];
+  const { has = {} } = volumeFigures(document);
+  const baseline = baselineSpeed(listSpentLimits(namedVolume).filter((limit) => hasUsedCredits(limit, has)));
+  const needed = withMargin(plan.minimum);
+  const checks: CheckId[] = [];
+  if (baseline.iops < needed.iops) checks.push('iops');
+  if (baseline.mibPerS < needed.mibPerS) checks.push('throughput');
+  return [{ code: 'burst-credits', checks, rulesOut: ['pass'] }];
 }
 
 /** Whether the probe covered a full window, in which case a longer probe would not be more conclusive. */
@@ -175,6 +198,7 @@ function withRemedies(checks: readonly DiskCheck[], measured: MeasuredProbe): Pr
 /** Replaces the check's default remedy if the probe has a more specific one. */
 function withRemedy(check: DiskCheck, measured: MeasuredProbe, writer: DiskCause | undefined): ProbeCheck {
   const { document, observations } = measured;
+  if (check.isExact) return { ...check, remedy: 'higher-baseline' };
   if (check.doubt === 'host-delays') {
     const host = hostCause(document.hostDelays!, observations.cpuUse);
     // A flush can show up as steal time or as a busy CPU, but it does not use up a CPU limit.

@@ -7,8 +7,7 @@ import { hostDoubts, isHostCheck } from './host.ts';
 import { judgedRung } from './steps.ts';
 import { doubtsFor } from './warnings.ts';
 
-/** The default duration of a probe, less a margin for rounding. */
-export const MIN_FULL_PROBE_S = 59;
+export { MIN_FULL_PROBE_S } from '../../../common/disk-models/probe-facts.ts';
 
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
@@ -40,7 +39,10 @@ export function findBlockingCheck(probe: Probe): Check | DiskCheck | undefined {
 
 /** Whether the model stores this check's measured value instead of its verdict. An unreliable value does not qualify. */
 function isStoredAsValue({ id, doubt }: Check): boolean {
-  return ['size', 'iops', 'throughput'].includes(id) && (doubt === undefined || MEASUREMENT_DOUBTS.includes(doubt));
+  return (
+    ['size', 'iops', 'throughput'].includes(id) &&
+    (doubt === undefined || doubt === 'burst-credits' || MEASUREMENT_DOUBTS.includes(doubt))
+  );
 }
 
 function checksForEtcd(probe: Probe): DiskCheck[] {

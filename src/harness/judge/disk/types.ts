@@ -40,6 +40,7 @@ export type DoubtCode =
   | 'fio-few-samples'
   | 'fio-slow-writes'
   | 'fio-near-limit'
+  | 'burst-credits'
   | 'probe';
 
 /** Doubts whose messages include measured values: CPU waits, or the number of members that shared the disk. */
@@ -52,6 +53,7 @@ export type DiskRemedy =
   | 'larger-volume'
   | 'more-iops'
   | 'more-throughput'
+  | 'higher-baseline'
   | 'find-stalls'
   | 'own-disk'
   | 'no-power-saving'
@@ -95,6 +97,8 @@ export interface RuleResult extends Pick<Ruling, 'measured' | 'needed'> {
   /** The hard limit. Set if the value misses its target. */
   readonly failsAtMs?: number;
   readonly isSure?: boolean;
+  /** The value is a known limit, so no doubt about the measurement applies. */
+  readonly isExact?: true;
   /** The fraction of samples, or of time, over the limit. */
   readonly slowShare?: number;
   /** Less than 1 if the samples are not independent. */

@@ -10,6 +10,8 @@ export interface VolumeFigures {
   readonly unsafe?: DurabilityProblem | null | undefined;
   /** The measured resources. `sizeBytes` is the space available to etcd. Absent values were not measured. */
   readonly has?: Partial<Resources>;
+  /** Limits that are known without a measurement. A value below the minimum overrides `has`. */
+  readonly exact?: Partial<Resources> | undefined;
   /** The volume fails if it has less than this. */
   readonly minimum?: Partial<Resources> | undefined;
   /** A volume that reaches `minimum`, but cannot hold this quota, gets a warning. */
@@ -29,9 +31,14 @@ export function judgeSize({ has, minimum, recommended: sizing }: VolumeFigures):
 /** Source: on volumes with a known limit, the probe measured 78 to 90 % of it. */
 export const MIN_MEASURED_SHARE = 0.75;
 
-export function judgeSpeed({ has = {}, minimum = {} }: VolumeFigures, key: 'iops' | 'mibPerS'): RuleResult | undefined {
+export function judgeSpeed(
+  { has = {}, exact = {}, minimum = {} }: VolumeFigures,
+  key: 'iops' | 'mibPerS',
+): RuleResult | undefined {
   const [measured, needed] = [has[key], minimum[key]];
   if (needed === undefined) return undefined;
+  const limit = exact[key] ?? Infinity;
+  if (limit < needed) return { verdict: 'fail', measured: limit, needed, isExact: true };
   if (measured === undefined) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
   const verdict = measured >= needed ? 'pass' : measured < MIN_MEASURED_SHARE * needed ? 'fail' : 'inconclusive';
   // Single-page writes are also throttled by a throughput limit, so a low one hides the volume's real IOPS.

@@ -4,6 +4,7 @@ import type { MeasuredLimit, ProbedWrites } from '../../../common/disk-models/mo
 import type { Verdict } from '../../results/run/index.ts';
 import { judgeModel, type ModelRuling } from '../disk-models.ts';
 import type { Ruling } from '../ruling.ts';
+import { restsOnCredits } from './credits.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
 import { MAX_BURST_BUCKET_S, passesDiskChecks } from './need.ts';
 
@@ -24,6 +25,7 @@ export type LimitRuling = Ruling<
 >;
 export type UntestedRuling =
   | Ruling<'larger-database' | 'sleeps', { verdict: 'inconclusive'; measured: number }>
+  | Ruling<'provisional', { verdict: 'inconclusive' }>
   | Ruling<'unconfirmed-limit', { verdict: 'inconclusive'; limit: Pick<MeasuredLimit, 'text'> }>;
 
 export type DiskState =
@@ -33,6 +35,8 @@ export type DiskState =
   | { readonly basis: 'untested'; readonly ruling: UntestedRuling }
   /** The ruling applies under any load, and the estimates can only make it worse. */
   | { readonly basis: 'estimated'; readonly ruling: ModelRuling };
+
+const PROVISIONAL: DiskState = { basis: 'untested', ruling: { id: 'provisional', verdict: 'inconclusive' } };
 
 type Load = WriteLoad & Partial<Pick<DiskLoad, 'databaseBytes'>>;
 
@@ -53,7 +57,8 @@ export function diskState(model: DiskModel, load: Load): DiskState {
  * A load fails if its writes and bytes both reach a clear failure, and passes if nothing exceeds the confirmed limit. Returns undefined if
  * the search says nothing about the load.
  */
-function compareWithSearch({ volume: { limit, failedAt } = {} }: DiskModel, load: Load): DiskState | undefined {
+function compareWithSearch(model: DiskModel, load: Load): DiskState | undefined {
+  const { limit, failedAt } = model.volume ?? {};
   const { isStrict = false, databaseBytes = 0 } = load;
   const measured = (verdict: Verdict): DiskState => ({
     basis: 'measured',
@@ -65,7 +70,7 @@ function compareWithSearch({ volume: { limit, failedAt } = {} }: DiskModel, load
     (['writesPerS', 'walBytesPerS'] as const).every((rate) => RATE_TOLERANCE * load[rate] >= failure[rate])
   )
     return measured('fail');
-  if (limit === undefined) return undefined;
+  if (limit === undefined || restsOnCredits(model, load)) return undefined;
 
   if (!isWithin(load, limit.writes, RATE_TOLERANCE)) {
     if (limit.isUnconfirmed)
@@ -75,7 +80,8 @@ function compareWithSearch({ volume: { limit, failedAt } = {} }: DiskModel, load
   }
   if (isStrict && !limit.isStrict) return undefined;
   const testedBytes = limit.conditions?.databaseBytes ?? Infinity;
-  if (databaseBytes <= DATABASE_TOLERANCE * testedBytes) return measured('pass');
+  if (databaseBytes <= DATABASE_TOLERANCE * testedBytes)
+    return model.probe?.isProvisional ? PROVISIONAL : measured('pass');
   if (limit.isLowerBound && !failure) return undefined;
   return { basis: 'untested', ruling: { id: 'larger-database', verdict: 'inconclusive', measured: testedBytes } };
 }
@@ -91,9 +97,11 @@ function isWithin(
   return rates.every((rate) => (writes[rate] ?? 0) <= tolerance * probed[rate] + (extra[rate] ?? 0));
 }
 
-/** Whether the disk passed a probe under a load at least as demanding as this one. */
-export function wasProbedFor({ volume: { passedLoad, probedFor } = {} }: DiskModel, load: Load): boolean {
+/** Whether the disk passed a probe whose load, multiplied by `growth`, is at least as demanding as this one. */
+export function wasProbedFor(model: DiskModel, load: Load, growth = 1): boolean {
+  const { passedLoad, probedFor } = model.volume ?? {};
   const { isStrict, databaseBytes = 0 } = load;
+  if (restsOnCredits(model, load)) return false;
   if (passedLoad === undefined) {
     // An older model knows its load only by the minimum for it.
     const isEnough = (key: 'iops' | 'mibPerS'): boolean =>
@@ -102,8 +110,13 @@ export function wasProbedFor({ volume: { passedLoad, probedFor } = {} }: DiskMod
   }
   const rounding = Math.min(MAX_ROUNDING, 1 + 0.5 / (passedLoad.size?.count ?? Infinity));
   return (
-    isWithin(load, passedLoad.writes, RATE_TOLERANCE * rounding, passedLoad.size?.unit === 'jobs' ? IDLE_GROWTH : {}) &&
-    databaseBytes <= DATABASE_TOLERANCE * passedLoad.databaseBytes &&
+    isWithin(
+      load,
+      passedLoad.writes,
+      RATE_TOLERANCE * rounding * growth,
+      passedLoad.size?.unit === 'jobs' ? IDLE_GROWTH : {},
+    ) &&
+    databaseBytes <= DATABASE_TOLERANCE * growth * passedLoad.databaseBytes &&
     (passedLoad.isStrict || !isStrict)
   );
 }

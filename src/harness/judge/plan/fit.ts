@@ -7,34 +7,33 @@ import { type Resources, type Verdict, worstFirst } from '../../results/run/inde
 import { firstTrue } from '../../stats/index.ts';
 import { judgeModel } from '../disk-models.ts';
 import { judgeDisk } from '../disk/checks.ts';
+import { baselineSpeed, creditLimits } from '../disk/credits.ts';
 import type { Doubt } from '../disk/types.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { baseShare } from './predicted-latency.ts';
+import { doCreditsLast, restsOnCredits } from './credits.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
 import { diskState, type DiskState, wasProbedFor } from './disk-state.ts';
 import { minimumNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
-import { BACKEND_COMMITS_PER_S } from '../disk/writes.ts';
 
 /** The disk's IOPS and throughput limits, by default without burst credits. A value is Infinity if no limit is known. */
 export function diskSpeed(
   { limits, bytesPerS, volume }: DiskModel,
   rate: 'baselinePerS' | 'burstPerS' = 'baselinePerS',
 ): Speed {
-  const limitPerS = (unit: string): number | undefined => limits.find((limit) => limit.unit === unit)?.[rate];
+  const limitPerS = (unit: string): number =>
+    Math.min(...limits.filter((limit) => limit.unit === unit).map((limit) => limit[rate]));
+  const transferBytesPerS = bytesPerS < INSTANT_BYTES_PER_S ? bytesPerS : Infinity;
   return {
-    iops: Math.min(limitPerS('writes') ?? Infinity, volume?.iops ?? Infinity),
-    mibPerS: (limitPerS('bytes') ?? (bytesPerS < INSTANT_BYTES_PER_S ? bytesPerS : Infinity)) / MIB,
+    iops: Math.min(limitPerS('writes'), volume?.iops ?? Infinity),
+    mibPerS: (Number.isFinite(limitPerS('bytes')) ? limitPerS('bytes') : transferBytesPerS) / MIB,
   };
 }
 
-/** The limits that apply under this load. Burst credits never run out while the average load, with its margin, stays within the baseline. */
+/** The limits that apply under this load. */
 export function speedUnderLoad(model: DiskModel, load: WriteLoad): Speed {
   const baseline = diskSpeed(model);
-  const usedShare = baseShare(baseline, writeRatesWithBursts(load));
-  // The prediction assumes a write in every commit interval, which holds only with Kubernetes' Leases.
-  const busyShare = load.pods === undefined ? Math.min(1, load.writesPerS / BACKEND_COMMITS_PER_S) : 1;
-  return SAFETY_FACTOR * busyShare * usedShare <= 1 ? diskSpeed(model, 'burstPerS') : baseline;
+  return doCreditsLast(baseline, load) ? diskSpeed(model, 'burstPerS') : baseline;
 }
 
 const UNITS = { sizeBytes: 'bytes', iops: 'IOPS', mibPerS: 'MiB/s' } as const;
@@ -85,7 +84,21 @@ function knownResources(model: DiskModel, { iops, mibPerS }: Speed, sizeBytes: n
   return definedOf({ sizeBytes: model.volume?.sizeBytes, iops: known(iops), mibPerS: known(mibPerS) });
 }
 
-/** Lists the resources that fall short. No margin is required if a probe has already tested the volume under an equal load. */
+/** Source: a plan's default growth of 2% per month for 24 months, which is a factor of 1.61. */
+const MAX_GROWTH_AFTER_PROBE = 1.61;
+
+/**
+ * Whether a passed probe stands in for the margin. Above the probed load it does so only for the default growth, and only for a disk with
+ * room to spare: its fsync p99 is clear of the limit, and it has the minimum even without a burst allowance.
+ */
+function isVerifiedByProbe(model: DiskModel, load: WriteLoad): boolean {
+  if (wasProbedFor(model, load)) return true;
+  if (!wasProbedFor(model, load, MAX_GROWTH_AFTER_PROBE)) return false;
+  const { thinMargin, walFsyncHealthyP99 } = DEFAULT_THRESHOLDS;
+  return modelQuantileMs(model, 0.99) < thinMargin.value * walFsyncHealthyP99.value && hasMinimumSpeed(model, load, 0);
+}
+
+/** Lists the resources that fall short. No margin is required if a probe has verified the volume for this load. */
 export function shortfalls(
   model: DiskModel,
   load: DiskLoad,
@@ -94,8 +107,8 @@ export function shortfalls(
 ): Omit<Shortfall, 'needs'>[] {
   const resources = knownResources(model, speed, sizeBytes);
   const isProbed = model.confidence === 'measured';
-  const isVerified = isProbed && wasProbedFor(model, load);
-  const mayPassProbe = isProbed && model.savedS === undefined && model.objection?.verdict !== 'fail';
+  const isVerified = isProbed && isVerifiedByProbe(model, load);
+  const mayPassProbe = isProbed && model.objection?.verdict !== 'fail' && !restsOnCredits(model, load);
   const { savedS: maxSavedS = MAX_BURST_BUCKET_S } = model;
   const { basis, ruling } = diskState(model, load);
   return RESOURCES.flatMap((resource) => {
@@ -122,6 +135,13 @@ export function shortfallsWithNeeds(model: DiskModel, load: DiskLoad, sizeBytes:
   });
 }
 
+/** The limits that have no measurement error: those of a product, and the baseline of a probed volume whose credits this load uses up. */
+function exactSpeed(model: DiskModel, load: WriteLoad, speed: Speed): Speed | undefined {
+  if (model.confidence !== 'measured') return speed;
+  const limits = creditLimits(model.limits);
+  return limits.length === 0 || doCreditsLast(baselineSpeed(limits), load) ? undefined : baselineSpeed(limits);
+}
+
 /** Judges a disk against a load. A disk below the minimum fails. */
 export function judgeFit(
   model: DiskModel,
@@ -134,14 +154,13 @@ export function judgeFit(
   const minimum = minimumNeed(load, model.savedS);
   const { basis, ruling: own } = diskState(model, load);
   const isEstimated = basis === 'estimated';
-  const checks = judgeDisk([{ has, minimum, doubts: isProbed ? probeDoubts(model) : [] }]).filter(
-    ({ id }) => isEstimated || id === 'size',
-  );
+  const checks = judgeDisk([
+    { has, exact: exactSpeed(model, load, speed), minimum, doubts: isProbed ? probeDoubts(model) : [] },
+  ]).filter(({ id }) => isEstimated || id === 'size');
   const lacks = shortfallsWithNeeds(model, load, sizeBytes, speed);
   const others: FitRuling[] = isEstimated ? judgeRevocations(model, load) : [];
   for (const check of checks) {
-    // The checks allow for a probe's measurement error, but a product's limits are exact.
-    const verdict = !isProbed && (check.measured ?? Infinity) < (check.needed ?? 0) ? 'fail' : check.verdict;
+    const { verdict } = check;
     if (verdict !== 'pass') others.push({ id: verdict === 'fail' ? 'below-minimum' : 'undecided', verdict, check });
   }
   const certain = lacks.filter(({ isAssumed }) => !isAssumed);
@@ -159,7 +178,10 @@ export function judgeFit(
     // A report shows one fsync p99 per disk, which includes the wait for its IOPS limit.
     ruling: ruling.id === 'p99' || ruling.id === 'assumed' ? { ...ruling, measured: syncP99Ms } : ruling,
     syncP99Ms,
-    meetsOrder: isProbed ? checks.every((check) => check.verdict !== 'fail') : certain.length === 0,
+    meetsOrder:
+      isProbed && !restsOnCredits(model, load)
+        ? checks.every((check) => check.verdict !== 'fail')
+        : certain.length === 0,
   };
 }
 
@@ -171,7 +193,9 @@ export function judgeRevocations(model: DiskModel, load: WriteLoad): FitRuling[]
   const { revocationsPerS = 0, burstRevocationsPerS = 0 } = writeRatesWithBursts(load);
   const measured = 1000 / (2 * modelQuantileMs(model, 0.5));
   if (measured > burstRevocationsPerS) return [];
-  const isCertain = measured <= revocationsPerS && judgeModel(model).verdict !== 'inconclusive';
+  const { id, verdict } = judgeModel(model);
+  // Even a short probe gives the median.
+  const isCertain = measured <= revocationsPerS && (verdict !== 'inconclusive' || id === 'provisional');
   return [
     {
       id: 'slow-revocations',
@@ -195,7 +219,8 @@ function probeDoubts({ objection }: DiskModel): Doubt[] {
 export function isCoveredByProbe(model: DiskModel, load: DiskLoad): boolean {
   const { basis, ruling } = diskState(model, load);
   return (
-    ruling.verdict === 'pass' && (basis === 'measured' || (wasProbedFor(model, load) && hasMinimumSpeed(model, load)))
+    ruling.verdict === 'pass' &&
+    (basis === 'measured' || (isVerifiedByProbe(model, load) && hasMinimumSpeed(model, load)))
   );
 }
 
@@ -232,9 +257,9 @@ export function isTooSlow(model: DiskModel, load: WriteLoad): boolean {
   return ruling.verdict === 'fail' || (basis === 'estimated' && !hasMinimumSpeed(model, load));
 }
 
-function hasMinimumSpeed(model: DiskModel, load: WriteLoad): boolean {
+function hasMinimumSpeed(model: DiskModel, load: WriteLoad, savedS = model.savedS ?? MAX_BURST_BUCKET_S): boolean {
   if (judgeRevocations(model, load).some(({ verdict }) => verdict === 'fail')) return false;
-  const terms = { savedS: model.savedS ?? MAX_BURST_BUCKET_S, isStrict: load.isStrict };
+  const terms = { savedS, isStrict: load.isStrict };
   const speed = speedUnderLoad(model, load);
   return (['iops', 'mibPerS'] as const).every((key) =>
     passesDiskChecks(key, speed[key], writeRatesWithBursts(load), terms),

@@ -1,7 +1,8 @@
 /** Parts that several reports have in common. */
 import { cpuNoise } from '../../judge/gate/host-speed.ts';
+import { canBurst } from '../../judge/disk/credits.ts';
 import { formatBytes, formatMs } from '../../format/figures.ts';
-import type { Environment, Latency, Run } from '../../results/run/index.ts';
+import type { Environment, Latency, Probe, Run } from '../../results/run/index.ts';
 import {
   type Blocks,
   chart,
@@ -88,12 +89,9 @@ export function speedText(run: Run): string | undefined {
   );
 }
 
-export function throughputText({
-  bytesPerS,
-  mayBeBurst,
-}: {
-  bytesPerS: number;
-  mayBeBurst?: boolean | undefined;
-}): string {
-  return `${formatBytes(bytesPerS)}/s${mayBeBurst ? ' (may be a burst)' : ''}`;
+export function throughputText(
+  probe: Probe,
+  { bytesPerS, mayBeBurst }: { bytesPerS: number; mayBeBurst?: boolean | undefined },
+): string {
+  return `${formatBytes(bytesPerS)}/s${mayBeBurst && canBurst(probe) ? ' (may be a burst)' : ''}`;
 }

@@ -36,4 +36,4 @@ export {
   listViolations,
 } from './faults.ts';
 export type * from './run.ts';
-export type { PlannedNeeds, Resources } from './probe.ts';
+export type { NamedVolume, PlannedNeeds, Resources } from './probe.ts';

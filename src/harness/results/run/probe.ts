@@ -243,6 +243,26 @@ const PlannedNeedsSchema = storedObject({
 });
 export type PlannedNeeds = z.infer<typeof PlannedNeedsSchema>;
 
+/** A rate limit with burst credits, as in a disk model. */
+export const CreditLimitSchema = storedObject({
+  unit: z.enum(['writes', 'bytes']),
+  baselinePerS: quantity,
+  burstPerS: quantity,
+  credits: quantity,
+});
+
+/** The volume that the probe's plan names. */
+const NamedVolumeSchema = storedObject({
+  name: z.string(),
+  /** Empty if the volume has no burst credits. */
+  creditLimits: z.array(CreditLimitSchema),
+  /** The plan's load never uses up the credits. */
+  doCreditsLast: z.boolean(),
+  /** The size of the larger volume that the plan recommends instead. */
+  upgradedBytes: quantity.optional(),
+});
+export type NamedVolume = z.infer<typeof NamedVolumeSchema>;
+
 /** The database size: specified, planned, or estimated from the workload. */
 const ProbedDatabaseSchema = storedObject({
   sizeBytes: quantity,
@@ -361,6 +381,8 @@ export const ProbeSchema = storedObject({
   fioJobs: quantity.optional(),
   cluster: StatedClusterSchema.optional(),
   plan: PlannedNeedsSchema.optional(),
+  /** Absent if the plan names no volume, or if the probed one is clearly another. */
+  namedVolume: NamedVolumeSchema.optional(),
   load: ProbeLoadSchema.optional(),
   knee: ProbeKneeSchema.optional(),
   stalls: StallsSchema.optional(),

@@ -83,6 +83,8 @@ const TargetSchema = storedObject({
     text: z.string(),
     profile: z.string().optional(),
     isDurabilityUnknown: z.boolean().optional(),
+    /** The fault is not that of a probe: the profile uses up the volume's burst credits. */
+    isBaselineShort: z.boolean().optional(),
   }).optional(),
   /** The noisy neighbor that shared the members' disk or disk model. */
   neighbour: z.string().optional(),

@@ -21,6 +21,7 @@ import { DEFAULT_WORKLOAD_S } from './assess-options.ts';
  * warm-up. Without any warm-up, the bundled server's p99 is up to 2.5 times as high.
  */
 const SHORT_WARM_UP_S = 1;
+import { withShortBaseline } from './short-baseline.ts';
 
 interface Workload {
   readonly profile: Profile;
@@ -40,11 +41,13 @@ interface Workloads {
   readonly hasDefaultDuration: boolean;
   /** Allows a longer rerun of a workload that is close to a limit. */
   readonly mayExtend: boolean;
+  /** The simulated disk, unless several are compared. A comparison has a plan for all of them. */
+  readonly soleModel: string | undefined;
   readonly onLoads: ((soFar: ResultOf<'assessment'>) => void) | undefined;
 }
 
 export async function runWorkloads(
-  { loads, spec, sizes, peers, disk, plan, hasDefaultDuration, mayExtend, onLoads }: Workloads,
+  { loads, spec, sizes, peers, disk, plan, hasDefaultDuration, mayExtend, soleModel, onLoads }: Workloads,
   args: LoadArguments,
   context: TaskContext,
 ): Promise<ResultOf<'assessment'>> {
@@ -105,6 +108,7 @@ export async function runWorkloads(
       if (longer)
         run = { ...longer, warnings: [...(longer.warnings ?? []), ...kept, { code: 'measured-on', text: note }] };
     }
+    if (soleModel !== undefined) run = withShortBaseline(run, soleModel);
     runs.push(run);
     onLoads?.(soFar());
     const workloadProbe =

@@ -194,7 +194,19 @@ async function prepare(
     signal.throwIfAborted();
     // Reruns would make a grid of simulated disks take several times as long, and cannot change its recommendation.
     const mayExtend = hasDefaultDuration && !args.skipsProbe;
-    const workloads = { loads, spec: specOnDisk, sizes, peers, disk, plan, hasDefaultDuration, mayExtend, onLoads };
+    const soleModel = args.name === undefined ? args.diskModel : undefined;
+    const workloads = {
+      loads,
+      spec: specOnDisk,
+      sizes,
+      peers,
+      disk,
+      plan,
+      hasDefaultDuration,
+      mayExtend,
+      soleModel,
+      onLoads,
+    };
     return runWorkloads(workloads, args, context);
   };
   return {

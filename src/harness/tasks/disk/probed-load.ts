@@ -12,6 +12,7 @@ import {
 } from '../../capacity/index.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { type DiskLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
+import { findNamedVolume } from '../../judge/plan/named-volume.ts';
 import { equalizedQuota, combineSizings, minQuotaFor, sizeDatabase } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { DEFAULT_PROFILE, type ProbeOptions } from '../../probe/index.ts';
@@ -28,7 +29,15 @@ import { plannedNeeds } from '../../store/capacity-inputs.ts';
 
 export interface ProbedLoad extends Pick<
   ProbeOptions,
-  'profile' | 'otherProfiles' | 'plan' | 'workload' | 'cluster' | 'database' | 'plannedDatabase' | 'sizing'
+  | 'profile'
+  | 'otherProfiles'
+  | 'plan'
+  | 'namedVolume'
+  | 'workload'
+  | 'cluster'
+  | 'database'
+  | 'plannedDatabase'
+  | 'sizing'
 > {
   /** Set if the load is a number of jobs or nodes. */
   readonly growing?: GrowingLoad;
@@ -45,6 +54,7 @@ export function workloadFromPlan(plan: Plan): ProbedLoad {
   const quotaBytes = minQuotaFor(order.sizing.peakBytes, { quotaBytes: equalizedQuota(order.sizing) ?? 0 });
   return {
     plan: needs,
+    namedVolume: findNamedVolume(plan),
     database: { sizeBytes: needs.databaseBytes, quotaBytes, isGiven: true },
     ...(order.maintenance &&
       plan.host && { plannedDatabase: { ...order.maintenance.database, reserveBytes: plan.host.reserveBytes } }),

@@ -82,11 +82,15 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
       ...(verdict !== 'pass' && { next: isNeighbours ? remedyText('own-disk') : workloadProbe!.next }),
     };
   },
-  'modelled-fault': ({ verdict }, { target }) => ({
-    note: target.diskModelFault!.isDurabilityUnknown
-      ? `The disk behind this model may not store data durably: ${target.diskModelFault!.text}.`
-      : `The disk behind this model failed its probe: ${target.diskModelFault!.text}.${verdict === 'fail' ? '' : ' To evaluate that disk for this workload, probe it with --profile.'}`,
-  }),
+  'modelled-fault': ({ verdict }, { target }) => {
+    const { text, isDurabilityUnknown, isBaselineShort } = target.diskModelFault!;
+    if (isDurabilityUnknown) return { note: `The disk behind this model may not store data durably: ${text}.` };
+    if (isBaselineShort)
+      return { note: `Over time, this workload uses up the volume’s burst credits. Without them, ${text}.` };
+    return {
+      note: `The disk behind this model failed its probe: ${text}.${verdict === 'fail' ? '' : ' To evaluate that disk for this workload, probe it with --profile.'}`,
+    };
+  },
   'search-miss': ({ verdict }, { knee }) => {
     const { factor, miss } = knee!.finding!;
     if (verdict === 'fail') {

@@ -9,6 +9,7 @@ import { ifKnown, joined } from '../phrases.ts';
 import { withTestedQuota } from '../plan/settings.ts';
 import { describePlan } from '../plan/plan.ts';
 import { checkMark } from './probe-answer.ts';
+import { speedCaveat } from './probe-summary.ts';
 import { mainCharts, runEvidence } from '../run/evidence.ts';
 
 export function orderSection(plan: StoredPlan, probe: Probe, host: Run['environment']): Blocks {
@@ -22,10 +23,10 @@ export function orderSection(plan: StoredPlan, probe: Probe, host: Run['environm
       check?.needed,
       (value) => `${check?.unit === 'ms' ? 'under' : 'at least'} ${format(value)}`,
     );
-    const burst = id === 'throughput' && probe.traits?.mayBeBurst ? ' (may be a burst)' : '';
+    const caveat = check && speedCaveat(probe, check);
     const measured = {
       mark: check ? checkMark(check) : 'inconclusive',
-      text: ifKnown(check?.measured, (value) => format(value) + burst) ?? 'not measured',
+      text: ifKnown(check?.measured, (value) => format(value) + (caveat ? ` (${caveat})` : '')) ?? 'not measured',
     } as const;
     return [label, ordered ?? '–', measured, required ?? '–'];
   };

@@ -2,14 +2,15 @@
 import { formatBytes, formatCount, formatMs, formatNumber, formatPercent } from '../../../format/figures.ts';
 import type { Probe } from '../../../results/run/index.ts';
 import { type Blocks, facts } from '../../blocks.ts';
+import { mayBeBurst } from '../../../judge/disk/credits.ts';
 import { orDash, throughputText } from '../parts.ts';
 import { joined, roughly } from '../phrases.ts';
 
 export function capacityFacts(probe: Probe): Blocks {
   const { traits, compaction, database, wear, load } = probe;
   return facts([
-    ['Write performance', speedText(traits)],
-    ['Uncached reads', traits?.coldRead && coldReadText(traits.coldRead)],
+    ['Write performance', speedText(probe)],
+    ['Uncached reads', traits?.coldRead && coldReadText(probe, traits.coldRead)],
     ['Compaction time', compaction && compactionText(compaction)],
     ['p99 during compaction', compaction && compactionLatencyText(compaction)],
     ['Simulated database', database && databaseText(database, load?.name)],
@@ -18,12 +19,15 @@ export function capacityFacts(probe: Probe): Blocks {
 }
 
 /** Returns the parts for the --quiet line. */
-export function capacityParts({ traits, wear }: Probe): (string | undefined)[] {
-  return [speedText(traits), wear && wearText(wear)];
+export function capacityParts(probe: Probe): (string | undefined)[] {
+  return [speedText(probe), probe.wear && wearText(probe.wear)];
 }
 
-function speedText(traits: Probe['traits']): string | undefined {
-  return traits?.iops ? `${formatCount(roughly(traits.iops))} IOPS, ${throughputText(traits)}` : undefined;
+function speedText(probe: Probe): string | undefined {
+  const { traits } = probe;
+  if (!traits?.iops) return undefined;
+  const caveat = mayBeBurst(probe) ? ' (both may be a burst)' : '';
+  return `${formatCount(roughly(traits.iops))} IOPS, ${formatBytes(traits.bytesPerS)}/s${caveat}`;
 }
 
 function compactionText({ durationS, share }: NonNullable<Probe['compaction']>): string {
@@ -42,8 +46,8 @@ function databaseText(
   return joined([size, roomBytes !== undefined && `${formatBytes(roomBytes)} available`], ', ');
 }
 
-function coldReadText(speed: NonNullable<NonNullable<Probe['traits']>['coldRead']>): string {
-  return `${throughputText(speed)}; ${formatBytes(speed.pagewiseBytesPerS)}/s page by page`;
+function coldReadText(probe: Probe, speed: NonNullable<NonNullable<Probe['traits']>['coldRead']>): string {
+  return `${throughputText(probe, speed)}; ${formatBytes(speed.pagewiseBytesPerS)}/s page by page`;
 }
 
 function wearText({ bytesPerYear, enduranceBytes }: NonNullable<Probe['wear']>): string {

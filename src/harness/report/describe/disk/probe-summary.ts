@@ -1,4 +1,5 @@
 /** The probe summary: the headline, one row per check, and the next step. */
+import { mayBeBurst } from '../../../judge/disk/credits.ts';
 import { MIN_FULL_PROBE_S } from '../../../judge/disk/stored.ts';
 import { liveEtcdTexts } from '../../../results/run/describe.ts';
 import { capitalize, formatNearLimit, formatMs, formatNumber, formatSeconds } from '../../../format/figures.ts';
@@ -195,14 +196,21 @@ function buildCheckRow(probe: Probe, check: Check, limitSuffix = ''): CheckRow {
   const hardLimit = missesTarget
     ? `, limit ${format(commitLimitMs({ thresholds: thresholdsFor(budgetOf(probe)) }))}`
     : '';
-  const burst = id === 'throughput' && verdict === 'pass' && probe.traits?.mayBeBurst ? '; may be a burst' : '';
+  const caveat = speedCaveat(probe, check);
   return {
     mark: checkMark(check),
     name,
     value: measured === undefined ? 'not measured' : formatNearLimit(measured, needed, format),
-    limit: `${word} ${format(needed)}${hardLimit}${burst}${limitSuffix}`,
+    limit: `${word} ${format(needed)}${hardLimit}${caveat ? `; ${caveat}` : ''}${limitSuffix}`,
     share: fractionOf(measured, needed),
   };
+}
+
+/** Qualifies a value of IOPS or throughput that is not the lasting speed as measured. */
+export function speedCaveat(probe: Probe, { id, verdict, remedy }: Check): string | undefined {
+  if (remedy === 'higher-baseline') return `baseline of ${probe.namedVolume?.name}`;
+  const isSpeed = id === 'iops' || id === 'throughput';
+  return isSpeed && verdict !== 'fail' && mayBeBurst(probe) ? 'may be a burst' : undefined;
 }
 
 /** Warnings that the summary shows. The others concern the host or the method, and need --details. */
