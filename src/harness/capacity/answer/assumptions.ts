@@ -28,6 +28,7 @@ export function listAssumptions(
   const all: (Assumption | false | undefined)[] = [
     plan.current?.alarms.origin === 'assumed' && plan.current.alarms.value.includes('NOSPACE') && { id: 'alarm' },
     unread && { id: 'quota', measured: unread.assumedBytes, members: unread.names },
+    offer?.probe?.mayHaveCredits && { id: 'no-burst-credits' },
     quota.basis === 'default' &&
       !isRaised &&
       sizing.quotaBytes > quota.has! &&

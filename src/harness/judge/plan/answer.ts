@@ -69,7 +69,7 @@ export type Assumption =
   | Ruling<'job-duration' | 'pods' | 'growth' | 'recommended-quota', { measured: number }>
   | Ruling<'no-custom-resources', { hasPipelines: boolean; isManaged: boolean }>
   | Ruling<'object-size', { kind: string; measured: number }>
-  | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm'>;
+  | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm' | 'no-burst-credits'>;
 
 export interface DecidedAnswer extends Omit<Answer, 'actions' | 'assumptions'> {
   readonly actions: readonly Action[];
