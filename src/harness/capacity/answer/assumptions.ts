@@ -58,6 +58,7 @@ function* aboutVolume({ hardware }: PlanParts, { disk }: VolumeRows, raisesQuota
   const { sizing, present } = hardware.needs.order;
   const { offer, volume } = disk;
   const product = volume.confidence === 'measured' ? undefined : parseVolumeName(volume.name).product;
+  if (offer.probe?.mayHaveCredits) yield { id: 'no-burst-credits' };
   if (raisesQuota && present?.isSizeKnown === false) yield { id: 'volume-size', needed: sizing.volumeBytes, product };
   if (isDriveClass({ ...offer, reason: offer.ruling.id })) yield { id: 'drive-class', title: offer.title };
   if (product !== undefined && product !== 'gp3-busy' && volume.name !== 'gp3-busy')
