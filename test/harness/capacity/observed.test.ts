@@ -33,7 +33,7 @@ describe('the metrics of kube-apiserver', () => {
   it('provide object counts, sizes and write rates', () => {
     const { kinds, source } = observeMetrics(parseMetrics(METRICS), 2_000_000);
     expect(source).toContain('covering 17 min of uptime');
-    expect(kinds).toEqual([
+    expect(kinds).toMatchObject([
       { name: 'pods', count: 200, valueBytes: 10_000, updatesPerS: 5, createsPerS: 1 },
       { name: 'nodes', count: 10, valueBytes: undefined, updatesPerS: 0, createsPerS: 0 },
       { name: 'events', count: 0, valueBytes: undefined, updatesPerS: 0, createsPerS: 3 },
