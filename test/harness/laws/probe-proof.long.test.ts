@@ -90,7 +90,7 @@ describe('a named volume with burst credits', () => {
   ])('gives a healthy run on a simulated %s with %i nodes the verdict %s', (diskModel, count, verdict) => {
     const [profile] = loadProfiles(['steady-state'], { nodes: count });
     const healthy = simulatedRun({ durationS: 10, requestsPerS: 100, troubleAtS: Infinity, members: [HEALTHY_MEMBER] });
-    const facts = { ...healthy.facts, objects: deriveObjects(profile) };
+    const facts = { ...healthy.facts, objects: deriveObjects(profile, {}) };
     const run = runResult({ ...healthy, facts, target: { ...healthy.target, diskModel } });
     expect(withShortBaseline(run, diskModel).verdict).toBe(verdict);
   });
