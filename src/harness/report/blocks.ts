@@ -174,8 +174,8 @@ export type Block = { readonly formats?: readonly Format[] } & (
   | { readonly type: 'chart'; readonly name: string; readonly make: MakeChart; readonly instead: readonly Block[] }
 );
 
-/** Returns undefined if there is too little data to draw. */
-type MakeChart = () => Chart | undefined;
+/** Returns undefined if there is too little data to draw. A promise allows the chart's module to load on first use. */
+type MakeChart = () => Chart | undefined | Promise<Chart>;
 
 /** Blocks that may be nested or absent. The constructors below return no block for empty content. */
 export type Blocks = Block | false | undefined | readonly Blocks[];

@@ -69,6 +69,51 @@ const DiskOptionSchema = object({
 export type DiskOption = z.infer<typeof DiskOptionSchema>;
 export type StoredDiskOption = DiskOption & replaced.ReplacedDiskFields;
 
+const ComparedDiskSchema = object({
+  label: text.describe('The name that the user typed.'),
+  iops: number
+    .nullable()
+    .describe(
+      'Null if unknown. A provisioned volume has at least the IOPS of the best one, unless its name fixes them.',
+    ),
+  pricePerMonth: number.nullable().describe('For all members, at these IOPS. Null if unknown.'),
+  isSearched: z
+    .literal(true)
+    .optional()
+    .describe('The disk’s capacity was measured with --find-knee, and has no margin.'),
+  sustains: object({
+    low: number.nullable().describe('Null if there is no limit.'),
+    high: number.nullable().describe('Above `low` if the burst allowance is unknown, or a probe ended early.'),
+  })
+    .optional()
+    .describe('The largest load that leaves the recommended margin of speed. Absent if only a probe can tell.'),
+  failure: object({
+    aboveLoad: number,
+    check: text.describe(
+      'wal-fsync, backend-commit, write-wait, revocations, probe, or minimum (of IOPS or throughput).',
+    ),
+  })
+    .optional()
+    .describe('Where the disk becomes too slow, without any margin. Absent if the model has no such load.'),
+  syncP99MsByLoad: listOf(number, 1).describe('The modeled WAL fsync p99 at each of `loads`.'),
+});
+export type ComparedDisk = z.infer<typeof ComparedDiskSchema>;
+
+const DiskComparisonSchema = object({
+  unit: z
+    .enum(['jobs', 'nodes'])
+    .optional()
+    .describe('The unit of every load. If absent, loads are multiples of `load`.'),
+  load: number.describe('The planned load, after --what-if and before growth.'),
+  jobDurationS: number.optional().describe('Set if the unit is jobs.'),
+  maxDatabaseLoad: number
+    .optional()
+    .describe('The load above which the database outgrows etcd’s suggested maximum quota.'),
+  loads: listOf(number, 1).describe('In ascending order.'),
+  disks: listOf(ComparedDiskSchema, 1).describe('In the order of the plan’s `disks`.'),
+});
+export type DiskComparison = z.infer<typeof DiskComparisonSchema>;
+
 const SizedClusterSchema = NeedsSchema.extend({
   ...fields(number, 'nodes', 'pods', 'diskSizeBytes', 'machineMemoryBytes'),
 });
@@ -280,6 +325,9 @@ const CurrentPlanSchema = documentSchema('plan', {
     verdict,
     ...fields(number, 'peerRttMs', 'followerWriteMs', 'slowestReadMs', 'limitMs'),
   }).optional(),
+  diskComparison: DiskComparisonSchema.optional().describe(
+    'Set if the user named several disks. Absent up to release 1.8.0.',
+  ),
   /** The parts of today's database file. */
   file: FilePartsSchema.optional(),
   /** From --label. The label `cluster` is the cluster's name. */

@@ -35,19 +35,42 @@ describe('a comparison table of simulated disks and workloads', () => {
     const result = compare(MODELS, simulated);
     expect(result).toMatchObject({ verdict: 'pass', recommended: ['gp3'] });
     expect(summary(result)).toMatch(
-      /Simulated WAL fsync p99 \(limit 10 ms\)\n +Disk +kubectl-apply-storm +event-flood +ci-200-jobs +Capacity\n/,
+      /Simulated WAL fsync p99 \(limit 10 ms\)\n +Disk +kubectl-apply-storm +event-flood +ci-200-jobs\n/,
     );
     expect(summary(result)).toContain('Heartbeat interval 100 ms · Election timeout 1 s · Quota 8 GiB');
-    expect((await render(result, 'html')).match(/<figure/g)).toHaveLength(3);
+    expect((await render(result, 'html')).match(/<figure/g)).toHaveLength(1);
   });
 
-  it('shows what each disk carries, when gp3 needs more, and no digits of host noise', async () => {
+  it('compares the volumes at equal IOPS, and shows no digits of host noise', async () => {
     const result = compare(MODELS, simulated);
     const text = summary(result).replaceAll(/\s+/g, ' ');
-    expect(text).toMatch(/✓ nvme (✓ < 4 ms ){3}at least 1,\d00 jobs .*✓ gp3 (✓ < 4 ms ){3}7\d0 jobs/);
-    expect(text).toMatch(/• nvme, ssd: performance varies by product.* Above about 7\d0 jobs .* on gp3, upgrade to/);
-    expect(text).toMatch(/jobs at 3,000 IOPS.*io2 would not help: .* same fsync latency/);
-    expect(await render(result, 'html')).toMatch(/class="highlighted">\s*<th.*gp3[^]*WAL fsync latency/);
+    expect(text).toMatch(
+      /✓ gp3 5 ms (7\d0 jobs at 3,000 IOPS) \S+ ✓ io2 5 ms \1 .*\? nvme 635 µs depends on the drive/,
+    );
+    expect(text).toMatch(/io2 would not help: .* same fsync latency.* nvme (✓ < 4 ms ){3}ssd/);
+    expect(await render(result, 'html')).toMatch(/class="highlighted">\s*<th.*gp3[^]*Modeled WAL fsync p99/);
+  });
+
+  it('sustains as many jobs with one workload as with several', () => {
+    const sustained = (workloads) => compare(MODELS, simulated, workloads).plan.diskComparison.disks[2].sustains;
+    expect(sustained(['ci-200-jobs'])).toEqual(sustained(WORKLOADS));
+  });
+
+  it('sustains no jobs on a disk that another workload overloads', () => {
+    const { disks } = compare(['io2:1000iops', 'gp3'], simulated).plan.diskComparison;
+    expect(disks[0]).toMatchObject({ sustains: { low: 0, high: 0 }, failure: { aboveLoad: 0 } });
+  });
+
+  it('does not mark a disk as passed if it failed the simulation', () => {
+    const result = compare(MODELS, (disk, name) => simulated(disk, name, disk === 'io2' ? SLOW : {}));
+    expect(summary(result)).toMatch(/✗ io2 +5 ms/);
+  });
+
+  it('shows the grid and its charts for a result without a stored comparison', async () => {
+    const result = compare(MODELS, simulated);
+    const earlier = { ...result, plan: { ...result.plan, diskComparison: undefined } };
+    expect(summary(earlier)).toMatch(/✓ gp3 +✓ < 4 ms/);
+    expect((await render(earlier, 'html')).match(/<figure/g)).toHaveLength(3);
   });
 
   it('gives each disk one mark, and collapses the request latencies', async () => {
@@ -123,7 +146,7 @@ describe('a comparison table of simulated disks and workloads', () => {
   it('shows the completed runs after an interrupt, and recommends no disk', () => {
     const result = diskComparison({ disks: [diskResult('io2', simulated('io2', 'ci-200-jobs'))] }, ['io2', 'gp3']);
     expect(result).toMatchObject({ verdict: 'inconclusive', recommended: [], notMeasured: ['gp3'] });
-    expect(summary(result)).toMatch(/✓ io2 +✓ < 4 ms.*\n +\? gp3 +–/);
+    expect(summary(result)).toMatch(/\? gp3 +5 ms[^]*io2 +✓ < 4 ms.*\n +gp3 +–/);
   });
 });
 

@@ -77,6 +77,20 @@ export function provisionVolume(disk: SizedDisk, wanted: Volume): SizedDisk | un
   return { ...withVolume(disk, { sizeGiB, iops, mibPerS }), name: volumeName(product, type, namedValues) };
 }
 
+/** Whether the disk is a product whose IOPS are ordered apart from its size. */
+export function hasProvisionedIops(disk: DiskModel): boolean {
+  return productOfDisk(disk).type?.ratios !== undefined;
+}
+
+/** Raises the IOPS of a provisioned volume, unless its name fixes its speed. */
+export function withMinIops(disk: SizedDisk, iops: number): SizedDisk {
+  const { type, given } = productOfDisk(disk);
+  const fixed = { ...given, ...disk.given };
+  const namesSpeed = (fixed.iops ?? fixed.mibPerS) !== undefined;
+  if (type?.ratios === undefined || namesSpeed || disk.sized.iops >= iops) return disk;
+  return withVolume(disk, sizedVolume(type, { ...disk.sized, iops }, fixed));
+}
+
 export type NeedOf = (load: DiskLoad, savedS: number) => Speed;
 
 /** Upgrades a volume to what the load needs, without lowering any of its values. Faster copies are no reason to upgrade. */

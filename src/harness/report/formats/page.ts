@@ -79,15 +79,18 @@ function navigationHtml(answer: Answer | undefined, { contents }: RenderContext)
 
 async function blocksHtml(blocks: readonly Block[], place: RenderContext): Promise<HtmlValue> {
   const groups: (Exclude<Block, { type: 'chart' }> | Panel[])[] = [];
-  const add = (block: Block): void => {
+  const add = async (block: Block): Promise<void> => {
     if (block.type !== 'chart') return void groups.push(block);
-    const chart = block.make();
-    if (chart === undefined) return block.instead.forEach(add);
+    const chart = await block.make();
+    if (chart === undefined) {
+      for (const other of block.instead) await add(other);
+      return;
+    }
     const [panel, last] = [createPanel(chart, block.name, place), groups.at(-1)];
     if (Array.isArray(last)) last.push(panel);
     else groups.push([panel]);
   };
-  blocks.forEach(add);
+  for (const block of blocks) await add(block);
   const parts: HtmlValue[] = [];
   for (const group of groups)
     parts.push(await (Array.isArray(group) ? chartsHtml(group) : blockHtml(group, place)), '\n');

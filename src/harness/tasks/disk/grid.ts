@@ -47,8 +47,9 @@ export function diskComparison(
 function planForModels(input: GridInput, findModel: FindModel): StoredPlan | undefined {
   const runs = [...new Map(input.disks.map(({ run }) => [run.profile.name, run])).values()];
   if (runs.some(({ target }) => target.diskModel === undefined)) return undefined;
-  const models = listDiskNames(input).map(findModel);
-  return models.every((model) => model !== undefined) ? planForRuns(runs, models) : undefined;
+  const names = listDiskNames(input);
+  const models = names.map(findModel);
+  return models.every((model) => model !== undefined) ? planForRuns(runs, models, names) : undefined;
 }
 
 /** Returns the grid for stored runs that compare disks, and any other result unchanged. */

@@ -7,6 +7,7 @@ import {
   clusterFromRun,
   type StatedCompaction,
 } from '../../capacity/index.ts';
+import { compareDisks } from '../../capacity/compare-disks.ts';
 import { highestTestedQuota } from '../../judge/sizing.ts';
 import { loadProfile, profileNames } from '../../profiles/load.ts';
 import type { StoredPlan } from '../../results/plan.ts';
@@ -21,9 +22,13 @@ import { modelFromProbe } from '../../assemble/disk-model.ts';
 
 /**
  * Takes one run per workload. Uses nothing that the runs measured, unless no workload has fixed rates. Returns undefined if no run
- * recorded its objects.
+ * recorded its objects. `labels` are the disks' names as typed.
  */
-export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): StoredPlan | undefined {
+export function planForRuns(
+  runs: readonly Run[],
+  disks: readonly Candidate[],
+  labels: readonly string[] = disks.map(({ name }) => name),
+): StoredPlan | undefined {
   const recorded = runs.filter(({ facts }) => facts?.objects?.kinds.some(({ count }) => count > 0));
   const planned = recorded.some(hasFixedRates) ? recorded.filter(hasFixedRates) : recorded;
   const members = plannedMembers(runs);
@@ -34,7 +39,7 @@ export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): 
     return { ...clusterFromLoad(load, databaseBytes), members, testedQuotaBytes, workload: run.profile.name };
   });
   if (cluster === undefined) return undefined;
-  const { plan, complete } = makePlan({
+  const { plan, hardware, complete } = makePlan({
     ...DEFAULT_HORIZON,
     cluster,
     otherWorkloads,
@@ -44,7 +49,11 @@ export function planForRuns(runs: readonly Run[], disks: readonly Candidate[]): 
     nowMs: Date.parse(planned[0]!.startedAt),
   });
   const skipped = recorded.filter((run) => !planned.includes(run)).map(({ profile }) => unplannedWarning(profile.name));
-  return complete({ ...plan, warnings: [...skipped, ...plan.warnings] });
+  return complete({
+    ...plan,
+    diskComparison: compareDisks(hardware, labels),
+    warnings: [...skipped, ...plan.warnings],
+  });
 }
 
 /** A test often starts fewer members than the cluster will have. */

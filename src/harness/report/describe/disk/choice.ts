@@ -2,39 +2,20 @@
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../../judge/disk-grid.ts';
 import { isDriveClass } from '../../../judge/plan/gauges.ts';
-import { KUBERNETES_LIMITS } from '../../../judge/plan/limits.ts';
-import type { StoredPlan } from '../../../results/plan.ts';
-import { formatBytes, formatMs, pluralize } from '../../../format/figures.ts';
+import type { DiskOption, StoredPlan } from '../../../results/plan.ts';
+import { formatBytes, formatMs } from '../../../format/figures.ts';
 import { type Verdict, worstVerdict } from '../../../results/run/index.ts';
 import { notMeasuredText } from '../../../wording/probe.ts';
-import { reachText } from '../../../wording/plan-limits.ts';
-import type { AnswerBlock, Item } from '../../blocks.ts';
+import type { AnswerBlock } from '../../blocks.ts';
 import { orDash } from '../parts.ts';
 import { joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
 import { slowNetworkText } from '../plan/caveats.ts';
-import { formatMoney } from '../plan/cost.ts';
-import { io2Text } from '../plan/disks.ts';
-import { jobsBasisText, stepText } from '../plan/limits.ts';
 import { speedText } from '../plan/volume.ts';
 
 /** A disk is not shown as passed while the plan has doubts about it. That drives of one class vary is only a note. */
 export function rowMark(row: DiskRow): Verdict {
   return row.offer && isDriveClass(row.offer) ? row.verdict : worstVerdict([row.verdict, offerVerdict(row)]);
-}
-
-/** When to provision more on the recommended disk, and what io2 would add to gp3. */
-export function growthNotes({ best }: DiskGrid, plan: StoredPlan): Item[] {
-  const chosen = best[0]?.offer;
-  const limit = plan.limits?.find(({ disk }) => disk !== undefined && disk === chosen?.name);
-  const basis = jobsBasisText(plan);
-  const notes = [
-    limit?.next.id === 'upgrade-volume' &&
-      (limit.nodes ?? 0) <= KUBERNETES_LIMITS.nodes &&
-      `Above about ${reachText(limit)}${basis && ` (${basis})`} on ${best[0]!.name}, ${stepText(plan, limit.next)}.`,
-    io2Text(plan),
-  ];
-  return notes.flatMap((text) => (text ? { text } : []));
 }
 
 const namesOf = (rows: readonly DiskRow[]): string[] => rows.map(({ name }) => name);
@@ -63,7 +44,7 @@ function plannedChoice(grid: DiskGrid, plan: StoredPlan): Pick<AnswerBlock, 'tex
   const basis =
     verdict === 'inconclusive' &&
     `The choice is based on the disk’s model (fsync p99 ${formatMs(offer!.syncP99Ms)}), not on the inconclusive runs.`;
-  return { text: plannedHeadline(grid), detail: joined([...costSentences(grid, plan), basis], ' ') };
+  return { text: plannedHeadline(grid), detail: joined([orderText(offer!, plan), basis], ' ') };
 }
 
 function plannedHeadline({ rows, best }: DiskGrid): string {
@@ -80,21 +61,9 @@ function plannedHeadline({ rows, best }: DiskGrid): string {
   return `Recommended: ${name}${neighbour ? ' on a dedicated volume' : ''}, the ${reason} sufficient disk (simulated, not measured).`;
 }
 
-function costSentences({ rows, best }: DiskGrid, plan: StoredPlan): (string | false)[] {
-  const { sizeGiB, iops, mibPerS, pricePerMonth } = best[0]!.offer!;
-  if (pricePerMonth === null) return [];
-  const offered = [...new Set([...best, ...rows])].filter(({ offer }) => offer && offer.verdict !== 'fail');
-  const unpriced = offered.filter(({ offer }) => offer!.pricePerMonth === null);
-  const prices = offered
-    .filter((row) => !unpriced.includes(row))
-    .map(({ name, offer }) => `${name} ${formatMoney(offer!.pricePerMonth, plan)}`);
-  return [
-    iops !== null &&
-      mibPerS !== null &&
-      `Order ${formatBytes(sizeGiB * GIB)}, ${speedText(plan, { iops, mibPerS })} per member.`,
-    `Monthly storage cost for ${pluralize(plan.members, 'member')}: ${prices.join(', ')}.`,
-    unpriced.length > 0 && `No price is known for ${choicesText(namesOf(unpriced))}.`,
-  ];
+function orderText({ sizeGiB, iops, mibPerS, pricePerMonth }: DiskOption, plan: StoredPlan): string | undefined {
+  if (pricePerMonth === null || iops === null || mibPerS === null) return undefined;
+  return `Order ${formatBytes(sizeGiB * GIB)}, ${speedText(plan, { iops, mibPerS })} per member.`;
 }
 
 function measuredChoice({ rows, best }: DiskGrid): Pick<AnswerBlock, 'text' | 'detail'> {

@@ -1,6 +1,7 @@
 /** The report that compares disks: a row per disk, and a column per workload. */
 import { workloadReasons } from '../../../judge/assessment.ts';
 import { buildGrid, type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../../judge/disk-grid.ts';
+import { isDriveClass } from '../../../judge/plan/gauges.ts';
 import { isGenericBenchmark } from '../../../judge/run/benchmark.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { DiskResult } from '../../../results/documents.ts';
@@ -15,6 +16,7 @@ import {
   type Run,
   targetText,
   worstFirst,
+  worstVerdict,
 } from '../../../results/run/index.ts';
 import {
   answer,
@@ -34,15 +36,21 @@ import {
   worstMarksFirst,
 } from '../../blocks.ts';
 import { carriedText } from '../../../wording/probe-knee.ts';
-import { reachText } from '../../../wording/plan-limits.ts';
 import { slowSharesChart } from '../../charts/slow-shares.ts';
 import type { ReportOptions } from '../../options.ts';
 import { undersizedWorkloads } from './assessment-summary.ts';
-import { diskChoice, growthNotes, rowMark } from './choice.ts';
+import { diskChoice, rowMark } from './choice.ts';
 import { byPercentile, hostLabel, reproduceSection } from '../parts.ts';
 import { joined, midSentence, roughly } from '../phrases.ts';
 import { pricesText } from '../plan/cost.ts';
-import { comparisonTable } from '../plan/disks.ts';
+import {
+  asksWhichDisk,
+  type ComparingPlan,
+  comparisonTable,
+  io2Text,
+  namedDisksChart,
+  namedDisksTable,
+} from '../plan/disks.ts';
 import { forecastText } from '../plan/outlook.ts';
 import { planSettings, planSettingsPanel, withTestedQuota } from '../plan/settings.ts';
 import { kneeSection } from './probe-knee.ts';
@@ -65,25 +73,28 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
   const hasSettings = best.length > 0 && !result.disks.every(({ run }) => isGenericBenchmark(run));
   const advice = hasSettings && !plan ? combineAdvice(best.flatMap(({ runs }) => runs)) : undefined;
   const panel = hasSettings && plan ? planSettingsPanel(plan) : advice && settingsPanel(advice);
+  const compared = plan && asksWhichDisk(plan) ? plan : undefined;
+  const io2Advice = plan && io2Text(plan);
   const head = answer({
     subject: isSimulated ? 'Simulated disks' : joined([hostLabel(first.environment), 'Measured disks']),
     ...diskChoice(grid, plan),
     about: formatClusterAssumptions((tested.find(({ cluster }) => cluster?.parameters) ?? first).cluster),
     isEstimate: isSimulated,
     partial: grid.isInterrupted,
-    comparison: gridTable(grid),
+    comparison: compared ? modeledTable(compared, rows) : gridTable(grid, true),
     panel,
     notes: [
-      ...rowNotes(rows),
+      ...rowNotes(compared ? rows.filter((row) => !isPassedDriveClass(row)) : rows),
       ...pauseNote(rows, plan),
       ...waiverNote(result.disks.map(({ run }) => run)),
       ...undersizedWorkloads((best[0] ?? rows[0]!).runs.filter(({ verdict }) => verdict === 'pass')),
-      ...(plan ? growthNotes(grid, plan) : []),
+      ...(io2Advice ? [{ text: io2Advice }] : []),
     ],
     next: [conditionsText(grid)],
     startedAt: first.startedAt,
   });
-  if (summary) return [head, panel && panelSection(panel)];
+  const simulation = compared && section('Simulation', table(gridTable(grid, false)));
+  if (summary) return [head, simulation, panel && panelSection(panel)];
   const isBundled = first.target.kind === 'bundled';
   const requestTables = [
     grid.workloads.map((name) => requestTable(name, result.disks)),
@@ -91,10 +102,12 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
   ];
   return [
     head,
+    compared && namedDisksChart(compared),
+    simulation,
     kneeSection(rows),
     section(
       'Latency',
-      grid.workloads.map((name) => walChart(name, result.disks)),
+      !compared && grid.workloads.map((name) => walChart(name, result.disks)),
       !isBundled && grid.workloads.map((name) => requestChart(name, result.disks)),
       isBundled || isSimulated ? collapsedInReport('Request latency', requestTables) : requestTables,
       list(runReasons(result.disks)),
@@ -109,15 +122,22 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
   ];
 }
 
-function gridTable({ workloads, rows, best, isSimulated }: DiskGrid): DataTable {
+/** Each disk has the plan's verdict, unless the simulation gave a worse one. */
+function modeledTable(plan: ComparingPlan, rows: readonly DiskRow[]): DataTable {
+  const marks = rows.map((row) => worstVerdict([row.verdict, offerVerdict(row)]));
+  return { title: 'Modeled latency, capacity and cost', ...namedDisksTable(plan, (i) => marks[i]!) };
+}
+
+/** The table of disks already says that such a drive needs a probe. */
+function isPassedDriveClass(row: DiskRow): boolean {
+  return row.verdict === 'pass' && row.offer !== undefined && isDriveClass(row.offer);
+}
+
+/** Only one table of a report marks the disks. */
+function gridTable({ workloads, rows, best, isSimulated }: DiskGrid, marksDisks: boolean): DataTable {
   const labels = shortenPaths(rows.map(({ name }) => name));
   const hasProbes = rows.some(({ probe }) => probe !== undefined);
-  const limits = rows.map(({ probe, offer }) =>
-    probe?.knee
-      ? carriedText(probe.knee)
-      : offer?.carries &&
-        `${reachText(offer.carries)}${offer.iops === null ? '' : ` at ${formatCount(offer.iops)} IOPS`}`,
-  );
+  const limits = rows.map(({ probe }) => probe?.knee && carriedText(probe.knee));
   const hasLimits = limits.some(Boolean);
   const { neighbour } = rows[0]!.runs[0]!.target;
   const probeCell = (row: DiskRow): Cell =>
@@ -137,9 +157,9 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid): DataTable 
     title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
     columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads, ...(hasLimits ? ['Capacity'] : [])],
     isGrid: true,
-    highlighted: best.map((row) => rows.indexOf(row)),
+    highlighted: marksDisks ? best.map((row) => rows.indexOf(row)) : [],
     rows: rows.map((row, i) => [
-      { mark: rowMark(row), text: labels[i]! },
+      { mark: marksDisks ? rowMark(row) : undefined, text: labels[i]! },
       ...(hasProbes ? [probeCell(row)] : []),
       ...workloads.map((workload) => workloadCell(row, workload)),
       ...(hasLimits ? [limits[i] ?? '–'] : []),
@@ -254,6 +274,17 @@ function conditionsText({ rows, isSimulated }: DiskGrid): string {
 }
 
 function costSection(rows: readonly DiskRow[], plan: StoredPlan): Blocks {
+  const basis =
+    'The recommendation comes from a capacity plan, which includes backend commits and growth. The plan’s fsync p99 is that of the model alone. The simulation adds the workload and the scheduling delays of its host.';
+  return section(
+    'Storage cost',
+    !asksWhichDisk(plan) && table(earlierCostTable(rows, plan)),
+    paragraph(joined([basis, pricesText(plan), plan.outlook.state !== 'fits' && forecastText(plan)], ' ')),
+  );
+}
+
+/** Releases up to 1.8.0 stored no comparison in the plan. */
+function earlierCostTable(rows: readonly DiskRow[], plan: StoredPlan): DataTable {
   const planned = rows.filter(({ offer }) => offer !== undefined);
   const costs = comparisonTable(
     plan,
@@ -261,13 +292,7 @@ function costSection(rows: readonly DiskRow[], plan: StoredPlan): Blocks {
   );
   // The plan spells out a short name, such as nvme.
   const named = planned.map((row, i) => costs.rows[i]!.with(0, { mark: rowMark(row), text: row.name }));
-  const basis =
-    'The recommendation comes from this capacity plan, which includes backend commits and growth. The fsync p99 here is that of the model alone. The grid adds the workload and the scheduling delays of the simulating host.';
-  return section(
-    'Storage cost',
-    table({ ...costs, columns: costs.columns.with(-1, 'Plan'), rows: named }),
-    paragraph(joined([basis, pricesText(plan), plan.outlook.state !== 'fits' && forecastText(plan)], ' ')),
-  );
+  return { ...costs, columns: costs.columns.with(-1, 'Plan'), rows: named };
 }
 
 function walChart(workload: string, all: readonly DiskResult[]): Blocks {

@@ -3,11 +3,17 @@ import { GIB } from '../../../../common/base/byte-units.ts';
 import { publishedMeasurements, throughputText } from '../../../../common/disk-models/index.ts';
 import { recommendedDisk, plannedSize, currentVolume } from '../../../judge/plan/chosen.ts';
 import { isProbablySlow, isRecommendable } from '../../../judge/plan/fit.ts';
-import type { DiskOption, Plan } from '../../../results/plan.ts';
-import { pluralize, formatCount, formatMs } from '../../../format/figures.ts';
+import { isDriveClass } from '../../../judge/plan/gauges.ts';
+import { VALIDATED_SIZES } from '../../../judge/plan/limits.ts';
+import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnsweredPlan, ComparedDisk, DiskComparison, DiskOption, Plan } from '../../../results/plan.ts';
+import type { Verdict } from '../../../results/run/index.ts';
+import { comparedRangeText } from '../../../wording/plan-limits.ts';
+import { pluralize, formatCount, formatMonth, formatMs, formatSeconds } from '../../../format/figures.ts';
 import { publishedLatencyText } from '../../../wording/disk-models.ts';
 import {
   type Blocks,
+  chart,
   type DataTable,
   type Fact,
   collapsed,
@@ -18,8 +24,9 @@ import {
   table,
 } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
-import { listText } from '../../../wording/wording.ts';
+import { choicesText, listText } from '../../../wording/wording.ts';
 import { formatMoney, pricesText } from './cost.ts';
+import { emergencyText } from './outlook.ts';
 import { volumeTable, volumeReasons, iopsCostDetails } from './volume.ts';
 import { roughTimeText } from '../../../results/run/describe.ts';
 
@@ -46,6 +53,154 @@ export function shownDisks(plan: Plan): DiskOption[] {
   const price = ({ pricePerMonth }: DiskOption): number => pricePerMonth ?? Number.MAX_VALUE;
   others.sort((a, b) => Number(b.meetsOrder) - Number(a.meetsOrder) || price(a) - price(b));
   return [...(chosen ? [chosen] : []), ...others].slice(0, comparesAllDisks(plan) ? MAX_CATALOG_ROWS : undefined);
+}
+
+export type ComparingPlan<Of extends Plan = Plan> = Of & { readonly diskComparison: DiskComparison };
+
+/** Whether the plan's question is which of several named disks to use. */
+export function asksWhichDisk<Of extends Plan>(plan: Of): plan is ComparingPlan<Of> {
+  return plan.diskComparison !== undefined;
+}
+
+/** The disk as the comparison shows it: under its typed name, and with the price of the compared IOPS. */
+function asCompared(plan: Plan, disk: DiskOption): DiskOption {
+  const compared = plan.diskComparison?.disks[plannedSize(plan).disks.indexOf(disk)];
+  return compared
+    ? { ...disk, name: compared.label, iops: compared.iops, pricePerMonth: compared.pricePerMonth }
+    : disk;
+}
+
+/** A cluster that outgrows etcd does so on any disk, so that is no finding about this one. */
+function ownVerdict({ reason, verdict }: DiskOption): Verdict {
+  return reason === 'beyond-limits' ? 'pass' : verdict;
+}
+
+function sustainsText(plan: ComparingPlan, { sustains, iops, isSearched }: ComparedDisk, disk: DiskOption): string {
+  if (disk.verdict === 'fail' && (sustains === undefined || sustains.high === 0)) return verdictText(disk, plan);
+  if (sustains === undefined) return isDriveClass(disk) ? 'depends on the drive; probe it' : 'unknown; probe it';
+  if (sustains.high === 0) return 'too little margin';
+  const loadText = comparedRangeText(plan.diskComparison, sustains.low, sustains.high);
+  if (isSearched) return `${loadText} (probed, no margin)`;
+  if (disk.withCredits) return `${loadText} with burst credits`;
+  return iops === null ? loadText : `${loadText} at ${formatCount(iops)} IOPS`;
+}
+
+/** The disks that the user named, best first. `markOf` takes a disk's index in the plan. */
+export function namedDisksTable(
+  plan: ComparingPlan,
+  markOf = (i: number): Verdict => ownVerdict(plannedSize(plan).disks[i]!),
+): DataTable {
+  const { diskComparison } = plan;
+  const disks = shownDisks(plan);
+  const hasPrices = disks.some(({ pricePerMonth }) => pricePerMonth !== null);
+  const { jobDurationS } = diskComparison;
+  const loadColumn = jobDurationS === undefined ? 'Sustains' : `Sustains (${formatSeconds(jobDurationS)} jobs)`;
+  const plannedPoint = diskComparison.loads.indexOf(diskComparison.load);
+  const priceColumn = `${pluralize(plan.members, 'disk')}/mo`;
+  return {
+    columns: ['Disk', 'WAL fsync p99', loadColumn, ...(hasPrices ? [priceColumn] : [])],
+    words: true,
+    highlighted: recommendedDisk(plan) ? [0] : [],
+    rows: disks.map((disk) => {
+      const i = plannedSize(plan).disks.indexOf(disk);
+      const compared = diskComparison.disks[i]!;
+      const syncP99Ms = disk.confidence === 'measured' ? disk.syncP99Ms : compared.syncP99MsByLoad[plannedPoint]!;
+      const source = LATENCY_SOURCES[disk.confidence];
+      return [
+        { mark: markOf(i), text: compared.label },
+        `${formatMs(syncP99Ms)}${source === 'modeled' ? '' : ` (${source})`}`,
+        sustainsText(plan, compared, disk),
+        ...(hasPrices ? [formatMoney(compared.pricePerMonth, plan)] : []),
+      ];
+    }),
+    note: 'A modeled load is for the volume alone, and leaves the plan’s margin of IOPS and throughput.',
+  };
+}
+
+/** Why a disk did not pass, where the table does not say so, and which loads are extrapolated. */
+export function namedDiskNotes(plan: ComparingPlan): Item[] {
+  const reasons = shownDisks(plan)
+    .filter((disk) => ownVerdict(disk) !== 'pass' && !isDriveClass(disk))
+    .map((disk) => ({ mark: disk.verdict, text: `${asCompared(plan, disk).name}: ${disk.text}.` }));
+  const { unit, disks } = plan.diskComparison;
+  const isExtrapolated =
+    unit === 'nodes' && disks.some(({ sustains }) => (sustains?.high ?? 0) > VALIDATED_SIZES.nodes);
+  const extrapolation = { text: `Loads above ${pluralize(VALIDATED_SIZES.nodes, 'node')} are extrapolated.` };
+  return isExtrapolated ? [...reasons, extrapolation] : reasons;
+}
+
+export function namedDisksChart(plan: ComparingPlan): Blocks {
+  const { diskComparison } = plan;
+  const offers = plannedSize(plan).disks;
+  const disks = diskComparison.disks.map((disk, i) => ({ ...disk, isDriveClass: isDriveClass(offers[i]!) }));
+  return chart('disks-by-load', async () =>
+    (await import('../../charts/disk-curves.ts')).diskCurvesChart(diskComparison, disks),
+  );
+}
+
+/** Answers which disk to use, and names every other resource that does not fit. An etcd that is about to stop comes first. */
+export function whichDiskHeadline(plan: ComparingPlan<AnsweredPlan>): string {
+  return joined([emergencyText(plan), diskChoiceText(plan), ...listOtherFindings(plan)], ' ');
+}
+
+function diskChoiceText(plan: ComparingPlan<AnsweredPlan>): string {
+  const { nodes, jobs } = plan.answer.question;
+  const counts = [nodes !== undefined && pluralize(nodes, 'node'), jobs !== undefined && pluralize(jobs, 'CI job')];
+  const load = joined(counts, ' with ') || 'this workload';
+  const disks = shownDisks(plan);
+  const labelOf = (disk: DiskOption): string => asCompared(plan, disk).name;
+  const [best, ...alternatives] = disks.filter((disk) => ownVerdict(disk) === 'pass');
+  if (best === undefined) {
+    const open = disks.filter(isRecommendable);
+    if (open.length > 0)
+      return `For ${load}, only a probe can tell whether ${choicesText(open.map(labelOf))} is sufficient.`;
+    const basis = disks.every(({ confidence }) => confidence === 'measured') ? 'probed' : 'modeled';
+    return disks.every(({ verdict }) => verdict === 'fail')
+      ? `For ${load}, none of these disks is sufficient (${basis}).`
+      : `For ${load}, none of these disks has the recommended margin (${basis}).`;
+  }
+  const basis = LATENCY_SOURCES[best.confidence];
+  if (disks.every((disk) => disk === best || disk.verdict === 'fail'))
+    return `For ${load}, ${labelOf(best)} is the only one of these disks that is sufficient (${basis}).`;
+  if ([best, ...alternatives].every(({ pricePerMonth }) => pricePerMonth !== null))
+    return `For ${load}, ${labelOf(best)} is the cheapest disk that is sufficient (${basis}).`;
+  return `For ${load}, ${labelOf(best)} is sufficient (${basis}).`;
+}
+
+/** Undefined for the rows of the volume, which the choice of the disk covers. */
+const OTHER_RESOURCES: Readonly<Record<AnswerResource, string | undefined>> = {
+  quotaBytes: 'the quota',
+  sizeBytes: undefined,
+  iops: undefined,
+  mibPerS: undefined,
+  diskLoad: undefined,
+  diskDatabaseBytes: undefined,
+  fsyncMs: undefined,
+  disk: undefined,
+  memoryBytes: 'the host’s memory',
+  cpus: 'the host’s vCPUs',
+  nodes: 'Kubernetes’ node limit',
+  pods: 'Kubernetes’ pod limit',
+  runLoad: 'the tested load',
+  networkMs: 'the network’s latency limit',
+};
+
+function listOtherFindings({ answer, horizon }: AnsweredPlan): string[] {
+  const findingText = ({ resource, basis, day }: AnswerRow): string | undefined => {
+    const instanceLimit = resource === 'iops' ? 'the instance’s disk IOPS' : 'the instance’s disk throughput';
+    const name = basis === 'instance' ? instanceLimit : OTHER_RESOURCES[resource];
+    return name && day !== null && day !== horizon.from ? `${name} from ${formatMonth(day)}` : name;
+  };
+  const findingsIn = (state: AnswerRow['state']): string[] =>
+    answer.rows.flatMap((row) => (row.state === state ? (findingText(row) ?? []) : []));
+  const short = findingsIn('short');
+  const tight = findingsIn('tight');
+  const unknown = findingsIn('unknown');
+  return [
+    short.length > 0 && `The cluster outgrows ${listText(short)}.`,
+    tight.length > 0 && `The cluster leaves too little margin in ${listText(tight)}.`,
+    unknown.length > 0 && `Only a measurement can tell whether the cluster fits ${listText(unknown)}.`,
+  ].filter((text) => text !== false);
 }
 
 const LATENCY_SOURCES: Readonly<Record<DiskOption['confidence'], string>> = {
@@ -132,11 +287,14 @@ export function diskDetails(plan: Plan): Blocks {
         `${disk.text}.`,
         disk.confidence !== 'measured' && publishedLatencyText(publishedMeasurements(disk.name)),
         disk.confidence !== 'low' && disk.note,
-        chosen && priceTradeoffText(disk, chosen, plan),
+        asksWhichDisk(plan) &&
+          disk.defragmentPauseS !== undefined &&
+          `Estimated defragmentation pause: ${roughTimeText(disk.defragmentPauseS)}.`,
+        chosen && priceTradeoffText(asCompared(plan, disk), asCompared(plan, chosen), plan),
       ],
       ' ',
     );
-    return { mark: disk.verdict, title: `${disk.name}:`, text };
+    return { mark: disk.verdict, title: `${asCompared(plan, disk).name}:`, text };
   };
   const groups = (['pass', 'inconclusive', 'fail'] as const).flatMap((mark) => {
     const names = rest.filter(({ verdict }) => verdict === mark).map(({ name }) => name);
@@ -144,7 +302,7 @@ export function diskDetails(plan: Plan): Blocks {
   });
   return [
     table(volumeTable(plan)),
-    table(comparisonTable(plan)),
+    !asksWhichDisk(plan) && table(comparisonTable(plan)),
     list(shown.map(reason)),
     paragraph(joined(notes, ' ')),
     collapsed('How the volume was sized', list(volumeReasons(plan))),

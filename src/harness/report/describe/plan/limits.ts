@@ -1,8 +1,7 @@
-/** Presents the step to take at one of a stored plan's `limits`, for the CSV and for comparisons of disks. */
+/** Presents the step to take at one of a stored plan's `limits`, for the CSV. */
 import type { NextStep } from '../../../results/plan-limits.ts';
-import type { Plan, StoredPlan } from '../../../results/plan.ts';
-import { formatBytes, formatCount, formatNumber, formatSeconds } from '../../../format/figures.ts';
-import { joined } from '../phrases.ts';
+import type { Plan } from '../../../results/plan.ts';
+import { formatBytes, formatCount } from '../../../format/figures.ts';
 import { listText } from '../../../wording/wording.ts';
 import { formatMoney } from './cost.ts';
 import { formatResource } from './volume.ts';
@@ -33,16 +32,4 @@ export function stepText(plan: Plan, step: NextStep): string {
   const { addedPricePerMonth: price } = step;
   if (price === null) return action;
   return `${action} (${price === 0 ? 'free' : `+${formatMoney(Math.ceil(price), plan, 0)}/month`})`;
-}
-
-/** What a number of jobs assumes. */
-export function jobsBasisText({ jobsFit }: StoredPlan): string {
-  const { durationS, burstFactor } = jobsFit ?? {};
-  return joined(
-    [
-      durationS !== undefined && `${formatSeconds(durationS)} jobs`,
-      burstFactor !== undefined && `${formatNumber(burstFactor)}× bursts`,
-    ],
-    ', ',
-  );
 }

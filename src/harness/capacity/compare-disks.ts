@@ -1,0 +1,153 @@
+/** Compares the disks that the user named: the load that each sustains, and its modeled WAL fsync p99 as the load grows. */
+import { definedOf } from '../../common/base/defined.ts';
+import { isUnlisted, modelQuantileMs } from '../../common/disk-models/index.ts';
+import { judgeModel } from '../judge/disk-models.ts';
+import { judgeDisk } from '../judge/disk/checks.ts';
+import { EXACT } from '../judge/disk/percentile.ts';
+import type { Window } from '../judge/disk/windows.ts';
+import { chooseBestDisks } from '../judge/plan/chosen.ts';
+import type { JudgedDiskOption } from '../judge/plan/computed.ts';
+import { diskState } from '../judge/plan/disk-state.ts';
+import { isProbablySlow, judgeRevocations, keepsUp, shortfalls, speedUnderLoad } from '../judge/plan/fit.ts';
+import { isDriveClass } from '../judge/plan/gauges.ts';
+import { KUBERNETES_LIMITS } from '../judge/plan/limits.ts';
+import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from '../judge/plan/load.ts';
+import { MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
+import { predictLatency, UNTHROTTLED_MS } from '../judge/plan/predicted-latency.ts';
+import { MAX_DATABASE_BYTES } from '../judge/sizing.ts';
+import type { ComparedDisk, DiskComparison } from '../results/plan.ts';
+import type { Hardware } from './limits/hardware.ts';
+import { type Axes, type Axis, findEdge } from './limits/reach.ts';
+import { hasProvisionedIops, monthlyPrice, type SizedDisk, withMinIops } from './order/disks.ts';
+
+/** Assumed: enough for a smooth line on a page. */
+const CURVE_POINTS = 48;
+/**
+ * The ends of the curves, as multiples of the planned load. The curves go on to `pastFailure` times the load at which the last disk
+ * fails. Assumed: an estimate for more than `maxTo` means little.
+ */
+const CURVE_RANGE = { from: 0.25, minTo: 4, maxTo: 40, pastFailure: 1.6 };
+
+/** `labels` are the names that the user typed, in the order of the plan's disks. */
+export function compareDisks(hardware: Hardware, labels: readonly string[]): DiskComparison {
+  const { axes, needs } = hardware;
+  const axis = loadAxis(axes);
+  const findLoad: FindLoad = (findReason) =>
+    findEdge(axis, (use) => findReason(use.disk()), { isWhole: axes.unit !== undefined });
+  const volumes = atEqualIops(hardware);
+  // A drive class has no limits of its own, so its failure would be that of no actual drive.
+  const failures = volumes.map((volume, i) =>
+    isDriveClass({ ...needs.disks[i]!, reason: needs.disks[i]!.ruling.id }) ? undefined : findFailure(volume, findLoad),
+  );
+  const loads = listCurveLoads(axes, failures);
+  const disks = volumes.map((volume, i): ComparedDisk => {
+    const offer = needs.disks[i]!;
+    const syncP99MsAt = (load: number): number =>
+      Math.max(...axis(load).map((use) => modelSyncP99Ms(volume, use.writes())));
+    return {
+      label: labels[i]!,
+      iops: offer.iops === null ? null : volume.sized.iops,
+      pricePerMonth: monthlyPrice(volume, offer.recommended!, hardware),
+      ...(volume.volume?.limit && { isSearched: true }),
+      ...definedOf({
+        sustains: needsProbe(volume, offer) ? undefined : findSustainedLoad(volume, findLoad),
+        failure: failures[i],
+      }),
+      syncP99MsByLoad: loads.map(syncP99MsAt),
+    };
+  });
+  const jobDurationS = axes.jobs(axes.count)[0]?.cluster.jobs?.durationS;
+  const maxDatabaseLoad = findEdge(axis, (use) => use.databaseBytes() > MAX_DATABASE_BYTES).size ?? undefined;
+  return { ...definedOf({ unit: axes.unit, jobDurationS, maxDatabaseLoad }), load: axes.count, loads, disks };
+}
+
+type FindLoad = <Reason>(findReason: (load: DiskLoad) => Reason | false | undefined) => {
+  readonly size: number | null;
+  readonly reason?: Reason;
+};
+
+/** More jobs leave the rest of the cluster as it is, and a disk must still sustain the workloads that have no jobs. */
+function loadAxis({ unit, count, jobs, growth }: Axes): Axis {
+  if (unit !== 'jobs') return (load) => growth(load / count);
+  const withoutJobs = growth(1).filter(({ cluster }) => !cluster.jobs?.atOnce);
+  return (load) => [...jobs(load), ...withoutJobs];
+}
+
+/**
+ * A plan orders each volume with the fewest IOPS that it needs, so one that includes more would seem to be the faster type. The best
+ * of the provisioned volumes stays as ordered, and the others get at least as many IOPS.
+ */
+function atEqualIops({ needs, volumes }: Hardware): readonly SizedDisk[] {
+  const [best] = chooseBestDisks(needs.disks.filter((_, i) => hasProvisionedIops(volumes[i]!)));
+  return volumes.map((volume) => withMinIops(volume, best?.iops ?? 0));
+}
+
+/** Whether the model says too little about the actual disk to give a capacity. */
+function needsProbe(volume: SizedDisk, offer: JudgedDiskOption): boolean {
+  const { id, verdict } = judgeModel(volume);
+  if (verdict === 'fail') return false;
+  if (volume.volume?.limit !== undefined) return false;
+  if (offer.iops === null) return true;
+  if (volume.confidence !== 'measured' && isUnlisted(volume.name)) return true;
+  return id === 'assumed' ? isProbablySlow(offer) : verdict !== 'pass';
+}
+
+/** The volume's size plays no part: the plan's rows judge it against the quota. */
+function findSustainedLoad(volume: SizedDisk, findLoad: FindLoad): ComparedDisk['sustains'] {
+  const speedShortfalls = (load: DiskLoad): ReturnType<typeof shortfalls> =>
+    shortfalls(volume, load, Infinity).filter(({ resource }) => resource !== 'sizeBytes');
+  const lacksMargin = (load: DiskLoad): boolean =>
+    !keepsUp(volume, load) ||
+    speedShortfalls(load).some(({ isAssumed }) => !isAssumed) ||
+    (diskState(volume, load).basis === 'estimated' && judgeRevocations(volume, load).length > 0);
+  const mayLackMargin = (load: DiskLoad): boolean =>
+    lacksMargin(load) || speedShortfalls(load).length > 0 || diskState(volume, load).basis === 'untested';
+  return { low: findLoad(mayLackMargin).size, high: findLoad(lacksMargin).size };
+}
+
+type Failure = ComparedDisk['failure'];
+
+function findFailure(volume: SizedDisk, findLoad: FindLoad): Failure {
+  const { size, reason } = findLoad((load) => !keepsUp(volume, load) && nameFailedCheck(volume, load));
+  return size === null ? undefined : { aboveLoad: size, check: reason! };
+}
+
+/** Why a disk is too slow for this load. */
+function nameFailedCheck(volume: SizedDisk, load: WriteLoad): string {
+  const { basis, ruling } = diskState(volume, load);
+  if (basis === 'measured') return 'probe';
+  if (ruling.verdict === 'fail') return volume.confidence === 'measured' ? 'probe' : 'wal-fsync';
+  if (judgeRevocations(volume, load).some(({ verdict }) => verdict === 'fail')) return 'revocations';
+  const checks = judgeDisk(predictWindows(volume, load), { isStrict: load.isStrict, confidence: EXACT });
+  // The plan's minimum also looks at somewhat higher loads, so it can end a disk before any check does.
+  return checks.find(({ verdict }) => verdict !== 'pass')?.id ?? 'minimum';
+}
+
+/** As for the plan's minimum, an unknown burst allowance counts as the largest one. */
+function predictWindows(volume: SizedDisk, load: WriteLoad): Window[] {
+  const limits = { ...speedUnderLoad(volume, load), savedS: volume.savedS ?? MAX_BURST_BUCKET_S };
+  const latency = predictLatency(limits, writeRatesWithBursts(load));
+  return [latency.burst(), latency.window()];
+}
+
+/** The disk's own latency, until the wait for its IOPS or throughput limit is longer. A search outranks that estimate. */
+function modelSyncP99Ms(volume: SizedDisk, load: WriteLoad): number {
+  const ownMs = modelQuantileMs(volume, 0.99);
+  const { basis, ruling } = diskState(volume, load);
+  if (basis === 'measured' && ruling.verdict === 'pass') return ruling.limit.conditions?.syncP99Ms ?? ownMs;
+  const throttledMs = Math.max(...predictWindows(volume, load).map(({ walFsyncMs }) => walFsyncMs!.p99!));
+  return throttledMs > UNTHROTTLED_MS.sync ? Math.max(ownMs, throttledMs) : ownMs;
+}
+
+/** Evenly spaced on a logarithmic axis, plus the planned load and each failure. */
+function listCurveLoads({ unit, count }: Axes, failures: readonly Failure[]): number[] {
+  const failureLoads = failures.flatMap((failure) => (failure?.aboveLoad ? failure.aboveLoad : []));
+  const from = Math.min(CURVE_RANGE.from * count, ...failureLoads.map((load) => load / CURVE_RANGE.pastFailure));
+  const maxTo = Math.min(CURVE_RANGE.maxTo * count, unit === 'nodes' ? KUBERNETES_LIMITS.nodes : Infinity);
+  const pastFailures = failureLoads.map((load) => Math.min(maxTo, CURVE_RANGE.pastFailure * load));
+  const to = Math.max(CURVE_RANGE.minTo * count, ...pastFailures);
+  const spaced = Array.from({ length: CURVE_POINTS + 1 }, (_, i) => from * (to / from) ** (i / CURVE_POINTS));
+  const rounded = unit === undefined ? spaced : spaced.map((load) => Math.max(1, Math.round(load)));
+  const all = new Set([...rounded, count, ...failureLoads.filter((load) => load <= to)]);
+  return [...all].sort((a, b) => a - b);
+}
