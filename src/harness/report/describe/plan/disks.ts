@@ -76,7 +76,8 @@ function ownVerdict({ reason, verdict }: DiskOption): Verdict {
 }
 
 function sustainsText(plan: ComparingPlan, { sustains, iops, isSearched }: ComparedDisk, disk: DiskOption): string {
-  if (disk.verdict === 'fail' && (sustains === undefined || sustains.high === 0)) return verdictText(disk, plan);
+  if (isTooSmall(disk, plan)) return 'too small';
+  if (disk.verdict === 'fail' && (sustains === undefined || sustains.high === 0)) return 'too slow';
   if (sustains === undefined) return isDriveClass(disk) ? 'depends on the drive; probe it' : 'unknown; probe it';
   if (sustains.high === 0) return 'too little margin';
   const loadText = comparedRangeText(plan.diskComparison, sustains.low, sustains.high);
@@ -221,12 +222,15 @@ function speedRating(disk: DiskOption, plan: Plan): string {
   return iops === null || mibPerS === null ? 'unknown' : 'sufficient';
 }
 
+function isTooSmall({ verdict, sizeGiB }: DiskOption, plan: Plan): boolean {
+  return verdict === 'fail' && sizeGiB * GIB < plannedSize(plan).order.sizing.minVolumeBytes;
+}
+
 /** A short label for the verdict, so that its symbol never stands alone. */
 function verdictText(disk: DiskOption, plan: Plan): string {
-  const { verdict, reason, confidence, sizeGiB } = disk;
-  const { minVolumeBytes } = plannedSize(plan).order.sizing;
+  const { verdict, reason, confidence } = disk;
   if (verdict === 'pass') return disk === recommendedDisk(plan) ? 'recommended' : 'sufficient';
-  if (verdict === 'fail') return sizeGiB * GIB < minVolumeBytes ? 'too small' : 'too slow';
+  if (verdict === 'fail') return isTooSmall(disk, plan) ? 'too small' : 'too slow';
   if (disk.isDurabilityInDoubt) return 'may lose data';
   if (reason === 'beyond-limits') return 'fast enough';
   if (isProbablySlow(disk)) return 'likely too slow';
