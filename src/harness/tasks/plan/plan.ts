@@ -2,6 +2,7 @@
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../../common/api/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
+import { splitList } from '../../../common/base/units.ts';
 import {
   PODS_PER_NODE,
   DEFAULT_HORIZON,
@@ -58,7 +59,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   const clusters = [known, ...others]
     .map(({ cluster }) => withNodes(cluster, args))
     .map((cluster, i) => ({ ...withOptions(cluster, args, managed, inputs), workload: loads[i]?.name }));
-  const { plan, complete } = makePlan({
+  const { plan, hardware, complete } = makePlan({
     ...known,
     ...(others.length > 0 && { source: profilesSource(profiles.map(({ name }) => name)) }),
     cluster: clusters[0]!,
@@ -80,10 +81,15 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     isGrowthAssumed: growthOrigin === 'assumed',
   });
   const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];
+  const diskLabels = managed || args.disk === undefined ? [] : splitList(args.disk);
+  const diskComparison =
+    diskLabels.length > 1
+      ? (await import('../../capacity/compare-disks.ts')).compareDisks(hardware, diskLabels)
+      : undefined;
   const described = {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
-    ...definedOf({ growthPerYear }),
+    ...definedOf({ growthPerYear, diskComparison }),
     warnings: [
       ...warnings,
       ...(platform.managed ? [] : planMemberWarnings(known.cluster.present?.members ?? [], args)),
@@ -94,7 +100,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...loads.reduce<Pace>((all, { pace }) => ({ ...pace, ...all }), {}),
     command: commandLineFor(context.argv, known.commandTarget),
   };
-  return { plan: described, complete };
+  return { plan: described, hardware, complete };
 }
 
 function givenHost({ instance, cpus, memory }: PlanArguments): NonNullable<PlanOptions['host']>['given'] {

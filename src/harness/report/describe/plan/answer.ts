@@ -17,14 +17,27 @@ import {
   list,
   note,
   only,
+  paragraph,
   section,
   table,
 } from '../../blocks.ts';
 import { toText } from '../../formats/text.ts';
 import { fractionOf, joined } from '../phrases.ts';
+import { extrapolationText } from './caveats.ts';
 import { largestFact } from './contents.ts';
-import { comparisonTable, io2Text, probeFact, shownDisks } from './disks.ts';
-import { clusterLine, nameText } from './growth.ts';
+import {
+  asksWhichDisk,
+  type ComparingPlan,
+  comparisonTable,
+  io2Text,
+  namedDiskNotes,
+  namedDisksChart,
+  namedDisksTable,
+  probeFact,
+  shownDisks,
+  whichDiskHeadline,
+} from './disks.ts';
+import { clusterLine, databaseText, nameText } from './growth.ts';
 import { detailText, headlineText, hostsText, isOrder, orderText } from './headline.ts';
 import { hostToOrderFact } from './host.ts';
 import { legendText } from './legend.ts';
@@ -41,7 +54,7 @@ function headline(plan: AnsweredPlan): AnswerBlock {
     verdict: plan.verdict,
     badge: STATES[plan.answer.state],
     isEstimate: true,
-    text: headlineText(plan),
+    text: asksWhichDisk(plan) ? whichDiskHeadline(plan) : headlineText(plan),
   };
 }
 
@@ -111,10 +124,27 @@ function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max = Infin
   return table({ columns: ['Assumes', 'If not'], rows, words: true });
 }
 
+/** The disks come directly under the headline, and the rows after them. */
+function whichDiskAnswer(plan: ComparingPlan<AnsweredPlan>, about: string): Blocks {
+  return [
+    answer({ ...headline(plan), about, comparison: namedDisksTable(plan) }),
+    namedDisksChart(plan),
+    section('Notes', list(namedDiskNotes(plan))),
+    section('Resources', paragraph(joined([databaseText(plan), extrapolationText(plan)], ' ')), table(rowsTable(plan))),
+  ];
+}
+
 /** The top of the report. The page's first screen has no flags, so its commands follow below. */
 export function reportAnswer(plan: AnsweredPlan): Blocks {
   const head = { ...headline(plan), second: { text: detailText(plan) } };
   const about = joined([clusterLine(plan), plan.source, `planned on ${plan.horizon.from}`]);
+  if (asksWhichDisk(plan))
+    return [
+      whichDiskAnswer(plan, about),
+      actionsSection(plan, 'To do', true),
+      facts([hostFact(plan)]),
+      section('Change an assumption', assumptionsTable(plan)),
+    ];
   const { today, atHorizon } = columnTitles(plan);
   const label = `${today} per member${atHorizon ? ` → ${atHorizon.replace('By', 'by')}` : ''}, with margins`;
   const assumed = plan.answer.assumptions.map(({ text }) => text);
@@ -143,7 +173,12 @@ export function reportAnswer(plan: AnsweredPlan): Blocks {
 function hostFact(plan: AnsweredPlan): Fact {
   if (isEmergency(plan)) return ['Hosts', undefined];
   if (!isOrder(plan)) return hostToOrderFact(plan);
-  return ['Order', plan.answer.state === 'fits' ? undefined : joined([`${hostsText(plan)}.`, orderText(plan)], ' ')];
+  return [
+    'Order',
+    plan.answer.state === 'fits' && !asksWhichDisk(plan)
+      ? undefined
+      : joined([`${hostsText(plan)}.`, orderText(plan)], ' '),
+  ];
 }
 
 function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: AnsweredPlan): Fact {
@@ -162,14 +197,16 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   const disks = shownDisks(plan);
   const hasChoice = !isEmergency(plan) && currentVolume(plan) === undefined && disks.length > 1;
   const essentials = [
-    answer({
-      ...headline(plan),
-      second: { text: detailText(plan) },
-      about: clusterLine(plan),
-      comparison: rowsTable(plan),
-    }),
+    asksWhichDisk(plan)
+      ? whichDiskAnswer(plan, clusterLine(plan))
+      : answer({
+          ...headline(plan),
+          second: { text: detailText(plan) },
+          about: clusterLine(plan),
+          comparison: rowsTable(plan),
+        }),
     actionsSection(plan, 'To do', true, true),
-    hasChoice && table(comparisonTable(plan, disks, true)),
+    hasChoice && !asksWhichDisk(plan) && table(comparisonTable(plan, disks, true)),
   ];
   const io2: Fact = ['Disk type', hasChoice ? io2Text(plan) : undefined];
   const main = [io2, workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
