@@ -79,17 +79,15 @@ it('shows the current quota in the growth chart, and the month by which it must 
 describe('the disks in a plan', () => {
   it('lists each disk in one row, with its verdict and reason', async () => {
     const plan = await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2,azure-p4,hdd,gp3:10GiB');
-    const rows = (await summaryOf(plan))
-      .match(/^ {2}[✓?✗] .* (modeled|assumed) .*$/gm)!
-      .map((row) => words(row).trim());
+    const rows = (await summaryOf(plan)).match(/^ {2}[✓?✗] \S+ +[\d.]+ [mµ]s .*$/gm)!.map((row) => words(row).trim());
     expect(rows).toEqual([
-      '✓ gp3 3,000 $4.80 5 ms modeled recommended',
-      expect.stringMatching(/^✓ io2 1,\d00 \$[\d.]+ 5 ms modeled sufficient$/),
-      '? nvme-plp – unknown 635 µs modeled varies; probe',
-      expect.stringMatching(/^\? sata-ssd – unknown 921 µs modeled varies; probe$/),
-      expect.stringMatching(/^✗ hdd .* too slow$/),
-      expect.stringMatching(/^✗ gp3 .* too small$/),
-      expect.stringMatching(/^✗ azure-p4 .* too slow$/),
+      expect.stringMatching(/^✓ gp3 5 ms .* at 3,000 IOPS \$4\.80$/),
+      expect.stringMatching(/^✓ io2 5 ms .* at 3,000 IOPS \$[\d.]+$/),
+      '? nvme 635 µs depends on the drive; probe it unknown',
+      '? ssd 921 µs depends on the drive; probe it unknown',
+      expect.stringMatching(/^✗ hdd .* too slow unknown$/),
+      expect.stringMatching(/^✗ gp3:10GiB .* too small /),
+      expect.stringMatching(/^✗ azure-p4 .* too slow unknown$/),
     ]);
     expect(await render(plan, 'markdown')).toMatch(/IOPS with a burst allowance .* without one/);
   });
@@ -97,7 +95,7 @@ describe('the disks in a plan', () => {
   it('shows the IOPS that one disk type needs if that is more than the plan recommends overall', async () => {
     const plan = await planned('--nodes=23', '--disk=io1:120GiB:2000iops,gp3');
     expect(plan.order.iops).toBeLessThan(2000);
-    expect(await render(plan, 'text')).toMatch(/io1:2000iops .* < 3,000 IOPS/);
+    expect(await render(plan, 'text')).toMatch(/io1:120GiB:2000iops: 2,000 IOPS [^.]*3,000\s+IOPS/);
   });
 
   it('provisions enough IOPS to meet the fsync limit, even for a light workload', async () => {

@@ -56,7 +56,7 @@ it('chooses the cheapest Google Cloud disk, regardless of the order in --disk', 
 it('reports a tie between equally ranked disks, and leaves unknown prices null', async () => {
   const plan = await planned('--nodes=1', '--disk=azure-p20,azure-p30');
   expect([plan.order.disk, plan.order.tiedWith]).toEqual(['azure-p20', ['azure-p30']]);
-  expect(plan.text).toMatch(/the disk needs a probe/);
+  expect(plan.text).toMatch(/only a probe can tell whether azure-p20 or azure-p30/);
   expect(plan.disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([null, null]);
 });
 

@@ -22,7 +22,7 @@ const stored = () => readdirSync(join(root, 'out')).map((name) => `ROOT/out/${na
 
 it('shows the same comparison table for a run on two disk models and for its stored results', async () => {
   const text = await output(`run event-flood --disk-model gp3,io2 ${LIGHT}`);
-  const [grid] = /Disk +event-flood +Capacity\n {2}. gp3 .*\n {2}. io2 .*/.exec(text);
+  const [grid] = /Disk +event-flood\n {2}gp3 .*\n {2}io2 .*/.exec(text);
   expect(readFileSync(/^Disk comparison: (.*)/m.exec(text)[1], 'utf8')).toMatch(/gp3.*io2/s);
   expect(await output(`report ${stored().join(' ')} --format text`)).toContain(grid);
   expect(await output('report ROOT/out --format text')).toContain(grid);

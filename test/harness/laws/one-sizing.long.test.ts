@@ -83,7 +83,9 @@ it('recommends the same quota and volume size throughout a plan report', async (
     expect(known.map(formatBytes)).toEqual(expect.arrayContaining(quotasIn(text)));
     expect(quotasIn(text)).toContain(formatBytes(quotaBytes));
 
-    const charts = chartsIn(flat(describe(result, {}))).filter(({ title }) => title.startsWith('Database'));
+    const charts = (await Promise.all(chartsIn(flat(describe(result, {}))))).filter(({ title }) =>
+      title.startsWith('Database'),
+    );
     expect(charts.map((chart) => linesOf(chart).includes(quotaBytes / GIB))).toEqual([true]);
 
     const sizes = all(text, String.raw`Minimum (?:\S+ ){0,4}Volume ((?:(?:–|[\d.,]+ GiB) )+)IOPS`).map((row) =>
