@@ -19,7 +19,16 @@ import {
 import { toText } from '../../formats/text.ts';
 import { joined } from '../phrases.ts';
 import { largestFact } from './contents.ts';
-import { comparisonTable, io2Text, probeFact, shownDisks } from './disks.ts';
+import {
+  asksWhichDisk,
+  comparisonTable,
+  io2Text,
+  namedDiskNotes,
+  namedDisksTable,
+  probeFact,
+  shownDisks,
+  whichDiskHeadline,
+} from './disks.ts';
 import { clusterLine, nameText } from './growth.ts';
 import { detailText, headlineText, hostsText, isOrder, orderText } from './headline.ts';
 import { hostToOrderFact } from './host.ts';
@@ -36,7 +45,7 @@ export function headline(plan: AnsweredPlan): AnswerBlock {
     verdict: plan.verdict,
     badge: STATES[plan.answer.state],
     isEstimate: true,
-    text: headlineText(plan),
+    text: asksWhichDisk(plan) ? whichDiskHeadline(plan) : headlineText(plan),
   };
 }
 
@@ -85,7 +94,12 @@ export function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max 
 export function hostFact(plan: AnsweredPlan): Fact {
   if (isEmergency(plan)) return ['Hosts', undefined];
   if (!isOrder(plan)) return hostToOrderFact(plan);
-  return ['Order', plan.answer.state === 'fits' ? undefined : joined([`${hostsText(plan)}.`, orderText(plan)], ' ')];
+  return [
+    'Order',
+    plan.answer.state === 'fits' && !asksWhichDisk(plan)
+      ? undefined
+      : joined([`${hostsText(plan)}.`, orderText(plan)], ' '),
+  ];
 }
 
 function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: AnsweredPlan): Fact {
@@ -104,14 +118,16 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   const disks = shownDisks(plan);
   const hasChoice = !isEmergency(plan) && currentVolume(plan) === undefined && disks.length > 1;
   const essentials = [
-    answer({
-      ...headline(plan),
-      second: { text: detailText(plan) },
-      about: clusterLine(plan),
-      comparison: rowsTable(plan),
-    }),
+    asksWhichDisk(plan)
+      ? whichDiskAnswer(plan, clusterLine(plan))
+      : answer({
+          ...headline(plan),
+          second: { text: detailText(plan) },
+          about: clusterLine(plan),
+          comparison: rowsTable(plan),
+        }),
     actionsSection(plan, 'To do', true, true),
-    hasChoice && table(comparisonTable(plan, disks, true)),
+    hasChoice && !asksWhichDisk(plan) && table(comparisonTable(plan, disks, true)),
   ];
   const io2: Fact = ['Disk type', hasChoice ? io2Text(plan) : undefined];
   const main = [io2, workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];

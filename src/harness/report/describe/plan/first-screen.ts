@@ -12,11 +12,16 @@ import {
   type Item,
   type NeedRow,
   type NeedsTable,
+  list,
   note,
   only,
+  paragraph,
+  section,
+  table,
 } from '../../blocks.ts';
 import { fractionOf, joined } from '../phrases.ts';
 import { actionsSection, headline, hostFact, rowsTable } from './answer.ts';
+import { asksWhichDisk, type ComparingPlan, namedDiskNotes, namedDisksChart, namedDisksTable } from './disks.ts';
 import { clusterLine } from './growth.ts';
 import { detailText } from './headline.ts';
 import { columnTitles, hasAction, isLatency, rowCells, STATES } from './rows.ts';
@@ -73,12 +78,25 @@ function needsTable(plan: AnsweredPlan): NeedsTable {
   };
 }
 
+/** The disks come directly under the headline, and the rows after them. */
+function whichDiskAnswer(plan: ComparingPlan<AnsweredPlan>, about: string): Blocks {
+  return [
+    answer({ ...headline(plan), about, comparison: namedDisksTable(plan) }),
+    namedDisksChart(plan),
+    section('Notes', list(namedDiskNotes(plan))),
+    section('Resources', paragraph(detailText(plan)), table(rowsTable(plan)), facts([hostFact(plan)])),
+    only(['text', 'markdown'], actionsSection(plan, 'To do', true)),
+    htmlOnly(actionsSection(plan, 'To do', false)),
+  ];
+}
+
 export function reportAnswer(plan: AnsweredPlan): Blocks {
   const head = {
     ...headline(plan),
     second: { text: detailText(plan) },
     about: joined([clusterLine(plan), plan.source, `planned on ${plan.horizon.from}`]),
   };
+  if (asksWhichDisk(plan)) return whichDiskAnswer(plan, head.about);
   return [
     only(['text', 'markdown'], [answer({ ...head, comparison: rowsTable(plan) }), actionsSection(plan, 'To do', true)]),
     htmlOnly(answer({ ...head, needs: needsTable(plan), panel: plan.managed ? undefined : answerSettingsPanel(plan) })),
