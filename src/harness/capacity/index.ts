@@ -16,7 +16,7 @@ export { PODS_PER_NODE } from '../workload/index.ts';
 export type { Candidate } from './order/disks.ts';
 export type { Input } from './estimate/estimate.ts';
 export type { GivenObjects } from './sources/given-objects.ts';
-export { DEFAULT_HORIZON } from './defaults.ts';
+export { DEFAULT_HORIZON, LONG_JOB_S } from './defaults.ts';
 export { computePlan } from './plan.ts';
 export { withReleasedFields } from './released.ts';
 export { defaultSizing, type PlanOptions } from './workload-plan.ts';

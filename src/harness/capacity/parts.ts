@@ -3,7 +3,6 @@ import { UsageError } from '../../common/base/errors.ts';
 import { findProvider, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { isFull, needsAtMostRaise } from '../judge/plan/quota.ts';
-import { equalizedQuota } from '../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { isBefore36 } from '../judge/wal.ts';
 import type { Answer } from '../results/plan-answer.ts';
@@ -13,7 +12,10 @@ import type { Forecast } from './limits/forecast.ts';
 import { type Hardware, volumeBytes } from './limits/hardware.ts';
 import { type PlannedHost, resolveHost } from './limits/host.ts';
 import { maxBy } from './order/covering.ts';
+import type { SizedDisk } from './order/disks.ts';
 import { recommendResources } from './order/order.ts';
+import { ownQuotaBytes } from './order/sizing.ts';
+import type { Sizing } from '../results/run/index.ts';
 import { currentBytes } from './order/sized-workload.ts';
 import { type PlanOptions, planWorkload, type WorkloadPlan } from './workload-plan.ts';
 
@@ -31,6 +33,12 @@ export interface PlanParts {
   /** After --what-if. */
   readonly hardware: Hardware;
   readonly host: PlannedHost;
+  /** The sizing with the recommended quota, even if the user's volume has no room for that. */
+  readonly advisedSizing: Sizing;
+  /** The plan chooses the hosts and the volumes, and the cluster gets its settings from the start. */
+  readonly isOrder: boolean;
+  /** The user has described a disk, or has asked for one. */
+  readonly judgesDisk: boolean;
 }
 
 /** Settings are free, so a lower snapshot count comes before more memory, and the user's own quota before a larger volume. */
@@ -39,7 +47,8 @@ export function computeParts(options: PlanOptions): PlanParts {
   const lacks = { lacksMemory: lacksMemory(parts), lacksSpace: lacksSpace(parts) };
   if (!lacks.lacksMemory && !lacks.lacksSpace) return parts;
   const otherWorkloads = (options.otherWorkloads ?? []).map((cluster) => ({ ...cluster, ...lacks }));
-  return sizeParts({ ...options, cluster: { ...options.cluster, ...lacks }, otherWorkloads });
+  const resized = sizeParts({ ...options, cluster: { ...options.cluster, ...lacks }, otherWorkloads });
+  return { ...resized, advisedSizing: lacks.lacksSpace ? parts.advisedSizing : resized.advisedSizing };
 }
 
 function lacksMemory({ workloads, hardware: { axes }, host }: PlanParts): boolean {
@@ -49,12 +58,11 @@ function lacksMemory({ workloads, hardware: { axes }, host }: PlanParts): boolea
   return host.isGiven && workloads.some(canSave) && axes.growth(axes.horizon).some((use) => need!(use) > has);
 }
 
-function lacksSpace({ hardware }: PlanParts): boolean {
+function lacksSpace({ cluster, hardware, isOrder }: PlanParts): boolean {
   const { sizing, present } = hardware.needs.order;
-  return (
-    sizing.quotaBytes > (equalizedQuota(sizing) ?? Infinity) &&
-    hardware.volumes.some((volume) => volumeBytes(volume, present !== undefined) < sizing.volumeBytes)
-  );
+  const hasOwnQuota = !isOrder || Boolean(sizing.currentQuotaBytes);
+  const isTooSmall = (volume: SizedDisk): boolean => volumeBytes(volume, present !== undefined) < sizing.volumeBytes;
+  return hasOwnQuota && sizing.quotaBytes > ownQuotaBytes(cluster) && hardware.volumes.some(isTooSmall);
 }
 
 function sizeParts(options: PlanOptions): PlanParts {
@@ -87,7 +95,18 @@ function sizeParts(options: PlanOptions): PlanParts {
     hardwareNow,
     hardware,
     host: resolveHost(hardware, hardwareNow.needs, options.host),
+    advisedSizing: hardware.needs.order.sizing,
+    ...chooseScope(options, hardware),
   };
+}
+
+/** A plan judges what the user has, and shops only for a new cluster or if it is asked to. */
+function chooseScope(options: PlanOptions, { needs }: Hardware): Pick<PlanParts, 'isOrder' | 'judgesDisk'> {
+  const { sizing, present, disk } = needs.order;
+  const hasHost = options.host?.given !== undefined;
+  const exists = hasHost || sizing.isMeasured || sizing.currentQuotaBytes !== undefined;
+  const judgesDisk = needs.disks.length > 0 && !(exists && options.areDisksAssumed);
+  return { judgesDisk, isOrder: judgesDisk && !hasHost && !sizing.isMeasured && !present && disk !== null };
 }
 
 function describeQuestion(workloads: readonly WorkloadPlan[], { needs }: Hardware): Answer['question'] {

@@ -1,6 +1,6 @@
 /** The stored plan's `host`. Its verdict and its shortfalls follow from the host's rows. */
 import { definedOf } from '../../common/base/defined.ts';
-import { STATE_VERDICTS, worstState } from '../judge/plan/answer.ts';
+import { answerState, STATE_VERDICTS } from '../judge/plan/answer.ts';
 import { lacksEvidence } from '../judge/plan/host.ts';
 import { publishedSizing } from '../judge/plan/published-sizings.ts';
 import { MAX_DATABASE_BYTES } from '../judge/sizing.ts';
@@ -8,7 +8,8 @@ import type { Host } from '../results/plan-limits.ts';
 import { fitsDefragmented } from './answer/host-actions.ts';
 import type { HostRows } from './answer/host-rows.ts';
 import { earliestDueDay, isLacking, type Row } from './answer/row.ts';
-import { largerHost, neededHost, needsLowerSnapshotCount, reservedBytes } from './limits/host.ts';
+import { largerHost } from './limits/host-choice.ts';
+import { neededHost, needsLowerSnapshotCount, reservedBytes } from './limits/host.ts';
 import { findMemoryLimit } from './limits/memory-limit.ts';
 import type { PlanParts } from './parts.ts';
 
@@ -30,7 +31,7 @@ export function describeHost(parts: PlanParts, hostRows: HostRows): Host {
     memoryBytes,
     isGiven,
     isShared: sharing !== undefined,
-    verdict: STATE_VERDICTS[worstState(rows.map(({ state }) => state))],
+    verdict: STATE_VERDICTS[answerState(rows)],
     reserveBytes,
     reserveCoversBytes: Math.max(0, Math.min(...coveredSizes)),
     hostCoversBytes: Number.isFinite(memoryLimitBytes) ? memoryLimitBytes : largestBytes,
@@ -56,7 +57,7 @@ function listShortfalls(lacking: readonly Row[]): Host['shortfalls'] {
   return groups
     .filter(({ rows }) => rows.length > 0)
     .map(({ resource, rows }) => {
-      const verdict = STATE_VERDICTS[worstState(rows.map(({ state }) => state))];
+      const verdict = STATE_VERDICTS[answerState(rows)];
       return { resource, day: earliestDueDay(rows), verdict };
     })
     .sort((a, b) => a.day.localeCompare(b.day));

@@ -36,6 +36,8 @@ export interface PlanOptions {
   readonly source: string;
   readonly objects?: readonly GivenObjects[];
   readonly disks: readonly Candidate[];
+  /** The user named no disk, provider or prices, so `disks` only shows what is typical. */
+  readonly areDisksAssumed?: boolean;
   readonly host?: HostOptions;
   readonly provider?: ProviderName | undefined;
   /** The service that runs this etcd. `cluster.present` then has its quota. */
@@ -54,6 +56,8 @@ export interface PlanOptions {
   readonly givenParameters?: readonly string[];
   readonly arePodsGiven?: boolean;
   readonly isGrowthAssumed?: boolean;
+  /** The same options with longer jobs. Set only if the job duration is a default. */
+  readonly withLongJobs?: (() => PlanOptions) | undefined;
   /** The result of a run's knee search for this cluster. */
   readonly headroom?: Headroom | undefined;
 }

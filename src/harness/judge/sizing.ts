@@ -50,8 +50,8 @@ export interface SizingInput
   /** The size of the file before that. A new quota must hold it, because it may be set first. */
   readonly currentFileBytes?: number | undefined;
   readonly autoCompaction?: Sizing['autoCompaction'];
-  /** The current quota is enough for the estimate, and the volume has no room for a larger one. */
-  readonly keepsQuota?: boolean | undefined;
+  /** The current quota, if it is enough for the estimate and the volume has no room for a larger one. */
+  readonly keptQuotaBytes?: number | undefined;
 }
 
 export function sizeEtcd(input: SizingInput): Sizing {
@@ -128,7 +128,7 @@ function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReas
   if (present?.managed && present.quotaBytes) return { quotaBytes: present.quotaBytes, quotaReason: 'fixed' };
   const currentBytes = present?.quotaBytes ?? 0;
   const largestBytes = present?.largestQuotaBytes ?? currentBytes;
-  if (input.keepsQuota) return { quotaBytes: largestBytes, quotaReason: 'database' };
+  if (input.keptQuotaBytes) return { quotaBytes: input.keptQuotaBytes, quotaReason: 'database' };
   const bytes = Math.max(input.peakBytes, fileBytes);
   const neededBytes = Math.min(quotaMax.value, minQuotaFor(bytes, { quotaBytes: largestBytes }));
   const targetBytes = Math.max(neededBytes, isKubernetes && !isMeasured ? quotaMax.value : 0);

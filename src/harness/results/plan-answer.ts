@@ -23,7 +23,7 @@ const RowSchema = object({
   basis: z
     .enum(['current', 'default', 'assumed', 'recommended', 'instance', 'burst', 'probed', 'limit'])
     .describe(
-      'Where `has` comes from. instance: the instance’s limit is below the volume’s. burst: with burst credits. recommended: hardware to order.',
+      'Where `has` comes from. instance: the instance’s limit is below the volume’s. burst: with burst credits. recommended: hardware to order, or the quota of a new cluster.',
     ),
   today: number.nullable().describe('The need with its margin, after --what-if. Null if no amount describes it.'),
   atHorizon: number.nullable().describe('The same at the horizon.'),
@@ -31,6 +31,7 @@ const RowSchema = object({
     .optional()
     .describe('The upper end of a need that depends on something unmeasured.'),
   day: text.nullable().describe('The day on which the state begins. Null if the row fits.'),
+  dueDay: text.optional().describe('The day on which a short row loses its margin, if that is before `day`.'),
   needsOnlySetting: flag
     .optional()
     .describe('The row is tight until an action changes a setting, which does not keep the plan from passing.'),
@@ -48,6 +49,25 @@ const ActionSchema = object({
 });
 export type AnswerAction = z.infer<typeof ActionSchema>;
 
+const HostChoiceSchema = object({
+  cpus: number,
+  memoryBytes: number,
+  type: text.optional(),
+  pricePerMonth: number.optional().describe('For all members, without their volumes.'),
+});
+export type HostChoice = z.infer<typeof HostChoiceSchema>;
+
+const GuessSchema = object({
+  input: z.enum(['job-duration', 'growth']),
+  assumed: number.describe('The default: seconds per job, or the growth per month as a share.'),
+  tried: number.describe('The other value, in the same unit. The remaining fields are those of the plan with it.'),
+  open: listOf(RowSchema.pick({ resource: true, state: true, basis: true })).describe('The rows that do not fit.'),
+  addedPricePerMonth: number.optional().describe('The cost of the purchases. Absent if unknown, or if there are none.'),
+  host: HostChoiceSchema.optional().describe('The host to order or to move to.'),
+  orderPricePerMonth: number.optional().describe('The cost of the hosts and volumes to order. Absent if unknown.'),
+});
+export type Guess = z.infer<typeof GuessSchema>;
+
 export const AnswerSchema = object({
   state: state.describe('The worst state of the rows, except for those that only need a setting.'),
   question: object({
@@ -57,23 +77,40 @@ export const AnswerSchema = object({
   rows: listOf(RowSchema, 1).describe('One row per resource of a member.'),
   actions: listOf(ActionSchema).describe('In order of date. Those of a plan that fits are the conditions of its pass.'),
   assumptions: listOf(
-    object({ text: text.describe('What was assumed.'), flags: text.describe('The options that replace it.') }),
+    object({
+      text: text.describe('What was assumed.'),
+      flags: text.describe('The options that replace it.'),
+      isDeciding: flag.optional().describe('A state, a purchase or a pass rests on this assumption.'),
+    }),
   ).describe('What the user did not give, and could change the answer.'),
-  sharedHost: object({
-    cpus: number,
-    memoryBytes: number,
-    type: text.optional(),
-    pricePerMonth: number.optional().describe('For all members, without their volumes.'),
+  guess: GuessSchema.optional().describe('The default that decides a state or a purchase, and the result without it.'),
+  notChecked: listOf(object({ resource, need: number }))
+    .optional()
+    .describe('What an existing cluster needs at the horizon of a disk or host that the user did not describe.'),
+  optionalQuota: object({ quotaBytes: number, volumeBytes: number })
+    .optional()
+    .describe('A larger quota that is advisable but not needed, and the volume that holds it.'),
+  interimHost: HostChoiceSchema.extend({
+    lastsUntil: text,
+    addedPricePerMonth: number.optional().describe('Compared with the user’s host, for all members.'),
   })
     .optional()
-    .describe('The host to order for etcd and the rest of the control plane. `host` has the one for etcd alone.'),
+    .describe('A host of at most half the price or size of the one to order or to move to, if it lasts over a year.'),
+  sharedHost: HostChoiceSchema.optional().describe(
+    'The host to order for etcd and the rest of the control plane. `host` has the one for etcd alone.',
+  ),
   jobLimit: object({
     jobs: number,
     resource: resource.describe('The row that sets the limit.'),
     isLowerBound: flag.describe('More jobs may fit. The search ends at ten times the question’s jobs.'),
+    afterSteps: object({ jobs: number, resource, isLowerBound: flag })
+      .optional()
+      .describe('The same after the actions. Set only if those change settings alone, and allow more jobs.'),
   })
     .optional()
-    .describe('The maximum number of concurrent jobs today, so that every row still fits at the horizon.'),
+    .describe(
+      'The maximum number of concurrent jobs today, so that every row still fits at the horizon without an action.',
+    ),
   memoryLimitDatabaseBytes: number
     .optional()
     .describe('The database size above which the user’s host loses its margin of memory, at today’s cluster size.'),

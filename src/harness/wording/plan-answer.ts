@@ -72,13 +72,22 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     text: `Set the snapshot count to ${formatCount(needed)}${needed === 10_000 ? ', as in etcd 3.6,' : ''} to save ${saves}.`,
     command: `--snapshot-count=${needed}`,
   }),
+  'set-quota': ({ needed }) => ({
+    id: 'raise-quota',
+    kind: 'setting',
+    text: `Start etcd with a quota of ${formatBytes(needed)}, because the database outgrows the default.`,
+    command: `--quota-backend-bytes=${needed}`,
+  }),
   'upgrade-volume': ({ to, diskName }) => ({
     kind: 'purchase',
-    text:
-      parseVolumeName(diskName).product === 'gp2'
-        ? `Switch to gp3, whose speed does not depend on its size. To stay on gp2, resize each volume to ${formatBytes(to.sizeBytes!)}.`
-        : `Increase each volume to ${resourcesText(to, diskName)}.`,
+    text: `Increase each volume to ${resourcesText(to, diskName)}.`,
   }),
+  'change-volume': ({ to: { sizeBytes, ...speed }, diskName }) => {
+    const volume = `${formatBytes(sizeBytes!)} of ${parseVolumeName(diskName).product}`;
+    const limits = resourcesText(speed, diskName);
+    const text = limits ? `Change each volume to ${volume} with ${limits}.` : `Change each volume to ${volume}.`;
+    return { id: 'upgrade-volume', kind: 'purchase', text };
+  },
   'faster-volume': ({ to, diskName }) => ({
     kind: 'purchase',
     text:
@@ -97,6 +106,12 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
       : diskName.startsWith('gp3-busy')
         ? 'Give etcd its own volume, or probe a root volume while its usual writers run, and plan again with the saved model.'
         : `Probe an idle ${isGiven ? '' : `${diskName} `}volume with this plan, and plan again with the saved model.`,
+    command: 'etcdmark probe DIRECTORY --plan plan.json --save-model disk.json',
+  }),
+  'probe-new-volume': ({ diskName }) => ({
+    id: 'probe',
+    kind: 'measurement',
+    text: `Plan again for ${diskName}, and probe an idle volume of that type with the new plan.`,
     command: 'etcdmark probe DIRECTORY --plan plan.json --save-model disk.json',
   }),
   'repeat-search': () => ({
@@ -175,15 +190,17 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     `The quota${members.length > 0 ? ` of ${listText(members)}` : ''} is ${formatBytes(measured)}`,
     '--quota',
   ],
-  'recommended-quota': ({ measured }) => [
-    `You raise the quota to ${formatBytes(measured)}, as recommended`,
-    '--quota 2GiB',
+  'published-sizing': ({ name, nodes }) => [
+    `The host needs ${name}’s sizing for ${pluralize(nodes, 'node')}`,
+    '--dedicated-host',
   ],
+  'unscaled-kinds': ({ kinds }) => [`More nodes add no ${listText(kinds)}`, '--growth, which scales all objects'],
+  'volume-baseline': ({ measured, product }) => [`The volumes have ${formatBytes(measured)}`, `--disk ${product}:SIZE`],
   growth: ({ measured }) => [`Growth of ${formatPercent(measured)} per month`, '--growth 10%/year'],
   'shared-host': () => ['The host also runs the control plane', '--dedicated-host'],
 };
 
 export function toStoredAssumption(assumption: Assumption): Answer['assumptions'][number] {
   const [text, flags] = lookUpWording(ASSUMPTIONS, assumption, undefined);
-  return { text, flags };
+  return { text, flags, ...(assumption.isDeciding && { isDeciding: true }) };
 }

@@ -62,9 +62,9 @@ it('assumes that Argo writes a Workflow at most every ten seconds', async () => 
   expect(kinds.find(({ name }) => name.startsWith('workflows.'))!.writesPerS).toBeCloseTo(21, 0);
 });
 
-it('starts the HTML report with an "estimated" label, then the rows, the chart, disks and settings', async () => {
+it('starts the HTML report with an "estimated" label, then disks, limits and settings', async () => {
   const page = await render(await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2'), 'html');
-  expect(page).toMatch(/estimated.*Needed now.*Database size by month.*fsync p99.*nvme-plp.*modeled.*8589934592/s);
+  expect(page).toMatch(/estimated.*fsync p99.*nvme.*Modeled.*Needed now.*Database size by month.*8589934592/s);
 });
 
 it.each([

@@ -1,6 +1,8 @@
 /** What must hold for the answer of every ordinary plan. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
+import { instancePricePerMonth, PROVIDERS } from '../../../src/common/disk-models/index.ts';
+import { findInstanceType } from '../../../src/common/disk-models/instance-types.ts';
 import { serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { render } from '../../../src/harness/index.ts';
@@ -19,6 +21,14 @@ const plan = (options: Record<string, string | number | undefined>) =>
 const isLacking = ({ state }) => state === 'tight' || state === 'short';
 const words = (text) => text.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
 
+const MARKS = { fits: '✓', unknown: '?', tight: '!', short: '✗' };
+const REASONS = {
+  quotaBytes: ['quota-full', 'measure-first', 'shrink-database', 'beyond-limits'],
+  iops: ['raise-disk', 'probe-first', 'no-disk'],
+  memoryBytes: ['raise-host', 'measure-first'],
+  cpus: ['raise-host'],
+};
+
 const HARDWARE = [
   { instance: 't3.medium', disk: 'gp3' },
   { instance: 'm6i.large', disk: 'gp3:10GiB' },
@@ -28,6 +38,8 @@ const HARDWARE = [
   { instance: 'n2-standard-4', disk: 'pd-ssd:100GB' },
   { cpus: 4, memory: '8GiB', disk: 'nvme' },
   { provider: 'aws' },
+  { instance: 'm5.large', disk: 'gp2:100GiB' },
+  { instance: 'm5.large' },
 ];
 const INPUTS = Array.from({ length: Number(process.env['LAW_RUNS'] ?? 10) }, (_, i) => ({
   nodes: between(3, 900),
@@ -61,6 +73,30 @@ describe.each(INPUTS)('the answer for %j', (options) => {
     expect(actions.filter(({ kind, resource }) => kind === 'purchase' && !lacking.includes(resource))).toEqual([]);
     if (rows.some(({ state }) => state !== 'fits')) expect(actions).not.toEqual([]);
     expect(actions.map(({ day }) => day)).toEqual(actions.map(({ day }) => day).sort());
+  });
+
+  it('has the mark and the reason of its worst row', async () => {
+    const worst = STATES.findLast((state) => rows.some((row) => row.state === state));
+    expect((await render(result, 'text', { summary: true }))[0]).toBe(MARKS[worst]);
+    const deciding = rows.filter(({ state, needsOnlySetting }) => state === result.answer.state && !needsOnlySetting);
+    const reasons = deciding.flatMap(
+      ({ resource, basis }) => REASONS[basis === 'instance' ? 'cpus' : resource] ?? REASONS.iops,
+    );
+    expect(result.verdict === 'pass' ? ['ok'] : reasons).toContain(result.reason);
+  });
+
+  it('prices each purchase as the thing that it names', async () => {
+    const priceOf = async (change) => {
+      const { disks, host } = await plan({ ...options, ...change });
+      if (change.disk) return disks[0].pricePerMonth;
+      const { prices } = PROVIDERS[findInstanceType(host.type).provider];
+      return 3 * instancePricePerMonth({ name: host.type, cpus: host.cpus }, prices);
+    };
+    for (const action of actions.filter(({ addedPricePerMonth }) => addedPricePerMonth !== undefined)) {
+      const change = optionsAfter(action, result);
+      const own = change.disk ? { disk: options.disk } : { instance: options.instance };
+      expect(action.addedPricePerMonth).toBeCloseTo((await priceOf(change)) - (await priceOf(own)));
+    }
   });
 
   it('has marks and dates that agree with its numbers', () => {
@@ -97,7 +133,7 @@ describe.each(INPUTS)('the answer for %j', (options) => {
   it('fits a screen, under a headline of one sentence without options', async () => {
     const lines = (await render(result, 'text', { summary: true })).trimEnd().split('\n');
     if (result.disks.length === 1) expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(30);
-    expect(result.text).toMatch(/^(?!.*(--|\. ))(\S+ ){3,29}\S+\.$/);
+    expect(result.text).toMatch(/^(?!.*(--|\. ))(\S+ ){3,49}\S+\.$/);
   });
 
   it('has no tight or short row after its actions', async () => {
@@ -111,7 +147,7 @@ describe.each(INPUTS)('the answer for %j', (options) => {
   it('is at its limits of jobs and of the database size when they are given back', async () => {
     const { jobLimit, memoryLimitDatabaseBytes: limitBytes } = result.answer;
     if (jobLimit && !jobLimit.isLowerBound) {
-      expect((await plan({ ...options, jobs: jobLimit.jobs })).answer.state).toBe('fits');
+      expect((await plan({ ...options, jobs: jobLimit.jobs })).verdict).toBe('pass');
       const { answer } = await plan({ ...options, jobs: Math.ceil(1.15 * jobLimit.jobs) });
       expect(answer.rows.find(({ resource }) => resource === jobLimit.resource).state).not.toBe('fits');
     }

@@ -1,28 +1,35 @@
 /** Builds a plan's answer from its rows: their actions, their limits and their assumptions. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { type Action, answerState, type DecidedAnswer } from '../../judge/plan/answer.ts';
-import type { AnswerRow } from '../../results/plan-answer.ts';
+import { cpuNeed, memoryNeed } from '../../judge/plan/host.ts';
+import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
+import type { Answer, AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
 import type { Host } from '../../results/plan-limits.ts';
+import { findInterimHost } from '../limits/host-choice.ts';
+import type { WorkloadUse } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
+import { listActions } from './actions.ts';
 import { listAssumptions } from './assumptions.ts';
-import { listHostActions } from './host-actions.ts';
+import { findGuess } from './guess.ts';
 import { findJobLimit } from './job-limit.ts';
-import { listOtherActions } from './other-rows.ts';
-import { listQuotaActions } from './quota-actions.ts';
-import type { Row } from './row.ts';
+import { readAmounts, type Row } from './row.ts';
 import { type Rows, shownRows } from './rows.ts';
-import { listVolumeActions } from './volume-actions.ts';
 
 export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined): DecidedAnswer {
   const shown = shownRows(parts, rows).map(toAnswerRow);
   const actions = listActions(parts, rows);
+  const guess = findGuess(parts, rows, actions);
   return {
     state: answerState(shown),
     question: parts.question,
     rows: shown,
     actions,
-    assumptions: listAssumptions(parts, rows, actions),
+    assumptions: listAssumptions(parts, rows, actions, guess),
     ...definedOf({
+      guess,
+      notChecked: listUnchecked(parts, rows),
+      optionalQuota: findOptionalQuota(parts, rows),
+      interimHost: interimHost(parts, rows, actions),
       sharedHost: rows.host?.shared,
       jobLimit: findJobLimit(parts, rows),
       memoryLimitDatabaseBytes: memoryLimitBytes(parts, host),
@@ -30,44 +37,32 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
   };
 }
 
-function toAnswerRow({
-  resource,
-  state,
-  has,
-  basis,
-  today,
-  atHorizon,
-  worstCase,
-  day,
-  needsOnlySetting,
-}: Row): AnswerRow {
-  return {
-    resource,
-    state,
-    has,
-    basis,
-    today,
-    atHorizon,
-    ...definedOf({ worstCase }),
-    day,
-    ...definedOf({ needsOnlySetting }),
-  };
+function toAnswerRow(row: Row): AnswerRow {
+  const { resource, state, has, basis, today, atHorizon, worstCase, day, needsOnlySetting } = row;
+  const dueDay = day !== null && row.dueDay < day ? row.dueDay : undefined;
+  return { resource, state, has, basis, today, atHorizon, day, ...definedOf({ worstCase, dueDay, needsOnlySetting }) };
 }
 
-/** In order of date. */
-function listActions(parts: PlanParts, { quota, volume, host, others }: Rows): Action[] {
-  const actions = [
-    ...listQuotaActions(parts, quota),
-    ...(volume ? listVolumeActions(parts, volume) : []),
-    ...(host ? listHostActions(parts, host) : []),
-    ...listOtherActions(others),
-  ];
-  return actions.sort((a, b) => a.day.localeCompare(b.day) || Number(addsSpace(b)) - Number(addsSpace(a)));
+/** The needs that have no row, because the user did not describe the disk or the host. */
+function listUnchecked(parts: PlanParts, { volume, host }: Rows): Answer['notChecked'] {
+  if (host === undefined) return undefined;
+  const sharing = host.shared && parts.host.controlPlane;
+  const needs: [AnswerResource, (use: WorkloadUse) => number][] = [];
+  if (volume === undefined) needs.push(['iops', (use) => speedNeed(use.disk(), MAX_BURST_BUCKET_S).iops]);
+  if (host.size.length === 0)
+    needs.push(['cpus', (use) => cpuNeed(use, sharing)], ['memoryBytes', (use) => memoryNeed(use, sharing)]);
+  const unchecked = needs.map(([resource, need]) => ({ resource, need: readAmounts(need, parts).atHorizon }));
+  return unchecked.length > 0 ? unchecked : undefined;
 }
 
-/** A defragmentation and a larger quota need the space, so it comes first. */
-function addsSpace({ id, resource }: Action): boolean {
-  return resource === 'sizeBytes' && (id === 'upgrade-volume' || id === 'faster-volume');
+function findOptionalQuota({ advisedSizing }: PlanParts, { quota }: Rows): Answer['optionalQuota'] {
+  const { quotaBytes, volumeBytes, largestQuotaBytes = quota.has } = advisedSizing;
+  return quota.state === 'fits' && quotaBytes > largestQuotaBytes ? { quotaBytes, volumeBytes } : undefined;
+}
+
+function interimHost(parts: PlanParts, { host }: Rows, actions: readonly Action[]): Answer['interimHost'] {
+  if (parts.isOrder) return host!.shared && findInterimHost(parts, host!.shared);
+  return actions.find((action) => action.id === 'larger-host')?.interim;
 }
 
 /** Undefined unless the user's host runs out of memory before the database fills the quota. */

@@ -1,6 +1,10 @@
 /** The assumptions that can change the answer, and that the user has not replaced. */
+import { GIB } from '../../../common/base/byte-units.ts';
 import { parseVolumeName } from '../../../common/disk-models/index.ts';
 import type { Action, Assumption } from '../../judge/plan/answer.ts';
+import { restsOnSizing } from '../../judge/plan/host.ts';
+import { publishedSizing } from '../../judge/plan/published-sizings.ts';
+import type { Guess } from '../../results/plan-answer.ts';
 import { isDriveClass } from '../../judge/plan/volume.ts';
 import { PODS_PER_NODE } from '../../workload/index.ts';
 import type { Cluster } from '../estimate/cluster.ts';
@@ -9,30 +13,61 @@ import { hasPipelines } from '../estimate/job-objects.ts';
 import type { PlanParts } from '../parts.ts';
 import { openPipelineParameters } from './quota-actions.ts';
 import { unreadQuota } from './quota-row.ts';
+import type { HostRows } from './host-rows.ts';
+import { isLacking, type Row } from './row.ts';
 import type { Rows } from './rows.ts';
 import type { VolumeRows } from './volume-rows.ts';
 
-/** Largest effect first. */
-export function listAssumptions(parts: PlanParts, rows: Rows, actions: readonly Action[]): Assumption[] {
+/** Assumed: a resource type below this share of the database does not change a plan. */
+const MIN_KIND_SHARE = 0.05;
+
+/** Those that decide come first. Otherwise, largest effect first. */
+export function listAssumptions(
+  parts: PlanParts,
+  rows: Rows,
+  actions: readonly Action[],
+  guess: Guess | undefined,
+): Assumption[] {
   const raisesQuota = actions.some((action) => action.id === 'free-space' && action.remedy.id === 'raise-quota');
-  return [
-    ...aboutQuota(parts, rows, raisesQuota),
+  const assumptions = [
+    ...aboutQuota(parts, rows),
+    ...aboutChange(parts),
     ...aboutJobs(parts),
     ...(rows.volume ? aboutVolume(parts, rows.volume, raisesQuota) : []),
     ...aboutContents(parts),
-    ...aboutRest(parts, rows),
+    ...aboutGrowth(parts),
+    ...(rows.host ? aboutHost(parts, rows.host) : []),
   ];
+  return assumptions
+    .map((assumption) => (assumption.id === guess?.input ? { ...assumption, isDeciding: true } : assumption))
+    .sort((a, b) => Number(b.isDeciding ?? false) - Number(a.isDeciding ?? false));
 }
 
-function* aboutQuota(parts: PlanParts, { quota, volume }: Rows, raisesQuota: boolean): Generator<Assumption> {
+function* aboutQuota(parts: PlanParts, { quota }: Rows): Generator<Assumption> {
   const { alarms } = currentState(parts.cluster);
-  const { quotaBytes } = parts.hardware.needs.order.sizing;
   const unread = unreadQuota(parts);
-  if (alarms.origin === 'assumed' && alarms.value.includes('NOSPACE')) yield { id: 'alarm' };
-  if (unread) yield { id: 'quota', measured: unread.assumedBytes, members: unread.names };
-  const lacksSpace = volume?.rows.some(({ resource, state }) => resource === 'sizeBytes' && state !== 'fits');
-  if (quota.basis === 'default' && !raisesQuota && quotaBytes > quota.has && lacksSpace)
-    yield { id: 'recommended-quota', measured: quotaBytes };
+  if (alarms.origin === 'assumed' && alarms.value.includes('NOSPACE')) yield { id: 'alarm', isDeciding: true };
+  if (unread) yield { id: 'quota', measured: unread.assumedBytes, members: unread.names, isDeciding: true };
+  // The volume may be too small for any larger quota.
+  const isKept =
+    quota.basis === 'default' && parts.hardware.needs.order.sizing.quotaBytes < parts.advisedSizing.quotaBytes;
+  if (isKept || (quota.basis === 'assumed' && !unread))
+    yield { id: 'quota', measured: quota.has, members: [], isDeciding: isKept };
+}
+
+/** --what-if nodes scales only what belongs to nodes and pods. */
+function* aboutChange({ options, cluster, hardwareNow }: PlanParts): Generator<Assumption> {
+  if ((options.target?.nodes ?? options.target?.pods) === undefined) return;
+  const { kinds, databaseBytes } = hardwareNow.needs;
+  const isFixed = (name: string): boolean =>
+    cluster.kinds.some((kind) => kind.name === name && !kind.at && ['load', 'nothing'].includes(kind.growsWith));
+  const names = kinds
+    .filter(
+      ({ name, liveBytes, historyBytes }) =>
+        isFixed(name) && liveBytes + historyBytes >= MIN_KIND_SHARE * databaseBytes.value,
+    )
+    .map(({ name }) => name);
+  if (names.length > 0) yield { id: 'unscaled-kinds', kinds: names, isDeciding: true };
 }
 
 /** The workload with jobs, or else the one with the largest database. */
@@ -54,12 +89,20 @@ function* aboutJobs(parts: PlanParts): Generator<Assumption> {
     yield { id: 'object-size', kind: assumedSize.kind, measured: assumedSize.valueBytes };
 }
 
-function* aboutVolume({ hardware }: PlanParts, { disk }: VolumeRows, raisesQuota: boolean): Generator<Assumption> {
+function* aboutVolume(
+  { hardware }: PlanParts,
+  { disk, rows }: VolumeRows,
+  raisesQuota: boolean,
+): Generator<Assumption> {
   const { sizing, present } = hardware.needs.order;
   const { offer, volume } = disk;
   const product = volume.confidence === 'measured' ? undefined : parseVolumeName(volume.name).product;
-  if (offer.probe?.mayHaveCredits) yield { id: 'no-burst-credits' };
-  if (raisesQuota && present?.isSizeKnown === false) yield { id: 'volume-size', needed: sizing.volumeBytes, product };
+  if (offer.probe?.mayHaveCredits) yield { id: 'no-burst-credits', isDeciding: true };
+  const isSpeedPerGiB = product === 'gp2' || parseVolumeName(volume.name).type?.perGiB !== undefined;
+  if (product !== undefined && present?.isSizeKnown === false && isSpeedPerGiB)
+    yield { id: 'volume-baseline', measured: GIB * offer.sizeGiB, product, isDeciding: rows.some(isLacking) };
+  else if (raisesQuota && present?.isSizeKnown === false)
+    yield { id: 'volume-size', needed: sizing.volumeBytes, product };
   if (isDriveClass({ ...offer, reason: offer.ruling.id })) yield { id: 'drive-class', title: offer.title };
   if (product !== undefined && product !== 'gp3-busy' && volume.name !== 'gp3-busy')
     yield { id: 'dedicated-volume', isGp3: product === 'gp3' };
@@ -77,11 +120,23 @@ function* aboutContents(parts: PlanParts): Generator<Assumption> {
   if (!arePodsGiven && (!isMeasured || sharesHost(parts))) yield { id: 'pods', measured: PODS_PER_NODE };
 }
 
-function* aboutRest(parts: PlanParts, { quota }: Rows): Generator<Assumption> {
-  const { growthPerMonth, isGrowthAssumed = true } = parts.options;
-  if (quota.basis === 'assumed' && !unreadQuota(parts)) yield { id: 'quota', measured: quota.has, members: [] };
-  if (isGrowthAssumed && parts.forecast.horizon.months > 0) yield { id: 'growth', measured: growthPerMonth };
-  if (sharesHost(parts)) yield { id: 'shared-host' };
+function* aboutGrowth({ options, forecast }: PlanParts): Generator<Assumption> {
+  const { growthPerMonth, isGrowthAssumed = true } = options;
+  if (isGrowthAssumed && forecast.horizon.months > 0) yield { id: 'growth', measured: growthPerMonth };
+}
+
+function* aboutHost(parts: PlanParts, { size, shared }: HostRows): Generator<Assumption> {
+  const { hardware, host, isOrder } = parts;
+  const sharing = isOrder ? shared && host.controlPlane : host.sharing;
+  if (sharing === undefined) return;
+  const uses = hardware.axes.growth(hardware.axes.horizon);
+  const deciding = isOrder ? size : size.filter(isLacking);
+  const restsOnTable = ({ resource }: Row): boolean =>
+    uses.some((use) => restsOnSizing(resource === 'cpus' ? 'cpus' : 'memoryBytes', use, sharing));
+  if (deciding.some(restsOnTable)) {
+    const nodes = Math.max(...uses.map((use) => use.nodes));
+    yield { id: 'published-sizing', name: publishedSizing(nodes, sharing.distribution).name, nodes, isDeciding: true };
+  } else if (!isOrder) yield { id: 'shared-host', isDeciding: deciding.length > 0 };
 }
 
 function sharesHost({ host, options }: PlanParts): boolean {

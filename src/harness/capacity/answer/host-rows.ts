@@ -1,13 +1,13 @@
 /** The rows of the host: its memory, its vCPUs, and the limits that an instance sets on its volumes. */
-import { findInstanceTypes, instancePricePerMonth, type Speed } from '../../../common/disk-models/index.ts';
-import { readState } from '../../judge/plan/gauges.ts';
-import { cpuGauge, memoryGauge } from '../../judge/plan/host.ts';
-import { instanceSize } from '../../judge/plan/instance.ts';
+import type { Speed } from '../../../common/disk-models/index.ts';
+import { readState, type Use } from '../../judge/plan/gauges.ts';
+import { cpuGauge, memoryGauge, memoryNeed } from '../../judge/plan/host.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import type { PlannedDisk } from '../limits/hardware.ts';
-import { neededHost } from '../limits/host.ts';
+import { memorySavedBytes } from '../limits/host.ts';
+import { newHost } from '../limits/host-choice.ts';
 import type { PlanParts } from '../parts.ts';
-import { readRow, type Row } from './row.ts';
+import { beforeSetting, readRow, type Row } from './row.ts';
 
 export interface HostRows {
   /** Memory and vCPUs. Empty if the user neither has a host nor needs an order. */
@@ -19,33 +19,19 @@ export interface HostRows {
 }
 
 export function readHostRows(parts: PlanParts, disk: PlannedDisk): HostRows {
-  const shared = chooseSharedHost(parts, disk);
+  const shared = chooseSharedHost(parts);
   return { size: readSizeRows(parts, shared), disk: readInstanceRows(parts, disk), shared };
 }
 
 /** Undefined if the user has a host, or if the size of the control plane is unknown. */
-function chooseSharedHost({ hardware, host, question }: PlanParts, { volume }: PlannedDisk): Answer['sharedHost'] {
+function chooseSharedHost({ hardware, host, question }: PlanParts): Answer['sharedHost'] {
   if (host.isGiven || host.controlPlane === undefined || question.nodes === undefined) return undefined;
-  const { axes, needs } = hardware;
-  const { machine, sustained } = needs.order;
-  const needed = neededHost(axes.growth(axes.horizon), host.controlPlane);
-  const size = {
-    cpus: Math.max(host.cpus, instanceSize(needed.cpus)),
-    memoryBytes: Math.max(host.memoryBytes, instanceSize(needed.memoryBytes)),
-  };
-  const [found] = machine?.instance ? findInstanceTypes(machine.provider, { ...sustained!, ...size }, volume.name) : [];
-  if (found === undefined) return size;
-  const { name: type, cpus, memoryBytes } = found;
-  const price = instancePricePerMonth(found, hardware.prices);
-  return { cpus, memoryBytes, type, ...(price !== null && { pricePerMonth: hardware.members * price }) };
+  return newHost(hardware, host, hardware.axes.horizon, host);
 }
 
 function readSizeRows(parts: PlanParts, shared: Answer['sharedHost']): Row[] {
-  const { hardware, host } = parts;
-  const { present, disk, sizing } = hardware.needs.order;
-  // A user who has a volume or a database, but names no host, is not asked to buy one.
-  const isNew = present === undefined && disk !== null && !sizing.isMeasured;
-  if (!host.isGiven && !isNew) return [];
+  const { hardware, host, isOrder } = parts;
+  if (!host.isGiven && !isOrder) return [];
   const basis = host.isGiven ? 'current' : 'recommended';
   const memory = shared ? memoryGauge(shared.memoryBytes, host.controlPlane) : host.gauges.memory;
   const cpu = shared ? cpuGauge(shared.cpus, host.controlPlane) : host.gauges.cpu;
@@ -55,7 +41,15 @@ function readSizeRows(parts: PlanParts, shared: Answer['sharedHost']): Row[] {
     readState([memory], hardware.axes.growth(factor)) === 'unknown' ? null : need;
   const today = unlessUnknown(memoryRow.today, 1);
   const atHorizon = unlessUnknown(memoryRow.atHorizon, hardware.axes.horizon);
-  return [{ ...memoryRow, today, atHorizon }, readRow(cpu, basis, parts)];
+  return [withOwnSnapshotCount({ ...memoryRow, today, atHorizon }, parts), readRow(cpu, basis, parts)];
+}
+
+/** The memory is sized for the recommended snapshot count, which a new cluster has from the start. */
+function withOwnSnapshotCount(row: Row, parts: PlanParts): Row {
+  const { isGiven, sharing, memoryBytes } = parts.host;
+  const savedBytes = isGiven ? memorySavedBytes(parts) : 0;
+  if (savedBytes <= 0) return row;
+  return beforeSetting(row, (use: Use) => memoryNeed(use, sharing, memoryBytes, savedBytes), parts);
 }
 
 function readInstanceRows(parts: PlanParts, { offer }: PlannedDisk): Row[] {

@@ -3,6 +3,7 @@ import type { Action, Step } from '../../judge/plan/answer.ts';
 import type { Remedy } from '../../judge/plan/remedies.ts';
 import { isNearQuota } from '../../judge/sizing.ts';
 import { hasAssumedSizes, hasPipelines } from '../estimate/job-objects.ts';
+import { ownQuotaBytes } from '../order/sizing.ts';
 import type { PlanParts } from '../parts.ts';
 import { type QuotaRow, unreadQuota } from './quota-row.ts';
 
@@ -23,9 +24,15 @@ export function listQuotaActions(parts: PlanParts, row: QuotaRow): Action[] {
   const unread = unreadQuota(parts);
   const lookUps = unread && row.state !== 'fits' ? [dueToday({ id: 'read-quota', members: unread.names })] : [];
   const measurements = listMeasurements(parts).map(dueToday);
-  const changes = listChanges(parts, row);
+  const changes = [...listFirstSettings(parts, row).map(dueToday), ...listChanges(parts, row)];
   // Steps that are needed at any estimate do not wait for a measurement.
   return fullest.quota.recovery ? [...lookUps, ...changes, ...measurements] : [...lookUps, ...measurements, ...changes];
+}
+
+/** A new cluster must get the recommended quota if its database would outgrow the default. */
+function listFirstSettings({ cluster, hardware: { axes } }: PlanParts, { has, basis }: QuotaRow): Step[] {
+  const outgrowsDefault = axes.ends().some((use) => isNearQuota(use.databaseBytes(), ownQuotaBytes(cluster)));
+  return basis === 'recommended' && outgrowsDefault ? [{ id: 'set-quota', needed: has }] : [];
 }
 
 /** The steps that free space, and the settings that they assume. */

@@ -9,7 +9,7 @@ import { splitFile } from '../estimate/file-parts.ts';
 import { estimateUsage } from '../estimate/needs.ts';
 import { findFirstDay } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
-import { readAmounts, type Row } from './row.ts';
+import { isLacking, readAmounts, type Row } from './row.ts';
 
 const { quotaFullShare } = DEFAULT_THRESHOLDS;
 
@@ -27,16 +27,19 @@ export function readQuotaRow(parts: PlanParts): QuotaRow {
     findFirstDay(isReached, hardware.axes, forecast);
   const alertDay = firstDayOf((use) => isNearQuota(use.databaseBytes(), has));
   const overflows = cannotRaiseInTime(parts);
+  const { sizing } = hardware.needs.order;
+  const needsCompaction = sizing.autoCompaction !== undefined && !parts.isOrder;
   const state = quotaState(fullest.quota, {
     losesMargin: alertDay !== null,
     overflows,
+    needsCompaction,
     mayHitUnreadQuota: unreadQuota(parts) !== undefined && (alertDay !== null || mayFillUnreadQuota(parts, has)),
   });
   const dueDay = state === 'unknown' ? forecast.today : findDueDay(parts, has, alertDay);
   const day = overflows ? firstDayOf((use) => use.databaseBytes() > has)! : dueDay;
   const { today, atHorizon } = readAmounts(gauge.need!, parts);
   // An alarm, or history that nothing compacts, is a problem at any estimated size. No amount would explain the state.
-  const isAboutSize = fullest.quota.recovery === undefined || alertDay !== null;
+  const isAboutSize = alertDay !== null || state === 'fits' || state === 'unknown';
   const beginsBeforeAlert = state !== 'fits' && state !== 'unknown' && day === forecast.today && alertDay !== day;
   return {
     resource: 'quotaBytes',
@@ -51,6 +54,7 @@ export function readQuotaRow(parts: PlanParts): QuotaRow {
     dueDay,
     alertDay,
     gauge,
+    ...(sizing.quotaBytes > has && isLacking({ state }) && { tunedGauge: quotaGauge(sizing.quotaBytes) }),
   };
 }
 
@@ -80,7 +84,10 @@ function currentQuota(parts: PlanParts): Pick<QuotaRow, 'has' | 'basis'> {
   // A larger file proves that the quota is not the default.
   if (sizing.isMeasured && splitFile(cluster, hardwareNow.needs).fileBytes > has)
     return { has: fullest.quota.quotaBytes, basis: 'assumed' };
-  return { has, basis: has === current.quotaBytes.value ? 'default' : 'current' };
+  if (has !== current.quotaBytes.value) return { has, basis: 'current' };
+  return parts.isOrder && sizing.quotaBytes > has
+    ? { has: sizing.quotaBytes, basis: 'recommended' }
+    : { has, basis: 'default' };
 }
 
 /** Whether the database exceeds a known quota at once, or even the recommended quota within the horizon. */

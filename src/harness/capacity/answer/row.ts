@@ -1,16 +1,18 @@
 /** Reads a gauge from today to the horizon, which gives a row of the answer. */
-import { isAtLeast } from '../../judge/plan/answer.ts';
-import { type Gauge, readState } from '../../judge/plan/gauges.ts';
+import { isAtLeast, worstState } from '../../judge/plan/answer.ts';
+import { type Gauge, readState, type Use } from '../../judge/plan/gauges.ts';
 import type { AnswerRow } from '../../results/plan-answer.ts';
 import type { State } from '../../results/plan-terms.ts';
 import { findFirstDay, type WorkloadUse } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
 
-export interface Row extends AnswerRow {
+export interface Row extends Omit<AnswerRow, 'dueDay'> {
   /** When to act: the day on which the margin is lost, which can be before the row's state begins. */
   readonly dueDay: string;
   /** Judges the resource under other loads. Absent if the row does not depend on the load. */
   readonly gauge?: Gauge;
+  /** The same after the settings that the plan recommends, if the row depends on one. */
+  readonly tunedGauge?: Gauge;
 }
 
 export function readRow(gauge: Gauge, basis: Row['basis'], parts: PlanParts): Row {
@@ -30,6 +32,19 @@ export function readRow(gauge: Gauge, basis: Row['basis'], parts: PlanParts): Ro
     dueDay: (state === 'short' ? firstDayOf('tight') : day) ?? forecast.today,
     gauge,
   };
+}
+
+/**
+ * For a resource of which etcd needs `untunedNeed` until a setting is changed. If the setting alone makes the row fit, the row shows that
+ * need, and is tight until then.
+ */
+export function beforeSetting(tuned: Row, untunedNeed: (use: Use) => number, parts: PlanParts): Row {
+  const tunedGauge = tuned.gauge!;
+  if (tuned.state !== 'fits') return tuned;
+  const state = (use: Use): State =>
+    worstState([tunedGauge.state(use), untunedNeed(use) > tunedGauge.has ? 'tight' : 'fits']);
+  const row = readRow({ ...tunedGauge, need: untunedNeed, state }, tuned.basis, parts);
+  return row.state === 'fits' ? tuned : { ...row, needsOnlySetting: true, tunedGauge };
 }
 
 /** The most that any workload needs, today and at the horizon. */
@@ -54,7 +69,7 @@ export function earliestDueDay(rows: readonly Row[]): string {
   return rows.map(({ dueDay }) => dueDay).sort()[0]!;
 }
 
-/** Whether the row is known to lack something, which alone justifies a purchase. */
-export function isLacking({ state }: Pick<Row, 'state'>): boolean {
-  return isAtLeast(state, 'tight');
+/** Whether the row is known to lack something that no setting provides, which alone justifies a purchase. */
+export function isLacking({ state, needsOnlySetting }: Pick<Row, 'state' | 'needsOnlySetting'>): boolean {
+  return isAtLeast(state, 'tight') && !needsOnlySetting;
 }

@@ -9,7 +9,7 @@ import { type QuotaRow, readQuotaRow } from './quota-row.ts';
 import type { Row } from './row.ts';
 import { readVolumeRows, type VolumeRows } from './volume-rows.ts';
 
-/** A managed cluster has neither a volume nor a host. */
+/** A managed cluster has neither a volume nor a host. Another one has no volume if the user did not describe it. */
 export interface Rows {
   readonly quota: QuotaRow;
   readonly volume: VolumeRows | undefined;
@@ -18,11 +18,10 @@ export interface Rows {
 }
 
 export function readRows(parts: PlanParts): Rows {
-  const quota = readQuotaRow(parts);
   const disk = plannedDisk(parts.hardware);
   return {
-    quota,
-    volume: disk && readVolumeRows(parts, disk, quota),
+    quota: readQuotaRow(parts),
+    volume: disk && parts.judgesDisk ? readVolumeRows(parts, disk) : undefined,
     host: disk && readHostRows(parts, disk),
     others: readOtherRows(parts),
   };

@@ -1,6 +1,7 @@
 /** What to do about the volume's rows. */
 import { GIB } from '../../../common/base/byte-units.ts';
 import { definedOf } from '../../../common/base/defined.ts';
+import { parseVolumeName } from '../../../common/disk-models/index.ts';
 import type { Action, Step } from '../../judge/plan/answer.ts';
 import type { JudgedDiskOption } from '../../judge/plan/computed.ts';
 import type { Resources } from '../../results/run/index.ts';
@@ -23,12 +24,10 @@ export function listVolumeActions(parts: PlanParts, volumeRows: VolumeRows): Act
     const step = upgraded ? upgrade(disk.offer, upgraded, [...lacking, ...unknown]) : replace(disk.offer, lacking);
     actions.push(dueFor(lacking, step));
   }
-  const isChangedFirst = actions[0]?.day === parts.forecast.today;
-  // The step that replaces a volume includes its probe.
-  const isReplacedFirst = isChangedFirst && actions[0]!.id === 'faster-volume';
-  if (unknown.length > 0 && !isReplacedFirst) {
-    const diskName = isChangedFirst && upgraded ? upgraded.name : disk.offer.name;
-    actions.push(dueFor(unknown, measure(parts, volumeRows, diskName)));
+  if (unknown.length > 0) {
+    const isChangedFirst = actions[0]?.day === parts.forecast.today;
+    const step = isChangedFirst ? measureSuccessor(parts, volumeRows, actions[0]!) : measure(parts, volumeRows);
+    if (step) actions.push(dueFor(unknown, step));
   }
   return actions;
 }
@@ -41,7 +40,16 @@ function isOwned({ hardware }: PlanParts, { disk }: VolumeRows): boolean {
   return hardware.needs.order.present !== undefined || disk.volume.confidence === 'measured';
 }
 
-function measure(parts: PlanParts, rows: VolumeRows, diskName: string): Step {
+/** What remains to be measured once the volume has been changed. */
+function measureSuccessor(parts: PlanParts, rows: VolumeRows, change: Step): Step | undefined {
+  const { order, disks } = parts.hardware.needs;
+  const upgraded = order.present && disks[1];
+  if (upgraded) return upgraded.verdict === 'pass' ? undefined : { id: 'probe-new-volume', diskName: upgraded.name };
+  // The step that asks for a faster volume includes its probe.
+  return change.id === 'faster-volume' ? undefined : measure(parts, rows);
+}
+
+function measure(parts: PlanParts, rows: VolumeRows): Step {
   const { offer, volume } = rows.disk;
   const ruling = rows.fault ?? offer.ruling;
   if (offer.isDurabilityInDoubt) return { id: 'check-durability' };
@@ -50,9 +58,9 @@ function measure(parts: PlanParts, rows: VolumeRows, diskName: string): Step {
   return {
     id: 'probe',
     ruling,
-    diskName,
+    diskName: offer.name,
     isProbed: volume.confidence === 'measured',
-    isGiven: diskName === offer.name && volume.given !== undefined && isOnlyChoice,
+    isGiven: volume.given !== undefined && isOnlyChoice,
   };
 }
 
@@ -62,6 +70,12 @@ function upgrade(from: JudgedDiskOption, to: JudgedDiskOption, open: readonly Ro
     (to[key] ?? 0) > (from[key] ?? 0) ? unit * to[key]! : undefined;
   const followsIops = to.iops !== from.iops && open.every(({ resource }) => resource !== 'mibPerS');
   const hasPrices = to.pricePerMonth !== null && from.pricePerMonth !== null;
+  const addedPrice = hasPrices ? to.pricePerMonth! - from.pricePerMonth! : undefined;
+  if (parseVolumeName(to.name).product !== parseVolumeName(from.name).product) {
+    const { iops, mibPerS } = parseVolumeName(to.name).given;
+    const amounts = definedOf({ sizeBytes: GIB * to.sizeGiB, iops, mibPerS });
+    return { id: 'change-volume', to: amounts, diskName: to.name, addedPrice };
+  }
   return {
     id: 'upgrade-volume',
     to: definedOf({
@@ -70,7 +84,7 @@ function upgrade(from: JudgedDiskOption, to: JudgedDiskOption, open: readonly Ro
       mibPerS: followsIops ? undefined : raised('mibPerS'),
     }),
     diskName: to.name,
-    addedPrice: hasPrices ? to.pricePerMonth! - from.pricePerMonth! : undefined,
+    addedPrice,
   };
 }
 

@@ -1,17 +1,17 @@
 /** The rows of the volume: its size, its speed or the load that a probe covers, and its health if that is in doubt. */
 import type { Speed } from '../../../common/disk-models/index.ts';
-import { sizeKeptQuota } from '../../judge/plan/answer.ts';
 import { diskState } from '../../judge/plan/disk-state.ts';
 import { type FitRuling, isCoveredByProbe } from '../../judge/plan/fit.ts';
 import { type Gauge, readState, type Use } from '../../judge/plan/gauges.ts';
 import { wholeCount } from '../../judge/plan/limits.ts';
 import { speedNeed } from '../../judge/plan/need.ts';
 import { findFault, isDriveClass } from '../../judge/plan/volume.ts';
+import { minVolumeFor } from '../../judge/sizing.ts';
 import { worstFirst } from '../../results/run/index.ts';
 import type { PlannedDisk } from '../limits/hardware.ts';
 import { findGrowth } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
-import { constantRow, isLacking, readAmounts, readRow, type Row } from './row.ts';
+import { beforeSetting, constantRow, isLacking, readAmounts, readRow, type Row } from './row.ts';
 
 export interface VolumeRows {
   readonly disk: PlannedDisk;
@@ -23,10 +23,10 @@ export interface VolumeRows {
 /** The rulings that the row of a probe's load explains. */
 const UNTESTED_LOADS: readonly FitRuling['id'][] = ['larger-database', 'unconfirmed-limit'];
 
-export function readVolumeRows(parts: PlanParts, disk: PlannedDisk, quota: Row): VolumeRows {
+export function readVolumeRows(parts: PlanParts, disk: PlannedDisk): VolumeRows {
   const { offer, volume, gauges } = disk;
   const basis = isOwned(parts, disk) ? 'current' : 'recommended';
-  const sizes = Number.isFinite(gauges.size.has) ? [readSizeRow(parts, disk, basis, quota)] : [];
+  const sizes = Number.isFinite(gauges.size.has) ? [readSizeRow(parts, disk, basis)] : [];
   const faults = parts.hardware.axes.ends().flatMap((use) => findFault(volume, use.disk()) ?? []);
   const fault = worstFirst(faults).find(({ id }) => !UNTESTED_LOADS.includes(id));
   // A drive class stands for many products, so its speed is what a probe must show.
@@ -49,13 +49,13 @@ function isOwned({ hardware: { needs } }: PlanParts, { offer, volume }: PlannedD
   return needs.order.present !== undefined || volume.confidence === 'measured' || isOwnDrive || !needs.order.disk;
 }
 
-function readSizeRow(parts: PlanParts, { gauges }: PlannedDisk, basis: Row['basis'], quota: Row): Row {
+function readSizeRow(parts: PlanParts, { gauges }: PlannedDisk, basis: Row['basis']): Row {
   const row = readRow(gauges.size, basis, parts);
-  const sizing = sizeKeptQuota(parts.hardware.needs.order.sizing, quota);
-  if (row.state !== 'fits' || sizing === undefined) return row;
-  // The volume only has to hold the quota that the user keeps.
-  const need = (use: Use): number => gauges.size.need!({ ...use, disk: () => ({ ...use.disk(), sizing }) });
-  return { ...row, ...readAmounts(need, parts) };
+  const longerWalBytes = parts.hardware.needs.order.sizing.replacedSnapshotCount?.walBytes;
+  if (parts.isOrder || longerWalBytes === undefined) return row;
+  const untunedNeed = (use: Use): number =>
+    Math.max(gauges.size.need!(use), minVolumeFor(use.disk().sizing.quotaBytes, longerWalBytes));
+  return beforeSetting(row, untunedNeed, parts);
 }
 
 function readSpeedRow(parts: PlanParts, { offer, volume }: PlannedDisk, gauge: Gauge, basis: Row['basis']): Row {

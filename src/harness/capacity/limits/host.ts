@@ -1,12 +1,10 @@
-/** The host that the user has or should order, and the one to move to. */
-import { findInstanceTypes, type Speed } from '../../../common/disk-models/index.ts';
-import { findInstanceType, INSTANCE_FAMILIES, instanceTypesOf } from '../../../common/disk-models/instance-types.ts';
-import { isAtLeast } from '../../judge/plan/answer.ts';
+/** The host that the user has, or else the one for etcd alone, and what it must provide. */
+import type { Speed } from '../../../common/disk-models/index.ts';
+import { findInstanceType } from '../../../common/disk-models/instance-types.ts';
 import type { ComputedNeeds } from '../../judge/plan/computed.ts';
-import { type Gauge, readState, type Use } from '../../judge/plan/gauges.ts';
+import type { Gauge, Use } from '../../judge/plan/gauges.ts';
 import { cpuGauge, cpuNeed, instanceDiskGauges, memoryGauge, memoryNeed, type Sharing } from '../../judge/plan/host.ts';
-import { instanceSize, memoryToReserve } from '../../judge/plan/instance.ts';
-import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
+import { memoryToReserve } from '../../judge/plan/instance.ts';
 import type { Host, HostSize } from '../../results/plan-limits.ts';
 import { memoryUsage } from '../estimate/memory.ts';
 import { maxOfEach } from '../order/covering.ts';
@@ -61,26 +59,6 @@ export function neededHost(uses: readonly Use[], sharing: Sharing | undefined): 
   return maxOfEach(uses.map((use) => ({ cpus: cpuNeed(use, sharing), memoryBytes: memoryNeed(use, sharing) })));
 }
 
-/** The smallest host for the cluster at `factor` times its size. It is no smaller than the current one, and of its family if possible. */
-export function largerHost(hardware: Hardware, host: PlannedHost, factor: number): NonNullable<Host['next']> {
-  const uses = hardware.axes.growth(factor);
-  const need = neededHost(uses, host.sharing);
-  const raise = (key: keyof HostSize, gauge: Gauge): number =>
-    isAtLeast(readState([gauge], uses), 'tight') ? instanceSize(need[key]) : host[key];
-  const size = { cpus: raise('cpus', host.gauges.cpu), memoryBytes: raise('memoryBytes', host.gauges.memory) };
-  if (host.type === undefined) return size;
-  const { name } = plannedDisk(hardware)!.volume;
-  const wanted = { ...maxOfEach(uses.map((use) => speedNeed(use.disk(), MAX_BURST_BUCKET_S))), ...size };
-  const family = INSTANCE_FAMILIES.map((each) => instanceTypesOf(each, name)).find((types) =>
-    types.some(({ type }) => type === host.type),
-  )!;
-  const others = findInstanceTypes(family[0]!.provider, wanted, name).map((each) => ({ ...each, type: each.name }));
-  const found = [...family, ...others].find((each) =>
-    (['cpus', 'memoryBytes', 'iops', 'mibPerS'] as const).every((key) => each[key] >= wanted[key]),
-  );
-  return found ? { type: found.type, cpus: found.cpus, memoryBytes: found.memoryBytes } : size;
-}
-
 interface HostedWorkloads {
   readonly workloads: readonly { readonly planned: SizedWorkload }[];
   readonly hardware: Hardware;
@@ -96,11 +74,16 @@ export function reservedBytes({ workloads }: HostedWorkloads, version: 'tuned' |
   return Math.max(...reservations);
 }
 
+/** The memory that the recommended snapshot count saves at the horizon. */
+export function memorySavedBytes(hosted: HostedWorkloads): number {
+  return reservedBytes(hosted, 'cluster') - reservedBytes(hosted, 'tuned');
+}
+
 /** Whether the reservation is too small with the current snapshot count, and so is a given host. */
 export function needsLowerSnapshotCount(hosted: HostedWorkloads): boolean {
   const { axes } = hosted.hardware;
   const { isGiven, memoryBytes, sharing } = hosted.host;
-  const savedBytes = reservedBytes(hosted, 'cluster') - reservedBytes(hosted, 'tuned');
+  const savedBytes = memorySavedBytes(hosted);
   const isTooSmall = (use: Use): boolean =>
     memoryNeed(use, sharing, memoryBytes, savedBytes) > Math.max(memoryBytes, memoryNeed(use, sharing, memoryBytes));
   return savedBytes > 0 && (!isGiven || axes.growth(axes.horizon).some(isTooSmall));

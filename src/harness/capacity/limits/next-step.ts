@@ -14,7 +14,8 @@ import type { NextStep, Reach } from '../../results/plan-limits.ts';
 import { coveringNeed, coveringUpgrade, maxOfEach } from '../order/covering.ts';
 import { monthlyPrice, type SizedDisk } from '../order/disks.ts';
 import { carriedGrowth, type Hardware, hostResources, listDisks, plannedDisk } from './hardware.ts';
-import { largerHost, type PlannedHost } from './host.ts';
+import type { PlannedHost } from './host.ts';
+import { largerHost } from './host-choice.ts';
 
 /** Assumed: an upgrade should carry this many times the load, which lasts about 20 months at the default growth. */
 const UPGRADE_FACTOR = 1.5;

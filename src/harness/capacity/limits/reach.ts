@@ -17,7 +17,7 @@ import { withoutSlack } from '../estimate/file-parts.ts';
 import { memoryUsage } from '../estimate/memory.ts';
 import { databaseSize, estimateUsage, expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
 import { computeCpuUse, computeDiskLoad, computeWriteLoad, type SizedWorkload } from '../order/sized-workload.ts';
-import { sizeCluster } from '../order/sizing.ts';
+import { fitsOwnQuota, sizeCluster } from '../order/sizing.ts';
 import type { Forecast } from './forecast.ts';
 
 export interface WorkloadUse extends Use {
@@ -62,6 +62,8 @@ interface PlannedSize {
   readonly horizon: number;
   /** Covers all workloads. */
   readonly sizing: Sizing;
+  /** The same with the user's own quota, if that is smaller and the user has a volume. */
+  readonly keptSizing: Sizing | undefined;
   readonly isStrict: boolean | undefined;
 }
 
@@ -69,9 +71,8 @@ export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedS
   const { nodes, horizon } = planned;
   const axis = (subjects: readonly SizedWorkload[], resize: (cluster: Cluster, size: number) => Cluster): Axis =>
     cached((size) => subjects.map((subject) => describeUse((cluster) => resize(cluster, size), subject, planned)));
-  // The quota is set today, for all sizes up to the horizon. Any other cluster would get its own.
   const growth = cached((factor: number) => {
-    const sizing = factor >= 1 && factor <= horizon ? planned.sizing : undefined;
+    const sizing = plannedSizingAt(factor, workloads, planned);
     return workloads.map((workload) => describeUse((cluster) => scaleAll(cluster, factor), workload, planned, sizing));
   });
   const withJobs = workloads.filter(({ tuned }) => tuned.jobs?.atOnce);
@@ -91,6 +92,19 @@ export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedS
     jobs: jobsAfter(1),
     jobsAfter,
   };
+}
+
+/** A volume must hold the user's own quota while that is enough, and then the recommended one. Undefined for sizes outside the plan. */
+function plannedSizingAt(
+  factor: number,
+  workloads: readonly SizedWorkload[],
+  planned: PlannedSize,
+): Sizing | undefined {
+  const { horizon, sizing, keptSizing } = planned;
+  if (factor < 1 || factor > horizon) return undefined;
+  const keepsQuota = ({ cluster, overhead, space }: SizedWorkload): boolean =>
+    factor < (space.due?.growth ?? Infinity) && fitsOwnQuota(scaleAll(cluster, factor), overhead);
+  return keptSizing && workloads.every(keepsQuota) ? keptSizing : sizing;
 }
 
 /** As in the order, the hardware holds the database after the outlook's steps, and takes the writes before them. */

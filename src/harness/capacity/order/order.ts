@@ -11,7 +11,7 @@ import { diskNeed } from '../../judge/plan/need.ts';
 import { exceedsLimit, nearestLimit, type SizeLimit } from '../../judge/plan/limits.ts';
 import { shortfallsWithNeeds } from '../../judge/plan/fit.ts';
 import { type DiskLoad, revocationRates, writeRatesWithBursts } from '../../judge/plan/load.ts';
-import { combineSizings, maxDatabaseBytes } from '../../judge/sizing.ts';
+import { combineSizings, maxDatabaseBytes, withVolumeSizes } from '../../judge/sizing.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import type { Headroom, Sizing } from '../../results/run/index.ts';
 import { scaleAll, type Cluster } from '../estimate/cluster.ts';
@@ -24,19 +24,13 @@ import {
   monthlyPrice,
 } from './disks.ts';
 import { readValue } from '../estimate/estimate.ts';
-import {
-  coveringNeed,
-  coveringOffer,
-  coveringUpgrade,
-  coveringUsage,
-  coveringVolume,
-  maxBy,
-  maxOfEach,
-} from './covering.ts';
+import { coveringNeed, coveringOffer, coveringUsage, coveringVolume, maxBy, maxOfEach } from './covering.ts';
 import { modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from '../estimate/needs.ts';
 import { gaugesOf, type Hardware } from '../limits/hardware.ts';
 import { type Axes, buildAxes, findGrowth } from '../limits/reach.ts';
 import { computeDiskLoad, computeWriteLoad, currentBytes, type SizedWorkload } from './sized-workload.ts';
+import { ownQuotaBytes } from './sizing.ts';
+import { chooseUpgrade } from './upgrade.ts';
 import type { ClusterNeeds, WorkloadNeeds } from '../../results/plan.ts';
 import { predictLatency } from '../../judge/plan/predicted-latency.ts';
 import {
@@ -101,16 +95,21 @@ function describeDemand(
 
 /** Sizes each resource for the workload that needs the most of it. */
 export function recommendResources(workloads: readonly SizedWorkload[], options: OrderOptions): Hardware {
-  const { growth, disks } = options;
+  const { growth, disks, isStrict } = options;
   const { tuned: cluster } = maxBy(workloads, currentBytes);
   const sizing = workloads.map((workload) => workload.sizing).reduce((a, b) => combineSizings([a, b]));
   const demands = workloads.map((workload) => describeDemand(workload, sizing, options));
   const loads = demands.map(({ load }) => load);
   const hasCurrentVolume = disks.length === 1 && describesExistingVolume(disks[0]!);
   const volumes = disks.map((disk) => coveringVolume(disk, loads, hasCurrentVolume));
-  const axes = buildAxes(workloads, { nodes: cluster.nodes, horizon: growth, sizing, isStrict: options.isStrict });
+  const keptBytes = ownQuotaBytes(cluster);
+  const keptSizing =
+    hasCurrentVolume && keptBytes < sizing.quotaBytes
+      ? withVolumeSizes({ ...sizing, quotaBytes: keptBytes })
+      : undefined;
+  const axes = buildAxes(workloads, { nodes: cluster.nodes, horizon: growth, sizing, keptSizing, isStrict });
   const present = hasCurrentVolume ? assessCurrentVolume(volumes[0]!, loads, axes) : undefined;
-  const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) && coveringUpgrade(volumes[0]!, loads);
+  const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) && chooseUpgrade(volumes[0]!, demands);
   if (larger) volumes.push(larger);
   const database = largestDatabase(workloads, 'tuned');
   const speedOf = (disk: SizedDisk): DiskSpeed =>

@@ -1,9 +1,17 @@
 /** Applies the sizing rules to a cluster. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { chooseRetention, cappedHighEstimate, isNearQuota, keepTestedQuota, sizeEtcd } from '../../judge/sizing.ts';
+import {
+  chooseRetention,
+  cappedHighEstimate,
+  configuredQuota,
+  isNearQuota,
+  keepTestedQuota,
+  sizeEtcd,
+} from '../../judge/sizing.ts';
 import { APISERVER_COMPACTION } from '../../judge/plan/compaction.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { scaleAll, type Cluster } from '../estimate/cluster.ts';
+import { currentState } from '../estimate/current-state.ts';
 import { readValue } from '../estimate/estimate.ts';
 import {
   databaseSize,
@@ -43,12 +51,7 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
     version: cluster.version,
     snapshotCount: cluster.settings?.snapshotCount,
     savesMemory: cluster.lacksMemory,
-    keepsQuota:
-      cluster.lacksSpace &&
-      !isNearQuota(
-        Math.max(expectedDatabaseBytes(atHorizon, overhead), cluster.fileBytes ?? 0),
-        present!.largestQuotaBytes ?? present!.quotaBytes!,
-      ),
+    keptQuotaBytes: cluster.lacksSpace && fitsOwnQuota(atHorizon, overhead) ? ownQuotaBytes(cluster) : undefined,
   });
   const sizing = present?.quotaBytes ? needed : keepTestedQuota(needed, cluster.testedQuotaBytes);
   const { replacedCompaction: compaction } = cluster;
@@ -62,6 +65,19 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
         }
       : { replacedBytes: databaseSize({ ...cluster, compaction }, overhead).value };
   return { ...sizing, autoCompaction: { retentionS: retentionOf(cluster), ...definedOf(current) } };
+}
+
+/** The largest quota that a member has, or else the one that it is assumed to have. */
+export function ownQuotaBytes(cluster: Cluster): number {
+  const { present, testedQuotaBytes } = cluster;
+  const knownBytes = present?.largestQuotaBytes ?? present?.quotaBytes ?? configuredQuota(testedQuotaBytes);
+  return knownBytes ?? currentState(cluster).quotaBytes.value;
+}
+
+/** Whether the database stays below the alert threshold of that quota. */
+export function fitsOwnQuota(cluster: Cluster, overhead: Overhead): boolean {
+  const bytes = Math.max(expectedDatabaseBytes(cluster, overhead), cluster.fileBytes ?? 0);
+  return !isNearQuota(bytes, ownQuotaBytes(cluster));
 }
 
 /** The time until a database that nothing compacts uses `bytes`. Undefined if it is compacted, or has no writes. */

@@ -1,10 +1,8 @@
 /** The states of a plan's answer, and its actions and assumptions before they get their messages. */
-import type { Answer, AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
+import type { Answer, AnswerResource, AnswerRow, HostChoice } from '../../results/plan-answer.ts';
 import { type State, STATES } from '../../results/plan-terms.ts';
-import type { HostSize } from '../../results/plan-limits.ts';
-import type { Resources, Sizing, Verdict } from '../../results/run/index.ts';
+import type { Resources, Verdict } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
-import { equalizedQuota, withVolumeSizes } from '../sizing.ts';
 import type { FitRuling } from './fit.ts';
 import type { Remedy } from './remedies.ts';
 
@@ -23,12 +21,6 @@ export function worstState(states: readonly State[]): State {
   return states.reduce((worst, state) => (isAtLeast(worst, state) ? worst : state), 'fits');
 }
 
-/** The sizing for the user's own quota, if that fits and the recommended one is larger. The larger one is then optional. */
-export function sizeKeptQuota(sizing: Sizing, quota: AnswerRow): Sizing | undefined {
-  const keptBytes = quota.state === 'fits' && equalizedQuota(sizing);
-  return keptBytes && keptBytes < sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptBytes }) : undefined;
-}
-
 /** The worst state of the rows. A row that only needs a setting does not keep a plan from passing. */
 export function answerState(rows: readonly AnswerRow[]): State {
   return worstState(rows.map(({ state, needsOnlySetting }) => (needsOnlySetting ? 'fits' : state)));
@@ -40,15 +32,19 @@ export type Step =
   | Ruling<'measure-database', { assumption: string; parameters: readonly string[]; isManaged: boolean }>
   | Ruling<'snapshot-count', { needed: number; saves: 'memory' | 'disk space' }>
   | Ruling<'upgrade-volume', { to: Partial<Resources>; diskName: string; addedPrice: number | undefined }>
+  | Ruling<'change-volume', { to: Partial<Resources>; diskName: string; addedPrice: number | undefined }>
   | Ruling<'faster-volume', { to: Partial<Resources>; diskName: string }>
   | Ruling<'replace-disk', { ruling: FitRuling; isOwned: boolean }>
   | Ruling<'probe', { ruling: FitRuling; diskName: string; isProbed: boolean; isGiven: boolean }>
+  | Ruling<'probe-new-volume', { diskName: string }>
+  | Ruling<'set-quota', { needed: number }>
   | Ruling<
       'larger-host',
       {
         lacks: readonly AnswerResource[];
-        to: HostSize & { readonly type?: string | undefined };
+        to: HostChoice;
         addedPrice: number | undefined;
+        interim: Answer['interimHost'];
       }
     >
   | Ruling<
@@ -59,15 +55,19 @@ export type Step =
 
 export type Action = Step & { readonly resource: AnswerResource; readonly day: string };
 
-export type Assumption =
+export type Assumption = { readonly isDeciding?: boolean | undefined } & (
   | Ruling<'dedicated-volume', { isGp3: boolean }>
   | Ruling<'volume-size', { needed: number; product: string | undefined }>
   | Ruling<'drive-class', { title: string }>
   | Ruling<'quota', { measured: number; members: readonly string[] }>
-  | Ruling<'job-duration' | 'pods' | 'growth' | 'recommended-quota', { measured: number }>
+  | Ruling<'job-duration' | 'pods' | 'growth', { measured: number }>
   | Ruling<'no-custom-resources', { hasPipelines: boolean; isManaged: boolean }>
+  | Ruling<'published-sizing', { name: string; nodes: number }>
+  | Ruling<'unscaled-kinds', { kinds: readonly string[] }>
+  | Ruling<'volume-baseline', { measured: number; product: string }>
   | Ruling<'object-size', { kind: string; measured: number }>
-  | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm' | 'no-burst-credits'>;
+  | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm' | 'no-burst-credits'>
+);
 
 export interface DecidedAnswer extends Omit<Answer, 'actions' | 'assumptions'> {
   readonly actions: readonly Action[];

@@ -2,7 +2,7 @@
 import { type DiskModel, isUnlisted } from '../../../common/disk-models/index.ts';
 import type { ClusterNeeds, Plan } from '../../results/plan.ts';
 import type { Sizing, Verdict } from '../../results/run/index.ts';
-import { sizeKeptQuota } from './answer.ts';
+import { equalizedQuota, withVolumeSizes } from '../sizing.ts';
 import type { ComputedNeeds, JudgedDiskOption } from './computed.ts';
 import { type DiskJudgement, isProbablySlow, isRecommendable } from './fit.ts';
 
@@ -70,5 +70,10 @@ export function longestPlannedSyncMs(plan: PlanWithOrder): number {
 
 /** The sizing for the user's own quota, if the larger recommended one is optional. */
 export function keptSizing(plan: Plan): Sizing | undefined {
-  return plan.answer && sizeKeptQuota(plannedSize(plan).order.sizing, plan.answer.rows[0]!);
+  const { sizing, present } = plannedSize(plan).order;
+  const quota = plan.answer?.rows.find(({ resource }) => resource === 'quotaBytes');
+  if (quota?.state !== 'fits') return undefined;
+  // A new volume is sized for the recommended quota, unless the user has stated theirs.
+  const keptBytes = equalizedQuota(sizing) ?? (present && quota.has);
+  return keptBytes && keptBytes < sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptBytes }) : undefined;
 }

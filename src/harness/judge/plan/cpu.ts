@@ -14,17 +14,18 @@ export interface CpuUse {
 }
 
 /** Source of these two constants: test/bench/plan-cpu.mjs, on three members of etcd 3.6.16 with TLS. */
-const BASE_CPUS = 0.076;
+const BASE_CPUS = 0.078;
 /** The CPU time of one write, one byte and so on, in the member that handles it. */
 const CPU_SECONDS: Readonly<Record<keyof CpuLoad, number>> = {
-  writesPerS: 5.1e-5,
+  writesPerS: 7.1e-5,
+  // The fit on an idle host finds no cost for these bytes. This value is from a busy one.
   writtenBytesPerS: 2.7e-9,
-  renewalsPerS: 3.7e-5,
-  readsPerS: 5.4e-5,
-  scannedKeysPerS: 2.8e-8,
-  listedKeysPerS: 3.7e-7,
-  watchEventsPerS: 8.0e-6,
-  readBytesPerS: 4.6e-10,
+  renewalsPerS: 2.8e-5,
+  readsPerS: 8.7e-5,
+  scannedKeysPerS: 4.6e-8,
+  listedKeysPerS: 4.7e-7,
+  watchEventsPerS: 7.9e-6,
+  readBytesPerS: 4.8e-10,
 };
 /** Assumed: the other half is for compaction and the garbage collector. */
 const BUSY_SHARE = 0.5;

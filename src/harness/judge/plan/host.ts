@@ -6,7 +6,7 @@ import { APISERVER_SHARE, controlPlaneBytes } from './control-plane.ts';
 import type { Gauge, Use } from './gauges.ts';
 import { instanceSize, memoryToReserve, MIN_RECOMMENDED_CPUS, SYSTEM_BYTES } from './instance.ts';
 import { isSufficient, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
-import { controlPlaneCpus, hasOwnSizing, publishedSizing } from './published-sizings.ts';
+import { hasOwnSizing, publishedSizing } from './published-sizings.ts';
 
 /** What is known about the rest of the control plane. */
 export interface Sharing {
@@ -54,8 +54,15 @@ export function memoryNeed(use: Use, sharing: Sharing | undefined, hostBytes = I
 
 /** The vCPUs with the recommended margin. */
 export function cpuNeed(use: Use, sharing: Sharing | undefined): number {
-  const sharedCpus = sharing ? controlPlaneCpus(use.nodes, sharing.distribution) : 0;
+  const sharedCpus = sharing ? publishedSizing(use.nodes, sharing.distribution).cpus : 0;
   return Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(use.cpu().targetCpus), sharedCpus);
+}
+
+/** Whether the need of a shared host is that of a published sizing, rather than one that is estimated from the load. */
+export function restsOnSizing(resource: 'cpus' | 'memoryBytes', use: Use, sharing: Sharing): boolean {
+  const published = publishedSizing(use.nodes, sharing.distribution);
+  if (resource === 'cpus') return published.cpus > cpuNeed(use, undefined);
+  return hasOwnSizing(sharing.distribution) && !sharing.apiserver && published.memoryBytes === memoryNeed(use, sharing);
 }
 
 /** Whether the distribution's sizing ends below this cluster, and no measurement replaces it. */

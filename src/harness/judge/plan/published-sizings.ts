@@ -42,19 +42,15 @@ export function hasOwnSizing(distribution = ''): boolean {
   return Object.hasOwn(TABLES, distribution);
 }
 
-/** The distribution's sizing, or else that of RKE2, which runs the upstream components. */
+/**
+ * The distribution's sizing, or else that of RKE2, which runs the upstream components. It is interpolated between the table's rows, so that
+ * one more node does not double the need.
+ */
 export function publishedSizing(nodes: number, distribution?: string): PublishedSizing {
   const { name, source, rows } = TABLES[hasOwnSizing(distribution) ? distribution! : 'rke2']!;
-  const [maxNodes, cpus, memoryGiB] = rows.reduce((row, next) => (nodes <= row[0] ? row : next));
-  return { name, cpus, memoryBytes: memoryGiB * GIB, source, isBeyondTable: nodes > maxNodes };
-}
-
-/** The vCPUs for the whole control plane. A borrowed table is interpolated, so that one more node does not double the need. */
-export function controlPlaneCpus(nodes: number, distribution?: string): number {
-  if (hasOwnSizing(distribution)) return publishedSizing(nodes, distribution).cpus;
-  const { rows } = TABLES['rke2']!;
-  const i = rows.findIndex(([maxNodes]) => nodes <= maxNodes);
-  if (i <= 0) return rows.at(i)![1];
-  const [[fromNodes, fromCpus], [toNodes, toCpus]] = [rows[i - 1]!, rows[i]!];
-  return Math.ceil(fromCpus + ((toCpus - fromCpus) * (nodes - fromNodes)) / (toNodes - fromNodes));
+  const lower = rows.findLast(([maxNodes]) => maxNodes <= nodes) ?? rows[0]!;
+  const upper = rows.find(([maxNodes]) => maxNodes >= nodes) ?? rows.at(-1)!;
+  const share = lower === upper ? 0 : (nodes - lower[0]) / (upper[0] - lower[0]);
+  const between = (column: 1 | 2): number => Math.ceil(lower[column] + share * (upper[column] - lower[column]));
+  return { name, cpus: between(1), memoryBytes: between(2) * GIB, source, isBeyondTable: nodes > upper[0] };
 }

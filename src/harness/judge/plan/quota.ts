@@ -80,6 +80,8 @@ export interface QuotaForecast {
   readonly losesMargin: boolean;
   /** The database exceeds the quota, and no larger one can be set in time. */
   readonly overflows: boolean;
+  /** The expected size assumes a retention that the cluster does not have yet. */
+  readonly needsCompaction: boolean;
   /** A member whose quota was not read may stop the cluster sooner. */
   readonly mayHitUnreadQuota: boolean;
 }
@@ -87,9 +89,9 @@ export interface QuotaForecast {
 export function quotaState(evidence: QuotaEvidence, forecast: QuotaForecast): State {
   if (isFull(evidence) || forecast.overflows) return 'short';
   if (needsAtMostRaise(evidence) && forecast.mayHitUnreadQuota) return 'unknown';
-  if (evidence.recovery !== undefined) return 'tight';
+  if (evidence.recovery !== undefined || forecast.losesMargin) return 'tight';
   if (isUncertain(evidence)) return 'unknown';
-  return forecast.losesMargin ? 'tight' : 'fits';
+  return forecast.needsCompaction ? 'tight' : 'fits';
 }
 
 /** The value of the JSON field `outlook.state`. */

@@ -85,15 +85,24 @@ function faultState(fault: FitRuling | undefined): State {
 
 /** The gauges that limit the load on a disk, provided that a probe confirms a plausible model. */
 export function capacityGauges(model: DiskModel, { size, iops, mibPerS, health }: VolumeGauges): Gauge[] {
-  const state = (use: Use): State => {
+  const doubt = (use: Use): State => {
     const fault = findFault(model, use.disk());
     if (fault && !onlyLacksProbe(model, fault)) return faultState(fault);
-    if (fault && judgeRevocations(model, use.disk()).length > 0) return 'unknown';
-    // A drive class has no IOPS limit to reach, so its estimate ends at the largest database.
-    const isOpenEnded = iops.has === Infinity && diskState(model, use.disk()).basis === 'estimated';
-    return isOpenEnded && use.disk().databaseBytes > maxDatabaseBytes(use.disk().sizing) ? 'unknown' : 'fits';
+    return fault && judgeRevocations(model, use.disk()).length > 0 ? 'unknown' : 'fits';
   };
-  return [size, iops, mibPerS, { ...health, state }];
+  // A drive class has no IOPS limit to reach, so its estimate ends at the largest database.
+  const range = (use: Use): State => {
+    const load = use.disk();
+    const isOpenEnded = iops.has === Infinity && diskState(model, load).basis === 'estimated';
+    return isOpenEnded && load.databaseBytes > maxDatabaseBytes(load.sizing) ? 'unknown' : 'fits';
+  };
+  return [
+    size,
+    iops,
+    mibPerS,
+    { ...health, state: doubt },
+    { resource: 'diskDatabaseBytes', has: Infinity, state: range },
+  ];
 }
 
 function onlyLacksProbe(model: DiskModel, { id: reason, verdict }: FitRuling): boolean {

@@ -10,7 +10,7 @@ import { isUnknownToday, MAX_MONTHS_PAST_HORIZON } from '../../results/plan-term
 import { type Headroom, worstVerdict } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
 import { monthlyCosts, orderedHost, orderPricePerMonth } from '../describe/plan/cost.ts';
-import { isOrder } from '../describe/plan/headline.ts';
+import { isOrder } from '../describe/plan/coverage.ts';
 import { stepText } from '../describe/plan/limits.ts';
 import { forecastMonth } from '../describe/plan/outlook.ts';
 import { actionText, hasAnswer, rowCells } from '../describe/plan/rows.ts';

@@ -1,11 +1,12 @@
 /** Selects the profiles that a plan covers. */
-import { hasKnownRates, type Observed, observeProfile } from '../../capacity/index.ts';
+import { hasKnownRates, LONG_JOB_S, type Observed, observeProfile } from '../../capacity/index.ts';
+import { loadProfiles, parameterNames } from '../../profiles/load.ts';
 import { computePace, type Pace, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
 import { activeCompactionS, type PlanArguments } from './options.ts';
 import { selectProfileNames, loadSelectedProfiles } from '../options/selected-profiles.ts';
 
-interface NamedProfile {
+export interface NamedProfile {
   /** A valid --profile value. */
   readonly name: string;
   readonly profile: Profile;
@@ -24,16 +25,31 @@ export function selectPlannedProfiles(
     .filter(({ name }, i) => names.indexOf(name) === i);
   const loads = all.filter(({ profile }) => hasKnownRates(profile));
   const warnings = all.filter((load) => !loads.includes(load)).map(({ name }) => unplannedWarning(name));
-  const retention = { compactEveryS: activeCompactionS(args), eventTtlS: args.eventTtl };
   return {
     loads: (loads.length > 0 ? loads : all).map(({ name, profile }) => ({
       name,
       profile,
-      observed: observeProfile(profile, retention),
+      observed: observe(profile, args),
       pace: computePace(profile),
     })),
     warnings,
   };
+}
+
+function observe(profile: Profile, args: PlanArguments): Observed {
+  return observeProfile(profile, { compactEveryS: activeCompactionS(args), eventTtlS: args.eventTtl });
+}
+
+/** Empty if no profile has a job duration. */
+export function observeWithLongJobs(loads: readonly NamedProfile[], args: PlanArguments): Observed[] {
+  const names = loads.map(({ name }) => name);
+  const known = names.flatMap(parameterNames);
+  if (!known.includes('job-duration')) return [];
+  const given = Object.fromEntries(args.set.filter(([name]) => known.includes(name)));
+  const parameters = { ...given, 'job-duration': `${LONG_JOB_S}s` };
+  return loadProfiles(names, { nodes: args.nodes, pods: args.pods, parameters }).map((profile) =>
+    observe(profile, args),
+  );
 }
 
 export function unplannedWarning(name: string): string {

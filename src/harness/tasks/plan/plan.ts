@@ -32,7 +32,8 @@ import { HOST_OPTIONS, type PlanArguments } from './options.ts';
 import { type MadePlan, makePlan } from './make-plan.ts';
 import { planMemberWarnings } from './member-warnings.ts';
 import { describeCluster, hasProfile, resolveInputSource } from './cluster.ts';
-import { profilesSource, withGivenSize } from './cluster-models.ts';
+import type { NamedProfile } from './from-profiles.ts';
+import { type ClusterDescription, profilesSource, withGivenSize } from './cluster-models.ts';
 import { statedCluster } from '../options/your-cluster.ts';
 import { type Platform, selectPlatform, defaultDisks } from './platform.ts';
 
@@ -57,16 +58,21 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     { name: `growth of ${growthText({ growthPerMonth, growthPerYear })}`, origin: growthOrigin },
     ...(managed ? [] : [versionInput(args.etcdVersion, known.version)]),
   ];
-  const clusters = [known, ...others]
-    .map(({ cluster }) => withNodes(cluster, args))
-    .map((cluster, i) => ({ ...withOptions(cluster, args, managed, inputs), workload: loads[i]?.name }));
-  const { plan, hardware, complete } = makePlan({
+  const toClusters = (descriptions: readonly { cluster: Cluster }[]): Cluster[] =>
+    descriptions
+      .map(({ cluster }) => withNodes(cluster, args))
+      .map((cluster, i) => ({ ...withOptions(cluster, args, managed, inputs), workload: loads[i]?.name }));
+  const clusters = toClusters([known, ...others]);
+  const givenParameters = Object.keys(stated.parameters ?? {});
+  const longJobs = givenParameters.includes('job-duration') ? [] : await describeLongJobs(args, loads, context);
+  const options: PlanOptions = {
     ...known,
     ...(others.length > 0 && { source: profilesSource(profiles.map(({ name }) => name)) }),
     cluster: clusters[0]!,
     otherWorkloads: clusters.slice(1),
     objects: args.object,
     disks: named ?? (await defaultDisks(disk, args, context)),
+    areDisksAssumed: (named ?? disk ?? prices) === undefined,
     host: { given: givenHost(args), isDedicated: args.dedicatedHost, distribution: args.distribution, apiserverBytes },
     provider,
     managed,
@@ -77,10 +83,15 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     peerRttMs: args.peerRttMs ?? known.peerRttMs,
     nowMs: context.clock.wallMs(),
     target: resolveWhatIf(clusters, args.whatIf, stated),
-    givenParameters: Object.keys(stated.parameters ?? {}),
+    givenParameters,
     arePodsGiven: (stated.pods ?? args.whatIf?.pods) !== undefined,
     isGrowthAssumed: growthOrigin === 'assumed',
-  });
+  };
+  const withLongJobs = (): PlanOptions => {
+    const [cluster, ...otherWorkloads] = toClusters(longJobs);
+    return { ...options, cluster: cluster!, otherWorkloads };
+  };
+  const { plan, hardware, complete } = makePlan({ ...known, ...options, ...(longJobs.length > 0 && { withLongJobs }) });
   const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];
   const diskLabels = managed || args.disk === undefined ? [] : splitList(args.disk);
   const diskComparison =
@@ -102,6 +113,17 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     command: commandLineFor(context.argv, known.commandTarget),
   };
   return { plan: described, hardware, complete };
+}
+
+/** The workloads with longer jobs. Empty if none has a job duration, or if describing the cluster again would query it again. */
+async function describeLongJobs(
+  args: PlanArguments,
+  loads: readonly NamedProfile[],
+  context: TaskContext,
+): Promise<ClusterDescription[]> {
+  if (loads.length === 0 || args.prometheus !== undefined) return [];
+  const { observeWithLongJobs } = await import('./from-profiles.ts');
+  return Promise.all(observeWithLongJobs(loads, args).map((observed) => describeCluster(args, observed, context)));
 }
 
 function givenHost({ instance, cpus, memory }: PlanArguments): NonNullable<PlanOptions['host']>['given'] {

@@ -28,7 +28,7 @@ const DUE = due('raise-quota');
 const NOW = due('raise-quota', FITTING.today);
 const WIDE = { planned: { low: 99, value: 99, high: 100 } };
 
-const ROOMY = { losesMargin: false, overflows: false, mayHitUnreadQuota: false };
+const ROOMY = { losesMargin: false, overflows: false, needsCompaction: false, mayHitUnreadQuota: false };
 
 it.each<[Partial<QuotaEvidence>, string, string, ('passes' | 'assumes')?]>([
   [{}, 'fits', 'fits', 'passes'],
@@ -61,6 +61,8 @@ it.each<[Partial<QuotaEvidence>, string, string, ('passes' | 'assumes')?]>([
 
 it.each([
   [{}, { losesMargin: true }, 'tight'],
+  [WIDE, { losesMargin: true }, 'tight'],
+  [{}, { needsCompaction: true }, 'tight'],
   [NOW, { losesMargin: true, overflows: true }, 'short'],
   [DUE, { mayHitUnreadQuota: true }, 'unknown'],
   [NOW, { mayHitUnreadQuota: true }, 'tight'],

@@ -11,8 +11,10 @@ import {
   type DataTable,
   type Fact,
   facts,
+  line,
   list,
   note,
+  paragraph,
   section,
   table,
 } from '../../blocks.ts';
@@ -21,17 +23,21 @@ import { joined } from '../phrases.ts';
 import { largestFact } from './contents.ts';
 import {
   asksWhichDisk,
+  type ComparingPlan,
   comparisonTable,
+  namedDisksChart,
   io2Text,
   namedDiskNotes,
   namedDisksTable,
   probeFact,
   shownDisks,
-  whichDiskHeadline,
 } from './disks.ts';
 import { clusterLine, nameText } from './growth.ts';
-import { detailText, headlineText, hostsText, isOrder, orderText } from './headline.ts';
-import { hostToOrderFact } from './host.ts';
+import { coversDisk, isOrder } from './coverage.ts';
+import { headlineText } from './headline.ts';
+import { leadText, orderDetailsText } from './lead.ts';
+import { isAtLeast, worstState } from '../../../judge/plan/answer.ts';
+import { notCheckedFact } from './host.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
 import { actionText, columnTitles, rowCells, STATES } from './rows.ts';
@@ -43,9 +49,9 @@ export function headline(plan: AnsweredPlan): AnswerBlock {
   return {
     subject: joined([SUBJECT, nameText(plan)]),
     verdict: plan.verdict,
-    badge: STATES[plan.answer.state],
+    badge: STATES[worstState(plan.answer.rows.map(({ state }) => state))],
     isEstimate: true,
-    text: asksWhichDisk(plan) ? whichDiskHeadline(plan) : headlineText(plan),
+    text: headlineText(plan),
   };
 }
 
@@ -85,21 +91,28 @@ export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: b
   );
 }
 
+/** An assumption that decides the answer is always shown. */
 export function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max = Infinity): Blocks {
-  const rows = assumptions.slice(0, max).map(({ text, flags }) => [text, flags]);
+  const rows = assumptions.filter(({ isDeciding }, i) => isDeciding ?? i < max).map(({ text, flags }) => [text, flags]);
   return table({ columns: ['Assumes', 'If not'], rows, words: true });
 }
 
-/** What to order if the headline does not say so. */
-export function hostFact(plan: AnsweredPlan): Fact {
-  if (isEmergency(plan)) return ['Hosts', undefined];
-  if (!isOrder(plan)) return hostToOrderFact(plan);
+/** The disks come directly under the headline, and the rows after them. */
+export function whichDiskAnswer(plan: ComparingPlan<AnsweredPlan>, about: string): Blocks {
   return [
-    'Order',
-    plan.answer.state === 'fits' && !asksWhichDisk(plan)
-      ? undefined
-      : joined([`${hostsText(plan)}.`, orderText(plan)], ' '),
+    answer({ ...headline(plan), about, comparison: namedDisksTable(plan) }),
+    namedDisksChart(plan),
+    section('Notes', list(namedDiskNotes(plan))),
+    section('Resources', paragraph(leadText(plan)), table(rowsTable(plan))),
   ];
+}
+
+/** The details of an order, or else what was not checked. */
+export function hostFact(plan: AnsweredPlan): Fact {
+  if (isEmergency(plan) && isOrder(plan)) return ['Order', undefined];
+  if (!isOrder(plan)) return notCheckedFact(plan);
+  const isInHeadline = !asksWhichDisk(plan) && !plan.answer.rows.some(({ state }) => isAtLeast(state, 'tight'));
+  return ['Order', orderDetailsText(plan, isInHeadline) || undefined];
 }
 
 function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: AnsweredPlan): Fact {
@@ -113,16 +126,16 @@ function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: 
 /** One screen of a terminal. A comparison of disks may take half as much again. */
 const MAX_SUMMARY_LINES = 30;
 
-/** A summary that is too long gives up what --details also has, from the least important on. */
+/** A summary that is too long drops advice, from the least important on. It keeps what the answer rests on. */
 export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   const disks = shownDisks(plan);
-  const hasChoice = !isEmergency(plan) && currentVolume(plan) === undefined && disks.length > 1;
+  const hasChoice = coversDisk(plan) && !isEmergency(plan) && currentVolume(plan) === undefined && disks.length > 1;
   const essentials = [
     asksWhichDisk(plan)
       ? whichDiskAnswer(plan, clusterLine(plan))
       : answer({
           ...headline(plan),
-          second: { text: detailText(plan) },
+          second: { text: leadText(plan) },
           about: clusterLine(plan),
           comparison: rowsTable(plan),
         }),
@@ -130,27 +143,27 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
     hasChoice && !asksWhichDisk(plan) && table(comparisonTable(plan, disks, true)),
   ];
   const io2: Fact = ['Disk type', hasChoice ? io2Text(plan) : undefined];
-  const main = [io2, workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
+  const caveats = [hostFact(plan), probeFact(plan)];
+  const main = [io2, workloadsFact(plan), ...caveats, largestFact(plan)];
   const settings = plan.managed ? [] : [...summarySettings(plan), memoryFact(plan)];
-  const next = nextStep(plan);
-  const build = (rows: readonly Fact[], maxAssumptions: number, last?: Blocks): Blocks => [
+  const build = (rows: readonly Fact[], maxAssumptions: number, last: Blocks): Blocks => [
     essentials,
     facts(rows),
     assumptionsTable(plan, maxAssumptions),
     section('Warnings', warnings),
     last,
   ];
-  const complete = build([...main, fileFact(plan), ...settings], Infinity, next);
-  const shorter = [
-    build([...main, ...settings], Infinity, next),
-    build([...main, ...settings], Infinity),
-    build([...main, ...settings], 3),
-    build(main, 3),
-    build([], 2),
+  const more = line('Add --details for all settings and assumptions.');
+  const candidates = [
+    build([...main, fileFact(plan), ...settings], Infinity, nextStep(plan)),
+    build([...main, ...settings], Infinity, nextStep(plan)),
+    build([...main, ...settings], Infinity, undefined),
+    build([...main, ...settings], 3, more),
+    build(main, 3, more),
+    build(caveats, 2, more),
   ];
   const height = (blocks: Blocks): number =>
     toText(blocksForFormat('text', blocks), { summary: true }).trimEnd().split('\n').length;
-  return (
-    [complete, ...shorter].find((blocks) => height(blocks) <= (hasChoice ? 1.5 : 1) * MAX_SUMMARY_LINES) ?? build([], 0)
-  );
+  const maxLines = (hasChoice ? 1.5 : 1) * MAX_SUMMARY_LINES;
+  return candidates.find((blocks) => height(blocks) <= maxLines) ?? build(caveats, 0, more);
 }

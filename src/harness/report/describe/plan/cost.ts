@@ -1,14 +1,29 @@
 /** The monthly cost of a plan. */
 import { recommendedDisk, plannedSize } from '../../../judge/plan/chosen.ts';
-import type { Answer } from '../../../results/plan-answer.ts';
+import type { HostChoice } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import { pluralize } from '../../../format/figures.ts';
 import { joined } from '../phrases.ts';
+import { sizeText } from './host.ts';
 
 export function formatMoney(amount: number | null, { prices: { currency } }: Plan, decimals = 2): string {
   if (amount === null) return 'unknown';
   const digits = amount.toLocaleString('en', { minimumFractionDigits: decimals, maximumFractionDigits: decimals });
   return currency === 'USD' ? `$${digits}` : `${digits} ${currency}`;
+}
+
+export function roundedMoney(amount: number, plan: Plan): string {
+  return formatMoney(Math.round(amount), plan, 0);
+}
+
+/** `m7i.large`, or `a host of 2 vCPUs and 8 GiB` */
+export function hostText(host: HostChoice): string {
+  return host.type ?? `a host of ${sizeText(host)}`;
+}
+
+/** `3 × m7i.large`, or `3 hosts of 2 vCPUs and 8 GiB` */
+export function hostsText({ members }: Plan, host: HostChoice): string {
+  return host.type ? `${members} × ${host.type}` : `${pluralize(members, 'host')} of ${sizeText(host)}`;
 }
 
 /** Null if unknown. Only a recommended instance has a price. */
@@ -18,10 +33,7 @@ export function monthlyCosts(plan: Plan): Record<'storage' | 'instances', number
 }
 
 /** The host that a plan orders: one for the whole control plane, or else one for etcd alone. */
-export function orderedHost({
-  answer,
-  host,
-}: AnsweredPlan): Pick<NonNullable<Answer['sharedHost']>, 'type' | 'cpus' | 'memoryBytes'> {
+export function orderedHost({ answer, host }: AnsweredPlan): HostChoice {
   return answer.sharedHost ?? host!;
 }
 

@@ -11,22 +11,27 @@ const DISK_RESOURCES: readonly AnswerResource[] = [
   'fsyncMs',
   'disk',
 ];
-const HOST_RESOURCES: readonly AnswerResource[] = ['memoryBytes', 'cpus'];
 
 export function findRow({ answer }: Plan, resource: AnswerResource): AnswerRow | undefined {
   return answer?.rows.find((row) => row.resource === resource);
 }
 
-/** A plan from a release without rows covers everything. */
-function coversAny({ answer }: Plan, resources: readonly AnswerResource[]): boolean {
-  return answer?.rows.some(({ resource }) => resources.includes(resource)) ?? true;
+/** The instance's limits belong to the host. */
+export function isVolumeRow({ resource, basis }: AnswerRow): boolean {
+  return DISK_RESOURCES.includes(resource) && basis !== 'instance';
 }
 
-export function coversDisk(plan: Plan): boolean {
-  return coversAny(plan, DISK_RESOURCES);
+/** Whether the plan chooses both the hosts and the volumes. */
+export function isOrder(plan: Plan): boolean {
+  return findRow(plan, 'memoryBytes')?.basis === 'recommended';
+}
+
+/** A plan from a release without rows covers everything. */
+export function coversDisk({ answer }: Plan): boolean {
+  return answer?.rows.some(isVolumeRow) ?? true;
 }
 
 /** Whether the report may name instance types, which depend on the disk as well as on the host. */
 export function coversInstance(plan: Plan): boolean {
-  return coversDisk(plan) && coversAny(plan, HOST_RESOURCES);
+  return coversDisk(plan) && (plan.answer === undefined || findRow(plan, 'memoryBytes') !== undefined);
 }

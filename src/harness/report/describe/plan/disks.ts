@@ -5,11 +5,10 @@ import { recommendedDisk, plannedSize, currentVolume } from '../../../judge/plan
 import { isProbablySlow, isRecommendable } from '../../../judge/plan/fit.ts';
 import { isDriveClass } from '../../../judge/plan/volume.ts';
 import { VALIDATED_SIZES } from '../../../judge/plan/limits.ts';
-import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, ComparedDisk, DiskComparison, DiskOption, Plan } from '../../../results/plan.ts';
 import type { Verdict } from '../../../results/run/index.ts';
 import { comparedRangeText } from '../../../wording/plan-limits.ts';
-import { pluralize, formatCount, formatMonth, formatMs, formatSeconds } from '../../../format/figures.ts';
+import { pluralize, formatCount, formatMs, formatSeconds } from '../../../format/figures.ts';
 import { publishedLatencyText } from '../../../wording/disk-models.ts';
 import {
   type Blocks,
@@ -26,7 +25,6 @@ import {
 import { joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
 import { formatMoney, pricesText } from './cost.ts';
-import { emergencyText } from './outlook.ts';
 import { volumeTable, volumeReasons, iopsCostDetails } from './volume.ts';
 import { roughTimeText } from '../../../results/run/describe.ts';
 
@@ -139,12 +137,8 @@ export function namedDisksChart(plan: ComparingPlan): Blocks {
   );
 }
 
-/** Answers which disk to use, and names every other resource that does not fit. An etcd that is about to stop comes first. */
-export function whichDiskHeadline(plan: ComparingPlan<AnsweredPlan>): string {
-  return joined([emergencyText(plan), diskChoiceText(plan), ...listOtherFindings(plan)], ' ');
-}
-
-function diskChoiceText(plan: ComparingPlan<AnsweredPlan>): string {
+/** Answers which disk to use. */
+export function diskChoiceText(plan: ComparingPlan<AnsweredPlan>): string {
   const { nodes, jobs } = plan.answer.question;
   const counts = [nodes !== undefined && pluralize(nodes, 'node'), jobs !== undefined && pluralize(jobs, 'CI job')];
   const load = joined(counts, ' with ') || 'this workload';
@@ -166,42 +160,6 @@ function diskChoiceText(plan: ComparingPlan<AnsweredPlan>): string {
   if ([best, ...alternatives].every(({ pricePerMonth }) => pricePerMonth !== null))
     return `For ${load}, ${labelOf(best)} is the cheapest disk that is sufficient (${basis}).`;
   return `For ${load}, ${labelOf(best)} is sufficient (${basis}).`;
-}
-
-/** Undefined for the rows of the volume, which the choice of the disk covers. */
-const OTHER_RESOURCES: Readonly<Record<AnswerResource, string | undefined>> = {
-  quotaBytes: 'the quota',
-  sizeBytes: undefined,
-  iops: undefined,
-  mibPerS: undefined,
-  diskLoad: undefined,
-  diskDatabaseBytes: undefined,
-  fsyncMs: undefined,
-  disk: undefined,
-  memoryBytes: 'the host’s memory',
-  cpus: 'the host’s vCPUs',
-  nodes: 'Kubernetes’ node limit',
-  pods: 'Kubernetes’ pod limit',
-  runLoad: 'the tested load',
-  networkMs: 'the network’s latency limit',
-};
-
-function listOtherFindings({ answer, horizon }: AnsweredPlan): string[] {
-  const findingText = ({ resource, basis, day }: AnswerRow): string | undefined => {
-    const instanceLimit = resource === 'iops' ? 'the instance’s disk IOPS' : 'the instance’s disk throughput';
-    const name = basis === 'instance' ? instanceLimit : OTHER_RESOURCES[resource];
-    return name && day !== null && day !== horizon.from ? `${name} from ${formatMonth(day)}` : name;
-  };
-  const findingsIn = (state: AnswerRow['state']): string[] =>
-    answer.rows.flatMap((row) => (row.state === state ? (findingText(row) ?? []) : []));
-  const short = findingsIn('short');
-  const tight = findingsIn('tight');
-  const unknown = findingsIn('unknown');
-  return [
-    short.length > 0 && `The cluster outgrows ${listText(short)}.`,
-    tight.length > 0 && `The cluster leaves too little margin in ${listText(tight)}.`,
-    unknown.length > 0 && `Only a measurement can tell whether the cluster fits ${listText(unknown)}.`,
-  ].filter((text) => text !== false);
 }
 
 const LATENCY_SOURCES: Readonly<Record<DiskOption['confidence'], string>> = {

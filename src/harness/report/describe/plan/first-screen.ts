@@ -12,18 +12,14 @@ import {
   type Item,
   type NeedRow,
   type NeedsTable,
-  list,
   note,
   only,
-  paragraph,
-  section,
-  table,
 } from '../../blocks.ts';
 import { fractionOf, joined } from '../phrases.ts';
-import { actionsSection, headline, hostFact, rowsTable } from './answer.ts';
-import { asksWhichDisk, type ComparingPlan, namedDiskNotes, namedDisksChart, namedDisksTable } from './disks.ts';
+import { actionsSection, headline, hostFact, rowsTable, whichDiskAnswer } from './answer.ts';
+import { asksWhichDisk } from './disks.ts';
 import { clusterLine } from './growth.ts';
-import { detailText } from './headline.ts';
+import { leadText } from './lead.ts';
 import { columnTitles, hasAction, isLatency, rowCells, STATES } from './rows.ts';
 import { answerSettingsPanel } from './settings.ts';
 
@@ -55,7 +51,7 @@ function withAside(text: string, aside: string | undefined): Item {
 /** Each cell has one amount. A worst case is not a need, so it is small print below the last one. */
 function needRow(plan: AnsweredPlan, { worstCase, ...row }: AnswerRow): NeedRow {
   const { mark, name, has, today, atHorizon, from } = rowCells(plan, row);
-  const worst = rowCells(plan, { ...row, ...worstCase }).atHorizon;
+  const worst = rowCells(plan, { ...row, ...(row.state === 'unknown' && worstCase) }).atHorizon;
   const lastNeed = withAside(atHorizon, worst === atHorizon ? undefined : `worst case ${worst}`);
   const hasGrowth = columnTitles(plan).atHorizon !== undefined;
   return {
@@ -78,25 +74,19 @@ function needsTable(plan: AnsweredPlan): NeedsTable {
   };
 }
 
-/** The disks come directly under the headline, and the rows after them. */
-function whichDiskAnswer(plan: ComparingPlan<AnsweredPlan>, about: string): Blocks {
-  return [
-    answer({ ...headline(plan), about, comparison: namedDisksTable(plan) }),
-    namedDisksChart(plan),
-    section('Notes', list(namedDiskNotes(plan))),
-    section('Resources', paragraph(detailText(plan)), table(rowsTable(plan)), facts([hostFact(plan)])),
-    only(['text', 'markdown'], actionsSection(plan, 'To do', true)),
-    htmlOnly(actionsSection(plan, 'To do', false)),
-  ];
-}
-
 export function reportAnswer(plan: AnsweredPlan): Blocks {
   const head = {
     ...headline(plan),
-    second: { text: detailText(plan) },
+    second: { text: leadText(plan) },
     about: joined([clusterLine(plan), plan.source, `planned on ${plan.horizon.from}`]),
   };
-  if (asksWhichDisk(plan)) return whichDiskAnswer(plan, head.about);
+  if (asksWhichDisk(plan))
+    return [
+      whichDiskAnswer(plan, head.about),
+      only(['text', 'markdown'], actionsSection(plan, 'To do', true)),
+      htmlOnly(actionsSection(plan, 'To do', false)),
+      facts([hostFact(plan)]),
+    ];
   return [
     only(['text', 'markdown'], [answer({ ...head, comparison: rowsTable(plan) }), actionsSection(plan, 'To do', true)]),
     htmlOnly(answer({ ...head, needs: needsTable(plan), panel: plan.managed ? undefined : answerSettingsPanel(plan) })),

@@ -1,7 +1,8 @@
 /** Presents a plan's host, and what the rest of the control plane adds. */
+import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { formatBytes, formatMonth, pluralize } from '../../../format/figures.ts';
+import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
 
@@ -14,13 +15,17 @@ export function givenHostFact(host: Host): Fact {
   return ['Host', `${name}, ${host.isShared ? 'shared with the control plane' : 'for etcd alone'}`];
 }
 
-/** The size that a host needs, for a plan that has a volume but no host. */
-export function hostToOrderFact({ host, answer }: Plan): Fact {
-  if (host === undefined || host.isGiven) return ['Host', undefined];
-  const shared = answer?.sharedHost;
-  const isLarger = shared && sizeText(shared) !== sizeText(host);
-  const needs = isLarger ? `${sizeText(shared)}, or ${sizeText(host)} for etcd alone` : sizeText(host);
-  return ['Host', `Not given. Needs ${needs}${!shared && host.controlPlane ? ' for etcd alone' : ''}.`];
+/** What the disk and the host need, if the user did not describe them. */
+export function notCheckedFact({ answer }: Plan): Fact {
+  const needOf = (resource: AnswerResource): number | undefined =>
+    answer?.notChecked?.find((each) => each.resource === resource)?.need;
+  const iops = needOf('iops');
+  const cpus = needOf('cpus');
+  const sentences = [
+    iops !== undefined && `The disk needs ${formatCount(iops)} IOPS (--disk).`,
+    cpus !== undefined && `The host needs ${sizeText({ cpus, memoryBytes: needOf('memoryBytes')! })} (--instance).`,
+  ];
+  return ['Not checked', joined(sentences, ' ') || undefined];
 }
 
 /** Where the needs of a shared host come from. */

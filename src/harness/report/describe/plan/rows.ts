@@ -6,7 +6,7 @@ import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatMonth, formatMs, formatNumber, pluralize } from '../../../format/figures.ts';
 import type { Mark } from '../../blocks.ts';
 import { joined, midSentence } from '../phrases.ts';
-import { formatMoney } from './cost.ts';
+import { hostText, roundedMoney } from './cost.ts';
 import { growthFactor } from './growth.ts';
 import { formatAvailable, formatResource } from './volume.ts';
 
@@ -77,20 +77,21 @@ export function rowCells(plan: AnsweredPlan, row: AnswerRow): RowCells {
     const need = row[when];
     if (need === null && state === 'unknown' && resource !== 'disk') return 'unknown';
     if (need === null) return resource === 'iops' || resource === 'mibPerS' ? 'on burst credits' : '–';
-    const [low, high] = [need, worstCase?.[when] ?? need].map((value) => amountText(plan, row, value));
+    const low = amountText(plan, row, need);
+    // A worst case is not a need. It is shown once, and only if it is why the row is unknown.
+    const isLast = when === 'atHorizon' || growthFactor(plan) <= 1;
+    const high = worstCase && isLast && state === 'unknown' ? amountText(plan, row, worstCase[when]) : low;
     if (isLatency(row)) return `under ${low}`;
     // A unit that both ends share is written once.
-    const unit = /\s\S+$/.exec(high!)?.[0] ?? '';
-    return low === high ? low! : `${unit && low!.endsWith(unit) ? low!.slice(0, -unit.length) : low} to ${high}`;
+    const unit = /\s\S+$/.exec(high)?.[0] ?? '';
+    return low === high ? low : `${unit && low.endsWith(unit) ? low.slice(0, -unit.length) : low} to ${high}`;
   };
+  const label = resource === 'quotaBytes' && basis === 'recommended' ? 'to set' : BASES[basis];
   const missing = resource === 'disk' && state === 'short' ? 'failed' : 'unknown';
   return {
     mark: STATES[state].mark,
     name: ROW_NAMES[resource],
-    has:
-      has === null
-        ? missing
-        : joined([amountText(plan, row, has, formatAvailable), BASES[basis] && `(${BASES[basis]})`], ' '),
+    has: has === null ? missing : joined([amountText(plan, row, has, formatAvailable), label && `(${label})`], ' '),
     today: needText('today'),
     atHorizon: needText('atHorizon'),
     from: day === null ? '' : day === plan.horizon.from ? nowText(plan) : formatMonth(day),
@@ -115,11 +116,33 @@ export function columnTitles(plan: AnsweredPlan): Record<'has' | 'today', string
   };
 }
 
-/** `By Nov 2027: move to m5.2xlarge. Adds $420 per month.` */
-export function actionText(plan: AnsweredPlan, { day, text, addedPricePerMonth }: AnswerAction): string {
-  const isFirst = plan.target !== undefined && !plan.isQuotaFull;
-  const when = day !== plan.horizon.from ? `By ${formatMonth(day)}` : isFirst ? 'Before the change' : 'Now';
-  const cost =
-    addedPricePerMonth && `This adds ${formatMoney(Math.ceil(addedPricePerMonth), plan, 0)} per month in total.`;
-  return joined([`${when}: ${midSentence(text)}`, cost || undefined], ' ');
+/** `By Nov 2027: move to m5.2xlarge. This adds $420 per month in total.` */
+export function actionText(plan: AnsweredPlan, action: AnswerAction): string {
+  const { id, day, text, addedPricePerMonth } = action;
+  const sentences = [
+    `${day === plan.horizon.from ? firstDayText(plan) : `By ${formatMonth(day)}`}: ${midSentence(text)}`,
+    addedPricePerMonth !== undefined && priceText(plan, addedPricePerMonth),
+    id === 'larger-host' && interimText(plan),
+  ];
+  return joined(sentences, ' ');
+}
+
+function firstDayText(plan: AnsweredPlan): string {
+  return plan.target !== undefined && !plan.isQuotaFull ? 'Before the change' : 'Now';
+}
+
+function priceText(plan: AnsweredPlan, addedPricePerMonth: number): string | undefined {
+  if (addedPricePerMonth > 0)
+    return `This adds ${roundedMoney(Math.max(1, addedPricePerMonth), plan)} per month in total.`;
+  return addedPricePerMonth <= -1
+    ? `This saves ${roundedMoney(-addedPricePerMonth, plan)} per month in total.`
+    : undefined;
+}
+
+function interimText(plan: AnsweredPlan): string | undefined {
+  const { interimHost } = plan.answer;
+  if (interimHost === undefined) return undefined;
+  const added = interimHost.addedPricePerMonth;
+  const price = added !== undefined ? ` (${roundedMoney(added, plan)} more)` : '';
+  return `Alternatively, ${hostText(interimHost)}${price} lasts until ${formatMonth(interimHost.lastsUntil)}.`;
 }

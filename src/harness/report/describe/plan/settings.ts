@@ -4,13 +4,7 @@ import { UsageError } from '../../../../common/base/errors.ts';
 import { planDiskVerdict, keptSizing, plannedSize } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { Timeouts } from '../../../judge/settings.ts';
-import {
-  configuredQuota,
-  equalizedQuota,
-  highestTestedQuota,
-  keepTestedQuota,
-  needsShorterWal,
-} from '../../../judge/sizing.ts';
+import { configuredQuota, highestTestedQuota, keepTestedQuota, needsShorterWal } from '../../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import { formatBytes, formatMs } from '../../../format/figures.ts';
 import type { Run, Sizing } from '../../../results/run/index.ts';
@@ -45,20 +39,16 @@ const APISERVER_COMPACTION_TEXT = 'These settings assume that you first turn on 
 
 /** The settings that no action covers, without their caveats. */
 export function summarySettings(plan: AnsweredPlan): Fact[] {
-  const { sizing } = plannedSize(plan).order;
-  const { quotaBytes, volumeBytes, quotaReason } = sizing;
-  const { rows } = plan.answer;
-  const quota = findRow(plan, 'quotaBytes');
-  // The row shows at most the maximum quota.
-  const isLarger = quotaBytes > (equalizedQuota(sizing) ?? quota?.has ?? Infinity);
-  const room = quotaReason === 'custom-resources' ? 'operators' : 'the high estimate';
-  // A volume that is judged by the recommended quota must not look too small for an optional one.
-  const isOptional = rows.every(({ resource, state }) => resource !== 'sizeBytes' || state === 'fits');
-  const larger = `${isOptional ? 'Optional: ' : ''}${formatBytes(quotaBytes)}, on a ${formatBytes(volumeBytes)} volume, leaves room for ${room}.`;
+  const { optionalQuota } = plan.answer;
+  const { isKubernetes, isMeasured } = plannedSize(plan).order.sizing;
+  const room = isKubernetes && !isMeasured ? 'operators' : 'the high estimate';
+  const optional =
+    optionalQuota &&
+    `Optional: ${formatBytes(optionalQuota.quotaBytes)}, on a ${formatBytes(optionalQuota.volumeBytes)} volume, leaves room for ${room}.`;
   const omitted = ['Verify', 'Compaction', ...(hasAction(plan, 'snapshot-count') ? ['Snapshots'] : [])];
   return settingsFacts(plan, true).flatMap(([name, text]): Fact[] => {
     if (name !== 'Quota') return omitted.includes(name) ? [] : [[name, text]];
-    return isLarger && !hasAction(plan, 'raise-quota') ? [[name, larger]] : [];
+    return [[name, optional]];
   });
 }
 

@@ -1,0 +1,39 @@
+/** Chooses the volume that replaces one that falls short. */
+import { findDiskModel, findProvider, parseVolumeName, PROVIDERS } from '../../../common/disk-models/index.ts';
+import { isProbablySlow, isRecommendable } from '../../judge/plan/fit.ts';
+import { coveringOffer, coveringUpgrade, coveringVolume } from './covering.ts';
+import { type Demand, provisionVolume, type SizedDisk } from './disks.ts';
+
+/**
+ * The cheapest sufficient volume of the same provider that is no smaller and no less durable. The current type wins a tie, and if prices are
+ * unknown. Undefined if there is none.
+ */
+export function chooseUpgrade(current: SizedDisk, demands: readonly Demand[]): SizedDisk | undefined {
+  const loads = demands.map(({ load }) => load);
+  const enlarged = coveringUpgrade(current, loads);
+  const { durabilityPercent = 0 } = coveringOffer(current, demands);
+  const others = listOtherTypes(current, demands).filter((disk) => {
+    const offer = coveringOffer(disk, demands);
+    return isRecommendable(offer) && !isProbablySlow(offer) && (offer.durabilityPercent ?? 0) >= durabilityPercent;
+  });
+  const priceOf = (disk: SizedDisk): number => coveringOffer(disk, demands).pricePerMonth ?? Number.MAX_VALUE;
+  const candidates = enlarged ? [enlarged, ...others] : others;
+  return candidates.toSorted((a, b) => priceOf(a) - priceOf(b))[0];
+}
+
+function listOtherTypes(current: SizedDisk, demands: readonly Demand[]): SizedDisk[] {
+  const { product } = parseVolumeName(current.name);
+  const provider = findProvider([product]);
+  // Another type does not end the contention on a shared volume.
+  if (current.confidence === 'measured' || current.objection || provider === undefined) return [];
+  const loads = demands.map(({ load }) => load);
+  const { sizeGiB } = current.sized;
+  const provision = (name: string): SizedDisk => {
+    const base = coveringVolume(findDiskModel(name), loads, true);
+    const enlarged = provisionVolume(base, { ...base.sized, sizeGiB: Math.max(sizeGiB, base.sized.sizeGiB) });
+    // A fixed tier cannot be provisioned.
+    return (enlarged && coveringUpgrade(enlarged, loads)) ?? base;
+  };
+  const others = PROVIDERS[provider].disks.filter((name) => name !== product);
+  return others.map(provision).filter(({ sized }) => sized.sizeGiB >= sizeGiB);
+}

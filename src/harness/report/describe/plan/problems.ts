@@ -1,0 +1,183 @@
+/** The clauses of a headline that name each row that does not fit, and when. */
+import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
+import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
+import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
+import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnsweredPlan, DiskOption } from '../../../results/plan.ts';
+import { listText } from '../../../wording/wording.ts';
+
+export interface Subject {
+  readonly text: string;
+  readonly isPlural: boolean;
+}
+
+export const THE_CLUSTER: Subject = { text: 'the cluster', isPlural: false };
+
+/** Chooses the form of a verb that agrees with the subject. */
+export function verb({ isPlural }: Subject, plural: string, singular = `${plural}s`): string {
+  return isPlural ? plural : singular;
+}
+
+/** What a row that has an amount is short of, and what it then needs. */
+const AMOUNTS: Readonly<Partial<Record<AnswerResource, readonly [noun: string, need: string]>>> = {
+  quotaBytes: ['quota', 'a larger quota'],
+  sizeBytes: ['disk space', 'larger volumes'],
+  iops: ['IOPS', 'more IOPS'],
+  mibPerS: ['disk throughput', 'more disk throughput'],
+  diskLoad: ['disk speed', 'a faster disk'],
+  diskDatabaseBytes: ['disk speed', 'a faster disk'],
+  memoryBytes: ['memory', 'more memory'],
+  cpus: ['vCPUs', 'more vCPUs'],
+};
+
+type Named = Pick<AnswerRow, 'resource' | 'basis'>;
+
+export function nounOf({ resource, basis }: Named): string | undefined {
+  const noun = AMOUNTS[resource]?.[0];
+  return basis === 'instance' ? `instance ${noun}` : noun;
+}
+
+/** The settings and the cleanups that resolve a row, by the code of their action. */
+const CHANGES: Readonly<Partial<Record<string, string>>> = {
+  'raise-quota': 'a larger quota',
+  'larger-tier': 'a larger tier',
+  'snapshot-count': 'a lower snapshot count',
+  'auto-compact': 'compaction',
+  'shorter-retention': 'a shorter retention',
+  'shrink-file': 'a defragmentation',
+  defragment: 'a defragmentation',
+  compact: 'a compaction',
+};
+
+function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
+  const changes = plan.answer.actions.filter(
+    ({ resource, kind }) => resource === row.resource && kind !== 'measurement',
+  );
+  if (row.resource === 'quotaBytes' && changes.length > 0) {
+    const steps = changes.filter(({ id }) => id !== 'larger-tier' || changes.length === 1);
+    return steps.map(({ id }) => CHANGES[id] ?? 'a smaller database');
+  }
+  if (row.needsOnlySetting) return [CHANGES['snapshot-count']!];
+  if (changes.some(({ id }) => id === 'shrink-file')) return [CHANGES['shrink-file']!];
+  return [row.basis === 'instance' ? 'a larger instance' : AMOUNTS[row.resource]![1]];
+}
+
+function distinctText(texts: readonly string[]): string {
+  return listText([...new Set(texts)]);
+}
+
+/** The day on which the row loses its margin. */
+function dueDay({ dueDay, day }: AnswerRow): string {
+  return dueDay ?? day!;
+}
+
+/** What is wrong from the first day on. */
+function predicatesForToday(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
+  const isToday = (day: string | null): boolean => day === plan.horizon.from;
+  const due = rows.filter((row) => isToday(dueDay(row)));
+  const short = due.filter(({ state, day }) => state === 'short' && isToday(day));
+  const unset = due.filter((row) => row.state === 'tight' && (row.resource === 'quotaBytes' || row.needsOnlySetting));
+  const tight = due.filter((row) => !short.includes(row) && !unset.includes(row));
+  const nouns = (some: readonly AnswerRow[]): string => distinctText(some.map((row) => nounOf(row)!));
+  const ending = tight.filter(({ state }) => state === 'short').sort((a, b) => a.day!.localeCompare(b.day!));
+  const first = plan.target ? 'first' : 'now';
+  return [
+    short.length > 0 && `${verb(subject, 'are', 'is')} short of ${nouns(short)}`,
+    tight.length > 0 && `${verb(subject, 'leave')} too little margin in ${nouns(tight)}`,
+    ending.length > 0 && `${verb(subject, 'run')} out of ${nouns(ending)} from ${formatMonth(ending[0]!.day!)}`,
+    unset.length > 0 &&
+      `${verb(subject, 'need')} ${distinctText(unset.flatMap((row) => listNeeds(plan, row)))} ${first}`,
+  ].filter((text) => text !== false);
+}
+
+/** What is needed later, with the first date. */
+function predicateForLater(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
+  const later = rows
+    .filter((row) => dueDay(row) !== plan.horizon.from)
+    .sort((a, b) => dueDay(a).localeCompare(dueDay(b)));
+  if (later.length === 0) return [];
+  const month = formatMonth(dueDay(later[0]!));
+  const needsIn = (isFirst: boolean): string[] =>
+    later.filter((row) => (formatMonth(dueDay(row)) === month) === isFirst).flatMap((row) => listNeeds(plan, row));
+  const first = needsIn(true);
+  const rest = needsIn(false).filter((need) => !first.includes(need));
+  const then = rest.length > 0 ? `, then ${distinctText(rest)}` : '';
+  return [`${verb(subject, 'need')} ${distinctText(first)} by ${month}${then}`];
+}
+
+function predicateForLimit(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
+  return rows
+    .filter(({ resource }) => resource === 'nodes' || resource === 'pods')
+    .map(({ resource, has, day }) => {
+      const when = day === plan.horizon.from ? '' : ` from ${formatMonth(day!)}`;
+      return `${verb(subject, 'exceed')} Kubernetes’ limit of ${formatCount(has!)} ${resource}${when}`;
+    });
+}
+
+export function shownDisk(plan: AnsweredPlan): DiskOption | undefined {
+  const { disks } = plannedSize(plan);
+  return currentVolume(plan) ?? recommendedDisk(plan) ?? (disks.length === 1 ? disks[0] : undefined);
+}
+
+/** For a row that fails under any load. */
+function faultClause(plan: AnsweredPlan, { resource }: AnswerRow): string[] {
+  if (resource === 'networkMs') return ['the members are too far apart for etcd'];
+  if (resource !== 'disk' && resource !== 'fsyncMs') return [];
+  const name = shownDisk(plan)?.name;
+  return [name ? `the disk ${name} is not suitable for etcd` : 'none of these disks is suitable for etcd'];
+}
+
+function unknownClause(plan: AnsweredPlan, { resource }: AnswerRow): string {
+  if (resource === 'memoryBytes') return 'the control plane’s memory needs a measurement';
+  if (resource === 'runLoad') return 'the tested load does not cover that';
+  if (resource === 'networkMs') return 'the network needs a test';
+  if (resource === 'quotaBytes') {
+    const isUnread = plan.answer.actions.some(({ id }) => id === 'read-quota');
+    return isUnread ? 'a member’s quota is unknown' : 'the database size needs a measurement';
+  }
+  const disk = shownDisk(plan);
+  if (disk?.isDurabilityInDoubt) return `the disk ${disk.name} may lose data in a power failure`;
+  if (disk?.reason === 'provisional') return 'the disk needs a longer probe';
+  return disk?.confidence === 'measured' ? 'the disk needs another probe' : 'the disk needs a probe';
+}
+
+/** A measurement that the plan asks for, even if the row is known to lack something. */
+export function listUnknownClauses(plan: AnsweredPlan, rows: readonly AnswerRow[]): string[] {
+  const isMeasured = ({ resource, state }: AnswerRow): boolean =>
+    state === 'unknown' ||
+    plan.answer.actions.some((action) => action.id === 'measure-database' && action.resource === resource);
+  // A volume that is replaced needs no probe.
+  const hasAction = ({ resource }: AnswerRow): boolean =>
+    resource === 'quotaBytes' || plan.answer.actions.some(({ kind }) => kind === 'measurement');
+  return [...new Set(rows.filter((row) => isMeasured(row) && hasAction(row)).map((row) => unknownClause(plan, row)))];
+}
+
+/** One clause per kind of problem. Empty if all of `rows` fit. */
+export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
+  const lacking = rows.filter(({ state }) => state === 'tight' || state === 'short');
+  const amounts = lacking.filter((row) => nounOf(row) !== undefined);
+  const faults = lacking.flatMap((row) => faultClause(plan, row));
+  const unknowns = listUnknownClauses(plan, rows);
+  const today = predicatesForToday(plan, amounts, subject);
+  const predicates = [
+    ...today,
+    ...predicateForLater(plan, amounts, subject),
+    ...predicateForLimit(plan, lacking, subject),
+  ];
+  if (predicates.length === 0) return [...faults, ...unknowns];
+  const fitsToday =
+    subject !== THE_CLUSTER && rows.every((row) => row.day === null || dueDay(row) !== plan.horizon.from);
+  const start = fitsToday ? `${verb(subject, 'fit')} ${plan.target ? 'at first' : 'today'}, but ` : '';
+  return [`${subject.text} ${start}${joinClauses(predicates)}`, ...faults, ...unknowns];
+}
+
+/** Clauses can contain lists, so a comma precedes the last one too. */
+export function joinClauses(clauses: readonly string[]): string {
+  return clauses.length < 2 ? clauses.join('') : `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1)}`;
+}
+
+/** The quota of the row, as in `the 2 GiB default quota`. */
+export function quotaText(plan: AnsweredPlan, { has, basis }: AnswerRow): string {
+  const service = plan.managed ? `${MANAGED_SERVICES[plan.managed].title} ` : '';
+  return `the ${formatBytes(has!)} ${service}${basis === 'default' ? 'default ' : ''}quota`;
+}

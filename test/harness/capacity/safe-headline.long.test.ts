@@ -1,0 +1,187 @@
+/** A plan's headline and mark are safe to quote alone, and its purchases and limits hold when they are tried. */
+import { describe, expect, it } from 'vitest';
+import { render } from '../../../src/harness/index.ts';
+import { planned } from './planned.ts';
+
+const GIB = 2 ** 30;
+const plan = (command: string) => planned(...command.split(' '));
+const summary = async (result) => (await render(result, 'text', { summary: true, width: 200 })).replaceAll(/ +/g, ' ');
+const row = ({ answer }, name) => answer.rows.find(({ resource }) => resource === name);
+const action = ({ answer }, name) => answer.actions.find(({ id }) => id === name);
+const deciding = ({ answer }) => answer.assumptions.filter(({ isDeciding }) => isDeciding).map(({ text }) => text);
+
+const MORE_JOBS = '--nodes 150 --jobs 60 --what-if jobs=200 --instance m5.xlarge --disk gp3 --quota 2GiB';
+const SHORT = '--nodes 800 --jobs 400 --instance m5.large --disk gp2 --quota 2GiB';
+
+describe('the mark and the headline', () => {
+  it('warn of a dated step, although the plan passes', async () => {
+    const result = await plan(MORE_JOBS);
+    expect([result.verdict, result.answer.state, result.reason]).toEqual(['pass', 'fits', 'ok']);
+    expect(row(result, 'quotaBytes')).toMatchObject({ state: 'tight', needsOnlySetting: true });
+    expect(await summary(result)).toMatch(/^! 150 nodes with 200 CI jobs fit at first, but need a larger quota by /);
+  });
+
+  it('name every resource that is short', async () => {
+    const result = await plan(SHORT);
+    expect(result.text).toMatch(/are short of quota, IOPS.* and memory/);
+    expect(await summary(result)).toMatch(/^✗ .*\n The steps add \$[\d,]+ per month|^✗ .*\n With 6 min jobs/);
+  });
+
+  it('give a new cluster its quota from the start', async () => {
+    const result = await plan('--nodes 150 --jobs 300 --provider aws');
+    expect(row(result, 'quotaBytes')).toMatchObject({ state: 'fits', has: 8 * GIB, basis: 'recommended' });
+    expect(action(result, 'raise-quota')).toMatchObject({ day: result.horizon.from });
+    expect(await summary(result)).toMatch(
+      /^✓ For .* order 3 × \S+ with \d+ GiB of gp3 for about \$\d+ per month, and set the quota/,
+    );
+  });
+
+  it.each(['gcp', 'azure', 'metal'])('lead with the order on %s, although the disk needs a probe', async (provider) => {
+    const result = await plan(`--nodes 300 --provider ${provider}`);
+    expect(result.text).toMatch(/^For 300 nodes .*, order 3 .*, but the disk needs a probe/);
+  });
+
+  it('leave a host to order unknown beyond the published sizing', async () => {
+    const result = await plan('--nodes 400 --provider aws --distribution openshift');
+    expect(row(result, 'memoryBytes')).toMatchObject({ state: 'unknown', basis: 'recommended' });
+    expect([result.verdict, result.reason]).toEqual(['inconclusive', 'measure-first']);
+  });
+
+  it('make the memory tight if it fits only with a lower snapshot count', async () => {
+    const options =
+      '--object jobs=1000:60kB:40/s --auto-compaction-retention 5m --disk gp3 --cpus 4 --memory 8GiB --growth 0';
+    const result = await plan(`${options} --etcd-version 3.5`);
+    expect(row(result, 'memoryBytes')).toMatchObject({ state: 'tight', needsOnlySetting: true });
+    expect([result.verdict, result.host.verdict, result.host.shortfalls]).toEqual(['pass', 'pass', []]);
+    expect(result.answer.actions.map(({ id }) => id)).toEqual(['snapshot-count']);
+    expect(row(await plan(`${options} --etcd-version 3.6`), 'memoryBytes').state).toBe('fits');
+  });
+
+  it('give the reason of the row that fails, not of one that is unknown', async () => {
+    const result = await plan('--nodes 40 --jobs 200 --disk gp2 --set system=tekton');
+    expect([result.verdict, row(result, 'iops').state, result.reason]).toEqual(['fail', 'short', 'raise-disk']);
+    expect(deciding(result)).toContain('The volumes have 100 GiB');
+  });
+});
+
+describe('what a plan judges', () => {
+  it.each([
+    '--nodes 34 --quota 2GiB --cpus 2 --memory 8GiB',
+    '--nodes 50 --database-size 63MiB',
+    '--nodes 50 --instance n2-standard-4',
+  ])('is neither a product nor a price for %s', async (options) => {
+    const result = await plan(options);
+    const text = await summary(result);
+    expect(result.answer.rows.filter(({ basis }) => basis === 'recommended')).toEqual([]);
+    expect(text).not.toMatch(/gp3|io2|pd-|\$|to order/);
+    expect(text).toMatch(/Not checked The disk needs [\d,]+ IOPS/);
+    expect(result.text).toMatch(/disk (and host )?not checked/);
+  });
+
+  it('includes a volume if the user names a provider', async () => {
+    expect(row(await plan('--nodes 50 --database-size 63MiB --provider aws'), 'iops').basis).toBe('recommended');
+  });
+
+  it('gives the need of an unchecked host as its row would', async () => {
+    const options =
+      '--object locks=10:300B:30/min --disk gp3 --auto-compaction-retention 1h --growth 0 --etcd-version 3.6';
+    const { atHorizon } = row(await plan(`${options} --cpus 2 --memory 2GiB`), 'memoryBytes');
+    expect((await plan(options)).answer.notChecked).toContainEqual({ resource: 'memoryBytes', need: atHorizon });
+  });
+
+  it('fits a volume to the quota in the row, and leaves a larger quota as advice', async () => {
+    const result = await plan('--nodes 5 --disk gp3:10GiB --growth 0');
+    expect([result.verdict, result.disks[0].verdict, result.answer.actions]).toEqual(['pass', 'pass', []]);
+    expect(await summary(result)).toContain('Optional: 8 GiB, on a 20 GiB volume');
+    expect((await plan('--nodes 5 --disk gp3:10GiB --growth 0 --quota 8GiB')).verdict).toBe('fail');
+  });
+
+  it('needs a larger volume only once the quota is raised', async () => {
+    const result = await plan('--nodes 150 --jobs 200 --disk gp3:10GiB --quota 2GiB');
+    const [resize, raise] = result.answer.actions;
+    expect([resize.id, raise.id]).toEqual(['upgrade-volume', 'raise-quota']);
+    expect(resize.day.slice(0, 7)).toBe(raise.day.slice(0, 7));
+    expect(resize.day > result.horizon.from).toBe(true);
+  });
+
+  it('calls a quota tight if even the expected size does not fit', async () => {
+    const result = await plan('--nodes 11 --jobs 257 --set system=tekton --set job-duration=8m --growth 1% --disk gp3');
+    expect(row(result, 'quotaBytes').state).toBe('tight');
+    expect(result.verdict).toBe('inconclusive');
+    expect(result.text).toContain('the database size needs a measurement');
+  });
+});
+
+describe('a guess that decides', () => {
+  it('is the job duration, with the result for longer jobs', async () => {
+    const result = await plan(MORE_JOBS);
+    expect(result.answer.guess).toMatchObject({ input: 'job-duration', tried: 360, open: [] });
+    expect(result.text).toMatch(/assuming jobs of .* s\.$/);
+    expect(await summary(result)).toContain('With 6 min jobs, everything fits');
+    const given = await plan(`${MORE_JOBS} --set job-duration=6m`);
+    expect([given.answer.guess, given.answer.actions]).toEqual([undefined, []]);
+  });
+
+  it('is the growth, which even a long summary keeps beside the vendor’s sizing', async () => {
+    const options = '--nodes 98 --distribution openshift --instance n2-standard-8 --disk pd-ssd:100GB';
+    const result = await plan(options);
+    expect(action(result, 'larger-host').text).toContain('n2-standard-16');
+    expect(result.answer.guess.input).toBe('growth');
+    expect(await summary(result)).toMatch(/Growth of 2% per month[^]*OpenShift’s sizing for 157 nodes/);
+    expect((await plan(`${options} --growth 2%`)).answer.guess).toBeUndefined();
+  });
+
+  it('is not shown if the answer is the same without it', async () => {
+    expect(
+      (await plan('--nodes 800 --instance t3.small --disk hdd --dedicated-host --months 1')).answer.guess,
+    ).toBeUndefined();
+  });
+});
+
+describe('a purchase', () => {
+  it.each(['--nodes 300 --disk gp2:33GiB', '--nodes 4 --jobs 280 --growth 5% --instance m5.4xlarge --disk gp2:100GiB'])(
+    'is gp3 at its own price for %s',
+    async (options) => {
+      const result = await plan(options);
+      const { text, addedPricePerMonth } = action(result, 'upgrade-volume');
+      expect(text).toMatch(/^Change each volume to \d+ GiB of gp3 with/);
+      const changed = await plan(options.replace(/gp2\S+/, result.order.volume));
+      expect(addedPricePerMonth).toBeCloseTo(changed.disks[0].pricePerMonth - result.disks[0].pricePerMonth);
+      expect(changed.disks[0].verdict).toBe('pass');
+      expect(action(result, 'probe')).toBeUndefined();
+    },
+  );
+
+  it('names a product for an Azure tier', async () => {
+    const result = await plan('--nodes 500 --disk azure-p10');
+    expect(action(result, 'upgrade-volume').text).toMatch(/ of azure-/);
+    const { answer } = await plan(`--nodes 500 --disk ${result.order.volume}`);
+    expect(answer.rows.filter(({ state }) => state === 'tight' || state === 'short')).toEqual([]);
+  });
+
+  it('keeps the durability of io2', async () => {
+    expect((await plan('--nodes 500 --disk io2:50GiB:1000iops')).order.volume).toMatch(/^io2:/);
+  });
+
+  it('names a host of half the price, which fits until its end date', async () => {
+    const options = '--nodes 1000 --distribution kubeadm --growth 30%/year --disk gp3';
+    const { interimHost } = (await plan(`${options} --instance m5.xlarge`)).answer;
+    expect(interimHost.type).toBe('m5.2xlarge');
+    expect(action(await plan(`${options} --instance m5.2xlarge`), 'larger-host').day).toBe(interimHost.lastsUntil);
+  });
+});
+
+describe('a limit', () => {
+  it('of jobs holds as the cluster is, and the higher one after the steps', async () => {
+    const { jobs, afterSteps } = (await plan(MORE_JOBS)).answer.jobLimit;
+    const tried = (count, quota) => plan(MORE_JOBS.replace('jobs=200', `jobs=${count}`).replace('2GiB', quota));
+    expect((await tried(jobs, '2GiB')).answer.actions).toEqual([]);
+    expect(afterSteps.jobs).toBeGreaterThan(200);
+    expect((await tried(afterSteps.jobs, '8GiB')).verdict).toBe('pass');
+  });
+
+  it('of --what-if nodes lists what it does not scale', async () => {
+    const result = await plan('--nodes 50 --object secrets=5000:10kB --what-if nodes=200 --growth 0');
+    expect(deciding(result)).toContain('More nodes add no secrets');
+  });
+});
