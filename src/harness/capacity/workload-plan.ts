@@ -88,7 +88,7 @@ export function planWorkload(options: PlanOptions, months: number, growth: numbe
   const size = (given: Cluster, overhead = computeOverhead(given)): SizedWorkload =>
     sizeWorkload(given, overhead, growth, months * MONTH_S);
   const now = size(cluster, overheadNow);
-  const planned = target ? size(resizeCluster(cluster, target)) : now;
+  const planned = target ? size(withPagedKinds(resizeCluster(cluster, target), overheadNow)) : now;
   const forecast = new Forecast(planned.cluster, planned.overhead, { growthPerMonth, nowMs, months });
   const assumptions = listAssumptions(
     planned.cluster,

@@ -194,7 +194,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     `The host needs ${name}’s sizing for ${pluralize(nodes, 'node')}`,
     '--dedicated-host',
   ],
-  'unscaled-kinds': ({ kinds }) => [`More nodes add no ${listText(kinds)}`, '--growth, which scales all objects'],
+  'unscaled-kinds': ({ kinds }) => [`The change adds no ${listText(kinds)}`, '--what-if pods=N, or --growth'],
   'volume-baseline': ({ measured, product }) => [`The volumes have ${formatBytes(measured)}`, `--disk ${product}:SIZE`],
   growth: ({ measured }) => [`Growth of ${formatPercent(measured)} per month`, '--growth 10%/year'],
   'shared-host': () => ['The host also runs the control plane', '--dedicated-host'],

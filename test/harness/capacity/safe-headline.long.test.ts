@@ -5,7 +5,7 @@ import { planned } from './planned.ts';
 
 const GIB = 2 ** 30;
 const plan = (command: string) => planned(...command.split(' '));
-const summary = async (result) => (await render(result, 'text', { summary: true, width: 200 })).replaceAll(/ +/g, ' ');
+const summary = async (result) => (await render(result, 'text', { summary: true, width: 200 })).replaceAll(/\s+/g, ' ');
 const row = ({ answer }, name) => answer.rows.find(({ resource }) => resource === name);
 const action = ({ answer }, name) => answer.actions.find(({ id }) => id === name);
 const deciding = ({ answer }) => answer.assumptions.filter(({ isDeciding }) => isDeciding).map(({ text }) => text);
@@ -24,7 +24,7 @@ describe('the mark and the headline', () => {
   it('name every resource that is short', async () => {
     const result = await plan(SHORT);
     expect(result.text).toMatch(/are short of quota, IOPS.* and memory/);
-    expect(await summary(result)).toMatch(/^✗ .*\n The steps add \$[\d,]+ per month|^✗ .*\n With 6 min jobs/);
+    expect(await summary(result)).toMatch(/^✗ [^.]*\. The steps add \$[\d,]+ per month\. With 6 min jobs/);
   });
 
   it('give a new cluster its quota from the start', async () => {
@@ -49,7 +49,7 @@ describe('the mark and the headline', () => {
 
   it('make the memory tight if it fits only with a lower snapshot count', async () => {
     const options =
-      '--object jobs=1000:60kB:40/s --auto-compaction-retention 5m --disk gp3 --cpus 4 --memory 8GiB --growth 0';
+      '--object jobs=1000:20kB:5/s --auto-compaction-retention 5m --disk gp3 --cpus 4 --memory 8GiB --growth 0';
     const result = await plan(`${options} --etcd-version 3.5`);
     expect(row(result, 'memoryBytes')).toMatchObject({ state: 'tight', needsOnlySetting: true });
     expect([result.verdict, result.host.verdict, result.host.shortfalls]).toEqual(['pass', 'pass', []]);
@@ -97,7 +97,7 @@ describe('what a plan judges', () => {
   });
 
   it('needs a larger volume only once the quota is raised', async () => {
-    const result = await plan('--nodes 150 --jobs 200 --disk gp3:10GiB --quota 2GiB');
+    const result = await plan('--nodes 150 --jobs 200 --disk gp3:10GiB');
     const [resize, raise] = result.answer.actions;
     expect([resize.id, raise.id]).toEqual(['upgrade-volume', 'raise-quota']);
     expect(resize.day.slice(0, 7)).toBe(raise.day.slice(0, 7));
@@ -132,9 +132,7 @@ describe('a guess that decides', () => {
   });
 
   it('is not shown if the answer is the same without it', async () => {
-    expect(
-      (await plan('--nodes 800 --instance t3.small --disk hdd --dedicated-host --months 1')).answer.guess,
-    ).toBeUndefined();
+    expect((await plan('--nodes 800 --disk hdd --months 1')).answer.guess).toBeUndefined();
   });
 });
 
@@ -181,7 +179,7 @@ describe('a limit', () => {
   });
 
   it('of --what-if nodes lists what it does not scale', async () => {
-    const result = await plan('--nodes 50 --object secrets=5000:10kB --what-if nodes=200 --growth 0');
-    expect(deciding(result)).toContain('More nodes add no secrets');
+    const result = await plan('--nodes 50 --pods 1500 --object secrets=5000:10kB --what-if nodes=200 --growth 0');
+    expect(deciding(result)).toEqual([expect.stringMatching(/^The change adds no .*secrets/)]);
   });
 });

@@ -12,11 +12,11 @@ import { fileSaver, planned } from './planned.ts';
 const save = fileSaver();
 
 it.each([
-  ['--nodes=400 --disk=gp3:10GiB', /^✗ .* increase each volume to 20 GiB.* Quota 8 GiB, on a 20 GiB volume/],
+  ['--nodes=400 --disk=gp3:10GiB', /^✓ .* Quota Optional: 8 GiB, on a 20 GiB volume/],
   ['--nodes=1000 --disk=gp3:50GiB --quota=2GiB', /^✓ .* Quota 2 GiB .* Optional: 8 GiB/],
   [
     '--nodes=10 --disk=gp2:20GiB --months=0',
-    /Now: switch to gp3, .* resize each volume to ([4-6]0) GiB\..* probe an idle gp2:\1GiB/,
+    /Now: change each volume to 20 GiB of gp3 with 3,000 IOPS\. This saves \$1 per month in total\. Not checked/,
   ],
   ['--nodes=300 --set=jobs=200 --disk=gp3', /A job lasts 20 s/],
   ['--nodes=50 --set=jobs=200 --what-if=jobs=500 --disk=gp3', /50 nodes and 500 jobs \(200 jobs today\)/],
@@ -24,13 +24,14 @@ it.each([
   ['--nodes=6 --disk=hdd --format=flags', /^--.*etcdmark: hdd fails this plan/],
   ['--nodes=100 --disk=gp3 --format=k3s', /etcd-arg\+: - "quota-backend-bytes=8589934592" $/],
   [
-    '--nodes=100 --disk=gp3:10GiB --format=k3s',
-    /^# Resize the volume to 20 GiB before you set this quota. .*=8589934592" $/,
+    '--nodes=100 --jobs=200 --disk=gp3:10GiB --format=k3s',
+    /^# Resize the volume to 20 GiB before you set this quota. .*=8589934592"/,
   ],
+  ['--nodes=100 --disk=gp3:10GiB --format=k3s', /^# No changes needed/],
   ['--nodes=100 --database-size=2GB --format=k3s', /^# quota-backend-bytes: at least 4294967296[^#]*higher. $/],
   ['--object=a=50:1kB --compaction-interval=5m --quota=256MiB --format=flags', /^--quota-backend-bytes=268435456 /],
   ['--object=big=10:2MB --disk=gp3', /--max-request-bytes/],
-  ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /At least [\d,]+ jobs fit/],
+  ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /Even at the high estimate, [\d,]+ jobs fit/],
 ])('prints the expected advice for plan %s', async (flags, text) => {
   const { exitCode, stdout, stderr } = await runCli(['plan', ...flags.split(' ')]);
   expect([exitCode, (stdout + stderr).replace(/\s+/g, ' ')]).toEqual([0, expect.stringMatching(text)]);

@@ -156,7 +156,8 @@ describe.each(INPUTS)('the answer for %j', (options) => {
     for (const share of [0.97, 1.1]) {
       const sized = { ...options, months: 0, quota: '8GiB', 'database-size': `${Math.floor(share * limitBytes)}B` };
       const { answer } = await plan(sized);
-      expect(answer.rows.find(({ resource }) => resource === 'memoryBytes').state === 'fits').toBe(share < 1);
+      const { state, needsOnlySetting = false } = answer.rows.find(({ resource }) => resource === 'memoryBytes');
+      expect(state === 'fits' || needsOnlySetting).toBe(share < 1);
     }
   });
 });

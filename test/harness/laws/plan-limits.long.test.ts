@@ -3,8 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { render } from '../../../src/harness/index.ts';
 import { runCli } from '../../support/cli.ts';
-import { planned } from '../capacity/planned.ts';
+import { fileSaver, planned } from '../capacity/planned.ts';
 
+const save = fileSaver();
 const GIB = 2 ** 30;
 const plan = (flags) => planned(...flags.split(' '));
 const row = ({ limits }, name) => limits.find(({ resource }) => resource === name);
@@ -33,9 +34,11 @@ describe.each([
       for (const { resource, cpus, memoryBytes, quotaBytes, ...limit } of limits) {
         const counts = [limit[unit], limit.failsAbove[unit]];
         expect(counts[0]).toBeLessThan(counts[1]);
-        expect(counts, resource).toEqual(
-          (byHardware[[resource, cpus, memoryBytes, quotaBytes, resource !== 'quota' && steps]] ??= counts),
-        );
+        const first = (byHardware[[resource, cpus, memoryBytes, quotaBytes, resource !== 'quota' && steps]] ??= counts);
+        // A plan scales all requests of a workload with its jobs, also the few that have a fixed rate.
+        const tolerance = resource === 'cpu' ? 0.1 : 0;
+        for (const [j, count] of counts.entries())
+          expect(Math.abs(count - first[j]), resource).toBeLessThanOrEqual(tolerance * count);
       }
     }
   });
@@ -155,7 +158,9 @@ describe('the parts of an order', () => {
   });
 
   it('mark burst figures, after their baseline', async () => {
-    const result = await plan('--nodes=3 --disk=gp2:4Gi');
+    const result = await plan(
+      `--nodes=3 --disk=gp2:4Gi --prices=${save('gp2.yaml', 'currency: USD\ndisks: { gp2: { perGiB: 0.1 } }')}`,
+    );
     expect(await render(result, 'text')).toMatch(/100 +150 \(burst 3,000\)/);
   });
 

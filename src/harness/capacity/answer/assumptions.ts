@@ -55,19 +55,15 @@ function* aboutQuota(parts: PlanParts, { quota }: Rows): Generator<Assumption> {
     yield { id: 'quota', measured: quota.has, members: [], isDeciding: isKept };
 }
 
-/** --what-if nodes scales only what belongs to nodes and pods. */
-function* aboutChange({ options, cluster, hardwareNow }: PlanParts): Generator<Assumption> {
+/** --what-if nodes scales only what belongs to the nodes, and to the pods if their number is assumed. */
+function* aboutChange({ options, hardwareNow, hardware }: PlanParts): Generator<Assumption> {
   if ((options.target?.nodes ?? options.target?.pods) === undefined) return;
   const { kinds, databaseBytes } = hardwareNow.needs;
-  const isFixed = (name: string): boolean =>
-    cluster.kinds.some((kind) => kind.name === name && !kind.at && ['load', 'nothing'].includes(kind.growsWith));
-  const names = kinds
-    .filter(
-      ({ name, liveBytes, historyBytes }) =>
-        isFixed(name) && liveBytes + historyBytes >= MIN_KIND_SHARE * databaseBytes.value,
-    )
-    .map(({ name }) => name);
-  if (names.length > 0) yield { id: 'unscaled-kinds', kinds: names, isDeciding: true };
+  const large = kinds.filter((kind) => kind.liveBytes + kind.historyBytes >= MIN_KIND_SHARE * databaseBytes.value);
+  const unscaled = large.filter(({ name, count }) =>
+    hardware.needs.kinds.some((planned) => planned.name === name && planned.count === count),
+  );
+  if (unscaled.length > 0) yield { id: 'unscaled-kinds', kinds: unscaled.map(({ name }) => name), isDeciding: true };
 }
 
 /** The workload with jobs, or else the one with the largest database. */

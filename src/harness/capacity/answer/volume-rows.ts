@@ -29,8 +29,9 @@ export function readVolumeRows(parts: PlanParts, disk: PlannedDisk): VolumeRows 
   const sizes = Number.isFinite(gauges.size.has) ? [readSizeRow(parts, disk, basis)] : [];
   const faults = parts.hardware.axes.ends().flatMap((use) => findFault(volume, use.disk()) ?? []);
   const fault = worstFirst(faults).find(({ id }) => !UNTESTED_LOADS.includes(id));
+  const isFastEnough = readState([gauges.iops, gauges.mibPerS], parts.hardware.axes.ends()) === 'fits';
   // A drive class stands for many products, so its speed is what a probe must show.
-  if (fault?.verdict === 'inconclusive' && isDriveClass({ ...offer, reason: fault.id })) {
+  if (fault?.verdict === 'inconclusive' && isDriveClass({ ...offer, reason: fault.id }) && isFastEnough) {
     const speed = readSpeedRow(parts, disk, { ...gauges.iops, state: gauges.health.state }, basis);
     return { disk, rows: [...sizes, speed], fault: undefined };
   }

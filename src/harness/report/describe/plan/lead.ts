@@ -125,8 +125,8 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
   // A probed disk's row has its number of jobs, and so has the table of disks.
   if (jobLimit === undefined || jobLimit.resource === 'diskLoad' || plan.diskComparison) return undefined;
   const { jobs, resource, isLowerBound, afterSteps } = jobLimit;
-  // The headline says that the question's jobs need a measurement.
-  if (isLowerBound && jobs < question.jobs!) return undefined;
+  if (isLowerBound && jobs < question.jobs!)
+    return resource === 'quotaBytes' ? `Even at the high estimate, ${pluralize(jobs, 'job')} fit.` : undefined;
   if (isLowerBound && jobs >= 10 * question.jobs!)
     return isOrder(plan) ? undefined : 'Over ten times as many jobs fit.';
   const larger = isOrder(plan) && jobs > question.jobs! ? ', on larger hardware' : '';
