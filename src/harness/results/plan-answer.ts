@@ -84,6 +84,9 @@ export const AnswerSchema = object({
     }),
   ).describe('What the user did not give, and could change the answer.'),
   guess: GuessSchema.optional().describe('The default that decides a state or a purchase, and the result without it.'),
+  unscaledShare: number
+    .optional()
+    .describe('The share of today’s database that --what-if nodes or pods leaves unchanged.'),
   notChecked: listOf(object({ resource, need: number }))
     .optional()
     .describe('What an existing cluster needs at the horizon of a disk or host that the user did not describe.'),

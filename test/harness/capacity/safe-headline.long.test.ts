@@ -41,6 +41,22 @@ describe('the mark and the headline', () => {
     expect(result.text).toMatch(/^For 300 nodes .*, order 3 .*, but the disk needs a probe/);
   });
 
+  it('give the IOPS to provision, so that the order fits as it is written', async () => {
+    const { text, order } = await plan('--jobs 700 --provider aws');
+    expect(text.replaceAll(/\s/g, ' ')).toContain(`of gp3 at ${order.iops.toLocaleString('en')} IOPS`);
+  });
+
+  it('name the remedy of a full database, and the service that runs etcd', async () => {
+    const full = await plan('--nodes 80 --database-size 1.9GiB --database-in-use 600MiB --quota 2GiB');
+    expect(full.text).toMatch(/so etcd needs a compaction and defragmentation now\.$/);
+    expect((await plan('--nodes 80 --provider eks')).text).toMatch(/^80 nodes on EKS fit/);
+  });
+
+  it('fail an etcd whose history fills its quota within a day', async () => {
+    const result = await plan('--object routes=50000:2kB:200/s --quota 2GiB --auto-compaction-retention=0');
+    expect([result.verdict, result.outlook.state]).toEqual(['fail', 'full']);
+  });
+
   it('leave a host to order unknown beyond the published sizing', async () => {
     const result = await plan('--nodes 400 --provider aws --distribution openshift');
     expect(row(result, 'memoryBytes')).toMatchObject({ state: 'unknown', basis: 'recommended' });
@@ -104,6 +120,12 @@ describe('what a plan judges', () => {
     expect(resize.day > result.horizon.from).toBe(true);
   });
 
+  it('needs the memory for the database before steps that are due later', async () => {
+    const options = '--nodes 1000 --database-size 11GiB --database-in-use 9GiB --quota 16GiB --instance m6i.4xlarge';
+    const growing = row(await plan(options), 'memoryBytes');
+    expect(growing.today / row(await plan(`${options} --growth 0`), 'memoryBytes').today).toBeGreaterThan(0.95);
+  });
+
   it('calls a quota tight if even the expected size does not fit', async () => {
     const result = await plan('--nodes 11 --jobs 257 --set system=tekton --set job-duration=8m --growth 1% --disk gp3');
     expect(row(result, 'quotaBytes').state).toBe('tight');
@@ -116,7 +138,7 @@ describe('a guess that decides', () => {
   it('is the job duration, with the result for longer jobs', async () => {
     const result = await plan(MORE_JOBS);
     expect(result.answer.guess).toMatchObject({ input: 'job-duration', tried: 360, open: [] });
-    expect(result.text).toMatch(/assuming jobs of .* s\.$/);
+    expect(result.text).toMatch(/assuming jobs of .* s \(jobs of .* would fit\)\.$/);
     expect(await summary(result)).toContain('With 6 min jobs, everything fits');
     const given = await plan(`${MORE_JOBS} --set job-duration=6m`);
     expect([given.answer.guess, given.answer.actions]).toEqual([undefined, []]);
@@ -176,6 +198,27 @@ describe('a limit', () => {
     expect((await tried(jobs, '2GiB')).answer.actions).toEqual([]);
     expect(afterSteps.jobs).toBeGreaterThan(200);
     expect((await tried(afterSteps.jobs, '8GiB')).verdict).toBe('pass');
+  });
+
+  it('of jobs does not depend on the number asked about, and needs no setting', async () => {
+    const asked = (jobs) =>
+      plan(`--nodes 150 --jobs 60 --what-if jobs=${jobs} --instance m5.xlarge --disk gp3:20GiB --quota 8GiB`);
+    const { jobs } = (await asked(200)).answer.jobLimit;
+    expect((await asked(430)).answer.jobLimit.jobs).toBe(jobs);
+    expect((await asked(jobs)).answer.actions).toEqual([]);
+  });
+
+  it('of jobs after a raise holds on the volume that the raise names', async () => {
+    const options = '--nodes 50 --instance m6i.xlarge';
+    const { answer, order } = await plan(`${options} --jobs 250 --disk gp3 --quota 2GiB`);
+    const disk = `gp3:${order.sizing.volumeBytes / GIB}GiB`;
+    const tried = await plan(`${options} --jobs ${answer.jobLimit.afterSteps.jobs} --disk ${disk} --quota 8GiB`);
+    expect(tried.answer.actions).toEqual([]);
+  });
+
+  it('of --what-if nodes is in the headline if most of the database stays as it is', async () => {
+    const result = await plan('--nodes 200 --what-if nodes=800 --database-size 1GiB --quota 4GiB');
+    expect(result.text).toMatch(/assuming that the change does not scale 8\d.*% of the database/);
   });
 
   it('of --what-if nodes lists what it does not scale', async () => {

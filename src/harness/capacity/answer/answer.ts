@@ -5,6 +5,7 @@ import { cpuNeed, memoryNeed } from '../../judge/plan/host.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
 import type { Answer, AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
 import type { Host } from '../../results/plan-limits.ts';
+import { sum } from '../../stats/index.ts';
 import { findInterimHost } from '../limits/host-choice.ts';
 import type { WorkloadUse } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
@@ -14,6 +15,7 @@ import { findGuess } from './guess.ts';
 import { findJobLimit } from './job-limit.ts';
 import { readAmounts, type Row } from './row.ts';
 import { type Rows, shownRows } from './rows.ts';
+import { listUnscaled } from './unscaled.ts';
 
 export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined): DecidedAnswer {
   const shown = shownRows(parts, rows).map(toAnswerRow);
@@ -27,6 +29,7 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
     assumptions: listAssumptions(parts, rows, actions, guess),
     ...definedOf({
       guess,
+      unscaledShare: sum(listUnscaled(parts), ({ share }) => share) || undefined,
       notChecked: listUnchecked(parts, rows),
       optionalQuota: findOptionalQuota(parts, rows),
       interimHost: interimHost(parts, rows, actions),

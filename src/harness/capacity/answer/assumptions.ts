@@ -16,10 +16,8 @@ import { unreadQuota } from './quota-row.ts';
 import type { HostRows } from './host-rows.ts';
 import { isLacking, type Row } from './row.ts';
 import type { Rows } from './rows.ts';
+import { listUnscaled } from './unscaled.ts';
 import type { VolumeRows } from './volume-rows.ts';
-
-/** Assumed: a resource type below this share of the database does not change a plan. */
-const MIN_KIND_SHARE = 0.05;
 
 /** Those that decide come first. Otherwise, largest effect first. */
 export function listAssumptions(
@@ -36,6 +34,7 @@ export function listAssumptions(
     ...(rows.volume ? aboutVolume(parts, rows.volume, raisesQuota) : []),
     ...aboutContents(parts),
     ...aboutGrowth(parts),
+    ...aboutVersion(parts, rows, actions),
     ...(rows.host ? aboutHost(parts, rows.host) : []),
   ];
   return assumptions
@@ -55,15 +54,16 @@ function* aboutQuota(parts: PlanParts, { quota }: Rows): Generator<Assumption> {
     yield { id: 'quota', measured: quota.has, members: [], isDeciding: isKept };
 }
 
-/** --what-if nodes scales only what belongs to the nodes, and to the pods if their number is assumed. */
-function* aboutChange({ options, hardwareNow, hardware }: PlanParts): Generator<Assumption> {
-  if ((options.target?.nodes ?? options.target?.pods) === undefined) return;
-  const { kinds, databaseBytes } = hardwareNow.needs;
-  const large = kinds.filter((kind) => kind.liveBytes + kind.historyBytes >= MIN_KIND_SHARE * databaseBytes.value);
-  const unscaled = large.filter(({ name, count }) =>
-    hardware.needs.kinds.some((planned) => planned.name === name && planned.count === count),
-  );
-  if (unscaled.length > 0) yield { id: 'unscaled-kinds', kinds: unscaled.map(({ name }) => name), isDeciding: true };
+function* aboutChange(parts: PlanParts): Generator<Assumption> {
+  const kinds = listUnscaled(parts).map(({ name }) => name);
+  if (kinds.length > 0) yield { id: 'unscaled-kinds', kinds, isDeciding: true };
+}
+
+/** Without a version, the memory and the WAL are sized for etcd 3.5. */
+function* aboutVersion({ cluster, host }: PlanParts, rows: Rows, actions: readonly Action[]): Generator<Assumption> {
+  const lacksMemory = host.isGiven && rows.host?.size.some((row) => row.resource === 'memoryBytes' && isLacking(row));
+  const decides = lacksMemory === true || actions.some(({ id }) => id === 'snapshot-count');
+  if (cluster.version === undefined && decides) yield { id: 'etcd-version', isDeciding: true };
 }
 
 /** The workload with jobs, or else the one with the largest database. */

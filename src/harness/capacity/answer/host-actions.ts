@@ -1,6 +1,7 @@
 /** What to do about the host's rows. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Action } from '../../judge/plan/answer.ts';
+import { readState } from '../../judge/plan/gauges.ts';
 import { lacksEvidence } from '../../judge/plan/host.ts';
 import type { HostChoice } from '../../results/plan-answer.ts';
 import { findInterimHost, largerHost, withPrice } from '../limits/host-choice.ts';
@@ -23,7 +24,9 @@ function listMeasurements({ hardware: { axes }, host, forecast }: PlanParts, row
 /** Whether the rows would fit without the free space in the database file. */
 export function fitsDefragmented({ hardware: { axes } }: PlanParts, lacking: readonly Row[]): boolean {
   const uses = axes.defragmented(axes.horizon);
-  return lacking.length > 0 && lacking.every(({ gauge }) => uses.every((use) => gauge!.state(use) === 'fits'));
+  return (
+    lacking.length > 0 && lacking.every(({ gauge, tunedGauge }) => readState([tunedGauge ?? gauge!], uses) === 'fits')
+  );
 }
 
 function listMoves(parts: PlanParts, lacking: readonly Row[]): Action[] {

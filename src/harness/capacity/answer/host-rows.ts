@@ -1,10 +1,9 @@
 /** The rows of the host: its memory, its vCPUs, and the limits that an instance sets on its volumes. */
 import type { Speed } from '../../../common/disk-models/index.ts';
-import { readState, type Use } from '../../judge/plan/gauges.ts';
-import { cpuGauge, memoryGauge, memoryNeed } from '../../judge/plan/host.ts';
+import { readState } from '../../judge/plan/gauges.ts';
+import { cpuGauge, memoryGauge, untunedMemoryNeed } from '../../judge/plan/host.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import type { PlannedDisk } from '../limits/hardware.ts';
-import { memorySavedBytes } from '../limits/host.ts';
 import { newHost } from '../limits/host-choice.ts';
 import type { PlanParts } from '../parts.ts';
 import { beforeSetting, readRow, type Row } from './row.ts';
@@ -47,9 +46,7 @@ function readSizeRows(parts: PlanParts, shared: Answer['sharedHost']): Row[] {
 /** The memory is sized for the recommended snapshot count, which a new cluster has from the start. */
 function withOwnSnapshotCount(row: Row, parts: PlanParts): Row {
   const { isGiven, sharing, memoryBytes } = parts.host;
-  const savedBytes = isGiven ? memorySavedBytes(parts) : 0;
-  if (savedBytes <= 0) return row;
-  return beforeSetting(row, (use: Use) => memoryNeed(use, sharing, memoryBytes, savedBytes), parts);
+  return isGiven ? beforeSetting(row, (use) => untunedMemoryNeed(use, sharing, memoryBytes), parts) : row;
 }
 
 function readInstanceRows(parts: PlanParts, { offer }: PlannedDisk): Row[] {

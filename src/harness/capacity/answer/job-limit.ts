@@ -1,5 +1,6 @@
 /** How many jobs fit, by the gauges of the rows. */
-import { type Gauge, readState } from '../../judge/plan/gauges.ts';
+import { type Gauge, readState, type Use } from '../../judge/plan/gauges.ts';
+import { minVolumeFor } from '../../judge/sizing.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import { firstTrue, roundNumbers } from '../../stats/index.ts';
 import type { Axes } from '../limits/reach.ts';
@@ -12,7 +13,9 @@ const MAX_JOBS_FACTOR = 10;
 type JobLimit = Omit<NonNullable<Answer['jobLimit']>, 'afterSteps'>;
 
 /** Undefined if no number of jobs is known to fit. */
-export function findJobLimit({ question: { jobs }, hardware: { axes } }: PlanParts, rows: Rows): Answer['jobLimit'] {
+export function findJobLimit(parts: PlanParts, rows: Rows): Answer['jobLimit'] {
+  const { jobs } = parts.question;
+  const { axes } = parts.hardware;
   const all = allRows(rows);
   if (!jobs || all.some(({ gauge }) => gauge === undefined)) return undefined;
   // Hardware to order grows with the load, so it sets no limit.
@@ -24,12 +27,20 @@ export function findJobLimit({ question: { jobs }, hardware: { axes } }: PlanPar
   );
   const needsOnlySettings = fixed.every(({ state, needsOnlySetting }) => state === 'fits' || needsOnlySetting);
   if (limit === undefined || !needsOnlySettings || fixed.every(({ tunedGauge }) => !tunedGauge)) return limit;
-  const afterSteps = searchJobs(
-    fixed.map(({ gauge, tunedGauge }) => tunedGauge ?? gauge!),
-    jobs,
-    axes,
-  );
+  const tuned = fixed.map(({ gauge, tunedGauge }) => tunedGauge ?? gauge!);
+  const afterSteps = searchJobs([...tuned, ...assumedVolume(parts, rows)], jobs, axes);
   return afterSteps && afterSteps.jobs > limit.jobs ? { ...limit, afterSteps } : limit;
+}
+
+/** A raise of the quota names the volume that it requires. If the user's is unknown, the limit is for that one. */
+function assumedVolume(parts: PlanParts, rows: Rows): Gauge[] {
+  const { volumeBytes } = parts.hardware.needs.order.sizing;
+  if (allRows(rows).some(({ resource }) => resource === 'sizeBytes')) return [];
+  const needsMore = (use: Use): boolean => {
+    const { sizing } = use.disk();
+    return Math.max(sizing.volumeBytes, minVolumeFor(sizing.quotaBytes, use.untuned.walBytes())) > volumeBytes;
+  };
+  return [{ resource: 'sizeBytes', has: volumeBytes, state: (use) => (needsMore(use) ? 'tight' : 'fits') }];
 }
 
 function searchJobs(gauges: readonly Gauge[], askedJobs: number, axes: Axes): JobLimit | undefined {

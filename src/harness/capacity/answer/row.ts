@@ -40,11 +40,12 @@ export function readRow(gauge: Gauge, basis: Row['basis'], parts: PlanParts): Ro
  */
 export function beforeSetting(tuned: Row, untunedNeed: (use: Use) => number, parts: PlanParts): Row {
   const tunedGauge = tuned.gauge!;
-  if (tuned.state !== 'fits') return tuned;
   const state = (use: Use): State =>
     worstState([tunedGauge.state(use), untunedNeed(use) > tunedGauge.has ? 'tight' : 'fits']);
-  const row = readRow({ ...tunedGauge, need: untunedNeed, state }, tuned.basis, parts);
-  return row.state === 'fits' ? tuned : { ...row, needsOnlySetting: true, tunedGauge };
+  const gauge = { ...tunedGauge, need: untunedNeed, state };
+  if (tuned.state !== 'fits') return { ...tuned, gauge, tunedGauge };
+  const row = readRow(gauge, tuned.basis, parts);
+  return row.state === 'fits' ? { ...tuned, gauge } : { ...row, needsOnlySetting: true, tunedGauge };
 }
 
 /** The most that any workload needs, today and at the horizon. */

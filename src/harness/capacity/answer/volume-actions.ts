@@ -25,7 +25,7 @@ export function listVolumeActions(parts: PlanParts, volumeRows: VolumeRows): Act
     actions.push(dueFor(lacking, step));
   }
   if (unknown.length > 0) {
-    const isChangedFirst = actions[0]?.day === parts.forecast.today;
+    const isChangedFirst = lacking.length > 0 && earliestDueDay(lacking) <= earliestDueDay(unknown);
     const step = isChangedFirst ? measureSuccessor(parts, volumeRows, actions[0]!) : measure(parts, volumeRows);
     if (step) actions.push(dueFor(unknown, step));
   }

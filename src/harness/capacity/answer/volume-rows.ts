@@ -52,10 +52,9 @@ function isOwned({ hardware: { needs } }: PlanParts, { offer, volume }: PlannedD
 
 function readSizeRow(parts: PlanParts, { gauges }: PlannedDisk, basis: Row['basis']): Row {
   const row = readRow(gauges.size, basis, parts);
-  const longerWalBytes = parts.hardware.needs.order.sizing.replacedSnapshotCount?.walBytes;
-  if (parts.isOrder || longerWalBytes === undefined) return row;
+  if (parts.isOrder) return row;
   const untunedNeed = (use: Use): number =>
-    Math.max(gauges.size.need!(use), minVolumeFor(use.disk().sizing.quotaBytes, longerWalBytes));
+    Math.max(gauges.size.need!(use), minVolumeFor(use.disk().sizing.quotaBytes, use.untuned.walBytes()));
   return beforeSetting(row, untunedNeed, parts);
 }
 

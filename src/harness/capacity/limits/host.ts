@@ -3,7 +3,15 @@ import type { Speed } from '../../../common/disk-models/index.ts';
 import { findInstanceType } from '../../../common/disk-models/instance-types.ts';
 import type { ComputedNeeds } from '../../judge/plan/computed.ts';
 import type { Gauge, Use } from '../../judge/plan/gauges.ts';
-import { cpuGauge, cpuNeed, instanceDiskGauges, memoryGauge, memoryNeed, type Sharing } from '../../judge/plan/host.ts';
+import {
+  cpuGauge,
+  cpuNeed,
+  instanceDiskGauges,
+  memoryGauge,
+  memoryNeed,
+  type Sharing,
+  untunedMemoryNeed,
+} from '../../judge/plan/host.ts';
 import { memoryToReserve } from '../../judge/plan/instance.ts';
 import type { Host, HostSize } from '../../results/plan-limits.ts';
 import { memoryUsage } from '../estimate/memory.ts';
@@ -65,26 +73,20 @@ interface HostedWorkloads {
   readonly host: PlannedHost;
 }
 
-/** The memory to reserve for etcd at the horizon, with the recommended settings or with the cluster's own. */
+/** The memory to reserve for etcd through the horizon, with the recommended settings or with the cluster's own. */
 export function reservedBytes({ workloads }: HostedWorkloads, version: 'tuned' | 'cluster'): number {
   const reservations = workloads.map(({ planned }) => {
-    const cluster = { ...planned.storedAtHorizon, settings: planned[version].settings ?? {} };
+    const cluster = { ...planned.largest, settings: planned[version].settings ?? {} };
     return memoryToReserve(memoryUsage(cluster, planned.overhead));
   });
   return Math.max(...reservations);
 }
 
-/** The memory that the recommended snapshot count saves at the horizon. */
-export function memorySavedBytes(hosted: HostedWorkloads): number {
-  return reservedBytes(hosted, 'cluster') - reservedBytes(hosted, 'tuned');
-}
-
 /** Whether the reservation is too small with the current snapshot count, and so is a given host. */
 export function needsLowerSnapshotCount(hosted: HostedWorkloads): boolean {
-  const { axes } = hosted.hardware;
   const { isGiven, memoryBytes, sharing } = hosted.host;
-  const savedBytes = memorySavedBytes(hosted);
+  if (!isGiven) return reservedBytes(hosted, 'cluster') > reservedBytes(hosted, 'tuned');
   const isTooSmall = (use: Use): boolean =>
-    memoryNeed(use, sharing, memoryBytes, savedBytes) > Math.max(memoryBytes, memoryNeed(use, sharing, memoryBytes));
-  return savedBytes > 0 && (!isGiven || axes.growth(axes.horizon).some(isTooSmall));
+    untunedMemoryNeed(use, sharing, memoryBytes) > Math.max(memoryBytes, memoryNeed(use, sharing, memoryBytes));
+  return hosted.hardware.axes.ends().some(isTooSmall);
 }

@@ -16,7 +16,14 @@ import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from '.
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { memoryUsage } from '../estimate/memory.ts';
 import { databaseSize, estimateUsage, expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
-import { computeCpuUse, computeDiskLoad, computeWriteLoad, type SizedWorkload } from '../order/sized-workload.ts';
+import {
+  beforeSteps,
+  largerOf,
+  computeCpuUse,
+  computeDiskLoad,
+  computeWriteLoad,
+  type SizedWorkload,
+} from '../order/sized-workload.ts';
 import { fitsOwnQuota, sizeCluster } from '../order/sizing.ts';
 import type { Forecast } from './forecast.ts';
 
@@ -73,7 +80,10 @@ export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedS
     cached((size) => subjects.map((subject) => describeUse((cluster) => resize(cluster, size), subject, planned)));
   const growth = cached((factor: number) => {
     const sizing = plannedSizingAt(factor, workloads, planned);
-    return workloads.map((workload) => describeUse((cluster) => scaleAll(cluster, factor), workload, planned, sizing));
+    const grow = (cluster: Cluster): Cluster => scaleAll(cluster, factor);
+    return workloads.map((workload) =>
+      describeUse(grow, workload, planned, { sizing, peak: beforeSteps(workload, factor) }),
+    );
   });
   const withJobs = workloads.filter(({ tuned }) => tuned.jobs?.atOnce);
   const jobsAfter = (factor: number): Axis =>
@@ -107,12 +117,12 @@ function plannedSizingAt(
   return keptSizing && workloads.every(keepsQuota) ? keptSizing : sizing;
 }
 
-/** As in the order, the hardware holds the database after the outlook's steps, and takes the writes before them. */
+/** As in the order, the hardware holds the database after the outlook's steps, and takes the writes before them. The memory must also hold `peak`. */
 function describeUse(
   resize: (cluster: Cluster) => Cluster,
   { tuned, stored, space, overhead, sizing, cluster: given }: SizedWorkload,
   { horizon, isStrict }: PlannedSize,
-  plannedSizing?: Sizing,
+  { sizing: plannedSizing, peak }: { sizing?: Sizing | undefined; peak?: Cluster | undefined } = {},
 ): WorkloadUse {
   const cluster = resize(tuned);
   const kept = space.after === given ? cluster : resize(stored);
@@ -120,11 +130,12 @@ function describeUse(
   const untuned = { ...kept, settings: given.settings ?? {} };
   const ownSizing = cached(() => sizeCluster(untuned, overhead, 1));
   const disk = cached(() => ({ ...computeDiskLoad(untuned, overhead, plannedSizing ?? ownSizing()), ...writes() }));
+  const held = cached(() => largerOf(kept, peak, overhead));
   const memory = cached(() => {
     // The recommended count stays until this size needs a lower one, or makes its snapshots too frequent.
     const isOutgrown = sizing.snapshotCount < minSnapshotCount(computeWriteLoad(cluster).writesPerS);
     const snapshotCount = Math.min(ownSizing().snapshotCount, isOutgrown ? Infinity : sizing.snapshotCount);
-    return memoryUsage({ ...kept, settings: { snapshotCount } }, overhead);
+    return memoryUsage({ ...held(), settings: { snapshotCount } }, overhead);
   });
   return {
     workload: cluster.workload,
@@ -145,6 +156,10 @@ function describeUse(
     writes,
     disk,
     memory,
+    untuned: {
+      memory: cached(() => memoryUsage({ ...held(), settings: untuned.settings }, overhead)),
+      walBytes: () => (disk().sizing.replacedSnapshotCount ?? disk().sizing).walBytes,
+    },
     cpu: () => computeCpuUse(cluster),
   };
 }

@@ -33,6 +33,8 @@ export interface SizedWorkload {
   /** The same after the steps. The sizes are for this database. */
   readonly stored: Cluster;
   readonly storedAtHorizon: Cluster;
+  /** The same, unless the database is larger just before its steps. The memory must hold this one. */
+  readonly largest: Cluster;
   readonly sizing: Sizing;
   readonly memory: ReturnType<typeof planMemory>;
   readonly cpus: ReturnType<typeof cpusFor>;
@@ -52,7 +54,8 @@ export function sizeWorkload(cluster: Cluster, overhead: Overhead, growth: numbe
   );
   const uses = estimateUsage(storedAtHorizon, overhead);
   const sizing = withVolumeSizes({ ...needed, databaseBytes: uses.databaseBytes.value });
-  const memory = planMemory(storedAtHorizon, overhead, sizing.isKubernetes && !sizing.isMeasured);
+  const largest = largerOf(storedAtHorizon, beforeSteps({ tuned, space }, growth), overhead);
+  const memory = planMemory(largest, overhead, sizing.isKubernetes && !sizing.isMeasured);
   const atHorizon = scaleAll(tuned, growth);
   const usesWithoutSteps = space.after === cluster ? uses : estimateUsage(atHorizon, overhead);
   return {
@@ -62,11 +65,25 @@ export function sizeWorkload(cluster: Cluster, overhead: Overhead, growth: numbe
     tuned,
     stored,
     storedAtHorizon,
+    largest,
     sizing,
     memory,
     cpus: cpusFor(computeCpuUse(atHorizon), memory.sizes.machineMemoryBytes),
     assumedSizes: checkAssumedSizes(tuned, usesWithoutSteps, maxDatabaseBytes(sizing)),
   };
+}
+
+/** The cluster after growing by `factor`, or on the day of its steps if that is earlier. Undefined unless steps are due later. */
+export function beforeSteps(
+  { tuned, space }: Pick<SizedWorkload, 'tuned' | 'space'>,
+  factor: number,
+): Cluster | undefined {
+  const dueGrowth = space.due?.growth ?? 1;
+  return dueGrowth > 1 ? scaleAll(tuned, Math.min(factor, dueGrowth)) : undefined;
+}
+
+export function largerOf(one: Cluster, other: Cluster | undefined, overhead: Overhead): Cluster {
+  return other && expectedDatabaseBytes(other, overhead) > expectedDatabaseBytes(one, overhead) ? other : one;
 }
 
 export function currentBytes({ cluster, overhead }: Pick<SizedWorkload, 'cluster' | 'overhead'>): number {

@@ -50,8 +50,8 @@ export function resolveSpace(cluster: Cluster, overhead: Overhead, growth: numbe
     isUncompacted(cluster) &&
     (secondsUntilUsed(cluster, overhead, limitBytes) ?? Infinity) <= Math.max(horizonS, IMMINENT_S);
   // A new etcd that fits with the recommended retention needs only that setting, and no steps. Kubernetes compacts by default, so a
-  // cluster that has turned that off exists already.
-  const exists = cluster.measured !== undefined || cluster.hasKubernetes !== false;
+  // cluster that has turned that off exists already, as does one with a quota of its own.
+  const exists = (cluster.measured ?? cluster.present) !== undefined || cluster.hasKubernetes !== false;
   const isDueNow = (fillsUp && exists) || Math.max(todayBytes, cluster.measured?.fileBytes ?? 0) >= limitBytes;
   if (!isDueNow && bytesAt(cluster, overhead, growth) < limitBytes) return isBlocked ? onlyStep('disarm') : unchanged;
 

@@ -66,7 +66,9 @@ export type Assumption = { readonly isDeciding?: boolean | undefined } & (
   | Ruling<'unscaled-kinds', { kinds: readonly string[] }>
   | Ruling<'volume-baseline', { measured: number; product: string }>
   | Ruling<'object-size', { kind: string; measured: number }>
-  | Ruling<'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm' | 'no-burst-credits'>
+  | Ruling<
+      'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm' | 'no-burst-credits' | 'etcd-version'
+    >
 );
 
 export interface DecidedAnswer extends Omit<Answer, 'actions' | 'assumptions'> {

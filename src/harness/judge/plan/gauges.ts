@@ -5,6 +5,8 @@ import { worstState } from './answer.ts';
 import type { CpuUse } from './cpu.ts';
 import type { DiskLoad } from './load.ts';
 
+type MemoryUse = Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>;
+
 /** What a cluster of one size asks of a member. A search needs only some of the figures, so each is computed on demand. */
 export interface Use {
   /** Whole nodes. Zero if unknown. */
@@ -14,7 +16,9 @@ export interface Use {
   /** Whether the high estimate could fill this quota, if this is the load at the horizon. */
   readonly mayFill: (quotaBytes: number) => boolean;
   readonly disk: () => DiskLoad;
-  readonly memory: () => Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>;
+  readonly memory: () => MemoryUse;
+  /** `disk` and `memory` assume the recommended snapshot count. These are the figures with the cluster's own. */
+  readonly untuned: { readonly memory: () => MemoryUse; readonly walBytes: () => number };
   readonly cpu: () => CpuUse;
 }
 

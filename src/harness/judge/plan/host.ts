@@ -42,14 +42,19 @@ function sharedMemory(use: Use, sharing: Sharing | undefined): Record<'minBytes'
 }
 
 /** The memory with the recommended margin. A host of `hostBytes` meets a published size that it is sold as. */
-export function memoryNeed(use: Use, sharing: Sharing | undefined, hostBytes = Infinity, addedBytes = 0): number {
+export function memoryNeed(use: Use, sharing: Sharing | undefined, hostBytes = Infinity): number {
   const sharedBytes = MEMORY_STEP_BYTES * Math.ceil(sharedMemory(use, sharing).neededBytes / MEMORY_STEP_BYTES);
   const hasTable = sharing && !sharing.apiserver && hasOwnSizing(sharing.distribution);
   const tableBytes = hasTable ? publishedSizing(use.nodes, sharing.distribution).memoryBytes : 0;
   return Math.max(
-    memoryToReserve(use.memory()) + addedBytes + SYSTEM_BYTES + sharedBytes,
+    memoryToReserve(use.memory()) + SYSTEM_BYTES + sharedBytes,
     nominalBytes(hostBytes) >= tableBytes ? Math.min(tableBytes, hostBytes) : tableBytes,
   );
+}
+
+/** The same with the cluster's own snapshot count. */
+export function untunedMemoryNeed(use: Use, sharing: Sharing | undefined, hostBytes: number): number {
+  return memoryNeed({ ...use, memory: use.untuned.memory }, sharing, hostBytes);
 }
 
 /** The vCPUs with the recommended margin. */

@@ -105,7 +105,7 @@ function sizeAfterSteps(plan: Plan): string {
 }
 
 /** How the database grows, as a sentence. */
-export function databaseText(plan: Plan): string {
+export function databaseText(plan: Plan, label = 'Database'): string {
   const { databaseBytes, order } = plannedSize(plan);
   // Without compaction, the estimate applies only once the recommended retention is set.
   const uncompactedFile = order.sizing.isMeasured && order.sizing.autoCompaction && plan.file;
@@ -128,7 +128,7 @@ export function databaseText(plan: Plan): string {
     plan.target && `${planned} after the change`,
     uncompactedFile || plan.outlook.byMonth ? afterSteps : later !== planned && `${later}${byHorizon}`,
   ];
-  return `Database: ${joined(sizes, ', ')}.`;
+  return `${label}: ${joined(sizes, ', ')}.`;
 }
 
 export function databaseGrowth(plan: Plan): Blocks {

@@ -1,8 +1,17 @@
 /** A plan's headline: one sentence that answers its question, and that is safe to quote without the rest. */
 import { GIB } from '../../../../common/base/byte-units.ts';
-import { parseVolumeName } from '../../../../common/disk-models/index.ts';
-import { formatBytes, formatMonth, formatPercent, formatSeconds, pluralize } from '../../../format/figures.ts';
-import type { AnswerRow } from '../../../results/plan-answer.ts';
+import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
+import {
+  formatBytes,
+  formatCount,
+  formatMonth,
+  formatPercent,
+  formatSeconds,
+  pluralize,
+} from '../../../format/figures.ts';
+import { plannedSize } from '../../../judge/plan/chosen.ts';
+import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
+import type { AnswerRow, Guess } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
@@ -15,6 +24,7 @@ import {
   joinClauses,
   listProblems,
   listUnknownClauses,
+  needsText,
   quotaText,
   shownDisk,
   type Subject,
@@ -24,55 +34,61 @@ import {
 
 export function headlineText(plan: AnsweredPlan): string {
   const text = answerText(plan);
-  return `${text[0]!.toUpperCase()}${text.slice(1)}${guessClause(plan)}.`;
+  return `${text[0]!.toUpperCase()}${text.slice(1)}.`;
 }
 
 function answerText(plan: AnsweredPlan): string {
   const { rows } = plan.answer;
-  const quota = findRow(plan, 'quotaBytes')!;
-  const emergency = quota.state !== 'fits' && emergencyText(plan);
-  if (emergency)
-    return withProblems(
-      plan,
-      emergency,
-      'and',
-      rows.filter((row) => row !== quota),
-    );
-  if (asksWhichDisk(plan))
-    return withProblems(
-      plan,
-      diskChoiceText(plan),
-      'but',
-      rows.filter((row) => !isVolumeRow(row)),
-    );
+  const emergency = findRow(plan, 'quotaBytes')!.state !== 'fits' && emergencyText(plan);
+  if (emergency) return emergencyAnswer(plan, withoutStop(emergency));
+  if (asksWhichDisk(plan)) return diskAnswer(plan, withoutStop(diskChoiceText(plan)));
   const subject = subjectOf(plan);
   const isLacking = rows.some(({ state }) => state === 'tight' || state === 'short');
-  if (isLacking) return joinClauses(listProblems(plan, rows, subject));
+  if (isLacking) return problemsText(plan, rows, subject);
   const unknowns = listUnknownClauses(plan, rows);
   const doubt = unknowns.length > 0 ? `, but ${joinClauses(unknowns)}` : '';
-  if (isOrder(plan)) return `${orderText(plan, subject)}${doubt}`;
-  if (doubt === '') return fitsText(plan, subject);
+  if (isOrder(plan)) return `${orderText(plan, subject)}${assumingText(plan)}${doubt}`;
+  if (doubt === '') return `${fitsText(plan, subject)}${assumingText(plan)}`;
   const fitting = listFittingParts(plan);
   const fits = fitting.length > 0 ? `${verb(subject, 'fit')} ${listText(fitting)}` : 'may fit';
-  return `${subject.text} ${fits} ${horizonText(plan)}${doubt}`;
+  return `${subject.text} ${fits} ${horizonText(plan)}${assumingText(plan)}${doubt}`;
 }
 
-/** Extends a sentence by the problems of the rows that it does not cover. */
-function withProblems(plan: AnsweredPlan, sentence: string, conjunction: string, rows: readonly AnswerRow[]): string {
-  const problems = listProblems(plan, rows, THE_CLUSTER);
-  const start = sentence.replace(/\.$/, '');
-  return problems.length > 0 ? `${start}, ${conjunction} ${joinClauses(problems)}` : start;
+function withoutStop(sentence: string): string {
+  return sentence.replace(/\.$/, '');
 }
 
-function subjectOf({ answer: { question }, jobs: pace, order }: AnsweredPlan): Subject {
+/** The assumptions qualify the first clause, which has the needs. */
+function problemsText(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string {
+  const [first, ...rest] = listProblems(plan, rows, subject);
+  return first === undefined ? '' : joinClauses([`${first}${assumingText(plan)}`, ...rest]);
+}
+
+function emergencyAnswer(plan: AnsweredPlan, finding: string): string {
+  const quota = findRow(plan, 'quotaBytes')!;
+  const others = plan.answer.rows.filter((row) => row !== quota);
+  const isCorrupt = plan.current?.alarms.value.includes('CORRUPT');
+  const remedy = isCorrupt ? '' : `, so etcd needs ${needsText(plan, quota)} now`;
+  return joined([`${finding}${remedy}`, problemsText(plan, others, THE_CLUSTER)], ', and ');
+}
+
+function diskAnswer(plan: AnsweredPlan, choice: string): string {
+  const others = plan.answer.rows.filter((row) => !isVolumeRow(row));
+  const settings = isOrder(plan) ? listFirstSettings(plan) : [];
+  const setup = settings.length > 0 ? `, if you set ${listText(settings)}` : '';
+  return joined([`${choice}${setup}`, problemsText(plan, others, THE_CLUSTER)], ', but ');
+}
+
+function subjectOf({ answer: { question }, jobs: pace, order, managed }: AnsweredPlan): Subject {
   const { nodes, jobs } = question;
   const system = pace?.pipeline?.system.replace(/^./, (letter) => letter.toUpperCase()) ?? 'CI';
   const counts = [
     nodes !== undefined && pluralize(nodes, 'node'),
     jobs !== undefined && pluralize(jobs, `${system} job`),
   ];
+  const load = joined(counts, ' with ') || (order.sizing.isMeasured ? 'the database' : 'the workload');
   return {
-    text: joined(counts, ' with ') || (order.sizing.isMeasured ? 'the database' : 'the workload'),
+    text: `${load}${managed ? ` on ${MANAGED_SERVICES[managed].title}` : ''}`,
     isPlural: (nodes ?? jobs ?? 1) !== 1,
   };
 }
@@ -85,14 +101,29 @@ const FIRST_SETTINGS: Readonly<Partial<Record<string, string>>> = {
   'shorter-retention': 'the history retention',
 };
 
-function orderText(plan: AnsweredPlan, subject: Subject): string {
+function listFirstSettings({ answer }: AnsweredPlan): string[] {
+  return answer.actions.flatMap(({ id }) => FIRST_SETTINGS[id] ?? []);
+}
+
+/** `30 GiB of gp3`, with the IOPS and throughput that must be provisioned beyond what the type includes. */
+function volumeText(plan: AnsweredPlan): string {
   const disk = shownDisk(plan)!;
-  const product = disk.confidence === 'measured' ? disk.name : parseVolumeName(disk.name).product;
+  const size = formatBytes(disk.sizeGiB * GIB);
+  if (disk.confidence === 'measured') return `${size} of ${disk.name}`;
+  const { product, type, given } = parseVolumeName(plannedSize(plan).order.volume ?? disk.name);
+  const limits = [
+    given.iops !== undefined && given.iops > (type?.base.iops ?? 0) && `${formatCount(given.iops)} IOPS`,
+    given.mibPerS !== undefined && throughputText(product, given.mibPerS),
+  ];
+  return joined([`${size} of ${product}`, joined(limits, ' and ')], ' at ');
+}
+
+function orderText(plan: AnsweredPlan, subject: Subject): string {
   const price = orderPricePerMonth(plan);
-  const settings = plan.answer.actions.flatMap(({ id }) => FIRST_SETTINGS[id] ?? []);
+  const settings = listFirstSettings(plan);
   return [
     `for ${subject.text}${horizonText(plan).startsWith('through') ? ` ${horizonText(plan)}` : ''}`,
-    `, order ${hostsText(plan, orderedHost(plan))} with ${formatBytes(disk.sizeGiB * GIB)} of ${product}`,
+    `, order ${hostsText(plan, orderedHost(plan))} with ${volumeText(plan)}`,
     price === null ? '' : ` for about ${roundedMoney(price, plan)} per month`,
     settings.length > 0 ? `, and set ${listText(settings)}` : '',
   ].join('');
@@ -105,11 +136,7 @@ function listFittingParts(plan: AnsweredPlan): string[] {
   const allFit = (some: readonly AnswerRow[]): boolean =>
     some.length > 0 && some.every(({ state }) => state === 'fits');
   const hostRows = rows.filter(({ resource }) => resource === 'memoryBytes' || resource === 'cpus');
-  const parts = [
-    quotaText(plan, quota),
-    allFit(rows.filter(isVolumeRow)) && 'the disk',
-    allFit(hostRows) && 'the host',
-  ];
+  const parts = [quotaText(quota), allFit(rows.filter(isVolumeRow)) && 'the disk', allFit(hostRows) && 'the host'];
   return quota.state === 'fits' ? parts.filter((text) => text !== false) : [];
 }
 
@@ -137,9 +164,22 @@ function basisText(plan: AnsweredPlan): string {
   return joined([joined(probe, ' '), mayHaveCredits && 'if the volume has no burst credits'], ', ');
 }
 
-function guessClause({ answer: { guess } }: AnsweredPlan): string {
-  if (guess === undefined) return '';
-  return guess.input === 'growth'
-    ? `, assuming ${formatPercent(guess.assumed)} growth per month`
-    : `, assuming jobs of ${formatSeconds(guess.assumed)}`;
+/** Assumed: a reader who expects the whole database to scale is misled from this share on. */
+const MIN_UNSCALED_SHARE = 0.25;
+
+/** The defaults that decide the answer. */
+function assumingText(plan: AnsweredPlan): string {
+  const { guess, unscaledShare = 0 } = plan.answer;
+  const assumptions = [
+    guess && guessText(plan, guess),
+    unscaledShare >= MIN_UNSCALED_SHARE &&
+      `that the change does not scale ${formatPercent(unscaledShare)} of the database`,
+  ];
+  return joined(assumptions, ' and ').replace(/^./, ', assuming $&');
+}
+
+function guessText(plan: AnsweredPlan, { input, assumed, tried, open }: Guess): string {
+  const wouldFit = open.length === 0 && !isOrder(plan);
+  if (input === 'growth') return `${formatPercent(assumed)} growth per month`;
+  return `jobs of ${formatSeconds(assumed)}${wouldFit ? ` (jobs of ${formatSeconds(tried)} would fit)` : ''}`;
 }

@@ -17,12 +17,17 @@ export function leadText(plan: AnsweredPlan): string {
   const sentences = [
     stepsCostText(plan),
     guessText(plan),
-    databaseText(plan),
+    databaseText(plan, databaseLabel(plan)),
     fillText(plan),
     jobLimitText(plan),
     extrapolationText(plan),
   ];
   return joined(sentences, ' ');
+}
+
+/** The sentence before this label may be about longer jobs. */
+function databaseLabel({ answer: { guess } }: AnsweredPlan): string {
+  return guess?.input === 'job-duration' ? `Database with ${formatSeconds(guess.assumed)} jobs` : 'Database';
 }
 
 /** The result of the plan without the default that decides it. */
@@ -92,7 +97,9 @@ export function orderDetailsText(plan: AnsweredPlan, isInHeadline: boolean): str
     total === null && storage !== null && `The volumes cost about ${roundedMoney(storage, plan)} per month.`,
     later > count && `This covers growth to ${pluralize(later, question.jobs ? 'job' : 'node')}.`,
     interimText(plan, storage),
-    sharedHost ? etcdAloneText(plan, sharedHost, storage) : host.controlPlane && 'The hosts are sized for etcd alone.',
+    sharedHost
+      ? etcdAloneText(plan, sharedHost, storage)
+      : host.controlPlane && 'The hosts are sized for etcd alone, because the number of nodes is unknown.',
   ];
   return joined(sentences, ' ');
 }
@@ -117,7 +124,7 @@ function etcdAloneText(plan: AnsweredPlan, shared: HostChoice, storage: number |
 
 function limitText(plan: AnsweredPlan, resource: AnswerResource): string {
   const row = findRow(plan, resource) ?? { resource, basis: 'instance' };
-  return resource === 'quotaBytes' ? quotaText(plan, findRow(plan, resource)!) : nounOf(row)!;
+  return resource === 'quotaBytes' ? quotaText(findRow(plan, resource)!) : nounOf(row)!;
 }
 
 function jobLimitText(plan: AnsweredPlan): string | undefined {

@@ -1,7 +1,6 @@
 /** The clauses of a headline that name each row that does not fit, and when. */
 import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
 import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
-import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, DiskOption } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
@@ -46,7 +45,8 @@ const CHANGES: Readonly<Partial<Record<string, string>>> = {
   'shorter-retention': 'a shorter retention',
   'shrink-file': 'a defragmentation',
   defragment: 'a defragmentation',
-  compact: 'a compaction',
+  compact: 'a compaction and defragmentation',
+  disarm: 'its alarm disarmed',
 };
 
 function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
@@ -60,6 +60,10 @@ function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
   if (row.needsOnlySetting) return [CHANGES['snapshot-count']!];
   if (changes.some(({ id }) => id === 'shrink-file')) return [CHANGES['shrink-file']!];
   return [row.basis === 'instance' ? 'a larger instance' : AMOUNTS[row.resource]![1]];
+}
+
+export function needsText(plan: AnsweredPlan, row: AnswerRow): string {
+  return distinctText(listNeeds(plan, row));
 }
 
 function distinctText(texts: readonly string[]): string {
@@ -177,7 +181,6 @@ export function joinClauses(clauses: readonly string[]): string {
 }
 
 /** The quota of the row, as in `the 2 GiB default quota`. */
-export function quotaText(plan: AnsweredPlan, { has, basis }: AnswerRow): string {
-  const service = plan.managed ? `${MANAGED_SERVICES[plan.managed].title} ` : '';
-  return `the ${formatBytes(has!)} ${service}${basis === 'default' ? 'default ' : ''}quota`;
+export function quotaText({ has, basis }: AnswerRow): string {
+  return `the ${formatBytes(has!)} ${basis === 'default' ? 'default ' : ''}quota`;
 }
