@@ -14,7 +14,7 @@ import { type PlannedHost, resolveHost } from './limits/host.ts';
 import { maxBy } from './order/covering.ts';
 import type { SizedDisk } from './order/disks.ts';
 import { recommendResources } from './order/order.ts';
-import { ownQuotaBytes } from './order/sizing.ts';
+import { fitsOwnQuota, ownQuotaBytes } from './order/sizing.ts';
 import type { Sizing } from '../results/run/index.ts';
 import { currentBytes } from './order/sized-workload.ts';
 import { type PlanOptions, planWorkload, type WorkloadPlan } from './workload-plan.ts';
@@ -58,11 +58,12 @@ function lacksMemory({ workloads, hardware: { axes }, host }: PlanParts): boolea
   return host.isGiven && workloads.some(canSave) && axes.growth(axes.horizon).some((use) => need!(use) > has);
 }
 
-function lacksSpace({ cluster, hardware, isOrder }: PlanParts): boolean {
+/** Whether a volume is too small only for a quota that the database does not need. */
+function lacksSpace({ cluster, workloads, hardware }: PlanParts): boolean {
   const { sizing, present } = hardware.needs.order;
-  const hasOwnQuota = !isOrder || Boolean(sizing.currentQuotaBytes);
   const isTooSmall = (volume: SizedDisk): boolean => volumeBytes(volume, present !== undefined) < sizing.volumeBytes;
-  return hasOwnQuota && sizing.quotaBytes > ownQuotaBytes(cluster) && hardware.volumes.some(isTooSmall);
+  const keepsQuota = ({ planned }: WorkloadPlan): boolean => fitsOwnQuota(planned.storedAtHorizon, planned.overhead);
+  return sizing.quotaBytes > ownQuotaBytes(cluster) && hardware.volumes.some(isTooSmall) && workloads.every(keepsQuota);
 }
 
 function sizeParts(options: PlanOptions): PlanParts {

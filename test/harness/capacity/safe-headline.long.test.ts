@@ -52,6 +52,15 @@ describe('the mark and the headline', () => {
     expect((await plan('--nodes 80 --provider eks')).text).toMatch(/^80 nodes on EKS fit/);
   });
 
+  it.each([
+    ['--nodes 100 --database-size 6GB --database-in-use 6GB --quota 8GiB', /a smaller database by/],
+    ['--nodes 500 --pods 20000 --growth 10% --months 36', /need a smaller database by/],
+    ['--nodes 100 --disk hdd,nfs', /none of these disks is sufficient/],
+    ['--nodes 100 --jobs 400 --disk gp3,io2', /if you set the quota/],
+  ])('do not understate what %s needs', async (options, expected) => {
+    expect((await plan(options)).text).toMatch(expected);
+  });
+
   it('fail an etcd whose history fills its quota within a day', async () => {
     const result = await plan('--object routes=50000:2kB:200/s --quota 2GiB --auto-compaction-retention=0');
     expect([result.verdict, result.outlook.state]).toEqual(['fail', 'full']);
@@ -112,8 +121,12 @@ describe('what a plan judges', () => {
     expect((await plan('--nodes 5 --disk gp3:10GiB --growth 0 --quota 8GiB')).verdict).toBe('fail');
   });
 
-  it('needs a larger volume only once the quota is raised', async () => {
-    const result = await plan('--nodes 150 --jobs 200 --disk gp3:10GiB');
+  it('does not fail a small volume because a larger one is compared with it', async () => {
+    expect((await plan('--nodes 100 --disk gp3:10GiB,io2:20GiB:3000iops')).order.disk).toMatch(/^gp3/);
+  });
+
+  it.each(['', ' --quota 2GiB'])('needs a larger volume only once the quota is raised%s', async (quota) => {
+    const result = await plan(`--nodes 150 --jobs 200 --disk gp3:10GiB${quota}`);
     const [resize, raise] = result.answer.actions;
     expect([resize.id, raise.id]).toEqual(['upgrade-volume', 'raise-quota']);
     expect(resize.day.slice(0, 7)).toBe(raise.day.slice(0, 7));
@@ -177,6 +190,11 @@ describe('a purchase', () => {
     expect(action(result, 'upgrade-volume').text).toMatch(/ of azure-/);
     const { answer } = await plan(`--nodes 500 --disk ${result.order.volume}`);
     expect(answer.rows.filter(({ state }) => state === 'tight' || state === 'short')).toEqual([]);
+  });
+
+  it('is no tier that is probably too slow', async () => {
+    const { disks } = await plan('--nodes 3 --disk azure-standard-ssd');
+    expect(disks.at(-1).syncP99Ms).toBeLessThan(10);
   });
 
   it('keeps the durability of io2', async () => {

@@ -40,7 +40,7 @@ function quotaReason(plan: Plan, isUnknown: boolean): Reason {
   if (plan.current?.alarms.value.includes('CORRUPT')) return 'corrupt';
   if (plan.isQuotaFull) return 'quota-full';
   if (isUnknown) return 'measure-first';
-  if (plan.beyond?.figure === 'databaseBytes') return 'beyond-limits';
+  if (plan.beyond !== undefined) return 'beyond-limits';
   return plannedSize(plan).order.restsOnSizes ? 'measure-first' : 'shrink-database';
 }
 

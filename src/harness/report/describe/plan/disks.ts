@@ -8,7 +8,7 @@ import { VALIDATED_SIZES } from '../../../judge/plan/limits.ts';
 import type { AnsweredPlan, ComparedDisk, DiskComparison, DiskOption, Plan } from '../../../results/plan.ts';
 import type { Verdict } from '../../../results/run/index.ts';
 import { comparedRangeText } from '../../../wording/plan-limits.ts';
-import { pluralize, formatCount, formatMs, formatSeconds } from '../../../format/figures.ts';
+import { pluralize, formatCount, formatMonth, formatMs, formatSeconds } from '../../../format/figures.ts';
 import { publishedLatencyText } from '../../../wording/disk-models.ts';
 import {
   type Blocks,
@@ -25,6 +25,7 @@ import {
 import { joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
 import { formatMoney, pricesText } from './cost.ts';
+import { isVolumeRow } from './coverage.ts';
 import { volumeTable, volumeReasons, iopsCostDetails } from './volume.ts';
 import { roughTimeText } from '../../../results/run/describe.ts';
 
@@ -137,6 +138,16 @@ export function namedDisksChart(plan: ComparingPlan): Blocks {
   );
 }
 
+/** What the probe of a disk tested, and when. Even on a probed disk, the workload is an estimate. */
+export function probeBasisText({ probe: { day, load, mayHaveCredits } = {} }: DiskOption): string {
+  const words = [
+    'estimated from a probe',
+    load && `of ${pluralize(load.count, load.unit === 'jobs' ? 'job' : 'node')}`,
+    day && `in ${formatMonth(day)}`,
+  ];
+  return joined([joined(words, ' '), mayHaveCredits && 'if the volume has no burst credits'], ', ');
+}
+
 /** Answers which disk to use. */
 export function diskChoiceText(plan: ComparingPlan<AnsweredPlan>): string {
   const { nodes, jobs } = plan.answer.question;
@@ -147,14 +158,15 @@ export function diskChoiceText(plan: ComparingPlan<AnsweredPlan>): string {
   const [best, ...alternatives] = disks.filter((disk) => ownVerdict(disk) === 'pass');
   if (best === undefined) {
     const open = disks.filter(isRecommendable);
-    if (open.length > 0)
+    const isFailing = plan.answer.rows.some((row) => isVolumeRow(row) && row.state === 'short');
+    if (open.length > 0 && !isFailing)
       return `For ${load}, only a probe can tell whether ${choicesText(open.map(labelOf))} is sufficient.`;
     const basis = disks.every(({ confidence }) => confidence === 'measured') ? 'probed' : 'modeled';
-    return disks.every(({ verdict }) => verdict === 'fail')
+    return disks.every((disk) => disk.verdict === 'fail' || open.includes(disk))
       ? `For ${load}, none of these disks is sufficient (${basis}).`
       : `For ${load}, none of these disks has the recommended margin (${basis}).`;
   }
-  const basis = LATENCY_SOURCES[best.confidence];
+  const basis = best.confidence === 'measured' ? probeBasisText(best) : LATENCY_SOURCES[best.confidence];
   if (disks.every((disk) => disk === best || disk.verdict === 'fail'))
     return `For ${load}, ${labelOf(best)} is the only one of these disks that is sufficient (${basis}).`;
   if ([best, ...alternatives].every(({ pricePerMonth }) => pricePerMonth !== null))

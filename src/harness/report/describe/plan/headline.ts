@@ -1,14 +1,7 @@
 /** A plan's headline: one sentence that answers its question, and that is safe to quote without the rest. */
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
-import {
-  formatBytes,
-  formatCount,
-  formatMonth,
-  formatPercent,
-  formatSeconds,
-  pluralize,
-} from '../../../format/figures.ts';
+import { formatBytes, formatCount, formatPercent, formatSeconds, pluralize } from '../../../format/figures.ts';
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { AnswerRow, Guess } from '../../../results/plan-answer.ts';
@@ -17,7 +10,7 @@ import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
 import { hostsText, orderedHost, orderPricePerMonth, roundedMoney } from './cost.ts';
 import { coversDisk, findRow, isOrder, isVolumeRow } from './coverage.ts';
-import { asksWhichDisk, diskChoiceText } from './disks.ts';
+import { asksWhichDisk, diskChoiceText, probeBasisText } from './disks.ts';
 import { horizonText } from './growth.ts';
 import { emergencyText } from './outlook.ts';
 import {
@@ -151,17 +144,10 @@ function fitsText(plan: AnsweredPlan, subject: Subject): string {
   return `${subject.text} ${verb(subject, 'fit')}${scope}${toOrder} ${horizonText(plan)} (${joined(caveats, '; ')})`;
 }
 
-/** Even on a probed disk, the workload is an estimate. */
 function basisText(plan: AnsweredPlan): string {
   const disk = shownDisk(plan);
-  if (disk?.confidence !== 'measured') return plan.order.sizing.isMeasured ? 'estimated' : 'estimated, not measured';
-  const { day, load, mayHaveCredits } = disk.probe ?? {};
-  const probe = [
-    'estimated from a probe',
-    load && `of ${pluralize(load.count, load.unit === 'jobs' ? 'job' : 'node')}`,
-    day && `in ${formatMonth(day)}`,
-  ];
-  return joined([joined(probe, ' '), mayHaveCredits && 'if the volume has no burst credits'], ', ');
+  if (disk?.confidence === 'measured') return probeBasisText(disk);
+  return plan.order.sizing.isMeasured ? 'estimated' : 'estimated, not measured';
 }
 
 /** Assumed: a reader who expects the whole database to scale is misled from this share on. */

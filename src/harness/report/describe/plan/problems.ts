@@ -1,7 +1,7 @@
 /** The clauses of a headline that name each row that does not fit, and when. */
 import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
 import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
-import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, DiskOption } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 
@@ -50,9 +50,10 @@ const CHANGES: Readonly<Partial<Record<string, string>>> = {
 };
 
 function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
-  const changes = plan.answer.actions.filter(
-    ({ resource, kind }) => resource === row.resource && kind !== 'measurement',
-  );
+  // A search for objects to remove is a change too. A new cluster starts with the quota of its row.
+  const isChange = ({ id, kind }: AnswerAction): boolean =>
+    id === 'find-objects' || (kind !== 'measurement' && !(id === 'raise-quota' && row.basis === 'recommended'));
+  const changes = plan.answer.actions.filter((action) => action.resource === row.resource && isChange(action));
   if (row.resource === 'quotaBytes' && changes.length > 0) {
     const steps = changes.filter(({ id }) => id !== 'larger-tier' || changes.length === 1);
     return steps.map(({ id }) => CHANGES[id] ?? 'a smaller database');
