@@ -36,7 +36,7 @@ it.each([
   ['two small volumes that hold the user’s quota', '--nodes 100 --disk gp3:10GiB,io2:10GiB --quota 2GiB --dedicated-host', 'fits', []],
   ['a quota that can be raised in time', '--nodes 350 --database-size 1.4GiB --growth 3% --quota 2GiB --disk gp3 --etcd-version 3.6', 'tight', ['compact', 'raise-quota']],
   ['a volume too small for the user’s quota', '--nodes 100 --disk gp3:10GiB --quota 8GiB', 'short', ['upgrade-volume']],
-  ['a small volume and an unknown quota', '--nodes 100 --disk gp3:10GiB', 'short', ['upgrade-volume']],
+  ['a small volume that holds the default quota', '--nodes 100 --disk gp3:10GiB', 'fits', []],
   ['a volume too small for the default quota', '--nodes 100 --disk gp3:4GiB', 'short', ['upgrade-volume']],
   ['a volume too small for OpenShift’s default quota', '--nodes 20 --distribution openshift --disk gp3:10GiB', 'short', ['upgrade-volume']],
   ['plain CI jobs', `${CI} --disk gp3 --quota 2GiB`, 'fits', []],
@@ -61,8 +61,9 @@ it.each([
   ['kubeadm', 450, 4],
   ['kubeadm', 451, 5],
   ['kubeadm', 1300, 8],
-  ['rke2', 451, 8],
-])('needs vCPUs for %s with %i nodes that only its own table doubles', async (distribution, nodes, cpus) => {
+  ['rke2', 451, 5],
+  ['rke2', 1300, 8],
+])('interpolates the vCPUs for %s with %i nodes', async (distribution, nodes, cpus) => {
   const host = '--cpus 4 --memory 64GiB --disk gp3 --months 0';
   expect(row(await plan(`--nodes ${nodes} --distribution ${distribution} ${host}`), 'cpus').today).toBe(cpus);
 });
@@ -84,7 +85,8 @@ it('shows the user’s volume beside a full quota, but no volume to order', asyn
 });
 
 it.each([
-  ['--nodes 10', 20],
+  ['--nodes 10', 10],
+  ['--nodes 10 --quota 8GiB', 20],
   ['--nodes 10 --quota 2GiB', 10],
 ])('accepts a volume of the size that it needs for %s', async (flags, sizeGiB) => {
   expect(row(await plan(`${flags} --disk gp3:100GiB`), 'sizeBytes').today).toBe(sizeGiB * GIB);
@@ -123,7 +125,7 @@ it('recommends no quota that the volume cannot hold, unless the database needs i
 
 it('is short from today if the database exceeds the default quota now, and the maximum later', async () => {
   const sizes = '--set run-size=80kB --set task-size=25kB --set pod-size=50kB';
-  const result = await plan(`--set system=tekton --set jobs=300 --set job-duration=6m ${sizes}`);
+  const result = await plan(`--set system=tekton --set jobs=300 --set job-duration=6m ${sizes} --disk gp3`);
   expect(row(result, 'quotaBytes')).toMatchObject({ state: 'short', has: 2 * GIB, day: result.horizon.from });
   expect(await summaryOf(result)).toMatch(
     /maximum quota\. Database: \S+ GiB at this load.*--set tasks=N --set keep-finished=DURATION.*If the assumptions hold/,
@@ -146,7 +148,10 @@ it('lists the size of a volume as assumed if a raised quota depends on it', asyn
   const assumed = async (disk) =>
     (await plan(`${CI} --disk ${disk} --quota 2GiB --set system=tekton`)).answer.assumptions.map(({ flags }) => flags);
   expect(await assumed('gp3')).toContain('--disk gp3:SIZE');
-  expect((await plan('--nodes 100 --disk gp3:10GiB')).answer.assumptions[0].flags).toBe('--quota 2GiB');
+  expect((await plan('--nodes 100 --disk gp3:10GiB')).answer.assumptions[0]).toMatchObject({
+    text: expect.stringMatching(/^The quota is 2\sGiB$/),
+    flags: '--quota',
+  });
   expect(await assumed('gp3:50GiB')).not.toContain('--disk gp3:SIZE');
 });
 
@@ -202,7 +207,7 @@ it('opens the report with the state, a bar per row and the actions, and without 
   const [header] = /<header[^]*<\/header>/.exec(await render(result, 'html'));
   const text = header.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
   expect(text).toMatch(
-    /Short .* do not fit the 2 GiB quota.* To do .* raise the quota .* m5.2xlarge.* \$421 per month/,
+    /Short .* are short of quota, and need more memory by .* ✗ Quota 2 GiB .* To do .* raise the quota .* m5.2xlarge.* \$420 per month/,
   );
   expect(text).not.toMatch(/--\w/);
 });
@@ -210,9 +215,11 @@ it('opens the report with the state, a bar per row and the actions, and without 
 it('does not say that a cluster fits today if a row that will be short has already lost its margin', async () => {
   const host = '--nodes 400 --instance m6i.xlarge --disk gp3';
   expect((await plan(`${host} --pods 40000`)).text).toMatch(
-    /too little margin today, and outgrow the host’s memory by/,
+    /^400 nodes leave too little margin in memory, run out of memory from \w+ \d{4}/,
   );
-  expect((await plan(`${host} --growth 8%`)).text).toMatch(/fit today, but outgrow/);
+  expect((await plan(`${host} --growth 8%`)).text).toMatch(
+    /fit today, but need more vCPUs by \w+ \d{4}, then more memory and a larger quota/,
+  );
 });
 
 it('says so where burst credits meet a need', async () => {

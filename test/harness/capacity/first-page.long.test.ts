@@ -18,7 +18,7 @@ describe('the plan summary and its options', () => {
   it('shows the cluster name, current and future node counts, and a cost that includes instances', async () => {
     const plan = await planned('--nodes=400', '--provider=aws', '--label=prod-eu');
     expect(words(await summaryOf(plan))).toMatch(
-      /order 3 × m7i.2xlarge .* \$888 per month.* m7i.large is enough: \$226.* prod-eu: 400 nodes growing to 643 at 2% per month, 3 members/,
+      /order 3 × m7i.2xlarge .* \$888 per month.* prod-eu: 400 nodes growing to 643 at 2% per month, 3 members.* m7i.large is enough \(\$226\)/,
     );
     expect(await pageText(plan)).toMatch(/Capacity plan · prod-eu.* 400 nodes.*\$888 per month/);
   });
@@ -71,7 +71,7 @@ it('shows the current quota in the growth chart, and the month by which it must 
   const plan = await planned('--nodes=400', '--disk=gp3', '--quota=512MiB');
   const month = formatMonth(plan.presentQuotaLasts!.value!);
   expect(words(await summaryOf(plan))).toMatch(
-    new RegExp(`quota from ${month}.* By ${month}: raise the quota to 8 GiB`),
+    new RegExp(`need a larger quota by ${month}.* By ${month}: raise the quota to 8 GiB`),
   );
   expect(await pageText(plan)).toMatch(new RegExp(`512 MiB quota.*${month}: take the steps`));
 });

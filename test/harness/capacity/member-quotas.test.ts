@@ -4,8 +4,7 @@ import { GIB, MIB } from '../../../src/common/base/byte-units.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { capacityFacts, computeTrend, deriveObjects, withTrend } from '../../../src/harness/capacity/index.ts';
 import { currentDatabase } from '../../../src/harness/judge/current-database.ts';
-import { sizeKeptQuota } from '../../../src/harness/judge/plan/answer.ts';
-import { sizeDatabase } from '../../../src/harness/judge/sizing.ts';
+import { keptSizing } from '../../../src/harness/judge/plan/chosen.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { planSettingsText, withTestedQuota } from '../../../src/harness/report/describe/plan/settings.ts';
 import { workloadFromPlan } from '../../../src/harness/tasks/disk/probed-load.ts';
@@ -143,9 +142,10 @@ describe('a run on members with different quotas', () => {
     expect([await quotaOn('12GiB'), await quotaOn('50GiB')]).toEqual([4 * GIB, 8 * GIB]);
   });
 
-  it('needs room for the largest if the recommended quota is optional', () => {
-    const sizing = { ...sizeDatabase(GIB, false), currentQuotaBytes: 2 * GIB, largestQuotaBytes: 4 * GIB };
-    expect(sizeKeptQuota(sizing, { state: 'fits' }).quotaBytes).toBe(4 * GIB);
+  it('needs room for the largest if the recommended quota is optional', async () => {
+    const args = ['--run', fileOf(runWith(3 * GIB, 4 * GIB)), '--growth=20%/month', '--months=17'];
+    const plan = await planned(...args, '--disk=gp3:50GiB');
+    expect([plan.answer.optionalQuota.quotaBytes, keptSizing(plan).quotaBytes]).toEqual([8 * GIB, 4 * GIB]);
   });
 
   it('lets --quota replace only the smallest, with a warning while a member has less', async () => {

@@ -38,10 +38,14 @@ it('projects growth over the planning period, and fails if the cluster outgrows 
 });
 
 it.each([
-  ['io2:280iops', /^✗ .* the volume’s IOPS.* Now: increase each volume to 1,800.IOPS\./s],
-  ['gp3:1GiB', /^✗ .* the volume’s size.* Now: increase each volume to 20.GiB/s],
-  ['azure-p4', /^✗ (?!.*probe an idle).* Now: move etcd to volumes with at least 1,800.IOPS/s],
-  ['hdd', /^✗ hdd is not suitable for etcd/],
+  ['io2:280iops', /^✗ 500 nodes are short of IOPS.* Now: increase each volume to 1,800.IOPS\./s],
+  ['gp3:1GiB', /^✗ 500 nodes are short of disk space\..* Now: increase each volume to 10.GiB/s],
+  // Only the new volume is worth a probe.
+  [
+    'azure-p4',
+    /^✗ (?!.*Now: probe)500 nodes are short of IOPS.* 1\. Now: change each volume to 32.GiB of azure-premium-v2 with 3,400.IOPS.* 2\. Now: plan again for azure-premium-v2/s,
+  ],
+  ['hdd', /^✗ The disk hdd is not suitable for etcd/],
 ])('reports the disk %s as insufficient for 500 nodes', async (disk, answer) => {
   const { stdout } = await runCli(['plan', '--nodes=500', '--disk', disk]);
   expect(stdout).toMatch(answer);

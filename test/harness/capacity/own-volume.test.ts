@@ -11,7 +11,9 @@ const RAISED = await planned(...GROWING, OWN);
 
 it('reports a sufficient volume with the last month of the planning period', async () => {
   const { text, order, disks, horizon } = await planned('--nodes=400', '--disk=gp3');
-  expect(text).toBe(`400 nodes fit through ${formatMonth(horizon.until)} (estimated, not measured).`);
+  expect(text).toBe(
+    `400 nodes fit the 2 GiB default quota and the disk through ${formatMonth(horizon.until)} (estimated, not measured; host not checked).`,
+  );
   expect([order.disk, disks.length, disks[0]!.iops, disks[0]!.mibPerS]).toEqual(['gp3', 1, 3000, 125]);
 });
 
@@ -67,14 +69,18 @@ it('plans for the --what-if node count, and also shows the current count', async
   expect(text).toContain('400 nodes (120 nodes today) growing to 643');
 });
 
-it('says what another disk needs if the current disk cannot be upgraded', async () => {
+it('names another disk if the current disk cannot be upgraded', async () => {
   const { answer } = await planned('--nodes=3000', '--disk=azure-p20', '--quota=8GiB');
   const iops = answer!.rows.find(({ resource }) => resource === 'iops')!;
   // Its burst credits carry today's load, so the row shows no need that its baseline would miss.
-  expect(iops).toMatchObject({ state: 'tight', has: 2300, today: null });
+  expect(iops).toMatchObject({ state: 'tight', has: 2300, today: null, atHorizon: 2800 });
   expect(answer!.actions).toMatchObject([
     { id: 'probe' },
-    { id: 'faster-volume', day: iops.day, text: expect.stringContaining(iops.atHorizon!.toLocaleString('en')) },
+    {
+      id: 'upgrade-volume',
+      day: iops.day,
+      text: expect.stringMatching(/512\sGiB of azure-premium-v2 with 4,000\sIOPS/),
+    },
   ]);
 });
 

@@ -138,7 +138,11 @@ it.each([
   async (set, reason) => {
     expect((await plan(set)).reason).toBe(reason);
     const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
-    expect(stdout).toMatch(reason === 'beyond-limits' ? /8.GiB\smaximum\squota/ : /At\sleast\s[\d,]+\sjobs\sfit/);
+    expect(stdout).toMatch(
+      reason === 'beyond-limits'
+        ? /8.GiB\s+maximum\s+quota/
+        : /(At|After\s+the\s+steps,\s+at)\s+least\s+[\d,]+\s+jobs\s+fit/,
+    );
     expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(30);
   },
 );

@@ -63,7 +63,9 @@ it('reports a tie between equally ranked disks, and leaves unknown prices null',
 it('names power-loss protection and endurance for bare metal, and asks for a probe', async () => {
   const plan = await planned('--profile=ci-200-jobs', '--provider=metal');
   expect(plan.order.machine!.enduranceBytes).toBeGreaterThan(5 * plan.diskBytesPerS.value * 365 * 86_400);
-  expect(await render(plan, 'text', { summary: true })).toMatch(/^\? .* the disk needs a probe.*3 hosts of 2.vCPUs/s);
+  expect(await render(plan, 'text', { summary: true })).toMatch(
+    /^\? [^.]* order 3 hosts of 2.vCPUs[^.]* the\sdisk\s+needs a probe/s,
+  );
   expect(await render(plan, 'markdown')).toMatch(/power-loss protection.*\sTBW/s);
 });
 

@@ -27,7 +27,7 @@ describe('a plan', () => {
       '--disk=gp3:10GiB',
     ];
     const { text, order, machineMemoryBytes } = await planned(...flags);
-    expect(text).toContain('if you lower the snapshot count');
+    expect(text).toBe('The workload needs a lower snapshot count now.');
     expect(order.sizing.replacedSnapshotCount!.walBytes).toBeGreaterThan(30e9);
     expect(machineMemoryBytes).toBe(16 * GIB);
     expect(await printed('plan', ...flags, '--format=flags')).toContain('--snapshot-count=1000 ');
@@ -51,13 +51,14 @@ describe('a plan', () => {
   });
 
   it('fails if the current quota is full', async () => {
-    const { verdict, reason, text, enoughUntil, horizon } = await planned(
+    const { verdict, reason, text, enoughUntil, horizon, answer } = await planned(
       '--nodes=400',
       '--disk=gp3',
       '--quota=256MiB',
     );
     expect([verdict, reason, enoughUntil]).toEqual(['fail', 'quota-full', horizon.from]);
-    expect(text).toMatch(/do not fit the 256 MiB quota/);
+    expect(text).toBe('400 nodes are short of quota.');
+    expect(answer!.rows[0]).toMatchObject({ resource: 'quotaBytes', state: 'short', has: GIB / 4 });
   });
 
   it('reports the database size at which to add memory, unless memory covers a full quota', async () => {
@@ -82,7 +83,7 @@ describe('a plan', () => {
       });
       // A real etcd filled its quota in about 85 minutes.
       expect(order.sizing.autoCompaction!.fillsInS! / 60 / 85).toBeCloseTo(1.1, 0.6);
-      expect(text).toContain('if you enable auto-compaction');
+      expect(text).toBe('The workload needs compaction now.');
       expect(
         (await planned(flag, '--disk=gp3', '--compaction-interval=5m')).order.sizing.autoCompaction,
       ).toBeUndefined();

@@ -68,7 +68,7 @@ describe('the stored comparison', () => {
 
 describe('the headline', () => {
   it.each([
-    [FOUR_DISKS, 'For 200 CI jobs, gp3 is the cheapest disk that is sufficient (modeled).'],
+    [FOUR_DISKS, 'For 200 CI jobs, gp3 is the cheapest disk that is sufficient (modeled), assuming jobs of 20 s.'],
     ['--nodes=50 --disk=hdd,io2', 'For 50 nodes, io2 is the only one of these disks that is sufficient (modeled).'],
     ['--nodes=50 --disk=ssd,nvme', 'For 50 nodes, only a probe can tell whether nvme or ssd is sufficient.'],
     ['--nodes=50 --disk=hdd,io2:100iops', 'For 50 nodes, none of these disks is sufficient (modeled).'],
@@ -78,9 +78,9 @@ describe('the headline', () => {
   });
 
   it.each([
-    ['--jobs=400 --quota=2GiB', /outgrows the quota/],
-    ['--nodes=2000 --cpus=2 --memory=4GiB', /outgrows .*the host’s memory/],
-    ['--jobs=200 --instance=t3.medium', /the instance’s disk IOPS/],
+    ['--jobs=400 --quota=2GiB', /but the cluster is short of quota/],
+    ['--nodes=2000 --cpus=2 --memory=4GiB', /is short of memory, .* margin in vCPUs, and needs a larger quota by/],
+    ['--jobs=200 --instance=t3.medium', /too little margin in instance IOPS and memory/],
   ])('names what else does not fit with %s', async (line, finding) => {
     expect((await plan(`${line} --disk=gp3,io2`)).text).toMatch(finding);
   });

@@ -5,8 +5,10 @@ it.each(['gp3:1GiB,gp3:40GiB', 'gp3:40GiB,gp3:1GiB', 'gp3:80GiB,gp3:40GiB'])(
   'recommends the cheapest sufficient volume among %s',
   async (disks) => {
     const { stdout } = await runCli(['plan', '--nodes=5', `--disk=${disks}`]);
-    expect(stdout).toMatch(/^✓ For 5 nodes .* order .* with 40\sGiB of gp3/);
-    expect(stdout).toMatch(/^ +✓ Volume +40 GiB /m);
+    expect(stdout).toMatch(
+      /^✓ For 5 nodes, gp3:40GiB is the (cheapest disk|only one of these disks) that is sufficient/,
+    );
+    expect(stdout).toMatch(/^ +✓ Volume +40 GiB \(to order\) /m);
     const json = await runCli(['plan', '--nodes=5', `--disk=${disks}`, '--json']);
     expect(JSON.parse(json.stdout)).toMatchObject({ verdict: 'pass' });
   },

@@ -58,7 +58,7 @@ describe('the HTML report of a plan', () => {
   });
 
   it('shows what a disk needs, but no product, price or instance type, if the answer has no disk row', async () => {
-    const text = await bodyText(withRows(await plan('--nodes 500'), (resource) => resource === 'quotaBytes'));
+    const text = await bodyText(await plan('--nodes 500 --database-size 500MiB'));
     expect(text).toMatch(/IOPS \| [\d,]+ \|/);
     expect(text).not.toMatch(/gp3|io2|\$|Provision|to order|\b[a-z]\d[a-z]*\.\d*x?large/);
   });
