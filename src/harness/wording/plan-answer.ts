@@ -190,7 +190,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     `The quota${members.length > 0 ? ` of ${listText(members)}` : ''} is ${formatBytes(measured)}`,
     '--quota',
   ],
-  'etcd-version': () => ['etcd 3.5, with its snapshot count of 100,000', '--etcd-version 3.6'],
+  'etcd-version': () => ['etcd 3.5, which needs more than 3.6', '--etcd-version 3.6'],
   'published-sizing': ({ name, nodes }) => [
     `The host needs ${name}’s sizing for ${pluralize(nodes, 'node')}`,
     '--dedicated-host',

@@ -1,8 +1,9 @@
 /** A plan's headline and mark are safe to quote alone, and its purchases and limits hold when they are tried. */
 import { describe, expect, it } from 'vitest';
 import { render } from '../../../src/harness/index.ts';
-import { planned } from './planned.ts';
+import { fileSaver, planned } from './planned.ts';
 
+const save = fileSaver();
 const GIB = 2 ** 30;
 const plan = (command: string) => planned(...command.split(' '));
 const summary = async (result) => (await render(result, 'text', { summary: true, width: 200 })).replaceAll(/\s+/g, ' ');
@@ -193,8 +194,9 @@ describe('a purchase', () => {
   });
 
   it('is no tier that is probably too slow', async () => {
-    const { disks } = await plan('--nodes 3 --disk azure-standard-ssd');
-    expect(disks.at(-1).syncP99Ms).toBeLessThan(10);
+    const prices = 'currency: EUR\ndisks: { azure-p20: { perVolume: 1 }, azure-premium-v2: { perVolume: 50 } }';
+    const { order } = await plan(`--nodes 500 --disk azure-p10 --prices ${save('prices.yaml', prices)}`);
+    expect(order.volume).toMatch(/^azure-premium-v2/);
   });
 
   it('keeps the durability of io2', async () => {

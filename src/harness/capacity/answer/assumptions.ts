@@ -60,10 +60,14 @@ function* aboutChange(parts: PlanParts): Generator<Assumption> {
 }
 
 /** Without a version, the memory and the WAL are sized for etcd 3.5. */
-function* aboutVersion({ cluster, host }: PlanParts, rows: Rows, actions: readonly Action[]): Generator<Assumption> {
+function* aboutVersion(
+  { cluster, host, isOrder }: PlanParts,
+  rows: Rows,
+  actions: readonly Action[],
+): Generator<Assumption> {
   const lacksMemory = host.isGiven && rows.host?.size.some((row) => row.resource === 'memoryBytes' && isLacking(row));
   const decides = lacksMemory === true || actions.some(({ id }) => id === 'snapshot-count');
-  if (cluster.version === undefined && decides) yield { id: 'etcd-version', isDeciding: true };
+  if (cluster.version === undefined && decides) yield { id: 'etcd-version', isDeciding: !isOrder };
 }
 
 /** The workload with jobs, or else the one with the largest database. */

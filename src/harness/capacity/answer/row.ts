@@ -35,8 +35,8 @@ export function readRow(gauge: Gauge, basis: Row['basis'], parts: PlanParts): Ro
 }
 
 /**
- * For a resource of which etcd needs `untunedNeed` until a setting is changed. If the setting alone makes the row fit, the row shows that
- * need, and is tight until then.
+ * For a resource of which etcd needs `untunedNeed` until a setting is changed. The row shows that need, unless it lacks something even
+ * after the change. If the setting alone makes it fit, it is tight until then.
  */
 export function beforeSetting(tuned: Row, untunedNeed: (use: Use) => number, parts: PlanParts): Row {
   const tunedGauge = tuned.gauge!;
@@ -45,7 +45,7 @@ export function beforeSetting(tuned: Row, untunedNeed: (use: Use) => number, par
   const gauge = { ...tunedGauge, need: untunedNeed, state };
   if (tuned.state !== 'fits') return { ...tuned, gauge, tunedGauge };
   const row = readRow(gauge, tuned.basis, parts);
-  return row.state === 'fits' ? { ...tuned, gauge } : { ...row, needsOnlySetting: true, tunedGauge };
+  return row.state === 'fits' ? row : { ...row, needsOnlySetting: true, tunedGauge };
 }
 
 /** The most that any workload needs, today and at the horizon. */

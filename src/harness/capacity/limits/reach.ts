@@ -104,17 +104,18 @@ export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedS
   };
 }
 
-/** A volume must hold the user's own quota while that is enough, and then the recommended one. Undefined for sizes outside the plan. */
+/** A volume must hold the user's own quota while that is enough, and then the recommended one. Undefined for a size that would get another plan. */
 function plannedSizingAt(
   factor: number,
   workloads: readonly SizedWorkload[],
   planned: PlannedSize,
 ): Sizing | undefined {
   const { horizon, sizing, keptSizing } = planned;
-  if (factor < 1 || factor > horizon) return undefined;
+  if (factor > horizon) return undefined;
   const keepsQuota = ({ cluster, overhead, space }: SizedWorkload): boolean =>
     factor < (space.due?.growth ?? Infinity) && fitsOwnQuota(scaleAll(cluster, factor), overhead);
-  return keptSizing && workloads.every(keepsQuota) ? keptSizing : sizing;
+  if (keptSizing && workloads.every(keepsQuota)) return keptSizing;
+  return factor < 1 ? undefined : sizing;
 }
 
 /** As in the order, the hardware holds the database after the outlook's steps, and takes the writes before them. The memory must also hold `peak`. */

@@ -41,7 +41,8 @@ function quotaReason(plan: Plan, isUnknown: boolean): Reason {
   if (plan.isQuotaFull) return 'quota-full';
   if (isUnknown) return 'measure-first';
   if (plan.beyond !== undefined) return 'beyond-limits';
-  return plannedSize(plan).order.restsOnSizes ? 'measure-first' : 'shrink-database';
+  const isInDoubt = plannedSize(plan).order.restsOnSizes ?? plan.outlook.state === 'uncertain';
+  return isInDoubt ? 'measure-first' : 'shrink-database';
 }
 
 /** For a plan of release 1.7.0 or earlier that stored no reason. */

@@ -93,7 +93,9 @@ export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: b
 
 /** An assumption that decides the answer is always shown. */
 export function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max = Infinity): Blocks {
-  const rows = assumptions.filter(({ isDeciding }, i) => isDeciding ?? i < max).map(({ text, flags }) => [text, flags]);
+  const rows = assumptions
+    .filter(({ isDeciding }, i) => isDeciding === true || i < max)
+    .map(({ text, flags }) => [text, flags]);
   return table({ columns: ['Assumes', 'If not'], rows, words: true });
 }
 
@@ -123,8 +125,8 @@ function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: 
   ];
 }
 
-/** One screen of a terminal. A comparison of disks may take half as much again. */
-const MAX_SUMMARY_LINES = 30;
+/** One screen of a terminal, and room for a table of disks. */
+const MAX_SUMMARY_LINES = { plain: 30, withDisks: 40 };
 
 /** A summary that is too long drops advice, from the least important on. It keeps what the answer rests on. */
 export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
@@ -143,8 +145,8 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
     hasChoice && !asksWhichDisk(plan) && table(comparisonTable(plan, disks, true)),
   ];
   const io2: Fact = ['Disk type', hasChoice ? io2Text(plan) : undefined];
-  const caveats = [hostFact(plan), probeFact(plan)];
-  const main = [io2, workloadsFact(plan), ...caveats, largestFact(plan)];
+  const caveats = [notCheckedFact(plan), probeFact(plan)];
+  const main = [io2, workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
   const settings = plan.managed ? [] : [...summarySettings(plan), memoryFact(plan)];
   const build = (rows: readonly Fact[], maxAssumptions: number, last: Blocks): Blocks => [
     essentials,
@@ -164,6 +166,6 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   ];
   const height = (blocks: Blocks): number =>
     toText(blocksForFormat('text', blocks), { summary: true }).trimEnd().split('\n').length;
-  const maxLines = (hasChoice ? 1.5 : 1) * MAX_SUMMARY_LINES;
+  const maxLines = MAX_SUMMARY_LINES[hasChoice ? 'withDisks' : 'plain'];
   return candidates.find((blocks) => height(blocks) <= maxLines) ?? build(caveats, 0, more);
 }

@@ -138,7 +138,7 @@ function fitsText(plan: AnsweredPlan, subject: Subject): string {
   const { notChecked } = plan.answer;
   const disk = coversDisk(plan) ? shownDisk(plan) : undefined;
   const scope = notChecked || plan.managed ? ` ${listText(listFittingParts(plan))}` : '';
-  const toOrder = plan.answer.rows.some(({ basis }) => basis === 'recommended') ? ` on ${disk!.name}` : '';
+  const toOrder = disk && plan.answer.rows.some(({ basis }) => basis === 'recommended') ? ` on ${disk.name}` : '';
   const unchecked = [!disk && 'disk', !findRow(plan, 'memoryBytes') && 'host'].filter((text) => text !== false);
   const caveats = [basisText(plan), notChecked && `${listText(unchecked)} not checked`];
   return `${subject.text} ${verb(subject, 'fit')}${scope}${toOrder} ${horizonText(plan)} (${joined(caveats, '; ')})`;

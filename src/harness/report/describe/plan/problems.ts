@@ -84,12 +84,10 @@ function predicatesForToday(plan: AnsweredPlan, rows: readonly AnswerRow[], subj
   const unset = due.filter((row) => row.state === 'tight' && (row.resource === 'quotaBytes' || row.needsOnlySetting));
   const tight = due.filter((row) => !short.includes(row) && !unset.includes(row));
   const nouns = (some: readonly AnswerRow[]): string => distinctText(some.map((row) => nounOf(row)!));
-  const ending = tight.filter(({ state }) => state === 'short').sort((a, b) => a.day!.localeCompare(b.day!));
   const first = plan.target ? 'first' : 'now';
   return [
     short.length > 0 && `${verb(subject, 'are', 'is')} short of ${nouns(short)}`,
     tight.length > 0 && `${verb(subject, 'leave')} too little margin in ${nouns(tight)}`,
-    ending.length > 0 && `${verb(subject, 'run')} out of ${nouns(ending)} from ${formatMonth(ending[0]!.day!)}`,
     unset.length > 0 &&
       `${verb(subject, 'need')} ${distinctText(unset.flatMap((row) => listNeeds(plan, row)))} ${first}`,
   ].filter((text) => text !== false);
@@ -108,6 +106,23 @@ function predicateForLater(plan: AnsweredPlan, rows: readonly AnswerRow[], subje
   const rest = needsIn(false).filter((need) => !first.includes(need));
   const then = rest.length > 0 ? `, then ${distinctText(rest)}` : '';
   return [`${verb(subject, 'need')} ${distinctText(first)} by ${month}${then}`];
+}
+
+/** When the first shortage begins if nothing is done, unless the date of its step says that. */
+function predicateForShortage(rows: readonly AnswerRow[]): string[] {
+  const ending = rows
+    .filter((row) => row.state === 'short' && formatMonth(row.day!) !== formatMonth(dueDay(row)))
+    .sort((a, b) => a.day!.localeCompare(b.day!));
+  const [first] = ending;
+  return first ? [`would run out of ${nounOf(first)} in ${formatMonth(first.day!)}`] : [];
+}
+
+/** No raise of the quota helps beyond the maximum. */
+function predicateForMaxQuota(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
+  const { quotaBytes } = plannedSize(plan).order.sizing;
+  const isBeyond = ({ resource, has, atHorizon }: AnswerRow): boolean =>
+    resource === 'quotaBytes' && has! < quotaBytes && (atHorizon ?? 0) > quotaBytes;
+  return rows.some(isBeyond) ? [`${verb(subject, 'outgrow')} even the ${formatBytes(quotaBytes)} maximum quota`] : [];
 }
 
 function predicateForLimit(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
@@ -132,6 +147,11 @@ function faultClause(plan: AnsweredPlan, { resource }: AnswerRow): string[] {
   return [name ? `the disk ${name} is not suitable for etcd` : 'none of these disks is suitable for etcd'];
 }
 
+function isReplacedFirst({ answer: { actions } }: AnsweredPlan): boolean {
+  const indexOf = (id: string): number => actions.findIndex((action) => action.id === id);
+  return indexOf('upgrade-volume') >= 0 && indexOf('upgrade-volume') < indexOf('probe');
+}
+
 function unknownClause(plan: AnsweredPlan, { resource }: AnswerRow): string {
   if (resource === 'memoryBytes') return 'the control plane’s memory needs a measurement';
   if (resource === 'runLoad') return 'the tested load does not cover that';
@@ -141,6 +161,7 @@ function unknownClause(plan: AnsweredPlan, { resource }: AnswerRow): string {
     return isUnread ? 'a member’s quota is unknown' : 'the database size needs a measurement';
   }
   const disk = shownDisk(plan);
+  if (isReplacedFirst(plan)) return 'the new disk needs a probe';
   if (disk?.isDurabilityInDoubt) return `the disk ${disk.name} may lose data in a power failure`;
   if (disk?.reason === 'provisional') return 'the disk needs a longer probe';
   return disk?.confidence === 'measured' ? 'the disk needs another probe' : 'the disk needs a probe';
@@ -167,6 +188,8 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
   const predicates = [
     ...today,
     ...predicateForLater(plan, amounts, subject),
+    ...predicateForShortage(amounts),
+    ...predicateForMaxQuota(plan, amounts, subject),
     ...predicateForLimit(plan, lacking, subject),
   ];
   if (predicates.length === 0) return [...faults, ...unknowns];
