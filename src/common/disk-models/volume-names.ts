@@ -1,5 +1,6 @@
 /** Parses and formats volume names such as `gp3:100GiB:6000iops:250MiB/s`, and validates them against the provider's rules. */
 import { GIB, MIB } from '../base/byte-units.ts';
+import { newCache } from '../base/cache.ts';
 import { definedOf } from '../base/defined.ts';
 import { UsageError } from '../base/errors.ts';
 import { BYTES_PER_S, COUNT, parseQuantity, SIZE_BYTES, type Dimension } from '../base/units.ts';
@@ -51,12 +52,21 @@ export function resolveDiskAlias(text: string): string {
   return text;
 }
 
+interface VolumeName {
+  readonly product: string;
+  readonly type: VolumeType | undefined;
+  readonly given: Readonly<Partial<Volume>>;
+}
+
+/** A plan asks for the same few names hundreds of times. */
+const cachedNames = newCache<VolumeName>({ maxEntries: 1_000 });
+
 /** Parses a volume name into its product and the values that it specifies. */
-export function parseVolumeName(text: string): {
-  product: string;
-  type: VolumeType | undefined;
-  given: Partial<Volume>;
-} {
+export function parseVolumeName(text: string): VolumeName {
+  return cachedNames(text, () => parseName(text));
+}
+
+function parseName(text: string): VolumeName {
   const [name = '', ...details] = resolveDiskAlias(text).split(':');
   const product = name.trim().toLowerCase().replace('gp3-busy', 'gp3');
   const [bytes = 0, iops, bytesPerS] = [SIZE_BYTES, IOPS, BYTES_PER_S].map(

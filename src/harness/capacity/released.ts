@@ -1,4 +1,4 @@
-/** Adds the fields that the answer has replaced. Only the JSON, the CSV and stored plans need them, and they take most of the solving. */
+/** Adds the fields that the answer has replaced, and the IOPS steps. A summary needs none of them, and they take most of the solving. */
 import { definedOf } from '../../common/base/defined.ts';
 import { currentVolume, recommendedDisk } from '../judge/plan/chosen.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
@@ -79,6 +79,7 @@ function releasedNeeds(needs: ClusterNeeds, hardware: Hardware, workloads: reado
     })),
     order: {
       ...order,
+      ...hardware.iopsSteps(),
       quota: legacyOrderQuota(order.sizing, cluster, disk && disk.sizeGiB * GIB),
       ...definedOf({
         present: order.present && {

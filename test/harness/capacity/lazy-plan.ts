@@ -33,7 +33,11 @@ function lazyNeeds(needs, fields, whole) {
   const present =
     order.present && lazy(order.present, { growthFactor: true, lacks: true }, () => whole().order.present);
   const parts = {
-    order: lazy({ ...order, ...(present && { present }) }, REPLACED_IN_ORDER, () => whole().order),
+    order: lazy(
+      { ...order, ...(present && { present }) },
+      { ...REPLACED_IN_ORDER, steps: true, byIops: true },
+      () => whole().order,
+    ),
     disks: disks.map((disk, i) => lazy(disk, REPLACED_IN_DISK, () => whole().disks[i])),
   };
   return lazy({ ...needs, ...parts }, { ...REPLACED_IN_NEEDS, ...fields }, whole);

@@ -17,7 +17,7 @@ export function findGuess(parts: PlanParts, rows: Rows, actions: readonly Action
   const outcome = describeOutcome(parts, rows, actions);
   if (!parts.isOrder && outcome.open.every(({ state }) => state === 'unknown')) return undefined;
   for (const { options, ...guess } of listTrials(parts)) {
-    const other = solve(options);
+    const other = solve(withSameDisk(options, rows));
     if (JSON.stringify(other) !== JSON.stringify(outcome)) return { ...guess, ...other };
   }
   return undefined;
@@ -34,6 +34,12 @@ function* listTrials({
     yield { input: 'job-duration', assumed, tried: LONG_JOB_S, options: withLongJobs() };
   if (isGrowthAssumed && growthPerMonth * forecast.horizon.months > 0)
     yield { input: 'growth', assumed: growthPerMonth, tried: 0, options: { ...options, growthPerMonth: 0 } };
+}
+
+/** The disks that a plan lists unasked are no part of the question, and judging them all again would double its time. */
+function withSameDisk(options: PlanOptions, { volume }: Rows): PlanOptions {
+  const chosen = options.disks.filter(({ name }) => name === volume?.disk.volume.name);
+  return options.areDisksAssumed && chosen.length > 0 ? { ...options, disks: chosen } : options;
 }
 
 function solve(options: PlanOptions): Outcome {

@@ -14,6 +14,8 @@ export interface Hardware {
   /** The volume of each of `needs.disks`. */
   readonly volumes: readonly SizedDisk[];
   readonly axes: Axes;
+  /** Slow to compute, and not part of a summary. */
+  readonly iopsSteps: () => Pick<ComputedNeeds['order'], 'steps' | 'byIops'>;
   readonly members: number;
   readonly prices: PriceList;
 }

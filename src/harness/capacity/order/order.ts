@@ -1,6 +1,6 @@
 /** The recommended resources per member, with room for bursts, lists and maintenance at the horizon. */
 import { GIB } from '../../../common/base/byte-units.ts';
-import { findProvider, type PriceList, type ProviderName, type Speed } from '../../../common/disk-models/index.ts';
+import { findProvider, type PriceList, type ProviderName } from '../../../common/disk-models/index.ts';
 import type { ComputedNeeds } from '../../judge/plan/computed.ts';
 import { isAtLeast, STATE_VERDICTS } from '../../judge/plan/answer.ts';
 import { readState } from '../../judge/plan/gauges.ts';
@@ -10,19 +10,12 @@ import { chooseBestDisks, downgradePass } from '../../judge/plan/chosen.ts';
 import { diskNeed } from '../../judge/plan/need.ts';
 import { exceedsLimit, nearestLimit, type SizeLimit } from '../../judge/plan/limits.ts';
 import { shortfallsWithNeeds } from '../../judge/plan/fit.ts';
-import { type DiskLoad, revocationRates, writeRatesWithBursts } from '../../judge/plan/load.ts';
+import { type DiskLoad, revocationRates } from '../../judge/plan/load.ts';
 import { combineSizings, maxDatabaseBytes, withVolumeSizes } from '../../judge/sizing.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
-import type { Headroom, Sizing } from '../../results/run/index.ts';
+import type { Headroom, Sizing, Verdict } from '../../results/run/index.ts';
 import { scaleAll, type Cluster } from '../estimate/cluster.ts';
-import {
-  type Candidate,
-  describesExistingVolume,
-  provisionVolume,
-  type SizedDisk,
-  type Demand,
-  monthlyPrice,
-} from './disks.ts';
+import { type Candidate, describesExistingVolume, provisionVolume, type SizedDisk, type Demand } from './disks.ts';
 import { readValue } from '../estimate/estimate.ts';
 import { coveringNeed, coveringOffer, coveringUsage, coveringVolume, maxBy, maxOfEach } from './covering.ts';
 import { modelWalWrites, estimateUsage, type Overhead, expectedDatabaseBytes } from '../estimate/needs.ts';
@@ -32,7 +25,7 @@ import { computeDiskLoad, computeWriteLoad, currentBytes, type SizedWorkload } f
 import { ownQuotaBytes } from './sizing.ts';
 import { chooseUpgrade } from './upgrade.ts';
 import type { ClusterNeeds, WorkloadNeeds } from '../../results/plan.ts';
-import { predictLatency } from '../../judge/plan/predicted-latency.ts';
+import { computeIopsSteps } from './iops-steps.ts';
 import {
   maintenanceFields,
   modelDatabase,
@@ -116,7 +109,7 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
     volumeSpeed(disk, instanceSpeed(options.host?.given?.type, disk.name));
   const offers = volumes.map((disk, i) => ({
     ...coveringOffer(disk, demands),
-    verdict: STATE_VERDICTS[readState(Object.values(gaugesOf(disk, hasCurrentVolume && i === 0)), axes.ends())],
+    verdict: judgeVolume(disk, hasCurrentVolume && i === 0, axes),
     ...(!speedOf(disk).isAssumed && {
       defragmentPauseS: maintenanceSeconds(database(readValue), speedOf(disk)).defragmentS,
     }),
@@ -178,7 +171,6 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
       ...sizes,
       ...(headroom && { headroom }),
       ...memory,
-      ...computeIopsSteps(volume, demands),
       tiedWith: tied.map(({ name }) => name),
       writtenBytesPerYear,
       ...(machine && { machine }),
@@ -190,7 +182,14 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
       ),
     },
   };
-  return { needs, volumes, axes, members: cluster.members, prices: options.prices };
+  const iopsSteps: Hardware['iopsSteps'] = () => computeIopsSteps(volume, demands);
+  return { needs, volumes, axes, iopsSteps, members: cluster.members, prices: options.prices };
+}
+
+/** The verdict of the disk's rows. Only a probed disk can do worse under today's load than at the horizon. */
+function judgeVolume(disk: SizedDisk, isCurrent: boolean, axes: Axes): Verdict {
+  const uses = disk.confidence === 'measured' ? axes.ends() : axes.growth(axes.horizon);
+  return STATE_VERDICTS[readState(Object.values(gaugesOf(disk, isCurrent)), uses)];
 }
 
 function largestDatabase(workloads: readonly SizedWorkload[], state: 'tuned' | 'storedAtHorizon'): ModeledDatabase {
@@ -265,47 +264,4 @@ function guideFor(writesPerS: number, nodes: number): (typeof HARDWARE_GUIDE)[nu
     HARDWARE_GUIDE.find((tier, i) => nodes <= tier.nodes && writesPerS < (GUIDE_REQUESTS_PER_S[i] ?? 0)) ??
     HARDWARE_GUIDE.at(-1)!
   );
-}
-
-type Order = ClusterNeeds['order'];
-
-const STEPS = 4;
-const CURVE_POINTS = 40;
-
-/**
- * IOPS vs. cost: the predicted latency and price of one disk type at increasing IOPS. Varies only the IOPS. Size and throughput stay
- * as recommended, unless the provider requires more for those IOPS.
- */
-function computeIopsSteps(disk: SizedDisk | undefined, demands: readonly Demand[]): Pick<Order, 'steps' | 'byIops'> {
-  const loads = demands.map(({ load }) => load);
-  const savedS = disk?.savedS ?? 0;
-  const need = coveringNeed(loads, disk?.savedS);
-  const provisioned = disk && provisionVolume(disk, disk.sized)?.sized;
-  const order = { iops: (provisioned ?? need).iops, mibPerS: (provisioned ?? need).mibPerS };
-  const latencyAt = (speed: Speed): NonNullable<Order['byIops']>[number] => {
-    const latencies = loads.map((load) => predictLatency({ ...speed, savedS }, writeRatesWithBursts(load)));
-    return {
-      iops: speed.iops,
-      burstSyncMs: Math.max(...latencies.map((latency) => latency.burst().walFsyncMs.p99!)),
-      compactionCommitMs: Math.max(...latencies.map((latency) => latency.compactionCommitMs)),
-    };
-  };
-  const stepAt = (iops: number): NonNullable<Order['steps']>[number] => {
-    const mibPerS = Math.max(need.mibPerS, disk?.given?.mibPerS ?? 0);
-    const volume = disk && provisionVolume(disk, { sizeGiB: disk.sized.sizeGiB, iops, mibPerS });
-    const pricePerMonth = volume ? monthlyPrice(volume, order, demands[0]!) : null;
-    return { ...latencyAt(volume?.sized ?? { ...order, iops }), pricePerMonth };
-  };
-  // The current volume can have fewer IOPS than recommended.
-  const highest = stepAt(Math.max(order.iops, need.iops));
-  const larger = [2, 4, 8].map((factor) => stepAt(factor * highest.iops));
-  const all = [stepAt(need.minimum.iops), stepAt(order.iops), highest, ...larger];
-  const steps = all.filter(({ iops }, i) => iops !== all[i - 1]?.iops).slice(0, STEPS);
-  const [from, to] = [need.minimum.iops / 2, steps.at(-1)!.iops];
-  return {
-    steps,
-    byIops: Array.from({ length: CURVE_POINTS + 1 }, (_, i) =>
-      latencyAt({ ...order, iops: Math.round(from * (to / from) ** (i / CURVE_POINTS)) }),
-    ),
-  };
 }
