@@ -1,4 +1,5 @@
 /** Computes the delay of each sync on a modelled volume, from the model's limits, credits and latencies. */
+import { newCache } from '../base/cache.ts';
 import { normalQuantile } from '../base/normal-quantile.ts';
 import type { Random } from '../base/random.ts';
 import {
@@ -170,6 +171,17 @@ function drawLognormal({ medianUs, sigma, outliers }: LognormalLatency, random: 
 export function modelQuantileMs({ latency }: DiskModel, q: number): number {
   if (latency.kind === 'measured') return quantileAt(latency.tables[0]?.quantiles ?? [], q) / 1000;
   const { medianUs, sigma, outliers } = latency;
+  const key = [medianUs, sigma, outliers.share, outliers.fromMs, outliers.toMs, q].join();
+  return cachedQuantiles(key, () => fittedQuantileMs(latency, q));
+}
+
+/** A plan asks for the same few quantiles at every load that it tries. */
+const cachedQuantiles = newCache<number>({ maxEntries: 1_000 });
+
+function fittedQuantileMs(
+  { medianUs, sigma, outliers }: Exclude<DiskModel['latency'], { kind: 'measured' }>,
+  q: number,
+): number {
   const { share, fromMs, toMs } = outliers;
   const bodyMs = (p: number): number => (medianUs * Math.exp(sigma * normalQuantile(p))) / 1000;
   const outliersBelow = (ms: number): number => Math.min(1, Math.max(0, (ms - fromMs) / (toMs - fromMs)));

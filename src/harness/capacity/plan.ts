@@ -12,6 +12,7 @@ import { assumedQuotaWarnings, currentState } from './estimate/current-state.ts'
 import type { Input } from './estimate/estimate.ts';
 import { splitFile } from './estimate/file-parts.ts';
 import { findMeasuredLimit } from './limits/measured-limit.ts';
+import { forecastQuota } from './limits/quota-outlook.ts';
 import { recommendSettings } from './order/settings.ts';
 import { computeParts, type PlanParts } from './parts.ts';
 import { describeHost } from './stored-host.ts';
@@ -24,11 +25,16 @@ export function computePlan(options: PlanOptions): { plan: ComputedPlan; parts: 
   const rows = readRows(parts);
   const host = rows.host && describeHost(parts, rows.host);
   const answer = buildAnswer(parts, rows, host);
+  const { fullest } = parts;
   const plan = {
     verdict: STATE_VERDICTS[answer.state],
     answer,
     ...describeParts(parts),
-    outlook: { ...parts.fullest.outlook, verdict: STATE_VERDICTS[answerState([rows.quota])] },
+    outlook: {
+      ...fullest.outlook,
+      verdict: STATE_VERDICTS[answerState([rows.quota])],
+      forecast: forecastQuota(fullest.subject, fullest.forecast),
+    },
     ...definedOf({ host }),
   };
   return { plan, parts };

@@ -70,6 +70,8 @@ export interface WorkloadPlan {
   /** All forecasts apply to the --what-if cluster, which may have more pods per node. */
   readonly planned: SizedWorkload;
   readonly forecast: Forecast;
+  /** The one of `now` and `planned` that `quota` and `outlook` describe. */
+  readonly subject: SizedWorkload;
   readonly quota: QuotaEvidence;
   readonly outlook: Omit<ComputedPlan['outlook'], 'verdict'>;
   readonly assumptions: readonly string[];
@@ -100,7 +102,7 @@ export function planWorkload(options: PlanOptions, months: number, growth: numbe
   const quota = collectQuotaEvidence(subject, forecast, currentBytes(now));
   const outlook = describeOutlook(subject, forecast, quota, assumptions.slice(0, 2).join(' and the ') || 'write rate');
   const inputs = listInputs({ ...options, cluster: compacted });
-  return { now, planned, forecast, quota, outlook, assumptions, inputs };
+  return { now, planned, forecast, subject, quota, outlook, assumptions, inputs };
 }
 
 export function hasFullQuota(workload: SizedWorkload): boolean {

@@ -78,15 +78,15 @@ it('shows the current quota in the growth chart, and the month by which it must 
 
 describe('the disks in a plan', () => {
   it('lists each disk in one row, with its verdict and reason', async () => {
-    const plan = await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2,azure-p4,hdd,gp3:10GiB');
+    const plan = await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2,azure-p4,hdd,gp3:4GiB');
     const rows = (await summaryOf(plan)).match(/^ {2}[✓?✗] \S+ +[\d.]+ [mµ]s .*$/gm)!.map((row) => words(row).trim());
     expect(rows).toEqual([
-      expect.stringMatching(/^✓ gp3 5 ms .* at 3,000 IOPS \$4\.80$/),
+      expect.stringMatching(/^✓ gp3 5 ms .* at 3,000 IOPS \$2\.40$/),
       expect.stringMatching(/^✓ io2 5 ms .* at 3,000 IOPS \$[\d.]+$/),
       '? nvme 635 µs depends on the drive; probe it unknown',
       '? ssd 921 µs depends on the drive; probe it unknown',
       expect.stringMatching(/^✗ hdd .* too slow unknown$/),
-      expect.stringMatching(/^✗ gp3:10GiB .* too small /),
+      expect.stringMatching(/^✗ gp3:4GiB .* too small /),
       expect.stringMatching(/^✗ azure-p4 .* too slow unknown$/),
     ]);
     expect(await render(plan, 'markdown')).toMatch(/IOPS with a burst allowance .* without one/);

@@ -141,9 +141,10 @@ it.each([
     expect(stdout).toMatch(
       reason === 'beyond-limits'
         ? /8.GiB\s+maximum\s+quota/
-        : /(At|After\s+the\s+steps,\s+at)\s+least\s+[\d,]+\s+jobs\s+fit/,
+        : /(Even\s+at\s+the\s+high\s+estimate,|Up\s+to)\s+[\d,]+\s+jobs\s+fit/,
     );
-    expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(30);
+    // A summary drops no step, and a database beyond the limits has five.
+    expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(reason === 'beyond-limits' ? 35 : 30);
   },
 );
 

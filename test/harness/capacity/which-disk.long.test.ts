@@ -68,7 +68,10 @@ describe('the stored comparison', () => {
 
 describe('the headline', () => {
   it.each([
-    [FOUR_DISKS, 'For 200 CI jobs, gp3 is the cheapest disk that is sufficient (modeled), assuming jobs of 20 s.'],
+    [
+      FOUR_DISKS,
+      'For 200 CI jobs, gp3 is the cheapest disk that is sufficient (modeled), if you set the quota and the snapshot count.',
+    ],
     ['--nodes=50 --disk=hdd,io2', 'For 50 nodes, io2 is the only one of these disks that is sufficient (modeled).'],
     ['--nodes=50 --disk=ssd,nvme', 'For 50 nodes, only a probe can tell whether nvme or ssd is sufficient.'],
     ['--nodes=50 --disk=hdd,io2:100iops', 'For 50 nodes, none of these disks is sufficient (modeled).'],

@@ -40,11 +40,15 @@ export function describeOutlook(
     steps: [],
     ...recovery,
     ...(state !== 'full' && restsOnAssumption(evidence) && { assumption }),
-    forecast: { alert: forecast.reachesUnchanged(space.limitBytes), full: forecast.reachesUnchanged(quotaBytes) },
   };
   if (!recovery?.steps.some(({ savesBytes }) => savesBytes > 0)) return outlook;
   const untilDue = forecast.byMonth(cluster).filter(({ month }) => month < recovery.day.slice(0, 7));
   return { ...outlook, byMonth: [...untilDue, ...forecast.byMonth(space.after).slice(untilDue.length)] };
+}
+
+/** When the database triggers the alert of its quota, and when it fills it, if nothing is done. */
+export function forecastQuota({ space }: SizedWorkload, forecast: Forecast): ComputedPlan['outlook']['forecast'] {
+  return { alert: forecast.reachesUnchanged(space.limitBytes), full: forecast.reachesUnchanged(space.quotaBytes) };
 }
 
 function scheduleSteps(workload: SizedWorkload, forecast: Forecast): Recovery | undefined {

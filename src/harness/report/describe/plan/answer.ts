@@ -35,7 +35,7 @@ import {
 import { clusterLine, nameText } from './growth.ts';
 import { coversDisk, isOrder } from './coverage.ts';
 import { headlineText } from './headline.ts';
-import { leadText, orderDetailsText } from './lead.ts';
+import { briefLeadText, leadText, orderDetailsText } from './lead.ts';
 import { isAtLeast, worstState } from '../../../judge/plan/answer.ts';
 import { notCheckedFact } from './host.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
@@ -100,12 +100,12 @@ export function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max 
 }
 
 /** The disks come directly under the headline, and the rows after them. */
-export function whichDiskAnswer(plan: ComparingPlan<AnsweredPlan>, about: string): Blocks {
+export function whichDiskAnswer(plan: ComparingPlan<AnsweredPlan>, about: string, lead = leadText(plan)): Blocks {
   return [
     answer({ ...headline(plan), about, comparison: namedDisksTable(plan) }),
     namedDisksChart(plan),
     section('Notes', list(namedDiskNotes(plan))),
-    section('Resources', paragraph(leadText(plan)), table(rowsTable(plan))),
+    section('Resources', lead !== '' && paragraph(lead), table(rowsTable(plan))),
   ];
 }
 
@@ -132,12 +132,12 @@ const MAX_SUMMARY_LINES = { plain: 30, withDisks: 40 };
 export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   const disks = shownDisks(plan);
   const hasChoice = coversDisk(plan) && !isEmergency(plan) && currentVolume(plan) === undefined && disks.length > 1;
-  const essentials = [
+  const essentials = (lead: string): Blocks => [
     asksWhichDisk(plan)
-      ? whichDiskAnswer(plan, clusterLine(plan))
+      ? whichDiskAnswer(plan, clusterLine(plan), lead)
       : answer({
           ...headline(plan),
-          second: { text: leadText(plan) },
+          ...(lead !== '' && { second: { text: lead } }),
           about: clusterLine(plan),
           comparison: rowsTable(plan),
         }),
@@ -148,8 +148,9 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   const caveats = [notCheckedFact(plan), probeFact(plan)];
   const main = [io2, workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
   const settings = plan.managed ? [] : [...summarySettings(plan), memoryFact(plan)];
-  const build = (rows: readonly Fact[], maxAssumptions: number, last: Blocks): Blocks => [
-    essentials,
+  const whole = essentials(leadText(plan));
+  const build = (rows: readonly Fact[], maxAssumptions: number, last: Blocks, top = whole): Blocks => [
+    top,
     facts(rows),
     assumptionsTable(plan, maxAssumptions),
     section('Warnings', warnings),
@@ -163,9 +164,12 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
     build([...main, ...settings], 3, more),
     build(main, 3, more),
     build(caveats, 2, more),
+    build(caveats, 0, more),
   ];
   const height = (blocks: Blocks): number =>
     toText(blocksForFormat('text', blocks), { summary: true }).trimEnd().split('\n').length;
   const maxLines = MAX_SUMMARY_LINES[hasChoice ? 'withDisks' : 'plain'];
-  return candidates.find((blocks) => height(blocks) <= maxLines) ?? build(caveats, 0, more);
+  return (
+    candidates.find((blocks) => height(blocks) <= maxLines) ?? build(caveats, 0, more, essentials(briefLeadText(plan)))
+  );
 }

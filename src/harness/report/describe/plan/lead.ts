@@ -13,10 +13,14 @@ import { findRow, isOrder } from './coverage.ts';
 import { databaseText, growthFactor, horizonText } from './growth.ts';
 import { joinClauses, nounOf, quotaText } from './problems.ts';
 
+/** The part of the lead that a summary never drops. */
+export function briefLeadText(plan: AnsweredPlan): string {
+  return joined([stepsCostText(plan), guessText(plan)], ' ');
+}
+
 export function leadText(plan: AnsweredPlan): string {
   const sentences = [
-    stepsCostText(plan),
-    guessText(plan),
+    briefLeadText(plan),
     databaseText(plan, databaseLabel(plan)),
     fillText(plan),
     jobLimitText(plan),
@@ -46,7 +50,7 @@ function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
   const short = nounsIn('short');
   const tight = nounsIn('tight');
   const finding =
-    short.length > 0 ? `the cluster is short of ${listText(short)}` : `the margin of ${listText(tight)} is too small`;
+    short.length > 0 ? `the cluster is short of ${listText(short)}` : `the cluster still needs more ${listText(tight)}`;
   const clauses = [short.length + tight.length > 0 && finding, purchaseText(plan, guess)].filter(
     (text) => typeof text === 'string',
   );

@@ -49,6 +49,8 @@ const CHANGES: Readonly<Partial<Record<string, string>>> = {
   disarm: 'its alarm disarmed',
 };
 
+const SMALLER_DATABASE = 'a smaller database';
+
 function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
   // A search for objects to remove is a change too. A new cluster starts with the quota of its row.
   const isChange = ({ id, kind }: AnswerAction): boolean =>
@@ -56,7 +58,9 @@ function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
   const changes = plan.answer.actions.filter((action) => action.resource === row.resource && isChange(action));
   if (row.resource === 'quotaBytes' && changes.length > 0) {
     const steps = changes.filter(({ id }) => id !== 'larger-tier' || changes.length === 1);
-    return steps.map(({ id }) => CHANGES[id] ?? 'a smaller database');
+    const needs = steps.map(({ id }) => CHANGES[id] ?? SMALLER_DATABASE);
+    // Reclaiming space is then only the first of the steps that shrink the database.
+    return needs.includes(SMALLER_DATABASE) ? needs.filter((need) => !need.endsWith('defragmentation')) : needs;
   }
   if (row.needsOnlySetting) return [CHANGES['snapshot-count']!];
   if (changes.some(({ id }) => id === 'shrink-file')) return [CHANGES['shrink-file']!];
