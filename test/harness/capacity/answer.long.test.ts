@@ -95,7 +95,7 @@ it.each([
 
 it('says when a tight quota fills if nothing is done', async () => {
   const result = await plan('--nodes 350 --database-size 1.4GiB --quota 2GiB --growth 3% --disk gp3');
-  expect(await summaryOf(result)).toMatch(/If nothing is done, it fills the quota in \w+ \d{4}\./);
+  expect(await summaryOf(result)).toMatch(/If nothing is done, the database fills the quota in \w+ \d{4}\./);
 });
 
 it('asks only for space if a probed volume is fast but small', async () => {

@@ -15,14 +15,13 @@ import { joinClauses, nounOf, quotaText } from './problems.ts';
 
 /** The part of the lead that a summary never drops. */
 export function briefLeadText(plan: AnsweredPlan): string {
-  return joined([stepsCostText(plan), guessText(plan)], ' ');
+  return joined([stepsCostText(plan), fillText(plan), guessText(plan)], ' ');
 }
 
 export function leadText(plan: AnsweredPlan): string {
   const sentences = [
     briefLeadText(plan),
     databaseText(plan, databaseLabel(plan)),
-    fillText(plan),
     jobLimitText(plan),
     extrapolationText(plan),
   ];
@@ -157,6 +156,6 @@ function fillText(plan: AnsweredPlan): string | undefined {
   const { state, has } = findRow(plan, 'quotaBytes')!;
   const day = outlook.forecast?.full.value;
   return state === 'tight' && has === outlook.quotaBytes && day && day > horizon.from && day <= horizon.until
-    ? `If nothing is done, it fills the quota in ${formatMonth(day)}.`
+    ? `If nothing is done, the database fills the quota in ${formatMonth(day)}.`
     : undefined;
 }
