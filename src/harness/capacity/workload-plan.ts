@@ -99,7 +99,8 @@ export function planWorkload(options: PlanOptions, months: number, growth: numbe
   );
   // A smaller --what-if cluster does not help one that is full today.
   const subject = planned.space.due === undefined && hasFullQuota(now) ? now : planned;
-  const quota = collectQuotaEvidence(subject, forecast, currentBytes(now));
+  const isResized = (target?.nodes ?? target?.pods) !== undefined;
+  const quota = collectQuotaEvidence(subject, forecast, currentBytes(now), isResized ? growth : 1);
   const outlook = describeOutlook(subject, forecast, quota, assumptions.slice(0, 2).join(' and the ') || 'write rate');
   const inputs = listInputs({ ...options, cluster: compacted });
   return { now, planned, forecast, subject, quota, outlook, assumptions, inputs };

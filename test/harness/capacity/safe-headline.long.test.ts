@@ -39,11 +39,12 @@ describe('the mark and the headline', () => {
 
   it.each(['gcp', 'azure', 'metal'])('lead with the order on %s, although the disk needs a probe', async (provider) => {
     const result = await plan(`--nodes 300 --provider ${provider}`);
-    expect(result.text).toMatch(/^For 300 nodes .*, order 3 .*, but the disk needs a probe/);
+    expect(result.text).toMatch(/^For 300 nodes .*, the disk needs a probe first; if that confirms the plan, order 3 /);
   });
 
   it('give the IOPS to provision, so that the order fits as it is written', async () => {
     const { text, order } = await plan('--jobs 700 --provider aws');
+    expect(text).toMatch(/\(\$\d+ with jobs of 6.min\)/);
     expect(text.replaceAll(/\s/g, ' ')).toContain(`of gp3 at ${order.iops.toLocaleString('en')} IOPS`);
   });
 
@@ -238,7 +239,8 @@ describe('a limit', () => {
 
   it('of --what-if nodes is in the headline if most of the database stays as it is', async () => {
     const result = await plan('--nodes 200 --what-if nodes=800 --database-size 1GiB --quota 4GiB');
-    expect(result.text).toMatch(/assuming that the change does not scale 8\d.*% of the database/);
+    expect(result.text).toMatch(/assuming that 8\d.*% of the database does not grow with the change/);
+    expect([result.verdict, result.reason]).toEqual(['inconclusive', 'measure-first']);
   });
 
   it('of --what-if nodes lists what it does not scale', async () => {

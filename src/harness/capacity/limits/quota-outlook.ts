@@ -3,19 +3,29 @@ import type { ComputedPlan } from '../../judge/plan/computed.ts';
 import { outlookState, type QuotaEvidence, type Recovery, restsOnAssumption } from '../../judge/plan/quota.ts';
 import { largerQuota, type Remedy } from '../../judge/plan/remedies.ts';
 import { alertThresholdBytes } from '../../judge/sizing.ts';
+import { scaleAll } from '../estimate/cluster.ts';
 import { currentState } from '../estimate/current-state.ts';
 import type { Forecast } from './forecast.ts';
 import { databaseSize } from '../estimate/needs.ts';
 import type { SizedWorkload } from '../order/sized-workload.ts';
 
-export function collectQuotaEvidence(workload: SizedWorkload, forecast: Forecast, todayBytes: number): QuotaEvidence {
+/** It is unknown whether unexplained data grows with a --what-if, so its high estimate must also fit after growing by `laterGrowth`. */
+export function collectQuotaEvidence(
+  workload: SizedWorkload,
+  forecast: Forecast,
+  todayBytes: number,
+  laterGrowth: number,
+): QuotaEvidence {
   const { cluster, overhead, space, sizing, assumedSizes } = workload;
   const { alarms, compaction } = currentState(cluster);
+  const planned = databaseSize(cluster, overhead);
+  const { high } =
+    cluster.unexplained && laterGrowth > 1 ? databaseSize(scaleAll(cluster, laterGrowth), overhead) : planned;
   return {
     quotaBytes: space.quotaBytes,
     isQuotaKnown: Boolean(sizing.currentQuotaBytes),
     todayBytes,
-    planned: databaseSize(cluster, overhead),
+    planned: { ...planned, high },
     today: forecast.today,
     recovery: scheduleSteps(workload, forecast),
     hasAlarm: alarms.value.length > 0,

@@ -39,8 +39,8 @@ function answerText(plan: AnsweredPlan): string {
   const isLacking = rows.some(({ state }) => state === 'tight' || state === 'short');
   if (isLacking) return problemsText(plan, rows, subject);
   const unknowns = listUnknownClauses(plan, rows);
+  if (isOrder(plan)) return `${orderText(plan, subject, unknowns)}${assumingText(plan)}`;
   const doubt = unknowns.length > 0 ? `, but ${joinClauses(unknowns)}` : '';
-  if (isOrder(plan)) return `${orderText(plan, subject)}${assumingText(plan)}${doubt}`;
   if (doubt === '') return `${fitsText(plan, subject)}${assumingText(plan)}`;
   const fitting = listFittingParts(plan);
   const fits = fitting.length > 0 ? `${verb(subject, 'fit')} ${listText(fitting)}` : 'may fit';
@@ -111,11 +111,13 @@ function volumeText(plan: AnsweredPlan): string {
   return joined([`${size} of ${product}`, joined(limits, ' and ')], ' at ');
 }
 
-function orderText(plan: AnsweredPlan, subject: Subject): string {
+/** A measurement can change the order, so it comes first. */
+function orderText(plan: AnsweredPlan, subject: Subject, unknowns: readonly string[]): string {
   const price = orderPricePerMonth(plan);
   const settings = listFirstSettings(plan);
   return [
     `for ${subject.text}${horizonText(plan).startsWith('through') ? ` ${horizonText(plan)}` : ''}`,
+    unknowns.length > 0 ? `, ${joinClauses(unknowns)} first; if that confirms the plan` : '',
     `, order ${hostsText(plan, orderedHost(plan))} with ${volumeText(plan)}`,
     price === null ? '' : ` for about ${roundedMoney(price, plan)} per month`,
     settings.length > 0 ? `, and set ${listText(settings)}` : '',
@@ -159,13 +161,18 @@ function assumingText(plan: AnsweredPlan): string {
   const assumptions = [
     guess && guessText(plan, guess),
     unscaledShare >= MIN_UNSCALED_SHARE &&
-      `that the change does not scale ${formatPercent(unscaledShare)} of the database`,
+      `that ${formatPercent(unscaledShare)} of the database does not grow with the change`,
   ];
   return joined(assumptions, ' and ').replace(/^./, ', assuming $&');
 }
 
-function guessText(plan: AnsweredPlan, { input, assumed, tried, open }: Guess): string {
-  const wouldFit = open.length === 0 && !isOrder(plan);
-  if (input === 'growth') return `${formatPercent(assumed)} growth per month`;
-  return `jobs of ${formatSeconds(assumed)}${wouldFit ? ` (jobs of ${formatSeconds(tried)} would fit)` : ''}`;
+function guessText(plan: AnsweredPlan, { input, assumed, tried, open, orderPricePerMonth: price }: Guess): string {
+  const isCheaper = price !== undefined && price < (orderPricePerMonth(plan) ?? 0);
+  if (input === 'growth') {
+    const growth = `${formatPercent(assumed)} growth per month`;
+    return isCheaper ? `${growth} (${roundedMoney(price, plan)} without growth)` : growth;
+  }
+  const jobs = `jobs of ${formatSeconds(assumed)}`;
+  if (isCheaper) return `${jobs} (${roundedMoney(price, plan)} with jobs of ${formatSeconds(tried)})`;
+  return open.length === 0 && !isOrder(plan) ? `${jobs} (jobs of ${formatSeconds(tried)} would fit)` : jobs;
 }
