@@ -112,8 +112,19 @@ const REFITTED = [
   ]),
 ];
 
+/** A plan called a setting `change` although it advised keeping it. Only these calls keep their quota. */
+function listKeptSettings(call: string): string[] {
+  if (!call.startsWith('plan ')) return [];
+  const keepsQuota = /--object secrets=|--quota 8GiB/.test(call);
+  const settings = ['heartbeat-interval', 'election-timeout', ...(keepsQuota ? ['quota-backend-bytes'] : [])];
+  return settings.map((setting) => `settings[setting=${setting}].answer = change`);
+}
+
 /** The fields that a call prints on every host, even a busy one. The codes of a measurement depend on the host. */
 export function stableFields(call: string, fields: readonly string[]): string[] {
-  const kept = without(unstablePaths(call) ?? [...REFITTED, ...(CORRECTED[call] ?? [])], fields);
+  const kept = without(
+    unstablePaths(call) ?? [...REFITTED, ...listKeptSettings(call), ...(CORRECTED[call] ?? [])],
+    fields,
+  );
   return isMeasurement(call) ? kept.filter((field) => !isCode(field)) : kept;
 }

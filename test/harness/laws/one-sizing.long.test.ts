@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { withAdvice } from '../../../src/harness/assemble/run.ts';
+import { keptSizing } from '../../../src/harness/judge/plan/chosen.ts';
 import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
 import { plan, render } from '../../../src/harness/index.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
@@ -86,15 +87,21 @@ it('recommends the same quota and volume size throughout a plan report', async (
     const charts = (await Promise.all(chartsIn(flat(describe(result, {}))))).filter(({ title }) =>
       title.startsWith('Database'),
     );
-    expect(charts.map((chart) => linesOf(chart).includes(quotaBytes / GIB))).toEqual([true]);
+    // The chart leaves out a recommended quota that is far above the database.
+    const highestBytes = Math.max(...result.byMonth.map(({ highBytes }) => highBytes));
+    const chartedBytes = highestBytes < quotaBytes / 2 ? result.answer.rows[0].has : quotaBytes;
+    expect(charts.map((chart) => linesOf(chart).includes(chartedBytes / GIB))).toEqual([true]);
 
     const sizes = all(text, String.raw`Minimum (?:\S+ ){0,4}Volume ((?:(?:–|[\d.,]+ GiB) )+)IOPS`).map((row) =>
       all(row, SIZE).map(gibOf),
     );
     const [recommendedGiB, minimumGiB] = sizes[0]!.slice(0, 2) as [number, number];
     const { atHorizon } = result.requirements.find(({ resource }) => resource === 'sizeBytes');
-    expect(atHorizon / GIB).toBe(recommendedGiB);
-    expect(minimumGiB).toBeGreaterThan((2 * quotaBytes) / GIB);
+    expect(atHorizon).toBe(result.order.sizing.volumeBytes);
+    // The volume must hold the user's own quota if that is enough. The recommended one is then optional.
+    const held = keptSizing(result) ?? { quotaBytes, volumeBytes: atHorizon };
+    expect(held.volumeBytes / GIB).toBe(recommendedGiB);
+    expect(minimumGiB).toBeGreaterThan((2 * held.quotaBytes) / GIB);
     expect(recommendedGiB).toBeGreaterThan(minimumGiB);
     for (const size of all(text, `(?:each volume to|requires volumes of) ${SIZE}`))
       expect(gibOf(size)).toBe(recommendedGiB);

@@ -57,7 +57,10 @@ function diskRequirements(parts: PlanParts): Requirement[] {
     resource: 'sizeBytes',
     has: Number.isFinite(gauges.size.has) ? gauges.size.has : null,
     basis,
-    ...needed(axes, gauges.size.need!),
+    // The quota in this table can be the recommended one, so the volume is for that.
+    ...needed(axes, (use) =>
+      gauges.size.need!({ ...use, disk: () => ({ ...use.disk(), sizing: needs.order.sizing }) }),
+    ),
     day: runsOutOn([gauges.size], parts),
   };
   // A drive class stands for many products.
