@@ -133,8 +133,9 @@ async function runRecipe(
         phase,
         elapsedS,
         leftS: Math.max(0, leftS - elapsedS),
-        p99Ms: p99 ?? undefined,
-        maxMs: max ?? undefined,
+        // A bulk step's latency is that of its large writes, which the summary does not judge.
+        p99Ms: spec.isBulk ? undefined : (p99 ?? undefined),
+        maxMs: spec.isBulk ? undefined : (max ?? undefined),
       });
     };
     report({ phase, elapsedS: 0, leftS, p99Ms: undefined });

@@ -95,7 +95,7 @@ describe.each(['probe', 'assess'])('the disk verdict of %s', (command) => {
     const [usual, strict] = [await said(command), await said(command, '--strict-commits')];
     expect([usual.exitCode, strict.exitCode]).toEqual([0, 99]);
     expect(usual.text).toMatch(
-      /meets etcd’s disk requirements .*! Backend commit p99 40 ms target 25 ms, limit 100 ms.* For faster commits, increase/,
+      /meets etcd’s disk requirements .*! Backend commit p99 40 ms target 25 ms.*the limit of 100 ms.* For faster commits, increase/,
     );
     expect(strict.text).toMatch(/commit latency is too high .* ✗ Backend commit p99 40 ms limit 25 ms/);
   });

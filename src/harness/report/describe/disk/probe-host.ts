@@ -1,6 +1,8 @@
 /** Describes what a probe found out about its host. */
 import { CHECKS } from '../../../judge/disk/checks.ts';
 import { isHostCheck } from '../../../judge/disk/host.ts';
+import { isStall } from '../../../judge/disk/stalls.ts';
+import { judgedLatency } from '../../../judge/disk/stored.ts';
 import { formatMs, formatPercent } from '../../../format/figures.ts';
 import { checksOf, type Probe, type Verdict } from '../../../results/run/index.ts';
 import { checkNames } from '../../../wording/disk-checks.ts';
@@ -25,14 +27,33 @@ export function quietCallsNote(probe: Probe): Item[] {
   if (quietShare !== undefined)
     return [{ text: `The disk’s verdict excludes the ${formatPercent(1 - quietShare)} of samples near a host delay.` }];
   const isInDoubt = checksOf(probe).some(({ id, causeCode }) => id === 'wal-fsync' && causeCode?.startsWith('host-'));
-  const p99Ms = isInDoubt && probe.hostDelays?.split.quiet.walFsyncMs?.p99;
-  return p99Ms
-    ? [
-        {
-          text: `Between the host’s delays, ${judgedName(probe)} p99 was ${formatMs(p99Ms)}. The disk may have been slower during them.`,
-        },
-      ]
-    : [];
+  const quiet = isInDoubt ? probe.hostDelays?.split.quiet.walFsyncMs : undefined;
+  if (!quiet?.p99) return [];
+  const all = judgedLatency(probe);
+  const [name, p99] = [judgedName(probe), formatMs(quiet.p99)];
+  const text =
+    quiet.p99 > (all.p99 ?? Infinity) && quiet.count < all.count
+      ? `${name} p99 was ${p99} for the ${formatPercent(quiet.count / all.count)} of samples that began between the host’s delays. The row is lower because it covers all samples.`
+      : `Between the host’s delays, ${name} p99 was ${p99}. The disk may have been slower during them.`;
+  return [{ text }];
+}
+
+/** Assumed: a smaller difference between two figures comes from rounding, or from the write before an fsync. */
+const DIFFERENT_FACTOR = 1.05;
+
+/** Explains a longest stall that differs from the longest fsync, which the progress line shows, if either can delay a heartbeat. */
+export function longestFsyncNote(probe: Probe): Item[] {
+  const stallMs = checksOf(probe).find(({ id }) => id === 'stall')?.measured;
+  const latencies = [judgedLatency(probe), ...(probe.phases ?? []).map(({ walFsyncMs }) => walFsyncMs)];
+  const maxMs = Math.max(...latencies.map(({ max }) => max ?? 0));
+  // The latencies of a ladder include queueing.
+  if (stallMs === undefined || probe.hostDelays === undefined || probe.ladder || !isStall(Math.max(stallMs, maxMs)))
+    return [];
+  if (maxMs > DIFFERENT_FACTOR * stallMs)
+    return [{ text: `The longest fsync (${formatMs(maxMs)}) was a host pause, so it is not a disk stall.` }];
+  if (stallMs > DIFFERENT_FACTOR * maxMs)
+    return [{ text: `The longest fsync took ${formatMs(maxMs)}. Stalls include commits and other test I/O.` }];
+  return [];
 }
 
 /** More would bury the other facts on a large host. The JSON result has all. */

@@ -21,7 +21,7 @@ import { listCauses } from '../../../wording/probe.ts';
 import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../../blocks.ts';
 import { joined, fractionOf } from '../phrases.ts';
 import { budgetOf, checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
-import { hostProblem, quietCallsNote } from './probe-host.ts';
+import { hostProblem, longestFsyncNote, quietCallsNote } from './probe-host.ts';
 import { creditsNote, isExplainedByLimit, kneeTexts, trialNotes } from './probe-knee.ts';
 import { recipeView } from './probe-recipes.ts';
 import { maintenanceNote } from '../maintenance.ts';
@@ -133,10 +133,11 @@ export function probeRowsByGroup(probe: Probe, isSettled = false): RowsByGroup {
 /** What the rows of a summary have no room for: the reason for a mark, and the period of a long probe. */
 export function rowNotes(probe: Probe): Item[] {
   const checks = rowChecks(probe);
-  const notes = checks.flatMap((check): Item[] => {
-    const text = markText(check, countEpisodes(probe, check));
+  const marks = checks.flatMap((check): Item[] => {
+    const text = markText(probe, check);
     return text === undefined ? [] : [{ mark: checkMark(check), text }];
   });
+  const notes = [...marks, ...longestFsyncNote(probe)];
   const timed = checks.find(({ fromS }) => fromS !== undefined);
   if (timed === undefined) return notes;
   const { name } = buildCheckRow(probe, timed);
@@ -147,9 +148,18 @@ function countEpisodes({ stalls }: Probe, { id }: Check): number | undefined {
   return id === 'stall' ? (stalls?.episodes ?? stalls?.count) : undefined;
 }
 
-function markText(check: Check, stallCount = 1): string | undefined {
+/** The limit of commits that pass although they miss their target. */
+function limitAboveTarget(probe: Probe, { id, verdict, measured = 0, needed = 0 }: Check): string | undefined {
+  if (id !== 'backend-commit' || verdict !== 'pass' || probe.isStrict || measured < needed) return undefined;
+  return formatCheck(commitLimitMs({ thresholds: thresholdsFor(budgetOf(probe)) }), 'ms');
+}
+
+function markText(probe: Probe, check: Check): string | undefined {
+  const limit = limitAboveTarget(probe, check);
+  if (limit !== undefined && check.isWarning) return `Commits missed the target, but met the limit of ${limit}.`;
   if (warningSuffix(check) === '') return undefined;
   if (!check.isWarning) return 'Commits missed the target, but there is too little evidence for a warning.';
+  const stallCount = countEpisodes(probe, check) ?? 1;
   if (check.id === 'wal-fsync')
     return 'The margin is thin: the p99 is within 20% of the limit, and etcd may exceed it.';
   if (isHostCheck(check)) return 'A pause this long can delay a heartbeat.';
@@ -162,7 +172,9 @@ function markText(check: Check, stallCount = 1): string | undefined {
 export function probeRows(probe: Probe): CheckRow[] {
   return rowChecks(probe).map((check) => {
     const period = check.fromS === undefined ? '' : ` (${periodText(check)})`;
-    return buildCheckRow(probe, check, period + warningSuffix(check, countEpisodes(probe, check)));
+    const limit = limitAboveTarget(probe, check);
+    const hardLimit = limit === undefined ? '' : `, limit ${limit}`;
+    return buildCheckRow(probe, check, hardLimit + period + warningSuffix(check, countEpisodes(probe, check)));
   });
 }
 
@@ -192,16 +204,12 @@ function buildCheckRow(probe: Probe, check: Check, limitSuffix = ''): CheckRow {
   const floor = id === 'iops' || id === 'throughput' ? 'minimum' : 'needs';
   const word =
     unit !== 'ms' ? floor : id === 'backend-commit' && verdict === 'pass' && !probe.isStrict ? 'target' : 'limit';
-  const missesTarget = word === 'target' && (measured ?? 0) >= needed;
-  const hardLimit = missesTarget
-    ? `, limit ${format(commitLimitMs({ thresholds: thresholdsFor(budgetOf(probe)) }))}`
-    : '';
   const caveat = speedCaveat(probe, check);
   return {
     mark: checkMark(check),
     name,
     value: measured === undefined ? 'not measured' : formatNearLimit(measured, needed, format),
-    limit: `${word} ${format(needed)}${hardLimit}${caveat ? `; ${caveat}` : ''}${limitSuffix}`,
+    limit: `${word} ${format(needed)}${caveat ? `; ${caveat}` : ''}${limitSuffix}`,
     share: fractionOf(measured, needed),
   };
 }
