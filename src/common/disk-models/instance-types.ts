@@ -1,5 +1,6 @@
 /** Common control-plane instance types, with the disk performance that they sustain without burst credits. */
 import { GIB } from '../base/byte-units.ts';
+import { nearest } from '../base/errors.ts';
 import { parseVolumeName } from './volume-names.ts';
 import { MIB_PER_MB } from './volume-types.ts';
 
@@ -128,4 +129,14 @@ export function findInstanceType(name: string, diskName = ''): InstanceType | un
   return INSTANCE_FAMILIES.flatMap((family) => instanceTypesOf(family, diskName)).find(
     ({ type }) => normalize(type) === normalize(name),
   );
+}
+
+/** The type that a mistyped name may stand for. A name with other numbers is another size or generation, and no typo. */
+export function nearestInstanceType(name: string): string | undefined {
+  const numbers = (text: string): string => text.replaceAll(/\D/g, '');
+  const types = INSTANCE_FAMILIES.flatMap((family) => instanceTypesOf(family, ''))
+    .map(({ type }) => type)
+    .filter((type) => numbers(type) === numbers(name));
+  const meant = nearest(normalize(name), types.map(normalize));
+  return types.find((type) => normalize(type) === meant);
 }

@@ -10,7 +10,26 @@ import {
 } from '../tasks/options/options.ts';
 import { FLAG_ALIASES, splitFlag } from './flag-word.ts';
 
-const ADDRESS = /^(?!-)(https?:\/\/)?[^/\s]+:\d+\/?,?$/;
+export const ADDRESS = /^(?!-)(https?:\/\/)?[^/\s]+:\d+\/?,?$/;
+
+/** hints.ts may replace the advice of this error and the next. */
+export class UnknownFlagError extends UsageError {
+  readonly flag: string;
+
+  constructor(flag: string, hint: string) {
+    super(`unknown flag ${flag}: ${hint}`);
+    this.flag = flag;
+  }
+}
+
+export class StrayArgumentError extends UsageError {
+  readonly argument: string;
+
+  constructor(argument: string, command: string) {
+    super(`unexpected argument '${argument}': see etcdmark ${command} --help`);
+    this.argument = argument;
+  }
+}
 
 /** A yargs instance that never prints or exits, and keeps all values as strings. */
 export function newYargs(): Argv {
@@ -55,7 +74,8 @@ export function parseRawValues(table: OptionTable, argv: readonly string[], comm
       );
     }
     const hint = [...texts].find(([option, typed]) => option.strayHint && typed.length === 0)?.[0].strayHint;
-    throw new UsageError(`unexpected argument '${positionals[0]}': ${hint ?? `see etcdmark ${command} --help`}`);
+    if (hint === undefined) throw new StrayArgumentError(positionals[0]!, command);
+    throw new UsageError(`unexpected argument '${positionals[0]}': ${hint}`);
   }
   return expandShorthands(texts);
 }
@@ -131,7 +151,7 @@ function unknownFlagError(word: string, flags: ReadonlyMap<string, Option>, comm
   }
   const suggestion = nearest(typed, [...flags.keys()]);
   const hint = suggestion === undefined ? `see etcdmark ${command} --help` : `did you mean ${suggestion}?`;
-  return new UsageError(`unknown flag ${typed}: ${hint}`);
+  return new UnknownFlagError(typed, hint);
 }
 
 /** The command with its positional arguments: `run <profile>`. */

@@ -1,6 +1,7 @@
 /** The command-line entry point: dispatches to a command, and maps every outcome to an exit code. */
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { EXIT, reportError, type CliContext } from '../../common/platform/process.ts';
+import { benchmarkCommandHint, isBenchmarkCommand } from './benchmark-tool.ts';
 import { bisectErrorExitCode, isBisecting } from './bisect.ts';
 import type { Command } from './command.ts';
 import { programHelp } from './program-help.ts';
@@ -38,6 +39,10 @@ async function dispatch(
     const { completions } = await import('./commands/completion.ts');
     return print(completions(argv.slice(2), await loadCommands(commands), context.env));
   }
+  if (argv.length === 0) {
+    context.stderr.write(`${programHelp(Object.keys(commands), 'full')}\n`);
+    return EXIT.usageError;
+  }
   const at = commandIndex(argv, commands);
   const name = argv[at];
   const rest = argv.filter((_, i) => i !== at);
@@ -53,7 +58,13 @@ async function dispatch(
   const { commandHelp, endsWithHelp } = await import('./help.ts');
   if (isHelp || name === 'help' || endsWithHelp(command, rest)) return print(await commandHelp(command, rest, size));
   const { runWithSettings } = await import('./run-with-settings.ts');
-  return runWithSettings(command, rest, context, words);
+  try {
+    return await runWithSettings(command, rest, context, words);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    const { withHint } = await import('./hints.ts');
+    throw withHint(error, command, rest, words);
+  }
 }
 
 /** The index of the command name, or -1. Flags and their values may precede it: `--json true profiles`. */
@@ -67,6 +78,8 @@ function commandIndex(argv: readonly string[], commands: CommandLoaders): number
 function findCommand(name: string, commands: CommandLoaders): Promise<Command> {
   if (Object.hasOwn(commands, name)) return commands[name]!();
   const names = Object.keys(commands);
+  if (isBenchmarkCommand(name) && names.includes('run'))
+    throw new UsageError(`unknown command '${name}': ${benchmarkCommandHint(name, 'etcdmark run')}`);
   const suggestion = nearest(name, names);
   const hint = suggestion === undefined ? `use ${formatChoices(names)}` : `did you mean ${suggestion}?`;
   throw new UsageError(`unknown command '${name}': ${hint}`);

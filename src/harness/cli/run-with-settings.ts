@@ -8,7 +8,7 @@ import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import { loadCommands } from './load-command.ts';
 import { SETTINGS_FILE, misnamedFileWarnings } from './settings-file.ts';
-import { parseArgv } from './command-line.ts';
+import { parseArgv, StrayArgumentError, UnknownFlagError } from './command-line.ts';
 import { splitFlag } from './flag-word.ts';
 
 /** Runs the command with the settings applied, and appends their arguments to `words`. */
@@ -40,6 +40,8 @@ export async function runWithSettings(
     const presets = { argv: [...context.argv, ...words], presetFlags, ownSettings };
     return await command.run([...words, ...argv], { ...context, ...presets });
   } catch (error) {
+    // A setting is never the cause of these, even if the advice names its flag.
+    if (error instanceof UnknownFlagError || error instanceof StrayArgumentError) throw error;
     const presets = settings.filter(({ flag }) => presetFlags.includes(flag));
     const cause = error instanceof UsageError ? presets.find(({ flag }) => names(error.message, flag)) : undefined;
     if (cause === undefined) throw explainShorthand(error, command, argv);

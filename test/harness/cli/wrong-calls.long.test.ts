@@ -21,7 +21,7 @@ describe('command-line error reporting', () => {
   it.each<[string[], number, RegExp]>([
     [['porbe'], 2, /unknown command 'porbe': did you mean probe\?/],
     [['benchmark'], 2, /unknown command 'benchmark': use assess, probe, fleet, run, .* or serve/],
-    [[], 2, /missing command/],
+    [['--json'], 2, /missing command/],
     [['probe', '--xyzzy'], 2, /unknown flag --xyzzy: see etcdmark probe --help/],
     [['probe', '--budgett', '8ms'], 2, /unknown flag --budgett: did you mean --budget\?/],
     [['advise', 'a', 'b'], 2, /unexpected argument 'b': see etcdmark advise --help/],

@@ -110,7 +110,21 @@ export function parsePercentage(value: string, flag: string): number | undefined
   return /^0+(\.0+)?$/.test(value.trim()) ? 0 : parseQuantity(value, SHARE, flag);
 }
 
-export const percent = quantity('N%', parsePercentage, (share) => share <= 1, 'a percentage from 0% to 100%');
+/** Throws UsageError for a number without a percent sign. `suffix` follows the percentage in the advice. */
+export function assertPercentSign(value: string, flag: string, suffix = ''): void {
+  const number = /^\d*\.?\d+$/.test(value.trim()) ? Number(value) : 0;
+  if (number === 0) return;
+  const meant = number < 1 ? [Number((100 * number).toPrecision(12)), number] : [number];
+  const advice = meant.map((each) => `${each}%${suffix}`).join(' or ');
+  throw new UsageError(`${flag}: '${value}' is not a percentage: write ${advice}`);
+}
+
+function parseSignedPercentage(value: string, flag: string): number | undefined {
+  assertPercentSign(value, flag);
+  return parsePercentage(value, flag);
+}
+
+export const percent = quantity('N%', parseSignedPercentage, (share) => share <= 1, 'a percentage from 0% to 100%');
 export const confidence = quantity(
   'NUMBER',
   quantityParser(SHARE, ''),

@@ -17,6 +17,7 @@ import {
   withRules,
 } from '../options/options.ts';
 import {
+  assertPercentSign,
   bytesSuchAs,
   oneOf,
   parsePercentage,
@@ -33,7 +34,12 @@ import { PROMETHEUS_OPTIONS } from '../diagnosis/prometheus-options.ts';
 import { CONNECTION_OPTIONS, memberCount, connectionOptions } from '../targets/options.ts';
 import { TIMEOUT_OPTIONS } from '../options/timeout-options.ts';
 import { objectCount, YOUR_CLUSTER } from '../options/your-cluster.ts';
-import { findInstanceType, INSTANCE_FAMILIES, type InstanceType } from '../../../common/disk-models/instance-types.ts';
+import {
+  findInstanceType,
+  INSTANCE_FAMILIES,
+  nearestInstanceType,
+  type InstanceType,
+} from '../../../common/disk-models/instance-types.ts';
 import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
 
 const instanceType: ValueKind<InstanceType> = {
@@ -41,6 +47,12 @@ const instanceType: ValueKind<InstanceType> = {
   parse: (value, flag) => {
     const found = findInstanceType(value);
     if (found !== undefined) return found;
+    const meant = nearestInstanceType(value);
+    if (meant !== undefined) {
+      throw new UsageError(
+        `${flag}: unknown instance type '${value}': did you mean ${meant}? If not, describe the host with --cpus and --memory instead, as in --cpus 4 --memory 16GiB`,
+      );
+    }
     throw new UsageError(
       `${flag}: unknown instance type '${value}': describe the host with --cpus and --memory instead, as in --cpus 4 --memory 16GiB. The known families are ${INSTANCE_FAMILIES.join(', ')}`,
     );
@@ -139,8 +151,10 @@ const growth: ValueKind<{ readonly perMonth: number; readonly perYear?: number }
   placeholder: 'N%[/year]',
   parse: (value, flag) => {
     const [share = '', period = 'month', ...rest] = value.split(/\/|\bper\b/i).map((part) => part.trim());
+    const isYearly = /^y(r|ear)?$/i.test(period);
+    assertPercentSign(share, flag, isYearly ? '/year' : '');
     if (rest.length === 0 && /^mo(nth)?$/i.test(period)) return { perMonth: percent.parse(share, flag) };
-    const perYear = rest.length === 0 && /^y(r|ear)?$/i.test(period) ? parsePercentage(share, flag) : undefined;
+    const perYear = rest.length === 0 && isYearly ? parsePercentage(share, flag) : undefined;
     if (perYear === undefined)
       throw new UsageError(`${flag}: '${value}' is not a growth rate: write 2%/month or 30%/year`);
     return { perMonth: (1 + perYear) ** (1 / 12) - 1, perYear };
