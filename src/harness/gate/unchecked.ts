@@ -13,9 +13,13 @@ const OPTIONAL = [
   'node-name node-ip node-external-ip advertise-address write-kubeconfig*',
   'cluster.clusterName cluster.controlPlane.endpoint machine.network.hostname HostnameConfig',
   'machine.network.nameservers machine.time.servers',
+  // The headers of Talos documents that are listed only in part.
+  'KubeNodeConfig.apiVersion KubeClusterConfig.apiVersion',
+  // Whether etcd may start on an architecture that it does not support.
+  'ETCD_UNSUPPORTED_ARCH',
   // Where images come from.
   'image.registry imageRepository etcd.local.imageRepository system-default-registry private-registry machine.registries',
-  'RegistryMirrorConfig RegistryAuthConfig',
+  'RegistryMirrorConfig RegistryAuthConfig RegistryTLSConfig',
   // When systemd starts etcd, and with which permissions.
   'Unit.After Unit.Before Unit.Conflicts Unit.*MountsFor Unit.StartLimit* Install.* Type Restart* StartLimit* Timeout*Sec KillMode',
   'User Group UMask PermissionsStartOnly NoNewPrivileges Protect* PrivateTmp PrivateDevices Read*Paths CapabilityBoundingSet',

@@ -311,6 +311,111 @@ describe('a pod', () => {
   });
 });
 
+describe('a StatefulSet', () => {
+  const set = ({ container = '', pod = '', claim = '', spec = '' } = {}) => `
+kind: StatefulSet
+metadata: { name: store }
+spec:
+  template: { spec: { containers: [{ name: etcd, command: [etcd, --data-dir=/data], ${container} }], ${pod} } }
+  volumeClaimTemplates: [{ metadata: { name: data }, spec: { accessModes: [ReadWriteOnce], ${spec} }, ${claim} }]`;
+  const mounting = (source) => ({
+    container: 'volumeMounts: [{ name: a, mountPath: /a }]',
+    pod: `volumes: [{ name: a, ${source} }]`,
+  });
+  const isBlocked = (text) => {
+    const differences = compare(text.replace('VALUE', '1'), text.replace('VALUE', '2'));
+    expect(differences).not.toEqual([]);
+    return blocking(differences).length > 0;
+  };
+
+  it.each([
+    [{ claim: 'apiVersion: v1, kind: PersistentVolumeClaim' }, 0],
+    [{ claim: 'status: { phase: Pending }', spec: 'volumeMode: Filesystem' }, 0],
+    [{ claim: 'status: {}' }, 0],
+    [{ claim: 'kind: Other' }, 1],
+    [{ claim: 'apiVersion: v1', spec: 'storageClassName: slow' }, 1],
+    [{ claim: 'apiVersion: v1', spec: 'volumeMode: Block' }, 1],
+  ])('with %j has %i untested differences', (fields, count) => {
+    for (const differences of [compare(set(), set(fields)), compare(set(fields), set())])
+      expect([differences.length, blocking(differences).length]).toEqual([count, count]);
+  });
+
+  it.each([
+    ['ConfigMap', {}, false],
+    ['Secret', {}, false],
+    ['ConfigMap', mounting('configMap: { name: other }'), false],
+    ['ConfigMap', mounting('configMap: { name: b }'), true],
+    ['Secret', mounting('secret: { secretName: b }'), true],
+    ['ConfigMap', mounting('projected: { sources: [{ configMap: { name: b } }] }'), true],
+    ['Secret', mounting('projected: { sources: [{ secret: { name: b } }] }'), true],
+    ['ConfigMap', { container: 'envFrom: [{ configMapRef: { name: b } }]' }, true],
+    ['Secret', { container: 'envFrom: [{ secretRef: { name: b } }]' }, true],
+    ['ConfigMap', { container: 'env: [{ name: GOGC, valueFrom: { configMapKeyRef: { name: b, key: c } } }]' }, true],
+    ['ConfigMap', { pod: 'initContainers: [{ name: a, envFrom: [{ configMapRef: { name: b } }] }]' }, true],
+  ])('is blocked by an edited %s with %j: %s', (kind, fields, expected) => {
+    expect(isBlocked(`${set(fields)}\n---\n{ kind: ${kind}, metadata: { name: b }, data: { c: VALUE } }`)).toBe(
+      expected,
+    );
+  });
+
+  it.each(['-----BEGIN CERTIFICATE-----', 'LS0tLS1CRUdJTiBD'])(
+    'may mount a renewed certificate that starts with %s',
+    (start) => {
+      const secret = `{ kind: Secret, metadata: { name: b }, data: { ca: "${start}VALUE" } }`;
+      expect(isBlocked(`${set(mounting('secret: { secretName: b }'))}\n---\n${secret}`)).toBe(false);
+    },
+  );
+
+  it.each([
+    ['Job', 'sign, --name=etcd', 'hosts: etcd-VALUE', false],
+    ['Job', 'etcdctl, user, add', 'hosts: etcd-VALUE', false],
+    ['CronJob', 'sign, --name=etcd', 'hosts: etcd-VALUE', false],
+    ['Deployment', 'dashboard, --title=etcd', 'color: VALUE', false],
+    ['Job', 'sh, /etcd/run', 'etcdctl compact VALUE', true],
+    ['CronJob', 'sh, /etcd/run', 'etcdctl compact VALUE', true],
+    ['Deployment', 'etcd-backup', 'interval: VALUEm', true],
+    ['Deployment', 'app, --store=store:2379', 'workers: VALUE', true],
+  ])('beside a %s that runs %j is blocked by the ConfigMap %j: %s', (kind, command, content, expected) => {
+    const pod = `{ containers: [{ name: a, command: [${command}] }], volumes: [{ name: a, configMap: { name: b } }] }`;
+    const workload = `{ kind: ${kind}, metadata: { name: a }, spec: { template: { spec: ${pod} } } }`;
+    const map = `{ kind: ConfigMap, metadata: { name: b }, data: { c: "${content}" } }`;
+    expect(isBlocked([set(), workload, map].join('\n---\n'))).toBe(expected);
+  });
+});
+
+it.each([
+  ['ResolverConfig', 'nameservers: [{ address: 192.0.2.53 }]', false],
+  ['TimeSyncConfig', 'ntp: { servers: [a] }', false],
+  ['StaticHostConfig', 'name: 192.0.2.1, hostnames: [a]', false],
+  ['TrustedRootsConfig', 'name: a, certificates: b', false],
+  ['KmsgLogConfig', 'name: a, url: b', false],
+  ['EventSinkConfig', 'endpoint: a', false],
+  ['RegistryTLSConfig', 'name: a, ca: b', false],
+  ['KubeNodeConfig', 'labels: { a: b }', false],
+  ['KubeNodeConfig', 'taints: { a: b }', true],
+  ['TimeSyncConfig', 'enabled: false', true],
+  ['StaticHostConfig', 'name: 192.0.2.1, hostnames: [etcd-1]', true],
+  ['VolumeConfig', 'name: EPHEMERAL, provisioning: { maxSize: 9GiB }', true],
+  ['UserVolumeConfig', 'name: a, provisioning: { maxSize: 9GiB }', true],
+  ['EtcdConfig', 'extraArgs: { snapshot-count: 5 }', true],
+  ['LinkConfig', 'name: eth0, mtu: 576', true],
+  ['OOMConfig', 'sampleInterval: 1s', true],
+])('is blocked by a new or removed Talos %s with %j: %s', (kind, fields, isBlocked) => {
+  const text = `${TALOS}{ apiVersion: v1alpha1, kind: ${kind}, ${fields} }`;
+  for (const differences of [compare(TALOS, text), compare(text, TALOS)])
+    expect([differences.length > 0, blocking(differences).length > 0]).toEqual([true, isBlocked]);
+});
+
+it.each([
+  ['ETCD_NAME=a', '\nNAME=arm64'],
+  [POD, '    env: [{ name: NAME, value: arm64 }]'],
+  [KUBEADM, 'etcd: { local: { extraEnvs: [{ name: NAME, value: arm64 }] } }'],
+  [K3S, 'etcd-extra-env: [NAME=arm64]'],
+])('passes ETCD_UNSUPPORTED_ARCH, but not ETCD_VERIFY, after %j', (head, line) => {
+  const names = words('ETCD_UNSUPPORTED_ARCH ETCD_VERIFY');
+  expect(names.flatMap((name) => blocking(compare(head, head + line.replace('NAME', name))))).toEqual(['ETCD_VERIFY']);
+});
+
 it.each([
   ['1h', []],
   ['9h', ['apiServer.extraArgs[event-ttl].value']],

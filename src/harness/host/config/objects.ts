@@ -18,6 +18,9 @@ const CLIENT_FIELD = namePattern([
 const PATH = /^(?!env\[)\w+(\[[^\]]*\])?\.((spec|template|jobTemplate|(initC|c)ontainers\[[^\]]*\])\.)*/;
 const DEFAULT =
   /\.(replicas=1|schedulerName=default-scheduler|volumeMode=Filesystem|hostUsers=true|(hostNetwork|readOnly|suspend)=false|(resources|limits|requests|affinity|nodeSelector|securityContext|metadata|annotations)=\{\})$/;
+/** The API server fills in these fields of a claim template. */
+const IMPLIED =
+  /\.volumeClaimTemplates\[[^\]]*\]\.(apiVersion=v1|kind=PersistentVolumeClaim|status=\{\}|status\.phase=Pending)$/;
 
 const WORKLOAD = /^(Pod|StatefulSet|Deployment|DaemonSet|ReplicaSet|ReplicationController|Job|CronJob)\b/;
 /** These apply to a pod that does not name them. */
@@ -27,6 +30,13 @@ const REFERENCED = /^(ConfigMap|Secret|PersistentVolumeClaim|RuntimeClass|Volume
 const UNRELATED =
   /^(Service|Ingress|\w+Monitor|PrometheusRule|PodDisruptionBudget|PriorityClass|Namespace|ServiceAccount|(Cluster)?(Role|RoleBinding|Issuer)|Certificate|\w*NetworkPolicy|PodSecurityPolicy)\b/;
 const CREDENTIAL = /^(?!ETCD_AUTH_).*(password|token|secret|[-_.](key|crt|pem)$)/i;
+/** The start of a certificate or key, as text or in base64. */
+const PEM = /^\s*(-----BEGIN |LS0tLS1CRUdJTi)/;
+const CONTENT = /^(ConfigMap|Secret)\[[^\]]*\]\.(data|stringData|binaryData)\./;
+/** A script or configuration that sends requests to etcd, or uses its disk. */
+const ETCD_ACCESS = /etcd(ctl|utl)|defrag|endpoint|\b2379\b|\/var\/lib\/etcd|snapshot\W+save/i;
+/** A workload's name, image or arguments can also show what it is for. */
+const ETCD_CHORE = /backup|snapshot|compact|bench/i;
 
 /** Other programs act on annotations, whose keys then have a domain. These domains only keep records or grant permissions. */
 const ANNOTATION =
@@ -77,7 +87,8 @@ export function markWorkload(details: readonly Detail[], idleVolumes: readonly s
     const volume = /\.volume(?:s|Mounts)\[([^\]]*)\]/.exec(detail.name)?.[1] ?? '';
     const isOpen = !WORKLOAD.test(detail.name) && /^\w+\.spec\.(?!template\.|selector\.)/.test(detail.name);
     const isUnchecked = idleVolumes.includes(volume) || !canMatter(detail, isOpen ? /^/ : POD_FIELD);
-    return { ...detail, isUnchecked, isDefault: DEFAULT.test(`${detail.name}=${detail.value}`) };
+    const isDefault = [DEFAULT, IMPLIED].some((pattern) => pattern.test(`${detail.name}=${detail.value}`));
+    return { ...detail, isUnchecked, isDefault };
   });
 }
 
@@ -96,29 +107,50 @@ export function markOtherObjects(own: readonly Detail[], objects: readonly (read
   const ownName = own.find(({ name }) => /^\w+\.metadata\.name$/.test(name))?.value;
   const mentionsEtcd = ({ name, value }: Detail): boolean =>
     !/\.metadata\.(?!name$)/.test(name) && (/etcd|:2379/i.test(name + value) || value === ownName);
-  const clients = new Set(
-    objects
-      .filter((details) => WORKLOAD.test(details[0]?.name ?? '') && details.some(mentionsEtcd))
-      .flat()
-      .filter((detail) => !detail.name.includes('.metadata.') && canMatter(detail, CLIENT_FIELD)),
-  );
+  const workloads = objects.filter((details) => WORKLOAD.test(details[0]?.name ?? '') && details.some(mentionsEtcd));
+  const clientFields = (details: readonly Detail[]): Detail[] =>
+    details.filter((detail) => !detail.name.includes('.metadata.') && canMatter(detail, CLIENT_FIELD));
+  const clients = new Set(workloads.flatMap(clientFields));
   const claims = objects.flat().filter(({ name }) => name.startsWith('PersistentVolumeClaim'));
-  const references = new Set(
-    [...own.filter(({ isUnchecked }) => !isUnchecked), ...clients, ...claims]
-      .filter(({ name }) => /Ref\.name$|envFrom|\.volumes\b|ClassName$/.test(name))
-      .flatMap(({ value }) => value.match(/[\w.-]+/g) ?? []),
-  );
-  const matters = (detail: Detail, isAboutEtcd: boolean): boolean => {
-    const { name } = detail;
+  const used = listReferences([
+    ...own.filter(({ isUnchecked }) => !isUnchecked),
+    ...workloads.filter(keepsLoadingEtcd).flatMap(clientFields),
+    ...claims,
+  ]);
+  const usedByClients = listReferences([...clients]);
+  const mounted = listReferences(own.filter(({ name }) => /\.volumes\b.*\.(configMap|secret|projected)\b/.test(name)));
+  const matters = (detail: Detail, isAboutEtcd: boolean, accessesEtcd: boolean): boolean => {
+    const { name, value } = detail;
     if (WORKLOAD.test(name)) return clients.has(detail);
     if (UNRELATED.test(name)) return name.startsWith('Namespace') && /inject|istio\.io\//.test(name);
-    const isUsed = REFERENCED.test(name) ? references.has(/\[(.*?)\]/.exec(name)?.[1] ?? '') : isAboutEtcd;
-    return (isUsed || AMBIENT.test(name)) && canMatter(detail, /^/);
+    if (!canMatter(detail, /^/)) return false;
+    if (!REFERENCED.test(name)) return isAboutEtcd || AMBIENT.test(name);
+    const object = /\[(.*?)\]/.exec(name)?.[1] ?? '';
+    const isMountedFile = mounted.has(object) && CONTENT.test(name) && !PEM.test(value);
+    return used.has(object) || isMountedFile || (usedByClients.has(object) && accessesEtcd);
   };
   return objects.flatMap((details) => {
     const isAboutEtcd = details.some(mentionsEtcd);
-    return details.map((detail) => ({ ...detail, isOutOfScope: !matters(detail, isAboutEtcd) }));
+    const accessesEtcd = details.some(({ name, value }) => CONTENT.test(name) && ETCD_ACCESS.test(`${name}=${value}`));
+    return details.map((detail) => ({ ...detail, isOutOfScope: !matters(detail, isAboutEtcd, accessesEtcd) }));
   });
+}
+
+/** Includes the names of all objects that the fields refer to. */
+function listReferences(details: readonly Detail[]): Set<string> {
+  return new Set(
+    details
+      .filter(({ name }) => /Ref\.name$|envFrom|\.volumes\b|ClassName$/.test(name))
+      .flatMap(({ value }) => value.match(/[\w.-]+/g) ?? []),
+  );
+}
+
+/** Any setting of such a workload can change etcd's load. A Job runs only once. */
+function keepsLoadingEtcd(workload: readonly Detail[]): boolean {
+  return workload.some(
+    ({ name, value }) =>
+      !/^Job\b/.test(name) && [ETCD_ACCESS, ETCD_CHORE].some((pattern) => pattern.test(`${name}=${value}`)),
+  );
 }
 
 function canMatter({ name, value }: Detail, fields: RegExp): boolean {

@@ -51,6 +51,10 @@ const OTHER_PROGRAMS = {
       KubeAdmissionControlConfig KubeAuditPolicyConfig KubeAuthenticationConfig KubeAuthorizerConfig`,
       ADD_ON,
     ],
+    // The host's name servers, time servers and trusted roots, and where Talos sends its own logs and events.
+    ['ResolverConfig TrustedRootsConfig KmsgLogConfig EventSinkConfig'],
+    ['StaticHostConfig', ADD_ON],
+    ['TimeSyncConfig', /^\.enabled$/],
   ],
   kubeadm: [
     ['apiServer apiServerExtraArgs apiServerExtraVolumes', API_SERVER],
