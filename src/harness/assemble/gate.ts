@@ -11,7 +11,6 @@ import {
 import { type Verdict, worstVerdict } from '../results/run/index.ts';
 import { diskText, metricText, describeFault } from '../wording/gate.ts';
 import {
-  BOTH_REFUSED_TEXT,
   differencesText,
   refusedBaselineText,
   refusedCandidateText,
@@ -68,7 +67,7 @@ export function describeSkipped(
   const outcome = (...results: MetricResult[]): DescribedDecision => ({
     verdict: results[0]?.verdict ?? 'pass',
     results,
-    notes: baseline && candidate ? [BOTH_REFUSED_TEXT] : [],
+    notes: [],
     disk: { verdict: 'pass', text: SKIPPED_TEXTS.disk },
   });
   if (candidate) return outcome(unmeasuredResult('fail', refusedCandidateText(candidate), 'refused'));

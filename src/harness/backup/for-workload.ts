@@ -1,6 +1,4 @@
 /** Validates a backup for `--snapshot`, and prepares the restored members for a workload. */
-// Not execa: after its timeout, it still waits for any child of a wrapper script that holds stdout open.
-import { execFile } from 'node:child_process';
 import { ApiError, AlarmAction, AlarmType } from '../../common/api/index.ts';
 import { Reader } from '../../common/api/protobuf.ts';
 import { byteStringFrom } from '../../common/base/bytes.ts';
@@ -9,6 +7,7 @@ import { BoltDamage, readBolt, type BoltReader } from '../../common/bolt/reader.
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import type { StartedSpec } from '../cluster/index.ts';
+import { readEtcdVersion } from '../cluster/member-process.ts';
 import { SNAPSHOT_SAVE_HINT, scanBackup, type Scan } from './inspect.ts';
 import { findRestoreTool } from './start.ts';
 import { UnpackError, withUnpacked } from './unpack.ts';
@@ -129,15 +128,8 @@ export async function assertRestorable(spec: StartedSpec, { version }: Backup): 
   );
 }
 
-/** Source: assumed; sufficient on a busy host. */
-const VERSION_TIMEOUT_MS = 10_000;
-
-/** Returns undefined if the binary, such as a wrapper script, prints no version. */
-function readMinorVersion(binary: string): Promise<string | undefined> {
-  const options = { timeout: VERSION_TIMEOUT_MS, env: { PATH: process.env['PATH'] } };
-  return new Promise((resolve) => {
-    execFile(binary, ['--version'], options, (_, stdout) => resolve(/etcd Version: (\d+\.\d+)/.exec(stdout)?.[1]));
-  });
+async function readMinorVersion(binary: string): Promise<string | undefined> {
+  return (await readEtcdVersion(binary))?.match(/^\d+\.\d+/)?.[0];
 }
 
 /** Source: assumed; enough concurrency to batch fsyncs, so that thousands of leases take seconds. */

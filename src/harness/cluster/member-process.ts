@@ -1,4 +1,5 @@
 /** Starts, monitors and stops the process of one member. */
+import { execFile } from 'node:child_process';
 import { execa } from 'execa';
 import { OperationError, errorCode, errorMessage } from '../../common/base/errors.ts';
 import { hostTree } from '../host/index.ts';
@@ -192,6 +193,16 @@ export async function assertExecutable(file: string): Promise<void> {
   });
   const startError = START_ERRORS[errorCode(result) ?? ''];
   if (startError !== undefined) throw new OperationError(`cannot start ${file}: ${startError}`);
+}
+
+/** Returns undefined if the binary, such as a wrapper script, prints no version. */
+export function readEtcdVersion(file: string): Promise<string | undefined> {
+  // Not execa: after its timeout, it still waits for any child of a wrapper script that holds stdout open.
+  return new Promise((resolve) => {
+    execFile(file, ['--version'], { timeout: PARSE_TIMEOUT_MS, env: options().env }, (_, stdout) =>
+      resolve(/etcd Version: (\d+\.\d+\S*)/.exec(stdout)?.[1]),
+    );
+  });
 }
 
 /** Returns the first flag that etcd cannot parse. With --version, etcd exits right after parsing. Source: Go's package flag. */

@@ -11,12 +11,13 @@ import { admit } from './admission.ts';
 import { hasFlag } from './config-file.ts';
 import { MemberExitError, READY_TIMEOUT_MS, type ReadyOptions } from './http.ts';
 import { startTarget } from './index.ts';
+import { readEtcdVersion } from './member-process.ts';
 import type { Launch, MemberPlan } from './spawned.ts';
 import type { StartedSpec } from './target.ts';
 import { trialSettings } from './trial-settings.ts';
 
 export interface Trial {
-  readonly version?: string;
+  readonly version?: string | undefined;
   /** The message of etcd or its distribution, if it does not start. */
   readonly refusal?: string | undefined;
 }
@@ -51,7 +52,8 @@ export async function tryConfigFile(
   } catch (error) {
     if (!(error instanceof MemberExitError) || HOST_FAULT.test(error.log)) throw error;
     const [message, hint] = [withoutSecrets(error.log.replace(/^log: /, '')), findCommonRefusal(file)];
-    return { refusal: hint === undefined ? message : `${message} (${hint})` };
+    const refusal = hint === undefined ? message : `${message} (${hint})`;
+    return { version: await readEtcdVersion(spec.binary), refusal };
   }
 }
 

@@ -5,6 +5,8 @@ import type { Interrupt } from '../../common/platform/interrupt.ts';
 import { commandTarget } from '../cluster/command-target.ts';
 import { controlOptions, settingsFromEnvironment, type ConnectionSettings } from '../cluster/control/index.ts';
 import { TOKEN_KINDS, type TargetSpec, type TokenKind } from '../cluster/index.ts';
+import { BrokenFileError } from '../host/config/config.ts';
+import { parseImage, readConfigFile } from '../host/config/read-file.ts';
 
 const SETTINGS = ['members', 'data-root', 'disk-model', 'auth'] as const;
 type Setting = (typeof SETTINGS)[number];
@@ -39,7 +41,8 @@ export function parseSide(text: string, flag: string, env: Variables, signal: In
     );
   }
   if (CONFIG_NAME.test(what)) {
-    throw new UsageError(`${flag}: ${what} looks like a configuration file: write ${flag} 'etcd config=${what}'`);
+    const side = hasImageVersion(what) ? `config=${what}` : `etcd config=${what}`;
+    throw new UsageError(`${flag}: ${what} looks like a configuration file: write ${flag} '${side}'`);
   }
   if (VARIABLE.test(what) && !existsSync(what)) {
     throw new UsageError(`${flag}: put environment variables after the program, as in 'etcd GOMAXPROCS=2'`);
@@ -84,6 +87,15 @@ export function parseSide(text: string, flag: string, env: Variables, signal: In
   if (diskModel !== undefined)
     throw new UsageError(`${flag}: disk-model only works with the bundled server: start the side with 'bundled'`);
   return { kind: 'etcd', binary: what, ...shared };
+}
+
+/** A file that cannot be read gets its own error once it is passed with `config=`. */
+function hasImageVersion(path: string): boolean {
+  try {
+    return parseImage(readConfigFile(path).image).version !== undefined;
+  } catch (error) {
+    return error instanceof BrokenFileError && parseImage(error.config?.image).version !== undefined;
+  }
 }
 
 /** Lists the flags and settings that differ between two sides, without their values. Undefined unless both start the same program. */

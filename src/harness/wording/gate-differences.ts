@@ -28,8 +28,34 @@ export const UNREADABLE_BASELINE_TEXT =
 export const IMPLIED_VERSION_TEXT =
   "A Kubernetes upgrade can change the flags that kubeadm gives etcd, and without etcd.local.imageTag also etcd's version. To test an etcd upgrade, gate the two releases with --rules upgrade.";
 
-export const BOTH_REFUSED_TEXT =
-  "etcd does not start with the baseline's configuration either. Check that the gate uses your etcd version.";
+export function bothRefusedText(baseline: string, candidate: string): string {
+  return baseline === candidate
+    ? `etcd starts with neither side's configuration, so there is nothing to compare: ${candidate}`
+    : `etcd starts with neither side's configuration, so there is nothing to compare.\nBaseline: ${baseline}\nCandidate: ${candidate}`;
+}
+
+export function correctFileText(version = ''): string {
+  return `Correct the file, or check that ${version ? `etcd ${version}` : 'the tested etcd'} is the version that you deploy.`;
+}
+
+/** The image of a file and the tested etcd differ in their minor version. */
+export interface VersionMismatch {
+  readonly path: string;
+  readonly image: string;
+  readonly tested: string;
+  /** Set if the image's tag names a release that the gate can download. */
+  readonly isRelease: boolean;
+}
+
+/** The files of `mismatches` have the same versions. */
+export function versionMismatchText(mismatches: readonly VersionMismatch[]): string {
+  const { path, image, tested, isRelease } = mismatches[0]!;
+  const paths = [...new Set(mismatches.map((each) => each.path))].join(' and ');
+  const advice = isRelease
+    ? `To test the image's version, name only the file, as in 'config=${path}'.`
+    : `To test the image's version, name a release or binary of etcd ${image}.`;
+  return `Warning: the image in ${paths} is etcd ${image}, but the gate tests etcd ${tested}, whose flags and defaults can differ. ${advice}`;
+}
 
 export const BUNDLED_SYNTAX_TEXT =
   'The file was only checked for common syntax errors. To check that etcd starts with it, replace bundled with an etcd binary or version.';

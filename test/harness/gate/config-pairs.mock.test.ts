@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
 import { applyConfigFile, loadConfigFile } from '../../../src/harness/cluster/config-file.ts';
 import { listDifferences } from '../../../src/harness/gate/differences.ts';
@@ -69,7 +69,7 @@ it.each([
   [LISTEN, `${LISTEN} --advertise-client-urls=http://a:2379`, 0, /Like a new file.*Not checked: advertise/],
   ['--listen-peer-urls=http://10.0.0.1:1', '--listen-peer-urls=10.0.0.1:1', 99, /listen-peer-urls needs URLs/],
   ['--max-walls=3', '--max-walls=4', 2, /did you mean max-wals/],
-  ['--max-walls=3', 'max-wals: "3"', 99, /must not be quoted/],
+  ['--max-walls=3', 'max-wals: "3"', 2, /neither side.*Baseline: .*max-walls.*Candidate: .*must not be quoted/],
   ['max-walls: 3', 'max-wals: 3', 2, /measures .*max-wals=3/],
   ['max-wals: {{ count }}', 'max-wals: 3', 2, /unrendered/],
   ['replicaCount: 3', 'max-wals: 3', 2, /helm template/],
@@ -105,6 +105,10 @@ it.each([
   ['31-probe-moves-too', 0, /Not checked: listen-metrics-urls/],
   ['32-name-with-data-dir', 0, /Not checked: name/],
   ['33-other-controller', 0, /Not checked: kube-controller-manager-arg\[bind-address\]/],
+  ['34-claim-kind', 0, UNCHANGED],
+  ['35-job-configmap', 0, /Not checked: ConfigMap\[store-csr\]/],
+  ['36-talos-resolver', 0, /Not checked: ResolverConfig/],
+  ['37-unsupported-arch', 0, /Not checked: ETCD_UNSUPPORTED_ARCH/],
 ])('judges only the performance of %s', async (name, exitCode, message) => {
   expect(await gate('bundled', ...pair(name, EDITS))).toEqual([exitCode, expect.stringMatching(message)]);
 });
@@ -127,6 +131,17 @@ it.each([[['--baseline=old.yaml', '--candidate=new.yaml']], [['old.yaml', 'new.y
     });
   },
 );
+
+it.each([
+  ['34-claim-kind', "'config="],
+  ['37-unsupported-arch', "'etcd config="],
+])('suggests a binary only if the file has no image tag: %s', async (name, side) => {
+  const [before, after] = pair(name, EDITS);
+  expect(await runCli(['gate', `--baseline=${before}`, `--candidate=${after}`])).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining(side),
+  });
+});
 
 describeWithPeers(['etcd'], 'a real etcd', () => {
   const etcd = findPeer('etcd')!;
@@ -198,12 +213,41 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     expect(await gate(etcd, tuned, without)).toEqual([2, expect.stringMatching(/measures (?!.*count=20000)/)]);
   });
 
-  it('is inconclusive about a repair that changes more than the file, and fails if neither side starts', async () => {
+  it('is inconclusive about a repair that changes more than the file, and reports an error if neither side starts', async () => {
     const [good, bad] = pair('12-retention-number');
     expect(await gate(etcd, bad, good, '--max-wals=3')).toEqual([
       3,
       expect.stringContaining('nothing to compare with'),
     ]);
-    expect(await gate(etcd, bad, bad)).toEqual([99, expect.stringContaining('either')]);
+    expect(await gate(etcd, bad, bad)).toEqual([2, expect.stringMatching(/neither side.*check that etcd 3\.\d/)]);
+  });
+
+  describe('with a file for another minor version', () => {
+    const tested = () => /etcd Version: (\S+)/.exec(execaSync(etcd, ['--version']).stdout)[1];
+    const write = (tag, flag) => {
+      const folder = mkdtempSync(join(tmpdir(), 'etcdmark-version-'));
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const container = `{ name: etcd, image: "etcd:${tag}", command: [etcd, --${flag}] }`;
+      writeFileSync(join(folder, 'pod.yaml'), `{ kind: Pod, spec: { containers: [${container}] } }`);
+      return join(folder, 'pod.yaml');
+    };
+    const [GOOD, TUNED, BAD] = ['max-wals=3', 'max-wals=4', 'experimental-max-wals=3'];
+
+    it.each([
+      [GOOD, GOOD, 0, 'PASS'],
+      [GOOD, TUNED, 2, 'measures'],
+      [GOOD, BAD, 99, 'FAIL'],
+      [BAD, GOOD, 3, 'nothing to compare with'],
+      [BAD, BAD, 2, 'neither side'],
+    ])('names both versions once for %s against %s', async (before, after, expected, text) => {
+      const [exitCode, output] = await gate(etcd, write('3.3.27-0', before), write('3.3.27-0', after));
+      expect([exitCode, output]).toEqual([expected, expect.stringContaining(text)]);
+      expect(output.split(`is etcd 3.3.27, but the gate tests etcd ${tested()},`)).toHaveLength(2);
+    });
+
+    it('does not warn about another patch release', async () => {
+      const file = write(tested().replace(/\d+$/, '99'), GOOD);
+      expect(await gate(etcd, file, file)).toEqual([0, expect.not.stringContaining('Warning')]);
+    });
   });
 });

@@ -10,7 +10,7 @@ export const GATE_USAGE = defineUsage({
   name: 'gate',
   summary: SUMMARIES.gate,
   examples: [
-    ["gate --baseline 'etcd config=old.yaml' --candidate 'etcd config=new.yaml'", 'Test a configuration change'],
+    ['gate --baseline config=old.yaml --candidate config=new.yaml', 'Test a change to a file with an etcd image tag'],
     ['gate --baseline 3.6.16 --candidate ./bin/etcd', 'Compare a local build with a downloaded release'],
     ['gate --baseline 3.6.16 --candidate 3.7.3 --rules upgrade', 'Check an upgrade for user-visible regressions'],
     ["gate --baseline etcd --candidate 'etcd --snapshot-count=1000'", 'Test a flag change'],
@@ -21,7 +21,7 @@ export const GATE_USAGE = defineUsage({
     ...GATE_OPTIONS,
     baseline: {
       ...GATE_OPTIONS.baseline,
-      strayHint: "name both sides, as in --baseline 'etcd config=old.yaml' --candidate 'etcd config=new.yaml'",
+      strayHint: 'name both sides, as in --baseline config=old.yaml --candidate config=new.yaml',
     },
     candidate: listOption('--candidate', gateSide, `${GATE_OPTIONS.candidate.help}; repeat to compare several`),
     details: DETAILS_OPTION,

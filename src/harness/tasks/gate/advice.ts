@@ -4,8 +4,9 @@ import type { SideOptions } from '../../gate/both-sides.ts';
 import { needsUpgradeRules, type UpgradeEvidence } from '../../judge/gate/upgrade.ts';
 import { type Difference, type Side, untestedDifferences } from '../../results/gate.ts';
 import { tlsAdviceText, UPGRADE_ADVICE } from '../../wording/gate.ts';
+import { versionMismatchText } from '../../wording/gate-differences.ts';
 import type { TaskContext } from '../context.ts';
-import type { SideComparison, TriedSide } from './sides.ts';
+import { findVersionMismatch, type SideComparison, type TriedSide } from './sides.ts';
 
 /** Returns a listener that advises the upgrade preset once, as soon as both sides have reported their versions. */
 export function upgradeAdviser(rules: UpgradeEvidence, { progress }: TaskContext): NonNullable<SideOptions['onOpen']> {
@@ -16,6 +17,13 @@ export function upgradeAdviser(rules: UpgradeEvidence, { progress }: TaskContext
     isAdvised = true;
     progress.note(UPGRADE_ADVICE);
   };
+}
+
+/** Warns about files that are tested with another minor version than that of their image. Sides with equal versions share a warning. */
+export function adviseVersions({ baseline, candidate }: Readonly<Record<Side, TriedSide>>): string[] {
+  const mismatches = [baseline, candidate].flatMap((side) => findVersionMismatch(side) ?? []);
+  const isShared = new Set(mismatches.map(({ image, tested }) => `${image} ${tested}`)).size === 1;
+  return isShared ? [versionMismatchText(mismatches)] : mismatches.map((each) => versionMismatchText([each]));
 }
 
 /** Compares the sides again as if `--tls` were set, and names the differences that it would test. */

@@ -29,6 +29,7 @@ import { type CheckedCluster, chooseGeneratorCount, preloadedBytes, withQuotaFor
 import { storeProfiles } from '../../store/profiles.ts';
 import { describeDecision, describeSkipped, withUntested } from '../../assemble/gate.ts';
 import { faultText } from '../../wording/gate.ts';
+import { bothRefusedText, correctFileText } from '../../wording/gate-differences.ts';
 import { dryRun, type Profile } from '../../workload/index.ts';
 import { formatCommandLine, type TaskContext } from '../context.ts';
 import { protectLiveEtcd } from '../targets/live-etcd.ts';
@@ -40,7 +41,7 @@ import { loadSelectedProfiles } from '../options/selected-profiles.ts';
 import { statedCluster } from '../options/your-cluster.ts';
 import { admit } from '../../cluster/admission.ts';
 import { PROGRAM } from '../../gate/differences.ts';
-import { adviseTls, upgradeAdviser } from './advice.ts';
+import { adviseTls, adviseVersions, upgradeAdviser } from './advice.ts';
 import { loadRules } from './rules.ts';
 import { checkRunningSide, noteRunningSides, withGivenQuota } from './running-sides.ts';
 import {
@@ -48,6 +49,7 @@ import {
   compareSides,
   type LoadedSide,
   loadSides,
+  mayRepair,
   resolveSide,
   type SideComparison,
   type TriedSide,
@@ -154,12 +156,13 @@ async function prepareGate(
   const comparison = accept(await compareSides(sides, args, context));
   const { differences, refusals } = comparison;
   const advice = await adviseTls(sides, comparison, (others) => compareSides(others, args, context));
-  const notes = [...advice, ...comparison.notes];
-  if (args.isSelfTest && refusals.baseline)
-    throw new OperationError(`etcd does not start with ${sides.baseline.file!.path}: ${refusals.baseline}`);
+  const mismatches = adviseVersions(sides);
+  const notes = [...mismatches, ...advice, ...comparison.notes];
+  assertComparable(sides, mismatches, args);
   const maySkip = sides.baseline.file && sides.candidate.file && !args.isSelfTest;
   if (Object.keys(refusals).length > 0 || (maySkip && differences?.every(({ isTested }) => !isTested)))
     return () => Promise.resolve(skipGate({ ...comparison, notes }, sides, args, context));
+  for (const text of mismatches) context.progress.note(text);
   assertSpace(parsed, plan);
   const generators = args.generators ?? chooseGeneratorCount(plan.scenarios.map(({ profile }) => profile));
   assertOpenFileLimit(generators);
@@ -186,13 +189,26 @@ async function prepareGate(
   };
 }
 
+/** If neither side starts, nothing has regressed. That is an error, because an inconclusive gate would let CI merge a broken new file. */
+function assertComparable(
+  { baseline, candidate }: Readonly<Record<Side, TriedSide>>,
+  mismatches: readonly string[],
+  { isSelfTest }: CheckedArgs,
+): void {
+  if (!baseline.refusal) return;
+  const advice = mismatches.length > 0 ? mismatches.join('\n') : correctFileText(candidate.version);
+  if (isSelfTest)
+    throw new OperationError(`etcd does not start with ${baseline.file!.path}: ${baseline.refusal}\n${advice}`);
+  if (candidate.refusal) throw new UsageError(`${bothRefusedText(baseline.refusal, candidate.refusal)}\n${advice}`);
+}
+
 function skipGate(
   { differences, refusals, notes }: SideComparison,
   sides: Readonly<Record<Side, TriedSide>>,
   args: CheckedArgs,
   context: TaskContext,
 ): GateDocument {
-  const outcome = describeSkipped(differences, refusals, sides.candidate.isEdit);
+  const outcome = describeSkipped(differences, refusals, mayRepair(sides.baseline, sides.candidate));
   const describeSide = (side: Side): GateDocument[Side] => ({
     target: withoutSecrets(args[side]),
     ...definedOf({ version: sides[side].version }),

@@ -25,6 +25,7 @@ import {
   ignoredSettingText,
   notStartedText,
   UNREADABLE_BASELINE_TEXT,
+  type VersionMismatch,
 } from '../../wording/gate-differences.ts';
 import { CandidateError } from './candidate-error.ts';
 import type { TaskContext } from '../context.ts';
@@ -128,7 +129,10 @@ export async function compareSides(
   if (candidate.unavailable) blameCandidate(candidate.unavailable);
   if (!isStarted(baseline) || !isStarted(candidate) || candidate.refusal) return { refusals, notes: [] };
   if (baseline.refusal)
-    return { refusals, ...(candidate.isEdit ? compareRepair(baseline, candidate, baseline.refusal) : { notes: [] }) };
+    return {
+      refusals,
+      ...(mayRepair(baseline, candidate) ? compareRepair(baseline, candidate, baseline.refusal) : { notes: [] }),
+    };
   const configured = async (side: LoadedSpec): Promise<ConfiguredSpec> => {
     const { spec, ...others } = await configure(side.file ? await withBinary(side, downloads, context) : side);
     // A release is listed by its version, and not by its path in the cache.
@@ -145,6 +149,22 @@ export async function compareSides(
     ...(candidate.file && candidate.spec.kind === 'bundled' ? [BUNDLED_SYNTAX_TEXT] : []),
   ];
   return { ...(isListed && { differences }), refusals, notes };
+}
+
+/** A file that another minor version of etcd refuses need not be broken, so an edit of it is no repair. */
+export function mayRepair(baseline: TriedSide, candidate: TriedSide): boolean {
+  const isRefusedByEtcd = baseline.refusal !== baseline.file?.refusal;
+  return candidate.isEdit === true && !(isRefusedByEtcd && findVersionMismatch(baseline));
+}
+
+export function findVersionMismatch({ spec, file, version }: TriedSide): VersionMismatch | undefined {
+  const tested = spec.kind === 'etcd' ? (version ?? releaseVersion(spec.binary)) : undefined;
+  if (file === undefined || tested === undefined) return undefined;
+  const { tag, version: release } = parseImage(file.image);
+  const minorOf = (text: string): string | undefined => /^v?(3\.\d+)/.exec(text)?.[1];
+  const minor = minorOf(tag);
+  if (minor === undefined || minor === minorOf(tested)) return undefined;
+  return { path: file.path, image: release ?? minor, tested, isRelease: release !== undefined };
 }
 
 function compareRepair(baseline: LoadedSpec, candidate: LoadedSpec, refusal: string): Omit<SideComparison, 'refusals'> {
