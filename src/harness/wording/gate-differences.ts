@@ -30,8 +30,8 @@ export const IMPLIED_VERSION_TEXT =
 
 export function bothRefusedText(baseline: string, candidate: string): string {
   return baseline === candidate
-    ? `etcd starts with neither side's configuration, so there is nothing to compare: ${candidate}`
-    : `etcd starts with neither side's configuration, so there is nothing to compare.\nBaseline: ${baseline}\nCandidate: ${candidate}`;
+    ? `etcd starts with neither side's configuration, so there is nothing to compare: "${candidate}".`
+    : `etcd starts with neither side's configuration, so there is nothing to compare. Baseline: "${baseline}". Candidate: "${candidate}".`;
 }
 
 export function correctFileText(version = ''): string {

@@ -375,8 +375,11 @@ spec:
     ['CronJob', 'sh, /etcd/run', 'etcdctl compact VALUE', true],
     ['Deployment', 'etcd-backup', 'interval: VALUEm', true],
     ['Deployment', 'app, --store=store:2379', 'workers: VALUE', true],
-  ])('beside a %s that runs %j is blocked by the ConfigMap %j: %s', (kind, command, content, expected) => {
-    const pod = `{ containers: [{ name: a, command: [${command}] }], volumes: [{ name: a, configMap: { name: b } }] }`;
+    ['Deployment', 'kube-apiserver, --etcd-servers=store', 'provider: VALUE', true],
+    ['DaemonSet', 'tune, etcd', 'priority: VALUE', true, 'hostPID: true'],
+    ['Job', 'tune, etcd', 'priority: VALUE', true, 'hostPID: true'],
+  ])('beside a %s that runs %j is blocked by the ConfigMap %j: %s', (kind, command, content, expected, field = '') => {
+    const pod = `{ containers: [{ name: a, command: [${command}] }], volumes: [{ name: a, configMap: { name: b } }], ${field} }`;
     const workload = `{ kind: ${kind}, metadata: { name: a }, spec: { template: { spec: ${pod} } } }`;
     const map = `{ kind: ConfigMap, metadata: { name: b }, data: { c: "${content}" } }`;
     expect(isBlocked([set(), workload, map].join('\n---\n'))).toBe(expected);

@@ -34,9 +34,12 @@ const CREDENTIAL = /^(?!ETCD_AUTH_).*(password|token|secret|[-_.](key|crt|pem)$)
 const PEM = /^\s*(-----BEGIN |LS0tLS1CRUdJTi)/;
 const CONTENT = /^(ConfigMap|Secret)\[[^\]]*\]\.(data|stringData|binaryData)\./;
 /** A script or configuration that sends requests to etcd, or uses its disk. */
-const ETCD_ACCESS = /etcd(ctl|utl)|defrag|endpoint|\b2379\b|\/var\/lib\/etcd|snapshot\W+save/i;
+const ETCD_ACCESS =
+  /etcd(ctl|utl|[-_]?(servers|url))|\/\/etcd|defrag|endpoint|\b2379\b|\/var\/lib\/etcd|snapshot\W+save/i;
 /** A workload's name, image or arguments can also show what it is for. */
 const ETCD_CHORE = /backup|snapshot|compact|bench/i;
+/** A workload with these fields can tune etcd's process or host. */
+const HOST_ACCESS = /\.(hostPID|privileged)=true$|\bhostPath\b/;
 
 /** Other programs act on annotations, whose keys then have a domain. These domains only keep records or grant permissions. */
 const ANNOTATION =
@@ -114,7 +117,7 @@ export function markOtherObjects(own: readonly Detail[], objects: readonly (read
   const claims = objects.flat().filter(({ name }) => name.startsWith('PersistentVolumeClaim'));
   const used = listReferences([
     ...own.filter(({ isUnchecked }) => !isUnchecked),
-    ...workloads.filter(keepsLoadingEtcd).flatMap(clientFields),
+    ...workloads.filter(canAffectEtcd).flatMap(clientFields),
     ...claims,
   ]);
   const usedByClients = listReferences([...clients]);
@@ -145,12 +148,10 @@ function listReferences(details: readonly Detail[]): Set<string> {
   );
 }
 
-/** Any setting of such a workload can change etcd's load. A Job runs only once. */
-function keepsLoadingEtcd(workload: readonly Detail[]): boolean {
-  return workload.some(
-    ({ name, value }) =>
-      !/^Job\b/.test(name) && [ETCD_ACCESS, ETCD_CHORE].some((pattern) => pattern.test(`${name}=${value}`)),
-  );
+/** Whether a workload can reach etcd's host, or keeps sending requests to etcd. A Job sends its requests only once. */
+function canAffectEtcd(workload: readonly Detail[]): boolean {
+  const signs = /^Job\b/.test(workload[0]!.name) ? [HOST_ACCESS] : [HOST_ACCESS, ETCD_ACCESS, ETCD_CHORE];
+  return workload.some(({ name, value }) => signs.some((sign) => sign.test(`${name}=${value}`)));
 }
 
 function canMatter({ name, value }: Detail, fields: RegExp): boolean {

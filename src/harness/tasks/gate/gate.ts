@@ -196,10 +196,10 @@ function assertComparable(
   { isSelfTest }: CheckedArgs,
 ): void {
   if (!baseline.refusal) return;
-  const advice = mismatches.length > 0 ? mismatches.join('\n') : correctFileText(candidate.version);
+  const advice = mismatches.length > 0 ? mismatches.join(' ') : correctFileText(candidate.version);
   if (isSelfTest)
-    throw new OperationError(`etcd does not start with ${baseline.file!.path}: ${baseline.refusal}\n${advice}`);
-  if (candidate.refusal) throw new UsageError(`${bothRefusedText(baseline.refusal, candidate.refusal)}\n${advice}`);
+    throw new OperationError(`etcd does not start with ${baseline.file!.path}: "${baseline.refusal}". ${advice}`);
+  if (candidate.refusal) throw new UsageError(`${bothRefusedText(baseline.refusal, candidate.refusal)} ${advice}`);
 }
 
 function skipGate(
