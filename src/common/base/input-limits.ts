@@ -33,6 +33,8 @@ export const INPUT_LIMITS = {
   },
   objects: { what: 'the objects of a profile', max: 100_000_000, unit: 'objects' },
   preload: { what: 'the preload of a profile', max: 20_000_000, unit: 'objects' },
+  /** Ten times the largest request that etcd recommends (recommendedMaxRequestBytes in etcdserver/server.go). */
+  value: { what: 'one value of a profile', max: 100 * MIB, unit: 'bytes' },
   watches: { what: 'the watches of a profile', max: 500_000, unit: 'watches' },
   clients: { what: 'the clients or the burst of one source', max: 100_000, unit: 'at once' },
   steps: { what: 'the events, updates or renewals of one pod or lease', max: 100_000, unit: 'requests' },

@@ -37,11 +37,16 @@ export function chooseGeneratorCount(profiles: readonly Profile[], resources: Ho
 }
 
 function peakRequestsPerS(profile: Profile): number {
-  const { load, durationMs } = buildLevels(profile.warmup, profile.phases);
-  const [peak, mean] = [peakLevel(profile.phases), load / durationMs];
+  const { load } = buildLevels(profile.warmup, profile.phases);
+  const peak = peakLevel(profile.phases);
   const { sources } = dryRun({ profile, seed: 1 });
   const unpaced = sum(sources, ({ clients = 0, requestsPerS }) => (requestsPerS === undefined ? clients : 0));
-  const pacedPerS = sources.map(({ clients, requestsPerS = 0 }) => (requestsPerS * peak) / (clients ? 1 : mean) || 0);
+  const pacedPerS = profile.sources.map(({ arrivals }, i) => {
+    const { requests = 0, requestsPerS = 0 } = sources[i]!;
+    // A dry run's rate is lower than that of the phases if operations outlast them.
+    const basePerS = arrivals.kind === 'closed' ? (arrivals.rate ?? requestsPerS) : (1_000 * requests) / load;
+    return basePerS * peak || 0;
+  });
   const events = profile.sources.map((source, i) => {
     const { writtenBytes = 0, requests = 1, clients = 0 } = sources[i]!;
     // A dry run does not simulate closed loops, so all their requests count as writes.

@@ -18,7 +18,7 @@ import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import { PARTIAL_EVERY_MS } from '../results/merged-series.ts';
 import type { Audit, Warning } from '../results/run/index.ts';
-import { type Profile, fitProfile, keySizeWarnings, measuredMs } from '../workload/index.ts';
+import { DEFAULT_PREFIX, type Profile, fitProfile, keySizeWarnings, measuredMs, TAIL_MS } from '../workload/index.ts';
 import { assertActionsAllowed, runActions } from './actions.ts';
 import type { ClientKind } from './client/index.ts';
 import { everySecond } from './every-second.ts';
@@ -49,9 +49,6 @@ import type { SecondRecord } from './worker/recorder.ts';
 import { retryWhile } from './retries.ts';
 import { ALARM, GENERATOR_LOST, INTERRUPTED } from '../results/run/faults.ts';
 
-export const DEFAULT_PREFIX: ByteString = '/etcdmark/registry';
-/** Grace period for operations still in flight at the end of the profile, such as a pod's lifecycle. Source: assumed. */
-const TAIL_MS = 60_000;
 /** Open-loop arrivals are skipped beyond this many in flight. Source: assumed; at 10,000/s the server has then stalled for 4 s. */
 const MAX_IN_FLIGHT = 40_000;
 

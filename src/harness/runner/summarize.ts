@@ -18,6 +18,7 @@ import type {
 import { shareOfTime, steadyState, sum } from '../stats/index.ts';
 import { measuredMs, type Profile, timedPhases } from '../workload/index.ts';
 import type { Alarm } from './alarms.ts';
+import { isRequestTooLarge, TOO_LARGE_TEXT } from './client/too-large.ts';
 import { collectClasses, latencyFromCounts } from './collect.ts';
 import { CONNECT_DEFAULTS } from './generators.ts';
 import { warnIfTooShortForJobs } from './measured-pace.ts';
@@ -28,7 +29,7 @@ import type { MemberLog } from './metrics/member-log.ts';
 import { profileValues } from './profile-values.ts';
 import type { RunSeries } from './run-series.ts';
 import type { LoadReport, RemoteGenerators, WatchReport } from './worker/generator.ts';
-import { INTERRUPTED, stoppedEarlyText } from '../results/run/faults.ts';
+import { INTERRUPTED, stoppedEarlyText , REQUEST_TOO_LARGE } from '../results/run/faults.ts';
 
 /** The measured part of a Run document, without verdict and advice. */
 export type RunParts = Omit<
@@ -145,11 +146,13 @@ function collectWarnings({
       ? 'the run was still in progress when this result was saved'
       : stoppedEarlyText(stopReason);
   const omitted = `the event list omits ${pluralize(log.omittedEvents, 'event')} of the most frequent types`;
+  const errors = errorTexts(loads);
   const unseen = listMembersWithoutMetrics(target, log);
   const noMetrics = `cannot read metrics from ${unseen.join(', ')}, so disk latency and leader elections are unknown there: check that etcd is running, and add --metrics-endpoints`;
   return [
     ...(isUnfinished || stopReason !== undefined ? [{ code: 'cut-short', text: cutShort }] : []),
-    ...errorTexts(loads).map((text) => ({ code: 'request-error', text })),
+    ...(errors.some(isRequestTooLarge) ? [{ code: REQUEST_TOO_LARGE, text: TOO_LARGE_TEXT }] : []),
+    ...errors.map((text) => ({ code: 'request-error', text })),
     ...(audit === undefined && loads.length > 0 ? [{ code: 'no-audit', text: noAudit }] : []),
     ...(target.kind === 'endpoints' && unseen.length > 0 ? [{ code: 'no-metrics', text: noMetrics }] : []),
     ...(target.cluster ? writeWarnings(target.cluster, target.connection.quotaBytes, 'result') : []),

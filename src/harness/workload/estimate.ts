@@ -1,23 +1,21 @@
 /** Estimates what a run would send, for --dry-run. */
 import * as z from 'zod';
+import type { ByteString } from '../../common/base/bytes.ts';
 import { newCache } from '../../common/base/cache.ts';
 import { fitProfile, measuredMs, preloadedObjects } from './compose.ts';
-import { toPodSource } from './jobs-model.ts';
-import { type Keyspace, buildBlankKeyspace } from './keyspace.ts';
-import type { Write } from './ledger.ts';
-import type { Operation } from './model.ts';
-import { modelDefinitionOf, type Source } from './models.ts';
+import { DEFAULT_PREFIX } from './defaults.ts';
+import { buildBlankKeyspace } from './keyspace.ts';
 import { computePace, PaceSchema } from './pace.ts';
-import { planOperations, expectedOperations } from './plan.ts';
+import { planOperations } from './plan.ts';
 import type { Profile } from './profile.ts';
-import { createSimulator, valueBytes } from './simulate.ts';
+import { MAX_SAMPLES, scheduleSources } from './scheduled-requests.ts';
 import { type PlannedLoad, profileWarnings } from './warnings.ts';
 
 const number = z.number();
 
 /**
- * Totals for one source over the whole run, excluding conflict retries. A closed loop reports its clients instead,
- * because its rate depends on latency.
+ * Totals for one source over the whole run, excluding conflict retries. Rates exclude the warm-up, as those of a run do.
+ * A closed loop reports its clients instead of totals, because its rate depends on latency.
  */
 const SourceSchema = z
   .looseObject({
@@ -37,8 +35,12 @@ const SourceSchema = z
 
 export const DryRunSchema = z.object({
   profile: z.string(),
+  /** Includes the warm-up and `tailS`. */
   durationS: number,
+  /** How long the run waits for operations that outlast the phases. Absent if none does. */
+  tailS: number.optional(),
   preloadedKeys: number,
+  /** The size of the keys and their values. */
   preloadedBytes: number,
   watches: number,
   /** The request classes, as used in thresholds: `operations.CLASS.responseMs.p99`. */
@@ -54,38 +56,25 @@ export type DryRun = z.infer<typeof DryRunSchema>;
 
 interface DryRunOptions extends PlannedLoad {
   readonly seed: number;
+  /** The prefix of the run's keys, which counts toward the size of the preload. */
+  readonly prefix?: ByteString | undefined;
 }
 
-/** Sample size. A longer workload is extrapolated from its first requests, and a larger preload from its first objects. */
-const MAX_SAMPLES = 60_000;
-
-/**
- * A closed loop has no schedule, so it is simulated only to find its request classes. Assumed: enough to find a class
- * with a 1% share.
- */
-const CLOSED_LOOP_OPERATIONS = 500;
-/** With watches, the share of writes matters too. This sample gives a share of 25% a relative standard error of 1%. */
-const WATCHED_LOOP_OPERATIONS = 30_000;
+type Load = Pick<DryRun, 'durationS' | 'tailS' | 'sources' | 'classes'>;
 
 /** One command asks about the same workload several times: for its generators, its disk space and its trials. */
-const cachedLoad = newCache<Pick<DryRun, 'sources' | 'classes'>>({ maxEntries: 200 });
+const cachedLoad = newCache<Load>({ maxEntries: 200 });
 
 export function dryRun(options: DryRunOptions): DryRun {
-  const { seed } = options;
+  const { seed, prefix } = options;
   const profile = fitProfile(options.profile, options);
-  const { sources, classes } = cachedLoad(JSON.stringify([profile, seed]), () => {
-    const seen = new Set<string>();
-    return {
-      sources: estimateLoad(profile, buildBlankKeyspace(profile, '/dry-run', seed), seed, seen),
-      classes: [...seen].sort(),
-    };
-  });
+  const { sources, classes, ...length } = cachedLoad(JSON.stringify([profile, seed]), () => estimateLoad(profile, seed));
   const warnings = profileWarnings(options).map(({ text }) => text);
   return {
     profile: profile.name,
-    durationS: (profile.warmup + measuredMs(profile)) / 1_000,
+    ...length,
     preloadedKeys: preloadedObjects(profile),
-    preloadedBytes: estimatePreloadedBytes(profile, seed),
+    preloadedBytes: estimatePreloadedBytes(profile, seed, prefix),
     watches: profile.watches.reduce((sum, watch) => sum + watch.count, 0),
     classes,
     sources,
@@ -96,12 +85,19 @@ export function dryRun(options: DryRunOptions): DryRun {
   };
 }
 
-export function estimatePreloadedBytes(profile: Profile, seed: number): number {
+/** Returns the size of the preload's keys and values. */
+export function estimatePreloadedBytes(profile: Profile, seed: number, prefix: ByteString = DEFAULT_PREFIX): number {
   let preloadedBytes = 0;
-  for (const { kind, values } of buildBlankKeyspace(profile, '/dry-run', seed).objects) {
+  for (const space of buildBlankKeyspace(profile, prefix, seed).objects) {
+    const { kind, values } = space;
     const sampled = Math.min(kind.preload, MAX_SAMPLES);
+    const key = space.newKey();
     let bytes = 0;
-    for (let object = 0; object < sampled; object++) bytes += values.sizeOf(object, 0);
+    for (let object = 0; object < sampled; object++) {
+      // A key's length depends on its number, so the sampled keys span the whole preload.
+      key.of(Math.floor((object * kind.preload) / sampled));
+      bytes += key.length + values.sizeOf(object, 0);
+    }
     if (sampled > 0) preloadedBytes += Math.round((bytes * kind.preload) / sampled);
   }
   return preloadedBytes;
@@ -120,100 +116,33 @@ export function idleSourcesWarning(options: DryRunOptions): string | undefined {
   return `No requests are sent by ${names.join(', ')} in the ${measuredMs(profile) / 1_000} s measurement period. Raise the rate, or lengthen the phases.`;
 }
 
-interface Sums {
-  operations: number;
-  requests: number;
-  writtenBytes: number;
-  watchEvents: number;
-}
-
-/** The number of watches that receive a write, as runner/watches.ts assigns their keys. */
-function countWatchers({ watches }: Profile, keyspace: Keyspace, { space, object }: Write): number {
-  const written = keyspace.spaces[space]!;
-  return watches.reduce((total, { object: name, scope, count }) => {
-    const watched = keyspace.of(name);
-    if (scope === 'all') return total + (written.resourcePrefix.startsWith(watched.resourcePrefix) ? count : 0);
-    const keys = watched.kind.count;
-    return total + (written === watched && object < keys ? Math.ceil((count - object) / keys) : 0);
-  }, 0);
-}
-
-/** Runs the scripts of the first operations against a simulated server on which every write succeeds. One sum per source. */
-function simulate(
-  profile: Profile,
-  keyspace: Keyspace,
-  seed: number,
-  classes: Set<string>,
-  maxRequests: number,
-  operationsPerRound = 1,
-): { sums: Sums[]; isWhole: boolean } {
-  const simulateSteps = createSimulator(profile, keyspace);
-  const sums = profile.sources.map(() => ({ operations: 0, requests: 0, writtenBytes: 0, watchEvents: 0 }));
-  const plan = planOperations(profile, seed);
-  /** Returns the number of requests. */
-  const add = (operation: Operation): number => {
-    const sum = sums[operation.source]!;
-    const before = sum.requests;
-    sum.operations++;
-    for (const step of simulateSteps(operation)) {
-      if (step.kind !== 'send') continue;
-      sum.requests++;
-      classes.add(step.call.class);
-      sum.writtenBytes += valueBytes(step.call);
-      if (step.call.write !== undefined) sum.watchEvents += countWatchers(profile, keyspace, step.call.write);
+function estimateLoad(profile: Profile, seed: number): Load {
+  const { schedules, classes } = scheduleSources(profile, seed);
+  const phasesEndMs = profile.warmup + measuredMs(profile);
+  const operationsEndMs = Math.max(0, ...schedules.map(({ endMs }) => endMs));
+  const actionsEndMs = Math.max(0, ...profile.actions.map((action) => profile.warmup + action.at + action.for));
+  const lastRequestMs = Math.max(phasesEndMs, ...schedules.map((schedule) => schedule.lastRequestMs));
+  const measuredS = (lastRequestMs - profile.warmup) / 1_000;
+  const sources = profile.sources.map(({ name, arrivals }, i): DryRun['sources'][number] => {
+    const { operations, total, measured, isPaced } = schedules[i]!;
+    const requestsPerS = measured.requests / measuredS;
+    const events = measured.watchEvents > 0 && { watchEventsPerS: measured.watchEvents / measuredS };
+    if (arrivals.kind !== 'closed') {
+      const [requests, writtenBytes] = [Math.round(total.requests), Math.round(total.writtenBytes)];
+      return { source: name, operations: Math.round(operations), requests, requestsPerS, writtenBytes, ...events };
     }
-    return sum.requests - before;
-  };
-  const loopOperations = profile.watches.length > 0 ? WATCHED_LOOP_OPERATIONS : CLOSED_LOOP_OPERATIONS;
-  for (const loop of plan.closed) {
-    for (let i = 0; i < loopOperations; i++) add(loop.next((i * plan.durationMs) / loopOperations));
-  }
-  let requests = 0;
-  for (let operation = plan.next(); operation !== undefined; operation = plan.next()) {
-    const sum = sums[operation.source]!;
-    if (requests >= maxRequests && sum.operations % operationsPerRound === 0) return { sums, isWhole: false };
-    requests += add(operation);
-  }
-  return { sums, isWhole: true };
-}
-
-function estimateLoad(profile: Profile, keyspace: Keyspace, seed: number, classes: Set<string>): DryRun['sources'] {
-  const { sums, isWhole } = simulate(profile, keyspace, seed, classes, MAX_SAMPLES);
-  // Simulate each source separately, because a low-rate source may not appear among the first requests overall.
-  const extrapolated = (given: Source): Sums => {
-    // The first operations of jobs and rollouts are not representative of the later ones.
-    const source = given.model === 'jobs' ? toPodSource(given) : given;
-    const round = modelDefinitionOf(source).starts?.(source).perArrival;
-    const maxRequests = MAX_SAMPLES / profile.sources.length;
-    const alone = simulate({ ...profile, sources: [source] }, keyspace, seed, classes, maxRequests, round);
-    const { operations, requests, writtenBytes, watchEvents } = alone.sums[0]!;
-    const factor = alone.isWhole ? 1 : expectedOperations(profile, source) / operations;
-    const scaled = (count: number): number => Math.round(count * factor);
-    return {
-      operations: scaled(operations),
-      requests: scaled(requests),
-      writtenBytes: scaled(writtenBytes),
-      watchEvents: scaled(watchEvents),
-    };
-  };
-  const seconds = (profile.warmup + measuredMs(profile)) / 1_000;
-  return profile.sources.map((source, i) => {
-    const { operations, requests, writtenBytes, watchEvents } = isWhole ? sums[i]! : extrapolated(source);
-    if (source.arrivals.kind === 'closed') {
-      const { rate, clients } = source.arrivals;
-      const events =
-        rate === undefined
-          ? { watchEventsPerRequest: watchEvents / requests }
-          : { watchEventsPerS: (rate * watchEvents) / operations };
-      return { source: source.name, requestsPerS: rate, clients, ...(watchEvents > 0 && events) };
-    }
-    return {
-      source: source.name,
-      operations,
-      requests,
-      requestsPerS: requests / seconds,
-      writtenBytes,
-      ...(watchEvents > 0 && { watchEventsPerS: watchEvents / seconds }),
-    };
+    const { clients } = arrivals;
+    if (isPaced) return { source: name, requestsPerS, clients, ...events };
+    const watchEventsPerRequest = total.watchEvents / total.requests;
+    return { source: name, clients, ...(watchEventsPerRequest > 0 && { watchEventsPerRequest }) };
   });
+  const tailS = Math.round(operationsEndMs - phasesEndMs) / 1_000;
+  // A run ends with its last operation, also before the phases end. A gap of less than a second does not count.
+  const endMs = phasesEndMs + 1_000 * (tailS > 0 ? tailS : Math.ceil(tailS));
+  return {
+    durationS: Math.round(Math.max(endMs, actionsEndMs)) / 1_000,
+    ...(tailS > 0 && { tailS }),
+    sources,
+    classes,
+  };
 }

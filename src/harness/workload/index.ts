@@ -32,7 +32,7 @@ export type {
 } from './model.ts';
 export { toPodSource } from './jobs-model.ts';
 export { DEFAULT_CONTROLLER_QPS } from './defaults.ts';
-export { PODS_PER_NODE } from './defaults.ts';
+export { DEFAULT_PREFIX, PODS_PER_NODE, TAIL_MS } from './defaults.ts';
 export { startModel } from './models.ts';
 export type { Source } from './models.ts';
 export { type JobsPace, type Pace, computePace, PaceSchema, type RolloutPace } from './pace.ts';
@@ -48,7 +48,7 @@ export { watchRequest } from './read-models.ts';
 export { rolloutObjectNames, getCachedRollout, roundDurationMs } from './rollout-model.ts';
 export { ROLLOUT_RESOURCES } from './rollout.ts';
 export { withSteadyLoad } from './steady-load.ts';
-export { readStamp } from './value.ts';
+export { largestSize, readStamp } from './value.ts';
 export type { Stamp, Values } from './value.ts';
 export { createObject } from './write-models.ts';
 export { PercentSchema } from './quantities.ts';

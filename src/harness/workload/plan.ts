@@ -86,17 +86,29 @@ export function oversampledClasses(profile: Profile): string[] {
 
 /** Returns the expected number of operations of an open-loop source, without planning them. */
 export function expectedOperations(profile: Profile, source: Source): number {
+  return expectedStarts(profile, source)(Infinity);
+}
+
+/** Returns a function that gives the expected number of operations that start before a time. */
+export function expectedStarts(profile: Profile, source: Source): (untilMs: number) => number {
   const { arrivals, pace } = source;
   const durationMs = profile.warmup + measuredMs(profile);
   if (arrivals.kind === 'recorded') {
     const { offsets, every } = arrivals;
-    const rounds = (ms: number): number => (every === undefined ? 1 : Math.ceil((durationMs - ms) / every));
-    return offsets.reduce((sum, ms) => sum + (ms < durationMs ? rounds(ms) : 0), 0);
+    return (untilMs) => {
+      const endMs = Math.min(untilMs, durationMs);
+      const rounds = (ms: number): number => (every === undefined ? 1 : Math.ceil((endMs - ms) / every));
+      return offsets.reduce((sum, ms) => sum + (ms < endMs ? rounds(ms) : 0), 0);
+    };
   }
+  const ratePerS = arrivals.rate ?? 0;
   const starts = modelDefinitionOf(source).starts?.(source);
-  if (starts !== undefined) return ((arrivals.rate ?? 0) * measuredMs(profile) * starts.perArrival) / 1_000;
-  const load = pace === 'steady' ? durationMs : buildLevels(profile.warmup, profile.phases).load;
-  return ((arrivals.rate ?? 0) * load) / 1_000;
+  if (starts !== undefined) {
+    const measured = steadyLevels(measuredMs(profile));
+    return (untilMs) => (ratePerS * measured.loadUntil(untilMs - profile.warmup) * starts.perArrival) / 1_000;
+  }
+  const levels = pace === 'steady' ? steadyLevels(durationMs) : buildLevels(profile.warmup, profile.phases);
+  return (untilMs) => (ratePerS * levels.loadUntil(untilMs)) / 1_000;
 }
 
 /** One open-loop source. */
@@ -252,6 +264,8 @@ export interface Levels {
   readonly durationMs: number;
   /** The cumulative load over the whole duration. */
   readonly load: number;
+  /** Returns the cumulative load up to `ms`. */
+  loadUntil(ms: number): number;
   levelAt(ms: number): number;
   /** Returns when the level at `ms` next changes. During a ramp, that is `ms` itself. */
   steadyUntil(ms: number): number;
@@ -299,6 +313,13 @@ function levelsFrom(spans: readonly { durationMs: number; from: number; to: numb
   return {
     durationMs: startMs,
     load,
+    loadUntil: (ms) => {
+      const segment = at(ms);
+      if (segment === undefined) return ms < 0 ? 0 : load;
+      const { from, to, durationMs, loadBefore } = segment;
+      const intoMs = ms - segment.startMs;
+      return loadBefore + (from + ((to - from) * intoMs) / durationMs / 2) * intoMs;
+    },
     levelAt: (ms) => {
       const segment = at(ms);
       if (segment === undefined) return 0;

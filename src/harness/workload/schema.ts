@@ -1,6 +1,6 @@
 /** Schemas for the building blocks of profiles: phases, arrivals and objects. */
 import * as z from 'zod';
-import { DEFAULT_MAX_REQUEST_BYTES } from '../../common/api/index.ts';
+import { INPUT_LIMITS, limitText } from '../../common/base/input-limits.ts';
 import { NUMBER, parseQuantity, RATE_PER_S } from '../../common/base/units.ts';
 import {
   BytesSchema,
@@ -124,11 +124,9 @@ export type Arrivals = z.infer<typeof ArrivalsSchema>;
 /** Multiplies a rate or a count by the number of nodes or pods of the cluster. */
 export const PerSchema = z.enum(['node', 'pod']).optional();
 
-/** A request contains more than the value, so a value must be smaller than etcd's request size limit. */
-const MAX_VALUE_BYTES = DEFAULT_MAX_REQUEST_BYTES - 1024;
 /** A value size. The minimum is the size of the stamp that every value starts with. */
-export const valueSize = SizeSchema.refine((bytes) => bytes >= STAMP_BYTES && bytes <= MAX_VALUE_BYTES, {
-  error: `the value size must be between ${STAMP_BYTES} B and ${MAX_VALUE_BYTES} B`,
+export const valueSize = SizeSchema.refine((bytes) => bytes >= STAMP_BYTES && bytes <= INPUT_LIMITS.value.max, {
+  error: `the value size must be between ${STAMP_BYTES} B and ${limitText(INPUT_LIMITS.value)}`,
 });
 
 const MeasuredSizeSchema = z

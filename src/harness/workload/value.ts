@@ -146,7 +146,7 @@ export function readStamp(value: Uint8Array): Stamp | undefined {
   };
 }
 
-function largestSize(kind: ValueKind): number {
+export function largestSize(kind: ValueKind): number {
   // With `growth` a fixed size can double.
   return typeof kind.size === 'number' ? kind.size * (kind.growth > 0 ? 2 : 1) : kind.size.max;
 }

@@ -85,7 +85,7 @@ describe('parseProfile', () => {
     [
       'a value size too small for the header that identifies each write',
       () => parse({ objects: { pod: { resource: 'pods', size: '10B' } } }),
-      'x.yaml: objects.pod.size: the value size must be between 24 B and 1571840 B',
+      'x.yaml: objects.pod.size: the value size must be between 24 B and 100 MiB',
     ],
   ])('rejects a profile with %s', (_, act, message) => {
     expect(act).toThrow(new UsageError(message));

@@ -16,7 +16,7 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { DISK_METRICS, hasObservedMembers, memberChecks } from './disks.ts';
 import { findElectionConfounder, findMissConfounder, meetsThreshold } from './excuses.ts';
 import { isRead } from './request-mix.ts';
-import { GENERATOR_LOST } from '../../results/run/faults.ts';
+import { GENERATOR_LOST , REQUEST_TOO_LARGE } from '../../results/run/faults.ts';
 import { findInterventions } from './interventions.ts';
 import type { RunRuling } from './rulings.ts';
 import { settleByProbe, WORKLOAD_PROBE_METRIC } from './workload-probe.ts';
@@ -112,9 +112,11 @@ function workloadAndDiskRulings(run: MeasuredRun): RunRuling[] {
 function listThresholds(run: MeasuredRun): Threshold[] {
   const { minCompletedShare, maxErrorShare } = DEFAULT_THRESHOLDS;
   const own = run.profile.thresholds ?? [];
+  // A value that etcd rejects for its size can never be written, so even a rare one fails the run.
+  const hasRejectedValues = run.warnings?.some(({ code }) => code === REQUEST_TOO_LARGE) ?? false;
   const defaults: Threshold[] = [
     { metric: 'total.completedShare', comparison: '>=', value: minCompletedShare.value },
-    { metric: 'total.errorShare', comparison: '<=', value: maxErrorShare.value },
+    { metric: 'total.errorShare', comparison: '<=', value: hasRejectedValues ? 0 : maxErrorShare.value },
   ];
   return [...own, ...defaults.filter(({ metric }) => !own.some((ruling) => ruling.metric === metric))];
 }

@@ -52,3 +52,6 @@ export const ALARM = 'alarm';
 export function stoppedEarlyText(stopReason: string): string {
   return `the run was stopped early: ${stopReason}`;
 }
+
+/** The warning code for requests that exceed etcd's --max-request-bytes. */
+export const REQUEST_TOO_LARGE = 'request-too-large';

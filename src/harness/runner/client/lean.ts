@@ -28,6 +28,8 @@ import { mapDefined } from '../../../common/base/defined.ts';
 const RESEND_MS = 25;
 /** Source: kube-apiserver's etcd client (storagebackend/factory): keepaliveTime 30 s, keepaliveTimeout 10 s. */
 const KEEPALIVE = { keepaliveTimeMs: 30_000, keepaliveTimeoutMs: 10_000 };
+/** A list of large values can reach any size. Source: defaultMaxCallRecvMsgSize in etcd's client/v3/options.go. */
+const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
 
 export function leanLoadClient(
   options: LoadClientOptions,
@@ -45,6 +47,7 @@ export function leanLoadClient(
   const routes = new Routes(options.connections);
   const pool = new ClientPool({
     ...KEEPALIVE,
+    limits: { maxMessageBytes: MAX_RESPONSE_BYTES },
     onConnectionChange: (connection, state) => routes.changed(connection, state === 'ready'),
     endpoints: options.endpoints.map(parseAddress),
     connections: options.connections,

@@ -1,27 +1,32 @@
 /** Creates the objects that must exist before a workload starts. */
 import { setMaxListeners } from 'node:events';
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../../common/api/index.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { retryWhile, type RetryOptions } from '../retries.ts';
 import {
   createObject,
   createTargetObject,
+  largestSize,
   type LoadRequest,
   type ModelContext,
   type Reply,
 } from '../../workload/index.ts';
 import type { LoadClient } from '../client/index.ts';
+import { isRequestTooLarge, TOO_LARGE_TEXT } from '../client/too-large.ts';
 import type { LoadError } from '../client/types.ts';
 import { callWhenAllowed, type WaitOptions } from '../quota/wait.ts';
 
 /** Source: assumed. High enough for writes to share fsyncs, and too low to fill a server's queues. */
 const CONCURRENCY = 64;
+/** Values above etcd's default limit are written with fewer requests at once, so that they need no more memory or time. */
+const MAX_BYTES_IN_FLIGHT = CONCURRENCY * DEFAULT_MAX_REQUEST_BYTES;
 
 class PreloadError extends OperationError {
   /** etcd answered that it timed out or has no leader. A lost connection has the same code, but no message from etcd. */
   readonly isTransient: boolean;
 
   constructor({ code, message }: LoadError) {
-    super(`preload failed: ${code}: ${message}`);
+    super(`preload failed: ${code}: ${isRequestTooLarge(message) ? TOO_LARGE_TEXT : message}`);
     this.isTransient = code === 'DEADLINE_EXCEEDED' || (code === 'UNAVAILABLE' && message.startsWith('etcdserver:'));
   }
 }
@@ -66,5 +71,7 @@ export async function preload(
       ledger.preloaded(call.write!, await retryWhile(mayRetry, create, options));
     }
   };
-  await Promise.all(Array.from({ length: Math.min(CONCURRENCY, subjects.length) }, (_, i) => worker(i)));
+  const largestBytes = Math.max(0, ...keyspace.objects.map(({ kind }) => (kind.preload > 0 ? largestSize(kind) : 0)));
+  const workers = Math.min(CONCURRENCY, subjects.length, Math.ceil(MAX_BYTES_IN_FLIGHT / largestBytes));
+  await Promise.all(Array.from({ length: workers }, (_, i) => worker(i)));
 }

@@ -14,7 +14,6 @@ import type { DryRun } from '../../workload/estimate.ts';
 import { dryRun, fitProfile, keySizeWarnings, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
 import { resolveMemberArguments, withSnapshot } from '../targets/started-members.ts';
-import { runDurationS } from './knee.ts';
 import { resolveWorkload, type RunArguments } from './run.ts';
 import { RUN_OPTIONS } from './options.ts';
 import type { SweepRequest } from './sweep-option.ts';
@@ -40,7 +39,7 @@ export async function dryRunSweepTask(
   const points = planPoints(request, { ...shared, diskModel: undefined }, context);
   const last = points.at(-1)!;
   const plan = await preview(last, { ...shared, ...last.own }, usable, context);
-  const total = formatSeconds(sum(points, ({ profile }) => runDurationS(profile, shared.durationS)));
+  const total = formatSeconds(sum(points, ({ profile }) => dryRun({ ...shared, profile }).durationS));
   const scope = `This shows only ${last.name}. The sweep of ${parameter}=${values.join(',')} would send load for ${total} in total.`;
   return { ...plan, warnings: [scope, ...(plan.warnings ?? [])] };
 }
@@ -51,11 +50,11 @@ async function preview(
   usable: RunArguments,
   context: TaskContext,
 ): Promise<DryRun> {
+  const prefix = chooseRunPrefix(args.prefix ?? DEFAULT_PREFIX, { kind: spec.kind, snapshot: usable.snapshot });
   const plan = await withSnapshot(usable, args.dataRoot, context, ({ databaseBytes = 0 }) =>
-    Promise.resolve(dryRun({ ...args, profile: withCompaction(profile, databaseBytes) })),
+    Promise.resolve(dryRun({ ...args, prefix, profile: withCompaction(profile, databaseBytes) })),
   );
   const found = await runningClusterWarnings(fitProfile(profile, args), spec, args, context);
-  const prefix = chooseRunPrefix(args.prefix ?? DEFAULT_PREFIX, { kind: spec.kind, snapshot: usable.snapshot });
   const keys = keySizeWarnings(profile, prefix).map(({ text }) => text);
   const warnings = [...found, ...keys, ...(plan.warnings ?? [])];
   return warnings.length === 0 ? plan : { ...plan, warnings };
@@ -91,8 +90,7 @@ async function runningClusterWarnings(
 }
 
 function kubernetesWarnings(connection: ControlOptions): Promise<string[]> {
-  return withControl(connection, (control) => assertNoKubernetes(control, connection.keyPrefix)).then(
-    () => [],
+  return withControl(connection, (control) => assertNoKubernetes(control, connection.keyPrefix)).catch(
     (error: unknown) => {
       if (!(error instanceof UsageError)) throw error;
       return [`${WOULD_STOP}: ${error.message}.`];

@@ -26,7 +26,7 @@ export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
   return [
     answer({ subject: 'Dry run', text: `${plan.profile} would run for ${formatSeconds(plan.durationS)}.` }),
     list((plan.warnings ?? []).map((text) => ({ mark: 'warning', text }))),
-    paragraph(joined([paceText(plan), coverageText(plan)], ' ')),
+    paragraph(joined([tailText(plan), paceText(plan), coverageText(plan)], ' ')),
     section(
       'Setup',
       facts([
@@ -43,6 +43,11 @@ export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
     section('Faults', table({ columns: ['Action', 'Time after warm-up', 'Duration'], rows: actions })),
     note(notIncludedText(plan.leavesOut)),
   ];
+}
+
+function tailText({ durationS, tailS = 0 }: ResultOf<'dry-run'>): string | undefined {
+  if (formatSeconds(durationS - tailS) === formatSeconds(durationS)) return undefined;
+  return `The run waits ${formatSeconds(tailS)} for operations that outlast its phases. The rates include that time.`;
 }
 
 /** The estimates come from a sample, so they get two significant digits. */
