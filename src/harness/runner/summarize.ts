@@ -29,7 +29,7 @@ import type { MemberLog } from './metrics/member-log.ts';
 import { profileValues } from './profile-values.ts';
 import type { RunSeries } from './run-series.ts';
 import type { LoadReport, RemoteGenerators, WatchReport } from './worker/generator.ts';
-import { INTERRUPTED, stoppedEarlyText , REQUEST_TOO_LARGE } from '../results/run/faults.ts';
+import { INTERRUPTED, stoppedEarlyText, REQUEST_TOO_LARGE } from '../results/run/faults.ts';
 
 /** The measured part of a Run document, without verdict and advice. */
 export type RunParts = Omit<

@@ -68,7 +68,9 @@ const cachedLoad = newCache<Load>({ maxEntries: 200 });
 export function dryRun(options: DryRunOptions): DryRun {
   const { seed, prefix } = options;
   const profile = fitProfile(options.profile, options);
-  const { sources, classes, ...length } = cachedLoad(JSON.stringify([profile, seed]), () => estimateLoad(profile, seed));
+  const { sources, classes, ...length } = cachedLoad(JSON.stringify([profile, seed]), () =>
+    estimateLoad(profile, seed),
+  );
   const warnings = profileWarnings(options).map(({ text }) => text);
   return {
     profile: profile.name,

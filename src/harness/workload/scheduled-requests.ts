@@ -194,7 +194,7 @@ function countLoopStarts({ durationMs, levels }: OperationPlan, loop: ClosedLoop
   const startsMs: number[] = [];
   for (let i = 0; i < clients; i++) {
     const idleLevel = loop.idleUpTo(Math.floor((i * loop.clients) / clients));
-    for (let atMs = 0; atMs < durationMs; ) {
+    for (let atMs = 0; atMs < durationMs;) {
       const isActive = idleLevel < levels.levelAt(atMs);
       if (isActive) startsMs.push(atMs);
       atMs += isActive ? stepMs : minStepMs;

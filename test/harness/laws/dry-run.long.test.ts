@@ -1,10 +1,23 @@
 /** A run has the length and the rate that its dry run gives. The run is the real driver, in virtual time. */
 import { describe, expect, it } from 'vitest';
-import { gateProfileNames, loadProfile, loadProfiles, parameterNames, profileNames } from '../../../src/harness/profiles/load.ts';
+import {
+  gateProfileNames,
+  loadProfile,
+  loadProfiles,
+  parameterNames,
+  profileNames,
+} from '../../../src/harness/profiles/load.ts';
 import type { LoadClient } from '../../../src/harness/runner/client/index.ts';
 import { sum } from '../../../src/harness/stats/index.ts';
 import { DueHeap } from '../../../src/harness/workload/control-loop.ts';
-import { dryRun, measuredMs, type Profile, type Reply, TAIL_MS } from '../../../src/harness/workload/index.ts';
+import {
+  dryRun,
+  fitProfile,
+  measuredMs,
+  type Profile,
+  type Reply,
+  TAIL_MS,
+} from '../../../src/harness/workload/index.ts';
 import { MODELS } from '../../../src/harness/workload/models.ts';
 import { drive, ManualTime } from '../runner/worker/driven.ts';
 import { constant, PODS, profileOf } from '../workload/profiles.ts';
@@ -12,7 +25,7 @@ import { constant, PODS, profileOf } from '../workload/profiles.ts';
 const TOLERANCE = 0.1;
 const SERVICE_MS = 0.01;
 /** Keeps the number of requests small if only latency limits them. */
-const UNPACED_SERVICE_MS = 200;
+const UNPACED_REQUESTS_PER_CLIENT = 100;
 
 /** A clock that stays fast with many timers. */
 class HeapTime extends ManualTime {
@@ -65,7 +78,8 @@ function agreeableServer(time: HeapTime, serviceMs: number): LoadClient {
     ttlS: 3_600,
   };
   return {
-    call: (_request, _connection, _nowMs, caller) => void time.after(serviceMs, () => caller.answered(undefined, found)),
+    call: (_request, _connection, _nowMs, caller) =>
+      void time.after(serviceMs, () => caller.answered(undefined, found)),
     watch: (_request, _connection, { onCreated }) => {
       time.after(serviceMs, () => onCreated(1));
       const ignore = (): void => {};
@@ -79,7 +93,11 @@ async function assertTruthful(profile: Profile): Promise<void> {
   const plan = dryRun({ profile, seed: 1 });
   const isUnpaced = plan.sources.some(({ requestsPerS }) => requestsPerS === undefined);
   const time = new HeapTime();
-  const run = drive(profile, time, agreeableServer(time, isUnpaced ? UNPACED_SERVICE_MS : SERVICE_MS));
+  const run = drive(
+    profile,
+    time,
+    agreeableServer(time, isUnpaced ? measuredMs(profile) / UNPACED_REQUESTS_PER_CLIENT : SERVICE_MS),
+  );
   time.after(profile.warmup + measuredMs(profile) + TAIL_MS, () => run.driver.stop());
   await time.runUntil(run.isDone);
   const actionsEndMs = profile.actions.map((action) => profile.warmup + action.at + action.for);
@@ -99,6 +117,10 @@ const SHIPPED = [...profileNames(), ...gateProfileNames()];
 const SETTINGS: Record<string, string>[] = [
   { rate: '500' },
   { jobs: '2000', 'job-duration': '1h' },
+  { jobs: '3000', 'job-duration': '20s' },
+  { jobs: '20', system: 'tekton' },
+  { deployments: '50' },
+  { deployments: '3000', 'controller-qps': '500' },
   { leases: '6000', ttl: '10s' },
 ];
 
@@ -110,7 +132,10 @@ describe('a run has the length and the rate of its dry run', () => {
       (parameters) => [name, parameters] as const,
     ),
   );
-  it.each(variants)('with %s and %o', (name, parameters) => assertTruthful(loadProfiles([name], { parameters })[0]!));
+  it.each(variants)('with %s and %o', async (name, parameters) => {
+    const profile = loadProfiles([name], { parameters })[0]!;
+    for (const durationS of [undefined, 15]) await assertTruthful(fitProfile(profile, { durationS }));
+  });
 
   const objects = { pod: { ...PODS, preload: 100 } };
   const lease = { model: 'lease', object: 'pod', ttl: '10s', keepAlives: 10, keepAliveEvery: '3s' };
@@ -126,7 +151,7 @@ describe('a run has the length and the rate of its dry run', () => {
     { kind: 'closed', clients: 10 },
   ];
   const phases = [
-    { name: 'ramp', kind: 'ramp', duration: '5s', from: 0.2, to: 1 },
+    { name: 'low', kind: 'hold', duration: '5s', level: 0.3 },
     { name: 'hold', kind: 'hold', duration: '5s' },
   ];
   const runOf = (source: object, parts: object = {}): Profile =>
@@ -134,10 +159,15 @@ describe('a run has the length and the rate of its dry run', () => {
 
   it.each(MODELS)('with the model $name', async (model) => {
     if ('round' in model) {
-      expect(SHIPPED.flatMap((name) => loadProfile(name).sources.map((source) => source.model))).toContain(model.name);
+      const profiles = variants.flatMap(([name, parameters]) => loadProfiles([name], { parameters }));
+      expect(profiles.flatMap(({ sources }) => sources.map((source) => source.model))).toContain(model.name);
       return;
     }
-    const fields = { model: model.name, ...('object' in model.schema.shape && { object: 'pod' }), ...FIELDS[model.name] };
+    const fields = {
+      model: model.name,
+      ...('object' in model.schema.shape && { object: 'pod' }),
+      ...FIELDS[model.name],
+    };
     for (const arrivals of ARRIVALS) await assertTruthful(runOf({ ...fields, arrivals }));
   });
 
@@ -150,8 +180,13 @@ describe('a run has the length and the rate of its dry run', () => {
     for (const arrivals of [...ARRIVALS, constant('1000/s')]) await assertTruthful(runOf({ ...fields, arrivals }));
   });
 
-  it('with more operations than the dry run samples', () =>
-    assertTruthful(runOf({ ...lease, keepAlives: 1, keepAliveEvery: '20s', arrivals: constant('8000/s') })));
+  it('with a ramp of more operations than the dry run samples', () =>
+    assertTruthful(
+      runOf(
+        { ...lease, keepAlives: 1, keepAliveEvery: '20s', arrivals: constant('9000/s') },
+        { phases: [{ name: 'ramp', kind: 'ramp', duration: '10s', from: 1, to: 0 }] },
+      ),
+    ));
 
   it('with a last phase that sends nothing', () =>
     assertTruthful(

@@ -20,7 +20,9 @@ const run = (args: string) =>
 describeWithPeers(['etcd'], 'values above 1.5 MiB', () => {
   it.each(['lean', 'grpc-js'])('are written, read and watched by %s if etcd accepts them', async (client) => {
     const large = '--set value-size=5MB --set watchers=1 --etcd-flag=--max-request-bytes=10485760';
-    const { total, audit, watch } = JSON.parse((await run(`mixed-read-write ${SHORT} ${large} --client ${client}`)).stdout);
+    const { total, audit, watch } = JSON.parse(
+      (await run(`mixed-read-write ${SHORT} ${large} --client ${client}`)).stdout,
+    );
     expect([total.errors, audit.violations]).toEqual([0, []]);
     expect(Math.min(total.completed, watch.events)).toBeGreaterThan(0);
   });
@@ -30,14 +32,21 @@ describeWithPeers(['etcd'], 'values above 1.5 MiB', () => {
     ['lean', '5MB'],
     ['grpc-js', '5MB'],
   ])('stop the preload of %s at %s, with the name of the flag', async (client, size) => {
-    const { exitCode, stdout, stderr } = await run(`mixed-read-write ${SHORT} --set value-size=${size} --client ${client}`);
+    const { exitCode, stdout, stderr } = await run(
+      `mixed-read-write ${SHORT} --set value-size=${size} --client ${client}`,
+    );
     expect(exitCode).not.toBe(0);
     expect(stdout + stderr).toContain('--max-request-bytes');
   });
 
   it('fail a run in which etcd rejects less than 1% of the requests', async () => {
     const file = join(newDirectory(), 'rare.yaml');
-    const source = (name: string, rate: string) => ({ name, model: 'create', object: name, arrivals: { kind: 'constant', rate } });
+    const source = (name: string, rate: string) => ({
+      name,
+      model: 'create',
+      object: name,
+      arrivals: { kind: 'constant', rate },
+    });
     const profile = {
       schemaVersion: 1,
       name: 'rare',
@@ -49,7 +58,10 @@ describeWithPeers(['etcd'], 'values above 1.5 MiB', () => {
     writeFileSync(file, JSON.stringify(profile));
     const { verdict, warnings, reasons } = JSON.parse((await run(file)).stdout);
     expect(verdict).toBe('fail');
-    expect(warnings).toContainEqual({ code: 'request-too-large', text: expect.stringContaining('--max-request-bytes') });
+    expect(warnings).toContainEqual({
+      code: 'request-too-large',
+      text: expect.stringContaining('--max-request-bytes'),
+    });
     expect(reasons).toContainEqual(expect.objectContaining({ metric: 'total.errorShare', verdict: 'fail' }));
   });
 });

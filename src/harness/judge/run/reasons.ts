@@ -16,7 +16,7 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { DISK_METRICS, hasObservedMembers, memberChecks } from './disks.ts';
 import { findElectionConfounder, findMissConfounder, meetsThreshold } from './excuses.ts';
 import { isRead } from './request-mix.ts';
-import { GENERATOR_LOST , REQUEST_TOO_LARGE } from '../../results/run/faults.ts';
+import { GENERATOR_LOST, REQUEST_TOO_LARGE } from '../../results/run/faults.ts';
 import { findInterventions } from './interventions.ts';
 import type { RunRuling } from './rulings.ts';
 import { settleByProbe, WORKLOAD_PROBE_METRIC } from './workload-probe.ts';

@@ -72,6 +72,14 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
     expect((await etcd.control.status({})).dbSize).toBeGreaterThan(0.4 * quotaMiB * MIB);
   });
 
+  it('stop in time with values above the default request size', async () => {
+    const etcd = await startEtcd(128, 1, '--max-request-bytes=10485760');
+    const run = await etcd.run(`${puts('5MB', 100)} --duration 200s`);
+    expect(codes(run)).toContain('no-room');
+    expect([run.total.errors, run.audit.violations]).toEqual([0, []]);
+    await etcd.expectWritable();
+  });
+
   it('write nothing if the preload does not fit, and a dry run says so', async () => {
     const etcd = await startEtcd(95);
     const revision = (await etcd.control.status({})).header!.revision;
@@ -81,6 +89,15 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
     expect((await etcd.run('--set value-size=16kB --dry-run')).warnings).toEqual([expect.stringContaining('157 MiB')]);
     expect((await etcd.run('--dry-run')).warnings).toBeUndefined();
     expect((await etcd.control.status({})).header!.revision).toBe(revision);
+  });
+
+  it('are previewed with a warning if the search for Kubernetes data is partial', async () => {
+    const etcd = await startEtcd(95);
+    for (let batch = 0; batch < 50; batch++) {
+      const keys = Array.from({ length: 100 }, (_, i) => `/app/${10_000 + 100 * batch + i}`);
+      await etcd.control.txn({ success: keys.map((key) => ({ requestPut: { key } })) });
+    }
+    expect((await etcd.run('--dry-run')).warnings).toEqual([expect.stringContaining('too many keys to search')]);
   });
 
   it('leave room to delete a preload of small keys that only just fits', async () => {
