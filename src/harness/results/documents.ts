@@ -18,6 +18,10 @@ const SweepPointSchema = object({
   isComplete: flag,
   /** Whether the point met the SLO. Absent without one. */
   slo: verdict.optional(),
+  /** Whether the point met its thresholds, also without an SLO. */
+  verdict: verdict.optional(),
+  /** Absent if no watcher received an event. */
+  watchP99Ms: number.optional(),
   limitedBy: z.enum(['cpu', 'generator']).optional(),
 });
 export type SweepPoint = z.infer<typeof SweepPointSchema>;

@@ -51,6 +51,7 @@ export interface GeneratorPlacement {
 type Load = Omit<LoadTaskConfig, 'kind' | 'shard' | 'shards' | 'preloaded' | 'allowedBytes'> & {
   /** Undefined for members that etcdmark started. */
   readonly guard: QuotaGuard | undefined;
+  readonly duringPreload?: (() => Promise<void>) | undefined;
 };
 
 export interface Reports {
@@ -84,7 +85,11 @@ export class Generators {
   }
 
   /** Prepares the senders, and writes the preload unless `preloaded` supplies its ledgers. Rejects with NoRoomError if it does not fit. */
-  async prepareLoad({ guard, ...load }: Load, signal: Interrupt, preloaded?: readonly LedgerReport[]): Promise<void> {
+  async prepareLoad(
+    { guard, duringPreload, ...load }: Load,
+    signal: Interrupt,
+    preloaded?: readonly LedgerReport[],
+  ): Promise<void> {
     const shards = this.senders.length;
     const mostInFlight = Math.ceil((load.mostInFlight ?? Infinity) / shards);
     const writes = await interruptible(this.guardWrites(guard, load, preloaded === undefined), signal);
@@ -92,7 +97,7 @@ export class Generators {
     // The first watch process starts up during the preload.
     if (load.profile.watches.length > 0) this.watcher(0);
     const preparing = Promise.all(this.senders.map((sender, shard) => sender.prepare({ ...task, shard, preloaded })));
-    await interruptible(interruptible(preparing, writes?.signal), signal);
+    await interruptible(interruptible(Promise.all([preparing, duringPreload?.()]), writes?.signal), signal);
     this.prepared = { ...load, keyspace: buildKeyspace(load.profile, load.prefix, load.seed), watchers: [] };
   }
 

@@ -91,6 +91,8 @@ export interface RunProfileOptions extends GeneratorPlacement {
   readonly allowCompaction?: boolean | undefined;
   /** Skips the cleanup, for a target that is stopped right after the run. */
   readonly leaveKeys?: boolean | undefined;
+  /** Other work of this process, which is done while the generators preload. The workload starts after both. */
+  readonly duringPreload?: (() => Promise<void>) | undefined;
   /** A counter of the time for which this host was paused. */
   readonly readPausedS?: (() => number) | undefined;
   readonly signal: Interrupt;
@@ -316,7 +318,7 @@ class ProfileRun {
 
   private async prepare(): Promise<Generators> {
     const { options, control, profile, prefix } = this;
-    const { target, seed, clock, client, signal, preloadRetryMs } = options;
+    const { target, seed, clock, client, signal, preloadRetryMs, duringPreload } = options;
     const connect = { ...(await buildConnectOptions(target, control, client)), streamsLists: true };
     const mayCompact = options.allowCompaction ?? target.kind !== 'endpoints';
     const { remote, workers = remote ? undefined : chooseGeneratorCount([profile]) } = options;
@@ -333,7 +335,7 @@ class ProfileRun {
     );
     const guard = guardQuota(target, control, prefix, clock);
     await this.generators.prepareLoad(
-      { connect, profile, seed, prefix, guard, mayCompact, preloadRetryMs, mostInFlight: MAX_IN_FLIGHT },
+      { connect, profile, seed, prefix, guard, mayCompact, preloadRetryMs, duringPreload, mostInFlight: MAX_IN_FLIGHT },
       signal,
     );
     await this.generators.openWatches(control, target.version, signal);

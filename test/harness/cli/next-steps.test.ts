@@ -74,7 +74,7 @@ it('prints valid commands for verifying the volume of a plan', async () => {
 
 /** The commands that print the sentences of a file. The first match counts, and without one they are `run` and `assess`. */
 const PRINTERS: readonly (readonly [RegExp, ...string[]])[] = [
-  [/run\/sweep\.ts$/, 'run'],
+  [/run\/sweep(-answer)?\.ts$/, 'run'],
   [/gate\/(compare|conditions)/, 'compare'],
   // These steps are for the next night's run.
   [/gate\/newest/, 'run'],

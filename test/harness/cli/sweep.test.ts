@@ -136,7 +136,9 @@ describe('run --sweep', () => {
         { value: '1000', slo: 'fail' },
       ],
     });
-    expect(json().text).toMatch(/12,000\/s at clients=100\b.*p99<20ms: 6,000\/s at clients=10, missed at 12,000\/s\./);
+    expect(json().text).toMatch(
+      /^At least 6,000\/s at p99 < 20 ms; 12,000\/s missed it\. Peak.*12,000\/s at clients=100\./,
+    );
     expect(readFileSync(csv, 'utf8')).toMatch(
       /Parameter clients,Swept value,SLO,Limited by\n.*,10,10,pass,\n.*\n.*,1000,1000,fail,\n$/,
     );
@@ -169,30 +171,27 @@ describe('run --sweep', () => {
   });
 
   it.each([
-    ['lost data', { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }, 99, '1,000/s at clients=1, missed at 6,000/s.'],
+    ['lost data', { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }, 99, '6,000/s missed it.'],
     [
       'stopped early',
       { partial: true, warnings: [{ code: 'no-room', text: 'no room' }] },
       3,
-      'at least 1,000/s at clients=1.',
+      'clients=10 was inconclusive.',
     ],
   ])('gives no credit to a last point that %s', async (_, changes, code, text) => {
     const { exitCode, json } = await sweep('--sweep clients=1,10 --slo p99<20ms --json', (clients) =>
       clients === '10' ? changes : {},
     );
     expect(exitCode).toBe(code);
-    expect(json().text).toContain(`p99<20ms: ${text}`);
+    expect(json().text).toContain(`At least 1,000/s at p99 < 20 ms; ${text}`);
   });
 
   it.each([
-    ['1,10', 'at least 6,000/s at clients=10. Highest point that met p99<50ms: at least 6,000/s at clients=10.'],
-    [
-      '100,1000',
-      '12,000/s at clients=100. Highest point that met p99<50ms: 12,000/s at clients=100, missed at clients=1000.',
-    ],
+    ['1,10', 'At least 6,000/s at p99 < 50 ms; no point missed it. Peak throughput: at least 6,000/s at clients=10.'],
+    ['100,1000', 'At least 12,000/s at p99 < 50 ms; clients=1000 missed it. Peak throughput: 12,000/s at clients=100.'],
   ])('says what clients=%s leaves open', async (values, text) => {
     const { json } = await sweep(`--sweep clients=${values} --slo p99<50ms --json`);
-    expect(json().text).toBe(`Peak throughput: ${text}`);
+    expect(json().text).toBe(text);
   });
 
   it('does not expect a higher peak once throughput has leveled off', async () => {
@@ -215,13 +214,84 @@ describe('run --sweep', () => {
     expect([exitCode, json().reason]).toEqual([3, 'slo']);
   });
 
+  const lost = { warnings: [{ code: GENERATOR_LOST, text: 'a load generator was lost' }] };
+
+  it('is inconclusive if one point missed the SLO and the other is inconclusive', async () => {
+    const { exitCode, json } = await sweep('--sweep clients=100,1000 --slo p99<20ms --json', (clients) =>
+      clients === '100' ? lost : {},
+    );
+    expect(json().points.map(({ slo }) => slo)).toEqual(['inconclusive', 'fail']);
+    expect([exitCode, json().reason]).toEqual([3, 'slo']);
+  });
+
+  it('takes no peak from an inconclusive point', async () => {
+    const { json } = await sweep('--sweep clients=10,100 --slo p99<20ms --json', (clients) =>
+      clients === '100' ? lost : {},
+    );
+    expect(json().text).toMatch(/Peak throughput: at least 6,000\/s/);
+  });
+
+  it('warns in the headline if the test setup limited a deciding point', async () => {
+    const generator = { ...point('1').generator, saturated: true };
+    const limited = (value: string) =>
+      sweep('--sweep clients=10,100,1000 --slo p99<20ms', (clients) => (clients === value ? { generator } : {}));
+    expect((await limited('100')).stdout).toMatch(/^! At least 6,000.*generator\s+limited/s);
+    expect((await limited('1000')).stdout).toMatch(/^✓ At least 6,000/);
+  });
+
+  /** Sweeps a parameter other than the clients. The points at the indexes in `failing` have errors. */
+  function sweepValues(list: string, failing: number[], flags = '') {
+    const { parameter, values } = parseSweep(list, '--sweep');
+    let index = -1;
+    return sweep(`--sweep ${list} ${flags}`.trim(), () => {
+      const { total, watch } = point('1');
+      const errors = failing.includes(++index) ? 3 : 0;
+      return {
+        ...point('1'),
+        command: `etcdmark run mixed-read-write --sweep ${list} --report a.html`,
+        cluster: { parameters: { [parameter]: values[index] } },
+        profile: { name: 'mixed-read-write', thresholds: [{ metric: 'total.errors', comparison: '=', value: 0 }] },
+        total: { ...total, errors },
+        watch: { ...watch, deliveryMs: { ...watch.deliveryMs, p99: 77 } },
+      };
+    });
+  }
+
+  it.each([
+    [[], 0, /^✓ .* watchers=100; no point failed/],
+    [[1, 2], 0, /^✓ .* watchers=1; watchers=10 failed/],
+    [[1], 0, /^! .* watchers=100; the smaller watchers=10\s+failed/],
+    [[0, 1, 2], 99, /^✗ No point passed/],
+  ])('answers in watchers if the points %j have errors', async (failing, code, headline) => {
+    const { exitCode, stdout } = await sweepValues('watchers=1,10,100', failing);
+    expect(exitCode).toBe(code);
+    expect(stdout).toMatch(headline);
+    expect(stdout).toMatch(/Watch p99[^]*77 ms/);
+  });
+
+  it.each([
+    ['watchers=10,100', 'watchers=10,18,32,56,100'],
+    ['watchers=0,10', 'watchers=0,3,5,8,10'],
+    ['watchers=1,3', 'watchers=1,2,3'],
+    ['keys=30k,60k', 'keys=30k,36k,42k,50k,60k'],
+    ['value-size=256B,4kB', 'value-size=256B,510B,1000B,2000B,4kB'],
+    ['reads=0,100%', 'reads=0,25%,50%,75%,100%'],
+    ['watchers=1,2', undefined],
+    ['watchers=100,120', undefined],
+  ])('narrows %s down to %s', async (list, narrower) => {
+    const { stdout } = await sweepValues(list, [1]);
+    expect(/--sweep[\s\\]+'?([^\s']+)/.exec(stdout)?.[1]).toBe(narrower);
+    expect(stdout).not.toContain('a.html');
+    if (narrower) expect((await sweepValues(narrower, [])).exitCode).toBe(0);
+  });
+
   it('does not count a last point whose volume failed', async () => {
     const warnings = [{ code: 'volume-failed', text: 'the volume is read-only' }];
     const { exitCode, json } = await sweep('--sweep clients=1,10 --slo p99<20ms --json', (clients) =>
       clients === '10' ? { warnings } : {},
     );
     expect([exitCode, json().verdict, json().points[1].slo]).toEqual([1, 'inconclusive', 'inconclusive']);
-    expect(json().text).not.toContain('clients=10');
+    expect(json().text).not.toContain('6,000/s');
   });
 
   it('keeps the finished points if a later one cannot run', async () => {
@@ -304,14 +374,40 @@ describe('reports', () => {
 
   it('credits a separate run only with its own SLO', () => {
     const { text } = withHeadline(bundle([withLimit('10', 'p99<20ms'), withLimit('100', 'p99<1s')]));
-    expect(text).toMatch(/p99<20ms: at least 6,000\/s at clients=10\..*p99<1s: at least 12,000\/s at clients=100\./);
+    expect(text).toMatch(/6,000\/s at p99 < 20 ms.*12,000\/s at p99 < 1 s/);
+  });
+
+  it.each([
+    ['p99<20ms', 7_000, /do not rank/],
+    ['p99<20ms', 12_500, /do not rank/],
+    ['p99<20ms', 20_000, /limits differ/],
+  ])('ranks two sweeps with %s and %d/s only if their ranges are apart', (slo, ratePerS, text) => {
+    const older = [withLimit('10', slo), withLimit('100', slo)];
+    const newer = older.map((run) => ({
+      ...run,
+      target: { ...run.target, version: '3.7.3' },
+      total: { ...run.total, ratePerS },
+    }));
+    expect(withHeadline(bundle([...older, ...newer])).text).toMatch(text);
+  });
+
+  it.each([
+    [1, undefined],
+    [2, 'generator'],
+  ])('judges a saturated generator by a faster point with %d generators', (workers, limit) => {
+    const { generator } = point('1');
+    const runs = [
+      point('10', { generator: { ...generator, workers: 1, saturated: true } }),
+      point('100', { generator: { ...generator, workers } }),
+    ];
+    expect(sweepsToShow(runs)![0]!.points[0].limitedBy).toBe(limit);
   });
 
   it('does not turn a separate run that failed into a pass', async () => {
     const heading = async (clients: string) =>
       (await render(bundle([withLimit('1', 'p99<20ms'), withLimit(clients, 'p99<20ms')]), 'text')).split('\n\n')[0];
-    expect(await heading('10')).toMatch(/✓ Peak/);
-    expect(await heading('100')).not.toMatch(/✓ Peak/);
+    expect(await heading('10')).toMatch(/✓ At least/);
+    expect(await heading('100')).not.toMatch(/✓ At least/);
     expect(await heading('100')).toMatch(/clients=100\s+did\s+not\s+pass/);
   });
 
@@ -330,8 +426,8 @@ describe('reports', () => {
     const metrics = { cpuPercent: 30, usedCpus: 0.6, otherProgramsCpus: 1.1, idleCpus: 0, cpuDeniedPercent: 70 };
     const runs = [
       point('1'),
-      point('10', { generator: { ...point('1').generator, saturated: true } }),
-      point('100', { samples: [1, 2].map((t) => ({ t, member: 'm1', metrics })) }),
+      point('100', { generator: { ...point('1').generator, saturated: true } }),
+      point('1000', { samples: [1, 2].map((t) => ({ t, member: 'm1', metrics })) }),
     ];
     expect(sweepsToShow(runs)![0]!.points.map(({ limitedBy }) => limitedBy)).toEqual([undefined, 'generator', 'cpu']);
   });
@@ -354,7 +450,7 @@ describe('reports', () => {
     const doubtful = { ...withLimit('100', 'p99<20ms'), warnings: [{ code: GENERATOR_LOST, text: 'lost' }] };
     expect(await render(bundle(met), 'text')).not.toMatch(/marks|single run/);
     const text = await render(bundle([...met, doubtful, withLimit('1000', 'p99<20ms')]), 'text');
-    expect(text).toMatch(/inconclusive\s+at\s+12,000\/s[^]*\? marks an incomplete.*\n +✗ marks a point that missed/);
+    expect(text).toMatch(/12,000\/s\s+was\s+inconclusive[^]*\? marks an incomplete.*\n +✗ marks a point that missed/);
   });
 
   it('gives the swept value as a number in CSV', () => {

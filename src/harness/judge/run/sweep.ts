@@ -11,6 +11,7 @@ import { runWaits } from './timeline.ts';
 
 export interface Point extends SweepPoint {
   readonly run: Run;
+  readonly verdict: Verdict;
 }
 
 /** Runs that differ only in one parameter. */
@@ -36,7 +37,7 @@ export function findSweeps(runs: readonly Run[]): Sweep[] | undefined {
     countValues(group, parameter) === group.length && (group.length > 1 || group[0]!.sweep !== undefined);
   if (!groups.every(isSweep)) return undefined;
   return groups.map((group) => {
-    const points = group.map((run) => toPoint(run, parameter)).sort((a, b) => a.amount - b.amount);
+    const points = group.map((run) => toPoint(run, parameter, group)).sort((a, b) => a.amount - b.amount);
     return {
       parameter,
       conditions: shared[sorted.indexOf(group[0]!)]!,
@@ -65,9 +66,15 @@ function countValues(runs: readonly Run[], parameter: string): number {
   return new Set(runs.map((run) => amountOf(run, parameter))).size;
 }
 
-function toPoint(run: Run, parameter: string): Point {
-  const { total, server } = run;
-  const slo = judgeSlo(run);
+/** A sweep of these parameters asks for a throughput. Any other sweep asks for a value of its parameter. */
+export function setsThroughput(parameter: string): boolean {
+  return parameter === 'clients' || parameter === 'rate';
+}
+
+function toPoint(run: Run, parameter: string, sweep: readonly Run[]): Point {
+  const { total, server, watch, profile } = run;
+  const verdict = judgePoint(run);
+  const hasSlo = givenThresholds(run).length > 0 || firstResponseLimit(profile.thresholds) !== undefined;
   return {
     run,
     value: run.cluster!.parameters![parameter]!,
@@ -78,8 +85,10 @@ function toPoint(run: Run, parameter: string): Point {
     errors: total.errors,
     walFsyncP99Ms: server.walFsyncMs.p99,
     isComplete: !run.partial && isValid(run),
-    slo,
-    limitedBy: findOwnLimit(run, slo),
+    slo: hasSlo ? verdict : undefined,
+    verdict,
+    watchP99Ms: watch.deliveryMs.p99 ?? undefined,
+    limitedBy: findOwnLimit(run, verdict, parameter, sweep),
   };
 }
 
@@ -97,9 +106,8 @@ export function givenThresholds({ profile }: Run): Threshold[] {
   return (profile.thresholds ?? []).filter(({ source }) => source?.startsWith('--slo '));
 }
 
-/** A point meets the SLO if it meets every threshold, including those on errors. Undefined without an SLO. */
-function judgeSlo(run: Run): Verdict | undefined {
-  if (givenThresholds(run).length === 0 && firstResponseLimit(run.profile.thresholds) === undefined) return undefined;
+/** A point passes if it meets every threshold, including those on errors. */
+function judgePoint(run: Run): Verdict {
   if (hasLostData(run)) return 'fail';
   if (!isValid(run)) return 'inconclusive';
   const isAsMeasured = run.facts?.onlyThresholds === true;
@@ -113,10 +121,20 @@ function judgeSlo(run: Run): Verdict | undefined {
 }
 
 /** What limited the point, other than the target. A member's own CPU limit or single thread is part of the target. */
-function findOwnLimit(run: Run, slo: Verdict | undefined): SweepPoint['limitedBy'] {
-  if ((slo ?? 'pass') === 'pass' && hasDeliveredRate(run)) return undefined;
-  if (isLimitedByHostCpu(run, slo)) return 'cpu';
-  return run.generator.saturated ? 'generator' : undefined;
+function findOwnLimit(run: Run, verdict: Verdict, parameter: string, sweep: readonly Run[]): SweepPoint['limitedBy'] {
+  if (verdict === 'pass' && hasDeliveredRate(run)) return undefined;
+  if (isLimitedByHostCpu(run, verdict)) return 'cpu';
+  return isLimitedByGenerator(run, parameter, sweep) ? 'generator' : undefined;
+}
+
+/** Saturated generators did not hold the throughput down if no more of them sent more at a higher load. */
+function isLimitedByGenerator(run: Run, parameter: string, sweep: readonly Run[]): boolean {
+  const refutes = (other: Run): boolean =>
+    !other.partial &&
+    amountOf(other, parameter)! > amountOf(run, parameter)! &&
+    other.total.ratePerS > run.total.ratePerS &&
+    (other.generator.workers ?? 1) <= (run.generator.workers ?? 1);
+  return run.generator.saturated && !(setsThroughput(parameter) && sweep.some(refutes));
 }
 
 /** False for a workload without a rate. */
@@ -126,27 +144,69 @@ function hasDeliveredRate({ schedule, profile, total }: Run): boolean {
 }
 
 /** A small shortage can raise a p99, but does not limit throughput. */
-function isLimitedByHostCpu(run: Run, slo: Verdict | undefined): boolean {
+function isLimitedByHostCpu(run: Run, verdict: Verdict): boolean {
   const shortage = cpuShortage(runWaits(run));
   if (shortage === undefined || (originOf(shortage) !== 'host' && shortage.id !== 'crowded')) return false;
   if (100 * shortage.share >= DEFAULT_THRESHOLDS.cpuDenied.value) return true;
   return (
-    slo === 'inconclusive' && thresholdRulings(run).some((ruling) => ruling.id === 'limit' && ruling.doubt === 'cpu')
+    verdict === 'inconclusive' &&
+    thresholdRulings(run).some((ruling) => ruling.id === 'limit' && ruling.doubt === 'cpu')
   );
 }
 
-/** The complete point with the highest throughput. */
+/** The point with the highest throughput, among those that are complete and not inconclusive. */
 export function findPeak(points: readonly Point[]): Point | undefined {
-  return points.filter(({ isComplete }) => isComplete).sort((a, b) => b.ratePerS - a.ratePerS)[0];
+  return points
+    .filter(({ isComplete, verdict }) => isComplete && verdict !== 'inconclusive')
+    .sort((a, b) => b.ratePerS - a.ratePerS)[0];
 }
 
 /** Source: assumed; a smaller gain between two single runs may be noise. */
 const RISING_FACTOR = 1.1;
 
-/** True if throughput peaked at the last complete point and was still rising, so that the real peak may be higher. */
-export function isStillRising(points: readonly Point[]): boolean {
-  const [last, before] = points.filter(({ isComplete }) => isComplete).reverse();
-  return before !== undefined && last === findPeak(points) && last!.ratePerS > RISING_FACTOR * before.ratePerS;
+/** True if the peak was limited by the test setup, was exceeded by an inconclusive point, or came last while throughput still rose. */
+export function mayPeakHigher(points: readonly Point[], peak: Point): boolean {
+  const complete = points.filter(({ isComplete }) => isComplete);
+  const [last, before] = complete.toReversed();
+  const isRising = before !== undefined && last === peak && peak.ratePerS > RISING_FACTOR * before.ratePerS;
+  return isRising || peak.limitedBy !== undefined || complete.some(({ ratePerS }) => ratePerS > peak.ratePerS);
+}
+
+/** The points around the highest load that meets the thresholds. */
+export interface Bracket {
+  /** The passing point with the highest throughput, or with the largest value if the parameter sets no throughput. */
+  readonly best: Point | undefined;
+  /** The first point above `best` that did not pass. */
+  readonly next: Point | undefined;
+  /** The first point above `best` that failed. */
+  readonly failed: Point | undefined;
+  /** The first point below `best` that failed. */
+  readonly failedBelow: Point | undefined;
+  /** What limited a deciding point, other than the target. */
+  readonly limitedBy: SweepPoint['limitedBy'];
+}
+
+export function findBracket({ parameter, points }: Pick<Sweep, 'parameter'> & { points: readonly Point[] }): Bracket {
+  const passed = points.filter(({ isComplete, verdict }) => isComplete && verdict === 'pass');
+  const isThroughput = setsThroughput(parameter);
+  const best = isThroughput ? findPeak(passed) : passed.at(-1);
+  const above = points.filter(({ amount }) => amount > (best?.amount ?? -Infinity));
+  const next = above.find(({ verdict }) => verdict !== 'pass');
+  return {
+    best,
+    next,
+    failed: above.find(({ verdict }) => verdict === 'fail'),
+    failedBelow: points.find((point) => point.verdict === 'fail' && !above.includes(point)),
+    // The setup can lower the throughput of a point that passed, but not its value.
+    limitedBy: next?.limitedBy ?? (isThroughput ? best?.limitedBy : undefined),
+  };
+}
+
+/** True if the first sweep's limit is certainly below a point that the second one passed. */
+export function isBelow(parameter: string, { best, failed, limitedBy }: Bracket, { best: other }: Bracket): boolean {
+  if (failed === undefined || other === undefined || (limitedBy ?? failed.limitedBy) !== undefined) return false;
+  if (!setsThroughput(parameter)) return failed.amount <= other.amount;
+  return RISING_FACTOR * Math.max(failed.ratePerS, best?.ratePerS ?? 0) < other.ratePerS;
 }
 
 export interface SweepRuling {
@@ -154,16 +214,18 @@ export interface SweepRuling {
   readonly reason: 'audit' | 'partial' | 'slo' | 'ok';
 }
 
-/** The worst ruling of the sweeps. A profile's own latency threshold is reported, but only --slo decides. */
+/** The worst ruling of the sweeps. A profile's own latency threshold is reported, but only --slo and errors decide. */
 export function judgeSweeps(sweeps: readonly Sweep[]): SweepRuling {
   if (sweeps.some(({ points }) => points.some(({ run }) => hasLostData(run))))
     return { verdict: 'fail', reason: 'audit' };
   if (sweeps.some(({ points, notMeasured }) => notMeasured.length > 0 || points.some((point) => !point.isComplete)))
     return { verdict: 'inconclusive', reason: 'partial' };
   const missed = sweeps.filter(
-    ({ points }) => givenThresholds(points[0].run).length > 0 && !points.some(({ slo }) => slo === 'pass'),
+    ({ points }) =>
+      (givenThresholds(points[0].run).length > 0 || points.every(({ errors }) => errors > 0)) &&
+      !points.some(({ verdict }) => verdict === 'pass'),
   );
   if (missed.length === 0) return { verdict: 'pass', reason: 'ok' };
-  const isCertain = missed.some(({ points }) => points.every(({ slo }) => slo === 'fail'));
+  const isCertain = missed.some(({ points }) => points.every(({ verdict }) => verdict === 'fail'));
   return { verdict: isCertain ? 'fail' : 'inconclusive', reason: 'slo' };
 }

@@ -189,7 +189,10 @@ function answerLines(block: Answer, options: Layout): string[] {
   const word = verdict && namesVerdict ? `${MARKS[verdict].word.toUpperCase()}  ` : '';
   const head = verdict ? `${MARKS[block.badge?.mark ?? verdict].sign} ${word}` : '';
   const context = [about, partial && 'stopped early'].filter(Boolean).join(' · ');
-  const lines = [paint(verdict ?? 'bold', head, options) + paint('bold', hanging(text, head.length, options), options)];
+  const lines = [
+    paint(block.badge?.mark ?? verdict ?? 'bold', head, options) +
+      paint('bold', hanging(text, head.length, options), options),
+  ];
   if (detail) lines.push(...renderLines({ type: 'paragraph', text: detail }, options));
   if (second) lines.push((sign(second.mark, options) || '  ') + hanging(second.text, 2, options));
   if (context) lines.push(...renderLines({ type: 'note', text: context }, options));

@@ -3,6 +3,7 @@ import { MIB } from '../../../common/base/byte-units.ts';
 import { estimateBackupPassS } from '../../backup/time-estimate.ts';
 import type { TargetSpec } from '../../cluster/index.ts';
 import type { Step } from '../../progress/progress.ts';
+import { sum } from '../../stats/index.ts';
 import type { Profile } from '../../workload/index.ts';
 import { runDurationS } from './knee.ts';
 import type { WithBackup } from '../targets/started-members.ts';
@@ -11,6 +12,8 @@ import type { WithBackup } from '../targets/started-members.ts';
 const START_S = 7;
 /** Overhead of starting the load generators and running the final consistency check. */
 export const WORKLOAD_OVERHEAD_S = 2;
+/** The rate at which objects are preloaded, checked and deleted. Source: 10,000 keys took 2 to 3 s with etcd 3.6. */
+const PRELOAD_OBJECTS_PER_S = 5_000;
 const FILL_BYTES_PER_S = 20 * MIB;
 
 export interface LoadSteps {
@@ -30,6 +33,7 @@ export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size
   const { durationS, databaseBytes = 0, backup } = size;
   const members = spec.kind === 'endpoints' ? 0 : spec.members;
   const startS = START_S + (backup === undefined ? 0 : members * estimateBackupPassS(backup.bytes));
+  const preloadS = sum(Object.values(profile.objects), ({ preload }) => preload) / PRELOAD_OBJECTS_PER_S;
   return {
     name,
     start:
@@ -40,7 +44,10 @@ export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size
       databaseBytes > 0 && backup === undefined
         ? { phase: 'filling the database', aboutS: databaseBytes / FILL_BYTES_PER_S }
         : undefined,
-    load: { phase: `${name}: sending the load`, aboutS: runDurationS(profile, durationS) + WORKLOAD_OVERHEAD_S },
+    load: {
+      phase: `${name}: sending the load`,
+      aboutS: preloadS + runDurationS(profile, durationS) + WORKLOAD_OVERHEAD_S,
+    },
   };
 }
 

@@ -57,7 +57,7 @@ export function publishRequests(
 
 export type FindKnee = (options: MeasureRunOptions & { readonly onSoFar: (run: Run) => void }) => Promise<Knee>;
 
-interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote'> {
+interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote' | 'duringPreload'> {
   readonly spec: TargetSpec;
   /** This workload's steps, which must already be in the progress plan. */
   readonly steps: LoadSteps;
@@ -117,7 +117,7 @@ async function runOnFreshTarget(load: Load, args: LoadArguments, context: TaskCo
 type RunOptions = Omit<MeasureRunOptions, 'target'>;
 
 async function runOptions(
-  { spec, facts, described, planned, profile, prefix, remote }: Load,
+  { spec, facts, described, planned, profile, prefix, remote, duringPreload }: Load,
   { connection }: Target,
   args: LoadArguments,
   context: TaskContext,
@@ -125,7 +125,7 @@ async function runOptions(
   const isStartedHere = spec.kind !== 'endpoints';
   return {
     profile,
-    ...definedOf({ prefix, remote }),
+    ...definedOf({ prefix, remote, duringPreload }),
     clock: context.clock,
     signal: context.signal,
     preloadRetryMs: context.preloadRetryMs,

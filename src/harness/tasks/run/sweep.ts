@@ -19,7 +19,7 @@ import { describeLoad, resolveWorkload, type RunArguments, withGenerators } from
 import { RUN_OPTIONS } from './options.ts';
 import type { SweepRequest } from './sweep-option.ts';
 
-/** Receives a finished point before the next one starts. */
+/** Receives a finished point while the next one preloads. */
 type OnRun = (run: Run) => Promise<void>;
 
 interface PlannedPoint extends ReturnType<typeof resolveWorkload> {
@@ -85,15 +85,20 @@ async function sweep(
 ): Promise<ResultOf<'runs'>> {
   const { clock, signal, progress, timeCpu = timeCpuSuite } = context;
   const points = planned.map(({ own, ...point }) => ({ ...point, args: { ...shared, ...own } }));
-  const notes: string[] = [];
-  for (const { profile, spec, args } of points) notes.push(...(await runPreflightChecks([profile], spec, args)));
-  for (const text of new Set(notes)) progress.note(text);
+  // The points of a disk model share their target, so one check covers them.
+  for (let i = 0; i < points.length; i += request.values.length) {
+    const { spec, args } = points[i]!;
+    const profiles = points.slice(i, i + request.values.length).map(({ profile }) => profile);
+    for (const text of await runPreflightChecks(profiles, spec, args)) progress.note(text);
+  }
   const steps = points.map(({ name, profile, spec, args }) => loadSteps(name, profile, spec, args));
   progress.plan(steps.flatMap((own) => orderSteps(own)));
   const { parameter, values } = request;
   let startedAt = '';
   const runs: Run[] = [];
   let failure: string | undefined;
+  let storing: Promise<void> | undefined;
+  const storeLastRun = (): Promise<void> => (storing = onRun(runs.at(-1)!));
   // The CPU speed after one point is also the speed before the next.
   let speed: SuiteTimes | undefined;
   const timeCpuOnce = (): SuiteTimes => {
@@ -107,18 +112,23 @@ async function sweep(
       if (i % values.length === 0) startedAt = new Date(clock.wallMs()).toISOString();
       const measure = async (): Promise<Run> => {
         const load = { profile, spec, steps: steps[i]!, ...(await describeLoad(profile, args, context)) };
-        return measureWorkload({ ...load, remote: await place() }, args, { ...context, timeCpu: timeCpuOnce });
+        return measureWorkload(
+          { ...load, remote: await place(), duringPreload: i > 0 ? storeLastRun : undefined },
+          args,
+          { ...context, timeCpu: timeCpuOnce },
+        );
       };
-      const measured = await unlessInterrupted(measure(), signal).catch((error: unknown) => {
-        if (runs.length === 0 || !(error instanceof OperationError || error instanceof UsageError)) throw error;
-        failure = `${name} could not run: ${error.message}`;
-      });
+      const measured = await unlessInterrupted(measure(), signal)
+        .finally(() => storing)
+        .catch((error: unknown) => {
+          if (runs.length === 0 || !(error instanceof OperationError || error instanceof UsageError)) throw error;
+          failure = `${name} could not run: ${error.message}`;
+        });
       if (!measured) return;
       const run = { ...measured, sweep: { parameter, values: [...values], startedAt } };
       runs.push(run);
       speed = run.cpuSuite?.after;
-      if (i === points.length - 1 || signal.aborted || mustStopAfter(run)) return;
-      await onRun(run);
+      if (signal.aborted || mustStopAfter(run)) return;
     }
   });
   if (runs.length === 0) signal.throwIfAborted();

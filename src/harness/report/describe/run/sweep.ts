@@ -1,21 +1,8 @@
 /** Describes one or more sweeps: a row per point, and latency against throughput. */
-import {
-  findPeak,
-  givenThresholds,
-  hasLostData,
-  isStillRising,
-  judgeSweeps,
-  type Point,
-} from '../../../judge/run/sweep.ts';
+import { hasLostData, judgeSweeps, type Point, setsThroughput } from '../../../judge/run/sweep.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { capitalize, formatCount, formatMs, formatRate } from '../../../format/figures.ts';
-import {
-  firstResponseLimit,
-  formatCluster,
-  parsePercentile,
-  type Run,
-  targetText,
-} from '../../../results/run/index.ts';
+import { formatCluster, targetText } from '../../../results/run/index.ts';
 import {
   answer,
   type Blocks,
@@ -24,6 +11,7 @@ import {
   type DataTable,
   htmlOnly,
   type Item,
+  MARKS,
   paste,
   reportOnly,
   section,
@@ -32,6 +20,7 @@ import { sweepChart } from '../../charts/sweep.ts';
 import type { NamedSweep } from '../../sweeps.ts';
 import { reproduceSection } from '../parts.ts';
 import { ifKnown, joined } from '../phrases.ts';
+import { sweepAnswer } from './sweep-answer.ts';
 import { listText } from '../../../wording/wording.ts';
 
 const LIMITS = {
@@ -45,11 +34,6 @@ const LIMITS = {
   },
 } as const;
 
-const LEGEND: readonly Item[] = [
-  { mark: 'inconclusive', text: 'marks an incomplete point, or a miss that the test setup could explain.' },
-  { mark: 'fail', text: 'marks a point that missed the SLO.' },
-];
-
 export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'runs'>): Blocks {
   const [{ parameter, points }] = sweeps as [NamedSweep];
   const { run } = points[0];
@@ -58,11 +42,13 @@ export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'
   const verdict = result.verdict ?? ruling.verdict;
   const partial = result.reason === 'partial' || ruling.reason === 'partial';
   const commands = [...new Set(sweeps.flatMap((sweep) => sweep.points.map((point) => point.run.command)))].join('\n');
-  const [text, ...details] = [...lostDataTexts(sweeps), ...headlineTexts(sweeps), ...ownVerdicts];
+  const { texts, hasCaveat, next } = sweepAnswer(sweeps);
+  const [text, ...details] = [...lostDataTexts(sweeps), ...texts, ...ownVerdicts];
   return [
     answer({
       subject: `Sweep of ${parameter}`,
       verdict: verdict === 'pass' && ownVerdicts.length > 0 ? undefined : verdict,
+      ...(verdict === 'pass' && hasCaveat && { badge: { mark: 'warning', word: MARKS.warning.word } }),
       partial,
       text: text!,
       detail: details.join(' ') || undefined,
@@ -70,6 +56,7 @@ export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'
       startedAt: run.startedAt,
       comparison: pointTable(sweeps),
       notes: [...unfinishedNotes(sweeps, result), ...pointNotes(sweeps), ...tableNotes(sweeps)],
+      next,
     }),
     htmlOnly(
       section(
@@ -102,55 +89,6 @@ function ownVerdictTexts(sweeps: readonly NamedSweep[]): string[] {
   return names.length === 0 ? [] : [`The ${names.length === 1 ? 'run' : 'runs'} at ${listText(names)} did not pass.`];
 }
 
-function headlineTexts(sweeps: readonly NamedSweep[]): string[] {
-  if (sweeps.every(({ points }) => points.every(({ run }) => run.partial))) return ['No point finished.'];
-  const at = ({ parameter }: NamedSweep, point: Point): string =>
-    `${formatRate(point.ratePerS)} at ${parameter}=${point.value}`;
-  const each = (some: readonly NamedSweep[], textOf: (sweep: NamedSweep) => string): string =>
-    some.map((sweep) => joined([textOf(sweep), sweep.name && `(${sweep.name})`], ' ')).join('; ');
-  const peaks = each(sweeps, (sweep) => {
-    const peak = findPeak(sweep.points);
-    return peak ? joined([isStillRising(sweep.points) && 'at least', at(sweep, peak)], ' ') : 'not measured';
-  });
-  // Separate runs can each have their own SLO.
-  const slosOf = ({ points }: NamedSweep): string[] => points.map(({ run }) => sloText(run));
-  const met = [...new Set(sweeps.flatMap(slosOf))].filter(Boolean).map((slo) => {
-    const own = sweeps.filter((sweep) => slosOf(sweep).includes(slo));
-    const hasMet = (point: Point): boolean => point.slo === 'pass' && sloText(point.run) === slo;
-    if (!own.some(({ points }) => points.some(hasMet))) return `No point met ${slo}.`;
-    const highest = each(own, (sweep) => {
-      const passed = sweep.points.filter(hasMet);
-      const [last, fastest] = [passed.at(-1), findPeak(passed)];
-      if (last === undefined || fastest === undefined) return 'none';
-      const isKnown = fastest === last || fastest === findPeak(sweep.points);
-      const bound = upperBoundText(sweep, last);
-      return joined(
-        [`${bound ? '' : 'at least '}${at(sweep, last)}`, !isKnown && `after ${at(sweep, fastest)}`, bound],
-        ', ',
-      );
-    });
-    return `Highest point that met ${slo}: ${highest}.`;
-  });
-  return [`Peak throughput: ${peaks}.`, ...met];
-}
-
-/** The limit lies between the last point that met the SLO and the next. Undefined if no later point tested that SLO. */
-function upperBoundText({ parameter, points }: NamedSweep, last: Point): string | undefined {
-  const next = points
-    .slice(points.indexOf(last) + 1)
-    .find(({ run, isComplete }) => isComplete && sloText(run) === sloText(last.run));
-  if (next === undefined) return undefined;
-  const where = next.ratePerS > last.ratePerS ? formatRate(next.ratePerS) : `${parameter}=${next.value}`;
-  return `${next.slo === 'fail' ? 'missed' : 'inconclusive'} at ${where}`;
-}
-
-/** Empty without an SLO. */
-function sloText(run: Run): string {
-  const given = new Set(givenThresholds(run).map(({ source = '' }) => source.replace('--slo ', '')));
-  const own = firstResponseLimit(run.profile.thresholds);
-  return given.size > 0 || !own ? listText(given) : `p${parsePercentile(own.quantile)}<${own.limitMs}ms`;
-}
-
 /** The workload and the targets, without what the rows name. */
 function aboutText(sweeps: readonly NamedSweep[]): string {
   const loads = sweeps.map(({ parameter, points: [{ run }] }) => {
@@ -163,21 +101,32 @@ function aboutText(sweeps: readonly NamedSweep[]): string {
 
 function pointTable(sweeps: readonly NamedSweep[]): DataTable {
   const all = sweeps.flatMap(({ points }) => points);
-  const hasSlo = all.some(({ slo }) => slo !== undefined);
+  const hasMarks =
+    !setsThroughput(sweeps[0]!.parameter) || all.some(({ slo, verdict }) => slo !== undefined || verdict !== 'pass');
+  const hasWatches = all.some(({ watchP99Ms }) => watchP99Ms !== undefined);
   const hasLimits = all.some((point) => limitText(point) !== '');
   const ms = (value: number | null): string => ifKnown(value, formatMs) ?? '–';
   const rows = sweeps.flatMap((sweep) =>
     sweep.points.map((point): Cell[] => [
-      { mark: hasSlo ? (point.slo ?? 'info') : undefined, text: pointName(sweep, point) },
+      { mark: hasMarks ? point.verdict : undefined, text: pointName(sweep, point) },
       formatRate(point.ratePerS),
       ms(point.p50Ms),
       ms(point.p99Ms),
+      ...(hasWatches ? [ms(point.watchP99Ms ?? null)] : []),
       formatCount(point.errors),
       ms(point.walFsyncP99Ms),
       ...(hasLimits ? [limitText(point) || '–'] : []),
     ]),
   );
-  const columns = ['Point', 'Throughput', 'p50', 'p99', 'Errors', 'WAL fsync p99'];
+  const columns = [
+    'Point',
+    'Throughput',
+    'p50',
+    'p99',
+    ...(hasWatches ? ['Watch p99'] : []),
+    'Errors',
+    'WAL fsync p99',
+  ];
   return { columns: hasLimits ? [...columns, 'Limited by'] : columns, rows };
 }
 
@@ -191,8 +140,18 @@ function tableNotes(sweeps: readonly NamedSweep[]): Item[] {
   const all = sweeps.flatMap(({ points }) => points);
   const limits = new Set(all.flatMap(({ limitedBy }) => (limitedBy ? LIMITS[limitedBy].text : [])));
   const noise = sweeps.length > 1 ? ['Each point is a single run, so a small difference may be noise.'] : [];
+  const hasSlo = all.some(({ slo }) => slo !== undefined);
+  const legend: Item[] = [
+    { mark: 'inconclusive', text: 'marks an incomplete point, or a miss that the test setup could explain.' },
+    {
+      mark: 'fail',
+      text: hasSlo
+        ? 'marks a point that missed the SLO.'
+        : 'marks a point that failed a threshold, such as the one on errors.',
+    },
+  ];
   return [
-    ...LEGEND.filter(({ mark }) => all.some(({ slo }) => slo === mark)),
+    ...legend.filter(({ mark }) => all.some(({ verdict }) => verdict === mark)),
     ...[...limits, ...noise].map((text): Item => ({ mark: 'info', text })),
   ];
 }
