@@ -59,7 +59,7 @@ async function sweep(line: string, change: (clients: string) => Partial<Run> = (
     measurers: {
       workload: ({ profile: { name, thresholds, set } }) => {
         measured.push(set.clients);
-        return Promise.resolve(point(set.clients, { profile: { name, thresholds }, ...change(set.clients) }));
+        return Promise.resolve(point(set.clients ?? '1', { profile: { name, thresholds }, ...change(set.clients) }));
       },
     },
   });
