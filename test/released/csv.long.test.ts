@@ -111,6 +111,8 @@ const MAY_HAVE_GAPS = {
   // For a search that measured no capacity, 1.6.0 printed "at least 0".
   probe: /^Max load/,
   probes: /^Max load/,
+  // The column is empty if only the target limited a point. Earlier releases also blamed a generator that a faster point refutes.
+  runs: /^Limited by/,
 };
 
 const kinds = new Set();
