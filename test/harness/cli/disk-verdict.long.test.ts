@@ -60,7 +60,7 @@ async function json<Result>(...argv: string[]): Promise<Result> {
 const checkOf = ({ checks }: Probe, wanted: string) => checks!.find(({ id }) => id === wanted);
 
 describe.each([['--nodes=40'], ['--nodes=300', '--database-size=4GB']])('a cluster described by %s', (...cluster) => {
-  const needsOf = async () => plannedNeeds(await planned(...cluster, '--months=0', '--disk=gp3'));
+  const needsOf = async () => plannedNeeds(await planned(...cluster, '--months=0', '--provider=aws'));
 
   it('is probed with the burst rate and volume size of its plan, without an IOPS check', async () => {
     const [probe, { burstWritesPerS, minimum }] = [await json<Probe>('probe', ...cluster), await needsOf()];

@@ -42,7 +42,7 @@ const ROWS = [
 function volumeNeed(plan: Plan): Resources {
   const { order, diskSizeBytes } = plannedSize(plan);
   return {
-    sizeBytes: findRow(plan, 'sizeBytes')?.atHorizon ?? diskSizeBytes,
+    sizeBytes: findRow(plan, 'sizeBytes')?.atHorizon ?? keptSizing(plan)?.volumeBytes ?? diskSizeBytes,
     iops: findRow(plan, 'iops')?.atHorizon ?? order.iops,
     mibPerS: findRow(plan, 'mibPerS')?.atHorizon ?? order.mibPerS,
   };
