@@ -1,4 +1,5 @@
 /** Deletes the keys that a run wrote. */
+import { ApiError } from '../../common/api/index.ts';
 import type { ByteString } from '../../common/base/bytes.ts';
 import { errorMessage } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
@@ -7,6 +8,7 @@ import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { type ControlClient, type ControlOptions, isTransient } from '../cluster/control/index.ts';
 import { prefixRange } from '../cluster/key-ranges.ts';
 import { endpointToUrl } from '../cluster/running/urls.ts';
+import { pluralize } from '../format/figures.ts';
 import { etcdctlCommand } from '../results/commands.ts';
 import type { Warning } from '../results/run/index.ts';
 import { readPages } from './pages.ts';
@@ -14,6 +16,11 @@ import { retryWhile } from './retries.ts';
 
 /** Deleting a hundred thousand keys at once would hold a server's write lock for seconds. */
 const DELETE_BATCH_KEYS = 1_000;
+/**
+ * Each revocation forces a backend commit, and other clients' writes wait behind all that are queued. Source: assumed; a
+ * quarter of the 16 with which etcd revokes expired leases (maxPendingRevokes).
+ */
+const MAX_REVOCATIONS_IN_FLIGHT = 4;
 
 /** Deletes the keys that a run wrote, and their leases. Returns a warning if the cluster does not respond. */
 export async function cleanUp(
@@ -22,8 +29,7 @@ export async function cleanUp(
   connection: ControlOptions,
 ): Promise<Warning | undefined> {
   try {
-    await removeKeys(control.forCleanup, prefix);
-    return undefined;
+    return await revokeLeases(control.forCleanup, await removeKeys(control.forCleanup, prefix));
   } catch (error) {
     const text =
       `cleanup failed (${errorMessage(error)}), so keys may remain under ${prefix}/. ` +
@@ -46,11 +52,13 @@ export function buildDeleteCommand(
   return etcdctlCommand(`del --prefix ${shellWord(prefixToDelete)}`, { ...commandTarget, endpoints: urls });
 }
 
-/** Uses only requests that etcd accepts during a NOSPACE alarm: reads, deletions and revocations. */
-async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteString): Promise<void> {
+function retried<T>(attempt: () => Promise<T>): Promise<T> {
+  return retryWhile(isTransient, attempt, { clock: realClock(), signal: UNINTERRUPTIBLE });
+}
+
+/** Resolves with the leases of the deleted keys. Uses only reads and deletions, which etcd accepts during a NOSPACE alarm. */
+async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteString): Promise<bigint[]> {
   const clock = realClock();
-  const retried = <T>(attempt: () => Promise<T>): Promise<T> =>
-    retryWhile(isTransient, attempt, { clock, signal: UNINTERRUPTIBLE });
   const range = prefixRange(`${prefix}/`);
   // A stopped generator's last writes may still wait for the disk. A read would overtake them, but a write queues behind them.
   await retried(() => control.deleteRange({ key: range.key }));
@@ -60,6 +68,25 @@ async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteStri
     for (const { lease } of kvs) if (lease !== 0n) leases.add(lease);
     await retried(() => control.deleteRange({ key: range.key, rangeEnd: `${kvs.at(-1)!.key}\0` }));
   }
-  // Revoking a lease that has expired in the meantime fails, and that is fine.
-  await Promise.all([...leases].map((id) => control.leaseRevoke({ id }).catch(() => undefined)));
+  return [...leases];
+}
+
+/** Stops at the first revocation that keeps failing, and returns a warning about the remaining leases. */
+async function revokeLeases(control: ControlClient['forCleanup'], ids: readonly bigint[]): Promise<Warning | undefined> {
+  const failures: unknown[] = [];
+  let next = 0;
+  const revokeInTurn = async (): Promise<void> => {
+    while (next < ids.length && failures.length === 0) {
+      const id = ids[next++]!;
+      await retried(() => control.leaseRevoke({ id })).catch((error: unknown) => {
+        const hasExpired = error instanceof ApiError && error.name === 'leaseNotFound';
+        if (!hasExpired) failures.push(error);
+      });
+    }
+  };
+  await Promise.all(Array.from({ length: MAX_REVOCATIONS_IN_FLIGHT }, revokeInTurn));
+  if (failures.length === 0) return undefined;
+  const left = pluralize(ids.length - next + failures.length, 'lease');
+  const text = `cleanup failed (${errorMessage(failures[0])}), so up to ${left} without keys may remain until the TTL ends`;
+  return { code: 'leases-left', text };
 }

@@ -64,7 +64,9 @@ const SMALL_PRELOAD_OBJECTS = 1_000;
 const MIN_COMPACTION_LOAD_MS = 100;
 
 export function hasLargePreload(profile: Profile): boolean {
-  return preloadedObjects(profile) > SMALL_PRELOAD_OBJECTS;
+  // Standing leases cannot be stored for later slices, because nothing would renew them in between.
+  const hasStandingLeases = profile.sources.some(({ model }) => model === 'standing-leases');
+  return !hasStandingLeases && preloadedObjects(profile) > SMALL_PRELOAD_OBJECTS;
 }
 
 export function hasCompaction({ actions }: Profile): boolean {

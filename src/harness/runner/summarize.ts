@@ -91,6 +91,7 @@ export function summarize(measured: RunMeasurements): RunParts {
     profile: profileInfo(profile),
     operations,
     total,
+    ...countExpiredLeases(loads),
     watch: {
       events: sum(watched, (watch) => watch.events),
       gaps: audit?.watchGaps ?? 0,
@@ -116,6 +117,12 @@ export function summarize(measured: RunMeasurements): RunParts {
     samples: log.samples(),
     series,
   };
+}
+
+function countExpiredLeases(loads: readonly LoadReport[]): Pick<RunParts, 'leases'> {
+  const expired = sum(loads, ({ leases }) => leases?.expired ?? 0);
+  const unconfirmed = sum(loads, ({ leases }) => leases?.unconfirmed ?? 0);
+  return expired + unconfirmed === 0 ? {} : { leases: { expired, ...(unconfirmed > 0 && { unconfirmed }) } };
 }
 
 /** No write waits for a learner's disk. A proxy hides all members, which `isBehindProxy` says. */

@@ -29,6 +29,7 @@ export type {
   Operation,
   Reply,
   Script,
+  TargetObject,
 } from './model.ts';
 export { toPodSource } from './jobs-model.ts';
 export { DEFAULT_CONTROLLER_QPS } from './defaults.ts';
@@ -47,6 +48,7 @@ export type { Action, Profile } from './profile.ts';
 export { watchRequest } from './read-models.ts';
 export { rolloutObjectNames, getCachedRollout, roundDurationMs } from './rollout-model.ts';
 export { ROLLOUT_RESOURCES } from './rollout.ts';
+export { RENEWALS_PER_TTL, standingTtlS } from './standing-leases-model.ts';
 export { withSteadyLoad } from './steady-load.ts';
 export { readStamp } from './value.ts';
 export type { Stamp, Values } from './value.ts';

@@ -35,10 +35,14 @@ function leaseLifecycle({ ttl, keepAlives, keepAliveEvery }: LeaseSource, subjec
     yield send({ class: 'put', method: 'put', request, write: { kind: 'put', ...write, lease: id } });
     for (let i = 1; i <= keepAlives; i++) {
       yield { kind: 'wait', afterMs: i * keepAliveEvery };
-      yield send({ class: 'keep lease', method: 'leaseKeepAlive', request: { id } });
+      yield send(renewalCall(id));
     }
     yield send({ class: 'revoke lease', method: 'leaseRevoke', request: { id }, write: { kind: 'delete', ...write } });
   });
+}
+
+export function renewalCall(id: bigint): Call {
+  return { class: 'keep lease', method: 'leaseKeepAlive', request: { id } };
 }
 
 /** Requests a lease whose id the server chooses. */

@@ -34,6 +34,8 @@ export interface Ledger {
   revisionOf(space: number, object: number): number;
   /** The number of acknowledged writes; 0 for deleted objects that were dropped. */
   writesOf(space: number, object: number): number;
+  /** The lease of the last acknowledged write; 0 if it has none. */
+  leaseOf(space: number, object: number): bigint;
   /** Records a write or deletion that succeeded at `revision`. */
   acknowledged(write: Write, revision: number): void;
   /** Records a preload write that succeeded at `revision`. */
@@ -44,6 +46,10 @@ export interface Ledger {
   leased(id: bigint, endsMs: number): void;
   /** Records that a lease is about to be revoked. */
   revoking(id: bigint): void;
+  /** Records that the server no longer had a lease that was still in use. */
+  expired(id: bigint): void;
+  hasExpired(id: bigint): boolean;
+  countExpired(): number;
   /** Drops the leases that may have expired by now, and the pages that hold only objects with such leases. */
   forgetExpired(nowMs: number): void;
   report(): LedgerReport;
@@ -53,15 +59,20 @@ export interface Ledger {
 export function newLedger(retained: readonly number[] = []): Ledger {
   const shelves: SpaceLedger[] = [];
   const leases = new Map<bigint, number>();
+  const expiredIds = new Set<bigint>();
   const getSpaceLedger = (space: number): SpaceLedger => (shelves[space] ??= new SpaceLedger(retained[space] ?? 0));
   return {
     revisionOf: (space, object) => shelves[space]?.revisionOf(object) ?? 0,
     writesOf: (space, object) => shelves[space]?.writesOf(object) ?? 0,
+    leaseOf: (space, object) => shelves[space]?.leaseOf(object) ?? 0n,
     acknowledged: (write, revision) => getSpaceLedger(write.space).acknowledged(write, revision),
     preloaded: (write, revision) => getSpaceLedger(write.space).preloaded(write, revision),
     unanswered: (write) => getSpaceLedger(write.space).unanswered(write),
     leased: (id, endsMs) => void leases.set(id, endsMs),
     revoking: (id) => void leases.delete(id),
+    expired: (id) => void expiredIds.add(id),
+    hasExpired: (id) => expiredIds.has(id),
+    countExpired: () => expiredIds.size,
     forgetExpired: (nowMs) => {
       const before = leases.size;
       for (const [id, endsMs] of leases) if (endsMs <= nowMs) leases.delete(id);
@@ -149,6 +160,10 @@ class SpaceLedger {
 
   writesOf(object: number): number {
     return this.pageOf(object)?.acknowledged[object % PAGE_OBJECTS] ?? 0;
+  }
+
+  leaseOf(object: number): bigint {
+    return this.pageOf(object)?.lease?.[object % PAGE_OBJECTS] ?? 0n;
   }
 
   acknowledged(write: Write, revision: number): void {

@@ -8,6 +8,7 @@ import type { Model, ModelContext, ObjectPicker, ModelDefinition, Round, StartSc
 import { podModel } from './pod-model.ts';
 import { cachedListModel, countModel, getModel, listKeysModel, listModel, watchModel } from './read-models.ts';
 import { rolloutModel } from './rollout-model.ts';
+import { standingLeasesModel } from './standing-leases-model.ts';
 import { applyModel, createModel, replaceModel, updateModel } from './write-models.ts';
 
 export const MODELS = [
@@ -28,6 +29,7 @@ export const MODELS = [
   putModel,
   deleteModel,
   leaseModel,
+  standingLeasesModel,
   masterleaseModel,
   compactModel,
   statusModel,

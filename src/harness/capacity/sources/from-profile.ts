@@ -132,7 +132,7 @@ export function isKubernetesResource(name: string): boolean {
 function modelsKubernetes({ sources, objects, baseObjects }: Profile): boolean {
   const isApplicationObject = (object: string): boolean => {
     const users = sources.filter((source) => 'object' in source && source.object === object);
-    return users.length > 0 && users.every(({ model }) => ['mixed', 'put', 'delete', 'lease'].includes(model));
+    return users.length > 0 && users.every(({ model }) => ['mixed', 'put', 'delete', 'lease', 'standing-leases'].includes(model));
   };
   return (
     baseObjects !== undefined ||
@@ -407,6 +407,7 @@ function listEffects(source: Source): Effect[] {
       const writes = source.model === 'put' ? 1 : 1 - source.reads;
       return [source.pick === 'uniform' ? { object, updates: writes } : { object, creates: writes, lifeMs: Infinity }];
     }
+    case 'standing-leases':
     case 'cached-list':
     case 'count':
     case 'watch':

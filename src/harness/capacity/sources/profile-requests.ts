@@ -121,6 +121,8 @@ function listRequests(source: Source, profile: Profile, objects: readonly Stored
     }
     case 'lease':
       return [{ object, renewalsPerS: source.keepAlives }];
+    case 'standing-leases':
+      return [{ object, renewalsPerS: 1 }];
     case 'pod': {
       const { ownerObject } = source;
       return [gets(READS_PER_OPERATION.pod), ...(ownerObject ? [gets(READS_PER_OPERATION.job, ownerObject)] : [])];

@@ -1,5 +1,5 @@
 /** The records that make up a run's verdict. */
-import type { Check, Reason, Threshold, VolumeFault } from '../../results/run/index.ts';
+import type { Check, Reason, Run, Threshold, VolumeFault } from '../../results/run/index.ts';
 import type { DiskCheck, DurabilityProblem } from '../disk/types.ts';
 import type { Ruling } from '../ruling.ts';
 import type { Intervention } from './interventions.ts';
@@ -15,6 +15,7 @@ interface Confounded {
 export type RunRuling = Readonly<Pick<Reason, 'metric' | 'verdict' | 'isWarning' | 'isSettledByProbe'>> &
   (
     | Ruling<'nothing-measured' | VolumeFault | 'audit' | 'modelled-fault' | 'search-miss' | 'no-fsyncs'>
+    | Ruling<'expired-leases', { leases: NonNullable<Run['leases']> }>
     | Ruling<'cut-short', { intervention: Intervention | undefined }>
     | Ruling<'probe' | 'workload-probe', { doubt: Check['doubt'] }>
     | Ruling<'unsafe-volume', { unsafe: DurabilityProblem }>

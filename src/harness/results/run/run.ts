@@ -146,7 +146,7 @@ const OperationStatsSchema = storedObject({
   ratePerS: z.number().nonnegative(),
   responseMs: LatencySchema,
   serviceMs: LatencySchema,
-  /** Errors by gRPC code name (`UNAVAILABLE`) or `TIMEOUT`; the sum is `errors`. */
+  /** Errors by gRPC code name (`UNAVAILABLE`), `TIMEOUT` or `LEASE_EXPIRED`; the sum is `errors`. */
   errorsByCode: z.record(z.string(), count).optional(),
   /** Transactions whose compare failed because another client was faster. These are not errors. */
   conflicts: count.optional(),
@@ -497,6 +497,11 @@ export const RunSchema = storedObject({
   schedule: storedObject({ plannedS: seconds, plannedPerS: z.number().nonnegative(), tookS: seconds }).optional(),
   operations: OperationsSchema,
   total: OperationStatsSchema,
+  /**
+   * Leases that expired while the workload used them, each counted once. `unconfirmed` standing leases may have expired
+   * too, but etcd did not answer their renewals. Absent if both are 0.
+   */
+  leases: storedObject({ expired: count, unconfirmed: count.optional() }).optional(),
   watch: WatchStatsSchema,
   server: ServerStatsSchema,
   generator: GeneratorStatsSchema,

@@ -1,6 +1,6 @@
 /** Estimates how much a write adds to etcd's database. Source: bbolt's node.go, and etcd's mvcc/kvstore_txn.go. */
 import type { ByteString } from '../../../common/base/bytes.ts';
-import { buildBlankKeyspace, type LoadRequest, type Profile } from '../../workload/index.ts';
+import { buildBlankKeyspace, type LoadRequest, type Profile, standingTtlS } from '../../workload/index.ts';
 
 /** The usual page size. The budget allows for larger pages. */
 export const PAGE_BYTES = 4_096;
@@ -25,6 +25,9 @@ function revisionBytes(payloadBytes: number): number {
   return Math.ceil((pages * PAGE_BYTES + ELEMENT_BYTES) / perLeaf);
 }
 
+/** Assumed: a lease's record takes at most as much space as a revision without a key and a value. */
+const LEASE_BYTES = revisionBytes(KEY_VALUE_BYTES);
+
 /** Deleting a key adds a revision too. */
 export function tombstoneBytes(keyBytes: number): number {
   return revisionBytes(keyBytes + 4);
@@ -38,7 +41,7 @@ export function putBytes(keyBytes: number, valueBytes: number): number {
 /** A deletion counts as 0, because its tombstone was counted with the put. */
 export function requestBytes(call: LoadRequest): number {
   if (call.method === 'put') return putBytes(call.request.key?.length ?? 0, call.request.value?.length ?? 0);
-  if (call.method === 'leaseGrant') return revisionBytes(KEY_VALUE_BYTES);
+  if (call.method === 'leaseGrant') return LEASE_BYTES;
   if (call.method !== 'txn') return 0;
   let bytes = 0;
   for (const op of call.request.success ?? []) {
@@ -73,6 +76,7 @@ export function planWrites(
   for (const space of objects) {
     const { preload } = space.kind;
     const sampled = Math.min(preload, MAX_SAMPLES);
+    if (standingTtlS(profile, space.name) !== undefined) preloadBytes += preload * LEASE_BYTES;
     const keyBytes = space.keyOf(preload).length;
     for (let object = 0; object < Math.max(sampled, MIN_SAMPLES); object++) {
       const bytes = putBytes(keyBytes, space.values.sizeOf(object, 0));

@@ -52,6 +52,13 @@ interface DriverOptions {
 /** How often an idle closed-loop client checks, during a ramp, whether it should become active. */
 const IDLE_CLIENT_MS = 20;
 
+/** etcd answers the renewal of an expired lease with a TTL of 0, and not with an error. */
+const LEASE_EXPIRED: LoadError = {
+  code: 'LEASE_EXPIRED',
+  message: 'the lease had expired before its renewal',
+  mayHaveHappened: false,
+};
+
 export class Driver {
   private readonly options: DriverOptions;
   private readonly waiting = new DueHeap<ActiveOperation | LoopClient>();
@@ -253,7 +260,9 @@ export class Driver {
     this.responseAtMs = answeredMs;
     const { method } = call;
     if (active.writeBytes > 0) this.options.allowance!.answered(active.writeBytes, error);
-    if (error === undefined) {
+    if (error === undefined && method === 'leaseKeepAlive' && reply.ttlS <= 0) {
+      this.failed(active, call, LEASE_EXPIRED, answeredMs);
+    } else if (error === undefined) {
       const wrote = call.write !== undefined && reply.succeeded;
       recorder.completed(call.class, active.intendedMs, active.sentMs, answeredMs, !reply.succeeded);
       const mayBeStale = call.method === 'range' && call.request.serializable === true;
@@ -275,6 +284,8 @@ export class Driver {
   private failed(active: ActiveOperation, call: Call, error: LoadError, answeredMs: number): void {
     this.options.recorder.failed(call.class, active.intendedMs, answeredMs, error);
     if (call.write !== undefined && error.mayHaveHappened) this.options.ledger.unanswered(call.write);
+    const expiredId = findExpiredLease(call, error);
+    if (expiredId !== undefined) this.options.ledger.expired(expiredId);
     this.abandon(active);
   }
 
@@ -335,6 +346,12 @@ export class Driver {
     client.intendedMs = startMs + atMs;
     return true;
   }
+}
+
+/** Returns the lease that the call used, if the error says that the lease is gone. */
+function findExpiredLease(call: Call, error: LoadError): bigint | undefined {
+  if (error !== LEASE_EXPIRED && !error.message.endsWith('requested lease not found')) return undefined;
+  return call.method === 'leaseKeepAlive' || call.method === 'leaseRevoke' ? call.request.id : call.write?.lease;
 }
 
 /** One client of a closed loop. */

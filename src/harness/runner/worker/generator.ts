@@ -92,6 +92,8 @@ export interface LoadReport {
   readonly planned?: { readonly bySecond: readonly number[]; readonly endMs: number };
   readonly loopDelay: SparseCounts;
   readonly ledger: LedgerReport;
+  /** Leases that etcd reported as gone, and standing leases about which it did not answer. Releases up to 1.8.0 do not send this. */
+  readonly leases?: { readonly expired: number; readonly unconfirmed: number };
   readonly regressions: number;
   readonly violations: readonly string[];
   /** User and system time from the start of the workload to this report. */

@@ -23,6 +23,7 @@ import { everySecond } from '../every-second.ts';
 import { Allowance } from '../quota/allowance.ts';
 import { Driver } from './driver.ts';
 import type { FromWorker, LoadReport, LoadTaskConfig, ToWorker, WatchTaskConfig } from './generator.ts';
+import { LeaseKeeper } from './lease-keeper.ts';
 import { type Pacer, startPacer } from './pacer.ts';
 import { Recorder, type SecondRecord, phaseEndsMs } from './recorder.ts';
 import { WatchTask } from './watch-task.ts';
@@ -88,8 +89,11 @@ async function handle(message: ToWorker): Promise<FromWorker | undefined> {
     case 'allow':
       if (!(task instanceof LoadTask) || task.allowance === undefined) return undefined;
       return { kind: 'usage', usage: task.allowance.renew(message.allowedBytes) };
-    case 'report':
-      return task === undefined ? undefined : { kind: 'report', report: task.report(message.isInterim) };
+    case 'report': {
+      const own = task;
+      if (own instanceof LoadTask && message.isInterim !== true) await own.keeper.finish();
+      return own === undefined ? undefined : { kind: 'report', report: own.report(message.isInterim) };
+    }
     case 'quit':
       quit();
       return undefined;
@@ -117,10 +121,12 @@ function quit(): void {
 /** This process's share of the workload: writes the preload, runs the operations, and reports the results. */
 class LoadTask {
   readonly allowance: Allowance | undefined;
+  readonly keeper: LeaseKeeper;
   private readonly config: LoadTaskConfig;
   private readonly client: LoadClient;
   private readonly context: ModelContext;
   private readonly revisions = new RevisionChecker();
+  private preloading: Promise<void> | undefined;
   private plan: OperationPlan | undefined;
   private recorder: Recorder | undefined;
   private driver: Driver | undefined;
@@ -136,16 +142,19 @@ class LoadTask {
     // Objects below `count` are rewritten and can each have a watch, so the ledger must never drop them.
     const ledger = newLedger(keyspace.objects.map(({ kind }) => Math.max(kind.count, kind.preload)));
     this.context = { keyspace, ledger, mayCompact: config.mayCompact ?? false };
+    this.keeper = new LeaseKeeper(client, ledger, clock);
   }
 
   async prepare(): Promise<void> {
     const { profile, seed, shard, shards, preloaded, preloadRetryMs: retryForMs } = this.config;
     const writers = writingShards(profile, shards);
     const isMine = (object: number): boolean => object % writers === shard;
-    const { allowance } = this;
-    if (preloaded === undefined)
-      await preload(this.client, this.context, isMine, { clock, signal: this.closing.signal, retryForMs, allowance });
-    else for (const report of preloaded) adoptPreload(report, this.context.ledger, isMine);
+    const { allowance, keeper } = this;
+    if (preloaded === undefined) {
+      const options = { clock, signal: this.closing.signal, retryForMs, allowance, profile, keeper };
+      this.preloading = preload(this.client, this.context, isMine, options);
+      await this.preloading.finally(() => (this.preloading = undefined));
+    } else for (const report of preloaded) adoptPreload(report, this.context.ledger, isMine);
     // Plan before the start, because planning a large rollout takes seconds.
     this.plan = selectShard(planOperations(profile, this.config.planSeed ?? seed), profile, shard, shards);
     const pacer = await startPacer(clock);
@@ -179,8 +188,13 @@ class LoadTask {
     });
     // Responses also advance the current second, but a stalled target sends none.
     const seconds = everySecond(clock, startMs, () => this.recorder!.advanceTo(clock.nowMs()));
-    await this.driver.run().finally(() => seconds.cancel());
+    const handover = clock.after(Math.max(0, startMs - clock.nowMs()), () => this.keeper.pause());
+    await this.driver.run().finally(() => {
+      seconds.cancel();
+      handover.cancel();
+    });
     this.recorder.flush();
+    this.keeper.resume();
   }
 
   stop(): void {
@@ -198,6 +212,7 @@ class LoadTask {
       planned: { bySecond: this.recorder?.plannedBySecond ?? [], endMs: this.recorder?.plannedEndMs ?? 0 },
       loopDelay: this.pacer?.loopDelay() ?? new Uint32Array(0),
       ledger: (isInterim ? newLedger() : this.context.ledger).report(),
+      leases: { expired: this.context.ledger.countExpired(), unconfirmed: this.keeper.unconfirmed },
       regressions: this.revisions.regressions,
       violations: this.revisions.violations,
       cpuUs: cpu.user + cpu.system,
@@ -211,7 +226,10 @@ class LoadTask {
     // A closed loop would otherwise continue with calls that fail at once.
     this.driver?.stop();
     this.pacer?.close();
-    this.client.close();
+    this.keeper.close();
+    // The cleanup finds leases by their keys, so each lease that was just granted must still get its key.
+    if (this.preloading === undefined) this.client.close();
+    else void this.preloading.catch(() => undefined).then(() => this.client.close());
   }
 }
 

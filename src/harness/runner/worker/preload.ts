@@ -7,11 +7,15 @@ import {
   createTargetObject,
   type LoadRequest,
   type ModelContext,
+  type Profile,
   type Reply,
+  standingTtlS,
+  type TargetObject,
 } from '../../workload/index.ts';
 import type { LoadClient } from '../client/index.ts';
 import type { LoadError } from '../client/types.ts';
 import { callWhenAllowed, type WaitOptions } from '../quota/wait.ts';
+import type { LeaseKeeper } from './lease-keeper.ts';
 
 /** Source: assumed. High enough for writes to share fsyncs, and too low to fill a server's queues. */
 const CONCURRENCY = 64;
@@ -26,12 +30,17 @@ class PreloadError extends OperationError {
   }
 }
 
-/** Creates the objects of one shard, and retries writes that a stall or an election makes fail. */
+interface PreloadOptions extends WaitOptions, Pick<RetryOptions, 'retryForMs'> {
+  readonly profile: Profile;
+  readonly keeper: LeaseKeeper;
+}
+
+/** Creates the objects of one shard and their standing leases, and retries writes that a stall or an election makes fail. */
 export async function preload(
   client: LoadClient,
   context: ModelContext,
   isMine: (object: number) => boolean,
-  options: RetryOptions & WaitOptions,
+  options: PreloadOptions,
 ): Promise<void> {
   const { keyspace, ledger } = context;
   const operation = { atMs: 0, source: 0, sequence: 0, chance: 0 };
@@ -42,29 +51,58 @@ export async function preload(
   );
   setMaxListeners(CONCURRENCY, options.signal);
   const mayRetry = (error: unknown): boolean => error instanceof PreloadError && error.isTransient;
-  let next = 0;
-  const worker = async (connection: number): Promise<void> => {
-    const send = async (call: LoadRequest): Promise<Reply> => {
-      const { error, reply } = await callWhenAllowed(client, call, connection, options);
-      if (error) throw new PreloadError(error);
-      return reply;
+  const ttlsS = new Map(keyspace.objects.map((space) => [space, standingTtlS(options.profile, space.name)]));
+  const send = async (call: LoadRequest, connection: number): Promise<Reply> => {
+    const { error, reply } = await callWhenAllowed(client, call, connection, options);
+    if (error) throw new PreloadError(error);
+    return reply;
+  };
+  const write = async (subject: TargetObject, connection: number, id?: bigint): Promise<void> => {
+    const step = createObject(subject, 0, { id, failed: false }).next(undefined, 0);
+    if (step.kind !== 'send' || step.call.method === 'watch') return;
+    const { call } = step;
+    const { key } = subject;
+    let attempts = 0;
+    const create = async (): Promise<number> => {
+      const isRepeated = attempts++ > 0;
+      const { succeeded, revision } = await send(call, connection);
+      if (succeeded) return revision;
+      if (!isRepeated) throw new OperationError(`preload failed: ${key} already exists`);
+      // An attempt that timed out was applied after all.
+      return (await send({ method: 'range', request: { key, limit: 1 } }, connection)).modRevision;
     };
-    for (let subject = subjects[next++]; subject !== undefined; subject = subjects[next++]) {
-      const step = createObject(subject, 0).next(undefined, 0);
-      if (step.kind !== 'send' || step.call.method === 'watch') continue;
-      const { call } = step;
-      const { key } = subject;
-      let attempts = 0;
-      const create = async (): Promise<number> => {
-        const isRepeated = attempts++ > 0;
-        const { succeeded, revision } = await send(call);
-        if (succeeded) return revision;
-        if (!isRepeated) throw new OperationError(`preload failed: ${key} already exists`);
-        // An attempt that timed out was applied after all.
-        return (await send({ method: 'range', request: { key, limit: 1 } })).modRevision;
-      };
-      ledger.preloaded(call.write!, await retryWhile(mayRetry, create, options));
+    ledger.preloaded(call.write!, await retryWhile(mayRetry, create, options));
+  };
+  const writeWithLease = async (subject: TargetObject, connection: number, ttlS: number): Promise<void> => {
+    const grant = async (): Promise<bigint> => {
+      const sentMs = options.clock.nowMs();
+      const { leaseId } = await send({ method: 'leaseGrant', request: { ttl: ttlS } }, connection);
+      options.keeper.hold(leaseId, ttlS, sentMs);
+      return leaseId;
+    };
+    const id = await retryWhile(mayRetry, grant, options);
+    try {
+      await write(subject, connection, id);
+    } catch (error) {
+      // The cleanup cannot find a lease that has no key.
+      await callWhenAllowed(client, { method: 'leaseRevoke', request: { id } }, connection, options);
+      throw error;
     }
   };
-  await Promise.all(Array.from({ length: Math.min(CONCURRENCY, subjects.length) }, (_, i) => worker(i)));
+  let next = 0;
+  const failures: unknown[] = [];
+  const worker = async (connection: number): Promise<void> => {
+    for (let subject = subjects[next++]; subject !== undefined && failures.length === 0; subject = subjects[next++]) {
+      options.signal.throwIfAborted();
+      const ttlS = ttlsS.get(subject.space);
+      await (ttlS === undefined ? write(subject, connection) : writeWithLease(subject, connection, ttlS));
+    }
+  };
+  // After a failure, the other workers still finish their objects, so that no lease is left without its key.
+  await Promise.all(
+    Array.from({ length: Math.min(CONCURRENCY, subjects.length) }, (_, i) =>
+      worker(i).catch((error: unknown) => failures.push(error)),
+    ),
+  );
+  if (failures.length > 0) throw failures[0];
 }

@@ -10,6 +10,7 @@ import { causeWords } from '../diagnosis/answer.ts';
 import { REDUCE_DISTANCE_STEP } from '../diagnosis/load.ts';
 import { namesText, nonEmptyTexts } from '../diagnosis/phrases.ts';
 import { checkNames, checkText, remedyText, sharedDiskText } from '../disk-checks.ts';
+import { expiredLeasesCause } from './leases.ts';
 
 type Words = Pick<RunCause, 'because' | 'evidence' | 'steps'>;
 
@@ -26,7 +27,10 @@ export function describeCause({ causes, context }: RunCauses, largerQuotaBytes: 
     const member = found.cause === 'quota' ? undefined : found.member;
     return { cause: found.cause, code: found.id, ...definedOf({ member }), ...words };
   });
-  const [first = unexplained(context.miss), ...others] = all;
+  const { run, isSlow } = context.miss;
+  const [likeliest = unexplained(context.miss), ...others] = all;
+  // Expired leases explain failed requests, but not slow ones.
+  const first = run.leases?.expired && likeliest.cause === 'unknown' && !isSlow ? expiredLeasesCause(run.leases) : likeliest;
   const isNew = ({ cause }: RunCause, i: number): boolean => all.findIndex((other) => other.cause === cause) === i + 1;
   const also = others
     .filter((other, i) => other.code === 'slo-below-fsync' || (other.cause !== 'unknown' && isNew(other, i)))

@@ -36,6 +36,7 @@ import {
   toStoredCheck,
 } from '../disk-checks.ts';
 import { lookUpWording, type Wording } from '../wording.ts';
+import { expiredLeasesText } from './leases.ts';
 
 export const NOTHING_MEASURED = 'Nothing was measured.';
 export const REPAIR_VOLUME = 'Repair or replace the volume, then run the command again.';
@@ -58,6 +59,7 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
       next,
     };
   },
+  'expired-leases': ({ leases }) => ({ note: `${expiredLeasesText(leases)}.` }),
   'volume-full': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),
   'directory-removed': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),
   'volume-failed': (_, run) => ({

@@ -3,6 +3,7 @@ import { NO_ROOM } from '../../../results/run/faults.ts';
 import { isSecondaryFinding } from '../../../judge/findings.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
 import { causeText } from '../../../wording/run/findings.ts';
+import { expiredLeasesText } from '../../../wording/run/leases.ts';
 import { uncapitalize, formatSeconds } from '../../../format/figures.ts';
 import { type Run, targetText, volumeFaultCode } from '../../../results/run/index.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
@@ -68,6 +69,7 @@ export function describeRun(run: Run, options: ReportOptions = {}, subject = run
     checks,
     notes: [
       ...sizingWarnings(advice),
+      ...leaseNotes(run),
       ...scheduleNotes(run),
       ...notes.filter(({ text }) => text !== statedReason(run)?.note),
       ...warnings.map(({ text }): Item => ({ mark: 'warning', text })),
@@ -110,6 +112,13 @@ function latencyHint({ profile: { thresholds = [] }, total, knee }: Run): string
   return isJudged || total.scheduled === 0
     ? []
     : ['Latency has no threshold. To set one, use etcdmark run with --slo.'];
+}
+
+/** Says how many leases expired, unless a reason or the headline does. */
+function leaseNotes(run: Run): Item[] {
+  if (run.leases === undefined || run.reasons?.some(({ metric }) => metric === 'leases.expired')) return [];
+  const text = expiredLeasesText(run.leases);
+  return runHeadline(run).text.includes(text) ? [] : [{ mark: 'warning', text: `${text}.` }];
 }
 
 function scheduleNotes(run: Run): Item[] {
