@@ -10,7 +10,7 @@ parameters: # setting any parameter switches to the workload under whenSet, at t
     description: Standing leases, each with one key. They are granted before the load starts
   ttl:
     default: 15s # same as the default workload
-    description: TTL of each lease. A standing lease is renewed after a third of it, as etcd's client does
+    description: TTL of the standing leases. Each is renewed after a third of it, as etcd's client does
 
 warmup: 3s # assumed
 
@@ -50,7 +50,7 @@ whenSet:
     - name: leases
       model: lease
       object: holder
-      ttl: $ttl
+      ttl: 15s # same as the default workload
       keepAlives: 0 # assumed: a lock is released at once, so that all renewals are those of the standing leases
       keepAliveEvery: 1s # same as the default workload
       arrivals: { kind: poisson, rate: 100/s } # same as the default workload

@@ -64,9 +64,12 @@ const SMALL_PRELOAD_OBJECTS = 1_000;
 const MIN_COMPACTION_LOAD_MS = 100;
 
 export function hasLargePreload(profile: Profile): boolean {
-  // Standing leases cannot be stored for later slices, because nothing would renew them in between.
-  const hasStandingLeases = profile.sources.some(({ model }) => model === 'standing-leases');
-  return !hasStandingLeases && preloadedObjects(profile) > SMALL_PRELOAD_OBJECTS;
+  return preloadedObjects(profile) > SMALL_PRELOAD_OBJECTS;
+}
+
+/** Standing leases cannot be stored for later slices, because nothing would renew them in between. */
+function storesPreload(profile: Profile): boolean {
+  return hasLargePreload(profile) && !profile.sources.some(({ model }) => model === 'standing-leases');
 }
 
 export function hasCompaction({ actions }: Profile): boolean {
@@ -141,7 +144,7 @@ export class SliceTarget {
     const isRestored = target.snapshot !== undefined;
     const sizeBytes = state === 'filled' || isRestored ? 0 : databaseBytes;
     const missing = uniqueByObjects(profiles).filter(
-      (profile) => hasLargePreload(profile) && !this.stored.has(profile.objects),
+      (profile) => storesPreload(profile) && !this.stored.has(profile.objects),
     );
     const startMs = await this.attempt(loads, async () => {
       const prefix = `${this.prefix}/content`;
@@ -276,7 +279,7 @@ export class SliceTarget {
     const ledgers = loads.map(({ ledger }) => ledger);
     const { violations = [], late = [] } = watches === undefined ? {} : auditWatches(watches, ledgers, keyspace);
     const isAudited = this.audited.has(profile.objects);
-    if (hasLargePreload(profile)) this.audited.add(profile.objects);
+    if (storesPreload(profile)) this.audited.add(profile.objects);
     const keyViolations = isAudited
       ? loads.flatMap((load) => load.violations)
       : (

@@ -84,7 +84,7 @@ describe('workload profile parameters', () => {
       '--set job: unknown parameter; did you mean jobs? ci-200-jobs accepts jobs, job-duration,',
     ],
     ['ci-200-jobs', { constructor: '5' }, '--set constructor: unknown parameter'],
-    ['lease-churn', { jobs: '5' }, 'no parameters are defined in lease-churn. "jobs" is a parameter of ci-200-jobs.'],
+    ['quota-fill', { jobs: '5' }, 'no parameters are defined in quota-fill. "jobs" is a parameter of ci-200-jobs.'],
     ['ci-200-jobs', { jobs: '0' }, '--set jobs=0: must be a whole number from 1 to 150,000'],
     ['ci-200-jobs', { jobs: '2.5' }, '--set jobs=2.5: must be a whole number'],
     ['ci-200-jobs', { jobs: '$job-duration' }, '--set jobs=$job-duration: "$job-duration" is not a number'],

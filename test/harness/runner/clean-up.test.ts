@@ -28,6 +28,32 @@ describe('cleanUp', () => {
     expect({ keys, revoked }).toEqual({ keys: [], revoked: [7n] });
   });
 
+  /** A cluster with one page of keys, each with its own lease. */
+  function clusterWithLeases(count: number, leaseRevoke: (request: { id: bigint }) => Promise<void>): ControlClient {
+    const kvs = Array.from({ length: count }, (_, i) => ({ key: `/p/${i}`, value: Buffer.from('1'), lease: BigInt(i + 1) }));
+    const forCleanup = { range: () => Promise.resolve({ kvs, more: false }), deleteRange: () => Promise.resolve(), leaseRevoke };
+    return { forCleanup } as unknown as ControlClient;
+  }
+
+  it('revokes every lease, at most four at a time', async () => {
+    const revoked = new Set<bigint>();
+    let inFlight = 0;
+    let maxInFlight = 0;
+    const control = clusterWithLeases(500, async ({ id }) => {
+      maxInFlight = Math.max(maxInFlight, ++inFlight);
+      await Promise.resolve();
+      inFlight--;
+      revoked.add(id);
+    });
+    expect(await cleanUp(control, '/p', { endpoints: [] })).toBeUndefined();
+    expect([revoked.size, maxInFlight]).toEqual([500, 4]);
+  });
+
+  it('warns if leases cannot be revoked', async () => {
+    const control = clusterWithLeases(500, () => Promise.reject(new OperationError('refused')));
+    expect(await cleanUp(control, '/p', { endpoints: [] })).toMatchObject({ code: 'leases-left' });
+  });
+
   it('warns which keys may remain and how to delete them if the cluster does not answer', async () => {
     const refused = new OperationError('127.0.0.1:1 refuses the connection');
     const control = { ...clusterOf(['/p/a']).control, deleteRange: () => Promise.reject(refused) };

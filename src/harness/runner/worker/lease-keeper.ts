@@ -33,6 +33,7 @@ export class LeaseKeeper {
   private readonly overdue = new Set<bigint>();
   private due = new DueHeap<HeldLease>();
   private timer: Timer | undefined;
+  private handovers: Timer[] = [];
   private inFlight = 0;
   private sent = 0;
   private isClosed = false;
@@ -57,15 +58,16 @@ export class LeaseKeeper {
     if (this.timer === undefined) this.tick();
   }
 
-  /** Leaves the renewals to the workload. */
-  pause(): void {
-    this.timer?.cancel();
-    this.timer = undefined;
-    this.due = new DueHeap();
+  /** Leaves the renewals to the workload. They resume at `untilMs`, even if the workload still waits for responses then. */
+  pauseBetween(fromMs: number, untilMs: number): void {
+    const at = (ms: number, act: () => void): Timer => this.clock.after(Math.max(0, ms - this.clock.nowMs()), act);
+    this.handovers = [at(fromMs, () => this.pause()), at(untilMs, () => this.resume())];
   }
 
-  /** Takes over the renewals from the workload. */
+  /** Takes over the renewals from the workload, unless that has already happened. */
   resume(): void {
+    if (this.handovers.length === 0) return;
+    this.cancelHandovers();
     this.pause();
     const nowMs = this.clock.nowMs();
     const { leases } = this.ledger.report();
@@ -89,7 +91,18 @@ export class LeaseKeeper {
 
   close(): void {
     this.isClosed = true;
+    this.cancelHandovers();
     this.pause();
+  }
+
+  private cancelHandovers(): void {
+    for (const handover of this.handovers.splice(0)) handover.cancel();
+  }
+
+  private pause(): void {
+    this.timer?.cancel();
+    this.timer = undefined;
+    this.due = new DueHeap();
   }
 
   private tick(): void {

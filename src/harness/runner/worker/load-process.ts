@@ -188,17 +188,15 @@ class LoadTask {
     });
     // Responses also advance the current second, but a stalled target sends none.
     const seconds = everySecond(clock, startMs, () => this.recorder!.advanceTo(clock.nowMs()));
-    const handover = clock.after(Math.max(0, startMs - clock.nowMs()), () => this.keeper.pause());
-    await this.driver.run().finally(() => {
-      seconds.cancel();
-      handover.cancel();
-    });
+    this.keeper.pauseBetween(startMs, startMs + this.plan!.durationMs);
+    await this.driver.run().finally(() => seconds.cancel());
     this.recorder.flush();
     this.keeper.resume();
   }
 
   stop(): void {
     this.driver?.stop();
+    this.keeper.resume();
   }
 
   report(isInterim = false): LoadReport {
