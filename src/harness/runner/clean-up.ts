@@ -72,7 +72,10 @@ async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteStri
 }
 
 /** Stops at the first revocation that keeps failing, and returns a warning about the remaining leases. */
-async function revokeLeases(control: ControlClient['forCleanup'], ids: readonly bigint[]): Promise<Warning | undefined> {
+async function revokeLeases(
+  control: ControlClient['forCleanup'],
+  ids: readonly bigint[],
+): Promise<Warning | undefined> {
   const failures: unknown[] = [];
   let next = 0;
   const revokeInTurn = async (): Promise<void> => {

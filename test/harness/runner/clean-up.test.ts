@@ -30,8 +30,16 @@ describe('cleanUp', () => {
 
   /** A cluster with one page of keys, each with its own lease. */
   function clusterWithLeases(count: number, leaseRevoke: (request: { id: bigint }) => Promise<void>): ControlClient {
-    const kvs = Array.from({ length: count }, (_, i) => ({ key: `/p/${i}`, value: Buffer.from('1'), lease: BigInt(i + 1) }));
-    const forCleanup = { range: () => Promise.resolve({ kvs, more: false }), deleteRange: () => Promise.resolve(), leaseRevoke };
+    const kvs = Array.from({ length: count }, (_, i) => ({
+      key: `/p/${i}`,
+      value: Buffer.from('1'),
+      lease: BigInt(i + 1),
+    }));
+    const forCleanup = {
+      range: () => Promise.resolve({ kvs, more: false }),
+      deleteRange: () => Promise.resolve(),
+      leaseRevoke,
+    };
     return { forCleanup } as unknown as ControlClient;
   }
 

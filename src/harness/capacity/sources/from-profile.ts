@@ -132,7 +132,10 @@ export function isKubernetesResource(name: string): boolean {
 function modelsKubernetes({ sources, objects, baseObjects }: Profile): boolean {
   const isApplicationObject = (object: string): boolean => {
     const users = sources.filter((source) => 'object' in source && source.object === object);
-    return users.length > 0 && users.every(({ model }) => ['mixed', 'put', 'delete', 'lease', 'standing-leases'].includes(model));
+    return (
+      users.length > 0 &&
+      users.every(({ model }) => ['mixed', 'put', 'delete', 'lease', 'standing-leases'].includes(model))
+    );
   };
   return (
     baseObjects !== undefined ||

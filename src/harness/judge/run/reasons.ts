@@ -112,7 +112,9 @@ function workloadAndDiskRulings(run: MeasuredRun): RunRuling[] {
 /** A lease that expires outside the measured phases fails no measured request, so no threshold would notice it. */
 function leaseRulings({ leases, total }: MeasuredRun): RunRuling[] {
   if (leases === undefined || total.errors > 0) return [];
-  return [{ id: 'expired-leases', metric: 'leases.expired', verdict: leases.expired > 0 ? 'fail' : 'inconclusive', leases }];
+  return [
+    { id: 'expired-leases', metric: 'leases.expired', verdict: leases.expired > 0 ? 'fail' : 'inconclusive', leases },
+  ];
 }
 
 /** The thresholds of the profile and the user, and the built-in ones that they do not replace. */

@@ -30,7 +30,8 @@ export function describeCause({ causes, context }: RunCauses, largerQuotaBytes: 
   const { run, isSlow } = context.miss;
   const [likeliest = unexplained(context.miss), ...others] = all;
   // Expired leases explain failed requests, but not slow ones.
-  const first = run.leases?.expired && likeliest.cause === 'unknown' && !isSlow ? expiredLeasesCause(run.leases) : likeliest;
+  const first =
+    run.leases?.expired && likeliest.cause === 'unknown' && !isSlow ? expiredLeasesCause(run.leases) : likeliest;
   const isNew = ({ cause }: RunCause, i: number): boolean => all.findIndex((other) => other.cause === cause) === i + 1;
   const also = others
     .filter((other, i) => other.code === 'slo-below-fsync' || (other.cause !== 'unknown' && isNew(other, i)))

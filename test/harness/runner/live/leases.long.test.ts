@@ -60,7 +60,9 @@ function testLeases(kind: 'etcd' | 'bundled'): void {
     const abort = new AbortController();
     const profile = profileWith({ model: 'standing-leases', leases: 100_000, ttl: '1h' }, '1s');
     const outcome = run(profile, { signal: abort.signal }).catch(() => 'interrupted');
-    await expect.poll(async () => (await control.leaseLeases({})).leases.length, { timeout: 60_000 }).toBeGreaterThan(0);
+    await expect
+      .poll(async () => (await control.leaseLeases({})).leases.length, { timeout: 60_000 })
+      .toBeGreaterThan(0);
     abort.abort();
     expect(await outcome).toBe('interrupted');
   });
