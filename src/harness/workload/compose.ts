@@ -375,6 +375,13 @@ function checkActions(profile: Profile): void {
   );
 }
 
+/** Whether the source changes the first `count` keys of the object. */
+function rewritesKeys(source: Source, object: string): boolean {
+  if (!('object' in source) || source.object !== object) return false;
+  const isRead = source.model === 'get' || (source.model === 'mixed' && source.reads === 1);
+  return !isRead && modelDefinitionOf(source).picks(source).isAmongCount;
+}
+
 function checkSource(profile: Profile, source: Source, kindOf: KindLookup): void {
   const path = ['sources', profile.sources.indexOf(source), 'object'];
   const user = `source "${source.name}"`;
@@ -392,6 +399,15 @@ function checkSource(profile: Profile, source: Source, kindOf: KindLookup): void
       path,
       `${profile.name}: ${user}: remove keyBytes, because object "${source.object}" has keySize`,
     );
+  }
+  if (source.model === 'standing-leases') {
+    const writer = profile.sources.find((other) => rewritesKeys(other, source.object));
+    if (writer !== undefined) {
+      throw new MistakeError(
+        path,
+        `${profile.name}: source "${writer.name}" would detach the keys of object "${source.object}" from their standing leases: give it another object`,
+      );
+    }
   }
   const wrong = model.check?.(source, (object) => void kindOf(user, object, path));
   if (wrong !== undefined) throw new MistakeError(path, `${profile.name}: ${user}: ${wrong}`);

@@ -35,7 +35,8 @@ export class LeaseKeeper {
   private timer: Timer | undefined;
   private handovers: Timer[] = [];
   private inFlight = 0;
-  private sent = 0;
+  /** The renewals of one tick share a connection, so that one socket write serves them all. */
+  private connection = 0;
   private isClosed = false;
 
   constructor(client: Pick<LoadClient, 'call'>, ledger: Ledger, clock: Clock) {
@@ -108,25 +109,24 @@ export class LeaseKeeper {
   private tick(): void {
     if (this.isClosed) return;
     this.timer = this.clock.after(TICK_MS, () => this.tick());
+    this.connection++;
     this.renewDue();
   }
 
   private renewDue(): void {
     const nowMs = this.clock.nowMs();
-    // Renewals that leave together share a connection, so that one socket write serves them all.
-    const connection = this.sent;
-    while (this.inFlight < MAX_IN_FLIGHT && this.due.nextMs <= nowMs) this.renew(this.due.pop()!, connection, nowMs);
+    while (this.inFlight < MAX_IN_FLIGHT && this.due.nextMs <= nowMs) this.renew(this.due.pop()!, nowMs);
   }
 
-  private renew(lease: HeldLease, connection: number, sentMs: number): void {
+  private renew(lease: HeldLease, sentMs: number): void {
     const { id, ttlMs } = lease;
     // After a pause, this queue is no longer read.
     const { due } = this;
     this.inFlight++;
-    this.sent++;
-    this.client.call({ method: 'leaseKeepAlive', request: { id } }, connection, sentMs, {
+    this.client.call({ method: 'leaseKeepAlive', request: { id } }, this.connection, sentMs, {
       answered: (error, { ttlS }) => {
-        this.inFlight--;
+        // A backlog must not wait for the next tick, which is late on a busy host.
+        if (this.inFlight-- === MAX_IN_FLIGHT) this.renewDue();
         if (error !== undefined) return due.push(this.clock.nowMs() + RETRY_AFTER_MS, lease);
         this.overdue.delete(id);
         if (ttlS <= 0) return this.ledger.expired(id);

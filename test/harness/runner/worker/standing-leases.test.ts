@@ -7,7 +7,7 @@ import { LeaseKeeper } from '../../../../src/harness/runner/worker/lease-keeper.
 import { preload } from '../../../../src/harness/runner/worker/preload.ts';
 import { buildKeyspace, fitProfile, newLedger, standingTtlS } from '../../../../src/harness/workload/index.ts';
 import { runCli } from '../../../support/cli.ts';
-import { profileOf } from '../../workload/profiles.ts';
+import { constant, profileOf } from '../../workload/profiles.ts';
 import { drive, ManualTime } from './driven.ts';
 
 const LEASES = 300;
@@ -102,6 +102,19 @@ describe('standing leases', () => {
     const renewals = figures().operations['keep lease']!;
     expect(renewals).toMatchObject({ scheduled: 10 * LEASES, errors });
     expect([renewals.errorsByCode?.['LEASE_EXPIRED'] ?? 0, ledger.countExpired()]).toEqual([errors, lostLeases]);
+  });
+
+  it('cannot share their keys with a source that rewrites them', () => {
+    const sharedWith = (model: string) => () =>
+      profileOf({
+        objects: { instance: { resource: 'instances', size: '128B' } },
+        sources: [
+          { name: 'registry', model: 'standing-leases', object: 'instance', leases: 1, ttl: '3s' },
+          { name: 'other', model, object: 'instance', arrivals: constant('1/s') },
+        ],
+      });
+    expect(sharedWith('put')).toThrow('standing leases');
+    expect(sharedWith('get')).not.toThrow();
   });
 
   it('get a longer TTL if the rate is scaled down', () => {
