@@ -16,7 +16,9 @@ describe('a run with expired leases', () => {
   });
 
   it('does not pass if they expired outside the measured phases', () => {
-    const verdicts = [undefined, { expired: 1 }, { expired: 0, unconfirmed: 1 }].map((leases) => judge(leases, 0).verdict);
+    const verdicts = [undefined, { expired: 1 }, { expired: 0, unconfirmed: 1 }].map(
+      (leases) => judge(leases, 0).verdict,
+    );
     expect(verdicts).toEqual(['pass', 'fail', 'inconclusive']);
   });
 });
