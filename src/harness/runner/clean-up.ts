@@ -21,6 +21,11 @@ const DELETE_BATCH_KEYS = 1_000;
  * quarter of the 16 with which etcd revokes expired leases (maxPendingRevokes).
  */
 const MAX_REVOCATIONS_IN_FLIGHT = 4;
+/**
+ * Revoking an expired lease still costs a write. Source: assumed; after this many such writes, it is cheaper to list the
+ * leases that remain.
+ */
+const MAX_NOT_FOUND = 500;
 
 /** Deletes the keys that a run wrote, and their leases. Returns a warning if the cluster does not respond. */
 export async function cleanUp(
@@ -77,19 +82,32 @@ async function revokeLeases(
   ids: readonly bigint[],
 ): Promise<Warning | undefined> {
   const failures: unknown[] = [];
-  let next = 0;
+  let remaining = [...ids];
+  let notFound = 0;
   const revokeInTurn = async (): Promise<void> => {
-    while (next < ids.length && failures.length === 0) {
-      const id = ids[next++]!;
+    while (remaining.length > 0 && failures.length === 0 && notFound < MAX_NOT_FOUND) {
+      const id = remaining.pop()!;
       await retried(() => control.leaseRevoke({ id })).catch((error: unknown) => {
-        const hasExpired = error instanceof ApiError && error.name === 'leaseNotFound';
-        if (!hasExpired) failures.push(error);
+        if (error instanceof ApiError && error.name === 'leaseNotFound') notFound++;
+        else failures.push(error);
       });
     }
   };
-  await Promise.all(Array.from({ length: MAX_REVOCATIONS_IN_FLIGHT }, revokeInTurn));
+  while (remaining.length > 0 && failures.length === 0) {
+    if (notFound > 0) remaining = await dropExpired(control, remaining);
+    notFound = 0;
+    await Promise.all(Array.from({ length: MAX_REVOCATIONS_IN_FLIGHT }, revokeInTurn));
+  }
   if (failures.length === 0) return undefined;
-  const left = pluralize(ids.length - next + failures.length, 'lease');
+  const left = pluralize(remaining.length + failures.length, 'lease');
   const text = `cleanup failed (${errorMessage(failures[0])}), so up to ${left} without keys may remain until the TTL ends`;
   return { code: 'leases-left', text };
+}
+
+/** Keeps all leases if the cluster does not list them, as for a user who may not read every key. */
+async function dropExpired(control: ControlClient['forCleanup'], ids: bigint[]): Promise<bigint[]> {
+  const listed = await control.leaseLeases({}).catch(() => undefined);
+  if (listed === undefined) return ids;
+  const existing = new Set(listed.leases.map(({ id }) => id));
+  return ids.filter((id) => existing.has(id));
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { apiError } from '../../../src/common/api/index.ts';
 import { OperationError } from '../../../src/common/base/errors.ts';
 import type { ControlClient } from '../../../src/harness/cluster/control/index.ts';
 import { cleanUp } from '../../../src/harness/runner/clean-up.ts';
@@ -55,6 +56,17 @@ describe('cleanUp', () => {
     });
     expect(await cleanUp(control, '/p', { endpoints: [] })).toBeUndefined();
     expect([revoked.size, maxInFlight]).toEqual([500, 4]);
+  });
+
+  it('stops revoking leases that have all expired', async () => {
+    let revocations = 0;
+    const { forCleanup } = clusterWithLeases(5_000, () => {
+      revocations++;
+      return Promise.reject(apiError('leaseNotFound'));
+    });
+    const control = { forCleanup: { ...forCleanup, leaseLeases: () => Promise.resolve({ leases: [] }) } };
+    expect(await cleanUp(control as unknown as ControlClient, '/p', { endpoints: [] })).toBeUndefined();
+    expect(revocations).toBeLessThan(1_000);
   });
 
   it('warns if leases cannot be revoked', async () => {

@@ -9,7 +9,8 @@ const TIMED_OUT = { code: 'UNAVAILABLE', message: 'etcdserver: request timed out
 
 /** Preloads one object, and resolves to the revision that the ledger gets. */
 async function preloadWith(...answers: object[]): Promise<number> {
-  const keyspace = buildKeyspace(loadProfile('steady-state'), '/test', 1);
+  const profile = loadProfile('steady-state');
+  const keyspace = buildKeyspace(profile, '/test', 1);
   const first = keyspace.objects.find(({ kind }) => kind.preload > 0)!;
   let stored = 0;
   const ledger = newLedger();
@@ -21,6 +22,7 @@ async function preloadWith(...answers: object[]): Promise<number> {
   const context = { keyspace: { ...keyspace, objects: [first] }, ledger } as unknown as ModelContext;
   await preload({ call } as LoadClient, context, (object) => object === 0, {
     clock: realClock(),
+    profile,
     signal: new AbortController().signal,
   });
   return stored;
