@@ -39,7 +39,7 @@ describe('the mark and the headline', () => {
 
   it.each(['gcp', 'azure', 'metal'])('lead with the order on %s, although the disk needs a probe', async (provider) => {
     const result = await plan(`--nodes 300 --provider ${provider}`);
-    expect(result.text).toMatch(/^For 300 nodes .*, the disk needs a probe first; if that confirms the plan, order 3 /);
+    expect(result.text).toMatch(/^For 300 nodes .*, the disk needs a probe first; then order 3 /);
   });
 
   it('give the IOPS to provision, so that the order fits as it is written', async () => {

@@ -36,7 +36,7 @@ it.each([
 
 it.each([
   [['run', 'event-flood', '--slo', 'p95'], 'such as p99<50ms'],
-  [['run', 'put', '--only-thresholds', '--junit'], '--junit'],
+  [['run', 'event-flood', '--only-thresholds', '--junit'], '--junit'],
   [['gate', '--baseline', 'a/run.json', '--candidate', 'etcd'], 'etcdmark compare BASELINE CANDIDATE'],
 ])('rejects the arguments %j, and suggests a correction', async (argv, text) => {
   expect((await runCli(argv)).stderr).toContain(text);

@@ -117,8 +117,8 @@ function orderText(plan: AnsweredPlan, subject: Subject, unknowns: readonly stri
   const settings = listFirstSettings(plan);
   return [
     `for ${subject.text}${horizonText(plan).startsWith('through') ? ` ${horizonText(plan)}` : ''}`,
-    unknowns.length > 0 ? `, ${joinClauses(unknowns)} first; if that confirms the plan` : '',
-    `, order ${hostsText(plan, orderedHost(plan))} with ${volumeText(plan)}`,
+    unknowns.length > 0 ? `, ${joinClauses(unknowns)} first; then` : ',',
+    ` order ${hostsText(plan, orderedHost(plan))} with ${volumeText(plan)}`,
     price === null ? '' : ` for about ${roundedMoney(price, plan)} per month`,
     settings.length > 0 ? `, and set ${listText(settings)}` : '',
   ].join('');
