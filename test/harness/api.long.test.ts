@@ -31,7 +31,7 @@ const call = (name: string, options: unknown): Promise<unknown> => api[name as k
 describe('docs/reference/api.md', () => {
   const outputs = [
     /^(pass|fail|inconclusive)\n[^]*p99/,
-    /^[\w-]+ For 200 nodes [^]*quota-backend-bytes/,
+    /^[\w-]+ For 200 nodes, [^]*quota-backend-bytes/,
     /snapshot-count=1000/,
     /pass 1\n/,
     /^starting: 0 s\n[^]*TimeoutError$/,

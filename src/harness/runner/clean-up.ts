@@ -27,6 +27,11 @@ const MAX_REVOCATIONS_IN_FLIGHT = 4;
  */
 const MAX_NOT_FOUND = 500;
 
+interface LeftLeases {
+  readonly count: number;
+  readonly error: unknown;
+}
+
 /** Deletes the keys that a run wrote, and their leases. Returns a warning if the cluster does not respond. */
 export async function cleanUp(
   control: ControlClient,
@@ -34,7 +39,12 @@ export async function cleanUp(
   connection: ControlOptions,
 ): Promise<Warning | undefined> {
   try {
-    return await revokeLeases(control.forCleanup, await removeKeys(control.forCleanup, prefix));
+    let left: LeftLeases | undefined;
+    // Only its keys show that a lease is the run's. If the cleanup is killed, at most one page of leases has lost them.
+    for await (const leases of removeKeys(control.forCleanup, prefix)) {
+      left = left ? { ...left, count: left.count + leases.length } : await revokeLeases(control.forCleanup, leases);
+    }
+    return left && leasesLeftWarning(left);
   } catch (error) {
     const text =
       `cleanup failed (${errorMessage(error)}), so keys may remain under ${prefix}/. ` +
@@ -61,26 +71,27 @@ function retried<T>(attempt: () => Promise<T>): Promise<T> {
   return retryWhile(isTransient, attempt, { clock: realClock(), signal: UNINTERRUPTIBLE });
 }
 
-/** Resolves with the leases of the deleted keys. Uses only reads and deletions, which etcd accepts during a NOSPACE alarm. */
-async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteString): Promise<bigint[]> {
+/** Yields the new leases of each deleted page. Uses only reads and deletions, which etcd accepts during a NOSPACE alarm. */
+async function* removeKeys(control: ControlClient['forCleanup'], prefix: ByteString): AsyncGenerator<bigint[]> {
   const clock = realClock();
   const range = prefixRange(`${prefix}/`);
   // A stopped generator's last writes may still wait for the disk. A read would overtake them, but a write queues behind them.
   await retried(() => control.deleteRange({ key: range.key }));
-  const leases = new Set<bigint>();
+  const seen = new Set<bigint>([0n]);
   // The pages have values, because etcd 3.7 omits the leases from a keys-only response.
   for await (const kvs of readPages(control, range, { clock, signal: UNINTERRUPTIBLE, maxKeys: DELETE_BATCH_KEYS })) {
-    for (const { lease } of kvs) if (lease !== 0n) leases.add(lease);
+    const leases = [...new Set(kvs.map(({ lease }) => lease))].filter((lease) => !seen.has(lease));
+    for (const lease of leases) seen.add(lease);
     await retried(() => control.deleteRange({ key: range.key, rangeEnd: `${kvs.at(-1)!.key}\0` }));
+    yield leases;
   }
-  return [...leases];
 }
 
-/** Stops at the first revocation that keeps failing, and returns a warning about the remaining leases. */
+/** Stops at the first revocation that keeps failing, and returns what remains. */
 async function revokeLeases(
   control: ControlClient['forCleanup'],
   ids: readonly bigint[],
-): Promise<Warning | undefined> {
+): Promise<LeftLeases | undefined> {
   const failures: unknown[] = [];
   let remaining = [...ids];
   let notFound = 0;
@@ -98,9 +109,11 @@ async function revokeLeases(
     notFound = 0;
     await Promise.all(Array.from({ length: MAX_REVOCATIONS_IN_FLIGHT }, revokeInTurn));
   }
-  if (failures.length === 0) return undefined;
-  const left = pluralize(remaining.length + failures.length, 'lease');
-  const text = `cleanup failed (${errorMessage(failures[0])}), so up to ${left} without keys may remain until the TTL ends`;
+  return failures.length > 0 ? { count: remaining.length + failures.length, error: failures[0] } : undefined;
+}
+
+function leasesLeftWarning({ count, error }: LeftLeases): Warning {
+  const text = `cleanup failed (${errorMessage(error)}), so up to ${pluralize(count, 'lease')} without keys may remain until the TTL ends`;
   return { code: 'leases-left', text };
 }
 

@@ -35,9 +35,11 @@ const PEM = /^\s*(-----BEGIN |LS0tLS1CRUdJTi)/;
 const CONTENT = /^(ConfigMap|Secret)\[[^\]]*\]\.(data|stringData|binaryData)\./;
 /** A script or configuration that sends requests to etcd, or uses its disk. */
 const ETCD_ACCESS =
-  /etcd(ctl|utl|[-_]?(servers|url))|\/\/etcd|defrag|endpoint|\b2379\b|\/var\/lib\/etcd|snapshot\W+save/i;
+  /etcd(ctl|utl|[-_]?(servers|url|host|addr))|\/\/etcd|defrag|endpoint|\b2379\b|\/var\/lib\/etcd|snapshot\W+save/i;
 /** A workload's name, image or arguments can also show what it is for. */
 const ETCD_CHORE = /backup|snapshot|compact|bench/i;
+/** Even a single Job can fill the quota with these. */
+const ETCD_LOAD = /\bbenchmark\b|etcdmark|etcdctl\W.*\b(put|txn|perf|datascale)\b/;
 /** A workload with these fields can tune etcd's process or host. */
 const HOST_ACCESS = /\.(hostPID|privileged)=true$|\bhostPath\b/;
 
@@ -118,6 +120,8 @@ export function markOtherObjects(own: readonly Detail[], objects: readonly (read
   const used = listReferences([
     ...own.filter(({ isUnchecked }) => !isUnchecked),
     ...workloads.filter(canAffectEtcd).flatMap(clientFields),
+    // A client's variables can set its load, whatever they are called.
+    ...[...clients].filter(({ name }) => /\.env(From)?\b/.test(name)),
     ...claims,
   ]);
   const usedByClients = listReferences([...clients]);
@@ -148,9 +152,9 @@ function listReferences(details: readonly Detail[]): Set<string> {
   );
 }
 
-/** Whether a workload can reach etcd's host, or keeps sending requests to etcd. A Job sends its requests only once. */
+/** Whether a workload can reach etcd's host, or keeps sending requests to etcd. A Job sends its requests only once, so it counts only if it writes. */
 function canAffectEtcd(workload: readonly Detail[]): boolean {
-  const signs = /^Job\b/.test(workload[0]!.name) ? [HOST_ACCESS] : [HOST_ACCESS, ETCD_ACCESS, ETCD_CHORE];
+  const signs = /^Job\b/.test(workload[0]!.name) ? [HOST_ACCESS, ETCD_LOAD] : [HOST_ACCESS, ETCD_ACCESS, ETCD_CHORE];
   return workload.some(({ name, value }) => signs.some((sign) => sign.test(`${name}=${value}`)));
 }
 

@@ -109,9 +109,9 @@ function workloadAndDiskRulings(run: MeasuredRun): RunRuling[] {
   ];
 }
 
-/** A lease that expires outside the measured phases fails no measured request, so no threshold would notice it. */
-function leaseRulings({ leases, total }: MeasuredRun): RunRuling[] {
-  if (leases === undefined || total.errors > 0) return [];
+/** An expired lease loses its keys, whatever share of errors the thresholds allow, and also outside the measured phases. */
+export function leaseRulings({ leases }: MeasuredRun): RunRuling[] {
+  if (leases === undefined) return [];
   return [
     { id: 'expired-leases', metric: 'leases.expired', verdict: leases.expired > 0 ? 'fail' : 'inconclusive', leases },
   ];

@@ -6,7 +6,7 @@ import { firstResponseLimit, listViolations, volumeFaultCode, worstVerdict } fro
 import type { Run, Threshold, Verdict } from '../../results/run/index.ts';
 import { cpuShortage, originOf } from '../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { thresholdRulings } from './reasons.ts';
+import { leaseRulings, thresholdRulings } from './reasons.ts';
 import { runWaits } from './timeline.ts';
 
 export interface Point extends SweepPoint {
@@ -106,13 +106,13 @@ export function givenThresholds({ profile }: Run): Threshold[] {
   return (profile.thresholds ?? []).filter(({ source }) => source?.startsWith('--slo '));
 }
 
-/** A point passes if it meets every threshold, including those on errors. */
+/** A point passes if it meets every threshold, including those on errors, and no lease expired. */
 function judgePoint(run: Run): Verdict {
   if (hasLostData(run)) return 'fail';
   if (!isValid(run)) return 'inconclusive';
   const isAsMeasured = run.facts?.onlyThresholds === true;
   return worstVerdict(
-    thresholdRulings(run).flatMap((ruling) => {
+    [...thresholdRulings(run), ...(isAsMeasured ? [] : leaseRulings(run))].flatMap((ruling) => {
       if (!isAsMeasured || ruling.id !== 'limit') return ruling.verdict;
       if (!run.profile.thresholds?.includes(ruling.threshold)) return [];
       return ruling.confounder ? 'fail' : ruling.verdict;
@@ -222,7 +222,8 @@ export function judgeSweeps(sweeps: readonly Sweep[]): SweepRuling {
     return { verdict: 'inconclusive', reason: 'partial' };
   const missed = sweeps.filter(
     ({ points }) =>
-      (givenThresholds(points[0].run).length > 0 || points.every(({ errors }) => errors > 0)) &&
+      (givenThresholds(points[0].run).length > 0 ||
+        points.every(({ errors, run }) => errors > 0 || run.leases !== undefined)) &&
       !points.some(({ verdict }) => verdict === 'pass'),
   );
   if (missed.length === 0) return { verdict: 'pass', reason: 'ok' };

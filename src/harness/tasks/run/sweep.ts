@@ -137,6 +137,6 @@ async function sweep(
 
 /** More load after a safety stop or lost data could harm the cluster, and keys that were left would affect the next point. */
 function mustStopAfter(run: Run): boolean {
-  const hasLeftKeys = run.warnings?.some(({ code }) => code === 'keys-left') === true;
+  const hasLeftKeys = run.warnings?.some(({ code }) => code === 'keys-left' || code === 'leases-left') === true;
   return run.partial || hasLostData(run) || hasLeftKeys || volumeFaultText(run) !== undefined;
 }
