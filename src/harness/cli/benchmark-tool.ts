@@ -63,7 +63,7 @@ export function benchmarkCommandHint(command: string, prefix: string, settings: 
   const [profile, ...own] = COMMANDS.get(command) ?? [];
   if (profile === undefined) return `etcd’s benchmark ${command} has no equivalent: see etcdmark profiles`;
   const flags = [...new Map([...own, ...settings])].map((setting) => setFlag(setting));
-  return `the closest to etcd’s benchmark ${command} is ${[prefix, profile, ...flags].join(' ')}`;
+  return `apart from your connection flags, the closest to etcd’s benchmark ${command} is ${[prefix, profile, ...flags].join(' ')}`;
 }
 
 export function setFlag([name, value = 'VALUE']: Setting, flag = '--set'): string {

@@ -97,6 +97,8 @@ export interface RunProfileOptions extends GeneratorPlacement {
   readonly graceMs?: number;
   readonly preloadRetryMs?: number | undefined;
   /** Called at the start of the workload, every second, and at its end. */
+  /** Called before a cleanup that has many leases to revoke, which can take minutes. */
+  readonly onRevoking?: (() => void) | undefined;
   readonly onProgress?: ((progress: Progress) => void) | undefined;
 }
 
@@ -285,6 +287,7 @@ class ProfileRun {
     await this.generators.quit();
     // If members that etcdmark started have failed, their data is deleted along with them.
     if (this.options.leaveKeys === true || this.options.target.failure() !== undefined) return undefined;
+    if (this.profile.sources.some(({ model }) => model === 'standing-leases')) this.options.onRevoking?.();
     return cleanUp(this.control, this.prefix, this.options.target.connection);
   }
 

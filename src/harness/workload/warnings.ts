@@ -7,7 +7,10 @@ import { baseRatePerS } from './phase-rates.ts';
 import { expectedOperations, peakLevel } from './plan.ts';
 import type { Profile } from './profile.ts';
 
-type ProfileWarning = Readonly<{ code: 'missing-objects' | 'implausible-level' | 'longer-keys'; text: string }>;
+type ProfileWarning = Readonly<{
+  code: 'missing-objects' | 'implausible-level' | 'longer-keys' | 'short-load';
+  text: string;
+}>;
 type ObjectSource = Extract<Source, { object: string }>;
 
 /** A profile with the options of its run. */
@@ -31,7 +34,18 @@ export function profileWarnings(load: PlannedLoad): ProfileWarning[] {
   return [
     ...missing.map((text): ProfileWarning => ({ code: 'missing-objects', text })),
     ...checkLevels(load.profile).map((text): ProfileWarning => ({ code: 'implausible-level', text })),
+    ...checkStandingLeases(profile).map((text): ProfileWarning => ({ code: 'short-load', text })),
   ];
+}
+
+/** A lease cannot expire in less than its TTL, however slowly etcd renews it. */
+function checkStandingLeases({ sources, phases }: Profile): string[] {
+  const loadMs = phases.reduce((total, { duration }) => total + duration, 0);
+  return sources.flatMap((source) =>
+    source.model === 'standing-leases' && source.ttl > loadMs
+      ? `The load ends before the leases’ TTL of ${source.ttl / 1_000} s, so it cannot show whether they expire. Use a longer --duration.`
+      : [],
+  );
 }
 
 /** A key cannot be shorter than its prefix and its number. */

@@ -224,11 +224,35 @@ describe('run --sweep', () => {
     expect([exitCode, json().reason]).toEqual([3, 'slo']);
   });
 
+  it('fails a point at which a lease expired, and the sweep if that is every point', async () => {
+    const expired = { leases: { expired: 1 } };
+    const some = await sweep('--sweep clients=1,10 --json', (clients) => (clients === '10' ? expired : {}));
+    expect([some.exitCode, ...some.json().points.map(({ verdict }) => verdict)]).toEqual([0, 'pass', 'fail']);
+    expect((await sweep('--sweep clients=1,10', () => expired)).exitCode).toBe(99);
+  });
+
+  it('does not fail without --slo if only some of the points that miss the profile’s limit have errors', async () => {
+    const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 0.1 }];
+    const { json } = await sweep('--sweep clients=1,10 --json', (clients) => ({
+      profile: { name: 'mixed-read-write', thresholds },
+      ...(clients === '10' && { total: { ...point(clients).total, errors: 3 } }),
+    }));
+    expect([json().verdict, ...json().points.map(({ verdict }) => verdict)]).toEqual(['pass', 'fail', 'fail']);
+  });
+
+  it('warns in a dry run if the load ends before the TTL, or etcd may reject the values', async () => {
+    const preview = async (line) =>
+      (await runCli(['run', ...line.split(' '), '--dry-run'])).stdout.replaceAll(/\s+/g, ' ');
+    expect(await preview('lease-churn --set leases=1k --set ttl=60s')).toContain('cannot show whether they expire');
+    expect(await preview('lease-churn --set leases=1k')).not.toContain('cannot show');
+    expect(await preview('mixed-read-write --set keys=4 --set value-size=2MiB')).toContain('--max-request-bytes');
+  });
+
   it('takes no peak from an inconclusive point', async () => {
     const { json } = await sweep('--sweep clients=10,100 --slo p99<20ms --json', (clients) =>
       clients === '100' ? lost : {},
     );
-    expect(json().text).toMatch(/Peak throughput: at least 6,000\/s/);
+    expect(json().text).toMatch(/Peak throughput: at least 6,000\/s.*, or 12,000\/s at the inconclusive/);
   });
 
   it('warns in the headline if the test setup limited a deciding point', async () => {
@@ -258,9 +282,9 @@ describe('run --sweep', () => {
   }
 
   it.each([
-    [[], 0, /^✓ .* watchers=100; no point failed/],
-    [[1, 2], 0, /^✓ .* watchers=1; watchers=10 failed/],
-    [[1], 0, /^! .* watchers=100; the smaller watchers=10\s+failed/],
+    [[], 0, /^✓ .* watchers=100 \(without a latency\s+limit\);\s+no\s+point\s+failed/],
+    [[1, 2], 0, /^✓ .* watchers=1 .*;\s+watchers=10\s+failed/s],
+    [[1], 0, /^! .* watchers=100 .*;\s+the\s+smaller\s+watchers=10\s+failed/s],
     [[0, 1, 2], 99, /^✗ No point passed/],
   ])('answers in watchers if the points %j have errors', async (failing, code, headline) => {
     const { exitCode, stdout } = await sweepValues('watchers=1,10,100', failing);

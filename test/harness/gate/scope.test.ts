@@ -371,6 +371,7 @@ spec:
     ['Job', 'etcdctl, user, add', 'hosts: etcd-VALUE', false],
     ['CronJob', 'sign, --name=etcd', 'hosts: etcd-VALUE', false],
     ['Deployment', 'dashboard, --title=etcd', 'color: VALUE', false],
+    ['Job', 'benchmark, put, --name=etcd', 'total: VALUE', true],
     ['Job', 'sh, /etcd/run', 'etcdctl compact VALUE', true],
     ['CronJob', 'sh, /etcd/run', 'etcdctl compact VALUE', true],
     ['Deployment', 'etcd-backup', 'interval: VALUEm', true],
@@ -585,4 +586,11 @@ it.each([
   ['<<: { max-wals: 1 }\nmax-wals: 5', []],
 ])('compares an overridden value in %j only if a parser can use it', (text, names) => {
   expect(blocking(compare(text, text.replace('1', '2')))).toEqual(names);
+});
+
+it('does not pass a change to the variables of a workload that uses etcd', () => {
+  const container = '{ name: app, args: [--store=etcd], envFrom: [{ configMapRef: { name: app } }] }';
+  const file = (rate) =>
+    `${POD}---\n{ kind: ConfigMap, metadata: { name: app }, data: { RATE: "${rate}" } }\n---\n{ kind: Deployment, metadata: { name: app }, spec: { template: { spec: { containers: [${container}] } } } }`;
+  expect(blocking(compare(file(10), file(10_000)))).toEqual(['ConfigMap[app].data.RATE']);
 });

@@ -15,6 +15,10 @@ describe('a run with expired leases', () => {
     expect(judge(undefined, 200).cause?.cause).toBe('unknown');
   });
 
+  it('fails although the share of errors is within its limit', () => {
+    expect([judge(undefined, 1).verdict, judge({ expired: 1 }, 1).verdict]).toEqual(['pass', 'fail']);
+  });
+
   it('does not pass if they expired outside the measured phases', () => {
     const verdicts = [undefined, { expired: 1 }, { expired: 0, unconfirmed: 1 }].map(
       (leases) => judge(leases, 0).verdict,

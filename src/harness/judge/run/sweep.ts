@@ -120,9 +120,15 @@ function judgePoint(run: Run): Verdict {
   );
 }
 
+/** Whether a member stalled. That explains a miss, however busy this host was. */
+export function isFaultOfMember({ cause }: Run): boolean {
+  return cause?.code === 'paused-member';
+}
+
 /** What limited the point, other than the target. A member's own CPU limit or single thread is part of the target. */
 function findOwnLimit(run: Run, verdict: Verdict, parameter: string, sweep: readonly Run[]): SweepPoint['limitedBy'] {
   if (verdict === 'pass' && hasDeliveredRate(run)) return undefined;
+  if (verdict === 'fail' && isFaultOfMember(run)) return undefined;
   if (isLimitedByHostCpu(run, verdict)) return 'cpu';
   return isLimitedByGenerator(run, parameter, sweep) ? 'generator' : undefined;
 }

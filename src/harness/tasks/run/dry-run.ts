@@ -1,4 +1,5 @@
 /** Shows what a run would send, and whether its preload fits a running cluster. Writes nothing. */
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../../common/api/index.ts';
 import { errorMessage, OperationError, UsageError } from '../../../common/base/errors.ts';
 import { startTarget, type TargetSpec } from '../../cluster/index.ts';
 import { type ControlOptions, withControl } from '../../cluster/control/index.ts';
@@ -7,11 +8,11 @@ import { writeWarnings } from '../../cluster/running/warnings.ts';
 import { readAlarm } from '../../runner/alarms.ts';
 import { noRoomWarning } from '../../runner/quota/messages.ts';
 import { assertNoKubernetes } from '../../runner/safety.ts';
-import { formatSeconds } from '../../format/figures.ts';
+import { formatBytes, formatSeconds } from '../../format/figures.ts';
 import { sum } from '../../stats/index.ts';
 import { assertPreloadFits, chooseRunPrefix, DEFAULT_PREFIX, NoRoomError, withCompaction } from '../../runner/index.ts';
 import type { DryRun } from '../../workload/estimate.ts';
-import { dryRun, fitProfile, keySizeWarnings, type Profile } from '../../workload/index.ts';
+import { largestSize, dryRun, fitProfile, keySizeWarnings, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
 import { resolveMemberArguments, withSnapshot } from '../targets/started-members.ts';
 import { resolveWorkload, type RunArguments } from './run.ts';
@@ -56,8 +57,14 @@ async function preview(
   );
   const found = await runningClusterWarnings(fitProfile(profile, args), spec, args, context);
   const keys = keySizeWarnings(profile, prefix).map(({ text }) => text);
-  const warnings = [...found, ...keys, ...(plan.warnings ?? [])];
+  const warnings = [...found, ...keys, ...largeValueWarnings(profile), ...(plan.warnings ?? [])];
   return warnings.length === 0 ? plan : { ...plan, warnings };
+}
+
+function largeValueWarnings({ objects }: Profile): string[] {
+  const largestBytes = Math.max(0, ...Object.values(objects).map(largestSize));
+  const text = `etcd rejects values of ${formatBytes(largestBytes)} unless its --max-request-bytes is raised.`;
+  return largestBytes > DEFAULT_MAX_REQUEST_BYTES ? [text] : [];
 }
 
 /** What a run would say about a running cluster, and why it would stop. */

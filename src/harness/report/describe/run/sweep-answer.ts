@@ -54,11 +54,15 @@ export function sweepAnswer(sweeps: readonly NamedSweep[]): SweepAnswer {
     return { texts: [[peakSentence, ...setupTexts].join(' ')], hasCaveat, next: [] };
   }
   const leads = limits.map((limit) => joined([limit.name, limitText(limit)], ': '));
+  // At a fixed rate, the throughput only repeats that rate.
+  const hasPeak = sweeps.some(
+    ({ parameter, points }) => findPeak(points) && (setsThroughput(parameter) || !points[0].run.profile.ratePerS),
+  );
   const rankings = rankingTexts(limits);
   const isOpen = ({ best, next, failed, failedBelow }: Limit): boolean =>
     best === undefined || next !== failed || failedBelow !== undefined;
   return {
-    texts: [[...leads, ...setupTexts].join(' '), ...rankings, ...(peaks.length > 0 ? [peakSentence] : [])],
+    texts: [[...leads, ...setupTexts].join(' '), ...rankings, ...(hasPeak ? [peakSentence] : [])],
     hasCaveat: setupTexts.length > 0 || limits.some(isOpen),
     next: [...new Set(limits.flatMap((limit) => narrowingStep(limit) ?? []))],
   };
@@ -101,9 +105,10 @@ function limitText({ parameter, slo, best, next, failed, failedBelow }: Limit): 
     ', and ',
   );
   if (best === undefined) return `${joined([`No point ${met}`, misses], '; ')}.`;
+  const hasLatencyLimit = slo !== '' || best.run.profile.thresholds?.some(({ metric }) => /Ms\b/.test(metric));
   const lead = isThroughput
     ? `At least ${formatRate(best.ratePerS)} ${slo === '' ? 'passed' : `at ${slo}`}`
-    : `The largest value that ${met} is ${label(best)}`;
+    : `The largest value that ${met} is ${label(best)}${hasLatencyLimit ? '' : ' (without a latency limit)'}`;
   return `${lead}; ${misses || `no point ${missed}`}.`;
 }
 
@@ -111,7 +116,9 @@ function peakText({ parameter, points }: NamedSweep): string {
   const peak = findPeak(points);
   if (peak === undefined) return 'not measured';
   const text = `${formatRate(peak.ratePerS)} at ${parameter}=${peak.value}`;
-  return mayPeakHigher(points, peak) ? `at least ${text}` : text;
+  const doubtful = points.findLast((point) => point.isComplete && point.ratePerS > peak.ratePerS);
+  const doubt = doubtful && `, or ${formatRate(doubtful.ratePerS)} at the inconclusive ${parameter}=${doubtful.value}`;
+  return `${mayPeakHigher(points, peak) ? 'at least ' : ''}${text}${doubt ?? ''}`;
 }
 
 /** Each limit lies anywhere between two points, so sweeps are ranked only if those ranges are apart. */

@@ -1,5 +1,5 @@
 /** Describes one or more sweeps: a row per point, and latency against throughput. */
-import { hasLostData, judgeSweeps, type Point, setsThroughput } from '../../../judge/run/sweep.ts';
+import { hasLostData, isFaultOfMember, judgeSweeps, type Point, setsThroughput } from '../../../judge/run/sweep.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { capitalize, formatCount, formatMs, formatRate } from '../../../format/figures.ts';
 import { formatCluster, targetText } from '../../../results/run/index.ts';
@@ -176,7 +176,12 @@ function pointNotes(sweeps: readonly NamedSweep[]): Item[] {
       const failed = reasons.filter(
         ({ verdict, metric }) => verdict === 'fail' && !/^total\.(responseMs|errors|errorShare)/.test(metric),
       );
-      const all = [...failed.map(({ metric, text }) => ({ code: metric, text })), ...warnings];
+      const cause = point.verdict === 'fail' && isFaultOfMember(point.run) ? point.run.cause : undefined;
+      const all = [
+        ...(cause ? [{ code: cause.cause, text: cause.because }] : []),
+        ...failed.map(({ metric, text }) => ({ code: metric, text })),
+        ...warnings,
+      ];
       return all.map(({ code, text }) => ({ code, text: `At ${pointName(sweep, point)}: ${capitalize(text)}` }));
     });
     return found
