@@ -45,6 +45,7 @@ const ActionSchema = object({
   day: text.describe('The day on which the action is due.'),
   text: text.describe('The instruction.'),
   command: text.optional().describe('The command or setting to copy.'),
+  isConditional: flag.optional().describe('The action is needed only if an earlier one frees too little space.'),
   addedPricePerMonth: number.optional().describe('For all members, in the currency of `prices`. Absent if unknown.'),
 });
 export type AnswerAction = z.infer<typeof ActionSchema>;
@@ -78,6 +79,7 @@ export const AnswerSchema = object({
   actions: listOf(ActionSchema).describe('In order of date. Those of a plan that fits are the conditions of its pass.'),
   assumptions: listOf(
     object({
+      id: text.optional().describe('A code, such as growth or published-sizing. Absent in release 1.8.0.'),
       text: text.describe('What was assumed.'),
       flags: text.describe('The options that replace it.'),
       isDeciding: flag.optional().describe('A state, a purchase or a pass rests on this assumption.'),

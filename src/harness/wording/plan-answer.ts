@@ -160,8 +160,16 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
 
 export function toStoredAction(action: Action, target: CommandTarget | undefined): AnswerAction {
   const { id = action.id, kind, text, command } = lookUpWording<Step, Words, typeof target>(STEPS, action, target);
+  const isConditional = action.id === 'free-space' && action.remedy.isConditional ? true : undefined;
   const addedPricePerMonth = 'addedPrice' in action ? action.addedPrice : undefined;
-  return { id, resource: action.resource, kind, day: action.day, text, ...definedOf({ command, addedPricePerMonth }) };
+  return {
+    id,
+    resource: action.resource,
+    kind,
+    day: action.day,
+    text,
+    ...definedOf({ command, isConditional, addedPricePerMonth }),
+  };
 }
 
 const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> = {
@@ -203,5 +211,5 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
 
 export function toStoredAssumption(assumption: Assumption): Answer['assumptions'][number] {
   const [text, flags] = lookUpWording(ASSUMPTIONS, assumption, undefined);
-  return { text, flags, ...(assumption.isDeciding && { isDeciding: true }) };
+  return { id: assumption.id, text, flags, ...(assumption.isDeciding && { isDeciding: true }) };
 }

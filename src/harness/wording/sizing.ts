@@ -64,7 +64,7 @@ export function fillTimeText(fillsInS: number): string {
 }
 
 export function walText({ walBytes, replacedSnapshotCount: replaced }: Sizing): string {
-  if (replaced === undefined) return `The WAL stays within ${formatBytes(walBytes)}`;
+  if (replaced === undefined || replaced.walBytes === walBytes) return `The WAL stays within ${formatBytes(walBytes)}`;
   const origin = replaced.count === SNAPSHOT_COUNT_BEFORE_3_6 ? ' (the default before 3.6)' : '';
   return `At ${formatCount(replaced.count)}${origin}, the WAL reaches ${formatBytes(replaced.walBytes)} instead of ${formatBytes(walBytes)}`;
 }

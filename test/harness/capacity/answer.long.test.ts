@@ -215,7 +215,7 @@ it('opens the report with the state, a bar per row and the actions, and without 
 it('does not say that a cluster fits today if a row that will be short has already lost its margin', async () => {
   const host = '--nodes 400 --instance m6i.xlarge --disk gp3';
   expect((await plan(`${host} --pods 40000`)).text).toMatch(
-    /^400 nodes leave too little margin in memory, .* and would run out of memory in \w+ \d{4}/,
+    /^400 nodes already leave too little margin in memory, .* and would run out of memory in \w+ \d{4}/,
   );
   expect((await plan(`${host} --growth 8%`)).text).toMatch(
     /fit today, but need more vCPUs by \w+ \d{4}, then more memory and a larger quota/,

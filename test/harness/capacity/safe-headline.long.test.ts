@@ -57,6 +57,11 @@ describe('the mark and the headline', () => {
   it.each([
     ['--nodes 100 --database-size 6GB --database-in-use 6GB --quota 8GiB', /a smaller database by/],
     ['--nodes 500 --pods 20000 --growth 10% --months 36', /need a smaller database by/],
+    [
+      '--nodes 150 --distribution openshift --cpus 8 --memory 32GiB',
+      /already leave too little .*, assuming OpenShift’s host sizing\.$/,
+    ],
+    ['--nodes 50 --database-size 1.8GiB --database-in-use 1.7GiB --quota 2GiB', /and possibly a larger quota/],
     ['--nodes 100 --disk hdd,nfs', /none of these disks is sufficient/],
     ['--nodes 100 --jobs 400 --disk gp3,io2', /if you set the quota/],
   ])('do not understate what %s needs', async (options, expected) => {

@@ -74,7 +74,7 @@ it('recommends the same quota and volume size throughout a plan report', async (
   const law = fc.asyncProperty(plans, async (options) => {
     const result = await plan(options);
     // The answer's row has what the user has and needs, and no advice.
-    const text = (await textOf(result)).replaceAll(/[✓?!✗] Quota \S+ \S+|for the larger quota \S+ \S+/g, '');
+    const text = (await textOf(result)).replaceAll(/[✓?!✗] Quota \S+ \S+|for the larger quota \S+ \S+ /g, '');
     const quotaBytes = Number(result.settings.find(({ setting }) => setting === 'quota-backend-bytes')!.recommended);
     // The outlook compares the database, before any step, with the current quota or the one that it needs.
     const known = [quotaBytes, result.outlook.quotaBytes, result.answer.rows[0].has];

@@ -159,11 +159,26 @@ const MIN_UNSCALED_SHARE = 0.25;
 function assumingText(plan: AnsweredPlan): string {
   const { guess, unscaledShare = 0 } = plan.answer;
   const assumptions = [
-    guess && guessText(plan, guess),
+    guess && changesHeadline(plan, guess) && guessText(plan, guess),
+    vendorSizingText(plan),
     unscaledShare >= MIN_UNSCALED_SHARE &&
       `that ${formatPercent(unscaledShare)} of the database does not grow with the change`,
   ];
   return joined(assumptions, ' and ').replace(/^./, ', assuming $&');
+}
+
+/** A guess that only changes the price of a step is left to the next sentence. */
+function changesHeadline(plan: AnsweredPlan, { open }: Guess): boolean {
+  const isStillOpen = ({ resource, state }: AnswerRow): boolean =>
+    state === 'fits' || open.some((row) => row.resource === resource && row.state === state);
+  return isOrder(plan) || !plan.answer.rows.every(isStillOpen);
+}
+
+/** Names the published sizing that the user's host falls short of. */
+function vendorSizingText(plan: AnsweredPlan): string | undefined {
+  const name = plan.host?.controlPlane?.published[0]?.name;
+  const decides = !isOrder(plan) && plan.answer.assumptions.some(({ id }) => id === 'published-sizing');
+  return decides ? `${name}’s host sizing` : undefined;
 }
 
 function guessText(plan: AnsweredPlan, { input, assumed, tried, open, orderPricePerMonth: price }: Guess): string {

@@ -58,7 +58,9 @@ function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
   const changes = plan.answer.actions.filter((action) => action.resource === row.resource && isChange(action));
   if (row.resource === 'quotaBytes' && changes.length > 0) {
     const steps = changes.filter(({ id }) => id !== 'larger-tier' || changes.length === 1);
-    const needs = steps.map(({ id }) => CHANGES[id] ?? SMALLER_DATABASE);
+    const needs = steps.map(
+      ({ id, isConditional }) => `${isConditional ? 'possibly ' : ''}${CHANGES[id] ?? SMALLER_DATABASE}`,
+    );
     // Reclaiming space is then only the first of the steps that shrink the database.
     return needs.includes(SMALLER_DATABASE) ? needs.filter((need) => !need.endsWith('defragmentation')) : needs;
   }
@@ -88,10 +90,11 @@ function predicatesForToday(plan: AnsweredPlan, rows: readonly AnswerRow[], subj
   const unset = due.filter((row) => row.state === 'tight' && (row.resource === 'quotaBytes' || row.needsOnlySetting));
   const tight = due.filter((row) => !short.includes(row) && !unset.includes(row));
   const nouns = (some: readonly AnswerRow[]): string => distinctText(some.map((row) => nounOf(row)!));
+  const already = plan.target || short.length > 0 ? '' : 'already ';
   const first = plan.target ? 'first' : 'now';
   return [
     short.length > 0 && `${verb(subject, 'are', 'is')} short of ${nouns(short)}`,
-    tight.length > 0 && `${verb(subject, 'leave')} too little margin in ${nouns(tight)}`,
+    tight.length > 0 && `${already}${verb(subject, 'leave')} too little margin in ${nouns(tight)}`,
     unset.length > 0 &&
       `${verb(subject, 'need')} ${distinctText(unset.flatMap((row) => listNeeds(plan, row)))} ${first}`,
   ].filter((text) => text !== false);
