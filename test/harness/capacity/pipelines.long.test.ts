@@ -153,11 +153,15 @@ it.each([
   ['tasks=5', 'set system=tekton'],
   ['system=tekton controller-qps=20', 'remove controller-qps'],
   ['system=argo kubelet=kwok', 'remove the kubelet setting'],
-  ['system=argo run-size=8MB', '--set run-size=8MB'],
   ['system=argo steps=3', 'only Tekton tasks have steps'],
   ['pod-size=20kB', 'set system=tekton'],
   ['system=tekton tasks=0', '--set tasks=0'],
 ])('rejects the invalid CI job parameters %s', async (set, text) => {
   const { exitCode, stderr } = await runCli(['plan', ...flagsOf(set)]);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(text)]);
+});
+
+it('warns of pipeline objects that etcd rejects by default', async () => {
+  const { warnings } = await plan('system=argo run-size=8MB');
+  expect(warnings).toContainEqual(expect.stringContaining('--max-request-bytes'));
 });

@@ -175,7 +175,7 @@ function planWarnings(plan: Plan, args: PlanArguments, { managed, named, prices 
         ...(args.instance ? instanceWarnings(args.instance, named) : []),
       ];
   const priceWarnings = prices?.listWarnings(planned) ?? [];
-  return [...oversizedObjectWarnings(args), ...platformWarnings, ...plan.warnings, ...priceWarnings];
+  return [...oversizedObjectWarnings(plan, args), ...platformWarnings, ...plan.warnings, ...priceWarnings];
 }
 
 /** A quota that was given or observed replaces the documented one. */
@@ -234,8 +234,9 @@ function managedHostWarnings(provider: ManagedProvider, args: PlanArguments): st
   return flags === '' ? [] : [text];
 }
 
-function oversizedObjectWarnings({ object }: PlanArguments): string[] {
-  return object
+function oversizedObjectWarnings({ kinds, order }: Plan, { object }: PlanArguments): string[] {
+  // A measured database proves that etcd accepts its objects.
+  return (order.sizing.isMeasured ? object : kinds)
     .filter(({ valueBytes }) => valueBytes > DEFAULT_MAX_REQUEST_BYTES)
     .map(
       ({ name }) =>
