@@ -5,7 +5,6 @@
 import { countUpTo } from './kubernetes.ts';
 import { renewalCall } from './lease-model.ts';
 import { once, roundModel } from './model.ts';
-import type { Profile } from './profile.ts';
 import { DurationSchema } from './quantities.ts';
 
 /** Source: etcd's client/v3/lease.go renews a lease after a third of its TTL. */
@@ -13,7 +12,7 @@ export const RENEWALS_PER_TTL = 3;
 /** Source: assumed; more than ten times the 60,000 leases of public tests. */
 const MAX_LEASES = 1_000_000;
 /** Source: etcd's MaxLeaseTTL. */
-const MAX_TTL_S = 9_000_000_000;
+export const MAX_TTL_S = 9_000_000_000;
 
 export const standingLeasesModel = roundModel({
   name: 'standing-leases',
@@ -35,17 +34,3 @@ export const standingLeasesModel = roundModel({
     return ({ object }) => once(renewalCall(ledger.leaseOf(space, object)));
   },
 });
-
-/**
- * Returns the TTL with which the preload grants a lease for each key of `object`, or undefined if it grants none. If the
- * rate was scaled down, the TTL grows with the time between renewals, because the leases would otherwise expire.
- */
-export function standingTtlS(
-  { sources, objects }: Pick<Profile, 'objects' | 'sources'>,
-  object: string,
-): number | undefined {
-  const source = sources.filter((each) => each.model === 'standing-leases').find((each) => each.object === object);
-  if (source === undefined) return undefined;
-  const renewEveryS = objects[object]!.count / source.arrivals.rate;
-  return Math.min(MAX_TTL_S, Math.max(source.ttl / 1_000, Math.round(RENEWALS_PER_TTL * renewEveryS)));
-}

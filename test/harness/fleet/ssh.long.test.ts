@@ -72,7 +72,7 @@ describe.skipIf(!hasSshd)('running on remote hosts over SSH', () => {
     const { stdout, stderr } = await outputOf(
       fleet('--hosts=node-1', '--nodes=40', '--strict-commits', '--duration=1s', '--json'),
     );
-    const { burstWritesPerS, minimum } = plannedNeeds(await planned('--nodes=40', '--months=0', '--disk=gp3'));
+    const { burstWritesPerS, minimum } = plannedNeeds(await planned('--nodes=40', '--months=0', '--provider=aws'));
     const { probe } = (JSON.parse(stdout) as Fleet).hosts[0]!;
     expect(probe, stderr).toMatchObject({ isStrict: true, load: { burstWritesPerS } });
     expect(probe!.checks!.find(({ id }) => id === 'size')!.needed).toBe(minimum.sizeBytes);
