@@ -12,8 +12,8 @@ import type { WithBackup } from '../targets/started-members.ts';
 const START_S = 7;
 /** Overhead of starting the load generators and running the final consistency check. */
 export const WORKLOAD_OVERHEAD_S = 2;
-/** The rate at which objects are preloaded, checked and deleted. Source: 10,000 keys took 2 to 3 s with etcd 3.6. */
-const PRELOAD_OBJECTS_PER_S = 5_000;
+/** The rate at which objects are preloaded, checked and deleted. Source: 100 clients reached 18,877 puts/s with etcd 3.6 on an idle host. */
+const PRELOAD_OBJECTS_PER_S = 18_000;
 const FILL_BYTES_PER_S = 20 * MIB;
 
 export interface LoadSteps {
