@@ -62,6 +62,7 @@ describe('the mark and the headline', () => {
       /already leave too little .*, assuming OpenShift’s host sizing\.$/,
     ],
     ['--nodes 50 --database-size 1.8GiB --database-in-use 1.7GiB --quota 2GiB', /and possibly a larger quota/],
+    ['--nodes 200 --distribution openshift --instance m6i.2xlarge', /memory needs a measurement/],
     ['--nodes 100 --disk hdd,nfs', /none of these disks is sufficient/],
     ['--nodes 100 --jobs 400 --disk gp3,io2', /if you set the quota/],
   ])('do not understate what %s needs', async (options, expected) => {

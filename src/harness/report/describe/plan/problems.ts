@@ -178,7 +178,9 @@ function unknownClause(plan: AnsweredPlan, { resource }: AnswerRow): string {
 export function listUnknownClauses(plan: AnsweredPlan, rows: readonly AnswerRow[]): string[] {
   const isMeasured = ({ resource, state }: AnswerRow): boolean =>
     state === 'unknown' ||
-    plan.answer.actions.some((action) => action.id === 'measure-database' && action.resource === resource);
+    plan.answer.actions.some(
+      (action) => ['measure-database', 'measure-control-plane'].includes(action.id) && action.resource === resource,
+    );
   // A volume that is replaced needs no probe.
   const hasAction = ({ resource }: AnswerRow): boolean =>
     resource === 'quotaBytes' || plan.answer.actions.some(({ kind }) => kind === 'measurement');
