@@ -18,7 +18,15 @@ import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import { PARTIAL_EVERY_MS } from '../results/merged-series.ts';
 import type { Audit, Warning } from '../results/run/index.ts';
-import { DEFAULT_PREFIX, type Profile, fitProfile, keySizeWarnings, measuredMs, TAIL_MS } from '../workload/index.ts';
+import {
+  DEFAULT_PREFIX,
+  type Profile,
+  fitProfile,
+  hasStandingLeases,
+  keySizeWarnings,
+  measuredMs,
+  TAIL_MS,
+} from '../workload/index.ts';
 import { assertActionsAllowed, runActions } from './actions.ts';
 import type { ClientKind } from './client/index.ts';
 import { everySecond } from './every-second.ts';
@@ -96,9 +104,9 @@ export interface RunProfileOptions extends GeneratorPlacement {
   /** Extends the grace period after an interrupt, for tests that must not depend on performance. */
   readonly graceMs?: number;
   readonly preloadRetryMs?: number | undefined;
-  /** Called at the start of the workload, every second, and at its end. */
   /** Called before a cleanup that has many leases to revoke, which can take minutes. */
   readonly onRevoking?: (() => void) | undefined;
+  /** Called at the start of the workload, every second, and at its end. */
   readonly onProgress?: ((progress: Progress) => void) | undefined;
 }
 
@@ -287,7 +295,7 @@ class ProfileRun {
     await this.generators.quit();
     // If members that etcdmark started have failed, their data is deleted along with them.
     if (this.options.leaveKeys === true || this.options.target.failure() !== undefined) return undefined;
-    if (this.profile.sources.some(({ model }) => model === 'standing-leases')) this.options.onRevoking?.();
+    if (hasStandingLeases(this.profile)) this.options.onRevoking?.();
     return cleanUp(this.control, this.prefix, this.options.target.connection);
   }
 

@@ -8,7 +8,13 @@ import type { Member, Target } from '../cluster/index.ts';
 import type { ValueName } from '../cluster/metrics/names.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 import { sampleMembers } from '../cluster/metrics/sampler.ts';
-import { estimatePreloadedBytes, measuredMs, preloadedObjects, type Profile } from '../workload/index.ts';
+import {
+  estimatePreloadedBytes,
+  hasStandingLeases,
+  measuredMs,
+  preloadedObjects,
+  type Profile,
+} from '../workload/index.ts';
 import { sum } from '../stats/index.ts';
 import { findLeader } from './actions.ts';
 import { timeDefragmentation } from './defrag-stall.ts';
@@ -69,7 +75,7 @@ export function hasLargePreload(profile: Profile): boolean {
 
 /** Standing leases cannot be stored for later slices, because nothing would renew them in between. */
 function storesPreload(profile: Profile): boolean {
-  return hasLargePreload(profile) && !profile.sources.some(({ model }) => model === 'standing-leases');
+  return hasLargePreload(profile) && !hasStandingLeases(profile);
 }
 
 export function hasCompaction({ actions }: Profile): boolean {

@@ -49,7 +49,7 @@ export { watchRequest } from './read-models.ts';
 export { rolloutObjectNames, getCachedRollout, roundDurationMs } from './rollout-model.ts';
 export { ROLLOUT_RESOURCES } from './rollout.ts';
 export { RENEWALS_PER_TTL } from './standing-leases-model.ts';
-export { standingTtlS } from './standing-ttl.ts';
+export { hasStandingLeases, standingTtlS } from './standing-ttl.ts';
 export { withSteadyLoad } from './steady-load.ts';
 export { largestSize, readStamp } from './value.ts';
 export type { Stamp, Values } from './value.ts';

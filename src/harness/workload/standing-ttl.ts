@@ -1,6 +1,10 @@
-/** The TTL with which the preload grants standing leases. */
+/** Whether the preload grants standing leases, and with which TTL. */
 import type { Profile } from './profile.ts';
 import { MAX_TTL_S, RENEWALS_PER_TTL } from './standing-leases-model.ts';
+
+export function hasStandingLeases({ sources }: Pick<Profile, 'sources'>): boolean {
+  return sources.some(({ model }) => model === 'standing-leases');
+}
 
 /**
  * Returns the TTL with which the preload grants a lease for each key of `object`, or undefined if it grants none. If the

@@ -28,6 +28,12 @@ export function currentVolume<Plan extends PlanWithOrder>(plan: Plan): DiskOptio
   return order.present && disks[0];
 }
 
+/** The current volume, or else the recommended disk, or else the only one. */
+export function shownDisk<Plan extends PlanWithOrder>(plan: Plan): DiskOptionIn<Plan> | undefined {
+  const { disks } = plan.target ?? plan;
+  return currentVolume(plan) ?? recommendedDisk(plan) ?? (disks.length === 1 ? disks[0] : undefined);
+}
+
 /** The verdict of the current volume or the recommended disk. Without either, the plan fails only if every disk fails. */
 export function planDiskVerdict(plan: PlanWithOrder): Verdict {
   const allFail = (plan.target ?? plan).disks.every(({ verdict }) => verdict === 'fail');
@@ -62,10 +68,7 @@ export function downgradePass(offer: JudgedDiskOption): JudgedDiskOption {
 
 /** The longest fsync of the disk that the plan's timeouts are for. */
 export function longestPlannedSyncMs(plan: PlanWithOrder): number {
-  const { disks } = plan.target ?? plan;
-  return (
-    (currentVolume(plan) ?? recommendedDisk(plan) ?? (disks.length === 1 ? disks[0] : undefined))?.longestSyncMs ?? 0
-  );
+  return shownDisk(plan)?.longestSyncMs ?? 0;
 }
 
 /** The sizing for the user's own quota, if the larger recommended one is optional. */

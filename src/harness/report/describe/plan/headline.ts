@@ -2,7 +2,7 @@
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
 import { formatBytes, formatCount, formatPercent, formatSeconds, pluralize } from '../../../format/figures.ts';
-import { plannedSize } from '../../../judge/plan/chosen.ts';
+import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { AnswerRow, Guess } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
@@ -11,7 +11,7 @@ import { joined } from '../phrases.ts';
 import { hostsText, orderedHost, orderPricePerMonth, roundedMoney } from './cost.ts';
 import { coversDisk, findRow, isOrder, isVolumeRow } from './coverage.ts';
 import { asksWhichDisk, diskChoiceText, probeBasisText } from './disks.ts';
-import { horizonText } from './growth.ts';
+import { growthFactor, horizonText } from './growth.ts';
 import { emergencyText } from './outlook.ts';
 import {
   joinClauses,
@@ -19,7 +19,6 @@ import {
   listUnknownClauses,
   needsText,
   quotaText,
-  shownDisk,
   type Subject,
   THE_CLUSTER,
   verb,
@@ -116,7 +115,7 @@ function orderText(plan: AnsweredPlan, subject: Subject, unknowns: readonly stri
   const price = orderPricePerMonth(plan);
   const settings = listFirstSettings(plan);
   return [
-    `for ${subject.text}${horizonText(plan).startsWith('through') ? ` ${horizonText(plan)}` : ''}`,
+    `for ${subject.text}${growthFactor(plan) > 1 ? ` ${horizonText(plan)}` : ''}`,
     unknowns.length > 0 ? `, ${joinClauses(unknowns)} first; then` : ',',
     ` order ${hostsText(plan, orderedHost(plan))} with ${volumeText(plan)}`,
     price === null ? '' : ` for about ${roundedMoney(price, plan)} per month`,

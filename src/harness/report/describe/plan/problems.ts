@@ -1,8 +1,8 @@
 /** The clauses of a headline that name each row that does not fit, and when. */
 import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
-import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
+import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
-import type { AnsweredPlan, DiskOption } from '../../../results/plan.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 
 export interface Subject {
@@ -139,11 +139,6 @@ function predicateForLimit(plan: AnsweredPlan, rows: readonly AnswerRow[], subje
       const when = day === plan.horizon.from ? '' : ` from ${formatMonth(day!)}`;
       return `${verb(subject, 'exceed')} Kubernetes’ limit of ${formatCount(has!)} ${resource}${when}`;
     });
-}
-
-export function shownDisk(plan: AnsweredPlan): DiskOption | undefined {
-  const { disks } = plannedSize(plan);
-  return currentVolume(plan) ?? recommendedDisk(plan) ?? (disks.length === 1 ? disks[0] : undefined);
 }
 
 /** For a row that fails under any load. */
