@@ -82,7 +82,7 @@ export const AnswerSchema = object({
       id: text.optional().describe('A code, such as growth or published-sizing. Absent in release 1.8.0.'),
       text: text.describe('What was assumed.'),
       flags: text.describe('The options that replace it.'),
-      isDeciding: flag.optional().describe('A state, a purchase or a pass rests on this assumption.'),
+      isDeciding: flag.optional().describe('A state, a purchase or a pass depends on this assumption.'),
     }),
   ).describe('What the user did not give, and could change the answer.'),
   guess: GuessSchema.optional().describe('The default that decides a state or a purchase, and the result without it.'),

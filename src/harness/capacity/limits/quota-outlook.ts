@@ -9,7 +9,7 @@ import type { Forecast } from './forecast.ts';
 import { databaseSize } from '../estimate/needs.ts';
 import type { SizedWorkload } from '../order/sized-workload.ts';
 
-/** It is unknown whether unexplained data grows with a --what-if, so its high estimate must also fit after growing by `laterGrowth`. */
+/** Unexplained data may grow with a --what-if, so its high estimate must also fit after growing by `laterGrowth`. */
 export function collectQuotaEvidence(
   workload: SizedWorkload,
   forecast: Forecast,

@@ -167,7 +167,7 @@ async function searchAndMeasure(
   progress.begin(steps.load);
   return measureRun({
     ...options,
-    onRevoking: () => progress.note('Revoking the leases. Wait for this to finish, or they stay until their TTL ends.'),
+    onRevoking: () => progress.note('Revoking the test’s leases. If you stop now, they stay until they expire.'),
     onProgress: (reported) => {
       const state = publishRequests(steps.name, reported, context);
       progress.update({ ...state, phase: `${steps.name}: ${state.phase}`, leftS: state.totalS - state.elapsedS });

@@ -128,7 +128,7 @@ function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: 
 /** One screen of a terminal, and room for a table of disks. */
 const MAX_SUMMARY_LINES = { plain: 30, withDisks: 40 };
 
-/** A summary that is too long drops advice, from the least important on. It keeps what the answer rests on. */
+/** If the summary is too long, the least important advice is dropped first. The evidence for the answer is kept. */
 export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   const disks = shownDisks(plan);
   const hasChoice = coversDisk(plan) && !isEmergency(plan) && currentVolume(plan) === undefined && disks.length > 1;
