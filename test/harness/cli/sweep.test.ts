@@ -171,7 +171,7 @@ describe('run --sweep', () => {
   });
 
   it.each([
-    ['lost data', { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }, 99, '6,000/s missed it.'],
+    ['lost data', { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }, 99, '6,000/s failed the consistency check.'],
     [
       'stopped early',
       { partial: true, warnings: [{ code: 'no-room', text: 'no room' }] },
@@ -231,6 +231,24 @@ describe('run --sweep', () => {
     expect((await sweep('--sweep clients=1,10', () => expired)).exitCode).toBe(99);
   });
 
+  it.each([
+    ['expired leases', { leases: { expired: 1 } }, 'had expired leases'],
+    ['errors', { total: { ...point('1').total, errors: point('1').total.scheduled } }, 'had too many errors'],
+  ])('does not blame the SLO for points that met it, but had %s', async (_, changes, failure) => {
+    const { stdout } = await sweep('--sweep clients=1,10 --slo p99<10s', () => changes);
+    expect(stdout.replaceAll(/\s+/g, ' ')).toContain(
+      `No point passed with an SLO of p99 < 10 s; clients=1 ${failure}.`,
+    );
+    expect(stdout).not.toContain('missed');
+  });
+
+  it('gives the number of expired leases beside other checks that --only-thresholds ignores', async () => {
+    const total = { ...point('1').total, errors: point('1').total.scheduled };
+    const changes = { leases: { expired: 300 }, total, facts: { onlyThresholds: true } };
+    const { stdout } = await sweep('--sweep clients=1,10 --slo p99<10s --only-thresholds', () => changes);
+    expect(stdout.match(/300\s+leases\s+expired/g)).toHaveLength(1);
+  });
+
   it('does not fail without --slo if only some of the points that miss the profile’s limit have errors', async () => {
     const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 0.1 }];
     const { json } = await sweep('--sweep clients=1,10 --json', (clients) => ({
@@ -283,8 +301,8 @@ describe('run --sweep', () => {
 
   it.each([
     [[], 0, /^✓ .* watchers=100 \(without a latency\s+limit\);\s+no\s+point\s+failed/],
-    [[1, 2], 0, /^✓ .* watchers=1 .*;\s+watchers=10\s+failed/s],
-    [[1], 0, /^! .* watchers=100 .*;\s+the\s+smaller\s+watchers=10\s+failed/s],
+    [[1, 2], 0, /^✓ .* watchers=1 .*;\s+watchers=10\s+had\s+too\s+many\s+errors/s],
+    [[1], 0, /^! .* watchers=100 .*;\s+the\s+smaller\s+watchers=10\s+had\s+too\s+many\s+errors/s],
     [[0, 1, 2], 99, /^✗ No point passed/],
   ])('answers in watchers if the points %j have errors', async (failing, code, headline) => {
     const { exitCode, stdout } = await sweepValues('watchers=1,10,100', failing);

@@ -43,7 +43,8 @@ export function memberScraper({ id, isShared }: MetricsSource, agent?: Agent): M
   return async (fetch) => {
     const text = await fetch();
     const found = parseMemberId(text) ?? id;
-    if (id !== undefined && found !== id) throw new Error(`/metrics came from another member (ID ${found})`);
+    if (id !== undefined && found !== id)
+      throw new Error(`/metrics came from another member (ID ${found}): pass each member’s own address in --endpoints`);
     return text;
   };
 }

@@ -7,6 +7,7 @@ import type { Run, Threshold, Verdict } from '../../results/run/index.ts';
 import { cpuShortage, originOf } from '../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { leaseRulings, thresholdRulings } from './reasons.ts';
+import type { RunRuling } from './rulings.ts';
 import { runWaits } from './timeline.ts';
 
 export interface Point extends SweepPoint {
@@ -110,14 +111,39 @@ export function givenThresholds({ profile }: Run): Threshold[] {
 function judgePoint(run: Run): Verdict {
   if (hasLostData(run)) return 'fail';
   if (!isValid(run)) return 'inconclusive';
-  const isAsMeasured = run.facts?.onlyThresholds === true;
-  return worstVerdict(
-    [...thresholdRulings(run), ...(isAsMeasured ? [] : leaseRulings(run))].flatMap((ruling) => {
-      if (!isAsMeasured || ruling.id !== 'limit') return ruling.verdict;
-      if (!run.profile.thresholds?.includes(ruling.threshold)) return [];
-      return ruling.confounder ? 'fail' : ruling.verdict;
-    }),
-  );
+  return worstVerdict(listPointRulings(run).map(({ verdict }) => verdict));
+}
+
+function listPointRulings(run: Run): RunRuling[] {
+  const rulings = thresholdRulings(run);
+  if (run.facts?.onlyThresholds !== true) return [...rulings, ...leaseRulings(run)];
+  return rulings.flatMap((ruling): RunRuling[] => {
+    if (ruling.id !== 'limit' || !run.profile.thresholds?.includes(ruling.threshold)) return [];
+    return [ruling.confounder ? { ...ruling, verdict: 'fail' } : ruling];
+  });
+}
+
+export type FailedCheck = 'consistency' | 'slo' | 'leases' | 'errors' | 'threshold';
+
+/** Why a point failed. The SLO is that of --slo, or else the profile's first latency threshold. */
+export function findFailedCheck({ run }: Point): FailedCheck {
+  if (hasLostData(run)) return 'consistency';
+  const failed = listPointRulings(run).filter(({ verdict }) => verdict === 'fail');
+  if (failed.some((ruling) => ruling.id === 'limit' && isPartOfSlo(ruling.threshold, run))) return 'slo';
+  if (failed.some(({ id }) => id === 'expired-leases')) return 'leases';
+  const isAboutErrors = failed.some(({ metric }) => /^total\.(errors|errorShare|completedShare)$/.test(metric));
+  return isAboutErrors && run.total.errors > 0 ? 'errors' : 'threshold';
+}
+
+/** False if a point failed another check, because that point may have met the SLO. */
+export function failOnlyOnSlo(points: readonly Point[]): boolean {
+  return points.every((point) => point.verdict !== 'fail' || findFailedCheck(point) === 'slo');
+}
+
+function isPartOfSlo(threshold: Threshold, run: Run): boolean {
+  const given = givenThresholds(run);
+  if (given.length > 0) return given.includes(threshold);
+  return threshold === run.profile.thresholds?.find((each) => firstResponseLimit([each]));
 }
 
 /** Whether a member stalled. That explains a miss, however busy this host was. */

@@ -118,7 +118,8 @@ function latencyHint({ profile: { thresholds = [] }, total, knee }: Run): string
 function leaseNotes(run: Run): Item[] {
   if (run.leases === undefined || run.reasons?.some(({ metric }) => metric === 'leases.expired')) return [];
   const text = expiredLeasesText(run.leases);
-  return runHeadline(run).text.includes(text) ? [] : [{ mark: 'warning', text: `${text}.` }];
+  const isStated = [runHeadline(run), ...(run.warnings ?? [])].some((other) => other.text.includes(text));
+  return isStated ? [] : [{ mark: 'warning', text: `${text}.` }];
 }
 
 function scheduleNotes(run: Run): Item[] {

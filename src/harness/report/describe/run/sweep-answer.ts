@@ -4,7 +4,10 @@ import { parseAnyQuantity } from '../../../../common/base/units.ts';
 import { formatRate } from '../../../format/figures.ts';
 import {
   type Bracket,
+  type FailedCheck,
+  failOnlyOnSlo,
   findBracket,
+  findFailedCheck,
   findPeak,
   givenThresholds,
   hasLostData,
@@ -39,6 +42,14 @@ const SETUP_TEXTS = {
   cpu: 'This host’s CPUs limited the result.',
   generator: 'The load generator limited the result.',
 } as const;
+
+const FAILURE_TEXTS: Readonly<Record<FailedCheck, string>> = {
+  consistency: 'failed the consistency check',
+  slo: 'missed it',
+  leases: 'had expired leases',
+  errors: 'had too many errors',
+  threshold: 'failed a threshold of the profile',
+};
 
 export function sweepAnswer(sweeps: readonly NamedSweep[]): SweepAnswer {
   if (sweeps.every(({ points }) => points.every(({ run }) => run.partial)))
@@ -89,27 +100,28 @@ function sloText(run: Run): string {
   );
 }
 
-function limitText({ parameter, slo, best, next, failed, failedBelow }: Limit): string {
+function limitText({ parameter, points, slo, best, next, failed, failedBelow }: Limit): string {
   const isThroughput = setsThroughput(parameter);
   const label = ({ ratePerS, value, amount, isComplete }: Point): string =>
     isThroughput && isComplete && best !== undefined && amount > best.amount && ratePerS > best.ratePerS
       ? formatRate(ratePerS)
       : `${parameter}=${value}`;
-  const [met, missed] = slo === '' ? ['passed', 'failed'] : [`met ${slo}`, 'missed it'];
+  const failureText = (point: Point): string => `${label(point)} ${FAILURE_TEXTS[findFailedCheck(point)]}`;
   const misses = joined(
     [
-      failedBelow && `the smaller ${label(failedBelow)} ${missed}`,
+      failedBelow && `the smaller ${failureText(failedBelow)}`,
       next !== failed && `${label(next!)} was inconclusive`,
-      failed && `${label(failed)} ${missed}`,
+      failed && failureText(failed),
     ],
     ', and ',
   );
+  const met = slo === '' ? 'passed' : `${failOnlyOnSlo(points) ? 'met' : 'passed with an SLO of'} ${slo}`;
   if (best === undefined) return `${joined([`No point ${met}`, misses], '; ')}.`;
   const hasLatencyLimit = slo !== '' || best.run.profile.thresholds?.some(({ metric }) => /Ms\b/.test(metric));
   const lead = isThroughput
     ? `At least ${formatRate(best.ratePerS)} ${slo === '' ? 'passed' : `at ${slo}`}`
     : `The largest value that ${met} is ${label(best)}${hasLatencyLimit ? '' : ' (without a latency limit)'}`;
-  return `${lead}; ${misses || `no point ${missed}`}.`;
+  return `${lead}; ${misses || (slo === '' ? 'no point failed' : 'no point missed it')}.`;
 }
 
 function peakText({ parameter, points }: NamedSweep): string {

@@ -1,5 +1,12 @@
 /** Describes one or more sweeps: a row per point, and latency against throughput. */
-import { hasLostData, isFaultOfMember, judgeSweeps, type Point, setsThroughput } from '../../../judge/run/sweep.ts';
+import {
+  failOnlyOnSlo,
+  hasLostData,
+  isFaultOfMember,
+  judgeSweeps,
+  type Point,
+  setsThroughput,
+} from '../../../judge/run/sweep.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { capitalize, formatCount, formatMs, formatRate } from '../../../format/figures.ts';
 import { formatCluster, targetText } from '../../../results/run/index.ts';
@@ -140,14 +147,13 @@ function tableNotes(sweeps: readonly NamedSweep[]): Item[] {
   const all = sweeps.flatMap(({ points }) => points);
   const limits = new Set(all.flatMap(({ limitedBy }) => (limitedBy ? LIMITS[limitedBy].text : [])));
   const noise = sweeps.length > 1 ? ['Each point is a single run, so a small difference may be noise.'] : [];
-  const hasSlo = all.some(({ slo }) => slo !== undefined);
   const legend: Item[] = [
     { mark: 'inconclusive', text: 'marks an incomplete point, or a miss that the test setup could explain.' },
     {
       mark: 'fail',
-      text: hasSlo
+      text: failOnlyOnSlo(all)
         ? 'marks a point that missed the SLO.'
-        : 'marks a point that failed a threshold, such as the one on errors.',
+        : 'marks a point that failed a check, such as the one on errors.',
     },
   ];
   return [
@@ -180,7 +186,11 @@ function pointNotes(sweeps: readonly NamedSweep[]): Item[] {
       const all = [
         ...(cause ? [{ code: cause.cause, text: cause.because }] : []),
         ...failed.map(({ metric, text }) => ({ code: metric, text })),
-        ...warnings,
+        // All checks that --only-thresholds ignores share one code.
+        ...warnings.map(({ code, text }) => ({
+          code: code === 'not-judged' ? text.replaceAll(/[\d.,]+/g, '') : code,
+          text,
+        })),
       ];
       return all.map(({ code, text }) => ({ code, text: `At ${pointName(sweep, point)}: ${capitalize(text)}` }));
     });
