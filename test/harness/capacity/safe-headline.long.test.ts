@@ -165,6 +165,18 @@ describe('a guess that decides', () => {
     expect([given.answer.guess, given.answer.actions]).toEqual([undefined, []]);
   });
 
+  it('names a row without an amount in a clause of its own', async () => {
+    const result = await plan(MORE_JOBS);
+    const open = [
+      { resource: 'cpus', state: 'tight' },
+      { resource: 'nodes', state: 'tight' },
+    ];
+    const guess = { ...result.answer.guess, open };
+    expect(await summary({ ...result, answer: { ...result.answer, guess } })).toContain(
+      'the cluster still needs more vCPUs, and the cluster exceeds Kubernetes’ limits',
+    );
+  });
+
   it('is the growth, which even a long summary keeps beside the vendor’s sizing', async () => {
     const options = '--nodes 98 --distribution openshift --instance n2-standard-8 --disk pd-ssd:100GB';
     const result = await plan(options);

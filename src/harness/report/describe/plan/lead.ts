@@ -43,18 +43,22 @@ function guessText(plan: AnsweredPlan): string | undefined {
 
 function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
   const { open } = guess;
-  const nounsIn = (state: string): string[] => [
-    ...new Set(open.filter((row) => row.state === state).map((row) => nounOf(row) ?? OTHER_NOUNS[row.resource]!)),
-  ];
-  const short = nounsIn('short');
-  const tight = nounsIn('tight');
-  const finding =
-    short.length > 0 ? `the cluster is short of ${listText(short)}` : `the cluster still needs more ${listText(tight)}`;
-  const clauses = [short.length + tight.length > 0 && finding, purchaseText(plan, guess)].filter(
-    (text) => typeof text === 'string',
-  );
+  const clauses = [findingText(open), purchaseText(plan, guess)].filter((text) => text !== undefined);
   if (clauses.length > 0) return joinClauses(clauses);
   return open.length > 0 ? 'nothing is short or tight' : `everything fits${until}`;
+}
+
+/** The short rows, or else the tight ones. */
+function findingText(open: Guess['open']): string | undefined {
+  const state = open.some((row) => row.state === 'short') ? 'short' : 'tight';
+  const rows = open.filter((row) => row.state === state);
+  const amounts = [...new Set(rows.flatMap((row) => nounOf(row) ?? []))];
+  const shortage = state === 'short' ? 'the cluster is short of' : 'the cluster still needs more';
+  const clauses = [
+    ...(amounts.length > 0 ? [`${shortage} ${listText(amounts)}`] : []),
+    ...new Set(rows.flatMap(({ resource }) => OTHER_FINDINGS[resource] ?? [])),
+  ];
+  return clauses.length > 0 ? joinClauses(clauses) : undefined;
 }
 
 function purchaseText(
@@ -67,13 +71,13 @@ function purchaseText(
   return host && `${hostText(host)} is enough`;
 }
 
-const OTHER_NOUNS: Readonly<Partial<Record<AnswerResource, string>>> = {
-  disk: 'a suitable disk',
-  fsyncMs: 'a suitable disk',
-  nodes: 'Kubernetes’ limits',
-  pods: 'Kubernetes’ limits',
-  runLoad: 'the tested load',
-  networkMs: 'a fast enough network',
+/** For the rows that have no amount to be short of. */
+const OTHER_FINDINGS: Readonly<Partial<Record<AnswerResource, string>>> = {
+  disk: 'the disk is not suitable',
+  fsyncMs: 'the disk is not suitable',
+  nodes: 'the cluster exceeds Kubernetes’ limits',
+  pods: 'the cluster exceeds Kubernetes’ limits',
+  networkMs: 'the members are too far apart',
 };
 
 /** The total of several purchases. A single one has its price in its own step. */
