@@ -8,14 +8,17 @@ import type { Window } from '../judge/disk/windows.ts';
 import { chooseBestDisks } from '../judge/plan/chosen.ts';
 import type { JudgedDiskOption } from '../judge/plan/computed.ts';
 import { diskState } from '../judge/plan/disk-state.ts';
-import { isProbablySlow, judgeRevocations, keepsUp, shortfalls, speedUnderLoad } from '../judge/plan/fit.ts';
-import { isDriveClass } from '../judge/plan/volume.ts';
+import { isProbablySlow, judgeRevocations, keepsUp, speedUnderLoad } from '../judge/plan/fit.ts';
+import type { Gauge, Use } from '../judge/plan/gauges.ts';
+import { capacityGauges, isDriveClass, volumeGauges } from '../judge/plan/volume.ts';
 import { KUBERNETES_LIMITS } from '../judge/plan/limits.ts';
-import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from '../judge/plan/load.ts';
+import { type WriteLoad, writeRatesWithBursts } from '../judge/plan/load.ts';
 import { MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
 import { predictLatency, UNTHROTTLED_MS } from '../judge/plan/predicted-latency.ts';
 import { MAX_DATABASE_BYTES } from '../judge/sizing.ts';
 import type { ComparedDisk, DiskComparison } from '../results/plan.ts';
+import type { State } from '../results/plan-terms.ts';
+import { isLacking } from './answer/row.ts';
 import type { Hardware } from './limits/hardware.ts';
 import { type Axes, type Axis, findEdge } from './limits/reach.ts';
 import { hasProvisionedIops, monthlyPrice, type SizedDisk, withMinIops } from './order/disks.ts';
@@ -32,8 +35,7 @@ const CURVE_RANGE = { from: 0.25, minTo: 4, maxTo: 40, pastFailure: 1.6 };
 export function compareDisks(hardware: Hardware, labels: readonly string[]): DiskComparison {
   const { axes, needs } = hardware;
   const axis = loadAxis(axes);
-  const findLoad: FindLoad = (findReason) =>
-    findEdge(axis, (use) => findReason(use.disk()), { isWhole: axes.unit !== undefined });
+  const findLoad: FindLoad = (findReason) => findEdge(axis, findReason, { isWhole: axes.unit !== undefined });
   const volumes = atEqualIops(hardware);
   // A drive class has no limits of its own, so its failure would be that of no actual drive.
   const failures = volumes.map((volume, i) =>
@@ -61,7 +63,7 @@ export function compareDisks(hardware: Hardware, labels: readonly string[]): Dis
   return { ...definedOf({ unit: axes.unit, jobDurationS, maxDatabaseLoad }), load: axes.count, loads, disks };
 }
 
-type FindLoad = <Reason>(findReason: (load: DiskLoad) => Reason | false | undefined) => {
+type FindLoad = <Reason>(findReason: (use: Use) => Reason | false | undefined) => {
   readonly size: number | null;
   readonly reason?: Reason;
 };
@@ -92,23 +94,24 @@ function needsProbe(volume: SizedDisk, offer: JudgedDiskOption): boolean {
   return id === 'assumed' ? isProbablySlow(offer) : verdict !== 'pass';
 }
 
-/** The volume's size plays no part: the plan's rows judge it against the quota. */
+/** Searches the gauges that judge the plan's rows. The volume's size plays no part, because it depends on the quota. */
 function findSustainedLoad(volume: SizedDisk, findLoad: FindLoad): ComparedDisk['sustains'] {
-  const speedShortfalls = (load: DiskLoad): ReturnType<typeof shortfalls> =>
-    shortfalls(volume, load, Infinity).filter(({ resource }) => resource !== 'sizeBytes');
-  const lacksMargin = (load: DiskLoad): boolean =>
-    !keepsUp(volume, load) ||
-    speedShortfalls(load).some(({ isAssumed }) => !isAssumed) ||
-    (diskState(volume, load).basis === 'estimated' && judgeRevocations(volume, load).length > 0);
-  const mayLackMargin = (load: DiskLoad): boolean =>
-    lacksMargin(load) || speedShortfalls(load).length > 0 || diskState(volume, load).basis === 'untested';
-  return { low: findLoad(mayLackMargin).size, high: findLoad(lacksMargin).size };
+  const gauges = capacityGauges(volume, volumeGauges(volume, Infinity)).filter(({ resource }) =>
+    isAboutSpeed(resource),
+  );
+  const findFirst = (isOver: (state: State) => boolean): number | null =>
+    findLoad((use) => !keepsUp(volume, use.disk()) || gauges.some((gauge) => isOver(gauge.state(use)))).size;
+  return { low: findFirst((state) => state !== 'fits'), high: findFirst((state) => isLacking({ state })) };
+}
+
+function isAboutSpeed(resource: Gauge['resource']): boolean {
+  return resource === 'iops' || resource === 'mibPerS' || resource === 'disk';
 }
 
 type Failure = ComparedDisk['failure'];
 
 function findFailure(volume: SizedDisk, findLoad: FindLoad): Failure {
-  const { size, reason } = findLoad((load) => !keepsUp(volume, load) && nameFailedCheck(volume, load));
+  const { size, reason } = findLoad(({ disk }) => !keepsUp(volume, disk()) && nameFailedCheck(volume, disk()));
   return size === null ? undefined : { aboveLoad: size, check: reason! };
 }
 
