@@ -218,7 +218,7 @@ it('does not say that a cluster fits today if a row that will be short has alrea
     /^400 nodes already leave too little margin in memory, .* and would run out of memory in \w+ \d{4}/,
   );
   expect((await plan(`${host} --growth 8%`)).text).toMatch(
-    /fit today, but need more vCPUs by \w+ \d{4}, then more memory and a larger quota/,
+    /fit today, but need more vCPUs by \w+ \d{4}, then more memory by \w+ \d{4}, then a larger quota by/,
   );
 });
 

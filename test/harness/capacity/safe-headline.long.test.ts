@@ -33,7 +33,7 @@ describe('the mark and the headline', () => {
     expect(row(result, 'quotaBytes')).toMatchObject({ state: 'fits', has: 8 * GIB, basis: 'recommended' });
     expect(action(result, 'raise-quota')).toMatchObject({ day: result.horizon.from });
     expect(await summary(result)).toMatch(
-      /^✓ For .* order 3 × \S+ with \d+ GiB of gp3 for about \$\d+ per month, and set the quota/,
+      /^✓ For .* order 3 × \S+ \S+ hosts with \d+ GiB of gp3 for about \$\d+ per month, and set the quota/,
     );
   });
 
@@ -152,6 +152,29 @@ describe('what a plan judges', () => {
     expect(row(result, 'quotaBytes').state).toBe('tight');
     expect(result.verdict).toBe('inconclusive');
     expect(result.text).toContain('the database size needs a measurement');
+  });
+});
+
+describe('a headline that is quoted alone', () => {
+  it.each([
+    [
+      '--nodes 600 --instance m5.xlarge --disk gp2:200GiB',
+      /then more IOPS by \w+ \d{4}, and already depend on the disk’s burst credits/,
+    ],
+    [
+      '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
+      /measurement now, because this load could fill the quota/,
+    ],
+    ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
+    ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
+    ['--jobs 400 --disk gp3,io2', /jobs of 20 s, gp3 .* on etcd-only hosts such as m7i\.xlarge/],
+    ['--nodes 400 --jobs 700 --provider eks --growth 60%/year', /less load \(or a larger tier\) by/],
+  ])('has what a reader needs to act on `%s`', async (options, expected) => {
+    expect((await plan(options)).text.replaceAll('\u00a0', ' ')).toMatch(expected);
+  });
+
+  it('sets no conditions if no disk is sufficient', async () => {
+    expect((await plan('--jobs 400 --disk nvme,ssd')).text).not.toContain('hosts');
   });
 });
 

@@ -31,7 +31,7 @@ it.each([
   ['--nodes=100 --database-size=2GB --format=k3s', /^# quota-backend-bytes: at least 4294967296[^#]*higher. $/],
   ['--object=a=50:1kB --compaction-interval=5m --quota=256MiB --format=flags', /^--quota-backend-bytes=268435456 /],
   ['--object=big=10:2MB --disk=gp3', /--max-request-bytes/],
-  ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /Even at the high estimate, [\d,]+ jobs fit/],
+  ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /At the high estimate, only [\d,]+ jobs would fit/],
 ])('prints the expected advice for plan %s', async (flags, text) => {
   const { exitCode, stdout, stderr } = await runCli(['plan', ...flags.split(' ')]);
   expect([exitCode, (stdout + stderr).replace(/\s+/g, ' ')]).toEqual([0, expect.stringMatching(text)]);

@@ -27,7 +27,7 @@ export function alertText(plan: Plan, quotaBytes = plan.outlook.quotaBytes): str
 }
 
 /** The quota of the answer's row. The outlook assumes the recommended quota for a cluster that has etcd's default. */
-function chartedQuotaBytes({ answer, outlook }: Plan): number {
+export function chartedQuotaBytes({ answer, outlook }: Plan): number {
   const row = answer?.rows.find(({ resource }) => resource === 'quotaBytes');
   return (row?.basis === 'default' ? row.has : null) ?? outlook.quotaBytes;
 }

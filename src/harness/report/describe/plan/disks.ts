@@ -151,7 +151,12 @@ export function probeBasisText({ probe: { day, load, mayHaveCredits } = {} }: Di
 /** Answers which disk to use. */
 export function diskChoiceText(plan: ComparingPlan<AnsweredPlan>): string {
   const { nodes, jobs } = plan.answer.question;
-  const counts = [nodes !== undefined && pluralize(nodes, 'node'), jobs !== undefined && pluralize(jobs, 'CI job')];
+  const { jobDurationS } = plan.diskComparison;
+  const length = jobDurationS === undefined ? '' : ` of ${formatSeconds(jobDurationS)}`;
+  const counts = [
+    nodes !== undefined && pluralize(nodes, 'node'),
+    jobs !== undefined && `${pluralize(jobs, 'CI job')}${length}`,
+  ];
   const load = joined(counts, ' with ') || 'this workload';
   const disks = shownDisks(plan);
   const labelOf = (disk: DiskOption): string => asCompared(plan, disk).name;

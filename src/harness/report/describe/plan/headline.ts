@@ -8,10 +8,11 @@ import type { AnswerRow, Guess } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
-import { hostsText, orderedHost, orderPricePerMonth, roundedMoney } from './cost.ts';
+import { orderedHost, orderPricePerMonth, roundedMoney } from './cost.ts';
 import { coversDisk, findRow, isOrder, isVolumeRow } from './coverage.ts';
 import { asksWhichDisk, diskChoiceText, probeBasisText } from './disks.ts';
 import { growthFactor, horizonText } from './growth.ts';
+import { sizeText } from './host.ts';
 import { emergencyText } from './outlook.ts';
 import {
   joinClauses,
@@ -66,9 +67,17 @@ function emergencyAnswer(plan: AnsweredPlan, finding: string): string {
 
 function diskAnswer(plan: AnsweredPlan, choice: string): string {
   const others = plan.answer.rows.filter((row) => !isVolumeRow(row));
-  const settings = isOrder(plan) ? listFirstSettings(plan) : [];
-  const setup = settings.length > 0 ? `, if you set ${listText(settings)}` : '';
+  const hasChoice = plan.answer.rows.filter(isVolumeRow).every(({ state }) => state === 'fits');
+  const setup = isOrder(plan) && hasChoice ? conditionsText(plan) : '';
   return joined([`${choice}${setup}`, problemsText(plan, others, THE_CLUSTER)], ', but ');
+}
+
+/** What a new cluster needs besides its disks. */
+function conditionsText(plan: AnsweredPlan): string {
+  const settings = listFirstSettings(plan);
+  const host = orderedHost(plan);
+  const hosts = `, on ${hostRole(plan)} hosts ${host.type ? `such as ${host.type}` : `of ${sizeText(host)}`}`;
+  return settings.length > 0 ? `${hosts}, if you set ${listText(settings)}` : hosts;
 }
 
 function subjectOf({ answer: { question }, jobs: pace, order, managed }: AnsweredPlan): Subject {
@@ -110,6 +119,19 @@ function volumeText(plan: AnsweredPlan): string {
   return joined([`${size} of ${product}`, joined(limits, ' and ')], ' at ');
 }
 
+/** A host for etcd alone can be a quarter of the size, so an order says which kind it names. */
+function hostRole({ answer }: AnsweredPlan): string {
+  return answer.sharedHost ? 'control-plane' : 'etcd-only';
+}
+
+function orderedHostsText(plan: AnsweredPlan): string {
+  const host = orderedHost(plan);
+  const noun = `${hostRole(plan)} host`;
+  return host.type
+    ? pluralize(plan.members, `× ${host.type} ${noun}`)
+    : `${pluralize(plan.members, noun)} of ${sizeText(host)}`;
+}
+
 /** A measurement can change the order, so it comes first. */
 function orderText(plan: AnsweredPlan, subject: Subject, unknowns: readonly string[]): string {
   const price = orderPricePerMonth(plan);
@@ -117,7 +139,7 @@ function orderText(plan: AnsweredPlan, subject: Subject, unknowns: readonly stri
   return [
     `for ${subject.text}${growthFactor(plan) > 1 ? ` ${horizonText(plan)}` : ''}`,
     unknowns.length > 0 ? `, ${joinClauses(unknowns)} first; then` : ',',
-    ` order ${hostsText(plan, orderedHost(plan))} with ${volumeText(plan)}`,
+    ` order ${orderedHostsText(plan)} with ${volumeText(plan)}`,
     price === null ? '' : ` for about ${roundedMoney(price, plan)} per month`,
     settings.length > 0 ? `, and set ${listText(settings)}` : '',
   ].join('');

@@ -1,4 +1,5 @@
 /** Presents a plan's host, and what the rest of the control plane adds. */
+import { plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
@@ -29,11 +30,13 @@ export function notCheckedFact({ answer }: Plan): Fact {
 }
 
 /** Where the needs of a shared host come from. */
-export function controlPlaneFact({ host, horizon, answer }: Plan): Fact {
+export function controlPlaneFact(plan: Plan): Fact {
+  const { host, horizon, answer } = plan;
   if (host?.controlPlane === undefined) return ['If shared', undefined];
   const { apiserverBytes, nodes, published } = host.controlPlane;
+  const setting = plannedSize(plan).order.sizing.replacedSnapshotCount ? ' with the recommended snapshot count' : '';
   const sentences = [
-    `By ${formatMonth(horizon.until)}, etcd and the rest of the control plane need ${sizeText(host.controlPlane)}.`,
+    `By ${formatMonth(horizon.until)}, etcd and the rest of the control plane need ${sizeText(host.controlPlane)}${setting}.`,
     apiserverBytes !== undefined &&
       `kube-apiserver uses ${formatBytes(apiserverBytes)} (measured), which is assumed to grow with the cluster.`,
     nodes === 0

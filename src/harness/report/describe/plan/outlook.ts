@@ -7,7 +7,7 @@ import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatMonth, formatPercent } from '../../../format/figures.ts';
 import { fillTimeText, growthText, uncompactedText } from '../../../wording/sizing.ts';
 import type { Fact } from '../../blocks.ts';
-import { alertText } from '../../charts/growth.ts';
+import { alertText, chartedQuotaBytes } from '../../charts/growth.ts';
 import { joined } from '../phrases.ts';
 
 /** Formats a forecast date as a month. Undefined if it is too far away. */
@@ -115,10 +115,12 @@ export function forecastText(plan: Plan): string | undefined {
   if (alert === undefined || full === undefined || full.value === horizon.from) return undefined;
   const [rate, years] = [growthText(plan), Math.floor((horizon.months + MAX_MONTHS_PAST_HORIZON) / 12)];
   const [alertMonth, fullMonth, earliest] = [alert.value, full.value, full.low].map((day) => forecastMonth(plan, day));
+  const isRecommended = chartedQuotaBytes(plan) !== outlook.quotaBytes;
+  const growing = isRecommended ? `With the recommended quota and growth of ${rate}` : `Growing at ${rate}`;
   const worstCase = earliest && earliest !== fullMonth ? ` (worst case: ${earliest})` : '';
   if (fullMonth !== undefined)
-    return `Growing at ${rate}, the database fills the ${formatBytes(outlook.quotaBytes)} quota in ${fullMonth}${worstCase}.`;
+    return `${growing}, the database fills the ${formatBytes(outlook.quotaBytes)} quota in ${fullMonth}${worstCase}.`;
   return alertMonth === undefined
-    ? `Growing at ${rate}, the estimate stays below ${alertText(plan)} for more than ${years} years.`
-    : `Growing at ${rate}, the database reaches ${alertText(plan)} ${alertMonth === 'now' ? 'now' : `in ${alertMonth}`}.`;
+    ? `${growing}, the estimate stays below ${alertText(plan)} for more than ${years} years.`
+    : `${growing}, the database reaches ${alertText(plan)} ${alertMonth === 'now' ? 'now' : `in ${alertMonth}`}.`;
 }

@@ -1,6 +1,7 @@
 /** The clauses of a headline that name each row that does not fit, and when. */
 import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
 import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
+import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
@@ -47,6 +48,7 @@ const CHANGES: Readonly<Partial<Record<string, string>>> = {
   defragment: 'a defragmentation',
   compact: 'a compaction and defragmentation',
   disarm: 'its alarm disarmed',
+  'fewer-writes': 'less load',
 };
 
 const SMALLER_DATABASE = 'a smaller database';
@@ -62,7 +64,9 @@ function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
       ({ id, isConditional }) => `${isConditional ? 'possibly ' : ''}${CHANGES[id] ?? SMALLER_DATABASE}`,
     );
     // Reclaiming space is then only the first of the steps that shrink the database.
-    return needs.includes(SMALLER_DATABASE) ? needs.filter((need) => !need.endsWith('defragmentation')) : needs;
+    const main = needs.includes(SMALLER_DATABASE) ? needs.filter((need) => !need.endsWith('defragmentation')) : needs;
+    // A larger tier replaces all other steps.
+    return steps.length < changes.length ? [`${distinctText(main)} (or ${CHANGES['larger-tier']})`] : main;
   }
   if (row.needsOnlySetting) return [CHANGES['snapshot-count']!];
   if (changes.some(({ id }) => id === 'shrink-file')) return [CHANGES['shrink-file']!];
@@ -100,19 +104,28 @@ function predicatesForToday(plan: AnsweredPlan, rows: readonly AnswerRow[], subj
   ].filter((text) => text !== false);
 }
 
-/** What is needed later, with the first date. */
+/** What is needed later, with each date. */
 function predicateForLater(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
   const later = rows
     .filter((row) => dueDay(row) !== plan.horizon.from)
     .sort((a, b) => dueDay(a).localeCompare(dueDay(b)));
-  if (later.length === 0) return [];
-  const month = formatMonth(dueDay(later[0]!));
-  const needsIn = (isFirst: boolean): string[] =>
-    later.filter((row) => (formatMonth(dueDay(row)) === month) === isFirst).flatMap((row) => listNeeds(plan, row));
-  const first = needsIn(true);
-  const rest = needsIn(false).filter((need) => !first.includes(need));
-  const then = rest.length > 0 ? `, then ${distinctText(rest)}` : '';
-  return [`${verb(subject, 'need')} ${distinctText(first)} by ${month}${then}`];
+  const monthByNeed = new Map<string, string>();
+  for (const row of later) {
+    for (const need of listNeeds(plan, row))
+      if (!monthByNeed.has(need)) monthByNeed.set(need, formatMonth(dueDay(row)));
+  }
+  const dated = [...new Set(monthByNeed.values())].map((month) => {
+    const needs = [...monthByNeed.keys()].filter((need) => monthByNeed.get(need) === month);
+    return `${listText(needs)} by ${month}`;
+  });
+  return dated.length > 0 ? [`${verb(subject, 'need')} ${dated.join(', then ')}`] : [];
+}
+
+/** A volume whose baseline will be too low keeps up today only while its credits last. */
+function predicateForCredits(rows: readonly AnswerRow[], subject: Subject): string[] {
+  const isOnCredits = ({ resource, today }: AnswerRow): boolean =>
+    (resource === 'iops' || resource === 'mibPerS') && today === null;
+  return rows.some(isOnCredits) ? [`already ${verb(subject, 'depend')} on the disk’s burst credits`] : [];
 }
 
 /** When the first shortage begins if nothing is done, unless the date of its step says that. */
@@ -154,13 +167,15 @@ function isReplacedFirst({ answer: { actions } }: AnsweredPlan): boolean {
   return indexOf('upgrade-volume') >= 0 && indexOf('upgrade-volume') < indexOf('probe');
 }
 
-function unknownClause(plan: AnsweredPlan, { resource }: AnswerRow): string {
+function unknownClause(plan: AnsweredPlan, { resource, has, worstCase }: AnswerRow): string {
   if (resource === 'memoryBytes') return 'the control plane’s memory needs a measurement';
   if (resource === 'runLoad') return 'the tested load does not cover that';
   if (resource === 'networkMs') return 'the network needs a test';
   if (resource === 'quotaBytes') {
     const isUnread = plan.answer.actions.some(({ id }) => id === 'read-quota');
-    return isUnread ? 'a member’s quota is unknown' : 'the database size needs a measurement';
+    if (isUnread) return 'a member’s quota is unknown';
+    const mayBeFull = worstCase !== undefined && DEFAULT_THRESHOLDS.quotaFullShare.value * worstCase.today >= has!;
+    return `the database size needs a measurement${mayBeFull ? ' now, because this load could fill the quota' : ''}`;
   }
   const disk = shownDisk(plan);
   if (isReplacedFirst(plan)) return 'the new disk needs a probe';
@@ -193,6 +208,7 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
     ...today,
     ...predicateForLater(plan, amounts, subject),
     ...predicateForShortage(amounts),
+    ...predicateForCredits(amounts, subject),
     ...predicateForMaxQuota(plan, amounts, subject),
     ...predicateForLimit(plan, lacking, subject),
   ];

@@ -30,7 +30,8 @@ export function hostRequirements(plan: Plan): Blocks {
   const { today } = plan.order;
   const wearText = (bytes: number): string =>
     `At least ${terabytes(bytes)} written per year at the average write rate. A probe reports more, because it runs a burst every minute.`;
-  const basis = `Sized for ${pluralize(plan.horizon.months, 'month')} of growth, bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full list requests, compaction, defragmentation and a snapshot transfer to a new member.`;
+  const growth = plan.growthPerMonth === 0 ? '' : `${pluralize(plan.horizon.months, 'month')} of growth, `;
+  const basis = `Sized for ${growth}bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full list requests, compaction, defragmentation and a snapshot transfer to a new member.`;
   const guideHost = coversInstance(plan) ? `an entire ${guide.machine} instance` : 'a dedicated host';
   const comparisons = [
     today && `Without growth, the recommended volume has ${formatBytes(today.sizeBytes)}, ${speedText(plan, today)}.`,
@@ -115,7 +116,9 @@ function instanceFact(plan: Plan): Fact {
   const { instance } = machine ?? {};
   const others = choicesText(machine?.types.slice(1) ?? []);
   const hasNoType = machine?.types.length === 0 && machine.enduranceBytes === undefined;
+  const sharedType = plan.answer?.sharedHost?.type;
   const sentences = [
+    sharedType && sharedType !== instance?.type && `${sharedType} for the whole control plane`,
     instance
       ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)}), for etcd alone`
       : `For etcd alone: ${hostText(plan)}`,

@@ -136,6 +136,7 @@ function quotaFact(plan: Plan): Fact {
   const withSteps =
     quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the database below its alert threshold';
   const keep = !currentQuotaBytes && quotaBytes < outlook.quotaBytes && 'If yours is larger, keep it.';
+  const row = plan.answer?.rows.find(({ resource }) => resource === 'quotaBytes');
   const reasons = {
     fits: QUOTA_REASONS[quotaReason],
     uncertain: 'The high estimate exceeds it',
@@ -147,7 +148,7 @@ function quotaFact(plan: Plan): Fact {
     currentQuotaBytes,
     `${reasons[outlook.state]}.`,
     keep,
-    keptSizing(plan) && 'It is optional.',
+    row?.state === 'fits' && row.has! < quotaBytes && 'It is optional.',
   );
 }
 
