@@ -141,7 +141,7 @@ it.each([
     expect(stdout).toMatch(
       reason === 'beyond-limits'
         ? /8.GiB\s+maximum\s+quota/
-        : /(Even\s+at\s+the\s+high\s+estimate,|Up\s+to|At\s+least)\s+[\d,]+\s+jobs\s+fit/,
+        : /(At\s+the\s+high\s+estimate,\s+only|Up\s+to|At\s+least)\s+[\d,]+\s+jobs\s+(would\s+)?fit/,
     );
     // A summary drops no step, and a database beyond the limits has five.
     expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(reason === 'beyond-limits' ? 35 : 30);

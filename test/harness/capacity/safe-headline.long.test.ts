@@ -151,7 +151,7 @@ describe('what a plan judges', () => {
     const result = await plan('--nodes 11 --jobs 257 --set system=tekton --set job-duration=8m --growth 1% --disk gp3');
     expect(row(result, 'quotaBytes').state).toBe('tight');
     expect(result.verdict).toBe('inconclusive');
-    expect(result.text).toContain('the database size needs a measurement');
+    expect(result.text).toContain('pipeline size and retention need a check');
   });
 });
 
@@ -163,9 +163,10 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /measurement now, because this load could fill the quota/,
+      /retention need a check now, because this load could fill the quota/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
+    ['--nodes 500 --provider aws', /per month, and set the quota\.$/],
     ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
     ['--jobs 400 --disk gp3,io2', /jobs of 20 s, gp3 .* on etcd-only hosts such as m7i\.xlarge/],
     ['--nodes 400 --jobs 700 --provider eks --growth 60%/year', /less load \(or a larger tier\) by/],

@@ -70,12 +70,15 @@ describe('the headline', () => {
   it.each([
     [
       FOUR_DISKS,
-      'For 200 CI jobs, gp3 is the cheapest disk that is sufficient (modeled), if you set the quota and the snapshot count.',
+      'For 200 CI jobs of 20 s, gp3 is the cheapest disk that is sufficient (modeled), on etcd-only hosts such as m6in.large, if you set the quota and snapshot count.',
     ],
-    ['--nodes=50 --disk=hdd,io2', 'For 50 nodes, io2 is the only one of these disks that is sufficient (modeled).'],
+    [
+      '--nodes=50 --disk=hdd,io2',
+      'For 50 nodes, io2 is the only one of these disks that is sufficient (modeled), on control-plane hosts such as m7i.large',
+    ],
     ['--nodes=50 --disk=ssd,nvme', 'For 50 nodes, only a probe can tell whether nvme or ssd is sufficient.'],
     ['--nodes=50 --disk=hdd,io2:100iops', 'For 50 nodes, none of these disks is sufficient (modeled).'],
-    ['--jobs=200 --disk=hdd,io2:1500iops', 'For 200 CI jobs, none of these disks has the recommended margin'],
+    ['--jobs=200 --disk=hdd,io2:1500iops', 'For 200 CI jobs of 20 s, none of these disks has the recommended margin'],
   ])('answers %s', async (line, start) => {
     expect((await plan(line)).text.slice(0, start.length)).toBe(start);
   });

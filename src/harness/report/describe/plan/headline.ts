@@ -77,7 +77,7 @@ function conditionsText(plan: AnsweredPlan): string {
   const settings = listFirstSettings(plan);
   const host = orderedHost(plan);
   const hosts = `, on ${hostRole(plan)} hosts ${host.type ? `such as ${host.type}` : `of ${sizeText(host)}`}`;
-  return settings.length > 0 ? `${hosts}, if you set ${listText(settings)}` : hosts;
+  return settings.length > 0 ? `${hosts}, if you set the ${listText(settings)}` : hosts;
 }
 
 function subjectOf({ answer: { question }, jobs: pace, order, managed }: AnsweredPlan): Subject {
@@ -96,14 +96,17 @@ function subjectOf({ answer: { question }, jobs: pace, order, managed }: Answere
 
 /** What a new cluster must be started with, by the code of the action. */
 const FIRST_SETTINGS: Readonly<Partial<Record<string, string>>> = {
-  'raise-quota': 'the quota',
-  'snapshot-count': 'the snapshot count',
-  'auto-compact': 'compaction',
-  'shorter-retention': 'the history retention',
+  'raise-quota': 'quota',
+  'snapshot-count': 'snapshot count',
+  'auto-compact': 'compaction interval',
+  'shorter-retention': 'history retention',
 };
 
-function listFirstSettings({ answer }: AnsweredPlan): string[] {
-  return answer.actions.flatMap(({ id }) => FIRST_SETTINGS[id] ?? []);
+function listFirstSettings(plan: AnsweredPlan): string[] {
+  // An order is sized for the recommended quota, also if the default would last.
+  const quota = findRow(plan, 'quotaBytes')!.basis === 'recommended' ? ['raise-quota'] : [];
+  const ids = new Set([...quota, ...plan.answer.actions.map(({ id }) => id)]);
+  return [...ids].flatMap((id) => FIRST_SETTINGS[id] ?? []);
 }
 
 /** `30 GiB of gp3`, with the IOPS and throughput that must be provisioned beyond what the type includes. */
@@ -141,7 +144,7 @@ function orderText(plan: AnsweredPlan, subject: Subject, unknowns: readonly stri
     unknowns.length > 0 ? `, ${joinClauses(unknowns)} first; then` : ',',
     ` order ${orderedHostsText(plan)} with ${volumeText(plan)}`,
     price === null ? '' : ` for about ${roundedMoney(price, plan)} per month`,
-    settings.length > 0 ? `, and set ${listText(settings)}` : '',
+    settings.length > 0 ? `, and set the ${listText(settings)}` : '',
   ].join('');
 }
 

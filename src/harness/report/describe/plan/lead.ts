@@ -140,7 +140,9 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
   if (jobLimit === undefined || jobLimit.resource === 'diskLoad' || plan.diskComparison) return undefined;
   const { jobs, resource, isLowerBound, afterSteps } = jobLimit;
   if (isLowerBound && jobs < question.jobs!)
-    return resource === 'quotaBytes' ? `At the high estimate, only ${pluralize(jobs, 'job')} would fit.` : undefined;
+    return resource === 'quotaBytes'
+      ? `At the high estimate, only ${pluralize(jobs, 'job')} would fit${growthFactor(plan) > 1 ? ' with room for growth' : ''}.`
+      : undefined;
   if (isLowerBound && jobs >= 10 * question.jobs!)
     return isOrder(plan) ? undefined : 'Over ten times as many jobs fit.';
   const larger = isOrder(plan) && jobs > question.jobs! ? ', on larger hardware' : '';

@@ -175,7 +175,10 @@ function unknownClause(plan: AnsweredPlan, { resource, has, worstCase }: AnswerR
     const isUnread = plan.answer.actions.some(({ id }) => id === 'read-quota');
     if (isUnread) return 'a member’s quota is unknown';
     const mayBeFull = worstCase !== undefined && DEFAULT_THRESHOLDS.quotaFullShare.value * worstCase.today >= has!;
-    return `the database size needs a measurement${mayBeFull ? ' now, because this load could fill the quota' : ''}`;
+    const need = plan.jobs?.pipeline
+      ? 'pipeline size and retention need a check'
+      : 'the database size needs a measurement';
+    return `${need}${mayBeFull ? ' now, because this load could fill the quota' : ''}`;
   }
   const disk = shownDisk(plan);
   if (isReplacedFirst(plan)) return 'the new disk needs a probe';
