@@ -1,39 +1,71 @@
-/** Joins the code of the executable file in dist/executable/. The npm package has the result, so that it needs no bundler. */
+/**
+ * Bundles the code of the standalone executable into dist/executable/. The npm package has the result, so that it needs no bundler.
+ * src/standalone/modules.ts loads these modules.
+ */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
-import { COMMONJS_OPTIONS } from './commonjs.mjs';
+import { COMMONJS_OPTIONS, COMMONJS_OUTPUT, HARNESS_TREESHAKE } from './commonjs.mjs';
 import { readLicenses } from './licenses.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
-/** Threads start from these files. */
-const THREADS = [
-  'harness/cluster/link-worker.js',
-  'harness/host/control-worker.js',
-  'harness/probe/load/load-worker.js',
-  'harness/runner/worker/pacer-worker.js',
-];
 
-const chunks = [];
-for (const thread of THREADS) write(thread, await bundle(thread, 'es'));
-write('main.cjs', await bundle('harness/cli/executable-main.js', 'cjs'));
-write('LICENSES', `${readLicenses(chunks)}\n${readFileSync(at('dist/harness/vendor/LICENSES'), 'utf8')}`);
+/** The modules from which processes and threads start. */
+const ENTRIES = [
+  'harness/cli/own-process',
+  'harness/cluster/link-worker',
+  'harness/host/control-worker',
+  'harness/probe/load/load-worker',
+  'harness/runner/worker/load-process',
+  'harness/runner/worker/pacer-worker',
+  'server/serve-process',
+  'server/auth/password-worker',
+  'server/disk/backend/backup-worker',
+  'server/disk/backend/lmdb-writer',
+  'server/disk/wal/log-worker',
+];
+/** The packages that the code loads through `createRequire`, which a bundler does not follow. */
+const REQUIRED_PACKAGES = ['yaml', '@peculiar/asn1-schema', '@peculiar/asn1-x509'];
+
+const modules = await bundle(
+  {
+    ...COMMONJS_OPTIONS,
+    input: Object.fromEntries([
+      ...ENTRIES.map((entry) => [entry, at(`dist/${entry}.js`)]),
+      ...REQUIRED_PACKAGES.map((name) => [`packages/${name}`, name]),
+    ]),
+    resolve: {
+      alias: {
+        ...COMMONJS_OPTIONS.resolve.alias,
+        'node-gyp-build-optional-packages': at('dist/standalone/lmdb-addon.js'),
+      },
+    },
+    // Never loaded: gRPC's channelz, and the optional addon of msgpackr, which LMDB imports but the server does not use.
+    external: ['@grpc/proto-loader', 'msgpackr-extract'],
+    treeshake: HARNESS_TREESHAKE,
+  },
+  COMMONJS_OUTPUT,
+);
+const [main] = await bundle({ input: at('dist/standalone/main.js') }, { format: 'cjs' });
+const [thread] = await bundle({ input: at('dist/standalone/thread.js') }, { format: 'es' });
+
+const code = {
+  'main.cjs': main.code,
+  'thread.mjs': thread.code,
+  ...Object.fromEntries(modules.map((chunk) => [`modules/${chunk.fileName}`, chunk.code])),
+};
+write('code.json', JSON.stringify(code));
+write('LICENSES', `${readLicenses(modules)}\n${readFileSync(at('dist/harness/vendor/LICENSES'), 'utf8')}`);
+
+async function bundle(input, output) {
+  const build = await rolldown({ platform: 'node', cwd: at(''), checks: { eval: false }, ...input });
+  return (await build.generate({ ...output, comments: { jsdoc: false } })).output;
+}
 
 /** Replaces the file atomically, because several commands can build an executable at once. */
 function write(name, content) {
-  const file = at(`dist/executable/${name}`);
   const unfinished = at(`dist/executable.${process.pid}`);
-  mkdirSync(dirname(file), { recursive: true });
+  mkdirSync(at('dist/executable'), { recursive: true });
   writeFileSync(unfinished, content);
-  renameSync(unfinished, file);
-}
-
-async function bundle(entry, format) {
-  const input = at(`dist/${entry}`);
-  const options = format === 'cjs' && COMMONJS_OPTIONS;
-  const build = await rolldown({ input, platform: 'node', ...options, checks: { eval: false } });
-  const { output } = await build.generate({ format, codeSplitting: false, comments: { jsdoc: false } });
-  chunks.push(...output);
-  return output[0].code;
+  renameSync(unfinished, at(`dist/executable/${name}`));
 }

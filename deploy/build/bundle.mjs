@@ -5,7 +5,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
-import { COMMONJS_OPTIONS } from './commonjs.mjs';
+import { COMMONJS_OPTIONS, COMMONJS_OUTPUT, HARNESS_TREESHAKE } from './commonjs.mjs';
 import { readLicenses } from './licenses.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
@@ -15,7 +15,7 @@ async function bundle(program, entries, { type, ...options }) {
   const directory = at(`dist/bundle/${program}`);
   const input = entries.map((entry) => at(`dist/${program}/${entry}.js`));
   const build = await rolldown({ input, platform: 'node', ...options });
-  const format = type === 'commonjs' ? { format: 'cjs', dynamicImportInCjs: false, strict: true } : {};
+  const format = type === 'commonjs' ? COMMONJS_OUTPUT : {};
   const { output } = await build.write({ dir: directory, ...format, comments: { jsdoc: false } });
   writeFileSync(`${directory}/package.json`, JSON.stringify({ type }));
   writeFileSync(`${directory}/LICENSES`, readLicenses(output));
@@ -33,8 +33,7 @@ await bundle('harness', ['cli/own-process', 'runner/worker/load-process'], {
   ...COMMONJS_OPTIONS,
   // hdr-histogram-js finds zlib with `require`. The others are rarely or never loaded.
   external: ['hdr-histogram-js', 'undici', 'yauzl', '@grpc/proto-loader'],
-  // An import from an index file then loads only the module that has the name.
-  treeshake: { moduleSideEffects: [{ test: /\/dist\/(common|harness)\//, sideEffects: false }] },
+  treeshake: HARNESS_TREESHAKE,
 });
 // LMDB finds its binary relative to its own files.
 await bundle(

@@ -9,3 +9,8 @@ export const COMMONJS_OPTIONS = {
   // yargs names import.meta.resolve, which CommonJS lacks, for a kind of configuration file that etcdmark does not use.
   transform: { define: { 'import.meta.resolve': 'require.resolve' } },
 };
+
+export const COMMONJS_OUTPUT = { format: 'cjs', dynamicImportInCjs: false, strict: true };
+
+/** An import from an index file then loads only the module that has the name. */
+export const HARNESS_TREESHAKE = { moduleSideEffects: [{ test: /\/dist\/(common|harness)\//, sideEffects: false }] };

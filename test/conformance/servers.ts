@@ -25,8 +25,12 @@ export async function startServers(etcd: string, program: string): Promise<Serve
   };
   const options = { clock: realClock(), readyTimeoutMs: READY_MS };
   const starting = [
-    spawnCluster([process.execPath, fileURLToPath(program), 'serve'], { ...shared, kind: 'bundled' }, options),
-    spawnCluster([etcd], { ...shared, kind: 'etcd', binary: etcd }, options),
+    spawnCluster(
+      { file: process.execPath, args: [fileURLToPath(program), 'serve'] },
+      { ...shared, kind: 'bundled' },
+      options,
+    ),
+    spawnCluster({ file: etcd, args: [] }, { ...shared, kind: 'etcd', binary: etcd }, options),
   ];
   const settled = await Promise.allSettled(starting);
   const [ours, theirs] = settled.map((result) => (result.status === 'fulfilled' ? result.value : undefined));

@@ -70,11 +70,11 @@ declare const IS_BUNDLE: boolean | undefined;
 
 /**
  * The URL of a compiled file, for example `server/disk/wal/log-worker.js`. Worker threads and child processes start from
- * `dist/`, even when the caller runs from `src/`.
+ * `dist/`, even when the caller runs from `src/`. In the standalone executable, the URL is that of src/standalone/thread.ts.
  */
 export function compiledEntry(path: string): URL {
-  // The standalone executable (deploy/build/executable.mjs) embeds the worker scripts as assets.
-  if (sea.isSea()) return new URL(`data:text/javascript;base64,${Buffer.from(sea.getAsset(path)).toString('base64')}`);
+  if (sea.isSea())
+    return new URL(`data:text/javascript,${encodeURIComponent(sea.getAsset('thread.mjs', 'utf8'))}#${path}`);
   if (typeof IS_BUNDLE !== 'undefined') return new URL(basename(path), import.meta.url);
   return unbundledEntry(path);
 }

@@ -8,12 +8,11 @@ import { isatty } from 'node:tty';
 import { asError, errorCode } from '../../common/base/errors.ts';
 import { EXIT, processContext, projectText } from '../../common/platform/process.ts';
 import { describeFileError } from '../store/new-file.ts';
-import { COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
 import { runProgram } from './program.ts';
 import { hostTree, attempt } from '../host/tree.ts';
 
 /** Runs the program and sets the exit code. Call it only once, because it installs signal handlers. */
-export async function runAsProcess(commands: CommandLoaders = COMMAND_LOADERS): Promise<void> {
+export async function runAsProcess(): Promise<void> {
   const { version } = JSON.parse(projectText('package.json')) as { version: string };
   const context = processContext(version);
   const hangUp = new AbortController();
@@ -37,7 +36,7 @@ export async function runAsProcess(commands: CommandLoaders = COMMAND_LOADERS): 
       if (code !== EXIT.interrupted) process.exitCode = EXIT.operationError;
     });
   });
-  process.exitCode = await runProgram(context.argv, { ...context, stdout, signal }, commands);
+  process.exitCode = await runProgram(context.argv, { ...context, stdout, signal });
 }
 
 /** A stream that fails on short writes to a file, which `process.stdout` silently ignores. */

@@ -31,19 +31,15 @@ const OTHER_SECTIONS: readonly Section[] = [
 /** The column at which the descriptions in the program's help start. */
 const SUMMARY_COLUMN = 16;
 
-/** Lists only the `available` commands, because the single executable lacks some. Fits in 80 columns. */
-export function programHelp(available: readonly string[], size: HelpSize): string {
+/** Fits in 80 columns. */
+export function programHelp(size: HelpSize): string {
   const row = (label: string, description: string): string => label.padEnd(SUMMARY_COLUMN) + description;
-  const section = ({ heading, commands }: Section, indent: string): string[] => {
-    const names = commands.filter((name) => available.includes(name));
-    const rows = names.map((name) => row(`${indent}  ${name}`, SUMMARIES[name]));
-    return rows.length === 0 ? [] : [`${indent}${heading}:`, ...rows];
-  };
-  const examples = JOBS.filter(({ commands }) => available.includes(commands[0]!)).map(
-    ({ commands, example }) => `  etcdmark ${commands[0]} ${example}`,
-  );
-  const nameList = ({ heading, commands }: Section): string =>
-    row(`${heading}:`, commands.filter((name) => available.includes(name)).join(', '));
+  const section = ({ heading, commands }: Section, indent: string): string[] => [
+    `${indent}${heading}:`,
+    ...commands.map((name) => row(`${indent}  ${name}`, SUMMARIES[name])),
+  ];
+  const examples = JOBS.map(({ commands, example }) => `  etcdmark ${commands[0]} ${example}`);
+  const nameList = ({ heading, commands }: Section): string => row(`${heading}:`, commands.join(', '));
   const globals = Object.values(GLOBAL_OPTIONS).map((option) => row(`  ${displayFlag(option)}`, option.help));
   const paragraphs = [
     [PURPOSE],

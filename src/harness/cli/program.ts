@@ -40,7 +40,7 @@ async function dispatch(
     return print(completions(argv.slice(2), await loadCommands(commands), context.env));
   }
   if (argv.length === 0) {
-    context.stderr.write(`${programHelp(Object.keys(commands), 'full')}\n`);
+    context.stderr.write(`${programHelp('full')}\n`);
     return EXIT.usageError;
   }
   const at = commandIndex(argv, commands);
@@ -50,7 +50,7 @@ async function dispatch(
   const isHelp = rest.includes('--help') || rest.includes('-h');
   const size = rest.includes('-h') && !rest.includes('--help') ? 'short' : 'full';
   if (name === undefined || (name === 'help' && rest.length === 0)) {
-    if (isHelp || name === 'help') return print(programHelp(Object.keys(commands), size));
+    if (isHelp || name === 'help') return print(programHelp(size));
     throw new UsageError('missing command: see etcdmark --help');
   }
   const command = await findCommand(name === 'help' ? rest[0]! : name, commands);
@@ -78,7 +78,7 @@ function commandIndex(argv: readonly string[], commands: CommandLoaders): number
 function findCommand(name: string, commands: CommandLoaders): Promise<Command> {
   if (Object.hasOwn(commands, name)) return commands[name]!();
   const names = Object.keys(commands);
-  if (isBenchmarkCommand(name) && names.includes('run'))
+  if (isBenchmarkCommand(name))
     throw new UsageError(`unknown command '${name}': ${benchmarkCommandHint(name, 'etcdmark run')}`);
   const suggestion = nearest(name, names);
   const hint = suggestion === undefined ? `use ${formatChoices(names)}` : `did you mean ${suggestion}?`;

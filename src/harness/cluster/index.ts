@@ -6,9 +6,10 @@
  * when this process exits for any reason.
  */
 import { resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { bundledEntry } from '../../common/platform/bundled.ts';
+import { isSea } from 'node:sea';
+import { checkEmbeddedAddon } from '../../common/platform/embedded-addon.ts';
 import { isModelFile } from '../../common/disk-models/volume-names.ts';
+import { ownProgram, type Program } from '../host/own-program.ts';
 import { assertExecutable } from './member-process.ts';
 import { connectToCluster } from './running/target.ts';
 import { spawnCluster, type StartOptions } from './spawned.ts';
@@ -47,9 +48,8 @@ const EARLY_JIT_FLAGS = process.versions.node.startsWith('20.') ? ['--interrupt-
 export async function startTarget(given: TargetSpec, options: StartOptions): Promise<Target> {
   if (given.kind === 'endpoints') return connectToCluster(given.connection, options.readyTimeoutMs);
   const { spec } = await configure(loadConfigFile(given));
-  if (spec.kind === 'etcd') return spawnCluster([spec.binary], spec, options);
-  const entry = fileURLToPath(bundledEntry('server/serve-process.js'));
-  const program = [process.execPath, SEMI_SPACE_FLAG, ...EARLY_JIT_FLAGS, entry, 'serve'] as const;
+  if (spec.kind === 'etcd') return spawnCluster({ file: spec.binary, args: [] }, spec, options);
+  const program = bundledServer();
   const { diskModel, flags = [] } = spec;
   if (diskModel === undefined) return spawnCluster(program, spec, options);
   // Read the model here too, to reject an invalid one before anything starts and to record its name in the Run.
@@ -65,8 +65,16 @@ export async function startTarget(given: TargetSpec, options: StartOptions): Pro
   };
 }
 
-/** Throws the same errors as `startTarget` if the binary is not executable, or the disk model does not exist. */
+/** Throws the same errors as `startTarget` if the server cannot be executed, or the disk model does not exist. */
 export async function checkStartedSpec(spec: StartedSpec): Promise<void> {
-  if (spec.kind === 'etcd') await assertExecutable(spec.binary);
-  else if (spec.diskModel !== undefined) readModel(spec.diskModel);
+  if (spec.kind === 'etcd') return assertExecutable(spec.binary);
+  bundledServer();
+  if (spec.diskModel !== undefined) readModel(spec.diskModel);
+}
+
+/** Throws OperationError if the standalone executable cannot run the server on this host. */
+function bundledServer(): Program {
+  if (isSea()) checkEmbeddedAddon();
+  const program = ownProgram('server/serve-process.js', [SEMI_SPACE_FLAG, ...EARLY_JIT_FLAGS]);
+  return { ...program, args: [...program.args, 'serve'] };
 }

@@ -58,12 +58,14 @@ function forward(from: Socket, to: Socket): void {
   from.on('close', () => enqueueDelayed(() => to.destroySoon()));
 }
 
-for (const { from, to } of routes) {
+function listen({ from, to }: LinkPlan['routes'][number]): Promise<unknown> {
   const server = createServer(SOCKET, (caller) => {
     const member = connect({ ...SOCKET, host: '127.0.0.1', port: to });
     forward(caller, member);
     forward(member, caller);
   });
-  await once(server.listen(from, '127.0.0.1'), 'listening');
+  return once(server.listen(from, '127.0.0.1'), 'listening');
 }
-parentPort!.postMessage('listening');
+
+// No top-level await, because the standalone executable runs this file as CommonJS.
+void Promise.all(routes.map(listen)).then(() => parentPort!.postMessage('listening'));

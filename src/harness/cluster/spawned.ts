@@ -5,6 +5,7 @@ import { GIB } from '../../common/base/byte-units.ts';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { errorCode, errorMessage, OperationError } from '../../common/base/errors.ts';
 import { readVolumeSpace } from '../../common/platform/volume-space.ts';
+import { type Program, programEnv } from '../host/own-program.ts';
 import { MemberProcess } from './member-process.ts';
 import { freePorts, consecutivePorts } from './ports.ts';
 import { awaitHealthy, READY_TIMEOUT_MS, type ReadyOptions, fetchVersion } from './http.ts';
@@ -59,13 +60,8 @@ export interface StartOptions extends ReadyOptions {
   readonly holdsSecrets?: boolean;
 }
 
-/** `program` is the executable, followed by any arguments that precede the member's flags. */
-export async function spawnCluster(
-  program: readonly [string, ...string[]],
-  spec: StartedSpec,
-  options: StartOptions,
-): Promise<Target> {
-  const [file, ...leadingArgs] = program;
+/** The program's arguments precede each member's flags. */
+export async function spawnCluster(program: Program, spec: StartedSpec, options: StartOptions): Promise<Target> {
   const { kind, linkRttMs } = spec;
   const { flags, env, dataRoot, walRoot } = admit(spec);
   const { clock, readyTimeoutMs = READY_TIMEOUT_MS, prepare, holdsSecrets, signal } = options;
@@ -117,9 +113,9 @@ export async function spawnCluster(
       await prepare?.({ dataDir: plan.dataDir, flags: own.flags, watch });
       const member = new MemberProcess({
         ...plan,
-        file,
-        args: [...leadingArgs, ...own.flags],
-        env: own.env,
+        file: program.file,
+        args: [...program.args, ...own.flags],
+        env: programEnv(program, own.env),
         holdsSecrets,
         onProcess: watch,
       });

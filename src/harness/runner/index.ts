@@ -36,7 +36,6 @@ export {
 } from './slices.ts';
 export { type CheckedCluster, checkRunningCluster, chooseRunPrefix, detectKubernetesData } from './safety.ts';
 export {
-  LOAD_PROCESS,
   startLocalGenerator,
   type FromWorker,
   type GeneratorProcess,

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { programHelp } from '../../../src/harness/cli/program-help.ts';
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 
@@ -36,12 +35,6 @@ describe('the help and version output', () => {
       'Operations: diagnose advise backup runbook alerts',
       'Utilities: report profiles cluster serve completion',
     ]);
-  });
-
-  it('leaves out the headings and examples of commands that are not available', () => {
-    const help = programHelp(['probe', 'report'], 'full');
-    expect(outline(help)).toEqual(['Main jobs:', 'Qualify disks: probe', 'Utilities: report']);
-    expect(help.match(/^ {2}etcdmark \w+/gm)).toEqual(['  etcdmark probe']);
   });
 
   const called = COMMANDS.flatMap((command) => command.subcommands ?? command).filter(({ name }) => name !== 'serve');

@@ -1,5 +1,4 @@
 /** `etcdmark backup check`: verifies a backup with a timed test restore. */
-import { isSea } from 'node:sea';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { buildBackupResult } from '../../assemble/backup.ts';
@@ -16,11 +15,6 @@ export const backupCommand = defineCommand({
   run: async (args, context) => {
     const { clock, signal, env, progress } = context;
     if (args.snapshots.length === 0) throw new UsageError('no backup file given: run etcdmark backup check FILE');
-    if (isSea() && args.etcd === undefined) {
-      throw new UsageError(
-        'this executable does not include the bundled server: add --etcd BINARY to restore into a real etcd',
-      );
-    }
     // Warn instead of failing, so that nightly checks on control-plane nodes keep working. The restore writes little
     // more than saving the backup did.
     const [live] = findAffectedEtcds([{ kind: 'bundled', ...definedOf({ dataRoot: args.dataRoot }) }]);

@@ -1,11 +1,9 @@
 /** The runner's handle to a load generator process, and the messages that they exchange. */
 // Not execa: `onExit` must follow the last message, and execa's IPC delivers messages from a queue, after a delay.
-import { fork } from 'node:child_process';
-import { isSea } from 'node:sea';
-import { fileURLToPath } from 'node:url';
+import { spawn } from 'node:child_process';
 import type { ByteString } from '../../../common/base/bytes.ts';
 import { OperationError } from '../../../common/base/errors.ts';
-import { bundledEntry } from '../../../common/platform/bundled.ts';
+import { ownProgram, programEnv } from '../../host/own-program.ts';
 import type { LedgerReport, Profile } from '../../workload/index.ts';
 import type { ConnectOptions, ListMethod } from '../client/index.ts';
 import type { Usage } from '../quota/allowance.ts';
@@ -163,17 +161,12 @@ export interface RemoteGenerators {
   readonly startSkewMs: number;
 }
 
-/** The argument that makes the single executable run as a load generator. */
-export const LOAD_PROCESS = 'load-process';
-
 export const startLocalGenerator: StartGenerator = ({ onMessage, onExit }) => {
-  const [entry, execArgv] = isSea()
-    ? [LOAD_PROCESS, []]
-    : [fileURLToPath(bundledEntry('harness/runner/worker/load-process.js')), GENERATOR_FLAGS];
-  const child = fork(entry, [], {
+  const program = ownProgram('harness/runner/worker/load-process.js', GENERATOR_FLAGS);
+  const child = spawn(program.file, program.args, {
+    env: { ...process.env, ...programEnv(program) },
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-    execArgv,
     // Use a separate process group, because a group signal could arrive before the child has installed its handlers.
     detached: true,
   });

@@ -11,6 +11,9 @@ import { readExecutable, type AgentExecutable } from '../../fleet/index.ts';
 import type { TaskContext } from '../context.ts';
 import { makeTempDirectory } from '../../host/temp-directory.ts';
 
+/** The TypeScript projects whose code the executable contains. */
+const PROJECTS = ['common', 'harness', 'server', 'main'];
+
 export async function hostExecutable(named: string | undefined, context: TaskContext): Promise<AgentExecutable> {
   if (named !== undefined) return readExecutable(named);
   if (isSea()) return readExecutable(process.execPath);
@@ -20,9 +23,9 @@ export async function hostExecutable(named: string | undefined, context: TaskCon
     );
   }
   // A source checkout caches the executable until the code changes.
-  const compiledMs = modifiedMs('harness.tsbuildinfo');
-  if (compiledMs > 0) {
-    const isCurrent = modifiedMs('etcdmark') > Math.max(compiledMs, modifiedMs('common.tsbuildinfo'));
+  if (modifiedMs('harness.tsbuildinfo') > 0) {
+    const isCurrent =
+      modifiedMs('etcdmark') > Math.max(...PROJECTS.map((project) => modifiedMs(`${project}.tsbuildinfo`)));
     if (!isCurrent) await build(compiledPath('etcdmark'), context);
     return readExecutable(compiledPath('etcdmark'));
   }

@@ -44,40 +44,40 @@ const port = parentPort;
 const { directory, segmentBytes, modelled, slot: memory } = workerData as LogWorkerData;
 const slot = new JobSlot(memory);
 const nowMs = (): number => performance.now();
-const disk = await openDisk();
-const writer = new SegmentWriter({ disk, directory, segmentBytes, nowMs });
 const answer = (message: FromLogWorker): void => port.postMessage(message);
 
-/** False after 'close', and after a failure, because then no write can be trusted any more. */
-let isOpen = true;
+// No top-level await, because the standalone executable runs this file as CommonJS.
+void openDisk().then(writeUntilClosed);
 
-while (isOpen) {
-  slot.wait();
+function writeUntilClosed(disk: Disk): void {
+  const writer = new SegmentWriter({ disk, directory, segmentBytes, nowMs });
   try {
-    handleNext();
+    do slot.wait();
+    while (handleNext(writer));
   } catch (error) {
-    isOpen = false;
+    // After a failure, no write can be trusted any more.
     answer({ kind: 'failed', failure: asData(error) });
   }
+  port.close();
 }
-port.close();
 
-function handleNext(): void {
+/** Returns false after 'close'. */
+function handleNext(writer: SegmentWriter): boolean {
   const small = slot.take();
   if (small !== undefined) {
     slot.outcome = writer.run(small.job, small.buffer);
     answer(0);
     writer.houseKeep(small.job);
-    return;
+    return true;
   }
   const { message } = receiveMessageOnPort(port) as { message: ToLogWorker };
   if (message === 'close') {
-    isOpen = false;
     writer.close();
-    return;
+    return false;
   }
   answer({ kind: 'done', outcome: writer.run(message.job, new Uint8Array(message.buffer)) });
   writer.houseKeep(message.job);
+  return true;
 }
 
 /** The disk models are loaded only when needed, because they are larger than the rest of this thread. */
