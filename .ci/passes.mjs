@@ -23,7 +23,7 @@ export const PASSES = {
   start: {},
   lint: { packages: ['shellcheck'] },
   short: { files: /(?<!\.(long|mock|alone|install))\.test\.ts$/, packages: ['openssl', 'prometheus'], peers: [ETCD] },
-  install: { files: /\.install\.test\.ts$/, packages: SSH },
+  install: { files: /\.install\.test\.ts$/, packages: [...SSH, 'iproute2'], peers: [ETCD] },
   server: {
     files: long('common/', 'server/', 'conformance/', 'simulation/'),
     packages: ['openssl', 'curl', 'nghttp2-client', 'strace', 'iproute2'],

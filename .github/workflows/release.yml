@@ -1,0 +1,63 @@
+name: Release
+
+on:
+  push:
+    tags: ['v[0-9]+.[0-9]+.[0-9]+']
+
+permissions:
+  contents: write
+
+env:
+  GH_REPO: ${{ github.repository }}
+  TAG: ${{ github.ref_name }}
+
+# The release stays a draft until the files of both architectures are attached.
+jobs:
+  draft:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - run: gh release view "$TAG" || gh release create "$TAG" --draft --verify-tag --notes "See CHANGELOG.md."
+        env:
+          GH_TOKEN: ${{ github.token }}
+
+  build:
+    name: ${{ matrix.arch }}
+    needs: draft
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    strategy:
+      matrix:
+        include:
+          # The npm tarball is the same on every architecture, so one job attaches it.
+          - { arch: x64, runner: ubuntu-24.04, files: 'etcdmark-*' }
+          - { arch: arm64, runner: ubuntu-24.04-arm, files: 'etcdmark-*-linux-*' }
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: npm run build:release
+      - name: Check that the executable has the tag's version, and runs the bundled server
+        run: |
+          cd "$RUNNER_TEMP"
+          tar -xzf "$GITHUB_WORKSPACE"/dist/release/etcdmark-*-linux-*.tar.gz
+          test "v$(./etcdmark --version)" = "$TAG"
+          ./etcdmark run mixed-read-write --duration 3s --only-thresholds
+      - name: Attach the files
+        run: find dist/release -name "$FILES" -exec gh release upload "$TAG" --clobber {} +
+        env:
+          FILES: ${{ matrix.files }}
+          GH_TOKEN: ${{ github.token }}
+
+  publish:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - run: gh release edit "$TAG" --draft=false
+        env:
+          GH_TOKEN: ${{ github.token }}
