@@ -183,7 +183,8 @@ export class OrderedMap<V> {
     const left =
       at > 0 && this.fits(parent, at - 1) ? at - 1 : at + 1 < parent.children.length && this.fits(parent, at) ? at : -1;
     if (left < 0) return;
-    const [a, b] = [parent.children[left]!, parent.children[left + 1]!];
+    const a = parent.children[left]!;
+    const b = parent.children[left + 1]!;
     if (a.leaf && b.leaf) {
       a.keys = a.keys.concat(b.keys);
       a.values = a.values.concat(b.values);

@@ -47,7 +47,10 @@ function xoshiro(a: number, b: number, c: number, d: number): Random {
   };
   // The same step on local variables, which stay in registers.
   const fill = (words: Uint32Array): void => {
-    let [w, x, y, z] = [a | 0, b | 0, c | 0, d | 0];
+    let w = a | 0;
+    let x = b | 0;
+    let y = c | 0;
+    let z = d | 0;
     for (let i = 0; i < words.length; i++) {
       words[i] = Math.imul(rotate(Math.imul(x, 5), 7), 9);
       const shifted = x << 9;

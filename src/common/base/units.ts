@@ -65,7 +65,8 @@ function perSecond(of: Dimension): Dimension {
   return {
     factorOf: (unit) => {
       const [above = '', below = ''] = unit.split(/ ?(?:\/|per )(.*)/);
-      const [amount, timeMs] = [of.factorOf(above), DURATION_MS.factorOf(below.trim())];
+      const amount = of.factorOf(above);
+      const timeMs = DURATION_MS.factorOf(below.trim());
       return amount === undefined || timeMs === undefined ? undefined : amount / (timeMs / 1_000);
     },
   };

@@ -33,7 +33,8 @@ export function modelledVolume(given: DiskModel): ModelledVolume {
   const episodes = episodeFactor(model);
   const admit: Admit = (nowMs, cost) =>
     limits.reduce((atMs, { limit, bucket }) => bucket.admit(atMs, cost[limit.unit]), nowMs);
-  const [afterStall, afterNeighbour] = [createStallDelay(model), createNeighbourDelay(model, admit)];
+  const afterStall = createStallDelay(model);
+  const afterNeighbour = createNeighbourDelay(model, admit);
 
   const chargeCommits = model === given ? undefined : createCommits(admit);
 
@@ -124,7 +125,8 @@ const NEIGHBOUR_AFTER_MS = 3000;
 function createNeighbourDelay({ neighbour, bytesPerS }: DiskModel, admit: Admit): StartDelay {
   if (neighbour === undefined) return (nowMs) => nowMs;
   const steps = Math.max(1, neighbour.syncEvery);
-  const [bytes, periodMs] = [steps * neighbour.stepBytes, (1000 * steps) / neighbour.stepsPerS];
+  const bytes = steps * neighbour.stepBytes;
+  const periodMs = (1000 * steps) / neighbour.stepsPerS;
   let nextMs: number | undefined;
   let endMs = -Infinity;
   return (nowMs, random) => {
@@ -186,7 +188,8 @@ function fittedQuantileMs(
   const bodyMs = (p: number): number => (medianUs * Math.exp(sigma * normalQuantile(p))) / 1000;
   const outliersBelow = (ms: number): number => Math.min(1, Math.max(0, (ms - fromMs) / (toMs - fromMs)));
   const shareBelow = (p: number): number => (1 - share) * p + (share === 0 ? 0 : share * outliersBelow(bodyMs(p)));
-  let [low, high] = [1e-12, 1 - 1e-12];
+  let low = 1e-12;
+  let high = 1 - 1e-12;
   if (shareBelow(high) < q) return fromMs + ((q - 1 + share) / share) * (toMs - fromMs);
   for (let step = 0; step < 50; step++) {
     const middle = (low + high) / 2;

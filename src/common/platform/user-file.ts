@@ -57,7 +57,9 @@ export function readUserBytes(path: string, limit: InputLimit = INPUT_LIMITS.tex
  * for the recursive code that uses its result. Throws UsageError.
  */
 export function assertJsonWithinLimits(text: string, name: string): void {
-  let [depth, count, isInString] = [0, 0, false];
+  let depth = 0;
+  let count = 0;
+  let isInString = false;
   for (let at = 0; at < text.length; at++) {
     const char = text[at];
     if (char === '"') isInString = !isInString;

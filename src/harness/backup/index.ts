@@ -23,7 +23,8 @@ export async function checkBackups(
 ): Promise<Record<'previous' | 'beside', BackupEvidence[]>> {
   // Fail early on a bad path, before spending minutes on the other files.
   for (const path of [...files, ...options.previous]) nodeDisk().open(path, 'read').close();
-  const [previousSteps, fileSteps] = [options.previous.map(planFileSteps), files.map(planFileSteps)];
+  const previousSteps = options.previous.map(planFileSteps);
+  const fileSteps = files.map(planFileSteps);
   options.progress.plan([
     ...previousSteps.map(({ reading }) => reading),
     ...fileSteps.flatMap(({ reading, restoring, comparing }) => [reading, restoring, comparing]),

@@ -94,7 +94,8 @@ function chooseLimit(objects: readonly WeightedObject[], range: GroupRange, byte
 
 /** The nested groups of the page's last key: its directories, and in a large range the starts of the name that the page has in common. */
 function listGroups({ group, count }: GroupRange, page: readonly KeyValue[]): ByteString[] {
-  const [first, last] = [page[0]!.key, page.at(-1)!.key];
+  const first = page[0]!.key;
+  const last = page.at(-1)!.key;
   const groups = [group, ...directoriesBelow(group, last)];
   if (count <= MAX_UNIFORM_KEYS || page.length === 1) return groups;
   const starts: ByteString[] = [];

@@ -66,7 +66,8 @@ export async function spawnCluster(program: Program, spec: StartedSpec, options:
   const { flags, env, dataRoot, walRoot } = admit(spec);
   const { clock, readyTimeoutMs = READY_TIMEOUT_MS, prepare, holdsSecrets, signal } = options;
   const directories = newDataDirectories(walRoot === undefined ? [dataRoot] : [dataRoot, walRoot]);
-  const [root, walParent] = [directories[0]!.directory, directories[1]?.directory];
+  const root = directories[0]!.directory;
+  const walParent = directories[1]?.directory;
   const watchdogs = directories.map(({ directory }) => startWatchdog(directory));
   const members: MemberProcess[] = [];
   let links: Links | undefined;

@@ -51,7 +51,8 @@ export function trialSettings(config: EtcdConfig, defaults: readonly Entry[], id
       yaml: formatYaml({ ...added, ...replaceKeys(literals, '', identity) }),
     };
   }
-  const [fromVariables, given] = [env.map(([name]) => variableSetting(name)), new Map(parseFlags(args))];
+  const fromVariables = env.map(([name]) => variableSetting(name));
+  const given = new Map(parseFlags(args));
   // The identity comes first, because a flag without a value would take the next argument.
   const added = [
     ...[...identity].filter(([name]) => !fromVariables.includes(name)),

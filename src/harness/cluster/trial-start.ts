@@ -51,7 +51,8 @@ export async function tryConfigFile(
     return { version: target.version, refusal: file.refusal };
   } catch (error) {
     if (!(error instanceof MemberExitError) || HOST_FAULT.test(error.log)) throw error;
-    const [message, hint] = [withoutSecrets(error.log.replace(/^log: /, '')), findCommonRefusal(file)];
+    const message = withoutSecrets(error.log.replace(/^log: /, ''));
+    const hint = findCommonRefusal(file);
     const refusal = hint === undefined ? message : `${message} (${hint})`;
     return { version: await readEtcdVersion(spec.binary), refusal };
   }

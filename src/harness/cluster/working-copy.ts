@@ -75,7 +75,8 @@ function mayBelongToEtcd({ dataDir, walDir }: Directories): boolean {
 
 /** The copies go beside the original. etcd's user often cannot write there, so they can also be in a subdirectory, which etcd ignores. */
 function chooseParent(original: string): string {
-  const [beside, inside] = [`${original}.etcdmark`, join(original, 'etcdmark-copies')];
+  const beside = `${original}.etcdmark`;
+  const inside = join(original, 'etcdmark-copies');
   const isWritable = attempt(() => {
     accessSync(dirname(original), constants.W_OK);
     return true;

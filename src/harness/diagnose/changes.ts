@@ -18,7 +18,8 @@ export function createSampleConverter(metricsUrl: string, kernelAtStart: KernelC
   let withMetrics: Reading | undefined;
   let leader: bigint | undefined;
   const elections = new ElectionCounter();
-  let [kernelBefore, lastT] = [kernelAtStart, 0];
+  let kernelBefore = kernelAtStart;
+  let lastT = 0;
   return (reading, t) => {
     const {
       member,

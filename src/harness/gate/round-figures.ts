@@ -81,12 +81,14 @@ function splitIntoSeconds(
   profile: Profile,
   stallMs: number,
 ): Second[] {
-  const [first, length] = [Math.ceil(profile.warmup / 1_000), Math.floor(measuredMs(profile) / 1_000)];
+  const first = Math.ceil(profile.warmup / 1_000);
+  const length = Math.floor(measuredMs(profile) / 1_000);
   const msPerRequest = measuredMs(profile) / Math.max(1, slice.total.scheduled);
   return Array.from({ length }, (_, i): Second => {
     // Responses that arrive after the workload ends count toward its last second.
     const records = seconds.filter(({ second }) => Math.min(second - first, length - 1) === i);
-    let [longestUs, slow] = [0, sum(records, ({ errors, skipped }) => errors + skipped)];
+    let longestUs = 0;
+    let slow = sum(records, ({ errors, skipped }) => errors + skipped);
     for (const { service } of records) {
       for (let at = 0; at < service.length; at += 2) {
         longestUs = Math.max(longestUs, service[at]!);
@@ -128,7 +130,8 @@ function findExpiries(seconds: readonly Second[]): number[] {
  * a lower bound: a busy host scrapes members at different moments, and that offset must not count as lag.
  */
 function lagMs(seconds: readonly Second[], readings: readonly Reading[]): number | undefined {
-  const [all, times] = [readValues({ readings }, 'proposalsApplied'), readings.map(({ atMs }) => atMs)];
+  const all = readValues({ readings }, 'proposalsApplied');
+  const times = readings.map(({ atMs }) => atMs);
   const msPerEntry = (largest(times) - smallest(times)) / (largest(all) - smallest(all));
   const behindMs = (last: Reading, first: Reading): number => {
     const entries = first.values.proposalsApplied! - last.values.proposalsApplied!;

@@ -45,7 +45,8 @@ export async function startControl(): Promise<Control> {
   let next = 1;
   return {
     read() {
-      const [nowMs, end] = [clock.nowMs(), Number(Atomics.load(written, 0))];
+      const nowMs = clock.nowMs();
+      const end = Number(Atomics.load(written, 0));
       const wakeUps: WakeUp[] = [];
       for (next = Math.max(next, end - RING_LENGTH / 2); next < end; next++)
         wakeUps.push({ dueMs: dueAt(next), wokeMs: timesMs[next % RING_LENGTH]! });

@@ -90,7 +90,8 @@ export function waitedMs(waits: readonly CpuWait[], fromS: number, toS: number, 
 
 /** Returns an upper bound on the CPU wait of a single call. `waits` must be in chronological order. */
 export function longestWaitMs(waits: readonly CpuWait[]): number {
-  let [longestMs, backlogMs] = [0, 0];
+  let longestMs = 0;
+  let backlogMs = 0;
   for (const wait of waits) {
     const { fromS, toS, isBehind } = wait;
     // In a long run a sample spans many seconds, and its waits are spread over many calls.

@@ -26,7 +26,8 @@ export function judgeModel(model: DiskModel, wasProbedForLoad = model.volume?.pr
   // The probe's own finding takes precedence over latencies that it considered unreliable.
   if (objection !== undefined) return { id: 'objection', verdict: objection.verdict, objection };
   if (p99.measured >= LIMIT_MS) return { id: 'p99', verdict: 'fail', ...p99 };
-  const [longestMs, p999Ms] = [longestModelledMs(model), modelQuantileMs(model, 0.999)];
+  const longestMs = longestModelledMs(model);
+  const p999Ms = modelQuantileMs(model, 0.999);
   if (longestMs >= stallLimitMs()) return { id: 'stall', verdict: 'fail', measured: longestMs };
   // Such a probe has already evaluated the effect of these latency spikes.
   const hasHiccups = p999Ms >= HEARTBEAT_MS && !wasProbedForLoad;

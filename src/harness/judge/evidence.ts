@@ -73,11 +73,10 @@ export function decidingStall(stalls: readonly TimedEvidence[]): TimedEvidence {
 
 /** A host pause silences a leader just as an fsync does. Ignores the slow fsyncs of an inconclusive probe, because other processes may have caused them. */
 export function longestProbedFsync(probe: Probe): TimedEvidence {
-  const [verdict, { path }] = [diskVerdictOf(probe), probe];
-  const [stallMs, pauseMs] = [
-    verdict === 'inconclusive' ? 0 : longestProbedMs(probe),
-    probe.hostDelays?.longestPauseMs ?? 0,
-  ];
+  const verdict = diskVerdictOf(probe);
+  const { path } = probe;
+  const stallMs = verdict === 'inconclusive' ? 0 : longestProbedMs(probe);
+  const pauseMs = probe.hostDelays?.longestPauseMs ?? 0;
   return decidingStall([
     { id: 'probed-longest', measured: stallMs, path },
     { id: 'probed-pause', measured: pauseMs, path },
@@ -85,7 +84,9 @@ export function longestProbedFsync(probe: Probe): TimedEvidence {
 }
 
 export function probedDiskLatency(probe: Probe): DiskLatency | undefined {
-  const [verdict, walFsyncMs, { path }] = [diskVerdictOf(probe), diskFsyncMs(probe), probe];
+  const verdict = diskVerdictOf(probe);
+  const walFsyncMs = diskFsyncMs(probe);
+  const { path } = probe;
   if (!isMeasured(walFsyncMs)) return undefined;
   return toDiskLatency(verdict, { id: 'probed-p99', measured: walFsyncMs.p99, samples: walFsyncMs.count, path });
 }
@@ -108,7 +109,8 @@ export function peerRtt({ run, facts }: AdviceInput): TimedEvidence | undefined 
   const reads = run.target.kind === 'endpoints' ? confirmTimesMs(run) : [];
   // Prefer timed reads: etcd's metric includes a busy member's response time and is updated only every 30 s.
   if (reads.length > 1 && reads.length >= run.target.members) {
-    const [leaderMs, farthestMs] = [Math.min(...reads), Math.max(...reads)];
+    const leaderMs = Math.min(...reads);
+    const farthestMs = Math.max(...reads);
     const measured = Math.max(leaderMs, farthestMs - leaderMs);
     if (isNetworkDelay(measured, pingTimesMs(run))) return { id: 'rtt', measured, origin: 'reads' };
   }

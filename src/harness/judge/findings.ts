@@ -77,7 +77,8 @@ type Cause = CauseRuling['cause'] | undefined;
 function diskFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
   const { disk, server, target } = run;
   const { unseenMembers: members = [] } = server;
-  const [checks, isUnknown] = [memberChecks(run), diskLatency({ run, facts: {} }) === undefined];
+  const checks = memberChecks(run);
+  const isUnknown = diskLatency({ run, facts: {} }) === undefined;
   // CPU waits that explain the slow fsyncs also explain their rise.
   const slower = !checks.some(({ id, doubt }) => id === 'wal-fsync' && doubt === 'cpu') && detectDiskSlowdown(run);
   const isUnsafe = disk?.warnings.some((warning) => warning.isUnsafe) === true || unsafeVolume(run) !== undefined;
@@ -210,7 +211,8 @@ function slowGenerators({ generator: { each = [] } }: MeasuredRun): MaybeFinding
   return (each.length > 1 ? each : []).map((generator) => {
     const lateness = (['scheduleLagMs', 'serviceMs'] as const).flatMap((figure) => {
       const ms = (of: typeof generator): number => of[figure][figure === 'serviceMs' ? 'p50' : 'p99'] ?? 0;
-      const [ownMs, medianMs] = [ms(generator), median(each.filter((other) => other !== generator).map(ms))];
+      const ownMs = ms(generator);
+      const medianMs = median(each.filter((other) => other !== generator).map(ms));
       return ownMs > Math.max(medianMs * slowGenerator.value, medianMs + slowGeneratorMs.value)
         ? { figure, ownMs, medianMs }
         : [];

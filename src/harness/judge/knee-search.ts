@@ -77,7 +77,8 @@ export function findBounds<Trial extends Outcome>(trials: readonly Trial[]): Bou
 export function nextScale(trials: readonly Outcome[], range: Range): number | undefined {
   const { firstScale, step, precision, nearest = (scale) => scale, loadShare = (low, high) => low / high } = range;
   const { met, missed } = findBounds(trials);
-  const [low, high] = [met?.scale ?? 0, missed?.scale ?? Infinity];
+  const low = met?.scale ?? 0;
+  const high = missed?.scale ?? Infinity;
   if (trials.length >= MAX_TRIALS || high / low <= TOLERANCE * precision || (!met && missed?.miss?.isUnmeasured))
     return undefined;
   const first = nearest(firstScale);

@@ -42,7 +42,8 @@ export function watchCpuUse(tree: Tree, clock: Clock): CpuWatch {
     const share = (beforeS = 0, afterS = 0): number => shareOfTime(Math.max(0, afterS - beforeS), elapsedS);
     const cpus = allowedCpus(tree, process.pid).filter((cpu) => start.stolenS.has(cpu));
     const stealByCpu = cpus.map((cpu) => ({ cpu, share: share(start.stolenS.get(cpu), now.stolenS.get(cpu)) }));
-    const [idleCpus, ownCpus] = [(now.idleS - start.idleS) / elapsedS, (now.ownS - start.ownS) / elapsedS];
+    const idleCpus = (now.idleS - start.idleS) / elapsedS;
+    const ownCpus = (now.ownS - start.ownS) / elapsedS;
     const otherCpus = Math.max(0, cpus.length - idleCpus - ownCpus - sum(stealByCpu, (steal) => steal.share));
     return {
       stealByCpu,

@@ -63,7 +63,11 @@ export function watchDisk(
   });
   const writers = watchWriters(tree, path, ownPids);
   let samples: ActivitySample[] = [];
-  let [before, intervalS, scanAtMs, visibleBytes, pendingBytes] = [read(), 1, 0, 0, 0];
+  let before = read();
+  let intervalS = 1;
+  let scanAtMs = 0;
+  let visibleBytes = 0;
+  let pendingBytes = 0;
   const sample = (): void => {
     const after = read();
     const { writes = 0, flushes = 0, writtenBytes = 0, readBytes = 0 } = countersBetween(before.disk, after.disk) ?? {};
@@ -135,8 +139,10 @@ function watchWriters(
 
 function mergePairs(samples: readonly ActivitySample[]): ActivitySample[] {
   return Array.from({ length: samples.length / 2 }, (_, i) => {
-    const [a, b] = [samples[2 * i]!, samples[2 * i + 1]!];
-    const [writes, writtenBytes] = [a.writes + b.writes, a.writtenBytes + b.writtenBytes];
+    const a = samples[2 * i]!;
+    const b = samples[2 * i + 1]!;
+    const writes = a.writes + b.writes;
+    const writtenBytes = a.writtenBytes + b.writtenBytes;
     return { fromS: a.fromS, toS: b.toS, writes, writtenBytes, otherBytes: a.otherBytes + b.otherBytes };
   });
 }

@@ -35,10 +35,13 @@ export function hostLog(
   unseenMs: (lastS: number) => number,
 ): HostLog {
   const onsets = JITTER_TIMINGS.map((timing) => ({ timing, log: onsetLog(timingLimitsMs(limits)[timing]) }));
-  const [waits, windows] = [newHistogram(), windowLog(limits)];
+  const waits = newHistogram();
+  const windows = windowLog(limits);
   const longest = { longestPauseMs: 0, longestCallMs: 0, longestNetCallMs: 0 };
   let startMs: number | undefined;
-  let [elapsedMs, callsMs, threadWaitsMs] = [0, 0, 0];
+  let elapsedMs = 0;
+  let callsMs = 0;
+  let threadWaitsMs = 0;
   let current: { readonly originMs: number; readonly series: MergedSeries<Second> } | undefined;
   const add = ({ dueMs, wokeMs }: WakeUp): void => {
     const delayMs = Math.max(0, wokeMs - dueMs);
@@ -53,7 +56,8 @@ export function hostLog(
       windows.add('writeWaitMs', waitMs);
     }
     if (current === undefined || wokeMs < current.originMs) return;
-    const [t, last] = [Math.floor((wokeMs - current.originMs) / 1000), current.series.points.at(-1)];
+    const t = Math.floor((wokeMs - current.originMs) / 1000);
+    const last = current.series.points.at(-1);
     if (t !== last?.t || delayMs > last.maxMs) current.series.add({ t, maxMs: delayMs });
   };
   const delays = delayLog();

@@ -24,10 +24,8 @@ const GROUP_SIZE = 10;
 
 export function onsetLog(limitMs: number): OnsetLog {
   const recent: { readonly dueMs: number; readonly weight: number; readonly group: Group; isDuringIo: boolean }[] = [];
-  const [all, duringIo] = [
-    { wakeUps: 0, delays: 0 },
-    { wakeUps: 0, delays: 0 },
-  ];
+  const all = { wakeUps: 0, delays: 0 };
+  const duringIo = { wakeUps: 0, delays: 0 };
   /** The sum of each group's delays times its wake-ups during I/O. */
   let nearbyIo = 0;
   return {

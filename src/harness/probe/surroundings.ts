@@ -69,7 +69,8 @@ export async function watchSurroundings(
           cpus.poll();
           host?.update();
           for (const { atMs, writeMs, syncMs, switchMs, cpuWaitMs = 0 } of batch) {
-            const [endMs, durationMs] = [originMs + atMs, Math.max(writeMs + syncMs, switchMs)];
+            const endMs = originMs + atMs;
+            const durationMs = Math.max(writeMs + syncMs, switchMs);
             host?.addIo(endMs - durationMs, endMs);
             if (canBeStall(spec, durationMs)) host?.addCall(endMs, durationMs, cpuWaitMs);
           }

@@ -7,8 +7,11 @@ import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { withDefaults } from '../judge/timeouts.ts';
 import { type SettingFormat, KUBERNETES_FORMATS } from './setting-formats.ts';
 
-const [HEARTBEAT, ELECTION, QUOTA] = ['heartbeat-interval', 'election-timeout', 'quota-backend-bytes'];
-const [RETENTION, SNAPSHOT_COUNT] = ['auto-compaction-retention', 'snapshot-count'];
+const HEARTBEAT = 'heartbeat-interval';
+const ELECTION = 'election-timeout';
+const QUOTA = 'quota-backend-bytes';
+const RETENTION = 'auto-compaction-retention';
+const SNAPSHOT_COUNT = 'snapshot-count';
 
 type Values = Readonly<Record<string, number | string>>;
 

@@ -54,7 +54,8 @@ export class MergedSeries<Point extends Span> {
   }
 
   private mergeAt(at: number): void {
-    const [earlier, later] = [this.points[at]!, this.points[at + 1]!];
+    const earlier = this.points[at]!;
+    const later = this.points[at + 1]!;
     const spanS = Math.max(spanEndS(earlier), spanEndS(later)) - earlier.t;
     this.points.splice(at, 2, { ...this.combine(earlier, later), t: earlier.t, ...(spanS > 1 && { spanS }) });
   }

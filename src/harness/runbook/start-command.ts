@@ -27,7 +27,8 @@ export function resolveDirectories(
   };
   const given = (kind: keyof Directories): string | undefined =>
     cluster.given?.[kind]?.replaceAll('{name}', () => name);
-  const [data, wal] = [given('dataDirectory') ?? dataDirectory, given('walDirectory') ?? walDirectory];
+  const data = given('dataDirectory') ?? dataDirectory;
+  const wal = given('walDirectory') ?? walDirectory;
   return {
     dataDirectory: data,
     walDirectory: wal === `${data}/member/wal` ? undefined : wal,

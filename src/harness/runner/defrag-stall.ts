@@ -23,7 +23,8 @@ export async function timeDefragmentation(
     return clock.nowMs() - startMs;
   };
   const write = async (): Promise<number> => {
-    let [longestMs, lastMs] = [0, startMs];
+    let longestMs = 0;
+    let lastMs = startMs;
     while (!ended.signal.aborted) {
       // An interrupt cancels the calls, which ends this loop.
       await pause(clock, WRITE_EVERY_MS, UNINTERRUPTIBLE);

@@ -24,7 +24,9 @@ export async function* readPages(
   { maxKeys, ...retries }: RetryOptions & { readonly maxKeys: number },
 ): AsyncGenerator<readonly KeyValue[]> {
   const { clock } = retries;
-  let [key, limit, targetMs] = [range.key, 1, PAGE_MS];
+  let key = range.key;
+  let limit = 1;
+  let targetMs = PAGE_MS;
   const mayBeTooLarge = (error: unknown): boolean =>
     limit > 1 && error instanceof EndpointError && error.problem === 'deadline';
   const read = (): ReturnType<Ranges['range']> => control.range({ key, rangeEnd: range.rangeEnd, limit });

@@ -69,7 +69,8 @@ export async function writeComparisonPage(
 
 /** Stores a disk comparison, or atomically replaces its earlier state. */
 export async function writeComparisonFile(comparison: ResultOf<'disk-comparison'>, directory: string): Promise<void> {
-  const [path, text] = [join(directory, COMPARISON_FILE), `${JSON.stringify(withHeadline(comparison))}\n`];
+  const path = join(directory, COMPARISON_FILE);
+  const text = `${JSON.stringify(withHeadline(comparison))}\n`;
   try {
     // The directory may have been removed since the previous disk.
     makeDirectories(directory);

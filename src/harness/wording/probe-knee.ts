@@ -101,7 +101,8 @@ function answerText(knee: ProbeKnee, subject: string, whose: string): string {
     return isLowerBound ? `${subject} has no confirmed capacity.` : `${subject} sustains none of the tested loads.`;
   const carried = carriedText(knee).replace(' job', ' concurrent CI job');
   if (size === undefined) return `${subject} sustains ${carried}.`;
-  const [shown, answer] = [shownFactor(knee), `${subject} sustains ${carried}${jobDurationSuffix(size.jobDurationS)}`];
+  const shown = shownFactor(knee);
+  const answer = `${subject} sustains ${carried}${jobDurationSuffix(size.jobDurationS)}`;
   if (roundDown(shown) === 1) return `${answer}, enough for ${whose} ${formatCount(size.count)}.`;
   const share = shown < 1 ? `${Math.floor(100 * shown + 1e-9)}% of` : `${formatNumber(roundDown(shown))} times`;
   return `${answer}, ${share} ${whose} ${formatCount(size.count)}.`;

@@ -98,7 +98,8 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
     retentionFlags(remedy),
   ],
   'shorter-event-ttl': (remedy) => {
-    const [current, ttl] = [formatSeconds(remedy.measured ?? 3600), formatRetention(remedy.needed!)];
+    const current = formatSeconds(remedy.measured ?? 3600);
+    const ttl = formatRetention(remedy.needed!);
     return remedy.managed
       ? [
           `Shorten the event TTL to free ${saving(remedy)}, assuming that it is ${current} now. Existing events keep their TTL, so this takes ${current}.`,

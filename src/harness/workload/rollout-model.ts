@@ -72,7 +72,8 @@ export const rolloutModel = roundModel({
   },
   starts: (source) => {
     const { lives } = getCachedRollout(source);
-    const [roundMs, speed] = [roundDurationMs(source), playbackSpeed(source)];
+    const roundMs = roundDurationMs(source);
+    const speed = playbackSpeed(source);
     return {
       perArrival: lives.length,
       atMs: (n) => (Math.floor(n / lives.length) * roundMs + lives[n % lives.length]!.writesAtMs[0]!) / speed,
@@ -91,7 +92,8 @@ export const rolloutModel = roundModel({
   }),
   start: (source, context) => {
     const { lives } = getCachedRollout(source);
-    const [kinds, speed] = [rolloutObjectNames(source), playbackSpeed(source)];
+    const kinds = rolloutObjectNames(source);
+    const speed = playbackSpeed(source);
     const leases = new SharedLeases(source.eventLease);
     return (operation) => {
       const life = lives[operation.sequence % lives.length]!;

@@ -171,7 +171,8 @@ function measuredSize(size: MeasuredSize, object: number): number {
   const share = (0.5 + object * GOLDEN_RATIO) % 1;
   const points = [size.min, size.p10, size.p25, size.p50, size.p75, size.p90, size.p99, size.max];
   const at = SHARES.findIndex((threshold) => threshold > share);
-  const [low, high] = [points[at - 1]!, points[at]!];
+  const low = points[at - 1]!;
+  const high = points[at]!;
   const position = (share - SHARES[at - 1]!) / (SHARES[at]! - SHARES[at - 1]!);
   return Math.max(STAMP_BYTES, Math.round(low * (high / low) ** position));
 }

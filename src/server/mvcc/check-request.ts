@@ -102,10 +102,12 @@ export class KeyIntervals {
   add(start: ByteString, end: ByteString): void {
     if (end <= start) return;
     const starts = (this.starts ??= new OrderedMap());
-    let [first, last] = [start, end];
+    let first = start;
+    let last = end;
     let met = starts.seek(first);
     while (met.key !== undefined && met.value <= last) {
-      const [metEnd, metStart] = [met.key, met.value];
+      const metEnd = met.key;
+      const metStart = met.value;
       if (metStart < first) first = metStart;
       if (metEnd > last) last = metEnd;
       starts.delete(metEnd);
@@ -116,7 +118,8 @@ export class KeyIntervals {
 
   /** Adds all intervals of `other`. May reuse its storage, so do not use `other` afterwards. */
   addAll(other: KeyIntervals): void {
-    let [few, many] = [other.starts, this.starts];
+    let few = other.starts;
+    let many = this.starts;
     if ((few?.size ?? 0) > (many?.size ?? 0)) [few, many] = [many, few];
     this.starts = many;
     few?.scan('', undefined, (end, start) => this.add(start, end));

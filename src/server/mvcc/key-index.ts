@@ -153,7 +153,8 @@ export class KeyIndex {
     const live = this.live.seek(start);
     const dead = this.dead.seek(start);
     for (;;) {
-      const [a, b] = [live.key, dead.key];
+      const a = live.key;
+      const b = dead.key;
       const cursor = a === undefined || (b !== undefined && b < a) ? dead : live;
       const key = cursor.key;
       if (key === undefined || (end !== undefined && key >= end)) return;

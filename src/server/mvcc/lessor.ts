@@ -286,7 +286,9 @@ function encodeLease({ id, ttlS, remainingTtlS }: StoredLease): Uint8Array {
 
 function decodeLease(bytes: Uint8Array): StoredLease {
   const reader = new Reader(bytes);
-  let [id, ttlS, remainingTtlS] = [0n, 0, 0];
+  let id = 0n;
+  let ttlS = 0;
+  let remainingTtlS = 0;
   while (reader.pos < bytes.length) {
     const tag = reader.tag();
     if (tag === TAG_ID) id = reader.bigInt64();

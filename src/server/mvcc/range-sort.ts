@@ -48,7 +48,8 @@ function* sortedBy<K>(
   while (runs.length > 1) {
     const merged: Item<K>[][] = [];
     for (let i = 0; i < runs.length; i += 2) {
-      const [left, right] = [runs[i]!, runs[i + 1]];
+      const left = runs[i]!;
+      const right = runs[i + 1];
       merged.push(right === undefined ? left : yield* mergedRuns(left, right, compare, stepItems));
     }
     runs = merged;
@@ -68,7 +69,8 @@ function* mergedRuns<K>(
   stepItems: number,
 ): Generator<void, Item<K>[], void> {
   const merged: Item<K>[] = [];
-  let [i, j] = [0, 0];
+  let i = 0;
+  let j = 0;
   while (i < left.length && j < right.length) {
     if (merged.length % stepItems === 0) yield;
     merged.push(compare(left[i]!.by, right[j]!.by) <= 0 ? left[i++]! : right[j++]!);

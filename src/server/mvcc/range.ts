@@ -192,7 +192,8 @@ function fetchLimit(request: RangeRequest): number {
 function passes(kv: Uint8Array, request: RangeRequest): boolean {
   if (!hasFilters(request)) return true;
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
-  const [mod, create] = [modRevisionOf(kv), createRevisionOf(kv)];
+  const mod = modRevisionOf(kv);
+  const create = createRevisionOf(kv);
   return (
     (minModRevision === 0 || mod >= minModRevision) &&
     (maxModRevision === 0 || mod <= maxModRevision) &&

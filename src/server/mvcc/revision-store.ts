@@ -118,7 +118,8 @@ export class RevisionStore {
   /** Reads the encoded KeyValue of one revision from the backend. `row` identifies the revision in the key index. */
   keyValueAt(row: number): Uint8Array {
     const { chains } = this.index;
-    const [main, sub] = [chains.main(row), chains.sub(row)];
+    const main = chains.main(row);
+    const sub = chains.sub(row);
     const kv = this.backend.getRevision(main, sub);
     // Not `assert`, which would build this message for every key.
     if (kv === undefined) throw new AssertionError(`revision ${main}/${sub} is in the index but not in the backend`);

@@ -48,7 +48,8 @@ export interface EtcdDatabaseOptions {
 export async function takeOverEtcdDatabase(options: EtcdDatabaseOptions): Promise<void> {
   const { disk, snapDirectory, hasLog, log } = options;
   const database = join(snapDirectory, 'db');
-  const [imported, original] = [`${database}.import`, `${database}.etcd`];
+  const imported = `${database}.import`;
+  const original = `${database}.etcd`;
   const adopt = (): void => {
     options.onConverted?.(original);
     disk.rename(imported, database);

@@ -84,7 +84,8 @@ export class Forecast {
   /** Whole months are calendar months. */
   private dayAfter(months: number): string {
     const now = new Date(this.horizon.nowMs);
-    const [year, month] = [now.getUTCFullYear(), now.getUTCMonth() + Math.floor(months)];
+    const year = now.getUTCFullYear();
+    const month = now.getUTCMonth() + Math.floor(months);
     const dayMs = Math.min(Date.UTC(year, month, now.getUTCDate()), Date.UTC(year, month + 1, 0));
     return new Date(dayMs + 1000 * (months % 1) * MONTH_S).toISOString().slice(0, 10);
   }

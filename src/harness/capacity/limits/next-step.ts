@@ -74,7 +74,8 @@ export function nextHostStep(hardware: Hardware, key: 'cpus' | 'memoryBytes', sh
 
 /** A host that runs out within the horizon is replaced by one that lasts through it. */
 export function nextGivenHostStep(hardware: Hardware, host: PlannedHost, { growthFactor }: Reach): NextStep {
-  const [{ horizon }, factor] = [hardware.axes, growthFactor ?? 0];
+  const { horizon } = hardware.axes;
+  const factor = growthFactor ?? 0;
   const { type, ...size } = largerHost(hardware, host, factor < horizon ? horizon : UPGRADE_FACTOR * factor);
   return { id: 'larger-instance', ...size, ...definedOf({ instance: type }), ...UNPRICED };
 }

@@ -43,7 +43,8 @@ export function computeIopsSteps(
   const larger = [2, 4, 8].map((factor) => stepAt(factor * highest.iops));
   const all = [stepAt(need.minimum.iops), stepAt(order.iops), highest, ...larger];
   const steps = all.filter(({ iops }, i) => iops !== all[i - 1]?.iops).slice(0, STEPS);
-  const [from, to] = [need.minimum.iops / 2, steps.at(-1)!.iops];
+  const from = need.minimum.iops / 2;
+  const to = steps.at(-1)!.iops;
   return {
     steps,
     byIops: Array.from({ length: CURVE_POINTS + 1 }, (_, i) =>

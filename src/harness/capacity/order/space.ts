@@ -128,7 +128,8 @@ function chooseChanges(cluster: Cluster, overhead: Overhead, problem: Problem): 
 }
 
 function planFile(cluster: Cluster, overhead: Overhead, problem: Problem, changes: Changes): FilePlan {
-  const [{ limitBytes, growth, dueGrowth, isBlocked }, { shrink, after }] = [problem, changes];
+  const { limitBytes, growth, dueGrowth, isBlocked } = problem;
+  const { shrink, after } = changes;
   const how = { managed: cluster.present?.managed, member: cluster.present?.member, disarms: isBlocked };
   const file = findReclaimable(cluster, overhead, dueGrowth, isBlocked || after.replacedCompaction !== undefined);
   const reclaim = reclaimStep(file, how);

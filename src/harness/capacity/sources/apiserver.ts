@@ -239,7 +239,8 @@ function observeKind(
   { counts, bytes, requests }: { counts: Counts; bytes: Counts; requests: Requests },
   uptimeS: number,
 ): ObservedKind {
-  const [count, total] = [Math.max(0, counts.get(name) ?? 0), bytes.get(name) ?? 0];
+  const count = Math.max(0, counts.get(name) ?? 0);
+  const total = bytes.get(name) ?? 0;
   const perS = (operation: string): number | undefined =>
     uptimeS > 0 ? (requests.get(name)?.get(operation) ?? 0) / uptimeS : undefined;
   return {

@@ -96,7 +96,8 @@ async function countWrites(control: Control, clock: Clock, store: Store, tally: 
     writes.get(kind) ?? writes.set(kind, { create: 0, update: 0, delete: 0, bytes: 0 }).get(kind)!;
   const first = await readRevision(control, store.root);
   const startMs = clock.nowMs();
-  let [seen, bytes] = [0, 0];
+  let seen = 0;
+  let bytes = 0;
   for await (const { kind, change, valueBytes, kv } of watchWrites(control, store, { clock, durationS: WATCH_S })) {
     tally.add(kv.key, change === 'delete' ? undefined : kv.value);
     countsFor(kind)[change]++;

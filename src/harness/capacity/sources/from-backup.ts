@@ -69,18 +69,21 @@ export async function observeBackup(
   for (const { key, value } of bolt.entries('meta')) {
     if (Buffer.from(key).toString('latin1') === 'finishedCompactRev') compactedAt = mainOf(value);
   }
-  const [fileBytes, inUseBytes] = [file.sizeBytes(), bolt.inUseBytes()];
+  const fileBytes = file.sizeBytes();
+  const inUseBytes = bolt.inUseBytes();
   const tally = new Tally(store, inUseBytes / WRITER_SAMPLE_COUNT);
   const otherControlPlanes = new ControlPlaneTally(store.root);
   const recent = new Map<string, typeof NO_WRITES>();
   const renewals = new Map<string, number>();
   let measuredEveryS: number | undefined;
   let hasPrefix = keyPrefix === undefined;
-  let [revisionsRead, readBytes] = [0, 0];
+  let revisionsRead = 0;
+  let readBytes = 0;
   for (const { main, isTombstone, kv } of storedRevisions(bolt)) {
     readBytes += kv.length;
     if (++revisionsRead % REVISIONS_PER_REPORT === 0) await onRead?.(readBytes / inUseBytes);
-    const [key, value] = [keyOf(kv), isTombstone ? undefined : valueOf(kv)];
+    const key = keyOf(kv);
+    const value = isTombstone ? undefined : valueOf(kv);
     // etcdutl --bump-revision writes a revision without a key.
     if (key === '') continue;
     hasPrefix ||= key.startsWith(keyPrefix!);

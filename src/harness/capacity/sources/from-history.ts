@@ -111,7 +111,8 @@ function listIntervals(readings: readonly Reading[]): Interval[] {
 function fitMonthlyGrowth(readings: readonly Reading[], endMs: number): number | undefined {
   const highest = new Map<number, number>();
   for (const { atMs, values } of readings) {
-    const [age, bytes] = [Math.floor((endMs - atMs) / DAY_MS), values.dbInUseBytes ?? values.dbSizeBytes];
+    const age = Math.floor((endMs - atMs) / DAY_MS);
+    const bytes = values.dbInUseBytes ?? values.dbSizeBytes;
     if (bytes) highest.set(age, Math.max(bytes, highest.get(age) ?? 0));
   }
   if (highest.size < MIN_DAYS) return undefined;

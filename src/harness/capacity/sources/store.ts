@@ -162,7 +162,8 @@ export function resourceRoot({ root, kinds }: Store): ByteString {
 
 /** The last compacted revision, or 0 if etcd was never compacted. */
 export async function compactedRevision(control: Ranges, root: ByteString, newest: number): Promise<number> {
-  let [lastCompacted, kept] = [0, newest];
+  let lastCompacted = 0;
+  let kept = newest;
   while (kept - lastCompacted > 1) {
     const revision = lastCompacted === 0 ? 1 : Math.floor((lastCompacted + kept) / 2);
     try {

@@ -178,7 +178,8 @@ export interface Endpoint {
  */
 export function parseEndpoint(text: string): Endpoint {
   const match = /^(?:([a-z]+):\/\/)?(.*)$/is.exec(text)!;
-  const [scheme, rest] = [match[1]?.toLowerCase(), match[2]!];
+  const scheme = match[1]?.toLowerCase();
+  const rest = match[2]!;
   switch (scheme) {
     case undefined:
       return { text, address: hostAndPort(text, rest), secure: undefined };

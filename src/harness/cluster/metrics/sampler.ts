@@ -65,7 +65,8 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
     ({ metricsUrl }) =>
       new (metricsUrl.startsWith('https:') ? HttpsAgent : HttpAgent)({ keepAlive: true, maxSockets: 1 }),
   );
-  const [ended, aborted] = [new AbortController(), new AbortController()];
+  const ended = new AbortController();
+  const aborted = new AbortController();
   // Every member loop listens to `ended`, and every call to `aborted`.
   setMaxListeners(0, ended.signal, aborted.signal);
   const limit = { timeoutMs: options.callTimeoutMs, signal: aborted.signal };

@@ -63,7 +63,8 @@ export class StrictReader {
       .replace(/[\s\u200b]+/g, ' ')
       .trim();
     const { 0: name, index } = this.usedName.exec(line)!;
-    const [margin, text] = [line.slice(0, index), line.slice(index).replace(/ ?(?:`{1,3}|\|)$| # .*/, '')];
+    const margin = line.slice(0, index);
+    const text = line.slice(index).replace(/ ?(?:`{1,3}|\|)$| # .*/, '');
     if (this.joinedLines.test(line)) throw this.malformedError('missing line break', line);
     if (!LINE_PREFIX.test(margin)) return undefined;
     const sample = parseSample(text);

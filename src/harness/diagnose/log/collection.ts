@@ -109,7 +109,8 @@ export class LogCollection {
 
   /** Call once, after the last line. */
   finish(): EventGroup[] {
-    const [reporters, { toMs: nearMs }] = [[...this.#reporters.values()], this];
+    const reporters = [...this.#reporters.values()];
+    const { toMs: nearMs } = this;
     const reports = this.#reports.all().flatMap((counted): EventGroup[] => {
       const { location, isRough } = reporters[counted.writer]!;
       // With an unknown time zone, a start or stop could be hours away from etcd's own record of it.

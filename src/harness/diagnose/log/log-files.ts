@@ -150,7 +150,8 @@ async function listTar(
   let fileCount = 0;
   let totalBytes = 0;
   for await (const entry of readArchive()) {
-    const [{ name }, index] = [entry, entries.length];
+    const { name } = entry;
+    const index = entries.length;
     if (index === MAX_TAR_ENTRIES) throw new Error(`it has over ${MAX_TAR_ENTRIES} entries`);
     if (entry.kind === 'file') {
       assertWithin(INPUT_LIMITS.zippedFiles, ++fileCount, `--log ${path}`);

@@ -76,7 +76,8 @@ export class Unwrapper {
   }
 
   #joinIndented(line: string): string {
-    const [text, open] = [line.trim(), this.#indented];
+    const text = line.trim();
+    const open = this.#indented;
     // A trailing space on a split line is part of the content.
     if (open === undefined && text !== '{') return line.endsWith(' ') && CRI.test(line) ? line : text;
     const depth = line.search(/\S/);

@@ -118,7 +118,8 @@ export class Writers {
       const same = this.#all.filter(({ index }) => firsts[index] === firsts[writer.index]);
       const lastKnown = <Key extends keyof Identity>(key: Key): Identity[Key] =>
         same.findLast((candidate) => candidate[key])?.[key];
-      const [id, place] = [lastKnown('id'), writer.origin ?? writer.place];
+      const id = lastKnown('id');
+      const place = writer.origin ?? writer.place;
       const names = [same.find(({ node }) => node)?.node, lastKnown('name'), basename(place), id, place];
       const distribution = lastKnown('distribution');
       const dataDirectory = lastKnown('dataDirectory') ?? (distribution && DISTRIBUTIONS[distribution].dataDirectory);

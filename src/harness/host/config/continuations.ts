@@ -11,7 +11,8 @@ interface Span {
 }
 
 export function indentContinuations(text: string): string {
-  let [done, rest] = ['', text];
+  let done = '';
+  let rest = text;
   for (let span = findCutValue(rest); span !== undefined; span = findCutValue(rest)) {
     const before = rest.slice(0, span.start);
     const column = before.length - before.lastIndexOf('\n');
@@ -36,7 +37,10 @@ function findCutValue(text: string): Span | undefined {
 
 /** The outermost quoted strings and brackets. */
 function* flowValues(text: string): Generator<Span & { readonly isClosed: boolean }> {
-  let [start, end, depth, isText] = [0, 0, 0, false];
+  let start = 0;
+  let end = 0;
+  let depth = 0;
+  let isText = false;
   for (const token of new Lexer().lex(text)) {
     const type: string = isText ? '' : (CST.tokenType(token) ?? '');
     isText = type === 'scalar';

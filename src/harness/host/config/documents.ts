@@ -53,7 +53,8 @@ function splitParts(written: string): string[] {
   const text = indentContinuations(written);
   const parts = text.replace(/^%YAML .*/gm, '').split(/^(?=---(?:\s|$))/m);
   assertWithin(INPUT_LIMITS.configDocuments, parts.length, 'the file');
-  let [previous, values] = ['', 0];
+  let previous = '';
+  let values = 0;
   for (const token of new Lexer().lex(text)) {
     // YAML would read an unquoted placeholder as nested mappings.
     if (token === '{' && previous === '{') throw new UsageError('not valid YAML');
@@ -74,7 +75,8 @@ function unwrap(part: unknown): Mapping[] {
 
 /** Each value counts with its path, and once for each alias that leads to it. */
 function assertExpandedSize(parts: readonly unknown[]): void {
-  let [values, bytes] = [0, 0];
+  let values = 0;
+  let bytes = 0;
   const count = (value: unknown, pathBytes: number, depth: number): void => {
     bytes += pathBytes + (typeof value === 'string' ? value.length : 0);
     assertWithin(INPUT_LIMITS.expandedConfig, bytes, 'the file');

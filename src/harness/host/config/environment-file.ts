@@ -106,7 +106,8 @@ function listLines(text: string): { number: number; line: string; section: strin
   const joined: ReturnType<typeof listLines> = [];
   let section: string | undefined;
   for (const [i, written] of all) {
-    const [line, last] = [written.trim(), joined.at(-1)];
+    const line = written.trim();
+    const last = joined.at(-1);
     if (last?.line.endsWith('\\')) last.line = last.line.slice(0, -1) + written.trimEnd();
     else if (HEADING.test(line)) section = line.slice(1, -1);
     else if (line !== '') joined.push({ number: i + 1, line, section });

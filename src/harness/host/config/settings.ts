@@ -14,7 +14,8 @@ export function settingDetails(
   applied: ReadonlyMap<string, string> = new Map(),
   isDefault?: (entry: Entry) => boolean,
 ): Detail[] {
-  const [all, settings] = [listSettings(config), explicitSettings(config)];
+  const all = listSettings(config);
+  const settings = explicitSettings(config);
   const last = new Map(all.map((entry) => [stableName(entry[0]), entry]));
   const flags = new Map(parseFlags(config.args ?? []));
   const details = all.map((entry): Detail => {

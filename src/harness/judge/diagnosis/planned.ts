@@ -148,7 +148,8 @@ function deduplicateElections(lifecycles: readonly MemberEvent[][], events: read
       .map((event) => [keyOf(event), event.t] as const)
       .reverse(),
   );
-  const [starts, joined] = [filterByKind(events, 'start'), new Set([...afterStart].map(keyOf))];
+  const starts = filterByKind(events, 'start');
+  const joined = new Set([...afterStart].map(keyOf));
   const handovers = new Set(filterByKind(events, 'transfer', 'stop'));
   return (
     groupEvents(filterByKind(events, 'election'), keyOf)

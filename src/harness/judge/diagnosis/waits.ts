@@ -81,7 +81,8 @@ function byHost(events: readonly MemberEvent[]): MemberEvent[][] {
 function splitWaitSequences(own: readonly MemberEvent[]): WaitSequence[] {
   const all: WaitSequence[] = [];
   let waits: MemberEvent[] = [];
-  let [wasReady, isUp] = [false, false];
+  let wasReady = false;
+  let isUp = false;
   for (const event of own) {
     const awaited = event.wait?.awaited;
     if (event.kind === 'launch' || (event.kind === 'waiting' && awaited === 'etcd')) isUp = false;

@@ -275,7 +275,8 @@ export function unexplainedCounts(context: DiagnosisContext): InconclusiveFindin
       return { ...doubt, id: 'held-up-together' };
     const hours = Math.max(1, sum(answered.map(({ seconds }) => seconds)) / 3_600);
     for (const [counter, perHour, count] of HOURLY_LIMITS) {
-      const [measured, needed] = [sum(answered.map((sample) => count(sample) ?? 0)), perHour * hours];
+      const measured = sum(answered.map((sample) => count(sample) ?? 0));
+      const needed = perHour * hours;
       if (measured > needed) return { ...doubt, id: 'high-count', counter, measured, needed };
     }
     const [calls] = slowCalls(member);

@@ -90,7 +90,8 @@ export function findBurstRate(
   durationS: number,
 ): number | undefined {
   const during = samples.filter(({ toS }) => toS <= durationS);
-  let [usedS, peak] = [0, { usedS: 0, at: 0 }];
+  let usedS = 0;
+  let peak = { usedS: 0, at: 0 };
   for (const [at, sample] of during.entries()) {
     usedS = Math.max(0, usedS + (MIN_MEASURED_SHARE * sample[counter]) / finalPerS - lengthS(sample));
     if (usedS > peak.usedS) peak = { usedS, at };

@@ -59,7 +59,8 @@ export function diskCause(probe: UnjudgedProbe, check: MissedCheck, activity?: D
 
 /** Returns the latency of an fsync after a rest, if only the rest takes it over the limit. */
 export function slowWakeUpMs(traits: Traits | undefined, limitMs: number): number | undefined {
-  const [idleMs, busyMs] = [traits?.idleSyncMs.p50 ?? 0, traits?.busySyncMs.p50 ?? 0];
+  const idleMs = traits?.idleSyncMs.p50 ?? 0;
+  const busyMs = traits?.busySyncMs.p50 ?? 0;
   return idleMs >= limitMs && busyMs < dominantShare.value * limitMs ? idleMs : undefined;
 }
 
@@ -141,7 +142,8 @@ interface BindingLimit extends Pick<LimitFigures, 'cgroup'> {
 
 /** Either limit slows both microbenchmarks down. The one that binds is the one that takes longer for the largest commit. */
 function findBindingLimit({ traits, load, volume }: Characterized): BindingLimit {
-  const [batch, backlog] = [RECENT_BATCH_SIZES.at(-1)!, commitSize(load.peakBytesPerS ?? load.bytesPerS)];
+  const batch = RECENT_BATCH_SIZES.at(-1)!;
+  const backlog = commitSize(load.peakBytesPerS ?? load.bytesPerS);
   const byIopsMs = (1000 * (batch.writes + backlog.writes)) / (traits.iops ?? Infinity);
   const byThroughputMs = (1000 * (batch.pages + backlog.pages) * PAGE_BYTES) / traits.bytesPerS;
   const isIops = byIopsMs >= byThroughputMs;

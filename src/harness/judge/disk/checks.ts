@@ -145,7 +145,8 @@ export function timingLimitsMs(limits: DiskLimits): Record<Timing, number> {
 function judgeStall(subject: Subject, { timeouts }: Limits): RuleResult | undefined {
   const { longestMs, stallCount = Infinity } = subject;
   if (longestMs === undefined) return undefined;
-  const [[minMs, maxMs], needed] = [longestMs, stallLimitMs(timeouts)];
+  const [minMs, maxMs] = longestMs;
+  const needed = stallLimitMs(timeouts);
   const verdict = minMs >= needed ? 'fail' : maxMs < needed ? 'pass' : 'inconclusive';
   const { heartbeatDefault, electionPerStall } = DEFAULT_THRESHOLDS;
   const warningMs = stallCount >= MIN_RECURRING_STALLS ? heartbeatDefault.value : needed / electionPerStall.value;
@@ -330,7 +331,8 @@ function findWorstPerCheck(subjects: readonly Subject[], given: DiskLimits): { s
 }
 
 function applyRule(id: CheckId, subject: Subject, limits: Limits): RuleResult | undefined {
-  const [{ inputs, judge }, timing] = [CHECKS[id], timingOf(id)];
+  const { inputs, judge } = CHECKS[id];
+  const timing = timingOf(id);
   const found = inputs.some((input) => subject[input] !== undefined) ? judge(subject, limits) : undefined;
   if (found === undefined || timing === undefined) return found;
   return judgeWithoutHost(found, subject, {

@@ -73,7 +73,8 @@ export function withPercentileAt(times: FioTimes, ms: number): FioTimes {
     ...(maxMs === undefined || maxMs < (percentiles.at(-1)?.ms ?? 0) ? [] : [{ level: 100, ms: maxMs }]),
   ];
   const above = known.findIndex((percentile) => percentile.ms >= ms);
-  const [from, to] = [known[above - 1], known[above]];
+  const from = known[above - 1];
+  const to = known[above];
   if (to === undefined || to.level > 99 || to.level === 0) return { ...times, percentiles: known };
   const fromLevel = from?.level ?? 0;
   const share = from?.ms ? Math.log(ms / from.ms) / Math.log(to.ms / from.ms) : 1;

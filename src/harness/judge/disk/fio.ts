@@ -132,7 +132,8 @@ function judgeWriteWait(times: FioTimes, samples: number, { durationMs = 0 }: Fi
   const syncs = fioTimesToLatency(withPercentileAt(times, Infinity), samples);
   const limitMs = limits.thresholds.writeWait.value;
   // fio issues fsyncs back to back.
-  const [spanMs, enoughMs] = [Math.max(durationMs, totalMs(syncs)[0]), limitMs / ALLOWED_SLOW_SHARE];
+  const spanMs = Math.max(durationMs, totalMs(syncs)[0]);
+  const enoughMs = limitMs / ALLOWED_SLOW_SHARE;
   const [atLeastMs, byStepsMs] = blockedTimeMs(syncs, limitMs, spanMs);
   // A write waits for two syncs.
   const atMostMs = Math.min(byStepsMs, Math.max(atLeastMs, 2 * maxExcessMs(times, samples, limitMs / 2)));

@@ -50,7 +50,8 @@ interface Calls extends Record<'all' | 'net', Latency>, Record<'quiet' | 'repres
 }
 
 function splitCalls(window: Window, timing: Timing): Calls | undefined {
-  const [all, host] = [window[timing], window.hostSplit];
+  const all = window[timing];
+  const host = window.hostSplit;
   const net = host?.net[timing];
   if (!all?.count || host === undefined || net === undefined) return undefined;
   const byIo = shareCausedByIo(host.delayOnsets?.[timing]);

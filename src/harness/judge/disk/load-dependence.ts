@@ -68,7 +68,8 @@ export function isOnlyOverloaded(probe: Probe): boolean {
 /** Whether one slow period explains all misses within the given load: there is only one, or no pass separates them and a pass follows. */
 function isOneSlowPeriod({ points }: ProbeKnee): boolean {
   const misses = points.map(({ factor, verdict }) => factor <= 1 && verdict !== 'pass');
-  const [first, last] = [misses.indexOf(true), misses.lastIndexOf(true)];
+  const first = misses.indexOf(true);
+  const last = misses.lastIndexOf(true);
   const passes = points.flatMap(({ verdict }, i) => (verdict === 'pass' && i > first ? i : []));
   return first === last || (passes[0] ?? 0) > last;
 }

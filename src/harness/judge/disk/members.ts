@@ -97,7 +97,9 @@ export function judgeMemberDisk(disk: MemberDisk, limits: DiskLimits, doubts: re
 /** etcd measures fsync in wall-clock time, which includes time spent waiting for CPU. */
 function cpuDoubt(all: readonly CpuWait[], { fromS, toS }: Period, doubt: Pick<Doubt, 'code' | 'checks'>): Doubt[] {
   const waits = all.filter((wait) => wait.toS > fromS && wait.fromS < toS);
-  const [shortage, longestMs, totalMs] = [cpuShortage(waits), longestWaitMs(waits), waitedMs(waits, fromS, toS)];
+  const shortage = cpuShortage(waits);
+  const longestMs = longestWaitMs(waits);
+  const totalMs = waitedMs(waits, fromS, toS);
   // A single stall cannot contain all the CPU waits of a long period.
   const explainedTime =
     doubt.code === 'cpu'

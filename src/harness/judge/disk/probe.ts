@@ -71,11 +71,9 @@ export function buildProbeLimits(
 
 export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   const { document, observations, windows, hasOwnBudget, isLikeFio } = measured;
-  const [warnings, unsafe, longestMs] = [
-    probeWarnings({ ...observations, isInterrupted: document.partial }),
-    findDurabilityProblem(observations),
-    longestProbedMs(document),
-  ];
+  const warnings = probeWarnings({ ...observations, isInterrupted: document.partial });
+  const unsafe = findDurabilityProblem(observations);
+  const longestMs = longestProbedMs(document);
   const doubts = doubtsFor(warnings.map(({ id }) => id));
   const whole = {
     ...volumeFigures(document),

@@ -19,7 +19,8 @@ export interface VolumeFigures {
 }
 
 export function judgeSize({ has, minimum, recommended: sizing }: VolumeFigures): RuleResult | undefined {
-  const [measured, minBytes] = [has?.sizeBytes, minimum?.sizeBytes];
+  const measured = has?.sizeBytes;
+  const minBytes = minimum?.sizeBytes;
   if ((minBytes ?? sizing) === undefined) return undefined;
   const needed = Math.max(minBytes ?? 0, sizing?.minVolumeBytes ?? 0);
   if (measured === undefined) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
@@ -35,7 +36,8 @@ export function judgeSpeed(
   { has = {}, exact = {}, minimum = {} }: VolumeFigures,
   key: 'iops' | 'mibPerS',
 ): RuleResult | undefined {
-  const [measured, needed] = [has[key], minimum[key]];
+  const measured = has[key];
+  const needed = minimum[key];
   if (needed === undefined) return undefined;
   const limit = exact[key] ?? Infinity;
   if (limit < needed) return { verdict: 'fail', measured: limit, needed, isExact: true };

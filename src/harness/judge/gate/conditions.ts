@@ -83,7 +83,8 @@ function editedProfileCondition(a: Run, b: Run): Conditions {
   const isOneFilled = !a.cluster?.databaseBytes !== !b.cluster?.databaseBytes;
   const path = Object.keys({ ...after, ...before }).find((key) => {
     if (isOneFilled && key.startsWith('actions.')) return false;
-    const [from, to] = [before[key], after[key]];
+    const from = before[key];
+    const to = after[key];
     return typeof from === 'number' && typeof to === 'number' ? exceedsTolerance(from, to) : from !== to;
   });
   return path === undefined

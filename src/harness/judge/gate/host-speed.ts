@@ -36,10 +36,8 @@ export function speedAdjustedCpuUs(newest: Run, earlier: readonly Run[]): number
 
 /** Returns 1.3 if the host was 30% slower for the candidates, and 1 if its speed was normal or is unknown. */
 export function hostSlowdown(baselines: readonly Run[], candidates: readonly Run[]): number {
-  const [thenMs, nowMs] = [
-    withComparableBenchmark(candidates[0]!, baselines).map(suiteMs),
-    median(candidates.map(suiteMs)),
-  ];
+  const thenMs = withComparableBenchmark(candidates[0]!, baselines).map(suiteMs);
+  const nowMs = median(candidates.map(suiteMs));
   if (thenMs.length === 0 || candidates.some((run) => !suiteMs(run)) || isInUsualRange(nowMs, thenMs)) return 1;
   const factor = nowMs / median(thenMs);
   return Math.max(factor, 1 / factor) < MIN_REPORTED_FACTOR ? 1 : factor;
@@ -58,7 +56,8 @@ export function cpuNoise({ cpuSuite }: Run): Noise | undefined {
   if (cpuSuite === undefined) return undefined;
   const busy = [cpuSuite.before, cpuSuite.after].find(({ meanMs, p50Ms }) => meanMs > NOISY_FACTOR * p50Ms);
   if (busy) return { id: 'other-work', busy };
-  const [beforeMs, afterMs] = [cpuSuite.before.p50Ms, cpuSuite.after.p50Ms];
+  const beforeMs = cpuSuite.before.p50Ms;
+  const afterMs = cpuSuite.after.p50Ms;
   if (Math.max(beforeMs / afterMs, afterMs / beforeMs) <= NOISY_FACTOR) return undefined;
   return { id: 'drift', beforeMs, afterMs };
 }
@@ -72,7 +71,8 @@ function isInUsualRange(now: number, then: readonly number[]): boolean {
 }
 
 function adjustForSpeed(timeOf: (run: Run) => number, newest: Run, earlier: readonly Run[]): number[] | undefined {
-  const [now, then] = [timeOf(newest), earlier.map(timeOf)];
+  const now = timeOf(newest);
+  const then = earlier.map(timeOf);
   if (!isInUsualRange(now, then)) return undefined;
   const measured = earlier.map(({ server }) => server.cpuUsPerOp || NaN);
   const corrected = measured.map((us, i) => (us * now) / then[i]!);

@@ -155,7 +155,8 @@ export interface Outliers {
 /** Applies a sign test to the outliers, to catch a slowdown that affects only some starts of the candidate and that a mean would hide. */
 export function judgeOutliers(metric: PairedMetric): Outliers {
   const own = excesses(metric, OUTLIER_EXCESS);
-  const [candidate, baseline] = [own.worseIn, excesses(swapSides(metric), OUTLIER_EXCESS).worseIn];
+  const candidate = own.worseIn;
+  const baseline = excesses(swapSides(metric), OUTLIER_EXCESS).worseIn;
   if (candidate <= RECURRING.factor * baseline) return { verdict: 'pass' };
   const isSignificant = binomialUpperTail(baseline + candidate, 0.5, candidate) <= ERROR_RATES.falseAlarms;
   const verdict = isSignificant ? 'fail' : candidate < RECURRING.minOutliers ? 'pass' : 'inconclusive';

@@ -32,7 +32,8 @@ export function newFaults(baselines: readonly Run[], candidates: readonly Run[])
 /** Compares error rates. Failed requests are fast and cheap, so they do not show up as a regression elsewhere. */
 function failedRequests(baselines: readonly Run[], candidates: readonly Run[]): RunFault[] {
   const errorRate = (run: Run): number => metricAt(run, 'total.errorShare') ?? 0;
-  const [before, after] = [baselines.map(errorRate), candidates.map(errorRate)];
+  const before = baselines.map(errorRate);
+  const after = candidates.map(errorRate);
   const [maxBefore, maxAfter] = [Math.max(...before), Math.max(...after)];
   // One bad baseline run does not excuse more errors than a single run is allowed.
   const tolerated = Math.max(

@@ -9,7 +9,8 @@ const MAX_READ_ROUND_TRIPS = 2 * FOLLOWER_ROUND_TRIPS;
 
 export function judgeNetwork(peerRttMs: number | undefined, members: number): Plan['network'] {
   if (peerRttMs === undefined || members === 1) return undefined;
-  const [followerWriteMs, limitMs] = [FOLLOWER_ROUND_TRIPS * peerRttMs, DEFAULT_THRESHOLDS.writeWait.value];
+  const followerWriteMs = FOLLOWER_ROUND_TRIPS * peerRttMs;
+  const limitMs = DEFAULT_THRESHOLDS.writeWait.value;
   const slowestReadMs = MAX_READ_ROUND_TRIPS * peerRttMs;
   const verdict = followerWriteMs >= limitMs ? 'fail' : slowestReadMs >= limitMs ? 'inconclusive' : 'pass';
   return { verdict, peerRttMs, followerWriteMs, slowestReadMs, limitMs };

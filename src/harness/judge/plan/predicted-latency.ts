@@ -241,7 +241,8 @@ const SAMPLES = 10_000;
 /** `from(ms)` counts the samples that take at least `ms`. A verdict only needs these counts, so it can skip the p99 search. */
 function expectedLatency(from: (ms: number) => number, needsP99: boolean): Latency {
   const all = from(0);
-  let [lowMs, highMs] = [0.001, 1e9];
+  let lowMs = 0.001;
+  let highMs = 1e9;
   while (needsP99 && highMs > 1.01 * lowMs) {
     const middleMs = Math.sqrt(lowMs * highMs);
     if (from(middleMs) > ALLOWED_SLOW_SHARE * all) lowMs = middleMs;

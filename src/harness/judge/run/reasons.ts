@@ -28,7 +28,8 @@ const NOTHING_MEASURED: RunRuling = { id: 'nothing-measured', metric: 'total.sch
 /** Returns the rulings worst first, so the first has the run's verdict. Errors on a full or failed volume do not count against the target. */
 export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
   const { audit, disk, workloadProbe, partial } = run;
-  const [unsafe, fault] = [unsafeVolume(run), volumeFaultCode(run)];
+  const unsafe = unsafeVolume(run);
+  const fault = volumeFaultCode(run);
   // A consistency check without requests proves nothing. A probe without a workload has no such check and is judged alone.
   const isEmpty = run.total.scheduled === 0 && audit !== undefined && !partial && !fault;
   const all: (RunRuling | false | undefined)[] = [
@@ -166,7 +167,8 @@ export function unplannedElections(run: MeasuredRun): number {
 }
 
 function electionRulings(run: MeasuredRun): RunRuling[] {
-  const [metric, measured] = [ELECTIONS_METRIC, unplannedElections(run)];
+  const metric = ELECTIONS_METRIC;
+  const measured = unplannedElections(run);
   // A profile with its own threshold for leader changes expects them.
   if (measured === 0 || run.profile.thresholds?.some((threshold) => threshold.metric === metric)) return [];
   const confounder = findElectionConfounder(run);

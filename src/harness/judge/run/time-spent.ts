@@ -126,7 +126,8 @@ function cpuWaitMs(
       around.map((point) => waitedMs(waits, point.t, spanEndS(point), SCATTERED_SHORTAGES) / (point.spanS ?? 1)),
       0,
     );
-    const [sentS, toS] = [second.t - slowMs / 1000, spanEndS(second)];
+    const sentS = second.t - slowMs / 1000;
+    const toS = spanEndS(second);
     const caughtUpS = waits.findLast(({ toS, isBehind }) => toS <= second.t + 1 && !isBehind)?.toS ?? 0;
     const fromS = Math.min(sentS, Math.max(caughtUpS, quick[next - 1]?.t ?? 0));
     const medianMs =

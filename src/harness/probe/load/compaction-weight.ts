@@ -47,10 +47,13 @@ export interface WeightedLatency {
 }
 
 export function createWeightedLatency(): WeightedLatency {
-  const [usual, compacting, store] = [newHistogram(), newHistogram(), sampleStore()];
+  const usual = newHistogram();
+  const compacting = newHistogram();
+  const store = sampleStore();
   /** Resamples the compaction's latencies to their weighted count, preserving the distribution. */
   const resample = (weight: number): number[] => {
-    const [sorted, length] = [ascending(store.values), Math.round(compacting.totalCount * weight)];
+    const sorted = ascending(store.values);
+    const length = Math.round(compacting.totalCount * weight);
     return Array.from({ length }, (_, i) => sorted[Math.floor(((i + 0.5) * sorted.length) / length)]!);
   };
   return {

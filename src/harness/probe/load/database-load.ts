@@ -28,9 +28,11 @@ export function commitsLoad(
   const file = files.database('read-write');
   const scatter = scatteredWriter(file, random, pageBytes);
   const pauseMs = 1000 / BACKEND_COMMITS_PER_S;
-  let [nextMs, compactAtMs] = [pauseMs, compaction?.firstAtMs ?? Infinity];
+  let nextMs = pauseMs;
+  let compactAtMs = compaction?.firstAtMs ?? Infinity;
   const length = compaction ? compaction.batches + compaction.rewrites : 0;
-  let [left, finished] = [0, 0];
+  let left = 0;
+  let finished = 0;
   const isRevoking = (): boolean => hasRevocations && Atomics.load(backend, REVOCATIONS) > 0;
   const commit = (batch: readonly number[] = []): Sample => {
     const startMs = nowMs();
@@ -117,7 +119,8 @@ type DatabaseOperation = (
 
 const DATABASE_OPERATIONS: Readonly<Record<DatabaseSpec['work'], DatabaseOperation>> = {
   fill({ files, random, nowMs }) {
-    const [file, write] = [files.database('create'), randomWriter(random)];
+    const file = files.database('create');
+    const write = randomWriter(random);
     // Larger writes would make larger pages in the kernel's cache, which some filesystems then write back as a whole.
     const pieceBytes = 4 * PAGE_BYTES;
     const step = (done: number): Sample =>
@@ -140,7 +143,8 @@ const DATABASE_OPERATIONS: Readonly<Record<DatabaseSpec['work'], DatabaseOperati
     return { file, step };
   },
   'large writes'({ files, random, nowMs }, stepBytes) {
-    const [file, write] = [files.database('read-write'), randomWriter(random)];
+    const file = files.database('read-write');
+    const write = randomWriter(random);
     const places = Math.max(1, Math.floor(file.sizeBytes() / stepBytes));
     const step = (done: number): Sample =>
       timed(nowMs, () => {

@@ -49,12 +49,14 @@ export function splitLog(windows: WindowLog, limits: DiskLimits): SplitLog {
   const settle = (knownMs: number): void => {
     for (const call of waiting.splice(0)) {
       const { timing, delays, endMs, durationMs, isCompacting } = call;
-      const [startMs, limitMs] = [endMs - durationMs, limitsMs[timing]];
+      const startMs = endMs - durationMs;
+      const limitMs = limitsMs[timing];
       if (delays.originMs() + startMs + limitMs > knownMs) {
         waiting.push(call);
         continue;
       }
-      const [lateMs, isQuiet] = [delays.lateMs(startMs, endMs), isQuietStart(startMs, limitMs, delays)];
+      const lateMs = delays.lateMs(startMs, endMs);
+      const isQuiet = isQuietStart(startMs, limitMs, delays);
       record('net', timing, durationMs - lateMs, isCompacting);
       if (isQuiet) record('quiet', timing, durationMs, isCompacting);
       selectors.get(timing)!({ endMs, durationMs, lateMs, isQuiet, isCompacting });

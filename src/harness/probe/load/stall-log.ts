@@ -28,8 +28,14 @@ export interface StallLog {
 export function stallLog(onWait: OnCall, lateMs: (fromMs: number, toMs: number) => number): StallLog {
   const waits = createWeightedLatency();
   const kept: Stalls['longest'] = [];
-  let [count, totalMs, firstS, lastS, tickMs, lastEndMs] = [0, 0, 0, 0, 0, 0];
-  let [episodes, episodeEndMs] = [0, -Infinity];
+  let count = 0;
+  let totalMs = 0;
+  let firstS = 0;
+  let lastS = 0;
+  let tickMs = 0;
+  let lastEndMs = 0;
+  let episodes = 0;
+  let episodeEndMs = -Infinity;
   return {
     add(endMs, durationMs, isCompacting, applyWaitMs = 0) {
       const startMs = endMs - durationMs;

@@ -26,7 +26,8 @@ export function windowLog(limits: DiskLimits, evidence?: HostEvidence): WindowLo
   const newSlice = (): Slice => ({ all: {}, quiet: {}, net: {}, representative: {} });
   const slices = [newSlice()];
   const together = newSlice();
-  let [ended, kept] = [0, [] as Window[]];
+  let ended = 0;
+  let kept = [] as Window[];
   const latencies = (view: View): HostSplit['net'] => {
     const measured = TIMINGS.filter((timing) => together[view][timing]?.totalCount);
     return Object.fromEntries(measured.map((timing) => [timing, latencyFrom(together[view][timing]!)]));

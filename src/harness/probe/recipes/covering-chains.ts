@@ -38,7 +38,8 @@ function topUp(chains: Chains, other: Chains, measure: Measure): Chains {
   const total = sum(other, measure);
   const missing = total - sum(chains, measure);
   const result = [...chains];
-  let [seen, added] = [0, 0];
+  let seen = 0;
+  let added = 0;
   for (const chain of other) {
     seen += measure(chain);
     if (added * total >= seen * missing) continue;

@@ -11,7 +11,8 @@ export function logDomain(values: readonly number[]): [number, number] {
   const positive = values.filter((value) => value > 0);
   const low = positive.length === 0 ? 1 : Math.max(MIN_AXIS_MS, smallest(positive));
   const high = positive.length === 0 ? 10 : largest(positive, low);
-  const [from, to] = [roundDown(low), roundUp(high)];
+  const from = roundDown(low);
+  const to = roundUp(high);
   return [from, from === to ? to * 10 : to];
 }
 

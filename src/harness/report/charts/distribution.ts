@@ -83,7 +83,8 @@ export function fsyncChart(
 /** Each label has its own row above the plot. */
 function labelledLine(at: number, style: object, label: string, row: number, pointsLeft: boolean): object[] {
   const side = pointsLeft ? { align: 'right', dx: -5 } : { align: 'left', dx: 5 };
-  const [x, top] = [numeric('at'), -LABEL_ROW * row];
+  const x = numeric('at');
+  const top = -LABEL_ROW * row;
   const text = { ...LABEL, fontWeight: 'bold', ...side, dy: top + 2 };
   return [
     layer([{ at }], { type: 'rule', ...style }, { x, y: { value: top - 4 }, y2: { value: 'height' } }),

@@ -84,14 +84,16 @@ export function flameChart(stored: readonly Frame[], what: string, suspects: rea
 
 /** The chart has no axes, so it extends into their margins. */
 function frameBox({ start, share, depth }: Frame, width: WidthName): Record<'x' | 'y' | 'x2' | 'y2', number> {
-  const [x, y] = [start * WIDTHS[width] - MARGINS.left, depth * ROW_HEIGHT];
+  const x = start * WIDTHS[width] - MARGINS.left;
+  const y = depth * ROW_HEIGHT;
   return { x, y, x2: x + share * WIDTHS[width] - 1, y2: y + ROW_HEIGHT - 1 };
 }
 
 /** Returns the full name if it fits, or else the function name without its package and type. */
 function frameLabel({ name, change }: Frame, characters: number): string {
   const sign = change === 0 ? '' : change > 0 ? '▲ ' : '▼ ';
-  const [whole, short] = [sign + name, sign + name.replace(/^.*\./, '')];
+  const whole = sign + name;
+  const short = sign + name.replace(/^.*\./, '');
   if (whole.length <= characters) return whole;
   if (short.length <= characters) return short;
   return characters < 5 ? '' : `${short.slice(0, characters - 1)}…`;

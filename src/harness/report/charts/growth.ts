@@ -176,7 +176,8 @@ function layers(
     const lines = sizes.map((bytes) => ({ size: bytes / unitBytes }));
     return layer(lines, { type: 'rule', strokeWidth: 1.5, ...style }, { y: y('size') });
   };
-  const [color, at] = [COLOR.accent, { x, y: y('size') }];
+  const color = COLOR.accent;
+  const at = { x, y: y('size') };
   return [
     layer(values, { type: 'area', color, fillOpacity: 0.18 }, { x, y: y('low'), y2: { field: 'high' } }),
     rules([quotaBytes], { color: COLOR.fail }),

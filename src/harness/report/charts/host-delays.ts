@@ -17,7 +17,8 @@ export function hostDelayChart(probe: Probe, limitMs?: number): Chart | undefine
       spanS,
       ms: largest(group.map(({ maxMs }) => maxMs)),
     }));
-  const [spanS, longestMs] = [spanOf(series), hostDelays.longestPauseMs];
+  const spanS = spanOf(series);
+  const longestMs = hostDelays.longestPauseMs;
   return withMarks([], spanS, {
     timeline: probe,
     title: limitMs === undefined ? 'Host scheduling delay over time' : 'Host pauses over time',

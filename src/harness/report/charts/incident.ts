@@ -14,7 +14,8 @@ const STYLES: Readonly<Record<MarkKind, { readonly label: string; readonly color
   error: { label: 'alarm or warning', colorName: 'fifth' },
 };
 const PLANNED = { letter: 'P', label: 'planned or startup election' };
-const [NAME_PX, ROW_PX] = [24, 12];
+const NAME_PX = 24;
+const ROW_PX = 12;
 
 /** Draws one lane per member, with one row per event type. */
 export function incidentChart({ members, incident }: Diagnosis): Chart | undefined {

@@ -16,7 +16,8 @@ export function iopsChart(
   const values = points.flatMap(({ iops, burstSyncMs, compactionCommitMs }) =>
     [burstSyncMs, compactionCommitMs].map((ms, i) => ({ iops, series: LABELS[i]!, ms })),
   );
-  const [budgetMs, commitMs] = [walFsyncHealthyP99.value, slowApply.value];
+  const budgetMs = walFsyncHealthyP99.value;
+  const commitMs = slowApply.value;
   return {
     title: 'WAL fsync and backend commit latency by IOPS',
     caption:

@@ -42,7 +42,8 @@ export function placeLabels(
   const taken: Box[] = lines.flat().map(square(POINT_PX));
   const strokes = lines.flatMap(sampleLine).map(square(SAMPLE_PX));
   return labels.map(({ x, y, text }) => {
-    const [halfWidth, halfHeight] = [(text.length * CHARACTER_PX) / 2 + 1, LINE_PX / 2];
+    const halfWidth = (text.length * CHARACTER_PX) / 2 + 1;
+    const halfHeight = LINE_PX / 2;
     const free = GAPS_PX.flatMap((gapPx) =>
       DIRECTIONS.map(([right, down]) => ({
         x: x + right * (halfWidth + gapPx),

@@ -88,7 +88,9 @@ export function stallChart(probe: Probe, longestMs: number, limitMs: number): Ch
     ...second,
     max: Math.max(second.max, ...ends.filter((end) => end.second === second).map(({ durationMs }) => durationMs)),
   }));
-  const [spanS, labels, dash] = [spanOf(seconds), [SLOWEST_WRITE], [5, 4]];
+  const spanS = spanOf(seconds);
+  const labels = [SLOWEST_WRITE];
+  const dash = [5, 4];
   const result = `The longest stall took ${formatMs(longestMs)} (limit ${formatMs(limitMs)}).`;
   const isInSeries = seconds.some(({ max }) => max >= limitMs);
   return withMarks(listTimeMarks(probe), spanS, {

@@ -214,7 +214,8 @@ function heatMapSpec(run: Run, slices: Slices, domain: readonly [number, number]
   const shadeOf = (share: number): number =>
     SHADES[Math.min(SHADES.length - 1, Math.floor(Math.sqrt(share / maxValue) * SHADES.length))]!;
   const values = cells.map((cell) => ({ ...cell, shade: shadeOf(cell.share) }));
-  const [x, y] = [timeX(spanOf(run.series), width, 'from'), logY('low', domain, { grid: false })];
+  const x = timeX(spanOf(run.series), width, 'from');
+  const y = logY('low', domain, { grid: false });
   const fillOpacity = { ...numeric('shade'), scale: null, legend: null };
   const encoding = { x, x2: { field: 'to' }, y, y2: { field: 'high' }, fillOpacity };
   return layer(values, { type: 'rect', color: COLOR.accent }, encoding);

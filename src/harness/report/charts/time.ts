@@ -55,7 +55,8 @@ export function rateCurve<Interval extends Span>(
   rate: (interval: Interval) => number,
 ): { t: number; perS: number }[] {
   return intervals.flatMap((interval, i) => {
-    const [before, after] = [intervals[i - 1], intervals[i + 1]];
+    const before = intervals[i - 1];
+    const after = intervals[i + 1];
     const gap =
       before && spanEndS(before) < interval.t ? [spanEndS(before), interval.t].map((t) => ({ t, perS: 0 })) : [];
     if (before && !after && isPartial(interval, endS))

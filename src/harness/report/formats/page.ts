@@ -88,7 +88,8 @@ async function blocksHtml(blocks: readonly Block[], place: RenderContext): Promi
       for (const other of block.instead) await add(other);
       return;
     }
-    const [panel, last] = [createPanel(chart, block.name, place), groups.at(-1)];
+    const panel = createPanel(chart, block.name, place);
+    const last = groups.at(-1);
     if (Array.isArray(last)) last.push(panel);
     else groups.push([panel]);
   };
@@ -100,7 +101,8 @@ async function blocksHtml(blocks: readonly Block[], place: RenderContext): Promi
 }
 
 function createPanel(chart: Panel['chart'], name: string, place: RenderContext): Panel {
-  const [id, { timeline }] = [unique(name, place), chart];
+  const id = unique(name, place);
+  const { timeline } = chart;
   if (timeline && !place.timelines.has(timeline)) place.timelines.set(timeline, id);
   return { chart, id, timelineId: timeline && place.timelines.get(timeline) };
 }

@@ -101,7 +101,8 @@ export class RangeSkimmer {
       end = fieldEnd;
     }
     if (end === 0) return;
-    const [before, part] = [this.reply, decodeReply('range', this.buffer, 0, end)];
+    const before = this.reply;
+    const part = decodeReply('range', this.buffer, 0, end);
     this.reply = {
       ...before,
       revision: before.revision || part.revision,

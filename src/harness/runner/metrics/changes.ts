@@ -69,13 +69,16 @@ export function sampleBetween(before: Reading, after: Reading, t: number, proces
 
 /** Computes CPU contention and throttling metrics. Returns none if they are unknown, for example after a restart. */
 function cpuContentionMetrics(before: Reading, after: Reading): Record<string, number> {
-  const [then, now, seconds] = [before.kernel, after.kernel, (after.atMs - before.atMs) / 1_000];
+  const then = before.kernel;
+  const now = after.kernel;
+  const seconds = (after.atMs - before.atMs) / 1_000;
   if (then?.waitedS === undefined || now?.waitedS === undefined || now.waitedS < then.waitedS || seconds <= 0)
     return {};
   const growth = (name: Exclude<keyof typeof now, 'isStopped'>): number =>
     Math.max(0, (now[name] ?? 0) - (then[name] ?? 0));
   const haltedS = growth('stoppedS') + growth('stolenS');
-  const [ranS, queuedS] = [growth('cpuMs') / 1_000, growth('waitedS')];
+  const ranS = growth('cpuMs') / 1_000;
+  const queuedS = growth('waitedS');
   // Several threads can wait at once, so divide the wait time by the CPUs that the member needed, not by the host's CPUs.
   const wantedCpus = Math.max(1, (ranS + queuedS) / seconds);
   // A throttled thread is also in the run queue for a part of that time.

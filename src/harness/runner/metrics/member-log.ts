@@ -128,7 +128,8 @@ export class MemberLog {
 
   /** Drops the reading whose removal leaves the shortest gap. The oldest wins a tie. */
   private dropOneReading(list: Reading[]): void {
-    let [at, shortestS] = [0, Infinity];
+    let at = 0;
+    let shortestS = Infinity;
     for (let i = 1; i < list.length - 1; i++) {
       const gapS = Math.round((list[i + 1]!.atMs - list[i - 1]!.atMs) / 1_000);
       if (gapS < shortestS && !this.atRestart.has(list[i]!)) [at, shortestS] = [i, gapS];

@@ -88,7 +88,8 @@ export class QuotaGuard {
     const { sizes, reserve } = await this.assertRoom(planned);
     const budget = new WriteBudget(sizes, reserve, earlier);
     const allowedBytes = Math.max(0, budget.fullest.limitBytes) / writers.length;
-    const [full, ended] = [new AbortController(), new AbortController()];
+    const full = new AbortController();
+    const ended = new AbortController();
     const stop = (): void => full.abort(new NoRoomError(outOfRoomText(budget.fullest.size), budget.fullest.size));
     const guarded = writers.map((writer) => ({ writer, allowedBytes, usage: UNUSED }));
     // This rejects if a writer is lost, which the workload reports itself.

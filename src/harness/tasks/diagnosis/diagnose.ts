@@ -145,7 +145,8 @@ export async function watchCauses(
   context: TaskContext,
   onChange: (change: Extract<Result, { at: string }>) => void,
 ): Promise<void> {
-  const [windowS, limits] = [args.durationS, resolveLimits(args)];
+  const windowS = args.durationS;
+  const limits = resolveLimits(args);
   const { clock, signal, progress } = context;
   const settings = clusterSettings(args, context);
   const connection = controlOptions(settings, signal);

@@ -45,7 +45,8 @@ export function assertMaySaturate(path: string, liveEtcdAtRisk = false): void {
 /** Probes with the given load, and then searches. An interrupt or an I/O error keeps the finished trials. */
 export async function runProbeWithKnee(options: KneeOptions, environment: JudgedEnvironment): Promise<Probe> {
   const { clock, signal, onProgress, onPartial } = environment;
-  const [startMs, size] = [clock.nowMs(), options.growing?.size];
+  const startMs = clock.nowMs();
+  const size = options.growing?.size;
   // A trial without a compaction would confirm too high a limit.
   const fullS = Math.max(MIN_COMPLETE_PROBE_S, expectedProbeS(options));
   const elapsedS = (): number => (clock.nowMs() - startMs) / 1000;
@@ -83,7 +84,8 @@ export async function runProbeWithKnee(options: KneeOptions, environment: Judged
     overheadS = Math.max(0, elapsedS() - endS);
     const trial = judgeTrial({ ...next, probe, writes: load.plan });
     if (probe.partial && trial.fault?.check.verdict !== 'fail') throw new OperationError('the trial was interrupted');
-    const [phase, notice] = [phaseOf(next), trialText(phaseOf(next), probe, trial.miss?.check)];
+    const phase = phaseOf(next);
+    const notice = trialText(phaseOf(next), probe, trial.miss?.check);
     onProgress?.({ path: options.path, phase, elapsedS: 0, leftS: leftS(), p99Ms: undefined, notice });
     return trial;
   };

@@ -23,7 +23,8 @@ function quotaWarnings(
 ): string[] {
   const quotas = readQuotas(members);
   if (quotas.length === 0) return [];
-  const [smallestBytes, largestBytes] = [quotas[0]!, quotas.at(-1)!];
+  const smallestBytes = quotas[0]!;
+  const largestBytes = quotas.at(-1)!;
   const smallest = formatBytes(smallestBytes);
   const names = members.flatMap((member) => (member.database?.quotaBytes === smallestBytes && shownName(member)) || []);
   const who =

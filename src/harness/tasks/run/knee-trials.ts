@@ -54,7 +54,8 @@ const BURST_KEYS = 1000;
  * the workload's mean size, because starting more jobs would spread them over the jobs' lifetime.
  */
 function withBursts(profile: Profile, { burstFactor }: JobLoad, cycleS: number): Profile {
-  const [cycleMs, burstMs] = [1000 * cycleS, (1000 * cycleS * BURST.lengthS) / BURST.everyS];
+  const cycleMs = 1000 * cycleS;
+  const burstMs = (1000 * cycleS * BURST.lengthS) / BURST.everyS;
   const sources = profile.sources.map((source) => ({ ...source, pace: 'steady' as const }));
   const steady: Profile = {
     ...profile,

@@ -137,7 +137,8 @@ export async function verifyTimeouts(
       binary === undefined
         ? { kind: 'bundled', ...shared, ...definedOf({ diskModel }) }
         : { kind: 'etcd', binary, ...shared };
-    const [startMs, failure] = [clock.nowMs(), new AbortController()];
+    const startMs = clock.nowMs();
+    const failure = new AbortController();
     let kills = 0;
     const onRound = (): void =>
       progress.update({

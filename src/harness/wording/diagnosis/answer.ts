@@ -47,7 +47,8 @@ export function causeWords(found: CauseRuling, context: DiagnosisContext): Cause
 /** `disksPassed` says that the metrics rule out the disk of every member. */
 export function explain(found: Explanation, whole: DiagnosisContext, disksPassed = false): Answer {
   // Only a run can blame a load generator or etcd itself.
-  const [{ member, episode }, cause] = [found, found.cause as Answer['cause']];
+  const { member, episode } = found;
+  const cause = found.cause as Answer['cause'];
   const { sentences, limit, evidence, steps } = isNoCause(found)
     ? { ...noCauseWords(found, episode ?? whole), limit: undefined }
     : causeWords(found, episode ?? whole);

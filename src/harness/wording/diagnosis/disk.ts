@@ -32,7 +32,8 @@ const FINDINGS: Wording<DiskFinding, string, string> = {
     return `Only ${formatCount(countOver(times, fromMs))} of ${pluralize(times.count, NOUNS[figure])} on ${name} took over ${formatMs(fromMs)}, which could be due to chance.`;
   },
   'same-bucket': ({ figure, times, needed }, name) => {
-    const [over, underMs] = [formatMs(quantileLowerBoundMs(times, 0.99)), quantileUpperBoundMs(times, 0.99)];
+    const over = formatMs(quantileLowerBoundMs(times, 0.99));
+    const underMs = quantileUpperBoundMs(times, 0.99);
     const range = underMs === undefined ? `over ${over}` : `${over} to ${formatMs(underMs)}`;
     return `${METRICS[figure]} p99 on ${name} is in the same histogram bucket (${range}) as the ${formatMs(needed)} limit.`;
   },

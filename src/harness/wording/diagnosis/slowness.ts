@@ -62,7 +62,8 @@ function shortOfCpu(
   { member, shortage }: { member: string; shortage: CpuShortage },
   context: DiagnosisContext,
 ): CauseText {
-  const [{ because, detail, next }, target] = [describeCpuShortage(shortage), context.miss?.run.target];
+  const { because, detail, next } = describeCpuShortage(shortage);
+  const target = context.miss?.run.target;
   const isCrowded =
     shortage.id === 'crowded' && target !== undefined && target.kind !== 'endpoints' && target.members > 1;
   return {

@@ -57,7 +57,8 @@ function runSpecificWords(
   if (found.id === 'slow-network') return { steps: [REDUCE_DISTANCE_STEP] };
   if (found.id !== 'slow-disk') return {};
   const { check } = found.disk;
-  const [sharing, { neighbour, diskModel }] = [membersSharingDisk(run), target];
+  const sharing = membersSharingDisk(run);
+  const { neighbour, diskModel } = target;
   const slow = [found.disk, ...found.others].flatMap(
     (entry) => (entry.check?.id === check!.id && entry.check.member) || [],
   );

@@ -115,7 +115,8 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   }),
   'member-disk': ({ check }, { target }) => {
     const { id, source: _source, text, ...figures } = toStoredCheck(check, { hasLinks: target.links !== undefined });
-    const [row, doubt] = [checkRow(check), figures.because && ` is inconclusive, because ${figures.because}.`];
+    const row = checkRow(check);
+    const doubt = figures.because && ` is inconclusive, because ${figures.because}.`;
     return {
       ...figures,
       name: checkNames(id).name,

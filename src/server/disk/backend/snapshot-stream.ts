@@ -187,7 +187,9 @@ export class SnapshotReader {
         this.ending = { consistentIndex: u64(), consistentTerm: u64() };
         if (u64() !== this.records) throw damaged('records are missing');
       } else if (kind === 0) {
-        const [main, sub, tombstone] = [u64(), u64(), bytes[at++] === 1];
+        const main = u64();
+        const sub = u64();
+        const tombstone = bytes[at++] === 1;
         this.sink.revision(main, sub, tombstone, blob());
         this.records++;
       } else {

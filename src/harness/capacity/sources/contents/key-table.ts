@@ -17,7 +17,8 @@ export class KeyTable {
 
   /** A writable view of the key's numbers, valid until the next call. A new key starts with zeros. */
   numbersOf(key: ByteString): Uint32Array {
-    let [place, check] = [0x811c9dc5, 0x9e3779b9];
+    let place = 0x811c9dc5;
+    let check = 0x9e3779b9;
     for (let i = 0; i < key.length; i++) {
       place = mixHash(place ^ key.charCodeAt(i), 0x85ebca6b);
       check = mixHash(check ^ key.charCodeAt(i), 0xc2b2ae35);

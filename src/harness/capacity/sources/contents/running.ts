@@ -89,7 +89,8 @@ export async function estimateContents(
   );
   const kinds = new Map<string, KindUsage>();
   for (const name of new Set([...samples.keys(), ...tally.kinds.keys()])) {
-    const [sample, written] = [samples.get(name), tally.kindOf(name)];
+    const sample = samples.get(name);
+    const written = tally.kindOf(name);
     kinds.set(name, {
       count: sample?.count ?? 0,
       liveBytes: liveFactor * estimateLiveBytes(sample),

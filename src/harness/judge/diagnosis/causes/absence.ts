@@ -158,7 +158,8 @@ export function memberWasDown({ events, members, timeline }: DiagnosisContext): 
     (event) => isLasting(event.t, event.endT, event.isOver === true) && hadPeerTraffic(event, members) !== true,
   );
   const refused = groupEvents(filterByKind(events, 'peer-down'), ({ peer }) => peer).flatMap((all) => {
-    const [first, { endT, peer }] = [all[0]!, all.at(-1)!];
+    const first = all[0]!;
+    const { endT, peer } = all.at(-1)!;
     const isBack = filterByKind(events, 'peer-up').some(
       (event) => event.peer === peer && event.t > first.t && event.t < first.t + RESTART_S,
     );

@@ -54,7 +54,8 @@ function hasSlowFsyncs({ syncs }: ObservedMember, limits: Thresholds): boolean {
 /** For a run, CPU waits on the local host are evaluated by `shortOfCpu` instead. */
 export function starvedMember(context: DiagnosisContext): CpuCause | undefined {
   const { members, limits, miss } = context;
-  const [fastestMs, needed] = [minResponseMs(members), limits.processorWait.value];
+  const fastestMs = minResponseMs(members);
+  const needed = limits.processorWait.value;
   const [starved] = members
     .filter((member) => {
       if (member.cpuStats.waitMs > needed) return !miss && isDegraded(member, context);
@@ -64,7 +65,8 @@ export function starvedMember(context: DiagnosisContext): CpuCause | undefined {
     })
     .sort((a, b) => b.cpuStats.waitMs - a.cpuStats.waitMs);
   if (starved === undefined) return undefined;
-  const [found, { waitMs }] = [{ cause: 'cpu', member: starved.info.name } as const, starved.cpuStats];
+  const found = { cause: 'cpu', member: starved.info.name } as const;
+  const { waitMs } = starved.cpuStats;
   if (waitMs > needed) return { ...found, id: 'waiting-member', measured: waitMs, needed };
   return { ...found, id: 'slow-answers', measured: starved.responseMedianMs };
 }
@@ -109,7 +111,8 @@ export function isStarved({ cpuStats: processor }: ObservedMember, limits: Thres
 
 /** Detects CPU contention on this host that slows its members although each individual wait is short. */
 export function busyHost({ members, timeline, limits }: DiagnosisContext): CpuCause | undefined {
-  const [share, needed] = [meanCpuPressure(timeline), limits.cpuPressure.value];
+  const share = meanCpuPressure(timeline);
+  const needed = limits.cpuPressure.value;
   if (!members.every((member) => hasFastFsyncs(member, limits))) return undefined;
   const [slowest] = members
     .filter(({ info }) => info.local !== undefined)

@@ -68,7 +68,8 @@ export function nearQuota(context: DiagnosisContext): QuotaCause | undefined {
     isNearQuota(databaseBytes, quotaBytes, limits),
   );
   if (last === undefined) return undefined;
-  const [measured, needed] = [quotaShare(last), limits.quotaFullShare.value];
+  const measured = quotaShare(last);
+  const needed = limits.quotaFullShare.value;
   return (
     smallerQuota(context, last) ?? {
       id: 'near-quota',

@@ -42,7 +42,8 @@ export const clocks: CheckRule<'clocks', { member: string; measured: number; beh
     );
     if (known.length === 0) return undefined;
     const sorted = known.sort((a, b) => a.clockAheadS - b.clockAheadS);
-    const [behind, ahead] = [sorted[0]!, sorted.at(-1)!];
+    const behind = sorted[0]!;
+    const ahead = sorted.at(-1)!;
     const apartS = Math.max(0, ahead.clockAheadS - behind.clockAheadS);
     // Allow one extra second, because each clock is read in whole seconds.
     const outcome = passesIf(apartS <= limit + 1, membersLacking(facts.endpoints, 'clockAheadS'));

@@ -139,7 +139,8 @@ function conditions(hosts: readonly FleetHost[]): Blocks {
   const isSame = isSameWorkload(measured);
   return list(
     measured.flatMap(({ host, probe }) => {
-      const [load, live] = [isSame ? undefined : testedText(probe), liveEtcdTexts(probe).join('; ')];
+      const load = isSame ? undefined : testedText(probe);
+      const live = liveEtcdTexts(probe).join('; ');
       return [load, live && `${live}.`].flatMap((text) => (text ? [`${host}: ${text}`] : []));
     }),
   );
@@ -205,7 +206,8 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, sharedStorageChe
       text: joined([`${host}: ${decidingText(probe)}.`, saturationText(probe), probe.next], ' '),
     });
   }
-  const [slowest, fastest] = [writeWaits[0], writeWaits.at(-1)];
+  const slowest = writeWaits[0];
+  const fastest = writeWaits.at(-1);
   if (slowest !== undefined && fastest !== undefined && slowest.p99Ms > 2 * fastest.p99Ms) {
     warn(
       `Estimated write latency p99 is ${formatMs(slowest.p99Ms)} with ${slowest.leader} as leader, vs. ${formatMs(fastest.p99Ms)} with ${fastest.leader}.`,

@@ -30,7 +30,8 @@ export function quietCallsNote(probe: Probe): Item[] {
   const quiet = isInDoubt ? probe.hostDelays?.split.quiet.walFsyncMs : undefined;
   if (!quiet?.p99) return [];
   const all = judgedLatency(probe);
-  const [name, p99] = [judgedName(probe), formatMs(quiet.p99)];
+  const name = judgedName(probe);
+  const p99 = formatMs(quiet.p99);
   const text =
     quiet.p99 > (all.p99 ?? Infinity) && quiet.count < all.count
       ? `${name} p99 was ${p99} for the ${formatPercent(quiet.count / all.count)} of samples that began between the host’s delays. The row is lower because it covers all samples.`

@@ -15,7 +15,8 @@ const isWalFsync = ({ metric }: Reason): boolean => metric === DISK_METRICS['wal
 
 /** The row has the mark of the whole workload, and its WAL fsync p99. */
 export function workloadRow(run: Run): CheckRow {
-  const [mark, wal] = [workloadMark(run), workloadReasons(run).find(isWalFsync)];
+  const mark = workloadMark(run);
+  const wal = workloadReasons(run).find(isWalFsync);
   const p99Ms = wal?.measured ?? run.server.walFsyncMs.p99;
   const limitMs = wal?.needed ?? DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
   const explainsMark = mark === 'pass' || (wal !== undefined && checkMark(wal) === mark);

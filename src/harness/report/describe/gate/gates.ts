@@ -163,7 +163,8 @@ function candidateTable(gates: Gates, metrics: readonly MetricName[]): DataTable
 
 function changeCell(result: MetricResult | undefined): Cell {
   if (result === undefined) return '–';
-  const [mark, text] = [metricMark(result), metricChangeText(result)];
+  const mark = metricMark(result);
+  const text = metricChangeText(result);
   if (mark !== 'pass' && mark !== 'info') return { mark, text };
   return compareWithBaseline(result) ? text : `~ ${text}`;
 }

@@ -245,7 +245,8 @@ export function probeFact(plan: Plan): Fact {
 function burstText(plan: Plan): string | undefined {
   const disks = shownDisks(plan);
   const [bursting, others] = [disks.filter(({ savedS }) => savedS), disks.filter(({ savedS }) => !savedS)];
-  const [withBurst, without] = [bursting[0]?.recommended?.iops, others[0]?.recommended?.iops];
+  const withBurst = bursting[0]?.recommended?.iops;
+  const without = others[0]?.recommended?.iops;
   if (withBurst === undefined || without === undefined || withBurst === without) return undefined;
   return `A disk needs ${formatCount(withBurst)} IOPS with a burst allowance (${listText(bursting.map(({ name }) => name))}), and ${formatCount(without)} without one.`;
 }
@@ -314,7 +315,8 @@ export function io2Text(plan: Plan): string | undefined {
 function priceTradeoffText(other: DiskOption, chosen: DiskOption, plan: Plan): string | undefined {
   const extraCost = (other.pricePerMonth ?? NaN) - (chosen.pricePerMonth ?? NaN);
   if (!(extraCost > 0) || !other.meetsOrder || other.verdict === 'fail') return undefined;
-  const [chosenDurability, otherDurability] = [chosen.durabilityPercent ?? 100, other.durabilityPercent ?? 0];
+  const chosenDurability = chosen.durabilityPercent ?? 100;
+  const otherDurability = other.durabilityPercent ?? 0;
   const isFaster = other.syncP99Ms < chosen.syncP99Ms;
   const isMoreDurable = otherDurability > chosenDurability;
   const sentences = [

@@ -24,7 +24,8 @@ function rangeText({ low, high }: Estimate, format: (value: number) => string): 
 
 export function databaseEstimateText(plan: Plan): string {
   const { databaseBytes, ...size } = plannedSize(plan);
-  const [likely, range] = [formatBytes(databaseBytes.value), rangeText(databaseBytes, formatBytes)];
+  const likely = formatBytes(databaseBytes.value);
+  const range = rangeText(databaseBytes, formatBytes);
   const estimate = range === likely ? likely : `${likely} (${range})`;
   return hasKnownNodeCount(plan)
     ? `With ${pluralize(size.nodes, 'node')} and ${pluralize(size.pods, 'pod')}, the estimated database size is ${estimate}.`

@@ -32,7 +32,8 @@ export function emergencyText(plan: Plan): string | undefined {
   const quota = `the ${formatBytes(quotaBytes)} quota`;
   const fileBytes = (isMeasured && plan.file?.fileBytes) || 0;
   if (isNearQuota(fileBytes, quotaBytes)) {
-    const [size, share] = [formatBytes(fileBytes), `${formatPercent(fileBytes / quotaBytes)} of ${quota}`];
+    const size = formatBytes(fileBytes);
+    const share = `${formatPercent(fileBytes / quotaBytes)} of ${quota}`;
     return plan.file!.isProjected
       ? `At this load, the database would grow to ${size}, or ${share}.`
       : `The ${size} database file${member ? ` of ${member}` : ''} is at ${share}.`;
@@ -113,7 +114,8 @@ export function forecastText(plan: Plan): string | undefined {
   if (sizing.isMeasured && sizing.autoCompaction?.fillsInS) return `${uncompactedText(sizing)}.`;
   if (growthPerMonth === 0) return 'The plan assumes no growth.';
   if (alert === undefined || full === undefined || full.value === horizon.from) return undefined;
-  const [rate, years] = [growthText(plan), Math.floor((horizon.months + MAX_MONTHS_PAST_HORIZON) / 12)];
+  const rate = growthText(plan);
+  const years = Math.floor((horizon.months + MAX_MONTHS_PAST_HORIZON) / 12);
   const [alertMonth, fullMonth, earliest] = [alert.value, full.value, full.low].map((day) => forecastMonth(plan, day));
   const isRecommended = chartedQuotaBytes(plan) !== outlook.quotaBytes;
   const growing = isRecommended ? `With the recommended quota and growth of ${rate}` : `Growing at ${rate}`;

@@ -76,7 +76,8 @@ function listLargerNeeds(plan: Plan, key: keyof Resources): [label: string, amou
 /** The requirements at the horizon, next to the current volume and the volume to order. */
 export function volumeTable(plan: Plan): DataTable {
   const { order } = plannedSize(plan);
-  const [present, chosen] = [currentVolume(plan), recommendedDisk(plan)];
+  const present = currentVolume(plan);
+  const chosen = recommendedDisk(plan);
   const { isSizeKnown = false } = order.present ?? {};
   const isDefault = !isSizeKnown && present?.confidence !== 'measured' && !present?.name.includes(':');
   const isOffered = coversDisk(plan) && (present !== undefined || !isEmergency(plan));
@@ -116,7 +117,8 @@ function volumeCells(plan: Plan, disk: DiskOption, isSizeKnown: boolean): string
 export function volumeReasons(plan: Plan): Item[] {
   const { order, diskSizeBytes } = plannedSize(plan);
   if (order.steps === undefined) return [];
-  const [present, chosen] = [currentVolume(plan), recommendedDisk(plan)];
+  const present = currentVolume(plan);
+  const chosen = recommendedDisk(plan);
   const { savedS, title = 'the volume' } = chosen ?? present ?? {};
   const isLarger =
     coversDisk(plan) && chosen !== undefined && present === undefined && chosen.sizeGiB * GIB > diskSizeBytes;

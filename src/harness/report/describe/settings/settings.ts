@@ -216,11 +216,9 @@ function settingRows(advice: Advice): Fact[] {
   const due = (name: string): Recommendation | undefined =>
     ['change', 'set'].includes(find(name)?.answer ?? '') ? find(name) : undefined;
   const [heartbeat, election] = all.filter(isTimeout);
-  const [quota, retention, snapshots] = [
-    find('quota-backend-bytes'),
-    due('auto-compaction-retention'),
-    due('snapshot-count'),
-  ];
+  const quota = find('quota-backend-bytes');
+  const retention = due('auto-compaction-retention');
+  const snapshots = due('snapshot-count');
   const rows = [
     heartbeat && election && timeouts(heartbeat, election, advice),
     election && mustBeRaised(election) ? advice.verify : undefined,

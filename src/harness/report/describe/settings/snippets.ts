@@ -41,7 +41,8 @@ function withSnapshotDefault(
   { settings, isNew, snapshotCount }: Snippets,
   format: SettingFormat,
 ): readonly AdvisedSetting[] {
-  const [setting, preset] = ['snapshot-count', SNAPSHOT_COUNTS[format]];
+  const setting = 'snapshot-count';
+  const preset = SNAPSHOT_COUNTS[format];
   if (preset === undefined || snapshotCount === undefined) return settings;
   const others = settings.filter((other) => other.setting !== setting);
   if (preset > snapshotCount) return [...others, { setting, recommended: snapshotCount, answer: 'change' }];
