@@ -96,7 +96,7 @@ export interface CheckRow {
   readonly value: string;
   /** The criterion, such as `limit 10 ms`. */
   readonly limit: string;
-  /** The value as a fraction of its limit (1 is at the limit). HTML draws it as a bar. */
+  /** The share of its room that the check uses (1 is at the limit). HTML draws it as a bar, so a longer one is always worse. */
   readonly share?: number | undefined;
 }
 

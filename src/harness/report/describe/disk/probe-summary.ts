@@ -19,7 +19,7 @@ import { checkNames, warningSuffix } from '../../../wording/disk-checks.ts';
 import { jobLoadText } from '../../../wording/load.ts';
 import { listCauses } from '../../../wording/probe.ts';
 import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../../blocks.ts';
-import { joined, fractionOf } from '../phrases.ts';
+import { joined, usedShare } from '../phrases.ts';
 import { budgetOf, checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
 import { hostProblem, longestFsyncNote, quietCallsNote } from './probe-host.ts';
 import { creditsNote, isExplainedByLimit, kneeTexts, trialNotes } from './probe-knee.ts';
@@ -210,7 +210,7 @@ function buildCheckRow(probe: Probe, check: Check, limitSuffix = ''): CheckRow {
     name,
     value: measured === undefined ? 'not measured' : formatNearLimit(measured, needed, format),
     limit: `${word} ${format(needed)}${caveat ? `; ${caveat}` : ''}${limitSuffix}`,
-    share: fractionOf(measured, needed),
+    share: usedShare(measured, needed, unit !== 'ms'),
   };
 }
 

@@ -4,7 +4,7 @@ import { isMetSoFar, isMiss } from '../../../judge/run/reasons.ts';
 import { pluralize } from '../../../format/figures.ts';
 import { metricAt, type Reason, type Run } from '../../../results/run/index.ts';
 import { type CheckRow, type Item, type Mark, worstMarksFirst } from '../../blocks.ts';
-import { fractionOf } from '../phrases.ts';
+import { usedShare } from '../phrases.ts';
 import { checkMark } from '../disk/probe-answer.ts';
 import { isExplained } from './answer.ts';
 import { FIGURE_METRICS } from './figures.ts';
@@ -106,11 +106,15 @@ function isRedundant({ metric, verdict }: Reason, { reasons = [], total }: Run):
   return metric === 'total.completedShare' && isOnlyErrors;
 }
 
-export function limitUtilization(reason: Reason, run: Run): number | undefined {
-  if (reason.needed !== undefined) return fractionOf(reason.measured, reason.needed);
-  const [threshold, other] = run.profile.thresholds?.filter(({ metric }) => metric === reason.metric) ?? [];
+function limitUtilization({ metric, measured, needed }: Reason, run: Run): number | undefined {
+  const thresholds = run.profile.thresholds?.filter((threshold) => threshold.metric === metric) ?? [];
+  const isMinimum = (limit: number): boolean =>
+    metric === 'total.completedShare' ||
+    thresholds.some(({ value, comparison }) => value === limit && comparison.startsWith('>'));
+  if (needed !== undefined) return usedShare(measured, needed, isMinimum(needed));
+  const [threshold, other] = thresholds;
   if (threshold === undefined || other !== undefined || threshold.comparison === '=') return undefined;
-  return fractionOf(metricAt(run, reason.metric), threshold.value);
+  return usedShare(metricAt(run, metric), threshold.value, isMinimum(threshold.value));
 }
 
 /** The maximum number of check rows that lets a summary fit on one screen. */

@@ -1,0 +1,30 @@
+/** The bars beside a report's checks: one that passes its tick is always a miss. */
+import { expect, it } from 'vitest';
+import { runResult } from '../../../src/harness/assemble/run.ts';
+import { runChecks } from '../../../src/harness/report/describe/run/checks.ts';
+import { render } from '../../../src/harness/report/index.ts';
+import { buildProbe, buildRun } from '../../support/run-builder.ts';
+
+const GIB = 2 ** 30;
+
+it.each([
+  ['pass', 80, 14],
+  ['fail', 8, 100],
+  ['fail', 0, 100],
+])('draws the %s of %d GiB of free space, of which 16 are needed, %d%% long', async (verdict, freeGiB, width) => {
+  const size = { id: 'size', verdict, text: 'Free space', measured: freeGiB * GIB, needed: 16 * GIB, unit: 'bytes' };
+  const page = await render(buildProbe({ changes: { verdict, checks: [size] } }), 'html');
+  expect(/Free space<\/th>.*?<rect y="3" width="(\d+)"/s.exec(page)?.[1]).toBe(`${width}`);
+});
+
+it.each([
+  ['>', 0.5, 0.5],
+  ['>=', 2, 2],
+  ['<', 2, 0.5],
+  ['<', 0.5, 2],
+])('gives a threshold of %s %d times the throughput a share of %d', (comparison, factor, share) => {
+  const run = buildRun({ durationS: 10 });
+  const thresholds = [{ metric: 'total.ratePerS', comparison, value: factor * run.total.ratePerS }];
+  const { checks } = runChecks(runResult({ ...run, profile: { ...run.profile, thresholds } }));
+  expect(checks[0].share).toBeCloseTo(share);
+});
