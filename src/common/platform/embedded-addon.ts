@@ -1,5 +1,5 @@
 /** Loads LMDB's native addon, which the standalone executable embeds for the bundled server. */
-import { accessSync, constants, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, closeSync, constants, existsSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getRawAsset } from 'node:sea';
@@ -8,23 +8,19 @@ import { errorCode, errorMessage, OperationError } from '../base/errors.ts';
 
 const ADDON = 'lmdb.node';
 
-/**
- * Linux loads a library only from a file, so the first call writes one, and removes it as soon as it is mapped. Threads open the
- * same path, for which glibc returns the loaded library without a look at the filesystem.
- */
+/** The first call unpacks the addon. Threads open the same path, for which the loader returns the library that it already has. */
 export function loadEmbeddedAddon(): unknown {
   const loadedPath = getEnvironmentData(ADDON) as string | undefined;
   if (loadedPath !== undefined) return openAddon(loadedPath);
   return withAddonFile((path) => {
-    const addon = openAddon(path);
     setEnvironmentData(ADDON, path);
-    return addon;
+    return openAddon(path);
   });
 }
 
 /** Throws OperationError if the addon cannot be unpacked to a place from which it can be loaded. */
 export function checkEmbeddedAddon(): void {
-  withAddonFile(() => undefined);
+  withAddonFile((_, descriptor) => closeSync(descriptor));
 }
 
 function openAddon(path: string): unknown {
@@ -33,19 +29,28 @@ function openAddon(path: string): unknown {
   return module.exports;
 }
 
-function withAddonFile<Result>(use: (path: string) => Result): Result {
+/**
+ * Linux loads a library only from a file. The file is removed while it is still empty and then used through /proc, so that a process
+ * that is killed meanwhile leaves nothing behind. Without /proc, it is removed after `use`.
+ */
+function withAddonFile<Result>(use: (path: string, descriptor: number) => Result): Result {
   let directory: string | undefined;
+  const remove = (): void => void (directory && rmSync(directory, { recursive: true, force: true }));
   try {
     directory = mkdtempSync(join(tmpdir(), 'etcdmark-addon-'));
-    const path = join(directory, ADDON);
-    writeFileSync(path, new Uint8Array(getRawAsset(ADDON) as ArrayBuffer), { mode: 0o700 });
+    const file = join(directory, ADDON);
+    const descriptor = openSync(file, 'wx', 0o700);
     // On a noexec mount, this fails even for root.
-    accessSync(path, constants.X_OK);
-    return use(path);
+    accessSync(file, constants.X_OK);
+    const link = `/proc/self/fd/${descriptor}`;
+    const hasLink = existsSync(link);
+    if (hasLink) remove();
+    writeFileSync(descriptor, new Uint8Array(getRawAsset(ADDON) as ArrayBuffer));
+    return use(hasLink ? link : file, descriptor);
   } catch (error) {
     throw describeFailure(error);
   } finally {
-    if (directory !== undefined) rmSync(directory, { recursive: true, force: true });
+    remove();
   }
 }
 
