@@ -177,9 +177,9 @@ export function nextStepText(step: NextStep, changes?: readonly string[]): strin
 
 function sameProgramText(changes: readonly string[], metrics: readonly string[]): string {
   if (changes.length === 0) {
-    return `The baseline and the candidate are identical, so this is a false alarm. Raise smallestEffect for ${ruleKeys(metrics)} in --rules`;
+    return `The baseline and the candidate are identical, so this is a false alarm. Raise smallestEffect for ${ruleKeys(metrics)} in --rules.`;
   }
   return changes.length === 1
-    ? `The only difference is ${changes[0]}. Revert it, or accept the regression`
-    : `The only differences are ${changes.join(', ')}. Test them one at a time, or accept the regression`;
+    ? `The only difference is ${changes[0]}. Revert it, or accept the regression.`
+    : `The only differences are ${changes.join(', ')}. Test them one at a time, or accept the regression.`;
 }
