@@ -1,4 +1,4 @@
-/** Adds the fields that the answer has replaced, and the IOPS steps. A summary needs none of them, and they take most of the solving. */
+/** Adds the fields that the answer has replaced, and the IOPS steps. They are slow to compute, so `plan` skips them if it prints only its summary. */
 import { definedOf } from '../../common/base/defined.ts';
 import { currentVolume, recommendedDisk } from '../judge/plan/chosen.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
