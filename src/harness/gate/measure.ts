@@ -82,7 +82,7 @@ class Gate {
   readonly pairs: Pair[] = [];
   readonly rounds: Round[] = [];
   readonly log = new SideLog();
-  readonly pairMeter: PairRunner;
+  pairMeter: PairRunner;
   private readonly roundMeter: RoundRunner | undefined;
   private readonly options: GateOptions;
   private readonly startMs: number;
@@ -160,7 +160,9 @@ class Gate {
     try {
       if (isClusterMetric(metric)) return await explainRounds(metric, roundMeter!, options);
       const [scenario] = sourceScenarios(metric, options.plan.scenarios, pairMeter.scenarioOf);
-      return await explainPairs(metric, scenario!, pairMeter, options);
+      // The cluster stage stops the processes of the pairs.
+      if (pairMeter.isClosed) this.pairMeter = new PairRunner(options, this.log);
+      return await explainPairs(metric, scenario!, this.pairMeter, options);
     } finally {
       timer.cancel();
     }

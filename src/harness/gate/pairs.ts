@@ -26,6 +26,8 @@ export class PairRunner {
   /** Maps each metric to the scenario that measured it. */
   readonly scenarioOf = new Map<MetricName, Scenario>();
   readonly times: PairTimes = { scenarioS: new Map(), restartS: { empty: 0, filled: 0 }, failoverS: 0 };
+  /** True once its load generators have stopped, after which it cannot measure. */
+  isClosed = false;
   private readonly options: PairOptions;
   /** Two sets of load generators, assigned to the sides at random so that a generator cannot bias the comparison. */
   private readonly loads: readonly [SliceLoads, SliceLoads];
@@ -43,6 +45,7 @@ export class PairRunner {
   }
 
   async close(): Promise<void> {
+    this.isClosed = true;
     this.options.signal.removeEventListener('abort', this.onAbort);
     await Promise.all(this.loads.map((loads) => loads.quit()));
     await this.sides.close();

@@ -8,7 +8,10 @@ import { SideLog } from '../../../src/harness/gate/both-sides.ts';
 import { explainPairs } from '../../../src/harness/gate/explain.ts';
 import { PairRunner } from '../../../src/harness/gate/pairs.ts';
 import { decodeStacks } from '../../../src/harness/gate/pprof.ts';
-import { planGate } from '../../../src/harness/gate/scenarios.ts';
+import { measureGate } from '../../../src/harness/gate/measure.ts';
+import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
+import { noProgress } from '../../support/no-progress.ts';
+import { planGate, withLoadTime } from '../../../src/harness/gate/scenarios.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 
@@ -42,6 +45,31 @@ describeWithPeers(['etcd'], 'pprof profiling and authentication of a gate’s et
     expect(explanation.functions?.[0], JSON.stringify(explanation)).toMatchObject({
       name: expect.stringMatching(/^(bbolt|backend)\./) as string,
     });
+  });
+
+  it('profiles a regression of the pairs after the cluster stage has run', async () => {
+    const [baseline, candidate] = [etcd, `${etcd} --backend-batch-limit=1`].map((side) =>
+      parseSide(side, '--baseline', {}),
+    );
+    const plan = planGate({ ...WISHES, profile: ['gate/one-writer', 'gate/cluster'] }, [baseline]);
+    const [commits] = defaultRules(['commitsPerS']);
+    const [lag] = defaultRules(['followerLagMs']);
+    // A warn-only rule needs no second round.
+    const rules = [commits, { ...lag, action: 'warn' }];
+    const { rounds, explained } = await measureGate({
+      baseline,
+      candidate,
+      plan: { ...plan, stage: { ...plan.stage, rounds: 1, profile: withLoadTime(plan.stage.profile, 2) } },
+      rulesFor: (metrics) => rules.filter(({ metric }) => metrics.includes(metric)),
+      isExhaustive: true,
+      mayExplain: true,
+      progress: noProgress,
+      clock: realClock(),
+      random: seededRandom(1),
+      signal: new AbortController().signal,
+    });
+    expect(rounds.length).toBeGreaterThan(0);
+    expect(explained.explanation.skipped).toBeUndefined();
   });
 
   it('collects heap profiles during lagging watches, with TLS and with simple and JWT auth', async () => {

@@ -401,6 +401,12 @@ describe('the summary of a performance regression gate', () => {
       expect((await summaryOf(gate)).includes('--rules upgrade')).toBe(isSuggested);
     },
   );
+
+  it('names the only changed setting of a failed gate with --rules upgrade, but suggests no bisection of releases', async () => {
+    const failed = (changes) => summaryOf(documentOf(pairsOf(12, 2), { preset: 'upgrade', changes }));
+    expect(await failed(['backend-batch-limit'])).toContain('The only difference is backend-batch-limit');
+    expect(await failed(undefined)).not.toContain('bisect');
+  });
 });
 
 describe('a regression gate whose candidate build stalls intermittently', () => {

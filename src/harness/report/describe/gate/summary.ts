@@ -101,7 +101,8 @@ export function gateSummary(
     ]),
   ];
   // Releases have no commit to bisect.
-  const steps = nextSteps(gate).filter(({ id }) => id !== 'bisect' || gate.preset === undefined);
+  const comparesReleases = gate.preset !== undefined && gate.changes === undefined;
+  const steps = nextSteps(gate).filter(({ id }) => id !== 'bisect' || !comparesReleases);
   const next = [
     ...(needsUpgradeRules(gate) ? [UPGRADE_ADVICE] : []),
     ...steps.map((step) => nextStepText(step, gate.changes)),
