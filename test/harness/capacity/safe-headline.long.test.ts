@@ -163,9 +163,10 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /retention need a check now, because this load could fill the quota/,
+      /could fill the quota, so pipeline size and retention need a check now\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
+    ['--jobs 500 --set system=tekton --provider aws', /could fill the quota, so [\w ]+ need a check first; then order/],
     ['--nodes 500 --provider aws', /per month, and set the quota\.$/],
     ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
     ['--jobs 400 --disk gp3,io2', /jobs of 20 s, gp3 .* on etcd-only hosts such as m7i\.xlarge/],

@@ -5,6 +5,7 @@ import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
+import { isOrder } from './coverage.ts';
 
 export interface Subject {
   readonly text: string;
@@ -178,7 +179,8 @@ function unknownClause(plan: AnsweredPlan, { resource, has, worstCase }: AnswerR
     const need = plan.jobs?.pipeline
       ? 'pipeline size and retention need a check'
       : 'the database size needs a measurement';
-    return `${need}${mayBeFull ? ' now, because this load could fill the quota' : ''}`;
+    // An order's headline says that the measurement comes first.
+    return mayBeFull ? `this load could fill the quota, so ${need}${isOrder(plan) ? '' : ' now'}` : need;
   }
   const disk = shownDisk(plan);
   if (isReplacedFirst(plan)) return 'the new disk needs a probe';
