@@ -4,7 +4,7 @@ import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const ALL = 'test/**/*.test.ts';
-/** Tests that take several seconds, or need another program. */
+/** Tests that take several seconds. */
 const LONG = 'test/**/*.long.test.ts';
 /** Long tests that use `vi.mock`. Each file needs its own process. */
 const MOCK = 'test/**/*.mock.test.ts';

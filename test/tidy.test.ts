@@ -6,7 +6,8 @@ import { describe, expect, it } from 'vitest';
 process.chdir(join(import.meta.dirname, '..'));
 
 /** The files that may use argv, stdout and the exit code of the process. */
-const OWNS_PROCESS = /^src\/(main|server\/serve(-process)?|common\/platform\/process)\.ts$|^src\/harness\/cli\//;
+const OWNS_PROCESS =
+  /^src\/(main|standalone\/main|server\/serve(-process)?|common\/platform\/process)\.ts$|^src\/harness\/cli\//;
 
 const documents = [...readdirSync('.'), ...filesIn('docs')].filter((file) => file.endsWith('.md'));
 const sources = filesIn('src').filter((file) => file.endsWith('.ts'));
@@ -17,7 +18,7 @@ describe('the repository', () => {
   it('has no source file that nothing imports', () => {
     const imported = new Set([...sources, ...testCode].flatMap((file) => importsOf(file)));
     // Processes and threads are started by path.
-    const isEntry = /(-worker|-process|worker|main)\.ts$|\/index\.ts$/;
+    const isEntry = /(-worker|-process|worker|main)\.ts$|\/index\.ts$|^src\/standalone\/(thread|lmdb-addon)\.ts$/;
     expect(sources.filter((file) => !imported.has(file) && !isEntry.test(file))).toEqual([]);
   });
 
