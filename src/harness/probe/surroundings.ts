@@ -7,7 +7,7 @@ import type { Window } from '../judge/disk/windows.ts';
 import type { HostDelays } from '../results/run/index.ts';
 import { watchCpuUse } from './cpu-use.ts';
 import { watchDisk } from './disk-watch.ts';
-import { type HostLog, hostLog } from './host-log.ts';
+import { HostLog } from './host-log.ts';
 import type { LoadRunner } from './load/load.ts';
 import type { Measurement } from './load/measurement.ts';
 import { canBeStall } from './load/stall-log.ts';
@@ -50,7 +50,7 @@ export async function watchSurroundings(
   });
   const control = await runner.startControl?.();
   const cpus = watchCpuUse(tree, clock);
-  const host = control && hostLog(control, limits, cpus.unseenMs);
+  const host = control && new HostLog(control, limits, cpus.unseenMs);
   const poll = (): void => {
     disk.poll();
     timer = clock.after(POLL_MS, poll);
