@@ -2,9 +2,11 @@
 import type { ByteString } from '../../../../common/base/bytes.ts';
 import { hasNonSensitiveNames } from '../../../cluster/resources.ts';
 import type { Contents } from '../../../results/plan.ts';
-import { parseKey, type KeyParts, type Store } from '../store.ts';
+import { parseKey, type Store } from '../store.ts';
 import { KeyTable } from './key-table.ts';
-import { isEncrypted, isKubernetesObject, Writers } from './writer.ts';
+import { NO_VALUE, type PackedValue, packValue, unpackIsEncrypted, unpackValueBytes } from './packed-value.ts';
+import { RewriteRanking } from './rewrite-ranking.ts';
+import { isKubernetesObject, Writers } from './writer.ts';
 
 /** Sizes include keys and values. */
 export interface Usage {
@@ -23,26 +25,18 @@ export interface KindTally extends Usage {
   readonly writers: Writers;
 }
 
-interface Rewritten {
-  readonly place: KeyParts;
-  readonly writers: Writers;
-  writes: number;
-  valueBytes: number;
-}
-
-const MAX_REWRITTEN = 10;
-/** Enough samples to distinguish an object's controller from one-time writers. */
-const MAX_VALUES_PER_OBJECT = 20;
+/** The key table has two numbers per key: the latest value as a `PackedValue`, and the number of writes, excluding deletions. */
+const VALUE_INDEX = 0;
+const WRITES_INDEX = 1;
 
 export class Tally {
   readonly kinds = new Map<string, KindTally>();
   readonly #store: Pick<Store, 'root' | 'isKubernetes'>;
   readonly #keys = new KeyTable();
-  readonly #rewritten = new Map<ByteString, Rewritten>();
-  /** The rewritten bytes that an object must exceed to enter the ranking. */
-  #leastBytes = 0;
+  readonly #ranking = new RewriteRanking();
   readonly #strideBytes: number;
-  #unreadBytes = 0;
+  /** The written bytes that no sampled value represents yet. */
+  #unsampledBytes = 0;
 
   /** Writers are parsed from one value per `strideBytes`, because parsing all values would take minutes. */
   constructor(store: Pick<Store, 'root' | 'isKubernetes'>, strideBytes = 0) {
@@ -63,59 +57,49 @@ export class Tally {
   add(key: ByteString, value: Uint8Array | undefined): string {
     const place = parseKey(key, this.#store);
     const kind = this.kindOf(place.kind);
-    // A key's state is 0 if it does not exist. Otherwise it is the value length plus one, followed by one bit for encryption.
     const numbers = this.#keys.numbersOf(key);
-    const before = numbers[0]!;
-    const after = value === undefined ? 0 : 2 * (value.length + 1) + Number(isEncrypted(value));
-    const [oldBytes, newBytes] = [storedBytes(key, before), storedBytes(key, after)];
-    const added = Math.sign(after) - Math.sign(before);
-    for (const use of place.namespace === undefined
-      ? [kind]
-      : [kind, getOrAddUsage(kind.namespaces, place.namespace)]) {
-      use.count += added;
-      use.liveBytes += newBytes - oldBytes;
-      use.historyBytes += oldBytes + (value === undefined ? key.length : 0);
-    }
-    kind.valueBytes += newBytes - oldBytes - added * key.length;
-    kind.encrypted += (after & 1) - (before & 1);
-    numbers[0] = after;
-    if (value === undefined || !this.#store.isKubernetes) return place.kind;
-    noteValue(kind, value);
-    this.#unreadBytes += newBytes;
-    if (this.#unreadBytes >= this.#strideBytes) {
-      const restBytes = this.#unreadBytes % this.#strideBytes || 0;
-      kind.writers.add(value, this.#unreadBytes - restBytes);
-      this.#unreadBytes = restBytes;
-    }
-    if (place.name !== undefined) this.#rank(key, place, ++numbers[1]!, value);
-    return place.kind;
-  }
+    const before = numbers[VALUE_INDEX]!;
+    const after = packValue(value);
+    numbers[VALUE_INDEX] = after;
 
-  #rank(key: ByteString, place: KeyParts, writes: number, value: Uint8Array): void {
-    const all = this.#rewritten;
-    const known = all.get(key);
-    const one = known ?? { place, writes, valueBytes: value.length };
-    if (known === undefined && rewrittenBytes(one) <= this.#leastBytes) return;
-    const writers = known?.writers ?? new Writers();
-    if (writers.values < MAX_VALUES_PER_OBJECT) writers.add(value, 1);
-    all.set(key, { place, writes, valueBytes: value.length, writers });
-    if (all.size <= MAX_REWRITTEN) return;
-    const [smallest, next] = [...all].sort((a, b) => rewrittenBytes(a[1]) - rewrittenBytes(b[1]));
-    all.delete(smallest![0]);
-    this.#leastBytes = rewrittenBytes(next![1]);
+    updateUsage(kind, key, before, after);
+    if (place.namespace !== undefined) updateUsage(getOrAddUsage(kind.namespaces, place.namespace), key, before, after);
+    kind.valueBytes += unpackValueBytes(after) - unpackValueBytes(before);
+    kind.encrypted += Number(unpackIsEncrypted(after)) - Number(unpackIsEncrypted(before));
+    if (value === undefined || !this.#store.isKubernetes) return place.kind;
+
+    noteValue(kind, value);
+    this.#sampleWriters(kind, value, storedBytes(key, after));
+    if (place.name !== undefined) {
+      const writes = numbers[WRITES_INDEX]! + 1;
+      numbers[WRITES_INDEX] = writes;
+      this.#ranking.add(key, place, writes, value);
+    }
+    return place.kind;
   }
 
   /** The most updated objects, by rewritten bytes in descending order. */
   rewritten(): Contents['rewritten'] {
-    return [...this.#rewritten.values()]
+    return this.#ranking
+      .list()
       .filter(({ place }) => this.kindOf(place.kind).hasOnlyObjects)
-      .sort((a, b) => rewrittenBytes(b) - rewrittenBytes(a))
-      .map(({ place: { name, ...place }, writers, ...figures }) => ({
+      .map(({ place: { name, ...place }, writes, valueBytes, writers }) => ({
         ...place,
         name: hasNonSensitiveNames(place.kind) ? name : undefined,
-        ...figures,
+        writes,
+        valueBytes,
         writer: writers.main(),
       }));
+  }
+
+  /** Samples the value if it completes a stride. Its weight is the size of all strides that it completes. */
+  #sampleWriters(kind: KindTally, value: Uint8Array, writtenBytes: number): void {
+    this.#unsampledBytes += writtenBytes;
+    if (this.#unsampledBytes >= this.#strideBytes) {
+      const remainderBytes = this.#strideBytes === 0 ? 0 : this.#unsampledBytes % this.#strideBytes;
+      kind.writers.add(value, this.#unsampledBytes - remainderBytes);
+      this.#unsampledBytes = remainderBytes;
+    }
   }
 }
 
@@ -131,10 +115,15 @@ function emptyUsage(): Usage {
   return { count: 0, liveBytes: 0, historyBytes: 0 };
 }
 
-function storedBytes(key: ByteString, state: number): number {
-  return state === 0 ? 0 : key.length + (state >>> 1) - 1;
+/** Accounts for one write or deletion. The previous value becomes history, and so does the tombstone of a deletion. */
+function updateUsage(usage: Usage, key: ByteString, before: PackedValue, after: PackedValue): void {
+  const previousBytes = storedBytes(key, before);
+  const tombstoneBytes = after === NO_VALUE ? key.length : 0;
+  usage.count += Number(after !== NO_VALUE) - Number(before !== NO_VALUE);
+  usage.liveBytes += storedBytes(key, after) - previousBytes;
+  usage.historyBytes += previousBytes + tombstoneBytes;
 }
 
-function rewrittenBytes({ writes, valueBytes }: Pick<Rewritten, 'writes' | 'valueBytes'>): number {
-  return (writes - 1) * valueBytes;
+function storedBytes(key: ByteString, value: PackedValue): number {
+  return value === NO_VALUE ? 0 : key.length + unpackValueBytes(value);
 }
