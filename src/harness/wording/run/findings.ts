@@ -40,32 +40,41 @@ export interface FindingContext {
 const { walFsyncHealthyP99, backendCommitP99, dominantShare, slowGeneratorMs, quotaFullShare, fragmentedShare } =
   DEFAULT_THRESHOLDS;
 
+/** A probe's checks are stored with their messages. The members' checks come from the judge, and have none yet. */
+function isProbeCheck(check: Check | DiskCheck): check is Check {
+  return 'text' in check;
+}
+
+interface CheckWords {
+  readonly evidence: Evidence;
+  readonly next: string | undefined;
+}
+
+function describeProbeCheck({ text, next }: Check): CheckWords {
+  return { evidence: { text }, next };
+}
+
+function describeMemberCheck(check: DiskCheck, run: MeasuredRun): CheckWords {
+  const { text, measured: value, next } = toStoredCheck(check, { hasLinks: !!run.target.links });
+  const figures = definedOf({ metric: DISK_METRICS[check.id], value, unit: value && 'ms' });
+  return { evidence: { text, ...figures } as Evidence, next };
+}
+
+/** The evidence and next step for a disk check. `probed` is the probe's result, if it passed a check that the members missed. */
 function checkEvidence(
-  found: Check | DiskCheck,
+  check: Check | DiskCheck,
   { run, syncs }: FindingContext,
   probed?: Check,
 ): Required<Pick<Words, 'because' | 'source' | 'next'>> {
-  const {
-    id,
-    verdict,
-    text,
-    measured: value,
-    next,
-  } = 'text' in found ? found : toStoredCheck(found, { hasLinks: !!run.target.links });
-  const own = { text, ...(!('text' in found) && definedOf({ metric: DISK_METRICS[id], value, unit: value && 'ms' })) };
-  const isWalCheck = id === 'wal-fsync' || (verdict === 'pass' && id !== 'backend-commit');
-  const inProbe = probed
-    ? [
-        {
-          text: `The probe measured ${formatMs(probed.measured!)} on the same volume, but the members’ slower result takes precedence`,
-        },
-      ]
-    : [];
-  return {
-    because: [isWalCheck && syncs ? syncs : (own as Evidence), ...inProbe],
-    source: walFsyncHealthyP99.source,
-    next,
-  };
+  const { evidence, next } = isProbeCheck(check) ? describeProbeCheck(check) : describeMemberCheck(check, run);
+  const citesWalFsync = check.id === 'wal-fsync' || (check.verdict === 'pass' && check.id !== 'backend-commit');
+  const because = [citesWalFsync && syncs ? syncs : evidence];
+  if (probed) {
+    because.push({
+      text: `The probe measured ${formatMs(probed.measured!)} on the same volume, but the members’ slower result takes precedence`,
+    });
+  }
+  return { because, source: walFsyncHealthyP99.source, next };
 }
 
 function countFindingWords(title: string, label: string, metric: string): (found: { measured: number }) => Words {
@@ -116,7 +125,7 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
     source: walFsyncHealthyP99.source,
   }),
   'disk-in-doubt': ({ check }, context) => ({
-    title: 'text' in check ? 'The disk probe is inconclusive' : 'The disk may be too slow',
+    title: isProbeCheck(check) ? 'The disk probe is inconclusive' : 'The disk may be too slow',
     ...checkEvidence(check, context),
   }),
   'disk-fault': ({ check, probed }, context) => ({
