@@ -1,5 +1,5 @@
 /** The row of the quota. */
-import type { Use } from '../../judge/plan/gauges.ts';
+import type { Gauge } from '../../judge/plan/gauges.ts';
 import { needsAtMostRaise, quotaGauge, quotaState } from '../../judge/plan/quota.ts';
 import { configuredQuota, type CurrentDatabase, isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
@@ -19,35 +19,31 @@ export interface QuotaRow extends Row {
   readonly alertDay: string | null;
 }
 
+/**
+ * The row has three dates: `alertDay` is when the database reaches the alert threshold, `dueDay` is when to act, and `day` is when the
+ * row's state begins. That is `dueDay`, unless the database overflows before the quota can be raised.
+ */
 export function readQuotaRow(parts: PlanParts): QuotaRow {
   const { hardware, forecast, fullest } = parts;
+  const { sizing } = hardware.needs.order;
   const { has, basis } = currentQuota(parts);
   const gauge = quotaGauge(has);
-  const firstDayOf = (isReached: (use: Use) => boolean): string | null =>
-    findFirstDay(isReached, hardware.axes, forecast);
-  const alertDay = firstDayOf((use) => isNearQuota(use.databaseBytes(), has));
+  const alertDay = findAlertDay(parts, has);
   const overflows = cannotRaiseInTime(parts);
-  const { sizing } = hardware.needs.order;
-  const needsCompaction = sizing.autoCompaction !== undefined && !parts.isOrder;
   const state = quotaState(fullest.quota, {
     losesMargin: alertDay !== null,
     overflows,
-    needsCompaction,
+    needsCompaction: sizing.autoCompaction !== undefined && !parts.isOrder,
     mayHitUnreadQuota: unreadQuota(parts) !== undefined && (alertDay !== null || mayFillUnreadQuota(parts, has)),
   });
   const dueDay = state === 'unknown' ? forecast.today : findDueDay(parts, has, alertDay);
-  const day = overflows ? firstDayOf((use) => use.databaseBytes() > has)! : dueDay;
-  const { today, atHorizon } = readAmounts(gauge.need!, parts);
-  // An alarm, or history that nothing compacts, is a problem at any estimated size. No amount would explain the state.
-  const isAboutSize = alertDay !== null || state === 'fits' || state === 'unknown';
-  const beginsBeforeAlert = state !== 'fits' && state !== 'unknown' && day === forecast.today && alertDay !== day;
+  const day = overflows ? findOverflowDay(parts, has) : dueDay;
   return {
     resource: 'quotaBytes',
     state,
     has,
     basis,
-    today: isAboutSize && !beginsBeforeAlert ? today : null,
-    atHorizon: isAboutSize ? atHorizon : null,
+    ...readShownAmounts(parts, gauge, { state, day, alertDay }),
     ...(state === 'unknown' && { worstCase: readWorstCase(parts) }),
     day: state === 'fits' ? null : day,
     ...(state === 'tight' && needsAtMostRaise(fullest.quota) && { needsOnlySetting: true }),
@@ -56,6 +52,23 @@ export function readQuotaRow(parts: PlanParts): QuotaRow {
     gauge,
     ...(sizing.quotaBytes > has && isLacking({ state }) && { tunedGauge: quotaGauge(sizing.quotaBytes) }),
   };
+}
+
+/**
+ * The quota that is needed today and at the horizon. An amount is null if it would not explain a tight or short row: an alarm, or history
+ * that nothing compacts, is a problem at any estimated size.
+ */
+function readShownAmounts(
+  parts: PlanParts,
+  gauge: Gauge,
+  { state, day, alertDay }: Pick<QuotaRow, 'state' | 'day' | 'alertDay'>,
+): Pick<Row, 'today' | 'atHorizon'> {
+  const amounts = readAmounts(gauge.need!, parts);
+  if (state === 'fits' || state === 'unknown') return amounts;
+  if (alertDay === null) return { today: null, atHorizon: null };
+  const hasProblemToday = day === parts.forecast.today;
+  const alertsToday = alertDay === parts.forecast.today;
+  return hasProblemToday && !alertsToday ? { ...amounts, today: null } : amounts;
 }
 
 /** Set if the quota comes from only some of the members. Any other member could stop the cluster sooner. */
@@ -103,6 +116,14 @@ function cannotRaiseInTime({ fullest, hardware: { axes, needs } }: PlanParts): b
 function mayFillUnreadQuota(parts: PlanParts, quotaBytes: number): boolean {
   const highestBytes = quotaFullShare.value * readWorstCase(parts).today;
   return highestBytes >= quotaBytes || isNearQuota(unreadQuota(parts)!.fileBytes, quotaBytes);
+}
+
+function findAlertDay({ hardware, forecast }: PlanParts, quotaBytes: number): string | null {
+  return findFirstDay((use) => isNearQuota(use.databaseBytes(), quotaBytes), hardware.axes, forecast);
+}
+
+function findOverflowDay({ hardware, forecast }: PlanParts, quotaBytes: number): string | null {
+  return findFirstDay((use) => use.databaseBytes() > quotaBytes, hardware.axes, forecast);
 }
 
 /** The steps are dated for the quota that they start from. If the user's quota is another one, its alert may come first. */
