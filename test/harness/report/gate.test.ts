@@ -407,6 +407,13 @@ describe('the summary of a performance regression gate', () => {
     expect(await failed(['backend-batch-limit'])).toContain('The only difference is backend-batch-limit');
     expect(await failed(undefined)).not.toContain('bisect');
   });
+
+  it('names the only changed setting once, if metrics of two scenarios failed', async () => {
+    const gate = documentOf(pairsOf(12, 2), { changes: ['backend-batch-limit'] });
+    const failed = gate.results.find(({ metric }) => metric === 'cpuMsPerWrite');
+    const results = [...gate.results, { ...failed, metric: 'cpuMsPerPage', profile: 'gate/reads' }];
+    expect((await summaryOf({ ...gate, results })).match(/The only difference/g)).toHaveLength(1);
+  });
 });
 
 describe('a regression gate whose candidate build stalls intermittently', () => {

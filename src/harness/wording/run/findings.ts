@@ -56,8 +56,8 @@ function describeProbeCheck({ text, next }: Check): CheckWords {
 
 function describeMemberCheck(check: DiskCheck, run: MeasuredRun): CheckWords {
   const { text, measured: value, next } = toStoredCheck(check, { hasLinks: !!run.target.links });
-  const figures = definedOf({ metric: DISK_METRICS[check.id], value, unit: value && 'ms' });
-  return { evidence: { text, ...figures } as Evidence, next };
+  const figures = definedOf({ metric: DISK_METRICS[check.id], value, unit: value === undefined ? undefined : 'ms' });
+  return { evidence: { text, ...figures }, next };
 }
 
 /** The evidence and next step for a disk check. `probed` is the probe's result, if it passed a check that the members missed. */

@@ -105,7 +105,7 @@ export function gateSummary(
   const steps = nextSteps(gate).filter(({ id }) => id !== 'bisect' || !comparesReleases);
   const next = [
     ...(needsUpgradeRules(gate) ? [UPGRADE_ADVICE] : []),
-    ...steps.map((step) => nextStepText(step, gate.changes)),
+    ...new Set(steps.map((step) => nextStepText(step, gate.changes))),
   ];
   const comparison = rows.size === 0 ? undefined : { columns: COLUMNS, rows: [...rows].map(summaryRow) };
   const detail = clearChangesText(gate, gate.verdict === 'fail' ? deciding : undefined);
