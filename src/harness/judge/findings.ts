@@ -14,7 +14,7 @@ import type { CauseRuling } from './diagnosis/cause.ts';
 import { isHostCheck } from './disk/host.ts';
 import { classifyBand } from './disk/percentile.ts';
 import type { DiskCheck } from './disk/types.ts';
-import { unsafeVolume } from './disk/volume.ts';
+import { hasDataInMemory, unsafeVolume } from './disk/volume.ts';
 import { warningRole } from './disk/warnings.ts';
 import { diskLatency } from './evidence.ts';
 import type { Ruling } from './ruling.ts';
@@ -39,7 +39,7 @@ type Disagreement = { probed?: Check | undefined };
 /** `code` overrides `id` as the finding's code in the JSON. */
 export type FindingRuling = { readonly severity: Finding['severity']; readonly code?: string } & (
   | Ruling<'wrong-answers' | VolumeFault | 'disk-unsafe' | 'bottleneck-none' | 'bottleneck' | 'slow-network'>
-  | Ruling<'no-steady-state' | 'bundled-target' | 'shared-disk'>
+  | Ruling<'no-steady-state' | 'bundled-target' | 'shared-disk' | 'data-in-memory'>
   | Ruling<
       'disk-healthy' | 'disk-in-doubt' | 'disk-fault' | 'slow-backend-commit',
       { check: Check | DiskCheck } & Disagreement
@@ -82,6 +82,7 @@ function diskFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
   // CPU waits that explain the slow fsyncs also explain their rise.
   const slower = !checks.some(({ id, doubt }) => id === 'wal-fsync' && doubt === 'cpu') && detectDiskSlowdown(run);
   const isUnsafe = disk?.warnings.some((warning) => warning.isUnsafe) === true || unsafeVolume(run) !== undefined;
+  const isInMemory = hasDataInMemory(run);
   const worst = worstCheck(run, checks, cause);
   const commits = checks.find(({ id }) => id === 'backend-commit');
   // Other causes of a missed limit also slow down commits, so do not blame the disk then.
@@ -89,7 +90,9 @@ function diskFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
     commits?.remedy && !commits.doubt && (!cause || (commits === checks[0] && commits.verdict === 'fail'));
   return [
     isUnsafe && { id: 'disk-unsafe', severity: 'critical' },
-    !(worst?.id === 'disk-healthy' && (isUnsafe || slower || members.length > 0)) && worst,
+    // A probe has its own check for this.
+    isInMemory && disk === undefined && !target.diskModel && { id: 'data-in-memory', severity: 'warning' },
+    !(worst?.id === 'disk-healthy' && (isUnsafe || isInMemory || slower || members.length > 0)) && worst,
     slower,
     // With a simulated disk, there is no real disk to measure.
     !target.diskModel &&

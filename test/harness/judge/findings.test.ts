@@ -25,6 +25,15 @@ describe('the findings in a run report', () => {
     expect(classifyBand(p99)).toBe(band);
   });
 
+  it.each([
+    ['tmpfs', ['data-in-memory']],
+    ['nvme', ['disk-healthy']],
+  ])('do not call the disk healthy if the members ran in memory: %s', (name, expected) => {
+    const target = { ...bundled.target, volume: { ...buildProbe().volume, class: name } };
+    const codes = advise({ ...bundled, disk: undefined, target }).findings.map(({ code }) => code);
+    expect(codes.filter((code) => ['data-in-memory', 'disk-healthy'].includes(code))).toEqual(expected);
+  });
+
   it('say that the bundled etcd-compatible server is not a real etcd', () => {
     expect(finding(bundled, 'bundled-target')?.severity).toBe('info');
     expect(finding(remote, 'bundled-target')).toBeUndefined();

@@ -75,3 +75,10 @@ export function unsafeMount(options: readonly string[] = []): DurabilityProblem 
 export function unsafeVolume({ target }: Pick<MeasuredRun, 'target'>): DurabilityProblem | undefined {
   return unsafeMount(target.volume?.mountOptions?.split(','));
 }
+
+const MEMORY_CLASSES = ['tmpfs', 'ramfs', 'ram-disk'];
+
+/** Whether a run started its members on a volume without a disk. */
+export function hasDataInMemory({ target }: Pick<MeasuredRun, 'target'>): boolean {
+  return MEMORY_CLASSES.includes(target.volume?.class ?? '');
+}

@@ -251,6 +251,11 @@ const FINDINGS: Wording<FindingRuling, Words, FindingContext> = {
     ],
     source: 'etcd documentation, FAQ',
   }),
+  'data-in-memory': (_, { run }) => ({
+    title: 'The members’ data was in memory, so this run says nothing about a disk',
+    next: 'To include a disk, rerun with --data-root and a directory on it.',
+    because: [{ text: `Volume: ${run.target.volume!.class!}` }],
+  }),
   'bundled-target': (_, { run }) => ({
     title: 'This run measured the bundled cluster, not etcd',
     text: run.target.diskModel
