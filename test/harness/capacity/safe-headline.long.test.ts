@@ -175,6 +175,10 @@ describe('a headline that is quoted alone', () => {
     expect((await plan(options)).text.replaceAll('\u00a0', ' ')).toMatch(expected);
   });
 
+  it('offers no larger tier that would be outgrown too', async () => {
+    expect((await plan('--nodes 400 --jobs 700 --provider eks --growth 200%/year')).text).not.toContain('tier');
+  });
+
   it('sets no conditions if no disk is sufficient', async () => {
     expect((await plan('--jobs 400 --disk nvme,ssd')).text).not.toContain('hosts');
   });

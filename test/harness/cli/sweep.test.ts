@@ -234,12 +234,31 @@ describe('run --sweep', () => {
   it.each([
     ['expired leases', { leases: { expired: 1 } }, 'had expired leases'],
     ['errors', { total: { ...point('1').total, errors: point('1').total.scheduled } }, 'had too many errors'],
+    ['skipped requests', { total: { ...point('1').total, completed: 10 } }, 'completed too few requests'],
   ])('does not blame the SLO for points that met it, but had %s', async (_, changes, failure) => {
     const { stdout } = await sweep('--sweep clients=1,10 --slo p99<10s', () => changes);
     expect(stdout.replaceAll(/\s+/g, ' ')).toContain(
       `No point passed with an SLO of p99 < 10 s; clients=1 ${failure}.`,
     );
     expect(stdout).not.toContain('missed');
+  });
+
+  it('takes the profile’s own latency threshold for the SLO', async () => {
+    const profile = {
+      name: 'mixed-read-write',
+      thresholds: [{ metric: 'total.responseMs.p99', comparison: '<', value: 20 }],
+    };
+    const { json } = await sweep('--sweep clients=10,100 --json', () => ({ profile }));
+    expect(json().text).toContain('At least 6,000/s at p99 < 20 ms; 12,000/s missed it.');
+  });
+
+  it.each([
+    [{}, 3],
+    [{ onlyThresholds: true }, 99],
+  ])('judges a miss that CPU waits could explain, with the facts %j', async (facts, code) => {
+    const metrics = { cpuPercent: 30, usedCpus: 0.6, otherProgramsCpus: 1.1, idleCpus: 0, cpuDeniedPercent: 70 };
+    const samples = [1, 2].map((t) => ({ t, member: 'm1', metrics }));
+    expect((await sweep('--sweep clients=100 --slo p99<29ms', () => ({ facts, samples }))).exitCode).toBe(code);
   });
 
   it('gives the number of expired leases beside other checks that --only-thresholds ignores', async () => {

@@ -123,7 +123,7 @@ function listPointRulings(run: Run): RunRuling[] {
   });
 }
 
-export type FailedCheck = 'consistency' | 'slo' | 'leases' | 'errors' | 'threshold';
+export type FailedCheck = 'consistency' | 'slo' | 'leases' | 'errors' | 'completion' | 'threshold';
 
 /** Why a point failed. The SLO is that of --slo, or else the profile's first latency threshold. */
 export function findFailedCheck({ run }: Point): FailedCheck {
@@ -131,8 +131,9 @@ export function findFailedCheck({ run }: Point): FailedCheck {
   const failed = listPointRulings(run).filter(({ verdict }) => verdict === 'fail');
   if (failed.some((ruling) => ruling.id === 'limit' && isPartOfSlo(ruling.threshold, run))) return 'slo';
   if (failed.some(({ id }) => id === 'expired-leases')) return 'leases';
-  const isAboutErrors = failed.some(({ metric }) => /^total\.(errors|errorShare|completedShare)$/.test(metric));
-  return isAboutErrors && run.total.errors > 0 ? 'errors' : 'threshold';
+  const hasFailed = (metric: string): boolean => failed.some((ruling) => ruling.metric === metric);
+  if (hasFailed('total.errors') || hasFailed('total.errorShare')) return 'errors';
+  return hasFailed('total.completedShare') ? 'completion' : 'threshold';
 }
 
 /** False if a point failed another check, because that point may have met the SLO. */

@@ -66,12 +66,20 @@ function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
     );
     // Reclaiming space is then only the first of the steps that shrink the database.
     const main = needs.includes(SMALLER_DATABASE) ? needs.filter((need) => !need.endsWith('defragmentation')) : needs;
-    // A larger tier replaces all other steps.
-    return steps.length < changes.length ? [`${distinctText(main)} (or ${CHANGES['larger-tier']})`] : main;
+    return steps.length < changes.length && doesTierLast(plan)
+      ? [`${distinctText(main)} (or ${CHANGES['larger-tier']})`]
+      : main;
   }
   if (row.needsOnlySetting) return [CHANGES['snapshot-count']!];
   if (changes.some(({ id }) => id === 'shrink-file')) return [CHANGES['shrink-file']!];
   return [row.basis === 'instance' ? 'a larger instance' : AMOUNTS[row.resource]![1]];
+}
+
+/** A larger tier replaces the other steps only if it lasts through the horizon. */
+function doesTierLast({ outlook, horizon }: AnsweredPlan): boolean {
+  return outlook.steps.some(
+    ({ id, lastsUntil }) => id === 'larger-tier' && (lastsUntil ?? horizon.until) >= horizon.until,
+  );
 }
 
 export function needsText(plan: AnsweredPlan, row: AnswerRow): string {

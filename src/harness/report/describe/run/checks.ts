@@ -106,15 +106,11 @@ function isRedundant({ metric, verdict }: Reason, { reasons = [], total }: Run):
   return metric === 'total.completedShare' && isOnlyErrors;
 }
 
-function limitUtilization({ metric, measured, needed }: Reason, run: Run): number | undefined {
-  const thresholds = run.profile.thresholds?.filter((threshold) => threshold.metric === metric) ?? [];
-  const isMinimum = (limit: number): boolean =>
-    metric === 'total.completedShare' ||
-    thresholds.some(({ value, comparison }) => value === limit && comparison.startsWith('>'));
-  if (needed !== undefined) return usedShare(measured, needed, isMinimum(needed));
-  const [threshold, other] = thresholds;
+function limitUtilization({ metric, measured, needed, unit = 'ms' }: Reason, run: Run): number | undefined {
+  if (needed !== undefined) return usedShare(measured, needed, unit !== 'ms');
+  const [threshold, other] = run.profile.thresholds?.filter((each) => each.metric === metric) ?? [];
   if (threshold === undefined || other !== undefined || threshold.comparison === '=') return undefined;
-  return usedShare(metricAt(run, metric), threshold.value, isMinimum(threshold.value));
+  return usedShare(metricAt(run, metric), threshold.value, threshold.comparison.startsWith('>'));
 }
 
 /** The maximum number of check rows that lets a summary fit on one screen. */

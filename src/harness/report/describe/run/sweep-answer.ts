@@ -48,6 +48,7 @@ const FAILURE_TEXTS: Readonly<Record<FailedCheck, string>> = {
   slo: 'missed it',
   leases: 'had expired leases',
   errors: 'had too many errors',
+  completion: 'completed too few requests',
   threshold: 'failed a threshold of the profile',
 };
 
