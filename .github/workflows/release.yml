@@ -17,7 +17,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     steps:
-      - run: gh release view "$TAG" || gh release create "$TAG" --draft --verify-tag --notes "See CHANGELOG.md."
+      - name: Create a draft, and stop if the release is already published
+        run: |
+          gh release view "$TAG" || gh release create "$TAG" --draft --verify-tag --notes "See CHANGELOG.md."
+          test "$(gh release view "$TAG" --json isDraft --jq .isDraft)" = true
         env:
           GH_TOKEN: ${{ github.token }}
 

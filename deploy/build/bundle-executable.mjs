@@ -27,6 +27,12 @@ const ENTRIES = [
 /** The packages that the code loads through `createRequire`, which a bundler does not follow. */
 const REQUIRED_PACKAGES = ['yaml', '@peculiar/asn1-schema', '@peculiar/asn1-x509'];
 
+/** The C libraries that are compiled into LMDB's addon. */
+const ADDON_LICENSES = {
+  liblmdb: ['lmdb/libraries/liblmdb/COPYRIGHT', 'lmdb/libraries/liblmdb/LICENSE'],
+  LZ4: ['lz4/lib/LICENSE'],
+};
+
 const modules = await bundle(
   {
     ...COMMONJS_OPTIONS,
@@ -55,7 +61,15 @@ const code = {
   ...Object.fromEntries(modules.map((chunk) => [`modules/${chunk.fileName}`, chunk.code])),
 };
 write('code.json', JSON.stringify(code));
-write('LICENSES', `${readLicenses(modules)}\n${readFileSync(at('dist/harness/vendor/LICENSES'), 'utf8')}`);
+const licenses = [
+  readLicenses(modules),
+  readFileSync(at('dist/harness/vendor/LICENSES'), 'utf8'),
+  ...Object.entries(ADDON_LICENSES).map(([name, files]) => {
+    const texts = files.map((file) => readFileSync(at(`node_modules/lmdb/dependencies/${file}`), 'utf8'));
+    return `== ${name} ==\n\n${texts.join('\n').trim()}\n`;
+  }),
+];
+write('LICENSES', licenses.join('\n'));
 
 async function bundle(input, output) {
   const build = await rolldown({ platform: 'node', cwd: at(''), checks: { eval: false }, ...input });

@@ -28,6 +28,8 @@ async function packExecutable(archive) {
   const staging = fs.mkdtempSync(join(tmpdir(), 'etcdmark-release-'));
   try {
     run(process.execPath, [at('deploy/build/executable.mjs'), join(staging, name)]);
+    // This loads LMDB's addon, without which the executable is still built.
+    run(join(staging, name), ['serve', '--version']);
     const licenses = [
       ['etcdmark', at('LICENSE')],
       ['Node.js', findNodeLicense()],

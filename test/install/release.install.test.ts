@@ -39,6 +39,10 @@ describe('the files of a release', () => {
       expect(licenses).toMatch(new RegExp(`^== .*${owner}`, 'm'));
   });
 
+  it('include the licenses of the C libraries in LMDB’s addon', () => {
+    expect(readFileSync(join(bin, 'etcdmark.LICENSES'), 'utf8')).toMatch(/The OpenLDAP Public License[^]*Yann Collet/);
+  });
+
   it('embed every module and package that the code loads by name', async () => {
     const embedded = Object.keys(JSON.parse(readFileSync(join(ROOT, 'dist/executable/code.json'), 'utf8')));
     const find = async (pattern) => (await execa({ cwd: ROOT })`grep -rhoP ${pattern} src`).stdout.split('\n');
@@ -67,14 +71,14 @@ describe.skipIf(!HAS_SANDBOX)('the executable, without Node.js, root or network'
   });
 
   it('runs a gate', async () => {
-    const sides = '--baseline=bundled --candidate=bundled';
+    const sides = "--baseline='bundled auth=simple' --candidate='bundled auth=simple'";
     const { exitCode, stdout, stderr } = await run(`etcdmark gate ${sides} --profile=gate/one-writer --time-budget=1s`);
     expect(VERDICT_EXIT_CODES, stderr).toContain(exitCode);
     expect(stdout).toMatch(/: \d+ pairs? in/);
   });
 
   it('starts the threads and loads the packages that only some options need', async () => {
-    const options = '--tls --auth=simple --link-rtt-ms=1 --disk-model=gp3 --client=grpc-js --members=2 --duration=1s';
+    const options = '--tls --link-rtt-ms=1 --disk-model=gp3 --client=grpc-js --members=2 --duration=1s';
     const { stdout, stderr } = await run(`etcdmark run mixed-read-write ${options} --json`);
     expect(stdout, stderr).not.toBe('');
     expect(JSON.parse(stdout).total).toMatchObject({ errors: 0, completed: expect.toSatisfy((count) => count > 0) });

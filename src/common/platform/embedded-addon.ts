@@ -1,5 +1,5 @@
 /** Loads LMDB's native addon, which the standalone executable embeds for the bundled server. */
-import { accessSync, closeSync, constants, existsSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getRawAsset } from 'node:sea';
@@ -8,19 +8,16 @@ import { errorCode, errorMessage, OperationError } from '../base/errors.ts';
 
 const ADDON = 'lmdb.node';
 
-/** The first call unpacks the addon. Threads open the same path, for which the loader returns the library that it already has. */
+let addon: unknown;
+
+/**
+ * The main thread unpacks the addon. Other threads open the same path, for which the loader returns the library that it already has.
+ * Throws OperationError if the addon cannot be unpacked or loaded on this host.
+ */
 export function loadEmbeddedAddon(): unknown {
   const loadedPath = getEnvironmentData(ADDON) as string | undefined;
-  if (loadedPath !== undefined) return openAddon(loadedPath);
-  return withAddonFile((path) => {
-    setEnvironmentData(ADDON, path);
-    return openAddon(path);
-  });
-}
-
-/** Throws OperationError if the addon cannot be unpacked to a place from which it can be loaded. */
-export function checkEmbeddedAddon(): void {
-  withAddonFile((_, descriptor) => closeSync(descriptor));
+  addon ??= loadedPath === undefined ? unpackAddon() : openAddon(loadedPath);
+  return addon;
 }
 
 function openAddon(path: string): unknown {
@@ -31,9 +28,9 @@ function openAddon(path: string): unknown {
 
 /**
  * Linux loads a library only from a file. The file is removed while it is still empty and then used through /proc, so that a process
- * that is killed meanwhile leaves nothing behind. Without /proc, it is removed after `use`.
+ * that is killed meanwhile leaves nothing behind. Without /proc, it is removed once it is loaded.
  */
-function withAddonFile<Result>(use: (path: string, descriptor: number) => Result): Result {
+function unpackAddon(): unknown {
   let directory: string | undefined;
   const remove = (): void => void (directory && rmSync(directory, { recursive: true, force: true }));
   try {
@@ -46,7 +43,10 @@ function withAddonFile<Result>(use: (path: string, descriptor: number) => Result
     const hasLink = existsSync(link);
     if (hasLink) remove();
     writeFileSync(descriptor, new Uint8Array(getRawAsset(ADDON) as ArrayBuffer));
-    return use(hasLink ? link : file, descriptor);
+    const path = hasLink ? link : file;
+    const loaded = openAddon(path);
+    setEnvironmentData(ADDON, path);
+    return loaded;
   } catch (error) {
     throw describeFailure(error);
   } finally {

@@ -7,7 +7,7 @@
  */
 import { resolve } from 'node:path';
 import { isSea } from 'node:sea';
-import { checkEmbeddedAddon } from '../../common/platform/embedded-addon.ts';
+import { loadEmbeddedAddon } from '../../common/platform/embedded-addon.ts';
 import { isModelFile } from '../../common/disk-models/volume-names.ts';
 import { ownProgram, type Program } from '../host/own-program.ts';
 import { assertExecutable } from './member-process.ts';
@@ -74,7 +74,7 @@ export async function checkStartedSpec(spec: StartedSpec): Promise<void> {
 
 /** Throws OperationError if the standalone executable cannot run the server on this host. */
 function bundledServer(): Program {
-  if (isSea()) checkEmbeddedAddon();
+  if (isSea()) loadEmbeddedAddon();
   const program = ownProgram('server/serve-process.js', [SEMI_SPACE_FLAG, ...EARLY_JIT_FLAGS]);
   return { ...program, args: [...program.args, 'serve'] };
 }
