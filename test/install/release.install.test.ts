@@ -74,7 +74,7 @@ describe.skipIf(!HAS_SANDBOX)('the executable, without Node.js, root or network'
     const sides = "--baseline='bundled auth=simple' --candidate='bundled auth=simple'";
     const { exitCode, stdout, stderr } = await run(`etcdmark gate ${sides} --profile=gate/one-writer --time-budget=1s`);
     expect(VERDICT_EXIT_CODES, stderr).toContain(exitCode);
-    expect(stdout).toMatch(/: \d+ pairs? in/);
+    expect(stdout).toMatch(/:\s+\d+\s+pairs?\s+in/);
   });
 
   it('starts the threads and loads the packages that only some options need', async () => {
@@ -89,8 +89,8 @@ describe.skipIf(!HAS_SANDBOX)('the executable, without Node.js, root or network'
     const { stdout, stderr } = await run(`
       etcdmark serve --config-file member.yaml 2>member.log &
       until grep -q 'ready to serve' member.log; do kill -0 $! || { cat member.log >&2; exit; }; sleep 0.1; done
-      etcdmark plan --endpoints 127.0.0.1:2379 --json`);
-    expect(stdout, stderr).toContain('"kind": "plan"');
+      etcdmark diagnose --endpoints 127.0.0.1:2379 --for 2s --json`);
+    expect(stdout, stderr).toContain('"kind": "diagnosis"');
     expect(readFileSync(join(root, 'home/member.log'), 'utf8')).toContain('from-file');
     expect(leftovers('tmp')).toEqual([]);
   });
