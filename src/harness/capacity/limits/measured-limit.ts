@@ -17,10 +17,11 @@ export function findMeasuredLimit(
   const limit = other ? undefined : disk?.volume?.limit;
   if (limit?.isStrict !== isStrict) return undefined;
   // This field describes the search alone. The disk's verdict has the probe's objection, and the doubt about short trials.
-  const { objection: _objection, ...searched } = disk!;
+  const { objection, probe: _probe, ...searched } = disk!;
+  const model = objection?.kind === 'load' ? { ...searched, objection } : searched;
   const { size } = findGrowth(axes, (use) => {
-    const { basis, ruling } = diskState(disk!.objection?.kind === 'load' ? disk! : searched, use.disk());
-    return ruling.id !== 'provisional' && (basis !== 'measured' || ruling.verdict !== 'pass');
+    const { basis, ruling } = diskState(model, use.disk());
+    return basis !== 'measured' || ruling.verdict !== 'pass';
   });
   const { text, isLowerBound, resource, conditions } = limit;
   const isUnknown = size === 0 || (isLowerBound && (size ?? 1) < 1);
