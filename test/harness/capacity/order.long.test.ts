@@ -19,7 +19,7 @@ it('compares gp3 and io2 for 200 CI jobs, and recommends the cheaper gp3', async
   expect(plan.order.defragmentS.value).toBeGreaterThan(plan.order.databaseBytes.value / gp3.mibPerS! / 2 ** 20);
   const { stdout } = await runCli(['report', save('plan.json', JSON.stringify(plan)), '--format', 'text']);
   expect(stdout).toMatch(
-    /^✓ For 200 CI jobs, gp3 is the cheapest.*more\s+per\s+month\s+than\s+gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
+    /^✓ For 200 CI jobs of 20.s, gp3 is the cheapest.*more\s+per\s+month\s+than\s+gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
   );
 });
 

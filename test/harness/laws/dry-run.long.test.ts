@@ -80,8 +80,8 @@ function agreeableServer(time: HeapTime, serviceMs: number): LoadClient {
   return {
     call: (_request, _connection, _nowMs, caller) =>
       void time.after(serviceMs, () => caller.answered(undefined, found)),
-    watch: (_request, _connection, { onCreated }) => {
-      time.after(serviceMs, () => onCreated(1));
+    watch: (_request, _connection, watcher) => {
+      time.after(serviceMs, () => watcher.onCreated(1));
       const ignore = (): void => {};
       return { requestProgress: ignore, pause: ignore, resume: ignore, close: ignore };
     },

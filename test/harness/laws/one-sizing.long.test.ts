@@ -41,7 +41,7 @@ function quotasIn(text: string): string[] {
   return [...new Set([...patterns.flatMap((one) => all(advice, one)), ...pasted.map((n) => formatBytes(Number(n)))])];
 }
 
-function chartsIn(blocks: readonly Block[]): Chart[] {
+function chartsIn(blocks: readonly Block[]): (Chart | Promise<Chart>)[] {
   return blocks.flatMap((block) =>
     block.type === 'section' ? chartsIn(block.blocks) : block.type === 'chart' ? (block.make() ?? []) : [],
   );
