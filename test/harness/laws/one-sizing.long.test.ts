@@ -70,6 +70,7 @@ it('recommends the same quota and volume size throughout a plan report', async (
   const usual = { set: {}, databaseSize: undefined, quota: undefined, disk: 'gp3', growth: undefined };
   const examples = [
     { ...usual, nodes: 400 },
+    { ...usual, nodes: 9, quota: '256MiB', disk: 'pd-ssd:100GiB' },
     { ...usual, nodes: 300, databaseSize: '6GB', quota: '8GiB', disk: 'gp3:50GiB' },
   ];
   const law = fc.asyncProperty(plans, async (options) => {
@@ -91,7 +92,7 @@ it('recommends the same quota and volume size throughout a plan report', async (
       known.slice(0, 3).some((bytes) => [GIB, GIB / 1024].some((unit) => linesOf(chart).includes(bytes / unit)));
     expect(charts.map(isCharted)).toEqual([true]);
 
-    const sizes = all(text, String.raw`Minimum (?:\S+ ){0,4}Volume ((?:(?:–|[\d.,]+ GiB) )+)IOPS`).map((row) =>
+    const sizes = all(text, String.raw`Minimum (?:\S+ ){0,4}Volume ((?:(?:–|[\d.,]+ [MG]iB) )+)IOPS`).map((row) =>
       all(row, SIZE).map(gibOf),
     );
     const [recommendedGiB, minimumGiB] = sizes[0]!.slice(0, 2) as [number, number];

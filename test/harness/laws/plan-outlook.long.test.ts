@@ -36,6 +36,15 @@ function law(name: string, check: (result: PlanResult, options: PlanOptions) => 
     [{ nodes: 400, disk: 'gp3', databaseSize: '4.8GiB', quota: '8GiB' }],
     [{ nodes: 400, disk: 'gp3', databaseSize: '6.5GiB', growth: '0%' }],
     [{ provider: 'eks', databaseSize: '7.2GB' }],
+    [
+      {
+        object: 'app=400000:5kB:0.5/s',
+        disk: 'gp3,io2',
+        autoCompactionRetention: 24,
+        databaseSize: '1.9GiB',
+        databaseInUse: '40MB',
+      },
+    ],
   ];
   const property = fc.asyncProperty(plans, async (options) => check(await plan(options), options));
   it(name, () => fc.assert(property, { numRuns: 25, examples, endOnFailure: true }));
@@ -45,7 +54,11 @@ law('the summary, the badge, the chart and the JUnit result agree', async (resul
   const { outlook, verdict, byMonth, horizon } = result;
   const [summary, page] = [await render(result, 'text', { summary: true, width: 200 }), await render(result, 'html')];
   const text = `${summary} ${page.replaceAll(/<style[^]*?<\/style>|<[^>]*>/g, ' ')}`.replaceAll(/\s+/g, ' ');
-  const { mark, word } = STATES[result.answer!.state];
+  // A row that only needs a setting is tight, although the answer's state is not.
+  const worst = ['short', 'tight', 'unknown', 'fits'].find((state) =>
+    result.answer.rows.some((row) => row.state === state),
+  );
+  const { mark, word } = STATES[worst];
   expect({ fits: 'pass', short: 'fail' }[result.answer!.state] ?? 'inconclusive').toBe(verdict);
   expect(summary[0]).toBe(MARKS[mark].sign);
   expect(/<p class="chip">.*?<\/span> (\w+)/s.exec(page)![1]).toBe(word);
