@@ -54,7 +54,12 @@ describeWithNewEtcd('a workload profile from `etcdmark learn` (needs KUBERNETES=
       const copy = await startRecorded(folder);
       await runProfile({
         profile: parseProfile(parse(readFileSync(output, 'utf8')), output),
-        target: { ...copy.target, endpoints: [copy.endpoint] },
+        // The load goes through the tap, and the control client must know that address too.
+        target: {
+          ...copy.target,
+          endpoints: [copy.endpoint],
+          connection: { ...copy.target.connection, endpoints: [...copy.target.endpoints, copy.endpoint] },
+        },
         seed: 1,
         client: 'lean',
         clock: realClock(),
