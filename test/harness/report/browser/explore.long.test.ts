@@ -150,11 +150,11 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect((await valuesIn(plot(id)))[0]).toContain(pattern.exec((await label.textContent())!)![1]);
   });
 
-  it('extends the free space bar past the required-space marker if there is ample space', async () => {
+  it('ends the free space bar before its tick if there is ample space, like that of any check that passes', async () => {
     await open('probe');
     const row = page.locator('.checks tr', { hasText: 'Free space' });
     const [bar, mark] = [await row.locator('rect').last().boundingBox(), await row.locator('path').boundingBox()];
-    expect(bar!.x + bar!.width).toBeGreaterThan(mark!.x + mark!.width);
+    expect(bar!.x + bar!.width).toBeLessThan(mark!.x);
   });
 
   it('scales a plan’s growth chart so that the curve of a small database stays above the axis', async () => {
