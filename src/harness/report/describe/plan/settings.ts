@@ -136,7 +136,7 @@ function quotaFact(plan: Plan): Fact {
   const withSteps =
     quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the database below its alert threshold';
   const keep = !currentQuotaBytes && quotaBytes < outlook.quotaBytes && 'If yours is larger, keep it.';
-  const row = plan.answer?.rows.find(({ resource }) => resource === 'quotaBytes');
+  const row = findRow(plan, 'quotaBytes');
   const reasons = {
     fits: QUOTA_REASONS[quotaReason],
     uncertain: 'The high estimate exceeds it',
