@@ -28,7 +28,7 @@ function openAddon(path: string): unknown {
 
 /**
  * Linux loads a library only from a file. The file is removed while it is still empty and then used through /proc, so that a process
- * that is killed meanwhile leaves nothing behind. Without /proc, it is removed once it is loaded.
+ * that is killed while it writes or loads the addon leaves nothing behind. Without /proc, it is removed once it is loaded.
  */
 function unpackAddon(): unknown {
   let directory: string | undefined;
@@ -57,7 +57,9 @@ function unpackAddon(): unknown {
 function describeFailure(error: unknown): OperationError {
   const { syscall } = error as NodeJS.ErrnoException;
   if (syscall === undefined)
-    return new OperationError(`the bundled server cannot load its database library: ${errorMessage(error)}`);
+    return new OperationError(
+      `the bundled server cannot load its database library (${errorMessage(error)}): use a real etcd with --etcd`,
+    );
   const problem = syscall === 'access' ? 'is mounted with noexec' : `cannot be written to (${errorCode(error)})`;
   return new OperationError(
     `the bundled server must unpack a library, but ${tmpdir()} ${problem}: set TMPDIR to a writable directory on a mount without noexec`,
