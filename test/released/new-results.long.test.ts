@@ -8,7 +8,7 @@ import type { ResultOf } from '../../src/harness/report/index.ts';
 import type { Probe, Run } from '../../src/harness/results/run/index.ts';
 import { runProbeWithKnee } from '../../src/harness/tasks/disk/probe-knee.ts';
 import { describedLoad } from '../../src/harness/tasks/disk/probed-load.ts';
-import { virtualProbe } from '../harness/laws/virtual-probe.ts';
+import { limitedTo, virtualProbe } from '../harness/laws/virtual-probe.ts';
 import { runCli } from '../support/cli.ts';
 import { filesIn, lostFields, readJson, RELEASES, without } from './fields.ts';
 import { OF_PROBES_MACHINE, OF_RUNS_MACHINE } from './unstable-fields.ts';
@@ -20,7 +20,7 @@ const stored = readdirSync(RELEASES).flatMap((release) => filesIn(join(RELEASES,
 const storedRuns = (stored as Run[]).filter(({ kind }) => kind === 'run');
 const storedProbes = [
   ...(stored as Probe[]).filter(({ kind }) => kind === 'probe'),
-  ...storedRuns.flatMap(({ disk }) => disk ?? []),
+  ...storedRuns.flatMap(({ disk, workloadProbe }) => [disk ?? [], workloadProbe ?? []].flat()),
 ];
 
 const JUDGED = ['cause', 'reasons', 'findings', 'recommendations', 'phases[].bottleneck'];
@@ -30,7 +30,7 @@ function withOneOperation(run: Run): unknown {
   const isByOperation = (key: string, value: unknown): value is object =>
     (key === 'operations' || key === 'completed') && typeof value === 'object' && value !== null;
   return JSON.parse(
-    JSON.stringify({ ...run, disk: undefined }, (key, value: unknown) =>
+    JSON.stringify({ ...run, disk: undefined, workloadProbe: undefined }, (key, value: unknown) =>
       isByOperation(key, value) ? Object.values(value) : value,
     ),
   );
@@ -74,6 +74,7 @@ it('new results of the run, assess and probe commands have every field that an e
     // A real host may never be quiet, a real disk may never fail, and a search depends on both.
     await virtualProbe({ disk: () => 20 }, { durationS: 12 }),
     await virtualProbe({}, { ...jobs, durationS: 3, searchS: 5 }, runProbeWithKnee),
+    await virtualProbe({ disk: limitedTo(900) }, jobs, runProbeWithKnee),
   ];
   for (const flags of [
     ['--plan', at('plan.json'), '--strict-commits', '--endurance=600TB'],

@@ -7,6 +7,8 @@ export const OF_RUNS_MACHINE = [
   ...OF_MACHINE,
   ...['events', 'samples[].spanS', 'samples[].metrics.cpuPausedPercent', 'target.volume', 'generator.because'],
   ...['rollout.readyS', 'rollout.etcdWriteMs', 'rollout.decidedBy', 'rollout.leastReadyS', 'rollout.sentShare'],
+  // An assessment probes a second time only if the host was short of CPU. laws/assessment.long.test.ts covers that case.
+  ...['workloadProbe', 'facts.hasBuiltInThresholds'],
 ];
 export const OF_PROBES_MACHINE = [
   ...OF_MACHINE,
@@ -33,6 +35,8 @@ const UNSTABLE_IN_SHORT_PROBE = [
   ...['cause', 'causeCode', 'isProlonged', 'checks[].remedy', 'checks[].cause', 'checks[].causeCode'],
   // A slow disk may not finish a commit in one second.
   ...['backendCommitMs', 'checks[id=backend-commit]', 'checks[id=write-wait]', 'hostDelays.split.net'],
+  // A fast disk has no slow commits.
+  'slowCommits',
   // A busy host may never be quiet, and not every kernel has these counters.
   ...['split.quiet', 'split.representative', 'split.delayOnsets'].map((field) => `hostDelays.${field}`),
   ...['stealByCpu', 'saturatedShare'].map((field) => `hostDelays.${field}`),

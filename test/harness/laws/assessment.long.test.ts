@@ -149,6 +149,7 @@ describe('a healthy disk under a workload that is short of CPU', () => {
   it('passes with the same warning in every output', async () => {
     const result = await assess(starved, '--output=stored', '--report=stored.html');
     const [run] = result.runs;
+    expect(run.facts.hasBuiltInThresholds).toBe(true);
     expect([result.verdict, run.verdict, run.workloadProbe.load.name, schemaWarning(run)]).toEqual([
       'pass',
       'pass',

@@ -219,7 +219,10 @@ describe.skipIf(refusal !== undefined)(`a small real filesystem${refusal === und
     );
     expect(stderr).toContain('the next probe of this path will clean up');
     execFileSync('umount', [mounted]);
-    mount('-o', 'loop', image);
+    // Another test's mount namespace can keep the aborted filesystem alive, and mounting the same image would reuse it.
+    const copy = join(directory, 'copy');
+    execFileSync('cp', ['--sparse=always', image, copy]);
+    mount('-o', 'loop', copy);
     expect(readdirSync(mounted).some((name) => name.startsWith('.etcdmark-probe-'))).toBe(true);
     await start(mounted, '--recipe', 'fio-2300', '--duration', '0.2s').ended;
     expect(readdirSync(mounted)).toEqual(['lost+found']);
