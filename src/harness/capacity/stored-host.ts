@@ -23,6 +23,7 @@ export function describeHost(parts: PlanParts, hostRows: HostRows): Host {
   const lacking = rows.filter(isLacking);
   const isUnverified = sharing !== undefined && axes.growth(axes.horizon).some((use) => lacksEvidence(use, sharing));
   const reserveBytes = reservedBytes(parts, 'tuned');
+  const untunedReserveBytes = reservedBytes(parts, 'cluster');
   const coveredSizes = workloads.map(({ memory }) => memory.maxDatabaseBytesWith(reserveBytes));
   const memoryLimitBytes = findMemoryLimit(workloads, axes, host.gauges.memory);
   const largestBytes = Math.max(hardware.needs.order.sizing.quotaBytes, MAX_DATABASE_BYTES);
@@ -38,6 +39,7 @@ export function describeHost(parts: PlanParts, hostRows: HostRows): Host {
     needsSnapshotCount: needsLowerSnapshotCount(parts),
     shortfalls: listShortfalls(lacking),
     ...definedOf({
+      untunedReserveBytes: untunedReserveBytes > reserveBytes ? untunedReserveBytes : undefined,
       isUnverified: isUnverified || undefined,
       fitsDefragmented: (!isUnverified && fitsDefragmented(parts, lacking)) || undefined,
       type,

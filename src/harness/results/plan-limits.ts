@@ -72,6 +72,8 @@ export const HostSchema = object({
   verdict,
   /** The memory to reserve for etcd at the horizon, and the database sizes that the reservation and the host cover. */
   ...fields(number, 'reserveBytes', 'reserveCoversBytes', 'hostCoversBytes'),
+  /** The memory to reserve with the current snapshot count. Absent unless that is more. */
+  untunedReserveBytes: number.optional(),
   /** The reservation is too small with the current snapshot count, and so is a given host. */
   needsSnapshotCount: flag,
   /** What a given host runs out of within the horizon, earliest first. Only release 1.7.0 set `isForCopy`. */

@@ -207,7 +207,7 @@ it('opens the report with the state, a bar per row and the actions, and without 
   const [header] = /<header[^]*<\/header>/.exec(await render(result, 'html'));
   const text = header.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
   expect(text).toMatch(
-    /Short .* are short of quota, and need more memory by .* ✗ Quota 2 GiB .* To do .* raise the quota .* m5.2xlarge.* \$420 per month/,
+    /Short .* are short of quota, and need hosts with more memory by .* ✗ Quota 2 GiB .* To do .* raise the quota .* m5.2xlarge.* \$420 per month/,
   );
   expect(text).not.toMatch(/--\w/);
 });
@@ -215,10 +215,10 @@ it('opens the report with the state, a bar per row and the actions, and without 
 it('does not say that a cluster fits today if a row that will be short has already lost its margin', async () => {
   const host = '--nodes 400 --instance m6i.xlarge --disk gp3';
   expect((await plan(`${host} --pods 40000`)).text).toMatch(
-    /^400 nodes already leave too little margin in memory, .* and would run out of memory in \w+ \d{4}/,
+    /^400 nodes need .* hosts with more memory and vCPUs now, and would run out of memory in \w+ \d{4}/,
   );
   expect((await plan(`${host} --growth 8%`)).text).toMatch(
-    /fit today, but need more vCPUs by \w+ \d{4}, then more memory by \w+ \d{4}, then a larger quota by/,
+    /fit today, but need hosts with more memory and vCPUs by \w+ \d{4}, .*then a larger quota by/,
   );
 });
 

@@ -64,7 +64,7 @@ it('names power-loss protection and endurance for bare metal, and asks for a pro
   const plan = await planned('--profile=ci-200-jobs', '--provider=metal');
   expect(plan.order.machine!.enduranceBytes).toBeGreaterThan(5 * plan.diskBytesPerS.value * 365 * 86_400);
   expect(await render(plan, 'text', { summary: true })).toMatch(
-    /^\? [^.]* the\sdisk\s+needs a probe first;\s+then\s+order\s+3\s+etcd-only\s+hosts\s+of\s+2.vCPUs/s,
+    /^\? [^.]* the\sdisk\s+needs a probe first;\s+then\s+order\s+3\s+hosts\s+of\s+2.vCPUs/s,
   );
   expect(await render(plan, 'markdown')).toMatch(/power-loss protection.*\sTBW/s);
 });

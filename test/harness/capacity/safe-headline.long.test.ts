@@ -59,7 +59,7 @@ describe('the mark and the headline', () => {
     ['--nodes 500 --pods 20000 --growth 10% --months 36', /need a smaller database by/],
     [
       '--nodes 150 --distribution openshift --cpus 8 --memory 32GiB',
-      /already leave too little .*, assuming OpenShift’s host sizing\.$/,
+      /need hosts with more memory and vCPUs now, assuming OpenShift’s host sizing\.$/,
     ],
     ['--nodes 50 --database-size 1.8GiB --database-in-use 1.7GiB --quota 2GiB', /and possibly a larger quota/],
     ['--nodes 200 --distribution openshift --instance m6i.2xlarge', /memory needs a measurement/],
@@ -169,7 +169,17 @@ describe('a headline that is quoted alone', () => {
     ['--jobs 500 --set system=tekton --provider aws', /could fill the quota, so [\w ]+ need a check first; then order/],
     ['--nodes 500 --provider aws', /per month, and set the quota\.$/],
     ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
-    ['--jobs 400 --disk gp3,io2', /jobs of 20 s, gp3 .* on etcd-only hosts such as m7i\.xlarge/],
+    [
+      '--jobs 400 --disk gp3,io2',
+      /jobs of 20 s, gp3 .* on hosts such as m7i\.xlarge \(or larger, if they also run kube-apiserver\)/,
+    ],
+    ['--nodes 200 --provider aws --dedicated-host', /order 3 × \S+ hosts for etcd alone with/],
+    ['--jobs 200 --disk nvme,gp3,io2', /gp3 is the cheapest .*\(modeled; nvme would need a probe\)/],
+    [
+      '--nodes 100 --jobs 150 --disk gp3 --instance m5.large',
+      /^100 nodes with 150 CI jobs need a lower snapshot count now, then hosts with more memory by/,
+    ],
+    ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
     ['--nodes 400 --jobs 700 --provider eks --growth 60%/year', /less load \(or a larger tier\) by/],
   ])('has what a reader needs to act on `%s`', async (options, expected) => {
     expect((await plan(options)).text.replaceAll('\u00a0', ' ')).toMatch(expected);
@@ -181,6 +191,66 @@ describe('a headline that is quoted alone', () => {
 
   it('sets no conditions if no disk is sufficient', async () => {
     expect((await plan('--jobs 400 --disk nvme,ssd')).text).not.toContain('hosts');
+  });
+});
+
+describe('the lower snapshot count', () => {
+  const ids = ({ answer }) => answer.actions.map(({ id }) => id);
+
+  it.each([
+    ['--nodes 300 --jobs 100', true],
+    ['--nodes 500', undefined],
+  ])('is no step for %s, whose larger host comes first and is large enough without it', async (load, onlySetting) => {
+    const result = await plan(`${load} --disk gp3 --instance m5.xlarge`);
+    expect(row(result, 'memoryBytes').needsOnlySetting).toBe(onlySetting);
+    expect(ids(result)).toEqual(['larger-host']);
+    expect(result.text).toMatch(/need hosts with more memory and vCPUs (now|by \w+ \d{4}), assuming/);
+    expect(ids(await plan(`${load} --disk gp3 --instance ${result.host.next.type}`))).toEqual([]);
+  });
+
+  it('is due when the host runs out of memory without it, and not before', async () => {
+    const options = '--nodes 50 --jobs 40 --disk gp3 --instance m5.large --growth 8%';
+    const result = await plan(options);
+    const { day } = action(result, 'snapshot-count');
+    expect([result.horizon.from < day, day < action(result, 'larger-host').day]).toEqual([true, true]);
+    const months = Math.floor((Date.parse(day) - Date.parse(result.horizon.from)) / (31 * 86_400_000));
+    expect(ids(await plan(`${options} --months ${months}`))).toEqual([]);
+    expect(ids(await plan(`${options} --months ${months + 2}`))).toContain('snapshot-count');
+  });
+
+  it('is not assumed by the reservation or an unchecked host, unless it is a step', async () => {
+    const options = '--nodes 120 --jobs 100 --disk gp3:50GiB';
+    const result = await plan(`${options} --cpus 4 --memory 16GiB`);
+    const { reserveBytes, untunedReserveBytes } = result.host;
+    expect(ids(result)).toEqual([]);
+    expect(await summary(result)).toContain(
+      `Reserve ${untunedReserveBytes / GIB} GiB for etcd (${reserveBytes / GIB} GiB with the lower snapshot count)`,
+    );
+    const need = row(result, 'memoryBytes').atHorizon;
+    expect((await plan(options)).answer.notChecked).toContainEqual({ resource: 'memoryBytes', need });
+    const tight = await plan(`${options} --cpus 4 --memory 8GiB`);
+    expect(await summary(tight)).toContain(`Reserve ${reserveBytes / GIB} GiB for etcd, with`);
+  });
+});
+
+describe('the body of a report', () => {
+  const details = async (options) =>
+    (await render(await plan(options), 'text', { width: 200 })).replaceAll(/\s+/g, ' ');
+
+  it('forecasts the quota of the row, and labels the optional one', async () => {
+    const text = await details('--nodes 120 --disk gp3');
+    expect(text).toMatch(/stays below 80% of the 2 GiB quota through/);
+    expect(text).toContain('Optional quota, full');
+  });
+
+  it('does not mark a sufficient disk as unknown because the database is', async () => {
+    const text = await details('--nodes 60 --jobs 100 --set system=tekton --quota 2GiB --disk gp3');
+    expect([text.includes('✓ gp3'), text.includes('? gp3')]).toEqual([true, false]);
+    expect(text).toContain('This is needed only if the database is larger than estimated');
+  });
+
+  it('has one probe command', async () => {
+    expect((await details('--nodes 200 --provider gcp')).match(/etcdmark probe /g)).toHaveLength(1);
   });
 });
 

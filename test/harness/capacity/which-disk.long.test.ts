@@ -70,7 +70,7 @@ describe('the headline', () => {
   it.each([
     [
       FOUR_DISKS,
-      'For 200 CI jobs of 20 s, gp3 is the cheapest disk that is sufficient (modeled), on etcd-only hosts such as m6in.large, if you set the quota and snapshot count.',
+      'For 200 CI jobs of 20 s, gp3 is the cheapest disk that is sufficient (modeled; nvme and ssd would need a probe), on hosts such as m6in.large (or larger, if they also run kube-apiserver), if you set the quota and snapshot count.',
     ],
     [
       '--nodes=50 --disk=hdd,io2',
@@ -85,8 +85,8 @@ describe('the headline', () => {
 
   it.each([
     ['--jobs=400 --quota=2GiB', /but the cluster is short of quota/],
-    ['--nodes=2000 --cpus=2 --memory=4GiB', /is short of memory, .* margin in vCPUs, and needs a larger quota by/],
-    ['--jobs=200 --instance=t3.medium', /too little margin in instance IOPS and memory/],
+    ['--nodes=2000 --cpus=2 --memory=4GiB', /is short of memory, .* more memory and vCPUs now, then a larger quota by/],
+    ['--jobs=200 --instance=t3.medium', /hosts with more instance IOPS and memory now/],
   ])('names what else does not fit with %s', async (line, finding) => {
     expect((await plan(`${line} --disk=gp3,io2`)).text).toMatch(finding);
   });

@@ -75,6 +75,17 @@ describe.each(INPUTS)('the answer for %j', (options) => {
     expect(actions.map(({ day }) => day)).toEqual(actions.map(({ day }) => day).sort());
   });
 
+  it('names each step in its headline', () => {
+    const words = {
+      'raise-quota': /quota/,
+      'snapshot-count': /snapshot count/,
+      'upgrade-volume': /IOPS|disk|volumes/,
+      'larger-host': /hosts with more|short of/,
+      probe: /probe/,
+    };
+    for (const { id } of actions.filter(({ id }) => id in words)) expect(result.text, id).toMatch(words[id]);
+  });
+
   it('has the mark and the reason of its worst row', async () => {
     const worst = STATES.findLast((state) => rows.some((row) => row.state === state));
     expect((await render(result, 'text', { summary: true }))[0]).toBe(MARKS[worst]);

@@ -1,7 +1,7 @@
 /** Builds a plan's answer from its rows: their actions, their limits and their assumptions. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { type Action, answerState, type DecidedAnswer } from '../../judge/plan/answer.ts';
-import { cpuNeed, memoryNeed } from '../../judge/plan/host.ts';
+import { cpuNeed, untunedMemoryNeed } from '../../judge/plan/host.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
 import type { Answer, AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
 import type { Host } from '../../results/plan-limits.ts';
@@ -53,7 +53,10 @@ function listUnchecked(parts: PlanParts, { volume, host }: Rows): Answer['notChe
   const needs: [AnswerResource, (use: WorkloadUse) => number][] = [];
   if (volume === undefined) needs.push(['iops', (use) => speedNeed(use.disk(), MAX_BURST_BUCKET_S).iops]);
   if (host.size.length === 0)
-    needs.push(['cpus', (use) => cpuNeed(use, sharing)], ['memoryBytes', (use) => memoryNeed(use, sharing)]);
+    needs.push(
+      ['cpus', (use) => cpuNeed(use, sharing)],
+      ['memoryBytes', (use) => untunedMemoryNeed(use, sharing, Infinity)],
+    );
   const unchecked = needs.map(([resource, need]) => ({ resource, need: readAmounts(need, parts).atHorizon }));
   return unchecked.length > 0 ? unchecked : undefined;
 }

@@ -7,11 +7,10 @@ import type { HostChoice } from '../../results/plan-answer.ts';
 import { findInterimHost, largerHost, withPrice } from '../limits/host-choice.ts';
 import type { PlanParts } from '../parts.ts';
 import type { HostRows } from './host-rows.ts';
-import { earliestDueDay, isLacking, type Row } from './row.ts';
+import { earliestDueDay, isLacking, readRow, type Row } from './row.ts';
 
 export function listHostActions(parts: PlanParts, rows: HostRows): Action[] {
-  const lacking = [...rows.size, ...rows.disk].filter(isLacking);
-  return [...listMeasurements(parts, rows), ...listMoves(parts, lacking)];
+  return [...listMeasurements(parts, rows), ...listMoves(parts, [...rows.size, ...rows.disk])];
 }
 
 function listMeasurements({ hardware: { axes }, host, forecast }: PlanParts, rows: HostRows): Action[] {
@@ -29,8 +28,9 @@ export function fitsDefragmented({ hardware: { axes } }: PlanParts, lacking: rea
   );
 }
 
-function listMoves(parts: PlanParts, lacking: readonly Row[]): Action[] {
+function listMoves(parts: PlanParts, rows: readonly Row[]): Action[] {
   const { hardware, host } = parts;
+  const lacking = rows.filter(isLacking);
   if (lacking.length === 0) return [];
   const due = { resource: lacking[0]!.resource, day: earliestDueDay(lacking) };
   if (fitsDefragmented(parts, lacking)) return [{ id: 'shrink-file', ...due }];
@@ -40,6 +40,15 @@ function listMoves(parts: PlanParts, lacking: readonly Row[]): Action[] {
     pricePerMonth === undefined || ownPrice === undefined ? undefined : pricePerMonth - ownPrice;
   const smaller = findInterimHost(parts, to);
   const interim = smaller && { ...smaller, ...definedOf({ addedPricePerMonth: addedPriceOf(smaller) }) };
-  const lacks = lacking.map(({ resource }) => resource);
-  return [{ id: 'larger-host', lacks, to, addedPrice: addedPriceOf(to), interim, ...due }];
+  const covered = rows.find((row) => replacesSetting(parts, smaller ?? to, due.day, row));
+  const lacks = rows.filter((row) => isLacking(row) || row === covered).map(({ resource }) => resource);
+  const replacesSnapshotCount = covered !== undefined;
+  return [{ id: 'larger-host', lacks, to, addedPrice: addedPriceOf(to), interim, replacesSnapshotCount, ...due }];
+}
+
+/** Whether a host that arrives on `day` has the memory for the cluster's own snapshot count, before the current host runs out. */
+function replacesSetting(parts: PlanParts, { memoryBytes }: HostChoice, day: string, row: Row): boolean {
+  if (row.resource !== 'memoryBytes' || row.tunedGauge === undefined) return false;
+  const untuned = readRow(row.gauge!, row.basis, parts);
+  return day < untuned.dueDay && memoryBytes >= untuned.atHorizon!;
 }

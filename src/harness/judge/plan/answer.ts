@@ -41,6 +41,8 @@ export type Step =
   | Ruling<
       'larger-host',
       {
+        /** The host is large enough for the cluster's own snapshot count, and comes before that matters. */
+        replacesSnapshotCount: boolean;
         lacks: readonly AnswerResource[];
         to: HostChoice;
         addedPrice: number | undefined;

@@ -22,11 +22,16 @@ const OPERATIONS: readonly (readonly [Operation, string])[] = [
   ['restoreS', 'Restore from backup'],
 ];
 
-/** `later` adds a column for a plan's horizon. */
+interface PlanColumns {
+  /** A column for the plan's horizon. */
+  readonly later?: { readonly label: string; readonly times: Maintenance } | undefined;
+  readonly isQuotaOptional?: boolean;
+}
+
 export function maintenanceSection(
   maintenance: Maintenance | undefined,
   sizing: Sizing | undefined,
-  later?: { readonly label: string; readonly times: Maintenance },
+  { later, isQuotaOptional = false }: PlanColumns = {},
 ): Blocks {
   if (maintenance === undefined || sizing === undefined) return undefined;
   const { database, disk } = maintenance;
@@ -35,7 +40,10 @@ export function maintenanceSection(
   const columns = [
     { label: 'This database', times: maintenance },
     ...(later ? [later] : []),
-    { label: 'Full quota', times: estimateMaintenance({ database: full, disk }) },
+    {
+      label: isQuotaOptional ? 'Optional quota, full' : 'Full quota',
+      times: estimateMaintenance({ database: full, disk }),
+    },
   ];
   // The summary has the warning if an earlier column misses the deadline.
   const [slow, ...earlier] = columns.map(({ times }) => findSlowRestart(times, sizing.isKubernetes)).reverse();

@@ -37,7 +37,7 @@ import { coversDisk, isOrder } from './coverage.ts';
 import { headlineText } from './headline.ts';
 import { briefLeadText, leadText, orderDetailsText } from './lead.ts';
 import { isAtLeast, worstState } from '../../../judge/plan/answer.ts';
-import { notCheckedFact } from './host.ts';
+import { notCheckedFact, reservationText } from './host.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
 import { actionText, columnTitles, rowCells, STATES } from './rows.ts';
@@ -117,12 +117,10 @@ export function hostFact(plan: AnsweredPlan): Fact {
   return ['Order', orderDetailsText(plan, isInHeadline) || undefined];
 }
 
-function memoryFact({ host, answer: { memoryLimitDatabaseBytes: limitBytes } }: AnsweredPlan): Fact {
+function memoryFact(plan: AnsweredPlan): Fact {
+  const limitBytes = plan.answer.memoryLimitDatabaseBytes;
   const limit = limitBytes !== undefined && `Today, the host has room for a database of ${formatBytes(limitBytes)}.`;
-  return [
-    'Memory',
-    host && joined([`Reserve ${formatBytes(host.reserveBytes)} for etcd, with no container limit.`, limit], ' '),
-  ];
+  return ['Memory', joined([reservationText(plan), limit], ' ') || undefined];
 }
 
 /** One screen of a terminal, and room for a table of disks. */

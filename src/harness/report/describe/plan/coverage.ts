@@ -1,4 +1,5 @@
 /** What a plan's answer covers. The body of its report follows the rows, and offers no hardware that they leave out. */
+import { plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { Plan } from '../../../results/plan.ts';
 
@@ -16,9 +17,23 @@ export function findRow({ answer }: Plan, resource: AnswerResource): AnswerRow |
   return answer?.rows.find((row) => row.resource === resource);
 }
 
+export function hasAction({ answer }: Plan, id: string): boolean {
+  return answer?.actions.some((action) => action.id === id) ?? false;
+}
+
+/** Whether the user's quota fits, although the plan recommends a larger one. */
+export function isQuotaOptional(plan: Plan): boolean {
+  const row = findRow(plan, 'quotaBytes');
+  return row?.state === 'fits' && row.has! < plannedSize(plan).order.sizing.quotaBytes;
+}
+
 /** The instance's limits belong to the host. */
 export function isVolumeRow({ resource, basis }: AnswerRow): boolean {
   return DISK_RESOURCES.includes(resource) && basis !== 'instance';
+}
+
+export function isHostRow({ resource, basis }: AnswerRow): boolean {
+  return resource === 'memoryBytes' || resource === 'cpus' || basis === 'instance';
 }
 
 /** Whether the plan chooses both the hosts and the volumes. */

@@ -171,7 +171,14 @@ export function diskChoiceText(plan: ComparingPlan<AnsweredPlan>): string {
       ? `For ${load}, none of these disks is sufficient (${basis}).`
       : `For ${load}, none of these disks has the recommended margin (${basis}).`;
   }
-  const basis = best.confidence === 'measured' ? probeBasisText(best) : LATENCY_SOURCES[best.confidence];
+  const unknown = disks.filter((disk) => ownVerdict(disk) === 'inconclusive' && isRecommendable(disk)).map(labelOf);
+  const basis = joined(
+    [
+      best.confidence === 'measured' ? probeBasisText(best) : LATENCY_SOURCES[best.confidence],
+      unknown.length > 0 && `${listText(unknown)} would need a probe`,
+    ],
+    '; ',
+  );
   if (disks.every((disk) => disk === best || disk.verdict === 'fail'))
     return `For ${load}, ${labelOf(best)} is the only one of these disks that is sufficient (${basis}).`;
   if ([best, ...alternatives].every(({ pricePerMonth }) => pricePerMonth !== null))
@@ -191,7 +198,8 @@ function speedRating(disk: DiskOption, plan: Plan): string {
   const { iops, mibPerS } = disk.withCredits ?? disk;
   const { recommended = plannedSize(plan).order } = disk;
   // A probe under the plan's workload can pass a disk that has less than the recommended margin.
-  if (disk.verdict === 'pass' || disk.reason === 'beyond-limits') return 'sufficient';
+  if (ownVerdict(disk) === 'pass') return 'sufficient';
+  if (disk.reason === 'below-minimum' && !isTooSmall(disk, plan)) return 'below the minimum';
   if (iops !== null && iops < recommended.iops) return `< ${formatCount(recommended.iops)} IOPS`;
   if (mibPerS !== null && mibPerS < recommended.mibPerS) return `< ${throughputText(disk.name, recommended.mibPerS)}`;
   return iops === null || mibPerS === null ? 'unknown' : 'sufficient';
@@ -222,7 +230,7 @@ export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary 
     words: true,
     highlighted: disks.flatMap((disk, i) => (disks.length > 1 && disk === recommendedDisk(plan) ? i : [])),
     rows: disks.map((disk) => [
-      { mark: disk.verdict, text: disk.name },
+      { mark: ownVerdict(disk), text: disk.name },
       disk.iops === null ? '–' : formatCount(disk.iops),
       formatMoney(disk.pricePerMonth, plan),
       formatMs(disk.syncP99Ms),
@@ -274,10 +282,10 @@ export function diskDetails(plan: Plan): Blocks {
       ],
       ' ',
     );
-    return { mark: disk.verdict, title: `${asCompared(plan, disk).name}:`, text };
+    return { mark: ownVerdict(disk), title: `${asCompared(plan, disk).name}:`, text };
   };
   const groups = (['pass', 'inconclusive', 'fail'] as const).flatMap((mark) => {
-    const names = rest.filter(({ verdict }) => verdict === mark).map(({ name }) => name);
+    const names = rest.filter((disk) => ownVerdict(disk) === mark).map(({ name }) => name);
     return names.length === 0 ? [] : { mark, text: names.join(', ') };
   });
   return [

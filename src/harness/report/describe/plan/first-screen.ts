@@ -17,10 +17,11 @@ import {
 } from '../../blocks.ts';
 import { fractionOf, joined } from '../phrases.ts';
 import { actionsSection, headline, hostFact, rowsTable, whichDiskAnswer } from './answer.ts';
+import { hasAction } from './coverage.ts';
 import { asksWhichDisk } from './disks.ts';
 import { clusterLine } from './growth.ts';
 import { leadText } from './lead.ts';
-import { columnTitles, hasAction, isLatency, rowCells, STATES } from './rows.ts';
+import { columnTitles, isLatency, rowCells, STATES } from './rows.ts';
 import { answerSettingsPanel } from './settings.ts';
 
 const LEGEND = 'Needs include safety margins. A bar shows the need, and its tick what a member has.';

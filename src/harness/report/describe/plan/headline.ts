@@ -13,12 +13,12 @@ import { coversDisk, findRow, isOrder, isVolumeRow } from './coverage.ts';
 import { asksWhichDisk, diskChoiceText, probeBasisText } from './disks.ts';
 import { growthFactor, horizonText } from './growth.ts';
 import { sizeText } from './host.ts';
+import { needsText } from './needs.ts';
 import { emergencyText } from './outlook.ts';
 import {
   joinClauses,
   listProblems,
   listUnknownClauses,
-  needsText,
   quotaText,
   type Subject,
   THE_CLUSTER,
@@ -76,7 +76,8 @@ function diskAnswer(plan: AnsweredPlan, choice: string): string {
 function conditionsText(plan: AnsweredPlan): string {
   const settings = listFirstSettings(plan);
   const host = orderedHost(plan);
-  const hosts = `, on ${hostRole(plan)} hosts ${host.type ? `such as ${host.type}` : `of ${sizeText(host)}`}`;
+  const name = host.type ? `such as ${host.type}` : `of ${sizeText(host)}`;
+  const hosts = `, on ${hostNoun(plan)}s ${name}${hostScopeText(plan)}`;
   return settings.length > 0 ? `${hosts}, if you set the ${listText(settings)}` : hosts;
 }
 
@@ -122,17 +123,22 @@ function volumeText(plan: AnsweredPlan): string {
   return joined([`${size} of ${product}`, joined(limits, ' and ')], ' at ');
 }
 
-/** A host for etcd alone can be a quarter of the size, so an order says which kind it names. */
-function hostRole({ answer }: AnsweredPlan): string {
-  return answer.sharedHost ? 'control-plane' : 'etcd-only';
+function hostNoun({ answer }: AnsweredPlan): string {
+  return answer.sharedHost ? 'control-plane host' : 'host';
+}
+
+/** A host for etcd alone can be a quarter of the size, so an order says if it leaves out the control plane. */
+function hostScopeText({ answer, host }: AnsweredPlan): string {
+  if (answer.sharedHost) return '';
+  return host!.controlPlane ? ' (or larger, if they also run kube-apiserver)' : ' for etcd alone';
 }
 
 function orderedHostsText(plan: AnsweredPlan): string {
   const host = orderedHost(plan);
-  const noun = `${hostRole(plan)} host`;
-  return host.type
-    ? pluralize(plan.members, `× ${host.type} ${noun}`)
-    : `${pluralize(plan.members, noun)} of ${sizeText(host)}`;
+  const hosts = host.type
+    ? pluralize(plan.members, `× ${host.type} ${hostNoun(plan)}`)
+    : `${pluralize(plan.members, hostNoun(plan))} of ${sizeText(host)}`;
+  return `${hosts}${hostScopeText(plan)}`;
 }
 
 /** A measurement can change the order, so it comes first. */

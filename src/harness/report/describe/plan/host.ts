@@ -1,11 +1,11 @@
 /** Presents a plan's host, and what the rest of the control plane adds. */
-import { plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
+import { findRow, hasAction } from './coverage.ts';
 
 export function sizeText({ cpus, memoryBytes }: HostSize): string {
   return `${pluralize(cpus, 'vCPU')} and ${formatBytes(memoryBytes)}`;
@@ -14,6 +14,19 @@ export function sizeText({ cpus, memoryBytes }: HostSize): string {
 export function givenHostFact(host: Host): Fact {
   const name = host.type ? `${host.type} (${sizeText(host)})` : sizeText(host);
   return ['Host', `${name}, ${host.isShared ? 'shared with the control plane' : 'for etcd alone'}`];
+}
+
+const WITH_SETTING = 'with the lower snapshot count';
+
+/** The reservation holds without any setting that the plan does not require. */
+export function reservationText(plan: Plan): string | undefined {
+  if (plan.host === undefined) return undefined;
+  const { reserveBytes, untunedReserveBytes } = plan.host;
+  const amount =
+    untunedReserveBytes === undefined || hasAction(plan, 'snapshot-count')
+      ? `${formatBytes(reserveBytes)} for etcd`
+      : `${formatBytes(untunedReserveBytes)} for etcd (${formatBytes(reserveBytes)} ${WITH_SETTING})`;
+  return `Reserve ${amount}, with no container limit.`;
 }
 
 /** What the disk and the host need, if the user did not describe them. */
@@ -34,9 +47,12 @@ export function controlPlaneFact(plan: Plan): Fact {
   const { host, horizon, answer } = plan;
   if (host?.controlPlane === undefined) return ['If shared', undefined];
   const { apiserverBytes, nodes, published } = host.controlPlane;
-  const setting = plannedSize(plan).order.sizing.replacedSnapshotCount ? ' with the recommended snapshot count' : '';
+  const setting = host.untunedReserveBytes === undefined ? '' : ` ${WITH_SETTING}`;
+  const isInRows = findRow(plan, 'memoryBytes') !== undefined && (host.isGiven || answer?.sharedHost !== undefined);
   const sentences = [
-    `By ${formatMonth(horizon.until)}, etcd and the rest of the control plane need ${sizeText(host.controlPlane)}${setting}.`,
+    isInRows
+      ? 'The host’s needs include the rest of the control plane.'
+      : `By ${formatMonth(horizon.until)}, etcd and the rest of the control plane need ${sizeText(host.controlPlane)}${setting}.`,
     apiserverBytes !== undefined &&
       `kube-apiserver uses ${formatBytes(apiserverBytes)} (measured), which is assumed to grow with the cluster.`,
     nodes === 0
@@ -44,5 +60,5 @@ export function controlPlaneFact(plan: Plan): Fact {
       : answer &&
         `The vCPUs derive from the sizing that ${published[0]!.name} publishes for ${pluralize(nodes, 'node')}.`,
   ];
-  return [host.isGiven ? 'Sizing' : 'If shared', joined(sentences, ' ')];
+  return [host.isGiven || isInRows ? 'Sizing' : 'If shared', joined(sentences, ' ')];
 }

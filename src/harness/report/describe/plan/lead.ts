@@ -11,7 +11,8 @@ import { extrapolationText } from './caveats.ts';
 import { hostsText, hostText, orderPricePerMonth, roundedMoney } from './cost.ts';
 import { findRow, isOrder } from './coverage.ts';
 import { databaseText, growthFactor, horizonText } from './growth.ts';
-import { joinClauses, nounOf, quotaText } from './problems.ts';
+import { nounOf } from './needs.ts';
+import { joinClauses, quotaText } from './problems.ts';
 
 /** The part of the lead that a summary never drops. */
 export function briefLeadText(plan: AnsweredPlan): string {

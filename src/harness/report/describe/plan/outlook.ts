@@ -9,6 +9,7 @@ import { fillTimeText, growthText, uncompactedText } from '../../../wording/sizi
 import type { Fact } from '../../blocks.ts';
 import { alertText, chartedQuotaBytes } from '../../charts/growth.ts';
 import { joined } from '../phrases.ts';
+import { isQuotaOptional } from './coverage.ts';
 
 /** Formats a forecast date as a month. Undefined if it is too far away. */
 export function forecastMonth({ horizon }: Plan, day: string | null | undefined): string | undefined {
@@ -118,6 +119,8 @@ export function forecastText(plan: Plan): string | undefined {
   const years = Math.floor((horizon.months + MAX_MONTHS_PAST_HORIZON) / 12);
   const [alertMonth, fullMonth, earliest] = [alert.value, full.value, full.low].map((day) => forecastMonth(plan, day));
   const isRecommended = chartedQuotaBytes(plan) !== outlook.quotaBytes;
+  if (isRecommended && isQuotaOptional(plan))
+    return `Growing at ${rate}, the estimate stays below ${alertText(plan, chartedQuotaBytes(plan))} through ${formatMonth(horizon.until)}.`;
   const growing = isRecommended ? `With the recommended quota and growth of ${rate}` : `Growing at ${rate}`;
   const worstCase = earliest && earliest !== fullMonth ? ` (worst case: ${earliest})` : '';
   if (fullMonth !== undefined)

@@ -25,7 +25,7 @@ import type { ReportOptions } from '../../options.ts';
 import { paceText } from '../run/pace.ts';
 import { databaseContentsSection } from './contents.ts';
 import { assumptionsTable, summaryAnswer } from './answer.ts';
-import { coversDisk, coversInstance } from './coverage.ts';
+import { coversDisk, coversInstance, isQuotaOptional } from './coverage.ts';
 import { commandsSection, reportAnswer } from './first-screen.ts';
 import { describePlanWithoutOrder, storedConclusion } from './earlier.ts';
 import { allEstimates, databaseEstimateText, resourceTypeTable } from './estimates.ts';
@@ -196,7 +196,10 @@ function maintenanceTimes(plan: Plan): Blocks {
   const { maintenance, order } = plannedSize(plan);
   const later = order.maintenance && { label: formatMonth(plan.horizon.until), times: order.maintenance };
   const hasChanged = later?.times.database.fileBytes !== maintenance?.database.fileBytes;
-  return maintenanceSection(maintenance, order.sizing, hasChanged ? later : undefined);
+  return maintenanceSection(maintenance, order.sizing, {
+    later: hasChanged ? later : undefined,
+    isQuotaOptional: isQuotaOptional(plan),
+  });
 }
 
 /** Warns about today's database, or else about that at the horizon. */

@@ -2,10 +2,11 @@
 import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
 import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { isOrder } from './coverage.ts';
+import { type DatedNeed, dueDay, isShortToday, listDatedNeeds, nounOf, nounsText } from './needs.ts';
 
 export interface Subject {
   readonly text: string;
@@ -19,113 +20,18 @@ export function verb({ isPlural }: Subject, plural: string, singular = `${plural
   return isPlural ? plural : singular;
 }
 
-/** What a row that has an amount is short of, and what it then needs. */
-const AMOUNTS: Readonly<Partial<Record<AnswerResource, readonly [noun: string, need: string]>>> = {
-  quotaBytes: ['quota', 'a larger quota'],
-  sizeBytes: ['disk space', 'larger volumes'],
-  iops: ['IOPS', 'more IOPS'],
-  mibPerS: ['disk throughput', 'more disk throughput'],
-  diskLoad: ['disk speed', 'a faster disk'],
-  diskDatabaseBytes: ['disk speed', 'a faster disk'],
-  memoryBytes: ['memory', 'more memory'],
-  cpus: ['vCPUs', 'more vCPUs'],
-};
-
-type Named = Pick<AnswerRow, 'resource' | 'basis'>;
-
-export function nounOf({ resource, basis }: Named): string | undefined {
-  const noun = AMOUNTS[resource]?.[0];
-  return basis === 'instance' ? `instance ${noun}` : noun;
+function predicateForToday(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
+  const short = rows.filter((row) => isShortToday(plan, row));
+  return short.length > 0 ? [`${verb(subject, 'are', 'is')} short of ${nounsText(short)}`] : [];
 }
 
-/** The settings and the cleanups that resolve a row, by the code of their action. */
-const CHANGES: Readonly<Partial<Record<string, string>>> = {
-  'raise-quota': 'a larger quota',
-  'larger-tier': 'a larger tier',
-  'snapshot-count': 'a lower snapshot count',
-  'auto-compact': 'compaction',
-  'shorter-retention': 'a shorter retention',
-  'shrink-file': 'a defragmentation',
-  defragment: 'a defragmentation',
-  compact: 'a compaction and defragmentation',
-  disarm: 'its alarm disarmed',
-  'fewer-writes': 'less load',
-};
-
-const SMALLER_DATABASE = 'a smaller database';
-
-function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
-  // A search for objects to remove is a change too. A new cluster starts with the quota of its row.
-  const isChange = ({ id, kind }: AnswerAction): boolean =>
-    id === 'find-objects' || (kind !== 'measurement' && !(id === 'raise-quota' && row.basis === 'recommended'));
-  const changes = plan.answer.actions.filter((action) => action.resource === row.resource && isChange(action));
-  if (row.resource === 'quotaBytes' && changes.length > 0) {
-    const steps = changes.filter(({ id }) => id !== 'larger-tier' || changes.length === 1);
-    const needs = steps.map(
-      ({ id, isConditional }) => `${isConditional ? 'possibly ' : ''}${CHANGES[id] ?? SMALLER_DATABASE}`,
-    );
-    // Reclaiming space is then only the first of the steps that shrink the database.
-    const main = needs.includes(SMALLER_DATABASE) ? needs.filter((need) => !need.endsWith('defragmentation')) : needs;
-    return steps.length < changes.length && doesTierLast(plan)
-      ? [`${distinctText(main)} (or ${CHANGES['larger-tier']})`]
-      : main;
-  }
-  if (row.needsOnlySetting) return [CHANGES['snapshot-count']!];
-  if (changes.some(({ id }) => id === 'shrink-file')) return [CHANGES['shrink-file']!];
-  return [row.basis === 'instance' ? 'a larger instance' : AMOUNTS[row.resource]![1]];
-}
-
-/** A larger tier replaces the other steps only if it lasts through the horizon. */
-function doesTierLast({ outlook, horizon }: AnsweredPlan): boolean {
-  return outlook.steps.some(
-    ({ id, lastsUntil }) => id === 'larger-tier' && (lastsUntil ?? horizon.until) >= horizon.until,
-  );
-}
-
-export function needsText(plan: AnsweredPlan, row: AnswerRow): string {
-  return distinctText(listNeeds(plan, row));
-}
-
-function distinctText(texts: readonly string[]): string {
-  return listText([...new Set(texts)]);
-}
-
-/** The day on which the row loses its margin. */
-function dueDay({ dueDay, day }: AnswerRow): string {
-  return dueDay ?? day!;
-}
-
-/** What is wrong from the first day on. */
-function predicatesForToday(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
-  const isToday = (day: string | null): boolean => day === plan.horizon.from;
-  const due = rows.filter((row) => isToday(dueDay(row)));
-  const short = due.filter(({ state, day }) => state === 'short' && isToday(day));
-  const unset = due.filter((row) => row.state === 'tight' && (row.resource === 'quotaBytes' || row.needsOnlySetting));
-  const tight = due.filter((row) => !short.includes(row) && !unset.includes(row));
-  const nouns = (some: readonly AnswerRow[]): string => distinctText(some.map((row) => nounOf(row)!));
-  const already = plan.target || short.length > 0 ? '' : 'already ';
-  const first = plan.target ? 'first' : 'now';
-  return [
-    short.length > 0 && `${verb(subject, 'are', 'is')} short of ${nouns(short)}`,
-    tight.length > 0 && `${already}${verb(subject, 'leave')} too little margin in ${nouns(tight)}`,
-    unset.length > 0 &&
-      `${verb(subject, 'need')} ${distinctText(unset.flatMap((row) => listNeeds(plan, row)))} ${first}`,
-  ].filter((text) => text !== false);
-}
-
-/** What is needed later, with each date. */
-function predicateForLater(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
-  const later = rows
-    .filter((row) => dueDay(row) !== plan.horizon.from)
-    .sort((a, b) => dueDay(a).localeCompare(dueDay(b)));
-  const monthByNeed = new Map<string, string>();
-  for (const row of later) {
-    for (const need of listNeeds(plan, row))
-      if (!monthByNeed.has(need)) monthByNeed.set(need, formatMonth(dueDay(row)));
-  }
-  const dated = [...new Set(monthByNeed.values())].map((month) => {
-    const needs = [...monthByNeed.keys()].filter((need) => monthByNeed.get(need) === month);
-    return `${listText(needs)} by ${month}`;
+/** `need more IOPS now, then a larger quota by Jan 2028` */
+function predicateForNeeds(plan: AnsweredPlan, needs: readonly DatedNeed[], subject: Subject): string[] {
+  const firstDay = plan.target ? 'before the change' : 'now';
+  const deadlineOf = ({ day }: DatedNeed): string => (day === plan.horizon.from ? firstDay : `by ${formatMonth(day)}`);
+  const dated = [...new Set(needs.map(deadlineOf))].map((deadline) => {
+    const due = needs.filter((need) => deadlineOf(need) === deadline);
+    return `${listText(due.map(({ need }) => need))} ${deadline}`;
   });
   return dated.length > 0 ? [`${verb(subject, 'need')} ${dated.join(', then ')}`] : [];
 }
@@ -216,18 +122,18 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
   const amounts = lacking.filter((row) => nounOf(row) !== undefined);
   const faults = lacking.flatMap((row) => faultClause(plan, row));
   const unknowns = listUnknownClauses(plan, rows);
-  const today = predicatesForToday(plan, amounts, subject);
+  const needs = listDatedNeeds(plan, amounts);
   const predicates = [
-    ...today,
-    ...predicateForLater(plan, amounts, subject),
+    ...predicateForToday(plan, amounts, subject),
+    ...predicateForNeeds(plan, needs, subject),
     ...predicateForShortage(amounts),
     ...predicateForCredits(amounts, subject),
     ...predicateForMaxQuota(plan, amounts, subject),
     ...predicateForLimit(plan, lacking, subject),
   ];
   if (predicates.length === 0) return [...faults, ...unknowns];
-  const fitsToday =
-    subject !== THE_CLUSTER && rows.every((row) => row.day === null || dueDay(row) !== plan.horizon.from);
+  const days = [...rows.filter(({ day }) => day !== null).map(dueDay), ...needs.map(({ day }) => day)];
+  const fitsToday = subject !== THE_CLUSTER && !days.includes(plan.horizon.from);
   const start = fitsToday ? `${verb(subject, 'fit')} ${plan.target ? 'at first' : 'today'}, but ` : '';
   return [`${subject.text} ${start}${joinClauses(predicates)}`, ...faults, ...unknowns];
 }

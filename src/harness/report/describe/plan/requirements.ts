@@ -19,8 +19,8 @@ import {
 } from '../../blocks.ts';
 import { ifKnown, midSentence, roughly, joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
-import { coversDisk, coversInstance } from './coverage.ts';
-import { controlPlaneFact, givenHostFact } from './host.ts';
+import { coversDisk, coversInstance, hasAction } from './coverage.ts';
+import { controlPlaneFact, givenHostFact, reservationText } from './host.ts';
 import { speedText } from './volume.ts';
 import { evictionText } from '../settings/setting-rows.ts';
 
@@ -86,7 +86,7 @@ function memoryFact(plan: Plan): Fact {
   const { order, machineMemoryBytes, maintenance } = plannedSize(plan);
   const { newerMemoryBytes = Infinity } = order;
   const sentences = [
-    plan.host && `Reserve ${formatBytes(plan.host.reserveBytes)} for etcd, with no container limit.`,
+    reservationText(plan),
     ifKnown(
       plan.answer?.memoryLimitDatabaseBytes,
       (bytes) => `At today’s cluster size, the host is tight above a database of ${formatBytes(bytes)}.`,
@@ -138,6 +138,7 @@ function findNextStep(plan: Plan): { text: string; commands: string[] } | undefi
   if (order.sizing.isMeasured) return { text: 'Check the disks, on a member’s host', commands: ['etcdmark diagnose'] };
   if (order.sizing.isKubernetes && (host?.isGiven || order.sizing.currentQuotaBytes || plan.target))
     return { text: 'Plan from the cluster’s own data', commands: ['etcdmark plan --apiserver ~/.kube/config'] };
+  if (hasAction(plan, 'probe')) return undefined;
   const isProbed = (currentVolume(plan) ?? recommendedDisk(plan))?.confidence === 'measured';
   return {
     text: `Verify ${isProbed ? 'each member’s' : 'a real'} volume before etcd uses it`,

@@ -14,10 +14,6 @@ export function hasAnswer<Of extends Plan>(plan: Of): plan is Of & AnsweredPlan 
   return plan.answer !== undefined;
 }
 
-export function hasAction({ answer }: AnsweredPlan, id: string): boolean {
-  return answer.actions.some((action) => action.id === id);
-}
-
 export const STATES: Readonly<Record<State, { readonly mark: Mark; readonly word: string }>> = {
   fits: { mark: 'pass', word: 'Fits' },
   tight: { mark: 'warning', word: 'Tight' },

@@ -19,7 +19,7 @@ import { type Blocks, type Fact, facts, type Figure, type FigurePanel, section }
 import type { SettingFormat } from '../../setting-formats.ts';
 import { joined } from '../phrases.ts';
 import { slowNetworkText } from './caveats.ts';
-import { findRow } from './coverage.ts';
+import { findRow, hasAction, isQuotaOptional } from './coverage.ts';
 import {
   compactionRow,
   quotaRow,
@@ -31,7 +31,6 @@ import {
   settingFigure,
 } from '../settings/setting-rows.ts';
 import { type Snippets, snippetsSection, snippetText } from '../settings/snippets.ts';
-import { hasAction } from './rows.ts';
 
 const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
@@ -48,8 +47,14 @@ export function summarySettings(plan: AnsweredPlan): Fact[] {
   const omitted = ['Verify', 'Compaction', ...(hasAction(plan, 'snapshot-count') ? ['Snapshots'] : [])];
   return settingsFacts(plan, true).flatMap(([name, text]): Fact[] => {
     if (name !== 'Quota') return omitted.includes(name) ? [] : [[name, text]];
-    return [[name, optional]];
+    return [[name, optional ?? (isAheadOfNeed(plan) ? text : undefined)]];
   });
+}
+
+/** Whether a new cluster gets the recommended quota although the default would last. */
+function isAheadOfNeed(plan: Plan): boolean {
+  const { basis, state } = findRow(plan, 'quotaBytes') ?? {};
+  return basis === 'recommended' && state === 'fits' && !hasAction(plan, 'raise-quota');
 }
 
 /** A summary leaves out the caveats. */
@@ -139,7 +144,10 @@ function quotaFact(plan: Plan): Fact {
   const row = findRow(plan, 'quotaBytes');
   const reasons = {
     fits: QUOTA_REASONS[quotaReason],
-    uncertain: 'The high estimate exceeds it',
+    uncertain:
+      (row?.has ?? Infinity) < quotaBytes
+        ? 'This is needed only if the database is larger than estimated, so measure it first'
+        : 'The database can outgrow this quota if it is larger than estimated',
     outgrows: withSteps,
     full: withSteps,
   };
@@ -148,7 +156,8 @@ function quotaFact(plan: Plan): Fact {
     currentQuotaBytes,
     `${reasons[outlook.state]}.`,
     keep,
-    row?.state === 'fits' && row.has! < quotaBytes && 'It is optional.',
+    isQuotaOptional(plan) && 'It is optional.',
+    isAheadOfNeed(plan) && 'The estimate alone fits the default quota.',
   );
 }
 
@@ -255,7 +264,6 @@ export function answerSettingsPanel(plan: AnsweredPlan): FigurePanel {
   const quota = findRow(plan, 'quotaBytes');
   const { sizing } = plannedSize(plan).order;
   const { heartbeatMs, electionMs } = plan.current ?? {};
-  const isOptional = quota?.state === 'fits' && sizing.quotaBytes > (quota.has ?? Infinity);
   const current = {
     heartbeatMs: heartbeatMs?.origin === 'assumed' ? undefined : heartbeatMs?.value,
     electionMs: electionMs?.origin === 'assumed' ? undefined : electionMs?.value,
@@ -264,6 +272,6 @@ export function answerSettingsPanel(plan: AnsweredPlan): FigurePanel {
   return {
     title: SETTINGS_TITLE,
     figures: mainFigures(plan, current),
-    note: isOptional ? 'The larger quota is optional.' : '',
+    note: isQuotaOptional(plan) ? 'The larger quota is optional.' : '',
   };
 }

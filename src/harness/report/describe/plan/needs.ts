@@ -1,0 +1,130 @@
+/** Names what a plan's rows need, and when. Every step of the plan is among these needs, except for the measurements. */
+import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import { listText } from '../../../wording/wording.ts';
+import { isHostRow } from './coverage.ts';
+
+/** What a row that has an amount is short of, and what it then needs. */
+const AMOUNTS: Readonly<Partial<Record<AnswerResource, readonly [noun: string, need: string]>>> = {
+  quotaBytes: ['quota', 'a larger quota'],
+  sizeBytes: ['disk space', 'larger volumes'],
+  iops: ['IOPS', 'more IOPS'],
+  mibPerS: ['disk throughput', 'more disk throughput'],
+  diskLoad: ['disk speed', 'a faster disk'],
+  diskDatabaseBytes: ['disk speed', 'a faster disk'],
+  memoryBytes: ['memory', 'more memory'],
+  cpus: ['vCPUs', 'more vCPUs'],
+};
+
+type Named = Pick<AnswerRow, 'resource' | 'basis'>;
+
+export function nounOf({ resource, basis }: Named): string | undefined {
+  const noun = AMOUNTS[resource]?.[0];
+  return basis === 'instance' ? `instance ${noun}` : noun;
+}
+
+export function nounsText(rows: readonly Named[]): string {
+  return distinctText(rows.map((row) => nounOf(row)!));
+}
+
+/** The settings and the cleanups that resolve a row, by the code of their action. */
+const CHANGES: Readonly<Partial<Record<string, string>>> = {
+  'raise-quota': 'a larger quota',
+  'larger-tier': 'a larger tier',
+  'snapshot-count': 'a lower snapshot count',
+  'auto-compact': 'compaction',
+  'shorter-retention': 'a shorter retention',
+  'shrink-file': 'a defragmentation',
+  defragment: 'a defragmentation',
+  compact: 'a compaction and defragmentation',
+  disarm: 'its alarm disarmed',
+  'fewer-writes': 'less load',
+};
+
+const SMALLER_DATABASE = 'a smaller database';
+
+function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
+  // A search for objects to remove is a change too. A new cluster starts with the quota of its row.
+  const isChange = ({ id, kind }: AnswerAction): boolean =>
+    id === 'find-objects' || (kind !== 'measurement' && !(id === 'raise-quota' && row.basis === 'recommended'));
+  const changes = plan.answer.actions.filter((action) => action.resource === row.resource && isChange(action));
+  if (row.resource === 'quotaBytes' && changes.length > 0) {
+    const steps = changes.filter(({ id }) => id !== 'larger-tier' || changes.length === 1);
+    const needs = steps.map(
+      ({ id, isConditional }) => `${isConditional ? 'possibly ' : ''}${CHANGES[id] ?? SMALLER_DATABASE}`,
+    );
+    // Reclaiming space is then only the first of the steps that shrink the database.
+    const main = needs.includes(SMALLER_DATABASE) ? needs.filter((need) => !need.endsWith('defragmentation')) : needs;
+    return steps.length < changes.length && doesTierLast(plan)
+      ? [`${distinctText(main)} (or ${CHANGES['larger-tier']})`]
+      : main;
+  }
+  if (row.needsOnlySetting) return [CHANGES['snapshot-count']!];
+  if (changes.some(({ id }) => id === 'shrink-file')) return [CHANGES['shrink-file']!];
+  return [AMOUNTS[row.resource]![1]];
+}
+
+/** A larger tier replaces the other steps only if it lasts through the horizon. */
+function doesTierLast({ outlook, horizon }: AnsweredPlan): boolean {
+  return outlook.steps.some(
+    ({ id, lastsUntil }) => id === 'larger-tier' && (lastsUntil ?? horizon.until) >= horizon.until,
+  );
+}
+
+export function needsText(plan: AnsweredPlan, row: AnswerRow): string {
+  return distinctText(listNeeds(plan, row));
+}
+
+function distinctText(texts: readonly string[]): string {
+  return listText([...new Set(texts)]);
+}
+
+/** The day on which the row loses its margin. */
+export function dueDay({ dueDay, day }: AnswerRow): string {
+  return dueDay ?? day!;
+}
+
+export function isShortToday({ horizon }: AnsweredPlan, { state, day }: AnswerRow): boolean {
+  return state === 'short' && day === horizon.from;
+}
+
+export interface DatedNeed {
+  readonly need: string;
+  readonly day: string;
+}
+
+/** Earliest first. A shortage that has begun is left out, because the headline states it as such. */
+export function listDatedNeeds(plan: AnsweredPlan, rows: readonly AnswerRow[]): DatedNeed[] {
+  const moved = rows.filter((row) => isResolvedByMove(plan, row));
+  const ofRows = rows
+    .filter((row) => !isShortToday(plan, row) && !moved.includes(row))
+    .flatMap((row) => listNeeds(plan, row).map((need) => ({ need, day: dueDay(row) })));
+  const all = [...ofRows, ...listStepsWithoutRow(plan, rows), ...describeMove(plan, moved)];
+  all.sort((a, b) => a.day.localeCompare(b.day));
+  return all.filter(({ need }, i) => all.findIndex((other) => other.need === need) === i);
+}
+
+function findMove({ answer }: AnsweredPlan): AnswerAction | undefined {
+  return answer.actions.find(({ id }) => id === 'larger-host');
+}
+
+/** A row that only needs the lower snapshot count gets its memory from the move, unless that setting is a step too. */
+function isResolvedByMove(plan: AnsweredPlan, row: AnswerRow): boolean {
+  const isSet = plan.answer.actions.some(({ id, resource }) => id === 'snapshot-count' && resource === row.resource);
+  return findMove(plan) !== undefined && isHostRow(row) && !(row.needsOnlySetting && isSet);
+}
+
+/** One move resolves all of the host's rows, so they share its date. */
+function describeMove(plan: AnsweredPlan, moved: readonly AnswerRow[]): DatedNeed[] {
+  if (moved.every((row) => isShortToday(plan, row))) return [];
+  return [{ need: `hosts with more ${nounsText(moved)}`, day: findMove(plan)!.day }];
+}
+
+/** A purchase can be sized for the lower snapshot count, and the row of an instance's limit can hide that of the volume. */
+function listStepsWithoutRow({ answer }: AnsweredPlan, rows: readonly AnswerRow[]): DatedNeed[] {
+  return answer.actions.flatMap(({ id, resource, day }) => {
+    const row = rows.find((each) => each.resource === resource);
+    if (row && id === 'snapshot-count') return { need: CHANGES[id]!, day };
+    return row?.basis === 'instance' && id.endsWith('-volume') ? { need: 'faster volumes', day } : [];
+  });
+}
