@@ -75,7 +75,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
   'set-quota': ({ needed }) => ({
     id: 'raise-quota',
     kind: 'setting',
-    text: `Start etcd with a quota of ${formatBytes(needed)}, because the database outgrows the default.`,
+    text: `Set the quota to ${formatBytes(needed)}. The database outgrows the default.`,
     command: `--quota-backend-bytes=${needed}`,
   }),
   'upgrade-volume': ({ to, diskName }) => ({
@@ -174,6 +174,7 @@ export function toStoredAction(action: Action, target: CommandTarget | undefined
 
 const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> = {
   'job-duration': ({ measured }) => [`A job lasts ${formatSeconds(measured)}`, '--set job-duration=6m'],
+  'keep-finished': ({ measured }) => [`Runs are deleted after ${formatSeconds(measured)}`, '--set keep-finished=24h'],
   'plain-jobs': () => ['A job is one plain pod', '--set system=tekton or argo'],
   'pipeline-sizes': () => ['Pipeline objects have typical sizes', '--set run-size, task-size, pod-size'],
   'object-size': ({ kind, measured }) => [`Each of ${kind} has ${formatBytes(measured)}`, '--database-size'],

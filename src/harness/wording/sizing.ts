@@ -41,18 +41,27 @@ export function growthText({ growthPerMonth, growthPerYear }: Pick<Plan, 'growth
 
 const DAY_S = 86_400;
 
-function missingCompactionText({ isOff, isByApiserver }: NonNullable<Sizing['autoCompaction']>): string {
+function missingCompactionText(
+  { isOff, isByApiserver }: NonNullable<Sizing['autoCompaction']>,
+  isMeasured: boolean,
+): string {
   if (isByApiserver) return 'Compaction is off in kube-apiserver';
-  return isOff ? 'Auto-compaction is off' : 'No compaction was observed';
+  if (isOff) return 'Auto-compaction is off';
+  return isMeasured ? 'No compaction was observed' : 'Auto-compaction is off by default';
 }
 
 /** Warns about missing compaction, or a retention that is too long. Returns undefined if the history is compacted soon enough. */
-export function uncompactedText({ autoCompaction, currentQuotaBytes, quotaBytes }: Sizing): string | undefined {
+export function uncompactedText({
+  autoCompaction,
+  currentQuotaBytes,
+  quotaBytes,
+  isMeasured,
+}: Sizing): string | undefined {
   if (autoCompaction === undefined) return undefined;
   const { fillsInS, replacedBytes } = autoCompaction;
   if (replacedBytes !== undefined)
     return `The history retention is too long. With it, the database reaches ${formatBytes(replacedBytes)} at this write rate`;
-  const finding = missingCompactionText(autoCompaction);
+  const finding = missingCompactionText(autoCompaction, Boolean(isMeasured));
   if (fillsInS === undefined) return `${finding}. Without it, the history grows until the quota is full`;
   return `${finding}. Without it, the ${formatBytes(currentQuotaBytes ?? quotaBytes)} quota fills up in about ${fillTimeText(fillsInS)} at this write rate`;
 }

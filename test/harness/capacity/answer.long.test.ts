@@ -189,7 +189,9 @@ describe('the need of a disk', () => {
 it('shows the default quota as what the user has, and names the assumptions with their options', async () => {
   const result = await plan(`${CI} --disk gp3`);
   expect(row(result, 'quotaBytes')).toMatchObject({ has: 2 * GIB, basis: 'default' });
-  expect(result.text).toMatch(/^150 nodes with 200 CI jobs fit through \w+ \d+ \(estimated, not measured\)\.$/);
+  expect(result.text).toMatch(
+    /^150 nodes with 200 CI jobs \(60 jobs today\) fit through \w+ \d+ \(estimated, not measured\)\.$/,
+  );
   expect(await summaryOf(result)).toMatch(/^(?!.*(k3s|\$))(?=.*--disk gp3:root)(?=.*--set system=tekton)/);
 });
 
@@ -207,7 +209,7 @@ it('opens the report with the state, a bar per row and the actions, and without 
   const [header] = /<header[^]*<\/header>/.exec(await render(result, 'html'));
   const text = header.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
   expect(text).toMatch(
-    /Short .* are short of quota, and need hosts with more memory by .* ✗ Quota 2 GiB .* To do .* raise the quota .* m5.2xlarge.* \$420 per month/,
+    /Short .* are short of quota, and also need hosts with more memory by .* ✗ Quota 2 GiB .* To do .* raise the quota .* m5.2xlarge.* \$420 per month/,
   );
   expect(text).not.toMatch(/--\w/);
 });

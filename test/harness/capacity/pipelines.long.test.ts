@@ -138,10 +138,10 @@ it.each([
   async (set, reason) => {
     expect((await plan(set)).reason).toBe(reason);
     const { stdout } = await runCli(['plan', ...flagsOf(set), '--nodes=40']);
-    expect(stdout).toMatch(
+    expect((await runCli(['plan', ...flagsOf(set), '--nodes=40', '--details'])).stdout).toMatch(
       reason === 'beyond-limits'
         ? /8.GiB\s+maximum\s+quota/
-        : /(At\s+the\s+high\s+estimate,\s+only|Up\s+to|At\s+least)\s+[\d,]+\s+jobs\s+(would\s+)?fit/,
+        : /(At\s+the\s+high\s+estimate,\s+only|[Uu]p\s+to|At\s+least)\s+[\d,]+\s+jobs\s+(would\s+)?fit/,
     );
     // A summary drops no step, and a database beyond the limits has five.
     expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(reason === 'beyond-limits' ? 35 : 30);

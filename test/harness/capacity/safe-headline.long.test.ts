@@ -19,7 +19,9 @@ describe('the mark and the headline', () => {
     const result = await plan(MORE_JOBS);
     expect([result.verdict, result.answer.state, result.reason]).toEqual(['pass', 'fits', 'ok']);
     expect(row(result, 'quotaBytes')).toMatchObject({ state: 'tight', needsOnlySetting: true });
-    expect(await summary(result)).toMatch(/^! 150 nodes with 200 CI jobs fit at first, but need a larger quota by /);
+    expect(await summary(result)).toMatch(
+      /^! 150 nodes with 200 CI jobs \(60 jobs today\) fit at first, but need a larger quota by /,
+    );
   });
 
   it('name every resource that is short', async () => {
@@ -33,7 +35,7 @@ describe('the mark and the headline', () => {
     expect(row(result, 'quotaBytes')).toMatchObject({ state: 'fits', has: 8 * GIB, basis: 'recommended' });
     expect(action(result, 'raise-quota')).toMatchObject({ day: result.horizon.from });
     expect(await summary(result)).toMatch(
-      /^✓ For .* order 3 × \S+ \S+ hosts with \d+ GiB of gp3 for about \$\d+ per month, and set the quota/,
+      /^✓ For .* order 3 × \S+ \S+ hosts with \d+ GiB of gp3 for about \$\d+ per month, and start etcd with a quota of 8 GiB/,
     );
   });
 
@@ -50,7 +52,9 @@ describe('the mark and the headline', () => {
 
   it('name the remedy of a full database, and the service that runs etcd', async () => {
     const full = await plan('--nodes 80 --database-size 1.9GiB --database-in-use 600MiB --quota 2GiB');
-    expect(full.text).toMatch(/so etcd needs a compaction and defragmentation now\.$/);
+    expect(full.text).toMatch(
+      /so etcd needs a compaction and defragmentation now; 5\d\d.MiB of the file is unexplained\.$/,
+    );
     expect((await plan('--nodes 80 --provider eks')).text).toMatch(/^80 nodes on EKS fit/);
   });
 
@@ -64,7 +68,7 @@ describe('the mark and the headline', () => {
     ['--nodes 50 --database-size 1.8GiB --database-in-use 1.7GiB --quota 2GiB', /and possibly a larger quota/],
     ['--nodes 200 --distribution openshift --instance m6i.2xlarge', /memory needs a measurement/],
     ['--nodes 100 --disk hdd,nfs', /none of these disks is sufficient/],
-    ['--nodes 100 --jobs 400 --disk gp3,io2', /if you set the quota/],
+    ['--nodes 100 --jobs 400 --disk gp3,io2', /if you start etcd with a quota of 8.GiB/],
   ])('do not understate what %s needs', async (options, expected) => {
     expect((await plan(options)).text).toMatch(expected);
   });
@@ -167,12 +171,32 @@ describe('a headline that is quoted alone', () => {
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     ['--jobs 500 --set system=tekton --provider aws', /could fill the quota, so [\w ]+ need a check first; then order/],
-    ['--nodes 500 --provider aws', /per month, and set the quota\.$/],
+    ['--nodes 500 --provider aws', /per month, and start etcd with a quota of 8 GiB\.$/],
     ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
     [
       '--jobs 400 --disk gp3,io2',
-      /jobs of 20 s, gp3 .* on hosts such as m7i\.xlarge \(or larger, if they also run kube-apiserver\)/,
+      /jobs of 20 s, gp3 .* on hosts such as m7i\.xlarge \(.*possibly larger, if they also run kube-apiserver\)/,
     ],
+    ['--nodes 500 --disk gp3,io2', /hosts such as \S+\.$/],
+    ['--nodes 100 --jobs 350 --disk gp3,io2', /hosts such as m7i\.xlarge \(m7i\.large if jobs last 6 min\)/],
+    [
+      '--nodes 70 --jobs 250 --instance t3.large --disk gp2:100GiB',
+      /are short of IOPS, and also need a lower snapshot/,
+    ],
+    ['--nodes 150 --jobs 200 --disk gp3 --quota 2GiB', /; the larger quota needs 20 GiB volumes\.$/],
+    ['--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB', /would fit\)\.$/],
+    ['--nodes 30 --jobs 40 --set system=argo --quota 8GiB', /assuming that you delete finished runs after 60 min\.$/],
+    ['--nodes 30 --jobs 40 --set system=argo --disk gp3,io2', /assuming that you delete finished runs/],
+    ['--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h', /not checked\)\.$/],
+    ['--object configs=80000:2kB:40/s --provider aws', /and start etcd with auto-compaction\.$/],
+    ['--nodes 60 --what-if nodes=240 --disk pd-ssd:100GB', /the disk needs a probe before the change/],
+    [
+      '--object locks=20000:500B:300/s --quota 2GiB --auto-compaction-retention 1h',
+      /short of quota \(which takes a shorter retention\)/,
+    ],
+    ['--nodes 250 --database-size 5GiB --quota 8GiB --growth 3%', /; [\d.]+ GiB of the file is unexplained/],
+    ['--nodes 250 --database-size 1GiB --quota 8GiB --cpus 2 --memory 4GiB', /^(?!.*unexplained).* memory/],
+    ['--nodes 220 --jobs 120 --instance m5.large --disk gp3:20GiB --growth 5%', /count and hosts with more .* now/],
     ['--nodes 200 --provider aws --dedicated-host', /order 3 × \S+ hosts for etcd alone with/],
     ['--jobs 200 --disk nvme,gp3,io2', /gp3 is the cheapest .*\(modeled; nvme would need a probe\)/],
     [
@@ -249,6 +273,12 @@ describe('the body of a report', () => {
     expect(text).toContain('This is needed only if the database is larger than estimated');
   });
 
+  it('lists the probe of an order before its settings, and claims no observation', async () => {
+    const text = await details('--object sessions=200000:1kB:150/s --provider gcp');
+    expect(text).toMatch(/1\. Now: probe .* 2\. At setup: enable auto-compaction/);
+    expect(text).not.toContain('observed');
+  });
+
   it('has one probe command', async () => {
     expect((await details('--nodes 200 --provider gcp')).match(/etcdmark probe /g)).toHaveLength(1);
   });
@@ -258,7 +288,9 @@ describe('a guess that decides', () => {
   it('is the job duration, with the result for longer jobs', async () => {
     const result = await plan(MORE_JOBS);
     expect(result.answer.guess).toMatchObject({ input: 'job-duration', tried: 360, open: [] });
-    expect(result.text).toMatch(/assuming jobs of .* s \(jobs of .* would fit\)\.$/);
+    expect(result.text).toMatch(
+      /assuming jobs of .* s \(jobs of .* would fit\); the larger quota needs 20.GiB volumes\.$/,
+    );
     expect(await summary(result)).toContain('With 6 min jobs, everything fits');
     const given = await plan(`${MORE_JOBS} --set job-duration=6m`);
     expect([given.answer.guess, given.answer.actions]).toEqual([undefined, []]);

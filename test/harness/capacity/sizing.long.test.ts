@@ -57,7 +57,7 @@ describe('a plan', () => {
       '--quota=256MiB',
     );
     expect([verdict, reason, enoughUntil]).toEqual(['fail', 'quota-full', horizon.from]);
-    expect(text).toBe('400 nodes are short of quota.');
+    expect(text).toMatch(/^400 nodes are short of quota; the larger quota needs 20.GiB volumes\.$/);
     expect(answer!.rows[0]).toMatchObject({ resource: 'quotaBytes', state: 'short', has: GIB / 4 });
   });
 

@@ -70,7 +70,7 @@ describe('the headline', () => {
   it.each([
     [
       FOUR_DISKS,
-      'For 200 CI jobs of 20 s, gp3 is the cheapest disk that is sufficient (modeled; nvme and ssd would need a probe), on hosts such as m6in.large (or larger, if they also run kube-apiserver), if you set the quota and snapshot count.',
+      'For 200 CI jobs of 20 s, gp3 is the cheapest disk that is sufficient (modeled; nvme and ssd would need a probe), on hosts such as m6in.large (m7i.large if jobs last 6 min; possibly larger, if they also run kube-apiserver), if you start etcd with a quota of 8 GiB and a lower snapshot count.',
     ],
     [
       '--nodes=50 --disk=hdd,io2',

@@ -18,7 +18,12 @@ export function listActions(parts: PlanParts, rows: Rows): Action[] {
     ...hostActions,
     ...listOtherActions(others),
   ];
-  return actions.sort((a, b) => a.day.localeCompare(b.day) || Number(addsSpace(b)) - Number(addsSpace(a)));
+  const comesFirst = parts.isOrder ? canChangeOrder : addsSpace;
+  return actions.sort((a, b) => a.day.localeCompare(b.day) || Number(comesFirst(b)) - Number(comesFirst(a)));
+}
+
+function canChangeOrder({ id }: Action): boolean {
+  return id === 'probe' || id === 'measure-database' || id === 'measure-control-plane';
 }
 
 /** A defragmentation and a larger quota need the space, so it comes first. */

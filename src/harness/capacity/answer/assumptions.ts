@@ -30,7 +30,7 @@ export function listAssumptions(
   const assumptions = [
     ...aboutQuota(parts, rows),
     ...aboutChange(parts),
-    ...aboutJobs(parts),
+    ...aboutJobs(parts, actions),
     ...(rows.volume ? aboutVolume(parts, rows.volume, raisesQuota) : []),
     ...aboutContents(parts),
     ...aboutGrowth(parts),
@@ -76,13 +76,20 @@ function mainCluster({ workloads }: PlanParts): Cluster {
   return clusters.find(({ jobs }) => jobs) ?? clusters[0]!;
 }
 
-function* aboutJobs(parts: PlanParts): Generator<Assumption> {
+function* aboutJobs(parts: PlanParts, actions: readonly Action[]): Generator<Assumption> {
   const { givenParameters = [] } = parts.options;
   const { assumedSize } = parts.hardware.needs.order;
   const cluster = mainCluster(parts);
   const { jobs } = cluster;
   if (jobs?.durationS !== undefined && !givenParameters.includes('job-duration'))
     yield { id: 'job-duration', measured: jobs.durationS };
+  // Tekton and Argo delete nothing by default. A measurement of the pipelines covers their retention.
+  if (jobs?.keptS && !givenParameters.includes('keep-finished'))
+    yield {
+      id: 'keep-finished',
+      measured: jobs.keptS,
+      isDeciding: actions.every(({ id }) => id !== 'measure-database'),
+    };
   if (jobs && !hasPipelines(cluster) && !givenParameters.includes('system')) yield { id: 'plain-jobs' };
   if (openPipelineParameters(parts).some((name) => name.endsWith('-size'))) yield { id: 'pipeline-sizes' };
   if (assumedSize && !hasPipelines(cluster))

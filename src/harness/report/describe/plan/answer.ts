@@ -76,6 +76,13 @@ function earlyText({ answer: { rows, actions } }: AnsweredPlan): string | false 
   return actions.some(isEarly) && 'A step is due when the margin ends, which is before the shortage begins.';
 }
 
+/** The row of a resource that is lacking even with the lower snapshot count shows the need with that setting. */
+function tunedText({ answer: { rows, actions } }: AnsweredPlan): string | false {
+  const step = actions.find(({ id }) => id === 'snapshot-count');
+  const isTuned = rows.some((row) => row.resource === step?.resource && row.state !== 'fits' && !row.needsOnlySetting);
+  return isTuned && 'The needs in the table assume the lower snapshot count.';
+}
+
 export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean, isSummary = false): Blocks {
   const items = plan.answer.actions.map((action) => ({
     text: actionText(plan, action),
@@ -86,7 +93,7 @@ export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: b
     section(
       title,
       list(items, 'steps'),
-      note(joined([earlyText(plan), hasCommands && stepsNote(plan, isSummary)], ' ')),
+      note(joined([earlyText(plan), !isSummary && tunedText(plan), hasCommands && stepsNote(plan, isSummary)], ' ')),
     )
   );
 }

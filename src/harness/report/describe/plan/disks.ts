@@ -212,7 +212,8 @@ function isTooSmall({ verdict, sizeGiB }: DiskOption, plan: Plan): boolean {
 /** A short label for the verdict, so that its symbol never stands alone. */
 function verdictText(disk: DiskOption, plan: Plan): string {
   const { verdict, reason, confidence } = disk;
-  if (verdict === 'pass') return disk === recommendedDisk(plan) ? 'recommended' : 'sufficient';
+  if (verdict === 'pass')
+    return disk === recommendedDisk(plan) && disk !== currentVolume(plan) ? 'recommended' : 'sufficient';
   if (verdict === 'fail') return isTooSmall(disk, plan) ? 'too small' : 'too slow';
   if (disk.isDurabilityInDoubt) return 'may lose data';
   if (reason === 'beyond-limits') return 'fast enough';
@@ -256,7 +257,8 @@ function burstText(plan: Plan): string | undefined {
   const withBurst = bursting[0]?.recommended?.iops;
   const without = others[0]?.recommended?.iops;
   if (withBurst === undefined || without === undefined || withBurst === without) return undefined;
-  return `A disk needs ${formatCount(withBurst)} IOPS with a burst allowance (${listText(bursting.map(({ name }) => name))}), and ${formatCount(without)} without one.`;
+  const names = listText(bursting.map(({ name }) => name));
+  return `A disk needs ${formatCount(withBurst)} IOPS with a burst allowance of ${formatMs(1000 * bursting[0]!.savedS!)}, which published tests show for ${names}, and ${formatCount(without)} without one. This allowance is separate from burst credits.`;
 }
 
 export function diskDetails(plan: Plan): Blocks {

@@ -25,6 +25,11 @@ export function growthFactor({ growthPerMonth, horizon }: Plan): number {
   return (1 + growthPerMonth) ** horizon.months;
 }
 
+/** Deadlines are months, and a reader would take the plan's own month for a later one. */
+export function isDueNow({ horizon }: Plan, day: string): boolean {
+  return formatMonth(day) === formatMonth(horizon.from);
+}
+
 /** `through Dec 2028`, or `at this size` for a plan without growth. */
 export function horizonText(plan: Plan): string {
   return growthFactor(plan) > 1 ? `through ${formatMonth(plan.horizon.until)}` : 'at this size';
@@ -72,17 +77,22 @@ function countsText(counts: readonly Count[], when: 'today' | 'planned' | 'later
   return listText(counts.map((count) => pluralize(count[when], count.noun)));
 }
 
+/** `(80 nodes today)`. Undefined unless --what-if changes a count. */
+export function presentSizeText(plan: Plan): string | undefined {
+  const resized = clusterCounts(plan).filter(({ today, planned }) => today !== planned);
+  return resized.length > 0 ? `(${countsText(resized, 'today')} today)` : undefined;
+}
+
 /** `prod-eu: 400 nodes growing to 640 at 2% per month, 3 members` */
 export function clusterLine(plan: Plan): string {
   const counts = clusterCounts(plan);
-  const resized = counts.filter(({ today, planned }) => today !== planned);
   const later =
     counts.some((count) => count.later !== count.planned) &&
     `to ${listText(counts.map((count) => formatCount(count.later)))}`;
   const size = joined(
     [
       countsText(counts, 'planned') || (plan.profile === undefined && (nameText(plan) ? 'workload' : 'Workload')),
-      resized.length > 0 && `(${countsText(resized, 'today')} today)`,
+      presentSizeText(plan),
       growthFactor(plan) > 1 ? joined(['growing', later, `at ${growthText(plan)}`], ' ') : 'without growth',
     ],
     ' ',

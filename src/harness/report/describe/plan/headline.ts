@@ -4,14 +4,14 @@ import { parseVolumeName, throughputText } from '../../../../common/disk-models/
 import { formatBytes, formatCount, formatPercent, formatSeconds, pluralize } from '../../../format/figures.ts';
 import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
-import type { AnswerRow, Guess } from '../../../results/plan-answer.ts';
+import type { AnswerRow, Guess, HostChoice } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
 import { orderedHost, orderPricePerMonth, roundedMoney } from './cost.ts';
-import { coversDisk, findRow, isOrder, isVolumeRow } from './coverage.ts';
+import { coversDisk, findRow, hasAction, isOrder, isVolumeRow } from './coverage.ts';
 import { asksWhichDisk, diskChoiceText, probeBasisText } from './disks.ts';
-import { growthFactor, horizonText } from './growth.ts';
+import { growthFactor, horizonText, presentSizeText } from './growth.ts';
 import { sizeText } from './host.ts';
 import { needsText } from './needs.ts';
 import { emergencyText } from './outlook.ts';
@@ -33,14 +33,14 @@ export function headlineText(plan: AnsweredPlan): string {
 function answerText(plan: AnsweredPlan): string {
   const { rows } = plan.answer;
   const emergency = findRow(plan, 'quotaBytes')!.state !== 'fits' && emergencyText(plan);
-  if (emergency) return emergencyAnswer(plan, withoutStop(emergency));
+  if (emergency) return withQuotaCaveats(plan, emergencyAnswer(plan, withoutStop(emergency)));
   if (asksWhichDisk(plan)) return diskAnswer(plan, withoutStop(diskChoiceText(plan)));
   const subject = subjectOf(plan);
   const isLacking = rows.some(({ state }) => state === 'tight' || state === 'short');
-  if (isLacking) return problemsText(plan, rows, subject);
+  if (isLacking) return withQuotaCaveats(plan, problemsText(plan, rows, subject));
   const unknowns = listUnknownClauses(plan, rows);
   if (isOrder(plan)) return `${orderText(plan, subject, unknowns)}${assumingText(plan)}`;
-  const doubt = unknowns.length > 0 ? `, but ${joinClauses(unknowns)}` : '';
+  const doubt = unknowns.length > 0 ? `, but ${joinClauses(unknowns)}${plan.target ? ' before the change' : ''}` : '';
   if (doubt === '') return `${fitsText(plan, subject)}${assumingText(plan)}`;
   const fitting = listFittingParts(plan);
   const fits = fitting.length > 0 ? `${verb(subject, 'fit')} ${listText(fitting)}` : 'may fit';
@@ -69,20 +69,22 @@ function diskAnswer(plan: AnsweredPlan, choice: string): string {
   const others = plan.answer.rows.filter((row) => !isVolumeRow(row));
   const hasChoice = plan.answer.rows.filter(isVolumeRow).every(({ state }) => state === 'fits');
   const setup = isOrder(plan) && hasChoice ? conditionsText(plan) : '';
-  return joined([`${choice}${setup}`, problemsText(plan, others, THE_CLUSTER)], ', but ');
+  const problems = problemsText(plan, others, THE_CLUSTER);
+  if (problems !== '') return `${choice}${setup}, but ${problems}`;
+  return joined([`${choice}${setup}`, retentionText(plan)], ', assuming ');
 }
 
 /** What a new cluster needs besides its disks. */
 function conditionsText(plan: AnsweredPlan): string {
-  const settings = listFirstSettings(plan);
   const host = orderedHost(plan);
   const name = host.type ? `such as ${host.type}` : `of ${sizeText(host)}`;
-  const hosts = `, on ${hostNoun(plan)}s ${name}${hostScopeText(plan)}`;
-  return settings.length > 0 ? `${hosts}, if you set the ${listText(settings)}` : hosts;
+  const hosts = `, on ${hostNoun(plan)}s ${name}${hostScopeText(plan, otherHostText(plan))}`;
+  return joined([hosts, startText(plan, hasAction(plan, 'raise-quota'))], ', if you ');
 }
 
-function subjectOf({ answer: { question }, jobs: pace, order, managed }: AnsweredPlan): Subject {
-  const { nodes, jobs } = question;
+function subjectOf(plan: AnsweredPlan): Subject {
+  const { jobs: pace, order, managed } = plan;
+  const { nodes, jobs } = plan.answer.question;
   const system = pace?.pipeline?.system.replace(/^./, (letter) => letter.toUpperCase()) ?? 'CI';
   const counts = [
     nodes !== undefined && pluralize(nodes, 'node'),
@@ -90,24 +92,26 @@ function subjectOf({ answer: { question }, jobs: pace, order, managed }: Answere
   ];
   const load = joined(counts, ' with ') || (order.sizing.isMeasured ? 'the database' : 'the workload');
   return {
-    text: `${load}${managed ? ` on ${MANAGED_SERVICES[managed].title}` : ''}`,
+    text: joined([load, managed && `on ${MANAGED_SERVICES[managed].title}`, presentSizeText(plan)], ' '),
     isPlural: (nodes ?? jobs ?? 1) !== 1,
   };
 }
 
-/** What a new cluster must be started with, by the code of the action. */
+/** What a new cluster must be started with, by the code of the action. The quota comes from its row. */
 const FIRST_SETTINGS: Readonly<Partial<Record<string, string>>> = {
-  'raise-quota': 'quota',
-  'snapshot-count': 'snapshot count',
-  'auto-compact': 'compaction interval',
-  'shorter-retention': 'history retention',
+  'snapshot-count': 'a lower snapshot count',
+  'auto-compact': 'auto-compaction',
+  'shorter-retention': 'a shorter retention',
 };
 
-function listFirstSettings(plan: AnsweredPlan): string[] {
-  // An order is sized for the recommended quota, also if the default would last.
-  const quota = findRow(plan, 'quotaBytes')!.basis === 'recommended' ? ['raise-quota'] : [];
-  const ids = new Set([...quota, ...plan.answer.actions.map(({ id }) => id)]);
-  return [...ids].flatMap((id) => FIRST_SETTINGS[id] ?? []);
+/** Empty if there is nothing to set. */
+function startText(plan: AnsweredPlan, setsQuota: boolean): string {
+  const { has } = findRow(plan, 'quotaBytes')!;
+  const settings = [
+    ...(setsQuota ? [`a quota of ${formatBytes(has!)}`] : []),
+    ...plan.answer.actions.flatMap(({ id }) => FIRST_SETTINGS[id] ?? []),
+  ];
+  return settings.length > 0 ? `start etcd with ${listText(settings)}` : '';
 }
 
 /** `30 GiB of gp3`, with the IOPS and throughput that must be provisioned beyond what the type includes. */
@@ -123,14 +127,25 @@ function volumeText(plan: AnsweredPlan): string {
   return joined([`${size} of ${product}`, joined(limits, ' and ')], ' at ');
 }
 
+/** The host without the default that decides its size. */
+function otherHostText(plan: AnsweredPlan): string | undefined {
+  const { guess } = plan.answer;
+  const nameOf = (host: HostChoice): string => host.type ?? sizeText(host);
+  if (guess?.host === undefined || nameOf(guess.host) === nameOf(orderedHost(plan))) return undefined;
+  const condition = guess.input === 'growth' ? 'without growth' : `if jobs last ${formatSeconds(guess.tried)}`;
+  return `${nameOf(guess.host)} ${condition}`;
+}
+
 function hostNoun({ answer }: AnsweredPlan): string {
   return answer.sharedHost ? 'control-plane host' : 'host';
 }
 
 /** A host for etcd alone can be a quarter of the size, so an order says if it leaves out the control plane. */
-function hostScopeText({ answer, host }: AnsweredPlan): string {
-  if (answer.sharedHost) return '';
-  return host!.controlPlane ? ' (or larger, if they also run kube-apiserver)' : ' for etcd alone';
+function hostScopeText({ answer, host }: AnsweredPlan, otherHost?: string): string {
+  const isAlone = answer.sharedHost === undefined;
+  const mayBeShared = isAlone && host!.controlPlane !== undefined;
+  const asides = joined([otherHost, mayBeShared && 'possibly larger, if they also run kube-apiserver'], '; ');
+  return `${isAlone && !mayBeShared ? ' for etcd alone' : ''}${asides && ` (${asides})`}`;
 }
 
 function orderedHostsText(plan: AnsweredPlan): string {
@@ -144,13 +159,14 @@ function orderedHostsText(plan: AnsweredPlan): string {
 /** A measurement can change the order, so it comes first. */
 function orderText(plan: AnsweredPlan, subject: Subject, unknowns: readonly string[]): string {
   const price = orderPricePerMonth(plan);
-  const settings = listFirstSettings(plan);
+  // An order is sized for the recommended quota, also if the default would last.
+  const start = startText(plan, findRow(plan, 'quotaBytes')!.basis === 'recommended');
   return [
     `for ${subject.text}${growthFactor(plan) > 1 ? ` ${horizonText(plan)}` : ''}`,
     unknowns.length > 0 ? `, ${joinClauses(unknowns)} first; then` : ',',
     ` order ${orderedHostsText(plan)} with ${volumeText(plan)}`,
     price === null ? '' : ` for about ${roundedMoney(price, plan)} per month`,
-    settings.length > 0 ? `, and set the ${listText(settings)}` : '',
+    start && `, and ${start}`,
   ].join('');
 }
 
@@ -176,6 +192,23 @@ function fitsText(plan: AnsweredPlan, subject: Subject): string {
   return `${subject.text} ${verb(subject, 'fit')}${scope}${toOrder} ${horizonText(plan)} (${joined(caveats, '; ')})`;
 }
 
+function withQuotaCaveats(plan: AnsweredPlan, problems: string): string {
+  return joined([problems, unexplainedText(plan), quotaRoomText(plan)], '; ');
+}
+
+/** If most of the data is unexplained, the steps for the quota may not remove the cause. */
+function unexplainedText(plan: AnsweredPlan): string | undefined {
+  const { unexplainedBytes = 0, liveBytes = 0, historyBytes = 0 } = plan.file ?? {};
+  if (findRow(plan, 'quotaBytes')!.state === 'fits' || unexplainedBytes <= liveBytes + historyBytes) return undefined;
+  return `${formatBytes(unexplainedBytes)} of the file is unexplained`;
+}
+
+/** A larger quota is harmful on a volume that cannot hold it, and no row says so if the volume's size is unknown. */
+function quotaRoomText(plan: AnsweredPlan): string | undefined {
+  if (!hasAction(plan, 'raise-quota') || findRow(plan, 'sizeBytes')) return undefined;
+  return `the larger quota needs ${formatBytes(plannedSize(plan).order.sizing.volumeBytes)} volumes`;
+}
+
 function basisText(plan: AnsweredPlan): string {
   const disk = shownDisk(plan);
   if (disk?.confidence === 'measured') return probeBasisText(disk);
@@ -190,6 +223,7 @@ function assumingText(plan: AnsweredPlan): string {
   const { guess, unscaledShare = 0 } = plan.answer;
   const assumptions = [
     guess && changesHeadline(plan, guess) && guessText(plan, guess),
+    retentionText(plan),
     vendorSizingText(plan),
     unscaledShare >= MIN_UNSCALED_SHARE &&
       `that ${formatPercent(unscaledShare)} of the database does not grow with the change`,
@@ -202,6 +236,13 @@ function changesHeadline(plan: AnsweredPlan, { open }: Guess): boolean {
   const isStillOpen = ({ resource, state }: AnswerRow): boolean =>
     state === 'fits' || open.some((row) => row.resource === resource && row.state === state);
   return isOrder(plan) || !plan.answer.rows.every(isStillOpen);
+}
+
+function retentionText({ jobs, answer }: AnsweredPlan): string | undefined {
+  const decides = answer.assumptions.some(({ id, isDeciding }) => id === 'keep-finished' && isDeciding);
+  return decides && jobs?.pipeline
+    ? `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)}`
+    : undefined;
 }
 
 /** Names the published sizing that the user's host falls short of. */

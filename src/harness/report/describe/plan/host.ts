@@ -18,6 +18,11 @@ export function givenHostFact(host: Host): Fact {
 
 const WITH_SETTING = 'with the lower snapshot count';
 
+/** Follows a size that assumes the recommended snapshot count. Empty if that saves no memory. */
+export function withSettingText({ host }: Plan): string {
+  return host?.untunedReserveBytes === undefined ? '' : ` ${WITH_SETTING}`;
+}
+
 /** The reservation holds without any setting that the plan does not require. */
 export function reservationText(plan: Plan): string | undefined {
   if (plan.host === undefined) return undefined;
@@ -47,12 +52,11 @@ export function controlPlaneFact(plan: Plan): Fact {
   const { host, horizon, answer } = plan;
   if (host?.controlPlane === undefined) return ['If shared', undefined];
   const { apiserverBytes, nodes, published } = host.controlPlane;
-  const setting = host.untunedReserveBytes === undefined ? '' : ` ${WITH_SETTING}`;
   const isInRows = findRow(plan, 'memoryBytes') !== undefined && (host.isGiven || answer?.sharedHost !== undefined);
   const sentences = [
     isInRows
       ? 'The host’s needs include the rest of the control plane.'
-      : `By ${formatMonth(horizon.until)}, etcd and the rest of the control plane need ${sizeText(host.controlPlane)}${setting}.`,
+      : `By ${formatMonth(horizon.until)}, etcd and the rest of the control plane need ${sizeText(host.controlPlane)}${withSettingText(plan)}.`,
     apiserverBytes !== undefined &&
       `kube-apiserver uses ${formatBytes(apiserverBytes)} (measured), which is assumed to grow with the cluster.`,
     nodes === 0

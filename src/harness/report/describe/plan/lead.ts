@@ -140,16 +140,17 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
   // A probed disk's row has its number of jobs, and so has the table of disks.
   if (jobLimit === undefined || jobLimit.resource === 'diskLoad' || plan.diskComparison) return undefined;
   const { jobs, resource, isLowerBound, afterSteps } = jobLimit;
+  const room = growthFactor(plan) > 1 ? `${plan.target ? '' : ' today'} with room for growth` : '';
   if (isLowerBound && jobs < question.jobs!)
     return resource === 'quotaBytes'
-      ? `At the high estimate, only ${pluralize(jobs, 'job')} would fit${growthFactor(plan) > 1 ? ' with room for growth' : ''}.`
+      ? `At the high estimate, only ${pluralize(jobs, 'job')} would fit${room}.`
       : undefined;
   if (isLowerBound && jobs >= 10 * question.jobs!)
     return isOrder(plan) ? undefined : 'Over ten times as many jobs fit.';
   const larger = isOrder(plan) && jobs > question.jobs! ? ', on larger hardware' : '';
-  if (isLowerBound) return `At least ${pluralize(jobs, 'job')} fit${larger}.`;
-  const room = growthFactor(plan) > 1 ? ' with room for growth' : '';
-  const asItIs = `Up to ${pluralize(jobs, 'job')} fit${room}, limited by ${limitText(plan, resource)}${larger}.`;
+  if (isLowerBound) return `At least ${pluralize(jobs, 'job')} fit${room}${larger}.`;
+  const upTo = jobs < question.jobs! && afterSteps === undefined ? 'Without the steps, up to' : 'Up to';
+  const asItIs = `${upTo} ${pluralize(jobs, 'job')} fit${room}, limited by ${limitText(plan, resource)}${larger}.`;
   return afterSteps ? `${asItIs} ${afterStepsText(afterSteps)}` : asItIs;
 }
 

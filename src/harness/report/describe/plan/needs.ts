@@ -23,8 +23,17 @@ export function nounOf({ resource, basis }: Named): string | undefined {
   return basis === 'instance' ? `instance ${noun}` : noun;
 }
 
-export function nounsText(rows: readonly Named[]): string {
+function nounsText(rows: readonly Named[]): string {
   return distinctText(rows.map((row) => nounOf(row)!));
+}
+
+/** `quota (which takes a shorter retention) and IOPS`. More of the resource is the remedy that goes without saying. */
+export function shortagesText(plan: AnsweredPlan, rows: readonly AnswerRow[]): string {
+  const texts = rows.map((row) => {
+    const remedy = needsText(plan, row);
+    return remedy === AMOUNTS[row.resource]![1] ? nounOf(row)! : `${nounOf(row)!} (which takes ${remedy})`;
+  });
+  return distinctText(texts);
 }
 
 /** The settings and the cleanups that resolve a row, by the code of their action. */

@@ -123,8 +123,10 @@ export function forecastText(plan: Plan): string | undefined {
     return `Growing at ${rate}, the estimate stays below ${alertText(plan, chartedQuotaBytes(plan))} through ${formatMonth(horizon.until)}.`;
   const growing = isRecommended ? `With the recommended quota and growth of ${rate}` : `Growing at ${rate}`;
   const worstCase = earliest && earliest !== fullMonth ? ` (worst case: ${earliest})` : '';
+  const alerts =
+    alertMonth !== undefined && alertMonth !== 'now' ? `reaches the alert threshold in ${alertMonth}, and ` : '';
   if (fullMonth !== undefined)
-    return `${growing}, the database fills the ${formatBytes(outlook.quotaBytes)} quota in ${fullMonth}${worstCase}.`;
+    return `${growing}, the database ${alerts}fills the ${formatBytes(outlook.quotaBytes)} quota in ${fullMonth}${worstCase}.`;
   return alertMonth === undefined
     ? `${growing}, the estimate stays below ${alertText(plan)} for more than ${years} years.`
     : `${growing}, the database reaches ${alertText(plan)} ${alertMonth === 'now' ? 'now' : `in ${alertMonth}`}.`;

@@ -6,7 +6,8 @@ import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { isOrder } from './coverage.ts';
-import { type DatedNeed, dueDay, isShortToday, listDatedNeeds, nounOf, nounsText } from './needs.ts';
+import { isDueNow } from './growth.ts';
+import { type DatedNeed, dueDay, isShortToday, listDatedNeeds, nounOf, shortagesText } from './needs.ts';
 
 export interface Subject {
   readonly text: string;
@@ -22,13 +23,13 @@ export function verb({ isPlural }: Subject, plural: string, singular = `${plural
 
 function predicateForToday(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
   const short = rows.filter((row) => isShortToday(plan, row));
-  return short.length > 0 ? [`${verb(subject, 'are', 'is')} short of ${nounsText(short)}`] : [];
+  return short.length > 0 ? [`${verb(subject, 'are', 'is')} short of ${shortagesText(plan, short)}`] : [];
 }
 
 /** `need more IOPS now, then a larger quota by Jan 2028` */
 function predicateForNeeds(plan: AnsweredPlan, needs: readonly DatedNeed[], subject: Subject): string[] {
   const firstDay = plan.target ? 'before the change' : 'now';
-  const deadlineOf = ({ day }: DatedNeed): string => (day === plan.horizon.from ? firstDay : `by ${formatMonth(day)}`);
+  const deadlineOf = ({ day }: DatedNeed): string => (isDueNow(plan, day) ? firstDay : `by ${formatMonth(day)}`);
   const dated = [...new Set(needs.map(deadlineOf))].map((deadline) => {
     const due = needs.filter((need) => deadlineOf(need) === deadline);
     return `${listText(due.map(({ need }) => need))} ${deadline}`;
@@ -123,9 +124,12 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
   const faults = lacking.flatMap((row) => faultClause(plan, row));
   const unknowns = listUnknownClauses(plan, rows);
   const needs = listDatedNeeds(plan, amounts);
+  const shortages = predicateForToday(plan, amounts, subject);
+  // Without `also`, the needs would read as the remedy for the shortages.
+  const also = shortages.length > 0 ? 'also ' : '';
   const predicates = [
-    ...predicateForToday(plan, amounts, subject),
-    ...predicateForNeeds(plan, needs, subject),
+    ...shortages,
+    ...predicateForNeeds(plan, needs, subject).map((predicate) => `${also}${predicate}`),
     ...predicateForShortage(amounts),
     ...predicateForCredits(amounts, subject),
     ...predicateForMaxQuota(plan, amounts, subject),
@@ -133,7 +137,7 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
   ];
   if (predicates.length === 0) return [...faults, ...unknowns];
   const days = [...rows.filter(({ day }) => day !== null).map(dueDay), ...needs.map(({ day }) => day)];
-  const fitsToday = subject !== THE_CLUSTER && !days.includes(plan.horizon.from);
+  const fitsToday = subject !== THE_CLUSTER && !days.some((day) => isDueNow(plan, day));
   const start = fitsToday ? `${verb(subject, 'fit')} ${plan.target ? 'at first' : 'today'}, but ` : '';
   return [`${subject.text} ${start}${joinClauses(predicates)}`, ...faults, ...unknowns];
 }

@@ -20,7 +20,7 @@ import {
 import { ifKnown, midSentence, roughly, joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
 import { coversDisk, coversInstance, hasAction } from './coverage.ts';
-import { controlPlaneFact, givenHostFact, reservationText } from './host.ts';
+import { controlPlaneFact, givenHostFact, reservationText, withSettingText } from './host.ts';
 import { speedText } from './volume.ts';
 import { evictionText } from '../settings/setting-rows.ts';
 
@@ -101,17 +101,20 @@ function memoryFact(plan: Plan): Fact {
 /** The host requirements, independent of the instance type. */
 function hostText(plan: Plan): string {
   const { order, machineMemoryBytes } = plannedSize(plan);
+  return `${order.cpus} vCPUs, ${formatBytes(machineMemoryBytes)} of memory${withSettingText(plan)}, and ${hostDiskText(plan)}`;
+}
+
+function hostDiskText(plan: Plan): string {
+  const { order } = plannedSize(plan);
   const { enduranceBytes } = order.machine ?? {};
-  const disk =
-    enduranceBytes === undefined
-      ? `sustained disk performance of ${speedText(plan, order.sustained ?? order)} (with fast maintenance)`
-      : `a drive with power-loss protection, rated for ${terabytes(enduranceBytes)}W over ${DRIVE_YEARS} years`;
-  return `${order.cpus} vCPUs, ${formatBytes(machineMemoryBytes)} of memory, and ${disk}`;
+  return enduranceBytes === undefined
+    ? `sustained disk performance of ${speedText(plan, order.sustained ?? order)} (with fast maintenance)`
+    : `a drive with power-loss protection, rated for ${terabytes(enduranceBytes)}W over ${DRIVE_YEARS} years`;
 }
 
 function instanceFact(plan: Plan): Fact {
   if (plan.host?.isGiven) return givenHostFact(plan.host);
-  if (!coversInstance(plan)) return ['Host', `For etcd alone: ${hostText(plan)}`];
+  if (!coversInstance(plan)) return ['Host', `For etcd alone, in a common size: ${hostText(plan)}`];
   const { machine } = plannedSize(plan).order;
   const { instance } = machine ?? {};
   const others = choicesText(machine?.types.slice(1) ?? []);
@@ -120,9 +123,9 @@ function instanceFact(plan: Plan): Fact {
   const sentences = [
     sharedType && sharedType !== instance?.type && `${sharedType} for the whole control plane`,
     instance
-      ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)}), for etcd alone`
-      : `For etcd alone: ${hostText(plan)}`,
-    instance && `Any type works that has ${hostText(plan)}${others && `, such as ${others}`}`,
+      ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)}), for ${sharedType === instance.type ? 'the whole control plane' : 'etcd alone'}`
+      : `For etcd alone, in a common size: ${hostText(plan)}`,
+    instance && `Any type of this size works that has ${hostDiskText(plan)}${others && `, such as ${others}`}`,
     hasNoType && `Check which ${PROVIDERS[machine.provider].title} instance types support this`,
   ].filter(Boolean);
   return [instance ? 'Instance' : 'Host', sentences.join('. ') + (sentences.length > 1 ? '.' : '')];

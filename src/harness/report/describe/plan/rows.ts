@@ -7,7 +7,8 @@ import { formatBytes, formatCount, formatMonth, formatMs, formatNumber, pluraliz
 import type { Mark } from '../../blocks.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { hostText, roundedMoney } from './cost.ts';
-import { growthFactor } from './growth.ts';
+import { isOrder } from './coverage.ts';
+import { growthFactor, isDueNow } from './growth.ts';
 import { formatAvailable, formatResource } from './volume.ts';
 
 export function hasAnswer<Of extends Plan>(plan: Of): plan is Of & AnsweredPlan {
@@ -116,14 +117,15 @@ export function columnTitles(plan: AnsweredPlan): Record<'has' | 'today', string
 export function actionText(plan: AnsweredPlan, action: AnswerAction): string {
   const { id, day, text, addedPricePerMonth } = action;
   const sentences = [
-    `${day === plan.horizon.from ? firstDayText(plan) : `By ${formatMonth(day)}`}: ${midSentence(text)}`,
+    `${isDueNow(plan, day) ? firstDayText(plan, action) : `By ${formatMonth(day)}`}: ${midSentence(text)}`,
     addedPricePerMonth !== undefined && priceText(plan, addedPricePerMonth),
     id === 'larger-host' && interimText(plan),
   ];
   return joined(sentences, ' ');
 }
 
-function firstDayText(plan: AnsweredPlan): string {
+function firstDayText(plan: AnsweredPlan, { kind }: AnswerAction): string {
+  if (isOrder(plan) && !plan.isQuotaFull && kind === 'setting') return 'At setup';
   return plan.target !== undefined && !plan.isQuotaFull ? 'Before the change' : 'Now';
 }
 

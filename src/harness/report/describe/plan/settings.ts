@@ -47,7 +47,7 @@ export function summarySettings(plan: AnsweredPlan): Fact[] {
   const omitted = ['Verify', 'Compaction', ...(hasAction(plan, 'snapshot-count') ? ['Snapshots'] : [])];
   return settingsFacts(plan, true).flatMap(([name, text]): Fact[] => {
     if (name !== 'Quota') return omitted.includes(name) ? [] : [[name, text]];
-    return [[name, optional ?? (isAheadOfNeed(plan) ? text : undefined)]];
+    return [[name, optional]];
   });
 }
 
