@@ -197,6 +197,13 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 250 --database-size 5GiB --quota 8GiB --growth 3%', /; [\d.]+ GiB of the file is unexplained/],
     ['--nodes 250 --database-size 1GiB --quota 8GiB --cpus 2 --memory 4GiB', /^(?!.*unexplained).* memory/],
     ['--nodes 220 --jobs 120 --instance m5.large --disk gp3:20GiB --growth 5%', /count and hosts with more .* now/],
+    [
+      '--object keys=100000:5kB:1/s --quota 2GiB --growth 8%',
+      /^The workload needs compaction now, then a larger quota by/,
+    ],
+    ['--nodes 5000 --provider aws', /; start etcd with a quota of 8 GiB and a lower snapshot count/],
+    ['--database-size 7.9GiB --provider eks', /^(?!.*unexplained)/],
+    ['--object keys=10000:50kB:20/s --auto-compaction-retention 24h --quota 2GiB', /^(?!.*maximum)/],
     ['--nodes 200 --provider aws --dedicated-host', /order 3 × \S+ hosts for etcd alone with/],
     ['--jobs 200 --disk nvme,gp3,io2', /gp3 is the cheapest .*\(modeled; nvme would need a probe\)/],
     [
@@ -204,7 +211,7 @@ describe('a headline that is quoted alone', () => {
       /^100 nodes with 150 CI jobs need a lower snapshot count now, then hosts with more memory by/,
     ],
     ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
-    ['--nodes 400 --jobs 700 --provider eks --growth 60%/year', /less load \(or a larger tier\) by/],
+    ['--nodes 400 --jobs 700 --provider eks --growth 60%/year', /less load or a larger tier by/],
   ])('has what a reader needs to act on `%s`', async (options, expected) => {
     expect((await plan(options)).text.replaceAll('\u00a0', ' ')).toMatch(expected);
   });
@@ -224,11 +231,12 @@ describe('the lower snapshot count', () => {
   it.each([
     ['--nodes 300 --jobs 100', true],
     ['--nodes 500', undefined],
+    ['--nodes 300 --growth 8%', undefined],
   ])('is no step for %s, whose larger host comes first and is large enough without it', async (load, onlySetting) => {
     const result = await plan(`${load} --disk gp3 --instance m5.xlarge`);
     expect(row(result, 'memoryBytes').needsOnlySetting).toBe(onlySetting);
     expect(ids(result)).toEqual(['larger-host']);
-    expect(result.text).toMatch(/need hosts with more memory and vCPUs (now|by \w+ \d{4}), assuming/);
+    expect(result.text).toMatch(/need hosts with more memory and vCPUs (now|by \w+ \d{4}), (and would|assuming)/);
     expect(ids(await plan(`${load} --disk gp3 --instance ${result.host.next.type}`))).toEqual([]);
   });
 
@@ -240,6 +248,32 @@ describe('the lower snapshot count', () => {
     const months = Math.floor((Date.parse(day) - Date.parse(result.horizon.from)) / (31 * 86_400_000));
     expect(ids(await plan(`${options} --months ${months}`))).toEqual([]);
     expect(ids(await plan(`${options} --months ${months + 2}`))).toContain('snapshot-count');
+  });
+
+  it('stays a step if the larger host has no more memory', async () => {
+    const result = await plan('--nodes 280 --jobs 60 --cpus 2 --memory 16GiB --growth 6% --months 12');
+    expect(ids(result)).toEqual(['larger-host', 'snapshot-count']);
+  });
+
+  const LARGE_VALUES = '--object keys=2000:100kB:5/s --auto-compaction-retention 5m --growth 8% --cpus 4';
+
+  it('is due with a raise of the quota, if the volume that the raise names assumes it', async () => {
+    const result = await plan(`${LARGE_VALUES} --quota 2GiB --memory 128GiB`);
+    expect(action(result, 'snapshot-count').day).toBe(action(result, 'raise-quota').day);
+    expect(result.text).toContain('a larger quota and a lower snapshot count');
+  });
+
+  it('is due on the first of the days on which the volume and the memory need it', async () => {
+    const dueDay = async (hardware) =>
+      action(await plan(`${LARGE_VALUES} --quota 8GiB ${hardware}`), 'snapshot-count').day;
+    const forSpace = await dueDay('--memory 128GiB --disk gp3:25GiB');
+    expect(forSpace < (await dueDay('--memory 88GiB'))).toBe(true);
+    expect(await dueDay('--memory 88GiB --disk gp3:25GiB')).toBe(forSpace);
+  });
+
+  it('is not assumed by the reservation before it is due', async () => {
+    const result = await plan(`${LARGE_VALUES} --quota 8GiB --memory 88GiB`);
+    expect(await summary(result)).toContain(`Reserve ${result.host.untunedReserveBytes / GIB} GiB for etcd (`);
   });
 
   it('is not assumed by the reservation or an unchecked host, unless it is a step', async () => {
@@ -277,6 +311,12 @@ describe('the body of a report', () => {
     const text = await details('--object sessions=200000:1kB:150/s --provider gcp');
     expect(text).toMatch(/1\. Now: probe .* 2\. At setup: enable auto-compaction/);
     expect(text).not.toContain('observed');
+  });
+
+  it('asks for no probe, and shows no minimum above the need, just because the database is unknown', async () => {
+    const options = '--nodes 60 --jobs 250 --set system=argo --disk gp2:100GiB';
+    expect((await plan(options)).answer.actions.map(({ id }) => id)).toEqual(['measure-database', 'upgrade-volume']);
+    expect(await details(options)).toMatch(/Volume 10 GiB 4\.\d+ GiB 100 GiB/);
   });
 
   it('has one probe command', async () => {

@@ -10,14 +10,10 @@ import { listVolumeActions } from './volume-actions.ts';
 
 export function listActions(parts: PlanParts, rows: Rows): Action[] {
   const { quota, volume, host, others } = rows;
+  const changes = [...listQuotaActions(parts, quota), ...(volume ? listVolumeActions(parts, volume) : [])];
   const hostActions = host ? listHostActions(parts, host) : [];
-  const actions = [
-    ...listQuotaActions(parts, quota),
-    ...(volume ? listVolumeActions(parts, volume) : []),
-    ...listSnapshotActions(parts, rows, hostActions),
-    ...hostActions,
-    ...listOtherActions(others),
-  ];
+  const settings = listSnapshotActions(parts, rows, [...changes, ...hostActions]);
+  const actions = [...changes, ...settings, ...hostActions, ...listOtherActions(others)];
   const comesFirst = parts.isOrder ? canChangeOrder : addsSpace;
   return actions.sort((a, b) => a.day.localeCompare(b.day) || Number(comesFirst(b)) - Number(comesFirst(a)));
 }

@@ -5,9 +5,13 @@ import { readState } from '../../judge/plan/gauges.ts';
 import { lacksEvidence } from '../../judge/plan/host.ts';
 import type { HostChoice } from '../../results/plan-answer.ts';
 import { findInterimHost, largerHost, withPrice } from '../limits/host-choice.ts';
+import { findFirstDay } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
 import type { HostRows } from './host-rows.ts';
 import { earliestDueDay, isLacking, readRow, type Row } from './row.ts';
+
+/** Without `lastsUntil`, the host must last through the horizon. */
+type OfferedHost = HostChoice & { readonly lastsUntil?: string };
 
 export function listHostActions(parts: PlanParts, rows: HostRows): Action[] {
   return [...listMeasurements(parts, rows), ...listMoves(parts, [...rows.size, ...rows.disk])];
@@ -40,15 +44,19 @@ function listMoves(parts: PlanParts, rows: readonly Row[]): Action[] {
     pricePerMonth === undefined || ownPrice === undefined ? undefined : pricePerMonth - ownPrice;
   const smaller = findInterimHost(parts, to);
   const interim = smaller && { ...smaller, ...definedOf({ addedPricePerMonth: addedPriceOf(smaller) }) };
-  const covered = rows.find((row) => replacesSetting(parts, smaller ?? to, due.day, row));
+  const covered = rows.find((row) => replacesSetting(parts, smaller ? [smaller, to] : [to], due.day, row));
   const lacks = rows.filter((row) => isLacking(row) || row === covered).map(({ resource }) => resource);
   const replacesSnapshotCount = covered !== undefined;
   return [{ id: 'larger-host', lacks, to, addedPrice: addedPriceOf(to), interim, replacesSnapshotCount, ...due }];
 }
 
-/** Whether a host that arrives on `day` has the memory for the cluster's own snapshot count, before the current host runs out. */
-function replacesSetting(parts: PlanParts, { memoryBytes }: HostChoice, day: string, row: Row): boolean {
-  if (row.resource !== 'memoryBytes' || row.tunedGauge === undefined) return false;
-  const untuned = readRow(row.gauge!, row.basis, parts);
-  return day < untuned.dueDay && memoryBytes >= untuned.atHorizon!;
+/** Whether the hosts arrive before the current one runs out of memory with the cluster's own snapshot count, and last without the setting. */
+function replacesSetting(parts: PlanParts, hosts: readonly OfferedHost[], day: string, row: Row): boolean {
+  const { gauge, tunedGauge, basis, resource } = row;
+  if (resource !== 'memoryBytes' || tunedGauge === undefined) return false;
+  const lasts = ({ memoryBytes, lastsUntil }: OfferedHost): boolean => {
+    const endDay = findFirstDay((use) => gauge!.need!(use) > memoryBytes, parts.hardware.axes, parts.forecast);
+    return endDay === null || (lastsUntil !== undefined && endDay >= lastsUntil);
+  };
+  return day < readRow(gauge!, basis, parts).dueDay && hosts.every(lasts);
 }

@@ -6,26 +6,40 @@ import type { PlanParts } from '../parts.ts';
 import { readRow, type Row } from './row.ts';
 import { allRows, type Rows } from './rows.ts';
 
-/** The lower snapshot count is an action only if a row depends on it, or the size of a purchase does. */
-export function listSnapshotActions(parts: PlanParts, rows: Rows, hostActions: readonly Action[]): Action[] {
+type Due = Pick<Action, 'resource' | 'day'>;
+
+/** The lower snapshot count is an action only if a row depends on it, or the size that one of the `others` names does. */
+export function listSnapshotActions(parts: PlanParts, rows: Rows, others: readonly Action[]): Action[] {
   const { sizing } = parts.hardware.needs.order;
   if (sizing.replacedSnapshotCount === undefined) return [];
-  const isSizedForIt = ({ resource }: Row): boolean =>
-    resource === 'memoryBytes' ? needsLowerSnapshotCount(parts) : needsShorterWal(sizing);
-  const dependsOnIt = (row: Row): boolean =>
-    row.needsOnlySetting ?? ((parts.isOrder || row.state !== 'fits') && isSizedForIt(row));
-  const savesMemory = !hostActions.some((action) => action.id === 'larger-host' && action.replacesSnapshotCount);
-  const dependent = allRows(rows)
-    .filter(({ resource }) => resource === 'sizeBytes' || (resource === 'memoryBytes' && savesMemory))
-    .filter(dependsOnIt);
-  const resource = dependent.at(-1)?.resource;
+  const reasons = [...findDueForSpace(parts, rows, others), ...findDueForMemory(parts, rows, others)];
+  const resource = reasons.at(-1)?.resource;
   if (resource === undefined) return [];
-  const day = dependent.map((row) => findDueDay(parts, row)).sort()[0]!;
+  const day = reasons.map((reason) => reason.day).sort()[0]!;
   const saves = resource === 'memoryBytes' ? 'memory' : 'disk space';
   return [{ id: 'snapshot-count', needed: sizing.snapshotCount, resource, saves, day }];
 }
 
-/** The day on which the row loses its margin with the cluster's own snapshot count. */
-function findDueDay(parts: PlanParts, { gauge, basis }: Row): string {
-  return parts.isOrder ? parts.forecast.today : readRow(gauge!, basis, parts).dueDay;
+/** If the volume's size is unknown, a raise of the quota names the size that it requires. */
+function findDueForSpace(parts: PlanParts, rows: Rows, others: readonly Action[]): Due[] {
+  const isSizedForIt = needsShorterWal(parts.hardware.needs.order.sizing);
+  const row = allRows(rows).find(({ resource }) => resource === 'sizeBytes');
+  if (row) return findDueForRow(parts, row, isSizedForIt);
+  return isSizedForIt
+    ? others.filter((action) => action.id === 'free-space' && action.remedy.id === 'raise-quota')
+    : [];
+}
+
+function findDueForMemory(parts: PlanParts, rows: Rows, others: readonly Action[]): Due[] {
+  const row = allRows(rows).find(({ resource }) => resource === 'memoryBytes');
+  const isReplaced = others.some((action) => action.id === 'larger-host' && action.replacesSnapshotCount);
+  return row && !isReplaced ? findDueForRow(parts, row, needsLowerSnapshotCount(parts)) : [];
+}
+
+/** The setting is due when the row loses its margin with the cluster's own snapshot count. */
+function findDueForRow(parts: PlanParts, row: Row, isSizedForIt: boolean): Due[] {
+  const { resource, state, needsOnlySetting, gauge, basis } = row;
+  if (parts.isOrder) return isSizedForIt ? [{ resource, day: parts.forecast.today }] : [];
+  const dependsOnIt = needsOnlySetting ?? (state !== 'fits' && isSizedForIt);
+  return dependsOnIt ? [{ resource, day: readRow(gauge!, basis, parts).dueDay }] : [];
 }

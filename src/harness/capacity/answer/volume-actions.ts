@@ -3,6 +3,7 @@ import { GIB } from '../../../common/base/byte-units.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { parseVolumeName } from '../../../common/disk-models/index.ts';
 import type { Action, Step } from '../../judge/plan/answer.ts';
+import { ownVerdict } from '../../judge/plan/chosen.ts';
 import type { JudgedDiskOption } from '../../judge/plan/computed.ts';
 import type { Resources } from '../../results/run/index.ts';
 import type { PlanParts } from '../parts.ts';
@@ -44,7 +45,10 @@ function isOwned({ hardware }: PlanParts, { disk }: VolumeRows): boolean {
 function measureSuccessor(parts: PlanParts, rows: VolumeRows, change: Step): Step | undefined {
   const { order, disks } = parts.hardware.needs;
   const upgraded = order.present && disks[1];
-  if (upgraded) return upgraded.verdict === 'pass' ? undefined : { id: 'probe-new-volume', diskName: upgraded.name };
+  if (upgraded) {
+    const { verdict, ruling, name: diskName } = upgraded;
+    return ownVerdict({ verdict, reason: ruling.id }) === 'pass' ? undefined : { id: 'probe-new-volume', diskName };
+  }
   // The step that asks for a faster volume includes its probe.
   return change.id === 'faster-volume' ? undefined : measure(parts, rows);
 }

@@ -66,6 +66,11 @@ export function downgradePass(offer: JudgedDiskOption): JudgedDiskOption {
   return offer.verdict === 'pass' ? { ...offer, verdict, ruling: { id: 'beyond-limits', verdict } } : offer;
 }
 
+/** A cluster that outgrows etcd does so on any disk, so that is no finding about this one. */
+export function ownVerdict({ verdict, reason }: { verdict: Verdict; reason?: string | undefined }): Verdict {
+  return reason === 'beyond-limits' ? 'pass' : verdict;
+}
+
 /** The longest fsync of the disk that the plan's timeouts are for. */
 export function longestPlannedSyncMs(plan: PlanWithOrder): number {
   return shownDisk(plan)?.longestSyncMs ?? 0;
@@ -75,7 +80,10 @@ export function longestPlannedSyncMs(plan: PlanWithOrder): number {
 export function keptSizing(plan: Plan): Sizing | undefined {
   const { sizing, present } = plannedSize(plan).order;
   const quota = plan.answer?.rows.find(({ resource }) => resource === 'quotaBytes');
-  if (quota?.state !== 'fits') return undefined;
+  const sizeNeed = plan.answer?.rows.find(({ resource }) => resource === 'sizeBytes')?.atHorizon ?? Infinity;
+  // Until a measurement decides on a raise, the volume's row is for the user's quota too.
+  const isUndecided = quota?.state === 'unknown' && sizeNeed < sizing.minVolumeBytes;
+  if (quota?.state !== 'fits' && !isUndecided) return undefined;
   // A new volume is sized for the recommended quota, unless the user has stated theirs.
   const keptBytes = equalizedQuota(sizing) ?? (present && quota.has);
   return keptBytes && keptBytes < sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes: keptBytes }) : undefined;

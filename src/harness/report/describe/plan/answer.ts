@@ -78,7 +78,7 @@ function earlyText({ answer: { rows, actions } }: AnsweredPlan): string | false 
 
 /** The row of a resource that is lacking even with the lower snapshot count shows the need with that setting. */
 function tunedText({ answer: { rows, actions } }: AnsweredPlan): string | false {
-  const step = actions.find(({ id }) => id === 'snapshot-count');
+  const step = actions.find(({ id, resource }) => id === 'snapshot-count' && resource !== 'quotaBytes');
   const isTuned = rows.some((row) => row.resource === step?.resource && row.state !== 'fits' && !row.needsOnlySetting);
   return isTuned && 'The needs in the table assume the lower snapshot count.';
 }

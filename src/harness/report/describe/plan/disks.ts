@@ -1,7 +1,7 @@
 /** The disk comparison of a plan. */
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { publishedMeasurements, throughputText } from '../../../../common/disk-models/index.ts';
-import { recommendedDisk, plannedSize, currentVolume } from '../../../judge/plan/chosen.ts';
+import { recommendedDisk, plannedSize, currentVolume, ownVerdict } from '../../../judge/plan/chosen.ts';
 import { isProbablySlow, isRecommendable } from '../../../judge/plan/fit.ts';
 import { isDriveClass } from '../../../judge/plan/volume.ts';
 import { VALIDATED_SIZES } from '../../../judge/plan/limits.ts';
@@ -67,11 +67,6 @@ function asCompared(plan: Plan, disk: DiskOption): DiskOption {
   return compared
     ? { ...disk, name: compared.label, iops: compared.iops, pricePerMonth: compared.pricePerMonth }
     : disk;
-}
-
-/** A cluster that outgrows etcd does so on any disk, so that is no finding about this one. */
-function ownVerdict({ reason, verdict }: DiskOption): Verdict {
-  return reason === 'beyond-limits' ? 'pass' : verdict;
 }
 
 function sustainsText(plan: ComparingPlan, { sustains, iops, isSearched }: ComparedDisk, disk: DiskOption): string {

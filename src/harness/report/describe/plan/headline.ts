@@ -2,6 +2,7 @@
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
 import { formatBytes, formatCount, formatPercent, formatSeconds, pluralize } from '../../../format/figures.ts';
+import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { AnswerRow, Guess, HostChoice } from '../../../results/plan-answer.ts';
@@ -37,7 +38,10 @@ function answerText(plan: AnsweredPlan): string {
   if (asksWhichDisk(plan)) return diskAnswer(plan, withoutStop(diskChoiceText(plan)));
   const subject = subjectOf(plan);
   const isLacking = rows.some(({ state }) => state === 'tight' || state === 'short');
-  if (isLacking) return withQuotaCaveats(plan, problemsText(plan, rows, subject));
+  if (isLacking) {
+    const start = isOrder(plan) && startText(plan, findRow(plan, 'quotaBytes')!.basis === 'recommended');
+    return withQuotaCaveats(plan, joined([problemsText(plan, rows, subject), start], '; '));
+  }
   const unknowns = listUnknownClauses(plan, rows);
   if (isOrder(plan)) return `${orderText(plan, subject, unknowns)}${assumingText(plan)}`;
   const doubt = unknowns.length > 0 ? `, but ${joinClauses(unknowns)}${plan.target ? ' before the change' : ''}` : '';
@@ -54,7 +58,7 @@ function withoutStop(sentence: string): string {
 /** The assumptions qualify the first clause, which has the needs. */
 function problemsText(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string {
   const [first, ...rest] = listProblems(plan, rows, subject);
-  return first === undefined ? '' : joinClauses([`${first}${assumingText(plan)}`, ...rest]);
+  return first === undefined ? '' : joined([`${first}${assumingText(plan)}`, joinClauses(rest)], '; ');
 }
 
 function emergencyAnswer(plan: AnsweredPlan, finding: string): string {
@@ -70,7 +74,7 @@ function diskAnswer(plan: AnsweredPlan, choice: string): string {
   const hasChoice = plan.answer.rows.filter(isVolumeRow).every(({ state }) => state === 'fits');
   const setup = isOrder(plan) && hasChoice ? conditionsText(plan) : '';
   const problems = problemsText(plan, others, THE_CLUSTER);
-  if (problems !== '') return `${choice}${setup}, but ${problems}`;
+  if (problems !== '') return withQuotaCaveats(plan, `${choice}${setup}, but ${problems}`);
   return joined([`${choice}${setup}`, retentionText(plan)], ', assuming ');
 }
 
@@ -104,12 +108,15 @@ const FIRST_SETTINGS: Readonly<Partial<Record<string, string>>> = {
   'shorter-retention': 'a shorter retention',
 };
 
-/** Empty if there is nothing to set. */
+/** The settings for the rows that are not lacking, because the others name their own. Empty if there is nothing to set. */
 function startText(plan: AnsweredPlan, setsQuota: boolean): string {
   const { has } = findRow(plan, 'quotaBytes')!;
+  const actions = plan.answer.actions.filter(
+    ({ resource }) => !isAtLeast(findRow(plan, resource)?.state ?? 'fits', 'tight'),
+  );
   const settings = [
     ...(setsQuota ? [`a quota of ${formatBytes(has!)}`] : []),
-    ...plan.answer.actions.flatMap(({ id }) => FIRST_SETTINGS[id] ?? []),
+    ...actions.flatMap(({ id }) => FIRST_SETTINGS[id] ?? []),
   ];
   return settings.length > 0 ? `start etcd with ${listText(settings)}` : '';
 }
@@ -199,13 +206,15 @@ function withQuotaCaveats(plan: AnsweredPlan, problems: string): string {
 /** If most of the data is unexplained, the steps for the quota may not remove the cause. */
 function unexplainedText(plan: AnsweredPlan): string | undefined {
   const { unexplainedBytes = 0, liveBytes = 0, historyBytes = 0 } = plan.file ?? {};
-  if (findRow(plan, 'quotaBytes')!.state === 'fits' || unexplainedBytes <= liveBytes + historyBytes) return undefined;
+  // Without any objects, nothing could have explained the file.
+  const isMostlyUnexplained = liveBytes > 0 && unexplainedBytes > liveBytes + historyBytes;
+  if (findRow(plan, 'quotaBytes')!.state === 'fits' || !isMostlyUnexplained) return undefined;
   return `${formatBytes(unexplainedBytes)} of the file is unexplained`;
 }
 
 /** A larger quota is harmful on a volume that cannot hold it, and no row says so if the volume's size is unknown. */
 function quotaRoomText(plan: AnsweredPlan): string | undefined {
-  if (!hasAction(plan, 'raise-quota') || findRow(plan, 'sizeBytes')) return undefined;
+  if (!hasAction(plan, 'raise-quota') || isOrder(plan) || findRow(plan, 'sizeBytes')) return undefined;
   return `the larger quota needs ${formatBytes(plannedSize(plan).order.sizing.volumeBytes)} volumes`;
 }
 

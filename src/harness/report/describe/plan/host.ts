@@ -5,7 +5,8 @@ import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
-import { findRow, hasAction } from './coverage.ts';
+import { findRow } from './coverage.ts';
+import { isDueNow } from './growth.ts';
 
 export function sizeText({ cpus, memoryBytes }: HostSize): string {
   return `${pluralize(cpus, 'vCPU')} and ${formatBytes(memoryBytes)}`;
@@ -23,12 +24,13 @@ export function withSettingText({ host }: Plan): string {
   return host?.untunedReserveBytes === undefined ? '' : ` ${WITH_SETTING}`;
 }
 
-/** The reservation holds without any setting that the plan does not require. */
+/** The reservation holds from today on, so it assumes only a setting that is due now. */
 export function reservationText(plan: Plan): string | undefined {
   if (plan.host === undefined) return undefined;
   const { reserveBytes, untunedReserveBytes } = plan.host;
+  const isSetNow = plan.answer?.actions.some(({ id, day }) => id === 'snapshot-count' && isDueNow(plan, day));
   const amount =
-    untunedReserveBytes === undefined || hasAction(plan, 'snapshot-count')
+    untunedReserveBytes === undefined || isSetNow
       ? `${formatBytes(reserveBytes)} for etcd`
       : `${formatBytes(untunedReserveBytes)} for etcd (${formatBytes(reserveBytes)} ${WITH_SETTING})`;
   return `Reserve ${amount}, with no container limit.`;

@@ -52,25 +52,30 @@ const CHANGES: Readonly<Partial<Record<string, string>>> = {
 
 const SMALLER_DATABASE = 'a smaller database';
 
-function listNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
+/** What resolves a row. The quota can take several steps, each with its own date. */
+function listNeeds(plan: AnsweredPlan, row: AnswerRow): DatedNeed[] {
   // A search for objects to remove is a change too. A new cluster starts with the quota of its row.
   const isChange = ({ id, kind }: AnswerAction): boolean =>
     id === 'find-objects' || (kind !== 'measurement' && !(id === 'raise-quota' && row.basis === 'recommended'));
   const changes = plan.answer.actions.filter((action) => action.resource === row.resource && isChange(action));
-  if (row.resource === 'quotaBytes' && changes.length > 0) {
-    const steps = changes.filter(({ id }) => id !== 'larger-tier' || changes.length === 1);
-    const needs = steps.map(
-      ({ id, isConditional }) => `${isConditional ? 'possibly ' : ''}${CHANGES[id] ?? SMALLER_DATABASE}`,
-    );
-    // Reclaiming space is then only the first of the steps that shrink the database.
-    const main = needs.includes(SMALLER_DATABASE) ? needs.filter((need) => !need.endsWith('defragmentation')) : needs;
-    return steps.length < changes.length && doesTierLast(plan)
-      ? [`${distinctText(main)} (or ${CHANGES['larger-tier']})`]
-      : main;
-  }
-  if (row.needsOnlySetting) return [CHANGES['snapshot-count']!];
-  if (changes.some(({ id }) => id === 'shrink-file')) return [CHANGES['shrink-file']!];
-  return [AMOUNTS[row.resource]![1]];
+  if (row.resource === 'quotaBytes' && changes.length > 0) return listQuotaNeeds(plan, changes);
+  const day = dueDay(row);
+  if (row.needsOnlySetting) return [{ need: CHANGES['snapshot-count']!, day }];
+  const isFileTooLarge = changes.some(({ id }) => id === 'shrink-file');
+  return [{ need: isFileTooLarge ? CHANGES['shrink-file']! : AMOUNTS[row.resource]![1], day }];
+}
+
+function listQuotaNeeds(plan: AnsweredPlan, changes: readonly AnswerAction[]): DatedNeed[] {
+  const steps = changes.filter(({ id }) => id !== 'larger-tier' || changes.length === 1);
+  const needs = steps.map(({ id, isConditional, day }) => ({
+    need: `${isConditional ? 'possibly ' : ''}${CHANGES[id] ?? SMALLER_DATABASE}`,
+    day,
+  }));
+  // Reclaiming space is then only the first of the steps that shrink the database.
+  const shrinks = needs.some(({ need }) => need === SMALLER_DATABASE);
+  const main = shrinks ? needs.filter(({ need }) => !need.endsWith('defragmentation')) : needs;
+  if (steps.length === changes.length || !doesTierLast(plan)) return main;
+  return [{ need: `${distinctText(main.map(({ need }) => need))} or ${CHANGES['larger-tier']}`, day: steps[0]!.day }];
 }
 
 /** A larger tier replaces the other steps only if it lasts through the horizon. */
@@ -81,7 +86,7 @@ function doesTierLast({ outlook, horizon }: AnsweredPlan): boolean {
 }
 
 export function needsText(plan: AnsweredPlan, row: AnswerRow): string {
-  return distinctText(listNeeds(plan, row));
+  return distinctText(listNeeds(plan, row).map(({ need }) => need));
 }
 
 function distinctText(texts: readonly string[]): string {
@@ -107,9 +112,10 @@ export function listDatedNeeds(plan: AnsweredPlan, rows: readonly AnswerRow[]): 
   const moved = rows.filter((row) => isResolvedByMove(plan, row));
   const ofRows = rows
     .filter((row) => !isShortToday(plan, row) && !moved.includes(row))
-    .flatMap((row) => listNeeds(plan, row).map((need) => ({ need, day: dueDay(row) })));
+    .flatMap((row) => listNeeds(plan, row));
   const all = [...ofRows, ...listStepsWithoutRow(plan, rows), ...describeMove(plan, moved)];
-  all.sort((a, b) => a.day.localeCompare(b.day));
+  // Within a month, the hosts stay last, so that no other need reads as one of their properties.
+  all.sort((a, b) => a.day.slice(0, 7).localeCompare(b.day.slice(0, 7)));
   return all.filter(({ need }, i) => all.findIndex((other) => other.need === need) === i);
 }
 

@@ -58,7 +58,10 @@ function predicateForMaxQuota(plan: AnsweredPlan, rows: readonly AnswerRow[], su
   const { quotaBytes } = plannedSize(plan).order.sizing;
   const isBeyond = ({ resource, has, atHorizon }: AnswerRow): boolean =>
     resource === 'quotaBytes' && has! < quotaBytes && (atHorizon ?? 0) > quotaBytes;
-  return rows.some(isBeyond) ? [`${verb(subject, 'outgrow')} even the ${formatBytes(quotaBytes)} maximum quota`] : [];
+  const isMaximum = quotaBytes >= DEFAULT_THRESHOLDS.quotaMax.value;
+  return isMaximum && rows.some(isBeyond)
+    ? [`${verb(subject, 'outgrow')} even the ${formatBytes(quotaBytes)} maximum quota`]
+    : [];
 }
 
 function predicateForLimit(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
