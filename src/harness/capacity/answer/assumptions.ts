@@ -11,7 +11,7 @@ import type { Cluster } from '../estimate/cluster.ts';
 import { currentState } from '../estimate/current-state.ts';
 import { hasPipelines } from '../estimate/job-objects.ts';
 import type { PlanParts } from '../parts.ts';
-import { openPipelineParameters } from './quota-actions.ts';
+import { isQuotaRaise, openPipelineParameters } from './quota-actions.ts';
 import { unreadQuota } from './quota-row.ts';
 import type { HostRows } from './host-rows.ts';
 import { isLacking, type Row } from './row.ts';
@@ -26,7 +26,7 @@ export function listAssumptions(
   actions: readonly Action[],
   guess: Guess | undefined,
 ): Assumption[] {
-  const raisesQuota = actions.some((action) => action.id === 'free-space' && action.remedy.id === 'raise-quota');
+  const raisesQuota = actions.some(isQuotaRaise);
   const assumptions = [
     ...aboutQuota(parts, rows),
     ...aboutChange(parts),

@@ -18,6 +18,10 @@ export function openPipelineParameters({ workloads, options: { givenParameters =
   return PIPELINE_PARAMETERS.filter((name) => !givenParameters.includes(name) && isAssumed(name));
 }
 
+export function isQuotaRaise(action: Action): boolean {
+  return action.id === 'free-space' && action.remedy.id === 'raise-quota';
+}
+
 export function listQuotaActions(parts: PlanParts, row: QuotaRow): Action[] {
   const { forecast, fullest } = parts;
   const dueToday = (step: Step): Action => ({ ...step, resource: 'quotaBytes', day: forecast.today });

@@ -3,6 +3,7 @@ import type { Action } from '../../judge/plan/answer.ts';
 import { needsShorterWal } from '../../judge/sizing.ts';
 import { needsLowerSnapshotCount } from '../limits/host.ts';
 import type { PlanParts } from '../parts.ts';
+import { isQuotaRaise } from './quota-actions.ts';
 import { readRow, type Row } from './row.ts';
 import { allRows, type Rows } from './rows.ts';
 
@@ -25,9 +26,7 @@ function findDueForSpace(parts: PlanParts, rows: Rows, others: readonly Action[]
   const isSizedForIt = needsShorterWal(parts.hardware.needs.order.sizing);
   const row = allRows(rows).find(({ resource }) => resource === 'sizeBytes');
   if (row) return findDueForRow(parts, row, isSizedForIt);
-  return isSizedForIt
-    ? others.filter((action) => action.id === 'free-space' && action.remedy.id === 'raise-quota')
-    : [];
+  return isSizedForIt ? others.filter(isQuotaRaise) : [];
 }
 
 function findDueForMemory(parts: PlanParts, rows: Rows, others: readonly Action[]): Due[] {

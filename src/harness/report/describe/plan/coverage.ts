@@ -1,6 +1,6 @@
 /** What a plan's answer covers. The body of its report follows the rows, and offers no hardware that they leave out. */
 import { plannedSize } from '../../../judge/plan/chosen.ts';
-import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { Plan } from '../../../results/plan.ts';
 
 const DISK_RESOURCES: readonly AnswerResource[] = [
@@ -17,8 +17,12 @@ export function findRow({ answer }: Plan, resource: AnswerResource): AnswerRow |
   return answer?.rows.find((row) => row.resource === resource);
 }
 
-export function hasAction({ answer }: Plan, id: string): boolean {
-  return answer?.actions.some((action) => action.id === id) ?? false;
+export function findAction({ answer }: Plan, id: string): AnswerAction | undefined {
+  return answer?.actions.find((action) => action.id === id);
+}
+
+export function hasAction(plan: Plan, id: string): boolean {
+  return findAction(plan, id) !== undefined;
 }
 
 /** Whether the user's quota fits, although the plan recommends a larger one. */

@@ -39,7 +39,7 @@ function answerText(plan: AnsweredPlan): string {
   const subject = subjectOf(plan);
   const isLacking = rows.some(({ state }) => state === 'tight' || state === 'short');
   if (isLacking) {
-    const start = isOrder(plan) && startText(plan, findRow(plan, 'quotaBytes')!.basis === 'recommended');
+    const start = isOrder(plan) && orderStartText(plan);
     return withQuotaCaveats(plan, joined([problemsText(plan, rows, subject), start], '; '));
   }
   const unknowns = listUnknownClauses(plan, rows);
@@ -121,6 +121,11 @@ function startText(plan: AnsweredPlan, setsQuota: boolean): string {
   return settings.length > 0 ? `start etcd with ${listText(settings)}` : '';
 }
 
+/** An order is sized for the recommended quota, also if the default would last. */
+function orderStartText(plan: AnsweredPlan): string {
+  return startText(plan, findRow(plan, 'quotaBytes')!.basis === 'recommended');
+}
+
 /** `30 GiB of gp3`, with the IOPS and throughput that must be provisioned beyond what the type includes. */
 function volumeText(plan: AnsweredPlan): string {
   const disk = shownDisk(plan)!;
@@ -166,8 +171,7 @@ function orderedHostsText(plan: AnsweredPlan): string {
 /** A measurement can change the order, so it comes first. */
 function orderText(plan: AnsweredPlan, subject: Subject, unknowns: readonly string[]): string {
   const price = orderPricePerMonth(plan);
-  // An order is sized for the recommended quota, also if the default would last.
-  const start = startText(plan, findRow(plan, 'quotaBytes')!.basis === 'recommended');
+  const start = orderStartText(plan);
   return [
     `for ${subject.text}${growthFactor(plan) > 1 ? ` ${horizonText(plan)}` : ''}`,
     unknowns.length > 0 ? `, ${joinClauses(unknowns)} first; then` : ',',

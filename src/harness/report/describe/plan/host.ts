@@ -5,7 +5,7 @@ import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
-import { findRow } from './coverage.ts';
+import { findAction, findRow } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 
 export function sizeText({ cpus, memoryBytes }: HostSize): string {
@@ -28,7 +28,8 @@ export function withSettingText({ host }: Plan): string {
 export function reservationText(plan: Plan): string | undefined {
   if (plan.host === undefined) return undefined;
   const { reserveBytes, untunedReserveBytes } = plan.host;
-  const isSetNow = plan.answer?.actions.some(({ id, day }) => id === 'snapshot-count' && isDueNow(plan, day));
+  const step = findAction(plan, 'snapshot-count');
+  const isSetNow = step !== undefined && isDueNow(plan, step.day);
   const amount =
     untunedReserveBytes === undefined || isSetNow
       ? `${formatBytes(reserveBytes)} for etcd`

@@ -2,7 +2,7 @@
 import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { isHostRow } from './coverage.ts';
+import { findAction, hasAction, isHostRow } from './coverage.ts';
 
 /** What a row that has an amount is short of, and what it then needs. */
 const AMOUNTS: Readonly<Partial<Record<AnswerResource, readonly [noun: string, need: string]>>> = {
@@ -119,20 +119,16 @@ export function listDatedNeeds(plan: AnsweredPlan, rows: readonly AnswerRow[]): 
   return all.filter(({ need }, i) => all.findIndex((other) => other.need === need) === i);
 }
 
-function findMove({ answer }: AnsweredPlan): AnswerAction | undefined {
-  return answer.actions.find(({ id }) => id === 'larger-host');
-}
-
 /** A row that only needs the lower snapshot count gets its memory from the move, unless that setting is a step too. */
 function isResolvedByMove(plan: AnsweredPlan, row: AnswerRow): boolean {
-  const isSet = plan.answer.actions.some(({ id, resource }) => id === 'snapshot-count' && resource === row.resource);
-  return findMove(plan) !== undefined && isHostRow(row) && !(row.needsOnlySetting && isSet);
+  const isSet = findAction(plan, 'snapshot-count')?.resource === row.resource;
+  return hasAction(plan, 'larger-host') && isHostRow(row) && !(row.needsOnlySetting && isSet);
 }
 
 /** One move resolves all of the host's rows, so they share its date. */
 function describeMove(plan: AnsweredPlan, moved: readonly AnswerRow[]): DatedNeed[] {
   if (moved.every((row) => isShortToday(plan, row))) return [];
-  return [{ need: `hosts with more ${nounsText(moved)}`, day: findMove(plan)!.day }];
+  return [{ need: `hosts with more ${nounsText(moved)}`, day: findAction(plan, 'larger-host')!.day }];
 }
 
 /** A purchase can be sized for the lower snapshot count, and the row of an instance's limit can hide that of the volume. */
