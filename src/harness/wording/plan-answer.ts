@@ -75,7 +75,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
   'set-quota': ({ needed }) => ({
     id: 'raise-quota',
     kind: 'setting',
-    text: `Set the quota to ${formatBytes(needed)}. The database outgrows the default.`,
+    text: `Set the quota to ${formatBytes(needed)}. The database will outgrow the default.`,
     command: `--quota-backend-bytes=${needed}`,
   }),
   'upgrade-volume': ({ to, diskName }) => ({

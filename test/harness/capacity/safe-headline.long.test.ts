@@ -192,7 +192,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 60 --what-if nodes=240 --disk pd-ssd:100GB', /the disk needs a probe before the change/],
     [
       '--object locks=20000:500B:300/s --quota 2GiB --auto-compaction-retention 1h',
-      /short of quota \(which takes a shorter retention\)/,
+      /short of quota \(fix: a shorter retention\)/,
     ],
     ['--nodes 250 --database-size 5GiB --quota 8GiB --growth 3%', /; [\d.]+ GiB of the file is unexplained/],
     ['--nodes 250 --database-size 1GiB --quota 8GiB --cpus 2 --memory 4GiB', /^(?!.*unexplained).* memory/],

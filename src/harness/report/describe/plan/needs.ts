@@ -27,11 +27,11 @@ function nounsText(rows: readonly Named[]): string {
   return distinctText(rows.map((row) => nounOf(row)!));
 }
 
-/** `quota (which takes a shorter retention) and IOPS`. More of the resource is the remedy that goes without saying. */
+/** `quota (fix: a shorter retention) and IOPS`. More of the resource is the remedy that goes without saying. */
 export function shortagesText(plan: AnsweredPlan, rows: readonly AnswerRow[]): string {
   const texts = rows.map((row) => {
     const remedy = needsText(plan, row);
-    return remedy === AMOUNTS[row.resource]![1] ? nounOf(row)! : `${nounOf(row)!} (which takes ${remedy})`;
+    return remedy === AMOUNTS[row.resource]![1] ? nounOf(row)! : `${nounOf(row)!} (fix: ${remedy})`;
   });
   return distinctText(texts);
 }

@@ -146,7 +146,7 @@ function quotaFact(plan: Plan): Fact {
     fits: QUOTA_REASONS[quotaReason],
     uncertain:
       (row?.has ?? Infinity) < quotaBytes
-        ? 'This is needed only if the database is larger than estimated, so measure it first'
+        ? 'This is needed only if the database is larger than estimated, so measure the database first'
         : 'The database can outgrow this quota if it is larger than estimated',
     outgrows: withSteps,
     full: withSteps,
