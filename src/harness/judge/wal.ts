@@ -23,6 +23,8 @@ export interface WalInput {
   readonly version?: string | undefined;
   /** The current `--snapshot-count`, if known. */
   readonly snapshotCount?: number | undefined;
+  /** The user cannot change the count, so the WAL is sized for the current one. */
+  readonly isSnapshotCountFixed?: boolean | undefined;
   /** Lowers the count even if the WAL is small, because etcd before 3.6 keeps that many entries in memory. */
   readonly savesMemory?: boolean | undefined;
 }
@@ -43,6 +45,7 @@ export function minSnapshotCount(writesPerS: number): number {
 /** Lowers the snapshot count until the entries between two snapshots fit into the segments that etcd keeps anyway. */
 export function sizeWal(input: WalInput): Pick<Sizing, 'snapshotCount' | 'replacedSnapshotCount' | 'walBytes'> {
   const { snapshotCount: current = defaultSnapshotCount(input.version), writesPerS } = input;
+  if (input.isSnapshotCountFixed) return { snapshotCount: current, walBytes: peakWalBytes(current, input) };
   const minCount = minSnapshotCount(writesPerS);
   const counts = [current, ...SNAPSHOT_COUNTS.filter((count) => count < current && count >= minCount)];
   const maxCount = input.savesMemory ? DEFAULT_THRESHOLDS.snapshotCount.value : current;

@@ -64,6 +64,8 @@ export interface Cluster {
   readonly testedQuotaBytes?: number | null;
   /** The distribution's default quota, if it differs from etcd's. */
   readonly defaultQuotaBytes?: number;
+  /** The distribution has no setting for `--snapshot-count`. */
+  readonly isSnapshotCountFixed?: boolean;
   /** The settings that the user stated. `present` and `settings` include them. */
   readonly given?: Readonly<Record<'quotaBytes' | 'heartbeatMs' | 'electionMs', number | undefined>>;
   readonly nodes: number;

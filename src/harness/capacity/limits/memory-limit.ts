@@ -18,7 +18,8 @@ export function findMemoryLimit(workloads: readonly SizedWorkload[], axes: Axes,
   const lacksWith = (fileBytes: number): boolean =>
     uses.some((use, i) => {
       const { cluster, overhead } = use;
-      const snapshotCount = Math.min(workloads[i]!.sizing.snapshotCount, DEFAULT_THRESHOLDS.snapshotCount.value);
+      const maxCount = cluster.isSnapshotCountFixed ? Infinity : DEFAULT_THRESHOLDS.snapshotCount.value;
+      const snapshotCount = Math.min(workloads[i]!.sizing.snapshotCount, maxCount);
       const measured = { fileBytes, hasSizes: true, isGiven: true };
       const plain = {
         ...cluster,

@@ -50,6 +50,7 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, growth: number
     })),
     version: cluster.version,
     snapshotCount: cluster.settings?.snapshotCount,
+    isSnapshotCountFixed: cluster.isSnapshotCountFixed,
     savesMemory: cluster.lacksMemory,
     keptQuotaBytes: cluster.lacksSpace && fitsOwnQuota(atHorizon, overhead) ? ownQuotaBytes(cluster) : undefined,
   });

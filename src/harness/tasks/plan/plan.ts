@@ -148,7 +148,7 @@ function withOptions(
   return {
     ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
     ...(present && { present }),
-    ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES }),
+    ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES, isSnapshotCountFixed: true }),
     settings: {
       ...(LOWER_SNAPSHOT_COUNT.has(distribution) && { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value }),
       ...cluster.settings,
