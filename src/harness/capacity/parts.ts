@@ -10,7 +10,7 @@ import { DEFAULT_HORIZON } from './defaults.ts';
 import { type Cluster, isWorkloadOnly, scaleAll } from './estimate/cluster.ts';
 import type { Forecast } from './limits/forecast.ts';
 import { type Hardware, volumeBytes } from './limits/hardware.ts';
-import { type PlannedHost, resolveHost } from './limits/host.ts';
+import { type PlannedHost, resolveHost, savesHostSize } from './limits/host.ts';
 import { maxBy } from './order/covering.ts';
 import type { SizedDisk } from './order/disks.ts';
 import { recommendResources } from './order/order.ts';
@@ -51,11 +51,15 @@ export function computeParts(options: PlanOptions): PlanParts {
   return { ...resized, advisedSizing: lacks.lacksSpace ? parts.advisedSizing : resized.advisedSizing };
 }
 
-function lacksMemory({ workloads, hardware: { axes }, host }: PlanParts): boolean {
+function lacksMemory(parts: PlanParts): boolean {
+  const { workloads, hardware, host, isOrder } = parts;
   const canSave = ({ planned: { cluster, sizing } }: WorkloadPlan): boolean =>
     isBefore36(cluster.version) && sizing.snapshotCount > DEFAULT_THRESHOLDS.snapshotCount.value;
+  if (!workloads.some(canSave)) return false;
+  const uses = hardware.axes.growth(hardware.axes.horizon);
+  if (isOrder) return savesHostSize(uses, parts.question.nodes === undefined ? undefined : host.controlPlane);
   const { has, need } = host.gauges.memory;
-  return host.isGiven && workloads.some(canSave) && axes.growth(axes.horizon).some((use) => need!(use) > has);
+  return host.isGiven && uses.some((use) => need!(use) > has);
 }
 
 /** Whether a volume is too small only for a quota that the database does not need. */

@@ -12,12 +12,14 @@ import {
   type Sharing,
   untunedMemoryNeed,
 } from '../../judge/plan/host.ts';
-import { memoryToReserve } from '../../judge/plan/instance.ts';
+import { instanceMemoryBytes, memoryToReserve } from '../../judge/plan/instance.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Host, HostSize } from '../../results/plan-limits.ts';
 import { memoryUsage } from '../estimate/memory.ts';
 import { maxOfEach } from '../order/covering.ts';
 import type { SizedWorkload } from '../order/sized-workload.ts';
 import { type Hardware, hostResources, plannedDisk } from './hardware.ts';
+import type { WorkloadUse } from './reach.ts';
 
 export interface HostOptions extends Pick<Sharing, 'distribution'> {
   /** kube-apiserver's resident memory in today's cluster. */
@@ -65,6 +67,16 @@ export function resolveHost(
 /** The smallest size that has the recommended margin under each of the loads. */
 export function neededHost(uses: readonly Use[], sharing: Sharing | undefined): HostSize {
   return maxOfEach(uses.map((use) => ({ cpus: cpuNeed(use, sharing), memoryBytes: memoryNeed(use, sharing) })));
+}
+
+/** Whether etcd 3.6's snapshot count makes a smaller host enough for these loads. */
+export function savesHostSize(uses: readonly WorkloadUse[], sharing: Sharing | undefined): boolean {
+  const settings = { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value };
+  const withSetting = uses.map((use) => ({
+    ...use,
+    memory: () => memoryUsage({ ...use.cluster, settings }, use.overhead),
+  }));
+  return instanceMemoryBytes(neededHost(withSetting, sharing)) < instanceMemoryBytes(neededHost(uses, sharing));
 }
 
 interface HostedWorkloads {

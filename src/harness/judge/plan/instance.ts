@@ -56,6 +56,11 @@ export function instanceSize(needed: number): number {
   return 2 ** Math.ceil(Math.log2(needed));
 }
 
+/** The memory of the smallest general-purpose instance that has these resources. */
+export function instanceMemoryBytes({ cpus, memoryBytes }: Record<'cpus' | 'memoryBytes', number>): number {
+  return Math.max(instanceSize(memoryBytes), MEMORY_BYTES_PER_CPU * instanceSize(cpus));
+}
+
 /** Assumed: the typical warranty period of a drive. */
 export const DRIVE_YEARS = 5;
 
