@@ -133,6 +133,8 @@ export interface AnswerBlock {
   readonly badge?: { readonly mark: Mark; readonly word: string };
   /** The headline: one sentence. */
   readonly text: string;
+  /** Sentences without which the headline is not safe to quote. They continue it, in lighter type. */
+  readonly conditions?: string | undefined;
   /** Sentences that qualify the headline, such as the test conditions. */
   readonly detail?: string | undefined;
   /** Prints the verdict word (such as PASS) before the text. */
@@ -163,11 +165,11 @@ export interface AnswerBlock {
   readonly next?: readonly string[];
 }
 
-export type Headline = Pick<AnswerBlock, 'text' | 'detail'>;
+export type Headline = Pick<AnswerBlock, 'text' | 'conditions' | 'detail'>;
 
-/** Joins a headline and its detail, for lists and JSON. */
-export function headlineText({ text, detail }: Headline): string {
-  return detail ? `${text} ${detail}` : text;
+/** Joins the parts of a headline, for lists and JSON. */
+export function headlineText({ text, conditions, detail }: Headline): string {
+  return [text, conditions, detail].filter(Boolean).join(' ');
 }
 
 /** An `AnswerBlock` as the renderers receive it, with omitted lists set to empty. */

@@ -95,6 +95,13 @@ export const AnswerSchema = object({
   optionalQuota: object({ quotaBytes: number, volumeBytes: number })
     .optional()
     .describe('A larger quota that is advisable but not needed, and the volume that holds it.'),
+  cheaperVolume: object({
+    name: text.describe('In the syntax of --disk.'),
+    savedPricePerMonth: number.describe('For all members.'),
+    isLessDurable: flag,
+  })
+    .optional()
+    .describe('A volume of at most half the price that passes too. Set only if the user’s volume fits.'),
   interimHost: HostChoiceSchema.extend({
     lastsUntil: text,
     addedPricePerMonth: number.optional().describe('Compared with the user’s host, for all members.'),

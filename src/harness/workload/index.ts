@@ -32,8 +32,7 @@ export type {
   TargetObject,
 } from './model.ts';
 export { toPodSource } from './jobs-model.ts';
-export { DEFAULT_CONTROLLER_QPS } from './defaults.ts';
-export { DEFAULT_PREFIX, PODS_PER_NODE, TAIL_MS } from './defaults.ts';
+export { DEFAULT_CONTROLLER_QPS, DEFAULT_PREFIX, PODS_PER_NODE, REQUESTS_PER_JOB, TAIL_MS } from './defaults.ts';
 export { startModel } from './models.ts';
 export type { Source } from './models.ts';
 export { type JobsPace, type Pace, computePace, PaceSchema, type RolloutPace } from './pace.ts';

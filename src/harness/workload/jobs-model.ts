@@ -3,6 +3,7 @@
  * and each finished Job is replaced, so a run of a few seconds has the request rates of jobs that take hours.
  */
 import * as z from 'zod';
+import { REQUESTS_PER_JOB } from './defaults.ts';
 import { countUpTo, KUBELET_WRITES, KubeletSchema, QpsSchema } from './kubernetes.ts';
 import { SharedLeaseSchema, SharedLeases } from './lease-model.ts';
 import { roundModel, type RoundSource, sequence } from './model.ts';
@@ -10,12 +11,7 @@ import { podParts, type PodSource, withLifetimeMs } from './pod-model.ts';
 import { DurationSchema } from './quantities.ts';
 import { NameSchema, valueSize } from './schema.ts';
 
-/**
- * Job controller requests per Job: the pod, the finalizer removal, three status updates and two events. Source:
- * pkg/controller/job in Kubernetes 1.34. `npm run bench -- control-plane` verifies the resulting timing.
- */
-export const REQUESTS_PER_JOB = 7;
-/** The events SuccessfulCreate, Scheduled and Completed. Source: as above. */
+/** The events SuccessfulCreate, Scheduled and Completed. Source: pkg/controller/job in Kubernetes 1.34. */
 const CONTROL_PLANE_EVENTS = 3;
 /** Source: the maximum number of pods that Kubernetes supports. */
 const MAX_JOBS = 150_000;

@@ -1,7 +1,8 @@
 /** Rollout and job timing for results: how long they take, and what the bottleneck is. */
 import * as z from 'zod';
 import { measuredMs } from './compose.ts';
-import { jobLifeMs, type JobsSource, REQUESTS_PER_JOB } from './jobs-model.ts';
+import { REQUESTS_PER_JOB } from './defaults.ts';
+import { jobLifeMs, type JobsSource } from './jobs-model.ts';
 import { KUBELET_WRITES } from './kubernetes.ts';
 import type { Pipelines, Profile } from './profile.ts';
 import { getCachedRollout, type RolloutSource } from './rollout-model.ts';

@@ -120,7 +120,7 @@ it('shows the minimum that a probe checks, and warns that the optional quota nee
   const plan = await planned('--nodes=50', '--quota=2GiB', '--disk=gp3:100GiB');
   const text = (await render(plan, 'text', { details: true })).replaceAll(/\s+/g, ' ');
   expect(text).toMatch(
-    /Volume 10 GiB 4\.42 GiB 100 GiB for the larger quota 20 GiB .*Raise from 2 GiB to 8 GiB\.[^.]*\. It is optional\./,
+    /Volume 10 GiB 4\.42 GiB 100 GiB for the larger quota 20 GiB .*Optional: raise from 2 GiB to 8 GiB\./,
   );
   expect(settingsWarning(plan)).toBe('The larger quota is optional, and needs a 20 GiB volume.');
 });

@@ -19,7 +19,7 @@ it('compares gp3 and io2 for 200 CI jobs, and recommends the cheaper gp3', async
   expect(plan.order.defragmentS.value).toBeGreaterThan(plan.order.databaseBytes.value / gp3.mibPerS! / 2 ** 20);
   const { stdout } = await runCli(['report', save('plan.json', JSON.stringify(plan)), '--format', 'text']);
   expect(stdout).toMatch(
-    /^✓ For 200 CI jobs of 20.s, gp3 is the cheapest.*more\s+per\s+month\s+than\s+gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
+    /^✓ For 200 CI jobs, gp3 is the cheapest.*more\s+per\s+month\s+than\s+gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
   );
 });
 
@@ -39,7 +39,7 @@ it('projects growth over the planning period, and fails if the cluster outgrows 
 
 it.each([
   ['io2:280iops', /^✗ 500 nodes are short of IOPS.* Now: increase each volume to 1,800.IOPS\./s],
-  ['gp3:1GiB', /^✗ 500 nodes are short of disk space\..* Now: increase each volume to 10.GiB/s],
+  ['gp3:1GiB', /^✗ 500 nodes are short of disk space \(estimated\)\..* Now: increase each volume to 10.GiB/s],
   // Only the new volume is worth a probe.
   [
     'azure-p4',

@@ -27,7 +27,9 @@ describe('the mark and the headline', () => {
   it('name every resource that is short', async () => {
     const result = await plan(SHORT);
     expect(result.text).toMatch(/are short of quota, IOPS.* and memory/);
-    expect(await summary(result)).toMatch(/^✗ [^.]*\. The steps add \$[\d,]+ per month\. With 6 min jobs/);
+    expect(await summary(result)).toMatch(
+      / The steps add \$[\d,]+ per month\. With 6 min jobs, the cluster is still short of/,
+    );
   });
 
   it('give a new cluster its quota from the start', async () => {
@@ -35,7 +37,7 @@ describe('the mark and the headline', () => {
     expect(row(result, 'quotaBytes')).toMatchObject({ state: 'fits', has: 8 * GIB, basis: 'recommended' });
     expect(action(result, 'raise-quota')).toMatchObject({ day: result.horizon.from });
     expect(await summary(result)).toMatch(
-      /^✓ For .* order 3 × \S+ \S+ hosts with \d+ GiB of gp3 for about \$\d+ per month, and start etcd with a quota of 8 GiB/,
+      /^✓ For .* order 3 × \S+ \S+ hosts, each with a dedicated \d+ GiB gp3 volume, for about \$\d+ per month\. .*start etcd with a quota of 8 GiB/,
     );
   });
 
@@ -46,14 +48,14 @@ describe('the mark and the headline', () => {
 
   it('give the IOPS to provision, so that the order fits as it is written', async () => {
     const { text, order } = await plan('--jobs 700 --provider aws');
-    expect(text).toMatch(/\(\$\d+ with jobs of 6.min\)/);
-    expect(text.replaceAll(/\s/g, ' ')).toContain(`of gp3 at ${order.iops.toLocaleString('en')} IOPS`);
+    expect(text).toMatch(/With 6.min jobs, 3 × \S+ are enough \(\$\d+ per month\)\.$/);
+    expect(text.replaceAll(/\s/g, ' ')).toContain(`gp3 volume at ${order.iops.toLocaleString('en')} IOPS`);
   });
 
   it('name the remedy of a full database, and the service that runs etcd', async () => {
     const full = await plan('--nodes 80 --database-size 1.9GiB --database-in-use 600MiB --quota 2GiB');
     expect(full.text).toMatch(
-      /so etcd needs a compaction and defragmentation now; 5\d\d.MiB of the file is unexplained\.$/,
+      /so etcd needs a compaction and defragmentation now\. 5\d\d.MiB of the file is unexplained\. Assumes that etcd has raised its NOSPACE alarm and rejects writes\./,
     );
     expect((await plan('--nodes 80 --provider eks')).text).toMatch(/^80 nodes on EKS fit/);
   });
@@ -63,12 +65,12 @@ describe('the mark and the headline', () => {
     ['--nodes 500 --pods 20000 --growth 10% --months 36', /need a smaller database by/],
     [
       '--nodes 150 --distribution openshift --cpus 8 --memory 32GiB',
-      /need hosts with more memory and vCPUs now, assuming OpenShift’s host sizing\.$/,
+      /need hosts with more memory and vCPUs now \(estimated\)\. Assumes 2% growth per month and OpenShift’s sizing for a control-plane host\./,
     ],
     ['--nodes 50 --database-size 1.8GiB --database-in-use 1.7GiB --quota 2GiB', /and possibly a larger quota/],
     ['--nodes 200 --distribution openshift --instance m6i.2xlarge', /memory needs a measurement/],
     ['--nodes 100 --disk hdd,nfs', /none of these disks is sufficient/],
-    ['--nodes 100 --jobs 400 --disk gp3,io2', /if you start etcd with a quota of 8.GiB/],
+    ['--nodes 100 --jobs 400 --disk gp3,io2', /start etcd with a quota of 8.GiB/],
   ])('do not understate what %s needs', async (options, expected) => {
     expect((await plan(options)).text).toMatch(expected);
   });
@@ -112,7 +114,7 @@ describe('what a plan judges', () => {
     expect(result.answer.rows.filter(({ basis }) => basis === 'recommended')).toEqual([]);
     expect(text).not.toMatch(/gp3|io2|pd-|\$|to order/);
     expect(text).toMatch(/Not checked The disk needs [\d,]+ IOPS/);
-    expect(result.text).toMatch(/disk (and host )?not checked/);
+    expect(result.text).toMatch(/The disk (was|and the host were) not checked\.$/);
   });
 
   it('includes a volume if the user names a provider', async () => {
@@ -167,50 +169,96 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /could fill the quota, so pipeline size and retention need a check now\.$/,
+      /could fill the quota, so pipeline size and retention need a check now\. The disk was not checked\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     ['--jobs 500 --set system=tekton --provider aws', /could fill the quota, so [\w ]+ need a check first; then order/],
-    ['--nodes 500 --provider aws', /per month, and start etcd with a quota of 8 GiB\.$/],
+    [
+      '--nodes 500 --provider aws',
+      /per month\. Probe a volume before you use it, and start etcd with a quota of 8 GiB\.$/,
+    ],
     ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
     [
       '--jobs 400 --disk gp3,io2',
-      /jobs of 20 s, gp3 .* on hosts such as m7i\.xlarge \(.*possibly larger, if they also run kube-apiserver\)/,
+      /on hosts such as m7i\.xlarge, .* Hosts that also run kube-apiserver may need more\. .* Assumes jobs of 20 s/,
     ],
-    ['--nodes 500 --disk gp3,io2', /hosts such as \S+\.$/],
-    ['--nodes 100 --jobs 350 --disk gp3,io2', /hosts such as m7i\.xlarge \(m7i\.large if jobs last 6 min\)/],
+    [
+      '--nodes 500 --disk gp3,io2',
+      /Use dedicated volumes, on control-plane hosts such as \S+, for about \$888 per month\./,
+    ],
+    [
+      '--nodes 100 --jobs 350 --disk gp3,io2',
+      /hosts such as m7i\.xlarge, .* With 6 min jobs, 3 × m7i\.large are enough/,
+    ],
     [
       '--nodes 70 --jobs 250 --instance t3.large --disk gp2:100GiB',
       /are short of IOPS, and also need a lower snapshot/,
     ],
-    ['--nodes 150 --jobs 200 --disk gp3 --quota 2GiB', /; the larger quota needs 20 GiB volumes\.$/],
-    ['--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB', /would fit\)\.$/],
-    ['--nodes 30 --jobs 40 --set system=argo --quota 8GiB', /assuming that you delete finished runs after 60 min\.$/],
-    ['--nodes 30 --jobs 40 --set system=argo --disk gp3,io2', /assuming that you delete finished runs/],
-    ['--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h', /not checked\)\.$/],
+    [
+      '--nodes 150 --jobs 200 --disk gp3 --quota 2GiB',
+      /Raise the quota only on volumes of 20 GiB or more\. .* The host was not checked\.$/,
+    ],
+    [
+      '--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB',
+      /\(estimated\)\. Assumes jobs of 20 s and a raised Job controller rate limit\./,
+    ],
+    ['--nodes 30 --jobs 40 --set system=argo --quota 8GiB', /Assumes that you delete finished runs after 60 min\./],
+    ['--nodes 30 --jobs 40 --set system=argo --disk gp3,io2', /Assumes that you delete finished runs/],
+    [
+      '--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h',
+      /measured\)\. The disk and the host were not checked\.$/,
+    ],
     ['--object configs=80000:2kB:40/s --provider aws', /and start etcd with auto-compaction\.$/],
     ['--nodes 60 --what-if nodes=240 --disk pd-ssd:100GB', /the disk needs a probe before the change/],
     [
       '--object locks=20000:500B:300/s --quota 2GiB --auto-compaction-retention 1h',
       /short of quota \(fix: a shorter retention\)/,
     ],
-    ['--nodes 250 --database-size 5GiB --quota 8GiB --growth 3%', /; [\d.]+ GiB of the file is unexplained/],
+    ['--nodes 250 --database-size 5GiB --quota 8GiB --growth 3%', /\. [\d.]+ GiB of the file is unexplained/],
     ['--nodes 250 --database-size 1GiB --quota 8GiB --cpus 2 --memory 4GiB', /^(?!.*unexplained).* memory/],
-    ['--nodes 220 --jobs 120 --instance m5.large --disk gp3:20GiB --growth 5%', /count and hosts with more .* now/],
+    [
+      '--nodes 220 --jobs 120 --instance m5.large --disk gp3:20GiB --growth 5%',
+      /count \(to save memory\) and hosts with more .* now/,
+    ],
     [
       '--object keys=100000:5kB:1/s --quota 2GiB --growth 8%',
       /^The workload needs compaction now, then a larger quota by/,
     ],
-    ['--nodes 5000 --provider aws', /; start etcd with a quota of 8 GiB and a lower snapshot count/],
+    [
+      '--nodes 5000 --provider aws',
+      /5,000 nodes with any growth\. Start etcd with a quota of 8 GiB and a lower snapshot count/,
+    ],
     ['--database-size 7.9GiB --provider eks', /^(?!.*unexplained)/],
     ['--object keys=10000:50kB:20/s --auto-compaction-retention 24h --quota 2GiB', /^(?!.*maximum)/],
-    ['--nodes 200 --provider aws --dedicated-host', /order 3 × \S+ hosts for etcd alone with/],
+    ['--nodes 200 --provider aws --dedicated-host', /order 3 × \S+ hosts for etcd alone, each with/],
     ['--jobs 200 --disk nvme,gp3,io2', /gp3 is the cheapest .*\(modeled; nvme would need a probe\)/],
     [
       '--nodes 100 --jobs 150 --disk gp3 --instance m5.large',
-      /^100 nodes with 150 CI jobs need a lower snapshot count now, then hosts with more memory by/,
+      /^100 nodes with 150 CI jobs need a lower snapshot count \(to save memory\) now, then hosts with more memory by/,
     ],
     ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
+    ['--nodes 20 --instance t3.medium --disk gp3', /Assumes etcd 3\.5 and unlimited CPU credits\.$/],
+    ['--nodes 20 --instance m5.xlarge --disk gp3', /measured\)\.$/],
+    ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*rate limit)/],
+    ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*rate limit)/],
+    ['--nodes 25 --disk nfs', /the disk nfs is probably too slow .* The election timeout should be at least 7\.7 s\./],
+    ['--nodes 25 --disk nfs --election-timeout 10s', /^(?!.*timeout)/],
+    ['--nodes 25 --disk hdd', /^(?!.*timeout)/],
+    ['--nodes 150 --jobs 200 --disk gp3:10GiB', /Raise the quota only on volumes of 20 GiB or more/],
+    ['--nodes 300 --disk gp2:33GiB', /The fix is a switch to gp3, which costs less\./],
+    ['--nodes 500 --disk azure-p10', /The fix is a switch to azure-premium-v2\./],
+    ['--nodes 500 --disk io2:50GiB:1000iops', /^(?!.*(switch|sufficient too))/],
+    [
+      '--nodes 300 --disk gp3,io2',
+      /m7i\.2xlarge, .* 3 × m7i\.xlarge \(\$446\) last until \w+ \d{4}\. (?!.*Without growth)/,
+    ],
+    ['--nodes 200 --provider gcp', /^(?!.*Probe a volume)/],
+    [
+      '--nodes 400 --database-size 2.5GiB --database-in-use 2.2GiB --quota 8GiB',
+      /1\.9\d GiB of the file is unexplained/,
+    ],
+    ['--nodes 55 --database-size 250MiB --quota 2GiB', /^(?!.*unexplained)/],
+    ['--nodes 200 --disk gp2:80GiB', /^(?!.*Without growth).* burst credits/],
     ['--nodes 400 --jobs 700 --provider eks --growth 60%/year', /less load or a larger tier by/],
   ])('has what a reader needs to act on `%s`', async (options, expected) => {
     expect((await plan(options)).text.replaceAll('\u00a0', ' ')).toMatch(expected);
@@ -236,7 +284,7 @@ describe('the lower snapshot count', () => {
     const result = await plan(`${load} --disk gp3 --instance m5.xlarge`);
     expect(row(result, 'memoryBytes').needsOnlySetting).toBe(onlySetting);
     expect(ids(result)).toEqual(['larger-host']);
-    expect(result.text).toMatch(/need hosts with more memory and vCPUs (now|by \w+ \d{4}), (and would|assuming)/);
+    expect(result.text).toMatch(/need hosts with more memory and vCPUs (now|by \w+ \d{4})(, and would| \(estimated\))/);
     expect(ids(await plan(`${load} --disk gp3 --instance ${result.host.next.type}`))).toEqual([]);
   });
 
@@ -260,7 +308,7 @@ describe('the lower snapshot count', () => {
   it('is due with a raise of the quota, if the volume that the raise names assumes it', async () => {
     const result = await plan(`${LARGE_VALUES} --quota 2GiB --memory 128GiB`);
     expect(action(result, 'snapshot-count').day).toBe(action(result, 'raise-quota').day);
-    expect(result.text).toContain('a larger quota and a lower snapshot count');
+    expect(result.text).toContain('a larger quota and a lower snapshot count (to save disk space)');
   });
 
   it('is due on the first of the days on which the volume and the memory need it', async () => {
@@ -288,6 +336,71 @@ describe('the lower snapshot count', () => {
     expect((await plan(options)).answer.notChecked).toContainEqual({ resource: 'memoryBytes', need });
     const tight = await plan(`${options} --cpus 4 --memory 8GiB`);
     expect(await summary(tight)).toContain(`Reserve ${reserveBytes / GIB} GiB for etcd, with`);
+  });
+});
+
+describe('the lower snapshot count of a new cluster', () => {
+  it('comes before larger hosts, so that a lighter load does not cost more', async () => {
+    const options = '--nodes 120 --jobs 100 --provider aws';
+    const light = await plan(`${options} --set job-duration=6m`);
+    expect([light.answer.sharedHost.type, action(light, 'snapshot-count').resource]).toEqual([
+      'm7i.large',
+      'memoryBytes',
+    ]);
+    expect(light.answer.sharedHost.pricePerMonth).toBeLessThanOrEqual(
+      (await plan(options)).answer.sharedHost.pricePerMonth,
+    );
+    const tried = await plan('--nodes 120 --jobs 100 --set job-duration=6m --instance m7i.large --disk gp3');
+    expect(tried.answer.actions.map(({ id }) => id)).toEqual(['snapshot-count']);
+  });
+
+  it('is no step if the hosts would be the same', async () => {
+    expect(action(await plan('--nodes 400 --provider aws'), 'snapshot-count')).toBeUndefined();
+  });
+});
+
+describe('a plan for OpenShift, which has no setting for the snapshot count', () => {
+  const LOAD = '--nodes 20 --jobs 300 --growth 0';
+
+  it.each(['--provider aws', '--cpus 4 --memory 16GiB'])(
+    'neither asks for one nor assumes it with %s',
+    async (hosts) => {
+      const result = await plan(`${LOAD} ${hosts} --distribution openshift`);
+      expect(await render(result, 'text')).not.toMatch(/snapshot.count/);
+      expect(result.host.reserveBytes).toBe((await plan(`${LOAD} ${hosts} --quota 8GiB`)).host.untunedReserveBytes);
+    },
+  );
+
+  it('gives a database size that the host holds without it', async () => {
+    const options = `${LOAD} --cpus 4 --memory 16GiB --distribution openshift`;
+    const { memoryLimitDatabaseBytes } = (await plan(options)).answer;
+    const tried = await plan(`${options} --database-size ${Math.floor(memoryLimitDatabaseBytes)}`);
+    expect(row(tried, 'memoryBytes').state).toBe('fits');
+  });
+});
+
+describe('a cheaper volume', () => {
+  it.each([
+    ['--nodes 100', 'io2:100GiB:3000iops', true],
+    ['--nodes 100', 'gp3:100GiB:12000iops', false],
+    ['--nodes 50 --jobs 900 --quota 8GiB --growth 0', 'io2:100GiB:20000iops', true],
+  ])('passes for %s in place of %s, and saves what the plan says', async (load, disk, isLessDurable) => {
+    const result = await plan(`${load} --disk ${disk}`);
+    const { cheaperVolume } = result.answer;
+    const tried = await plan(`${load} --disk ${cheaperVolume.name}`);
+    expect([tried.verdict, tried.answer.actions, tried.answer.cheaperVolume]).toEqual(['pass', [], undefined]);
+    expect(cheaperVolume).toMatchObject({ name: expect.stringMatching(/^gp3:100GiB/), isLessDurable });
+    expect(cheaperVolume.savedPricePerMonth).toBeCloseTo(result.disks[0].pricePerMonth - tried.disks[0].pricePerMonth);
+    expect(result.text).toContain(`${cheaperVolume.name} would be sufficient too`);
+    expect([result.text.includes('less durable'), result.answer.actions]).toEqual([isLessDurable, []]);
+  });
+
+  it.each([
+    '--nodes 100 --disk gp3:500GiB:4000iops',
+    '--nodes 100 --disk azure-premium-v2:100GiB:20000iops',
+    '--nodes 60 --jobs 100 --set system=tekton --quota 2GiB --disk io2:100GiB:9000iops',
+  ])('is not named for %s, where it saves little or is not known to pass', async (options) => {
+    expect((await plan(options)).answer.cheaperVolume).toBeUndefined();
   });
 });
 
@@ -319,6 +432,28 @@ describe('the body of a report', () => {
     expect(await details(options)).toMatch(/Volume 10 GiB 4\.\d+ GiB 100 GiB/);
   });
 
+  it('says first that a setting is optional, unless it is a step', async () => {
+    const options = '--nodes 120 --jobs 100 --disk gp3 --quota 2GiB --cpus 4';
+    expect(await details(`${options} --memory 16GiB`)).toMatch(/Quota Optional: raise .* Snapshots Optional: set/);
+    expect(await details(`${options} --memory 8GiB`)).toContain('Snapshots Set --snapshot-count');
+  });
+
+  it('lists the rate limit of the Job controller only if the jobs exceed its default', async () => {
+    const assumes = async (options) => (await details(`--nodes 50 ${options}`)).includes('A raised Job controller');
+    const cases = ['--jobs 58', '--jobs 57', '--jobs 200 --set controller-qps=50', '--jobs 5000 --set system=argo'];
+    expect(await Promise.all(cases.map(assumes))).toEqual([true, false, false, false]);
+  });
+
+  it('questions the retention of finished runs only if it is assumed', async () => {
+    const options = '--nodes 30 --jobs 40 --set system=argo --quota 8GiB';
+    expect(await details(options)).toContain('check that keep-finished matches');
+    expect(await details(`${options} --set keep-finished=2h`)).not.toContain('check that keep-finished matches');
+  });
+
+  it('ends with the contents of a database that is mostly unexplained', async () => {
+    expect(await details('--nodes 55 --database-size 900MiB')).toMatch(/Next step See what fills .*--snapshot/);
+  });
+
   it('has one probe command', async () => {
     expect((await details('--nodes 200 --provider gcp')).match(/etcdmark probe /g)).toHaveLength(1);
   });
@@ -328,10 +463,8 @@ describe('a guess that decides', () => {
   it('is the job duration, with the result for longer jobs', async () => {
     const result = await plan(MORE_JOBS);
     expect(result.answer.guess).toMatchObject({ input: 'job-duration', tried: 360, open: [] });
-    expect(result.text).toMatch(
-      /assuming jobs of .* s \(jobs of .* would fit\); the larger quota needs 20.GiB volumes\.$/,
-    );
-    expect(await summary(result)).toContain('With 6 min jobs, everything fits');
+    expect(result.text).toMatch(/Assumes jobs of 20.s and .*\. With 6.min jobs, everything fits through \w+ \d{4}\.$/);
+    expect((await summary(result)).match(/With 6 min jobs/g)).toHaveLength(1);
     const given = await plan(`${MORE_JOBS} --set job-duration=6m`);
     expect([given.answer.guess, given.answer.actions]).toEqual([undefined, []]);
   });
@@ -428,7 +561,7 @@ describe('a limit', () => {
 
   it('of --what-if nodes is in the headline if most of the database stays as it is', async () => {
     const result = await plan('--nodes 200 --what-if nodes=800 --database-size 1GiB --quota 4GiB');
-    expect(result.text).toMatch(/assuming that 8\d.*% of the database does not grow with the change/);
+    expect(result.text).toMatch(/Assumes that 8\d.*% of the database does not grow with the change/);
     expect([result.verdict, result.reason]).toEqual(['inconclusive', 'measure-first']);
   });
 

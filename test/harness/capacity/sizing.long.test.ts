@@ -27,7 +27,7 @@ describe('a plan', () => {
       '--disk=gp3:10GiB',
     ];
     const { text, order, machineMemoryBytes } = await planned(...flags);
-    expect(text).toBe('The workload needs a lower snapshot count now.');
+    expect(text).toMatch(/^The workload needs a lower snapshot count \(to save disk space\) now/);
     expect(order.sizing.replacedSnapshotCount!.walBytes).toBeGreaterThan(30e9);
     expect(machineMemoryBytes).toBe(16 * GIB);
     expect(await printed('plan', ...flags, '--format=flags')).toContain('--snapshot-count=1000 ');
@@ -57,7 +57,9 @@ describe('a plan', () => {
       '--quota=256MiB',
     );
     expect([verdict, reason, enoughUntil]).toEqual(['fail', 'quota-full', horizon.from]);
-    expect(text).toMatch(/^400 nodes are short of quota; the larger quota needs 20.GiB volumes\.$/);
+    expect(text).toMatch(
+      /^400 nodes are short of quota \(estimated\)\. Raise the quota only on volumes of 20.GiB or more\./,
+    );
     expect(answer!.rows[0]).toMatchObject({ resource: 'quotaBytes', state: 'short', has: GIB / 4 });
   });
 
@@ -83,7 +85,7 @@ describe('a plan', () => {
       });
       // A real etcd filled its quota in about 85 minutes.
       expect(order.sizing.autoCompaction!.fillsInS! / 60 / 85).toBeCloseTo(1.1, 0.6);
-      expect(text).toBe('The workload needs compaction now.');
+      expect(text).toMatch(/^The workload needs compaction now .* it fills the quota in about [89]\d.min\./);
       expect(
         (await planned(flag, '--disk=gp3', '--compaction-interval=5m')).order.sizing.autoCompaction,
       ).toBeUndefined();

@@ -70,15 +70,16 @@ describe('the headline', () => {
   it.each([
     [
       FOUR_DISKS,
-      'For 200 CI jobs of 20 s, gp3 is the cheapest disk that is sufficient (modeled; nvme and ssd would need a probe), on hosts such as m6in.large (m7i.large if jobs last 6 min; possibly larger, if they also run kube-apiserver), if you start etcd with a quota of 8 GiB and a lower snapshot count.',
+      'For 200 CI jobs, gp3 is the cheapest disk that is sufficient (modeled; nvme and ssd would need a probe). Use dedicated volumes, on hosts such as m6in.large,',
     ],
     [
       '--nodes=50 --disk=hdd,io2',
-      'For 50 nodes, io2 is the only one of these disks that is sufficient (modeled), on control-plane hosts such as m7i.large',
+      'For 50 nodes, io2 is the only one of these disks that is sufficient (modeled). Use dedicated volumes, on control-plane hosts such as m7i.large',
     ],
     ['--nodes=50 --disk=ssd,nvme', 'For 50 nodes, only a probe can tell whether nvme or ssd is sufficient.'],
     ['--nodes=50 --disk=hdd,io2:100iops', 'For 50 nodes, none of these disks is sufficient (modeled).'],
-    ['--jobs=200 --disk=hdd,io2:1500iops', 'For 200 CI jobs of 20 s, none of these disks has the recommended margin'],
+    ['--jobs=200 --disk=hdd,io2:1500iops', 'For 200 CI jobs, none of these disks has the recommended margin'],
+    ['--jobs=20 --disk=gp3,io2 --set=job-duration=30s', 'For 20 CI jobs of 30 s, gp3 is the cheapest'],
   ])('answers %s', async (line, start) => {
     expect((await plan(line)).text.slice(0, start.length)).toBe(start);
   });

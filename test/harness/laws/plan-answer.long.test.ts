@@ -86,6 +86,21 @@ describe.each(INPUTS)('the answer for %j', (options) => {
     for (const { id } of actions.filter(({ id }) => id in words)) expect(result.text, id).toMatch(words[id]);
   });
 
+  it('names each deciding assumption in its headline, and what it did not check', () => {
+    const words = {
+      growth: /Assumes .*growth/,
+      'job-duration': /Assumes .*jobs of/,
+      'etcd-version': /Assumes .*etcd 3\.5/,
+      'shared-host': /Assumes .*control plane/,
+      'published-sizing': /Assumes .*sizing|order 3/,
+      'volume-baseline': /Assumes .*volumes have/,
+      quota: /Assumes .*quota/,
+    };
+    for (const { id } of result.answer.assumptions.filter(({ isDeciding }) => isDeciding))
+      expect(result.text, id).toMatch(words[id]);
+    expect(result.text.endsWith('not checked.')).toBe(result.answer.notChecked !== undefined);
+  });
+
   it('has the mark and the reason of its worst row', async () => {
     const worst = STATES.findLast((state) => rows.some((row) => row.state === state));
     expect((await render(result, 'text', { summary: true }))[0]).toBe(MARKS[worst]);
@@ -141,10 +156,12 @@ describe.each(INPUTS)('the answer for %j', (options) => {
     );
   });
 
-  it('fits a screen, under a headline of one sentence without options', async () => {
+  it('fits a screen, under a headline of short sentences without options', async () => {
     const lines = (await render(result, 'text', { summary: true })).trimEnd().split('\n');
     if (result.disks.length === 1) expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(30);
-    expect(result.text).toMatch(/^(?!.*(--|\. ))(\S+ ){3,49}\S+\.$/);
+    expect(result.text).toMatch(/^(?!.*--)(\S+ ){3,89}\S+\.$/);
+    for (const sentence of result.text.split('. '))
+      expect(sentence.split(' ').length, sentence).toBeLessThanOrEqual(45);
   });
 
   it('has no tight or short row after its actions', async () => {

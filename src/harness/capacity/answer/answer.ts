@@ -32,6 +32,7 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
       unscaledShare: sum(listUnscaled(parts), ({ share }) => share) || undefined,
       notChecked: listUnchecked(parts, rows),
       optionalQuota: findOptionalQuota(parts, rows),
+      cheaperVolume: findCheaperVolume(parts, rows),
       interimHost: interimHost(parts, rows, actions),
       sharedHost: rows.host?.shared,
       jobLimit: findJobLimit(parts, rows),
@@ -64,6 +65,12 @@ function listUnchecked(parts: PlanParts, { volume, host }: Rows): Answer['notChe
 function findOptionalQuota({ advisedSizing }: PlanParts, { quota }: Rows): Answer['optionalQuota'] {
   const { quotaBytes, volumeBytes, largestQuotaBytes = quota.has } = advisedSizing;
   return quota.state === 'fits' && quotaBytes > largestQuotaBytes ? { quotaBytes, volumeBytes } : undefined;
+}
+
+/** While the quota is in doubt, so is the volume that the database needs. */
+function findCheaperVolume({ hardware }: PlanParts, { quota, volume }: Rows): Answer['cheaperVolume'] {
+  const fits = volume !== undefined && [quota, ...volume.rows].every(({ state }) => state === 'fits');
+  return fits ? hardware.cheaperVolume() : undefined;
 }
 
 function interimHost(parts: PlanParts, { host }: Rows, actions: readonly Action[]): Answer['interimHost'] {

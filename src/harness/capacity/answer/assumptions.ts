@@ -2,11 +2,11 @@
 import { GIB } from '../../../common/base/byte-units.ts';
 import { parseVolumeName } from '../../../common/disk-models/index.ts';
 import type { Action, Assumption } from '../../judge/plan/answer.ts';
-import { restsOnSizing } from '../../judge/plan/host.ts';
+import { restsOnSizing, type Sharing } from '../../judge/plan/host.ts';
 import { publishedSizing } from '../../judge/plan/published-sizings.ts';
 import type { Guess } from '../../results/plan-answer.ts';
 import { isDriveClass } from '../../judge/plan/volume.ts';
-import { PODS_PER_NODE } from '../../workload/index.ts';
+import { DEFAULT_CONTROLLER_QPS, PODS_PER_NODE, REQUESTS_PER_JOB } from '../../workload/index.ts';
 import type { Cluster } from '../estimate/cluster.ts';
 import { currentState } from '../estimate/current-state.ts';
 import { hasPipelines } from '../estimate/job-objects.ts';
@@ -60,20 +60,33 @@ function* aboutChange(parts: PlanParts): Generator<Assumption> {
 }
 
 /** Without a version, the memory and the WAL are sized for etcd 3.5. */
-function* aboutVersion(
-  { cluster, host, isOrder }: PlanParts,
-  rows: Rows,
-  actions: readonly Action[],
-): Generator<Assumption> {
-  const lacksMemory = host.isGiven && rows.host?.size.some((row) => row.resource === 'memoryBytes' && isLacking(row));
-  const decides = lacksMemory === true || actions.some(({ id }) => id === 'snapshot-count');
-  if (cluster.version === undefined && decides) yield { id: 'etcd-version', isDeciding: !isOrder };
+function* aboutVersion(parts: PlanParts, rows: Rows, actions: readonly Action[]): Generator<Assumption> {
+  const { cluster, host, isOrder } = parts;
+  const memory = rows.host?.size.find(({ resource }) => resource === 'memoryBytes');
+  const lacksMemory = host.isGiven && memory !== undefined && isLacking(memory);
+  const lacksEtcdMemory = lacksMemory && !(host.sharing && restsOnTable(parts, memory, host.sharing));
+  const decides = lacksEtcdMemory || actions.some(({ id }) => id === 'snapshot-count');
+  if (cluster.version === undefined && (decides || lacksMemory))
+    yield { id: 'etcd-version', isDeciding: decides && !isOrder };
+}
+
+/** Whether the need in a host's row is that of a vendor's published sizing. */
+function restsOnTable({ hardware: { axes } }: PlanParts, { resource }: Row, sharing: Sharing): boolean {
+  return axes
+    .growth(axes.horizon)
+    .some((use) => restsOnSizing(resource === 'cpus' ? 'cpus' : 'memoryBytes', use, sharing));
 }
 
 /** The workload with jobs, or else the one with the largest database. */
 function mainCluster({ workloads }: PlanParts): Cluster {
   const clusters = workloads.map(({ planned }) => planned.cluster);
   return clusters.find(({ jobs }) => jobs) ?? clusters[0]!;
+}
+
+/** Whether the jobs come faster than the Job controller starts them by default. Tekton and Argo do not use it. */
+function exceedsRateLimit(cluster: Cluster): boolean {
+  const { atOnce = 0, durationS = Infinity } = cluster.jobs ?? {};
+  return !hasPipelines(cluster) && (REQUESTS_PER_JOB * atOnce) / durationS > DEFAULT_CONTROLLER_QPS;
 }
 
 function* aboutJobs(parts: PlanParts, actions: readonly Action[]): Generator<Assumption> {
@@ -83,6 +96,8 @@ function* aboutJobs(parts: PlanParts, actions: readonly Action[]): Generator<Ass
   const { jobs } = cluster;
   if (jobs?.durationS !== undefined && !givenParameters.includes('job-duration'))
     yield { id: 'job-duration', measured: jobs.durationS };
+  if (exceedsRateLimit(cluster) && !givenParameters.includes('controller-qps'))
+    yield { id: 'controller-rate', measured: DEFAULT_CONTROLLER_QPS };
   // Tekton and Argo delete nothing by default. A measurement of the pipelines covers their retention.
   if (jobs?.keptS && !givenParameters.includes('keep-finished'))
     yield {
@@ -138,9 +153,7 @@ function* aboutHost(parts: PlanParts, { size, shared }: HostRows): Generator<Ass
   if (sharing === undefined) return;
   const uses = hardware.axes.growth(hardware.axes.horizon);
   const deciding = isOrder ? size : size.filter(isLacking);
-  const restsOnTable = ({ resource }: Row): boolean =>
-    uses.some((use) => restsOnSizing(resource === 'cpus' ? 'cpus' : 'memoryBytes', use, sharing));
-  if (deciding.some(restsOnTable)) {
+  if (deciding.some((row) => restsOnTable(parts, row, sharing))) {
     const nodes = Math.max(...uses.map((use) => use.nodes));
     yield { id: 'published-sizing', name: publishedSizing(nodes, sharing.distribution).name, nodes, isDeciding: true };
   } else if (!isOrder) yield { id: 'shared-host', isDeciding: deciding.length > 0 };

@@ -1,4 +1,4 @@
-/** Chooses the volume that replaces one that falls short. */
+/** Chooses the volume that replaces one that falls short, or that costs far more than the load requires. */
 import { findDiskModel, findProvider, parseVolumeName, PROVIDERS } from '../../../common/disk-models/index.ts';
 import { isProbablySlow, isRecommendable } from '../../judge/plan/fit.ts';
 import { coveringOffer, coveringUpgrade, coveringVolume } from './covering.ts';
@@ -12,7 +12,9 @@ export function chooseUpgrade(current: SizedDisk, demands: readonly Demand[]): S
   const loads = demands.map(({ load }) => load);
   const enlarged = coveringUpgrade(current, loads);
   const { durabilityPercent = 0 } = coveringOffer(current, demands);
-  const others = listOtherTypes(current, demands).filter((disk) => {
+  const { product } = parseVolumeName(current.name);
+  const others = listAlternatives(current, demands).filter((disk) => {
+    if (parseVolumeName(disk.name).product === product) return false;
     const offer = coveringOffer(disk, demands);
     return isRecommendable(offer) && !isProbablySlow(offer) && (offer.durabilityPercent ?? 0) >= durabilityPercent;
   });
@@ -21,7 +23,19 @@ export function chooseUpgrade(current: SizedDisk, demands: readonly Demand[]): S
   return candidates.toSorted((a, b) => priceOf(a) - priceOf(b))[0];
 }
 
-function listOtherTypes(current: SizedDisk, demands: readonly Demand[]): SizedDisk[] {
+/** Assumed: a volume is worth naming at no more than this share of the price. */
+const CHEAPER_PRICE_SHARE = 0.5;
+
+/** The volumes of the same provider that are no smaller, and cost far less. Cheapest first. */
+export function listCheaperVolumes(current: SizedDisk, demands: readonly Demand[]): SizedDisk[] {
+  const priceOf = (disk: SizedDisk): number => coveringOffer(disk, demands).pricePerMonth ?? NaN;
+  return listAlternatives(current, demands)
+    .filter((disk) => priceOf(disk) <= CHEAPER_PRICE_SHARE * priceOf(current))
+    .sort((a, b) => priceOf(a) - priceOf(b));
+}
+
+/** Each type of the same provider, provisioned for the load. */
+function listAlternatives(current: SizedDisk, demands: readonly Demand[]): SizedDisk[] {
   const { product } = parseVolumeName(current.name);
   const provider = findProvider([product]);
   // Another type does not end the contention on a shared volume.
@@ -34,6 +48,5 @@ function listOtherTypes(current: SizedDisk, demands: readonly Demand[]): SizedDi
     // A fixed tier cannot be provisioned.
     return (enlarged && coveringUpgrade(enlarged, loads)) ?? base;
   };
-  const others = PROVIDERS[provider].disks.filter((name) => name !== product);
-  return others.map(provision).filter(({ sized }) => sized.sizeGiB >= sizeGiB);
+  return PROVIDERS[provider].disks.map(provision).filter(({ sized }) => sized.sizeGiB >= sizeGiB);
 }

@@ -62,7 +62,7 @@ export type Assumption = { readonly isDeciding?: boolean | undefined } & (
   | Ruling<'volume-size', { needed: number; product: string | undefined }>
   | Ruling<'drive-class', { title: string }>
   | Ruling<'quota', { measured: number; members: readonly string[] }>
-  | Ruling<'job-duration' | 'keep-finished' | 'pods' | 'growth', { measured: number }>
+  | Ruling<'job-duration' | 'controller-rate' | 'keep-finished' | 'pods' | 'growth', { measured: number }>
   | Ruling<'no-custom-resources', { hasPipelines: boolean; isManaged: boolean }>
   | Ruling<'published-sizing', { name: string; nodes: number }>
   | Ruling<'unscaled-kinds', { kinds: readonly string[] }>

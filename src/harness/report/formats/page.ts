@@ -154,7 +154,8 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const {
     subject,
     verdict,
-    text: headline,
+    text,
+    conditions,
     detail,
     partial,
     second,
@@ -166,6 +167,7 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     settings,
   } = block;
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
+  const headline = [prose(text), conditions && html` <span class="conditions">${prose(conditions)}</span>`];
   const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
   const badge = block.badge ?? (verdict && { mark: verdict, word: MARKS[verdict].word });
   const chip = badge && html`<span aria-hidden="true">${MARKS[badge.mark].sign}</span> ${badge.word}`;
@@ -186,7 +188,7 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   return html`<header class="verdict ${badge?.mark ?? 'plain'}">
     <p class="eyebrow">etcdmark · ${prose(subject)}</p>
     ${chip && html`<p class="chip">${chip}${qualifier && html` <small>${qualifier}</small>`}</p>`}
-    ${isFirst ? html`<h1>${prose(headline)}</h1>` : html`<h3 class="h1">${prose(headline)}</h3>`}
+    ${isFirst ? html`<h1>${headline}</h1>` : html`<h3 class="h1">${headline}</h3>`}
     ${detail && html`<p class="second">${prose(detail)}</p>`}
     ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${figureTiles} ${overview}
     ${notes.length > 0 && listHtml(notes)} ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}

@@ -13,6 +13,7 @@ import {
   type Mark,
   MARKS,
   flat,
+  headlineText,
   panelSection,
 } from '../blocks.ts';
 import { displayWidth, pasteable, printable, splitWords, truncate } from './characters.ts';
@@ -189,9 +190,12 @@ function answerLines(block: Answer, options: Layout): string[] {
   const word = verdict && namesVerdict ? `${MARKS[verdict].word.toUpperCase()}  ` : '';
   const head = verdict ? `${MARKS[block.badge?.mark ?? verdict].sign} ${word}` : '';
   const context = [about, partial && 'stopped early'].filter(Boolean).join(' · ');
+  const headline = hanging(headlineText({ text, conditions: block.conditions }), head.length, options);
+  const boldLength = hanging(text, head.length, options).length;
   const lines = [
     paint(block.badge?.mark ?? verdict ?? 'bold', head, options) +
-      paint('bold', hanging(text, head.length, options), options),
+      paint('bold', headline.slice(0, boldLength), options) +
+      headline.slice(boldLength),
   ];
   if (detail) lines.push(...renderLines({ type: 'paragraph', text: detail }, options));
   if (second) lines.push((sign(second.mark, options) || '  ') + hanging(second.text, 2, options));

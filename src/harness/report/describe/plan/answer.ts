@@ -34,10 +34,11 @@ import {
 } from './disks.ts';
 import { clusterLine, nameText } from './growth.ts';
 import { coversDisk, isOrder } from './coverage.ts';
-import { headlineText } from './headline.ts';
+import { planHeadline } from './headline.ts';
 import { briefLeadText, leadText, orderDetailsText } from './lead.ts';
-import { isAtLeast, worstState } from '../../../judge/plan/answer.ts';
+import { worstState } from '../../../judge/plan/answer.ts';
 import { notCheckedFact, reservationText } from './host.ts';
+import { isOrderInHeadline } from './order.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
 import { actionText, columnTitles, rowCells, STATES } from './rows.ts';
@@ -51,7 +52,7 @@ export function headline(plan: AnsweredPlan): AnswerBlock {
     verdict: plan.verdict,
     badge: STATES[worstState(plan.answer.rows.map(({ state }) => state))],
     isEstimate: true,
-    text: headlineText(plan),
+    ...planHeadline(plan),
   };
 }
 
@@ -120,8 +121,7 @@ export function whichDiskAnswer(plan: ComparingPlan<AnsweredPlan>, about: string
 export function hostFact(plan: AnsweredPlan): Fact {
   if (isEmergency(plan) && isOrder(plan)) return ['Order', undefined];
   if (!isOrder(plan)) return notCheckedFact(plan);
-  const isInHeadline = !asksWhichDisk(plan) && !plan.answer.rows.some(({ state }) => isAtLeast(state, 'tight'));
-  return ['Order', orderDetailsText(plan, isInHeadline) || undefined];
+  return ['Order', orderDetailsText(plan, isOrderInHeadline(plan)) || undefined];
 }
 
 function memoryFact(plan: AnsweredPlan): Fact {
@@ -167,6 +167,7 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
     build([...main, ...settings], Infinity, nextStep(plan)),
     build([...main, ...settings], Infinity, undefined),
     build([...main, ...settings], 3, more),
+    build([...main, ...settings.filter(([name]) => name === 'Timeouts')], 3, more),
     build(main, 3, more),
     build(caveats, 2, more),
     build(caveats, 0, more),

@@ -83,7 +83,10 @@ export function notIncludedText({ answer, leftOut, managed, order }: Plan): stri
   return `${texts[leftOut]} To measure them, use ${managed ? '--apiserver' : '--snapshot FILE'}.`;
 }
 
-export function retentionFact({ jobs }: Plan): Fact {
+/** Only if the user did not give the retention. */
+export function retentionFact({ jobs, answer }: Plan): Fact {
+  const isAssumed = answer?.assumptions.some(({ id }) => id === 'keep-finished' || id === undefined) ?? true;
+  if (!isAssumed) return ['Finished runs', undefined];
   return [
     'Finished runs',
     jobs?.pipeline &&

@@ -45,6 +45,12 @@ export function orderPricePerMonth(plan: AnsweredPlan): number | null {
   return storage === null || hosts === null ? null : storage + hosts;
 }
 
+/** The price of other hosts with the ordered volumes, in parentheses. Empty if it is unknown. */
+export function totalText(plan: Plan, hosts: number | null | undefined): string {
+  const { storage } = monthlyCosts(plan);
+  return typeof hosts === 'number' && storage !== null ? ` (${roundedMoney(hosts + storage, plan)})` : '';
+}
+
 export function pricesText(plan: Plan): string | undefined {
   const { prices, members } = plan;
   if (plannedSize(plan).disks.every(({ pricePerMonth }) => pricePerMonth === null)) return undefined;

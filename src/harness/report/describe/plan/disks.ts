@@ -134,20 +134,22 @@ export function namedDisksChart(plan: ComparingPlan): Blocks {
 }
 
 /** What the probe of a disk tested, and when. Even on a probed disk, the workload is an estimate. */
-export function probeBasisText({ probe: { day, load, mayHaveCredits } = {} }: DiskOption): string {
+export function probeBasisText({ probe: { day, load } = {} }: DiskOption): string {
   const words = [
     'estimated from a probe',
     load && `of ${pluralize(load.count, load.unit === 'jobs' ? 'job' : 'node')}`,
     day && `in ${formatMonth(day)}`,
   ];
-  return joined([joined(words, ' '), mayHaveCredits && 'if the volume has no burst credits'], ', ');
+  return joined(words, ' ');
 }
 
 /** Answers which disk to use. */
 export function diskChoiceText(plan: ComparingPlan<AnsweredPlan>): string {
   const { nodes, jobs } = plan.answer.question;
   const { jobDurationS } = plan.diskComparison;
-  const length = jobDurationS === undefined ? '' : ` of ${formatSeconds(jobDurationS)}`;
+  // A duration that decides the answer is among the headline's assumptions.
+  const isAssumed = plan.answer.guess?.input === 'job-duration';
+  const length = jobDurationS === undefined || isAssumed ? '' : ` of ${formatSeconds(jobDurationS)}`;
   const counts = [
     nodes !== undefined && pluralize(nodes, 'node'),
     jobs !== undefined && `${pluralize(jobs, 'CI job')}${length}`,
@@ -259,7 +261,9 @@ function burstText(plan: Plan): string | undefined {
 export function diskDetails(plan: Plan): Blocks {
   const { disks, order } = plannedSize(plan);
   const notes = [
-    order.volume?.includes(':') && `The recommended volume is ${order.volume}.`,
+    order.volume?.includes(':') &&
+      recommendedDisk(plan) !== currentVolume(plan) &&
+      `The recommended volume is ${order.volume}.`,
     burstText(plan),
     pricesText(plan),
   ];

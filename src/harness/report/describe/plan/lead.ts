@@ -2,21 +2,22 @@
 import { formatMonth, formatSeconds, pluralize } from '../../../format/figures.ts';
 import { recommendedDisk, plannedSize } from '../../../judge/plan/chosen.ts';
 import { wholeCount } from '../../../judge/plan/limits.ts';
-import type { Answer, AnswerResource, Guess, HostChoice } from '../../../results/plan-answer.ts';
+import type { Answer, AnswerResource, HostChoice } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { sum } from '../../../stats/index.ts';
-import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
 import { extrapolationText } from './caveats.ts';
-import { hostsText, hostText, orderPricePerMonth, roundedMoney } from './cost.ts';
+import { hostsText, hostText, orderPricePerMonth, roundedMoney, totalText } from './cost.ts';
 import { findRow, isOrder } from './coverage.ts';
-import { databaseText, growthFactor, horizonText } from './growth.ts';
+import { databaseText, growthFactor } from './growth.ts';
+import { guessText, isGuessInHeadline } from './guess.ts';
 import { nounOf } from './needs.ts';
-import { joinClauses, quotaText } from './problems.ts';
+import { interimText } from './order.ts';
+import { quotaText } from './problems.ts';
 
 /** The part of the lead that a summary never drops. */
 export function briefLeadText(plan: AnsweredPlan): string {
-  return joined([stepsCostText(plan), fillText(plan), guessText(plan)], ' ');
+  return joined([stepsCostText(plan), fillText(plan), !isGuessInHeadline(plan) && guessText(plan)], ' ');
 }
 
 export function leadText(plan: AnsweredPlan): string {
@@ -33,53 +34,6 @@ export function leadText(plan: AnsweredPlan): string {
 function databaseLabel({ answer: { guess } }: AnsweredPlan): string {
   return guess?.input === 'job-duration' ? `Database with ${formatSeconds(guess.assumed)} jobs` : 'Database';
 }
-
-/** The result of the plan without the default that decides it. */
-function guessText(plan: AnsweredPlan): string | undefined {
-  const { guess } = plan.answer;
-  if (guess === undefined) return undefined;
-  if (guess.input === 'growth') return `Without growth, ${outcomeText(plan, guess, '')}.`;
-  return `With ${formatSeconds(guess.tried)} jobs, ${outcomeText(plan, guess, ` ${horizonText(plan)}`)}.`;
-}
-
-function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
-  const { open } = guess;
-  const clauses = [findingText(open), purchaseText(plan, guess)].filter((text) => text !== undefined);
-  if (clauses.length > 0) return joinClauses(clauses);
-  return open.length > 0 ? 'nothing is short or tight' : `everything fits${until}`;
-}
-
-/** The short rows, or else the tight ones. */
-function findingText(open: Guess['open']): string | undefined {
-  const state = open.some((row) => row.state === 'short') ? 'short' : 'tight';
-  const rows = open.filter((row) => row.state === state);
-  const amounts = [...new Set(rows.flatMap((row) => nounOf(row) ?? []))];
-  const shortage = state === 'short' ? 'the cluster is short of' : 'the cluster still needs more';
-  const clauses = [
-    ...(amounts.length > 0 ? [`${shortage} ${listText(amounts)}`] : []),
-    ...new Set(rows.flatMap(({ resource }) => OTHER_FINDINGS[resource] ?? [])),
-  ];
-  return clauses.length > 0 ? joinClauses(clauses) : undefined;
-}
-
-function purchaseText(
-  plan: AnsweredPlan,
-  { host, addedPricePerMonth = 0, orderPricePerMonth }: Guess,
-): string | undefined {
-  const price = orderPricePerMonth === undefined ? '' : ` (${roundedMoney(orderPricePerMonth, plan)} per month)`;
-  if (host && isOrder(plan)) return `${hostsText(plan, host)} are enough${price}`;
-  if (addedPricePerMonth >= 1) return `the steps add ${roundedMoney(addedPricePerMonth, plan)} per month`;
-  return host && `${hostText(host)} is enough`;
-}
-
-/** For the rows that have no amount to be short of. */
-const OTHER_FINDINGS: Readonly<Partial<Record<AnswerResource, string>>> = {
-  disk: 'the disk is not suitable',
-  fsyncMs: 'the disk is not suitable',
-  nodes: 'the cluster exceeds Kubernetes’ limits',
-  pods: 'the cluster exceeds Kubernetes’ limits',
-  networkMs: 'the members are too far apart',
-};
 
 /** The total of several purchases. A single one has its price in its own step. */
 function stepsCostText(plan: AnsweredPlan): string | undefined {
@@ -104,29 +58,18 @@ export function orderDetailsText(plan: AnsweredPlan, isInHeadline: boolean): str
       `${hostsText(plan, sharedHost ?? host)}${total === null ? '' : `, for about ${roundedMoney(total, plan)} per month`}.`,
     total === null && storage !== null && `The volumes cost about ${roundedMoney(storage, plan)} per month.`,
     later > count && `This covers growth to ${pluralize(later, question.jobs ? 'job' : 'node')}.`,
-    interimText(plan, storage),
+    !isInHeadline && interimText(plan)?.concat('.'),
     sharedHost
-      ? etcdAloneText(plan, sharedHost, storage)
+      ? etcdAloneText(plan, sharedHost)
       : host.controlPlane && 'The hosts are sized for etcd alone, because the number of nodes is unknown.',
   ];
   return joined(sentences, ' ');
 }
 
-function totalText(plan: AnsweredPlan, hosts: number | null | undefined, storage: number | null): string {
-  return typeof hosts === 'number' && storage !== null ? ` (${roundedMoney(hosts + storage, plan)})` : '';
-}
-
-function interimText(plan: AnsweredPlan, storage: number | null): string | undefined {
-  const { interimHost } = plan.answer;
-  if (interimHost === undefined) return undefined;
-  const price = totalText(plan, interimHost.pricePerMonth, storage);
-  return `${hostsText(plan, interimHost)}${price} last until ${formatMonth(interimHost.lastsUntil)}.`;
-}
-
-function etcdAloneText(plan: AnsweredPlan, shared: HostChoice, storage: number | null): string | undefined {
+function etcdAloneText(plan: AnsweredPlan, shared: HostChoice): string | undefined {
   const host = plan.host!;
   if (host.cpus >= shared.cpus && host.memoryBytes >= shared.memoryBytes) return undefined;
-  const price = totalText(plan, plannedSize(plan).order.machine?.instance?.pricePerMonth, storage);
+  const price = totalText(plan, plannedSize(plan).order.machine?.instance?.pricePerMonth);
   return `For etcd without the rest of the control plane, ${hostText(host)} is enough${price}.`;
 }
 

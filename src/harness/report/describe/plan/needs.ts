@@ -40,7 +40,6 @@ export function shortagesText(plan: AnsweredPlan, rows: readonly AnswerRow[]): s
 const CHANGES: Readonly<Partial<Record<string, string>>> = {
   'raise-quota': 'a larger quota',
   'larger-tier': 'a larger tier',
-  'snapshot-count': 'a lower snapshot count',
   'auto-compact': 'compaction',
   'shorter-retention': 'a shorter retention',
   'shrink-file': 'a defragmentation',
@@ -49,6 +48,12 @@ const CHANGES: Readonly<Partial<Record<string, string>>> = {
   disarm: 'its alarm disarmed',
   'fewer-writes': 'less load',
 };
+
+/** The setting does not say by itself which resource it saves. */
+function snapshotCountNeed(plan: AnsweredPlan): string {
+  const savesMemory = (findAction(plan, 'snapshot-count')?.resource ?? 'memoryBytes') === 'memoryBytes';
+  return `a lower snapshot count (to save ${savesMemory ? 'memory' : 'disk space'})`;
+}
 
 const SMALLER_DATABASE = 'a smaller database';
 
@@ -60,15 +65,17 @@ function listNeeds(plan: AnsweredPlan, row: AnswerRow): DatedNeed[] {
   const changes = plan.answer.actions.filter((action) => action.resource === row.resource && isChange(action));
   if (row.resource === 'quotaBytes' && changes.length > 0) return listQuotaNeeds(plan, changes);
   const day = dueDay(row);
-  if (row.needsOnlySetting) return [{ need: CHANGES['snapshot-count']!, day }];
+  if (row.needsOnlySetting) return [{ need: snapshotCountNeed(plan), day }];
   const isFileTooLarge = changes.some(({ id }) => id === 'shrink-file');
   return [{ need: isFileTooLarge ? CHANGES['shrink-file']! : AMOUNTS[row.resource]![1], day }];
 }
 
 function listQuotaNeeds(plan: AnsweredPlan, changes: readonly AnswerAction[]): DatedNeed[] {
   const steps = changes.filter(({ id }) => id !== 'larger-tier' || changes.length === 1);
+  const nameOf = (id: string): string =>
+    id === 'snapshot-count' ? snapshotCountNeed(plan) : (CHANGES[id] ?? SMALLER_DATABASE);
   const needs = steps.map(({ id, isConditional, day }) => ({
-    need: `${isConditional ? 'possibly ' : ''}${CHANGES[id] ?? SMALLER_DATABASE}`,
+    need: `${isConditional ? 'possibly ' : ''}${nameOf(id)}`,
     day,
   }));
   // Reclaiming space is then only the first of the steps that shrink the database.
@@ -132,10 +139,10 @@ function describeMove(plan: AnsweredPlan, moved: readonly AnswerRow[]): DatedNee
 }
 
 /** A purchase can be sized for the lower snapshot count, and the row of an instance's limit can hide that of the volume. */
-function listStepsWithoutRow({ answer }: AnsweredPlan, rows: readonly AnswerRow[]): DatedNeed[] {
-  return answer.actions.flatMap(({ id, resource, day }) => {
+function listStepsWithoutRow(plan: AnsweredPlan, rows: readonly AnswerRow[]): DatedNeed[] {
+  return plan.answer.actions.flatMap(({ id, resource, day }) => {
     const row = rows.find((each) => each.resource === resource);
-    if (row && id === 'snapshot-count') return { need: CHANGES[id]!, day };
+    if (row && id === 'snapshot-count') return { need: snapshotCountNeed(plan), day };
     return row?.basis === 'instance' && id.endsWith('-volume') ? { need: 'faster volumes', day } : [];
   });
 }

@@ -49,6 +49,12 @@ export function emergencyText(plan: Plan): string | undefined {
     : `Without compaction, the history fills ${quota} in about ${fillTime}.`;
 }
 
+/** Whether the estimated objects account for less than half of the data. Without any objects, nothing could have explained it. */
+export function isMostlyUnexplained({ file }: Plan): boolean {
+  const { unexplainedBytes = 0, liveBytes = 0, historyBytes = 0 } = file ?? {};
+  return liveBytes > 0 && unexplainedBytes > liveBytes + historyBytes;
+}
+
 /** A full database needs its steps first, so its report leaves out the choice of hardware and its prices. */
 export function isEmergency({ outlook }: Plan): boolean {
   return outlook.state === 'full';

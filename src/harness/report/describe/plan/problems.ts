@@ -1,6 +1,7 @@
 /** The clauses of a headline that name each row that does not fit, and when. */
 import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
 import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
+import { isProbablySlow } from '../../../judge/plan/fit.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
@@ -67,8 +68,9 @@ function predicateForMaxQuota(plan: AnsweredPlan, rows: readonly AnswerRow[], su
 function predicateForLimit(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
   return rows
     .filter(({ resource }) => resource === 'nodes' || resource === 'pods')
-    .map(({ resource, has, day }) => {
-      const when = day === plan.horizon.from ? '' : ` from ${formatMonth(day!)}`;
+    .map(({ resource, has, today, day }) => {
+      const atOnce = today! > has! ? '' : ' with any growth';
+      const when = day === plan.horizon.from ? atOnce : ` from ${formatMonth(day!)}`;
       return `${verb(subject, 'exceed')} Kubernetes’ limit of ${formatCount(has!)} ${resource}${when}`;
     });
 }
@@ -103,6 +105,7 @@ function unknownClause(plan: AnsweredPlan, { resource, has, worstCase }: AnswerR
   const disk = shownDisk(plan);
   if (isReplacedFirst(plan)) return 'the new disk needs a probe';
   if (disk?.isDurabilityInDoubt) return `the disk ${disk.name} may lose data in a power failure`;
+  if (disk && isProbablySlow(disk)) return `the disk ${disk.name} is probably too slow and needs a probe`;
   if (disk?.reason === 'provisional') return 'the disk needs a longer probe';
   return disk?.confidence === 'measured' ? 'the disk needs another probe' : 'the disk needs a probe';
 }
@@ -142,7 +145,8 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
   const days = [...rows.filter(({ day }) => day !== null).map(dueDay), ...needs.map(({ day }) => day)];
   const fitsToday = subject !== THE_CLUSTER && !days.some((day) => isDueNow(plan, day));
   const start = fitsToday ? `${verb(subject, 'fit')} ${plan.target ? 'at first' : 'today'}, but ` : '';
-  return [`${subject.text} ${start}${joinClauses(predicates)}`, ...faults, ...unknowns];
+  const basis = amounts.length > 0 ? ' (estimated)' : '';
+  return [`${subject.text} ${start}${joinClauses(predicates)}${basis}`, ...faults, ...unknowns];
 }
 
 /** Clauses can contain lists, so a comma precedes the last one too. */

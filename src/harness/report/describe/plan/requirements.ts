@@ -20,7 +20,8 @@ import {
 import { ifKnown, midSentence, roughly, joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
 import { coversDisk, coversInstance, hasAction } from './coverage.ts';
-import { controlPlaneFact, givenHostFact, reservationText, withSettingText } from './host.ts';
+import { controlPlaneFact, givenHostFact, reservationText, sizeText, withSettingText } from './host.ts';
+import { isMostlyUnexplained } from './outlook.ts';
 import { speedText } from './volume.ts';
 import { evictionText } from '../settings/setting-rows.ts';
 
@@ -87,12 +88,12 @@ function memoryFact(plan: Plan): Fact {
   const { newerMemoryBytes = Infinity } = order;
   const sentences = [
     reservationText(plan),
+    newerMemoryBytes < machineMemoryBytes &&
+      `That is for etcd before 3.6. With a later version, a dedicated host with ${formatBytes(newerMemoryBytes)} is enough.`,
     ifKnown(
       plan.answer?.memoryLimitDatabaseBytes,
       (bytes) => `At today’s cluster size, the host is tight above a database of ${formatBytes(bytes)}.`,
     ),
-    newerMemoryBytes < machineMemoryBytes &&
-      `A dedicated host with ${formatBytes(newerMemoryBytes)} is enough for etcd 3.6 or later.`,
     coversDisk(plan) && evictionText(maintenance),
   ];
   return ['Memory', joined(sentences, ' ')];
@@ -119,13 +120,15 @@ function instanceFact(plan: Plan): Fact {
   const { instance } = machine ?? {};
   const others = choicesText(machine?.types.slice(1) ?? []);
   const hasNoType = machine?.types.length === 0 && machine.enduranceBytes === undefined;
-  const sharedType = plan.answer?.sharedHost?.type;
+  const { sharedHost } = plan.answer ?? {};
+  const sharedType = sharedHost && (sharedHost.type ?? sizeText(sharedHost));
   const sentences = [
     sharedType && sharedType !== instance?.type && `${sharedType} for the whole control plane`,
     instance
       ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)}), for ${sharedType === instance.type ? 'the whole control plane' : 'etcd alone'}`
       : `For etcd alone, in a common size: ${hostText(plan)}`,
-    instance && `Any type of this size works that has ${hostDiskText(plan)}${others && `, such as ${others}`}`,
+    instance &&
+      `Instead of ${instance.type}, any type${others && `, such as ${others},`} works if it is at least as large and has ${hostDiskText(plan)}`,
     hasNoType && `Check which ${PROVIDERS[machine.provider].title} instance types support this`,
   ].filter(Boolean);
   return [instance ? 'Instance' : 'Host', sentences.join('. ') + (sentences.length > 1 ? '.' : '')];
@@ -138,6 +141,8 @@ function findNextStep(plan: Plan): { text: string; commands: string[] } | undefi
   const bare = Object.fromEntries(OUTPUT_FLAGS.map((flag) => [flag, false]));
   if (planDiskVerdict(plan) === 'fail' && !currentVolume(plan) && command.includes('--disk'))
     return { text: 'Compare other disks', commands: [withOptions(command, { ...bare, '--disk': false })] };
+  if (isMostlyUnexplained(plan) && !command.includes('--snapshot'))
+    return { text: 'See what fills the database', commands: ['etcdmark plan --snapshot BACKUP --details'] };
   if (order.sizing.isMeasured) return { text: 'Check the disks, on a member’s host', commands: ['etcdmark diagnose'] };
   if (order.sizing.isKubernetes && (host?.isGiven || order.sizing.currentQuotaBytes || plan.target))
     return { text: 'Plan from the cluster’s own data', commands: ['etcdmark plan --apiserver ~/.kube/config'] };

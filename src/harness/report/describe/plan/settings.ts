@@ -17,7 +17,7 @@ import {
 } from '../../../wording/sizing.ts';
 import { type Blocks, type Fact, facts, type Figure, type FigurePanel, section } from '../../blocks.ts';
 import type { SettingFormat } from '../../setting-formats.ts';
-import { joined } from '../phrases.ts';
+import { joined, midSentence } from '../phrases.ts';
 import { slowNetworkText } from './caveats.ts';
 import { findRow, hasAction, isQuotaOptional } from './coverage.ts';
 import {
@@ -91,10 +91,16 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
     quotaFact(plan),
     ...(retention && !isStep ? [compactionRow(String(retention), sizing, true)] : []),
     ['Compaction', isStep && sizing.autoCompaction?.fillsInS ? `${uncompactedText(sizing)}.` : undefined],
-    ...(sizing.replacedSnapshotCount
-      ? [snapshotRow(sizing.snapshotCount, isSummary ? undefined : walText(sizing))]
-      : []),
+    ...(sizing.replacedSnapshotCount ? [snapshotFact(plan, isSummary)] : []),
   ];
+}
+
+/** For the headline, because no row has the timeouts. They do not make up for a disk or a network that fails. */
+export function longerTimeoutsText(plan: Plan): string | undefined {
+  const electionMs = Number(plan.settings.find(({ setting }) => setting === 'election-timeout')?.recommended);
+  const isLonger = electionMs > (knownTimeouts(plan)?.electionMs ?? electionDefault.value);
+  const isFailing = planDiskVerdict(plan) === 'fail' || plan.network?.verdict === 'fail';
+  return isLonger && !isFailing ? `the election timeout should be at least ${formatMs(electionMs)}` : undefined;
 }
 
 function assumedRoundTripText({ inputs }: Plan): string | undefined {
@@ -151,14 +157,25 @@ function quotaFact(plan: Plan): Fact {
     outgrows: withSteps,
     full: withSteps,
   };
-  return quotaRow(
+  const fact = quotaRow(
     quotaBytes,
     currentQuotaBytes,
     `${reasons[outlook.state]}.`,
     keep,
-    isQuotaOptional(plan) && 'It is optional.',
     isAheadOfNeed(plan) && 'The estimate alone fits the default quota.',
   );
+  return isQuotaOptional(plan) ? asOptional(fact) : fact;
+}
+
+/** The steps are all that a plan needs, so any other advice says so first. */
+function asOptional([name, text]: Fact): Fact {
+  return [name, `Optional: ${midSentence(text!)}`];
+}
+
+function snapshotFact(plan: Plan, isSummary: boolean): Fact {
+  const { sizing } = plannedSize(plan).order;
+  const fact = snapshotRow(sizing.snapshotCount, isSummary ? undefined : walText(sizing));
+  return plan.answer === undefined || hasAction(plan, 'snapshot-count') ? fact : asOptional(fact);
 }
 
 /** The settings that the plan depends on. */

@@ -23,7 +23,7 @@ export function paceText(pace: Pace): string {
 
 function rateLimitText({ neededQps, controllerQps }: JobsPace): string | undefined {
   if (controllerQps !== undefined || neededQps <= DEFAULT_CONTROLLER_QPS) return undefined;
-  return `The Job controller needs ${formatCount(Math.ceil(neededQps))} requests/s to keep up. If your cluster uses the default rate limit, add --set controller-qps=${DEFAULT_CONTROLLER_QPS}.`;
+  return `That takes ${formatCount(Math.ceil(neededQps))} requests/s from the Job controller. At its default rate limit, jobs wait and etcd gets less load. To model that, add --set controller-qps=${DEFAULT_CONTROLLER_QPS}.`;
 }
 
 /** Says how much of a rollout the workload covers. Returns an empty string if it covers exactly one rollout. */

@@ -1,0 +1,61 @@
+/** The sentences that end a plan's headline: what its answer assumes, and what was not checked. */
+import { findInstanceType } from '../../../../common/disk-models/instance-types.ts';
+import { formatPercent, formatSeconds } from '../../../format/figures.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import { listText } from '../../../wording/wording.ts';
+import { midSentence } from '../phrases.ts';
+import { isOrder } from './coverage.ts';
+
+/** Assumed: a reader who expects the whole database to scale is misled from this share on. */
+const MIN_UNSCALED_SHARE = 0.25;
+
+type Phrase = (plan: AnsweredPlan) => string | undefined;
+
+/** By the code of the assumption. Any other is quoted as it is listed. */
+const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
+  growth: ({ answer }) => `${formatPercent(answer.guess!.assumed)} growth per month`,
+  'job-duration': ({ answer }) => `jobs of ${formatSeconds(answer.guess!.assumed)}`,
+  'keep-finished': ({ jobs }) =>
+    jobs?.pipeline && `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)}`,
+  alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
+  'etcd-version': () => 'etcd 3.5',
+  // An order names its hosts, so it needs no word on why they have that size.
+  'published-sizing': (plan) =>
+    isOrder(plan) ? undefined : `${plan.host!.controlPlane!.published[0]!.name}’s sizing for a control-plane host`,
+  'unscaled-kinds': ({ answer: { unscaledShare = 0 } }) =>
+    unscaledShare >= MIN_UNSCALED_SHARE
+      ? `that ${formatPercent(unscaledShare)} of the database does not grow with the change`
+      : undefined,
+};
+
+/** Names the assumptions that decide the answer. Undefined if there is none. */
+export function assumesText(plan: AnsweredPlan): string | undefined {
+  const deciding = plan.answer.assumptions
+    .filter(({ isDeciding }) => isDeciding)
+    .map(({ id = '', text }) => (PHRASES[id] ? PHRASES[id](plan) : `that ${midSentence(text)}`));
+  const phrases = [...deciding, rateLimitText(plan), cpuCreditsText(plan)].filter((phrase) => phrase !== undefined);
+  // A noun after a clause would read as part of that clause.
+  const isClause = (phrase: string): boolean => phrase.startsWith('that ');
+  phrases.sort((a, b) => Number(isClause(a)) - Number(isClause(b)));
+  return phrases.length > 0 ? `assumes ${listText(phrases)}` : undefined;
+}
+
+/** The default limit makes jobs last longer, so it matters wherever their duration does. */
+function rateLimitText({ answer: { guess, assumptions } }: AnsweredPlan): string | undefined {
+  const matters = guess?.input === 'job-duration' && assumptions.some(({ id }) => id === 'controller-rate');
+  return matters ? 'a raised Job controller rate limit' : undefined;
+}
+
+function cpuCreditsText({ host }: AnsweredPlan): string | undefined {
+  const isBurstable = host?.type !== undefined && findInstanceType(host.type)?.isBurstable;
+  return isBurstable ? 'unlimited CPU credits' : undefined;
+}
+
+/** Undefined if the user described both the disk and the host, or needs neither. */
+export function uncheckedText({ answer: { notChecked = [] } }: AnsweredPlan): string | undefined {
+  const isDiskUnchecked = notChecked.some(({ resource }) => resource === 'iops');
+  const isHostUnchecked = notChecked.some(({ resource }) => resource === 'memoryBytes');
+  if (isDiskUnchecked && isHostUnchecked) return 'the disk and the host were not checked';
+  if (isDiskUnchecked) return 'the disk was not checked';
+  return isHostUnchecked ? 'the host was not checked' : undefined;
+}

@@ -1,0 +1,67 @@
+/** Says what a plan's answer would be without the default that decides it. */
+import { formatSeconds } from '../../../format/figures.ts';
+import type { AnswerResource, Guess } from '../../../results/plan-answer.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import { listText } from '../../../wording/wording.ts';
+import { hostsText, hostText, roundedMoney } from './cost.ts';
+import { isOrder } from './coverage.ts';
+import { horizonText } from './growth.ts';
+import { nounOf } from './needs.ts';
+import { isOrderInHeadline } from './order.ts';
+import { joinClauses } from './problems.ts';
+
+/** The headline has the result if it is another order, or if everything fits. Any other still needs a step. */
+export function isGuessInHeadline(plan: AnsweredPlan): boolean {
+  const { guess, interimHost } = plan.answer;
+  if (guess === undefined) return false;
+  if (!isOrder(plan)) return guess.open.length === 0;
+  // The end date of an order's smaller hosts says more about the growth.
+  const isCovered = guess.input === 'growth' && interimHost !== undefined;
+  return isOrderInHeadline(plan) && !isCovered && guess.open.every(({ state }) => state === 'unknown');
+}
+
+export function guessText(plan: AnsweredPlan): string | undefined {
+  const { guess } = plan.answer;
+  if (guess === undefined) return undefined;
+  if (guess.input === 'growth') return `Without growth, ${outcomeText(plan, guess, '')}.`;
+  return `With ${formatSeconds(guess.tried)} jobs, ${outcomeText(plan, guess, ` ${horizonText(plan)}`)}.`;
+}
+
+function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
+  const { open } = guess;
+  const clauses = [findingText(open), purchaseText(plan, guess)].filter((text) => text !== undefined);
+  if (clauses.length > 0) return joinClauses(clauses);
+  return open.length > 0 ? 'nothing is known to be short' : `everything fits${until}`;
+}
+
+/** The short rows, or else the tight ones. */
+function findingText(open: Guess['open']): string | undefined {
+  const state = open.some((row) => row.state === 'short') ? 'short' : 'tight';
+  const rows = open.filter((row) => row.state === state);
+  const amounts = [...new Set(rows.flatMap((row) => nounOf(row) ?? []))];
+  const shortage = state === 'short' ? 'the cluster is still short of' : 'the cluster still needs more';
+  const clauses = [
+    ...(amounts.length > 0 ? [`${shortage} ${listText(amounts)}`] : []),
+    ...new Set(rows.flatMap(({ resource }) => OTHER_FINDINGS[resource] ?? [])),
+  ];
+  return clauses.length > 0 ? joinClauses(clauses) : undefined;
+}
+
+function purchaseText(
+  plan: AnsweredPlan,
+  { host, addedPricePerMonth = 0, orderPricePerMonth }: Guess,
+): string | undefined {
+  const price = orderPricePerMonth === undefined ? '' : ` (${roundedMoney(orderPricePerMonth, plan)} per month)`;
+  if (host && isOrder(plan)) return `${hostsText(plan, host)} are enough${price}`;
+  if (addedPricePerMonth >= 1) return `the steps add ${roundedMoney(addedPricePerMonth, plan)} per month`;
+  return host && `${hostText(host)} is enough`;
+}
+
+/** For the rows that have no amount to be short of. */
+const OTHER_FINDINGS: Readonly<Partial<Record<AnswerResource, string>>> = {
+  disk: 'the disk is not suitable',
+  fsyncMs: 'the disk is not suitable',
+  nodes: 'the cluster exceeds Kubernetes’ limits',
+  pods: 'the cluster exceeds Kubernetes’ limits',
+  networkMs: 'the members are too far apart',
+};

@@ -1,0 +1,106 @@
+/** The parts of a headline that say what to order for a new cluster, and how to set it up. */
+import { GIB } from '../../../../common/base/byte-units.ts';
+import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
+import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
+import { isAtLeast } from '../../../judge/plan/answer.ts';
+import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import { listText } from '../../../wording/wording.ts';
+import { joined } from '../phrases.ts';
+import { hostsText, orderedHost, orderPricePerMonth, roundedMoney, totalText } from './cost.ts';
+import { findRow, hasAction, isOrder, isVolumeRow } from './coverage.ts';
+import { asksWhichDisk } from './disks.ts';
+import { sizeText } from './host.ts';
+
+/** Whether the headline names the hosts of an order and their price. */
+export function isOrderInHeadline(plan: AnsweredPlan): boolean {
+  const { rows } = plan.answer;
+  if (!isOrder(plan)) return false;
+  return asksWhichDisk(plan)
+    ? rows.filter(isVolumeRow).every(({ state }) => state === 'fits')
+    : !rows.some(({ state }) => isAtLeast(state, 'tight'));
+}
+
+/** `order 3 × m7i.xlarge control-plane hosts, each with a dedicated 20 GiB gp3 volume, for about $446 per month` */
+export function orderText(plan: AnsweredPlan): string {
+  const host = orderedHost(plan);
+  const hosts = host.type
+    ? pluralize(plan.members, `× ${host.type} ${hostNoun(plan)}`)
+    : `${pluralize(plan.members, hostNoun(plan))} of ${sizeText(host)}`;
+  return `order ${hosts}${dedicatedText(plan)}, each with ${volumeText(plan)}${priceText(plan)}`;
+}
+
+/** What a choice among disks assumes of the hosts. */
+export function hostsForDiskText(plan: AnsweredPlan): string {
+  const host = orderedHost(plan);
+  const name = host.type ? `such as ${host.type}` : `of ${sizeText(host)}`;
+  return `use dedicated volumes, on ${hostNoun(plan)}s ${name}${dedicatedText(plan)}${priceText(plan)}`;
+}
+
+function priceText(plan: AnsweredPlan): string {
+  const price = orderPricePerMonth(plan);
+  return price === null ? '' : `, for about ${roundedMoney(price, plan)} per month`;
+}
+
+/** The smaller hosts that last for most of the horizon. */
+export function interimText(plan: AnsweredPlan): string | undefined {
+  const { interimHost } = plan.answer;
+  if (interimHost === undefined) return undefined;
+  const price = totalText(plan, interimHost.pricePerMonth);
+  return `${hostsText(plan, interimHost)}${price} last until ${formatMonth(interimHost.lastsUntil)}`;
+}
+
+/** The sentences that follow the hosts of an order. */
+export function listOrderNotes(plan: AnsweredPlan): (string | undefined)[] {
+  // A volume that passes on its model is no step, but the plan's next one.
+  const isModeled = shownDisk(plan)!.confidence !== 'measured' && !hasAction(plan, 'probe');
+  const setup = joined([isModeled && 'probe a volume before you use it', startText(plan)], ', and ');
+  return [interimText(plan), sharedHostText(plan), setup];
+}
+
+function hostNoun({ answer }: AnsweredPlan): string {
+  return answer.sharedHost ? 'control-plane host' : 'host';
+}
+
+function dedicatedText({ host }: AnsweredPlan): string {
+  return host!.controlPlane === undefined ? ' for etcd alone' : '';
+}
+
+/** Without the number of nodes, only etcd's share of a control-plane host is known, which can be a quarter of it. */
+function sharedHostText({ answer, host }: AnsweredPlan): string | undefined {
+  const mayBeShared = answer.sharedHost === undefined && host!.controlPlane !== undefined;
+  return mayBeShared ? 'hosts that also run kube-apiserver may need more' : undefined;
+}
+
+/** Includes the IOPS and throughput that must be provisioned beyond what the type includes. */
+function volumeText(plan: AnsweredPlan): string {
+  const disk = shownDisk(plan)!;
+  const size = formatBytes(disk.sizeGiB * GIB);
+  if (disk.confidence === 'measured') return `a dedicated ${size} volume like ${disk.name}`;
+  const { product, type, given } = parseVolumeName(plannedSize(plan).order.volume ?? disk.name);
+  const limits = [
+    given.iops !== undefined && given.iops > (type?.base.iops ?? 0) && `${formatCount(given.iops)} IOPS`,
+    given.mibPerS !== undefined && throughputText(product, given.mibPerS),
+  ];
+  return joined([`a dedicated ${size} ${product} volume`, joined(limits, ' and ')], ' at ');
+}
+
+/** What a new cluster must be started with, by the code of the action. The quota comes from its row. */
+const FIRST_SETTINGS: Readonly<Partial<Record<string, string>>> = {
+  'snapshot-count': 'a lower snapshot count',
+  'auto-compact': 'auto-compaction',
+  'shorter-retention': 'a shorter retention',
+};
+
+/** The settings for the rows that are not lacking, because the others name their own. An order is sized for the recommended quota, also if the default would last. */
+export function startText(plan: AnsweredPlan): string | undefined {
+  const { has, basis } = findRow(plan, 'quotaBytes')!;
+  const actions = plan.answer.actions.filter(
+    ({ resource }) => !isAtLeast(findRow(plan, resource)?.state ?? 'fits', 'tight'),
+  );
+  const settings = [
+    ...(basis === 'recommended' ? [`a quota of ${formatBytes(has!)}`] : []),
+    ...actions.flatMap(({ id }) => FIRST_SETTINGS[id] ?? []),
+  ];
+  return settings.length > 0 ? `start etcd with ${listText(settings)}` : undefined;
+}

@@ -1,0 +1,35 @@
+/** What a reader of a plan's headline must know before taking a step for the quota. */
+import { formatBytes } from '../../../format/figures.ts';
+import { plannedSize } from '../../../judge/plan/chosen.ts';
+import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import { fillTimeText } from '../../../wording/sizing.ts';
+import { findRow, hasAction, isOrder } from './coverage.ts';
+import { emergencyText, isMostlyUnexplained } from './outlook.ts';
+
+export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
+  return [uncompactedText(plan), unexplainedText(plan), quotaRoomText(plan)];
+}
+
+/** The quota is only tight if the plan cannot see whether anything compacts, but it may then fill within hours. */
+function uncompactedText(plan: AnsweredPlan): string | undefined {
+  const { fillsInS } = plannedSize(plan).order.sizing.autoCompaction ?? {};
+  if (!fillsInS || !hasAction(plan, 'auto-compact') || isOrder(plan) || emergencyText(plan)) return undefined;
+  return `if nothing compacts the history, it fills the quota in about ${fillTimeText(fillsInS)}`;
+}
+
+/** The steps for the quota may not remove the cause of unexplained data. If it exceeds the quota's margin, it can also upset a pass. */
+function unexplainedText(plan: AnsweredPlan): string | undefined {
+  const { unexplainedBytes = 0 } = plan.file ?? {};
+  const { state, has } = findRow(plan, 'quotaBytes')!;
+  const marginBytes = (1 - DEFAULT_THRESHOLDS.quotaFullShare.value) * has!;
+  const matters = isMostlyUnexplained(plan) && (state !== 'fits' || unexplainedBytes > marginBytes);
+  return matters ? `${formatBytes(unexplainedBytes)} of the file is unexplained` : undefined;
+}
+
+/** A larger quota is harmful on a volume that cannot hold it, so the volume comes first. */
+function quotaRoomText(plan: AnsweredPlan): string | undefined {
+  const hasRoom = findRow(plan, 'sizeBytes')?.state === 'fits';
+  if (!hasAction(plan, 'raise-quota') || isOrder(plan) || hasRoom) return undefined;
+  return `raise the quota only on volumes of ${formatBytes(plannedSize(plan).order.sizing.volumeBytes)} or more`;
+}

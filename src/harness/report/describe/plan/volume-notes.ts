@@ -1,0 +1,30 @@
+/** What a plan's headline says about the user's volume, beyond its rows. */
+import { parseVolumeName } from '../../../../common/disk-models/index.ts';
+import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import { roundedMoney } from './cost.ts';
+import { findAction } from './coverage.ts';
+
+export function listVolumeNotes(plan: AnsweredPlan): (string | undefined)[] {
+  return [switchText(plan), cheaperVolumeText(plan)];
+}
+
+/** A shortage reads as an expense, but another type can cost less. */
+function switchText(plan: AnsweredPlan): string | undefined {
+  const step = findAction(plan, 'upgrade-volume');
+  const from = currentVolume(plan)?.name;
+  const to = plannedSize(plan).order.volume;
+  if (!step || !from || !to) return undefined;
+  const { product } = parseVolumeName(to);
+  if (product === parseVolumeName(from).product) return undefined;
+  const { addedPricePerMonth = 0 } = step;
+  return `the fix is a switch to ${product}${addedPricePerMonth < 0 ? ', which costs less' : ''}`;
+}
+
+function cheaperVolumeText(plan: AnsweredPlan): string | undefined {
+  const { cheaperVolume } = plan.answer;
+  if (cheaperVolume === undefined) return undefined;
+  const saving = roundedMoney(cheaperVolume.savedPricePerMonth, plan);
+  const durability = cheaperVolume.isLessDurable ? ', but are less durable' : '';
+  return `volumes of ${cheaperVolume.name} would be sufficient too, and save ${saving} per month${durability}`;
+}
