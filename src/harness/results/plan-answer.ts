@@ -102,6 +102,9 @@ export const AnswerSchema = object({
   })
     .optional()
     .describe('A volume of at most half the price that passes too. Set only if the user’s volume fits.'),
+  cheaperHost: HostChoiceSchema.optional().describe(
+    'A host that costs less than the one to order and fits too, but lacks the disk throughput for fast maintenance.',
+  ),
   interimHost: HostChoiceSchema.extend({
     lastsUntil: text,
     addedPricePerMonth: number.optional().describe('Compared with the user’s host, for all members.'),

@@ -197,7 +197,7 @@ it('shows the default quota as what the user has, and names the assumptions with
 
 it.each([
   ['--nodes 150 --instance m5.xlarge --disk gp3', 'plan --apiserver'],
-  ['--nodes 150 --database-size 500MiB --disk gp3', 'etcdmark diagnose'],
+  ['--nodes 150 --database-size 150MiB --disk gp3', 'etcdmark diagnose'],
   ['--nodes 150 --provider aws', '--require-mount'],
 ])('gives %s the next step %s', async (flags, command) => {
   const page = await render(await plan(flags), 'markdown');
@@ -217,10 +217,10 @@ it('opens the report with the state, a bar per row and the actions, and without 
 it('does not say that a cluster fits today if a row that will be short has already lost its margin', async () => {
   const host = '--nodes 400 --instance m6i.xlarge --disk gp3';
   expect((await plan(`${host} --pods 40000`)).text).toMatch(
-    /^400 nodes need .* hosts with more memory and vCPUs now, and would run out of memory in \w+ \d{4}/,
+    /^400 nodes need .* hosts with more memory \(and, for later, more vCPUs\) now, and would run out of memory in \w+ \d{4}/,
   );
   expect((await plan(`${host} --growth 8%`)).text).toMatch(
-    /fit today, but need hosts with more memory and vCPUs by \w+ \d{4}, .*then a larger quota by/,
+    /fit today, but need hosts with more vCPUs \(and, for later, more memory\) by \w+ \d{4}, .*then a larger quota by/,
   );
 });
 

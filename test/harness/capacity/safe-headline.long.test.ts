@@ -200,7 +200,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB',
-      /\(estimated\)\. Assumes jobs of 20 s and a raised Job controller rate limit\./,
+      /\(estimated\)\. First check the database’s size, which is estimated at 1\.24 GiB today\. Assumes jobs of 20 s and a raised Job controller rate limit\./,
     ],
     ['--nodes 30 --jobs 40 --set system=argo --quota 8GiB', /Assumes that you delete finished runs after 60 min\./],
     ['--nodes 30 --jobs 40 --set system=argo --disk gp3,io2', /Assumes that you delete finished runs/],
@@ -245,13 +245,18 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 25 --disk nfs --election-timeout 10s', /^(?!.*timeout)/],
     ['--nodes 25 --disk hdd', /^(?!.*timeout)/],
     ['--nodes 150 --jobs 200 --disk gp3:10GiB', /Raise the quota only on volumes of 20 GiB or more/],
-    ['--nodes 300 --disk gp2:33GiB', /The fix is a switch to gp3, which costs less\./],
-    ['--nodes 500 --disk azure-p10', /The fix is a switch to azure-premium-v2\./],
+    ['--nodes 300 --disk gp2:33GiB', /For the disk, switch to gp3, which costs less\./],
+    ['--nodes 500 --disk azure-p10', /For the disk, switch to azure-premium-v2\./],
     ['--nodes 500 --disk io2:50GiB:1000iops', /^(?!.*(switch|sufficient too))/],
     [
       '--nodes 300 --disk gp3,io2',
       /m7i\.2xlarge, .* 3 × m7i\.xlarge \(\$446\) last until \w+ \d{4}\. (?!.*Without growth)/,
     ],
+    ['--nodes 300 --database-size 2.1GiB', /Assumes that the quota is 8 GiB\./],
+    ['--jobs 200 --provider gcp', /^(?!.*are enough)/],
+    ['--nodes 1200 --instance m6i.2xlarge --disk gp3', /more vCPUs \(and, for later, more memory\) by/],
+    ['--jobs 600 --distribution openshift --provider aws', /Assumes .*etcd 3\.5/],
+    ['--nodes 50 --distribution openshift --provider aws', /^(?!.*etcd 3\.5)/],
     ['--nodes 200 --provider gcp', /^(?!.*Probe a volume)/],
     [
       '--nodes 400 --database-size 2.5GiB --database-in-use 2.2GiB --quota 8GiB',
@@ -284,7 +289,9 @@ describe('the lower snapshot count', () => {
     const result = await plan(`${load} --disk gp3 --instance m5.xlarge`);
     expect(row(result, 'memoryBytes').needsOnlySetting).toBe(onlySetting);
     expect(ids(result)).toEqual(['larger-host']);
-    expect(result.text).toMatch(/need hosts with more memory and vCPUs (now|by \w+ \d{4})(, and would| \(estimated\))/);
+    expect(result.text).toMatch(
+      /need hosts with more vCPUs \(and, for later, more memory\) (now|by \w+ \d{4})(, and would| \(estimated\))/,
+    );
     expect(ids(await plan(`${load} --disk gp3 --instance ${result.host.next.type}`))).toEqual([]);
   });
 
@@ -371,6 +378,13 @@ describe('a plan for OpenShift, which has no setting for the snapshot count', ()
     },
   );
 
+  it('needs a volume that holds the longer WAL', async () => {
+    const options = '--nodes 50 --object big=1000:500kB:600/min --disk gp3:30GiB --distribution openshift';
+    const result = await plan(options);
+    expect([row(result, 'sizeBytes').state, result.text]).toEqual(['short', expect.stringContaining('etcd 3.5')]);
+    expect(row(await plan(`${options} --etcd-version 3.6`), 'sizeBytes').state).toBe('fits');
+  });
+
   it('gives a database size that the host holds without it', async () => {
     const options = `${LOAD} --cpus 4 --memory 16GiB --distribution openshift`;
     const { memoryLimitDatabaseBytes } = (await plan(options)).answer;
@@ -379,7 +393,35 @@ describe('a plan for OpenShift, which has no setting for the snapshot count', ()
   });
 });
 
+describe('a cheaper host', () => {
+  it.each(['--nodes 60 --jobs 120', '--jobs 500 --dedicated-host'])(
+    'fits %s, and is named beside the order',
+    async (load) => {
+      const result = await plan(`${load} --provider aws --etcd-version 3.6`);
+      const { type } = result.answer.cheaperHost;
+      expect(result.text).toMatch(new RegExp(String.raw`order 3 × m6in.* 3 × ${type} \(\$\d+\) fit too, with slower`));
+      const tried = await plan(
+        `${load} --instance ${type} --disk ${result.order.volume} --quota 8GiB --etcd-version 3.6`,
+      );
+      expect(tried.answer.rows.filter(({ state }) => state !== 'fits')).toEqual([]);
+    },
+  );
+
+  it.each(['--nodes 400', '--nodes 56 --jobs 291 --growth 0 --dedicated-host --set job-duration=6m'])(
+    'is not named for %s, whose order is the cheapest',
+    async (load) => {
+      expect((await plan(`${load} --provider aws`)).answer.cheaperHost).toBeUndefined();
+    },
+  );
+});
+
 describe('a cheaper volume', () => {
+  it('is not named if only a probe can judge it', async () => {
+    const prices = 'currency: EUR\ndisks: { azure-premium-v2: { perGiB: 0.08, perIops: 0.05 } }';
+    const options = `--nodes 100 --disk azure-premium-v2:100GiB:20000iops --prices ${save('premium.yaml', prices)}`;
+    expect((await plan(options)).answer.cheaperVolume).toBeUndefined();
+  });
+
   it.each([
     ['--nodes 100', 'io2:100GiB:3000iops', true],
     ['--nodes 100', 'gp3:100GiB:12000iops', false],
@@ -397,9 +439,9 @@ describe('a cheaper volume', () => {
 
   it.each([
     '--nodes 100 --disk gp3:500GiB:4000iops',
-    '--nodes 100 --disk azure-premium-v2:100GiB:20000iops',
+    '--nodes 100 --disk io2:10000iops',
     '--nodes 60 --jobs 100 --set system=tekton --quota 2GiB --disk io2:100GiB:9000iops',
-  ])('is not named for %s, where it saves little or is not known to pass', async (options) => {
+  ])('is not named for %s, where it saves little, or its size is unknown', async (options) => {
     expect((await plan(options)).answer.cheaperVolume).toBeUndefined();
   });
 });
@@ -452,6 +494,12 @@ describe('the body of a report', () => {
 
   it('ends with the contents of a database that is mostly unexplained', async () => {
     expect(await details('--nodes 55 --database-size 900MiB')).toMatch(/Next step See what fills .*--snapshot/);
+  });
+
+  it('does not promise that the steps are enough before the pipelines are measured', async () => {
+    const options =
+      '--nodes 60 --jobs 300 --set system=tekton --set job-duration=6m --set keep-finished=24h --quota 8GiB';
+    expect(await details(options)).toContain('If the assumptions hold, the steps make the quota last');
   });
 
   it('has one probe command', async () => {

@@ -58,7 +58,7 @@ describe('a plan', () => {
     );
     expect([verdict, reason, enoughUntil]).toEqual(['fail', 'quota-full', horizon.from]);
     expect(text).toMatch(
-      /^400 nodes are short of quota \(estimated\)\. Raise the quota only on volumes of 20.GiB or more\./,
+      /^400 nodes are short of quota \(estimated\)\. .* Raise the quota only on volumes of 20.GiB or more\./,
     );
     expect(answer!.rows[0]).toMatchObject({ resource: 'quotaBytes', state: 'short', has: GIB / 4 });
   });

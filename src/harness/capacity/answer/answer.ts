@@ -6,7 +6,7 @@ import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
 import type { Answer, AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
 import type { Host } from '../../results/plan-limits.ts';
 import { sum } from '../../stats/index.ts';
-import { findInterimHost } from '../limits/host-choice.ts';
+import { findCheaperHost, findInterimHost, withPrice } from '../limits/host-choice.ts';
 import type { WorkloadUse } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
 import { listActions } from './actions.ts';
@@ -33,6 +33,7 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
       notChecked: listUnchecked(parts, rows),
       optionalQuota: findOptionalQuota(parts, rows),
       cheaperVolume: findCheaperVolume(parts, rows),
+      cheaperHost: cheaperHost(parts, rows),
       interimHost: interimHost(parts, rows, actions),
       sharedHost: rows.host?.shared,
       jobLimit: findJobLimit(parts, rows),
@@ -71,6 +72,12 @@ function findOptionalQuota({ advisedSizing }: PlanParts, { quota }: Rows): Answe
 function findCheaperVolume({ hardware }: PlanParts, { quota, volume }: Rows): Answer['cheaperVolume'] {
   const fits = volume !== undefined && [quota, ...volume.rows].every(({ state }) => state === 'fits');
   return fits ? hardware.cheaperVolume() : undefined;
+}
+
+function cheaperHost({ isOrder, hardware, host }: PlanParts, rows: Rows): Answer['cheaperHost'] {
+  if (!isOrder) return undefined;
+  const { shared } = rows.host!;
+  return findCheaperHost(hardware, shared && host.controlPlane, shared ?? withPrice(host, hardware));
 }
 
 function interimHost(parts: PlanParts, { host }: Rows, actions: readonly Action[]): Answer['interimHost'] {

@@ -51,7 +51,7 @@ function* aboutQuota(parts: PlanParts, { quota }: Rows): Generator<Assumption> {
   const isKept =
     quota.basis === 'default' && parts.hardware.needs.order.sizing.quotaBytes < parts.advisedSizing.quotaBytes;
   if (isKept || (quota.basis === 'assumed' && !unread))
-    yield { id: 'quota', measured: quota.has, members: [], isDeciding: isKept };
+    yield { id: 'quota', measured: quota.has, members: [], isDeciding: true };
 }
 
 function* aboutChange(parts: PlanParts): Generator<Assumption> {
@@ -65,9 +65,12 @@ function* aboutVersion(parts: PlanParts, rows: Rows, actions: readonly Action[])
   const memory = rows.host?.size.find(({ resource }) => resource === 'memoryBytes');
   const lacksMemory = host.isGiven && memory !== undefined && isLacking(memory);
   const lacksEtcdMemory = lacksMemory && !(host.sharing && restsOnTable(parts, memory, host.sharing));
-  const decides = lacksEtcdMemory || actions.some(({ id }) => id === 'snapshot-count');
-  if (cluster.version === undefined && (decides || lacksMemory))
-    yield { id: 'etcd-version', isDeciding: decides && !isOrder };
+  const hasStep = actions.some(({ id }) => id === 'snapshot-count');
+  // Without the setting, only the version lowers the snapshot count.
+  const lacksSpace = rows.volume?.rows.some((row) => row.resource === 'sizeBytes' && isLacking(row));
+  const needsUpgrade = cluster.isSnapshotCountFixed && (isOrder ? cluster.lacksMemory : lacksSpace);
+  const isDeciding = needsUpgrade === true || (!isOrder && (lacksEtcdMemory || hasStep));
+  if (cluster.version === undefined && (isDeciding || hasStep || lacksMemory)) yield { id: 'etcd-version', isDeciding };
 }
 
 /** Whether the need in a host's row is that of a vendor's published sizing. */

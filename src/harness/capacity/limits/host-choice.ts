@@ -4,7 +4,7 @@ import { findInstanceTypes, instancePricePerMonth } from '../../../common/disk-m
 import { INSTANCE_FAMILIES, instanceTypesOf } from '../../../common/disk-models/instance-types.ts';
 import { isAtLeast } from '../../judge/plan/answer.ts';
 import { type Gauge, readState } from '../../judge/plan/gauges.ts';
-import { cpuGauge, instanceDiskGauges, memoryGauge } from '../../judge/plan/host.ts';
+import { cpuGauge, instanceDiskGauges, memoryGauge, type Sharing } from '../../judge/plan/host.ts';
 import { instanceSize } from '../../judge/plan/instance.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
 import type { Answer, HostChoice } from '../../results/plan-answer.ts';
@@ -49,6 +49,23 @@ export function newHost(hardware: Hardware, host: PlannedHost, factor: number, m
   const { name } = plannedDisk(hardware)!.volume;
   const [found] = machine?.instance ? findInstanceTypes(machine.provider, { ...sustained!, ...size }, name) : [];
   return found ? withPrice({ cpus: found.cpus, memoryBytes: found.memoryBytes, type: found.name }, hardware) : size;
+}
+
+/** An order's instance also sustains the throughput for fast maintenance. Undefined unless one without that costs less. */
+export function findCheaperHost(
+  hardware: Hardware,
+  sharing: Sharing | undefined,
+  chosen: HostChoice,
+): HostChoice | undefined {
+  const { order, machineMemoryBytes } = hardware.needs;
+  if (order.machine === undefined) return undefined;
+  const uses = hardware.axes.growth(hardware.axes.horizon);
+  const size = maxOfEach([neededHost(uses, sharing), { cpus: order.cpus, memoryBytes: machineMemoryBytes }]);
+  const { name } = plannedDisk(hardware)!.volume;
+  return findInstanceTypes(order.machine.provider, { ...size, iops: 0, mibPerS: 0 }, name)
+    .map(({ name: type, cpus, memoryBytes }) => withPrice({ type, cpus, memoryBytes }, hardware))
+    .filter(({ pricePerMonth = Infinity }) => pricePerMonth < (chosen.pricePerMonth ?? 0))
+    .find(({ type }) => readState(instanceDiskGauges(instanceSpeed(type, name)), uses) === 'fits');
 }
 
 /** Adds the price for all members, if it is known. */

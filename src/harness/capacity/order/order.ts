@@ -194,9 +194,9 @@ function judgeVolume(disk: SizedDisk, isCurrent: boolean, axes: Axes): Verdict {
   return STATE_VERDICTS[readState(Object.values(gaugesOf(disk, isCurrent)), uses)];
 }
 
-/** Only provisioned IOPS make a volume much more expensive than another of its size. */
+/** Only provisioned IOPS make a volume much more expensive than another of its size, which must be known. */
 function findCheaperVolume(current: SizedDisk, demands: readonly Demand[], axes: Axes): Answer['cheaperVolume'] {
-  if (current.given?.iops === undefined) return undefined;
+  if (current.given?.iops === undefined || current.given.sizeGiB === undefined) return undefined;
   const cheaper = listCheaperVolumes(current, demands).find((disk) => judgeVolume(disk, true, axes) === 'pass');
   if (cheaper === undefined) return undefined;
   const own = coveringOffer(current, demands);

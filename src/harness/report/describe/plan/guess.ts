@@ -3,20 +3,21 @@ import { formatSeconds } from '../../../format/figures.ts';
 import type { AnswerResource, Guess } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { hostsText, hostText, roundedMoney } from './cost.ts';
+import { hostsText, hostText, orderedHost, roundedMoney } from './cost.ts';
 import { isOrder } from './coverage.ts';
 import { horizonText } from './growth.ts';
 import { nounOf } from './needs.ts';
 import { isOrderInHeadline } from './order.ts';
 import { joinClauses } from './problems.ts';
 
-/** The headline has the result if it is another order, or if everything fits. Any other still needs a step. */
+/** The headline has the result if it names other hosts to order, or if everything fits. Any other still needs a step. */
 export function isGuessInHeadline(plan: AnsweredPlan): boolean {
-  const { guess, interimHost } = plan.answer;
+  const { guess, interimHost, cheaperHost } = plan.answer;
   if (guess === undefined) return false;
   if (!isOrder(plan)) return guess.open.length === 0;
+  const hosts = [orderedHost(plan), cheaperHost].map((host) => host && hostText(host));
   // The end date of an order's smaller hosts says more about the growth.
-  const isCovered = guess.input === 'growth' && interimHost !== undefined;
+  const isCovered = hosts.includes(hostText(guess.host!)) || (guess.input === 'growth' && interimHost !== undefined);
   return isOrderInHeadline(plan) && !isCovered && guess.open.every(({ state }) => state === 'unknown');
 }
 

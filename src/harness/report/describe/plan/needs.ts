@@ -132,10 +132,14 @@ function isResolvedByMove(plan: AnsweredPlan, row: AnswerRow): boolean {
   return hasAction(plan, 'larger-host') && isHostRow(row) && !(row.needsOnlySetting && isSet);
 }
 
-/** One move resolves all of the host's rows, so they share its date. */
+/** One move resolves all of the host's rows, so it has one date, although some may be due only later. */
 function describeMove(plan: AnsweredPlan, moved: readonly AnswerRow[]): DatedNeed[] {
   if (moved.every((row) => isShortToday(plan, row))) return [];
-  return [{ need: `hosts with more ${nounsText(moved)}`, day: findAction(plan, 'larger-host')!.day }];
+  const { day } = findAction(plan, 'larger-host')!;
+  const later = moved.filter((row) => dueDay(row).slice(0, 7) > day.slice(0, 7));
+  const due = moved.filter((row) => !later.includes(row));
+  if (later.length === 0 || due.length === 0) return [{ need: `hosts with more ${nounsText(moved)}`, day }];
+  return [{ need: `hosts with more ${nounsText(due)} (and, for later, more ${nounsText(later)})`, day }];
 }
 
 /** A purchase can be sized for the lower snapshot count, and the row of an instance's limit can hide that of the volume. */

@@ -42,6 +42,12 @@ function priceText(plan: AnsweredPlan): string {
   return price === null ? '' : `, for about ${roundedMoney(price, plan)} per month`;
 }
 
+function cheaperHostText(plan: AnsweredPlan): string | undefined {
+  const { cheaperHost } = plan.answer;
+  if (cheaperHost === undefined) return undefined;
+  return `${hostsText(plan, cheaperHost)}${totalText(plan, cheaperHost.pricePerMonth)} fit too, with slower maintenance`;
+}
+
 /** The smaller hosts that last for most of the horizon. */
 export function interimText(plan: AnsweredPlan): string | undefined {
   const { interimHost } = plan.answer;
@@ -55,7 +61,7 @@ export function listOrderNotes(plan: AnsweredPlan): (string | undefined)[] {
   // A volume that passes on its model is no step, but the plan's next one.
   const isModeled = shownDisk(plan)!.confidence !== 'measured' && !hasAction(plan, 'probe');
   const setup = joined([isModeled && 'probe a volume before you use it', startText(plan)], ', and ');
-  return [interimText(plan), sharedHostText(plan), setup];
+  return [cheaperHostText(plan), interimText(plan), sharedHostText(plan), setup];
 }
 
 function hostNoun({ answer }: AnsweredPlan): string {

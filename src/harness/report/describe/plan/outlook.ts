@@ -9,7 +9,7 @@ import { fillTimeText, growthText, uncompactedText } from '../../../wording/sizi
 import type { Fact } from '../../blocks.ts';
 import { alertText, chartedQuotaBytes } from '../../charts/growth.ts';
 import { joined } from '../phrases.ts';
-import { isQuotaOptional } from './coverage.ts';
+import { isQuotaOptional, hasAction } from './coverage.ts';
 
 /** Formats a forecast date as a month. Undefined if it is too far away. */
 export function forecastMonth({ horizon }: Plan, day: string | null | undefined): string | undefined {
@@ -82,10 +82,12 @@ export function stepsNote(plan: Plan, isSummary = false): string {
 }
 
 /** What the steps achieve, and how long that lasts. */
-function effectSentences({ outlook, horizon }: Plan): (string | false)[] {
+function effectSentences(plan: Plan): (string | false)[] {
+  const { outlook, horizon } = plan;
   const { day, beforeBytes = 0, afterBytes = 0, lastsUntil, steps } = outlook;
   if (day === undefined || lastsUntil === undefined || steps.some(({ id }) => id === 'repair' || id === 'split-data'))
     return [];
+  const isInDoubt = outlook.assumption !== undefined || hasAction(plan, 'measure-database');
   const bound = steps.some(({ isUpperBound }) => isUpperBound) ? 'at most ' : '';
   return [
     day !== horizon.from &&
@@ -93,7 +95,7 @@ function effectSentences({ outlook, horizon }: Plan): (string | false)[] {
       `The amounts are for ${formatMonth(day)}.`,
     formatBytes(afterBytes) !== formatBytes(beforeBytes) &&
       `The steps reduce the database from ${formatBytes(beforeBytes)} to ${bound}${formatBytes(afterBytes)}.`,
-    `${outlook.assumption ? 'If the assumptions hold, the steps make' : 'The steps make'} the quota last ${lastsUntil === null ? `through ${formatMonth(horizon.until)}` : `until ${formatMonth(lastsUntil)}`}.`,
+    `${isInDoubt ? 'If the assumptions hold, the steps make' : 'The steps make'} the quota last ${lastsUntil === null ? `through ${formatMonth(horizon.until)}` : `until ${formatMonth(lastsUntil)}`}.`,
   ];
 }
 

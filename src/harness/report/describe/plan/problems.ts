@@ -6,7 +6,7 @@ import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { isOrder } from './coverage.ts';
+import { hasAction, isOrder } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import { type DatedNeed, dueDay, isShortToday, listDatedNeeds, nounOf, shortagesText } from './needs.ts';
 
@@ -118,9 +118,9 @@ export function listUnknownClauses(plan: AnsweredPlan, rows: readonly AnswerRow[
       (action) => ['measure-database', 'measure-control-plane'].includes(action.id) && action.resource === resource,
     );
   // A volume that is replaced needs no probe.
-  const hasAction = ({ resource }: AnswerRow): boolean =>
+  const hasStep = ({ resource }: AnswerRow): boolean =>
     resource === 'quotaBytes' || plan.answer.actions.some(({ kind }) => kind === 'measurement');
-  return [...new Set(rows.filter((row) => isMeasured(row) && hasAction(row)).map((row) => unknownClause(plan, row)))];
+  return [...new Set(rows.filter((row) => isMeasured(row) && hasStep(row)).map((row) => unknownClause(plan, row)))];
 }
 
 /** One clause per kind of problem. Empty if all of `rows` fit. */
@@ -145,7 +145,7 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
   const days = [...rows.filter(({ day }) => day !== null).map(dueDay), ...needs.map(({ day }) => day)];
   const fitsToday = subject !== THE_CLUSTER && !days.some((day) => isDueNow(plan, day));
   const start = fitsToday ? `${verb(subject, 'fit')} ${plan.target ? 'at first' : 'today'}, but ` : '';
-  const basis = amounts.length > 0 ? ' (estimated)' : '';
+  const basis = amounts.length > 0 && !hasAction(plan, 'measure-database') ? ' (estimated)' : '';
   return [`${subject.text} ${start}${joinClauses(predicates)}${basis}`, ...faults, ...unknowns];
 }
 

@@ -1,5 +1,6 @@
 /** What a reader of a plan's headline must know before taking a step for the quota. */
 import { formatBytes } from '../../../format/figures.ts';
+import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
@@ -8,7 +9,17 @@ import { findRow, hasAction, isOrder } from './coverage.ts';
 import { emergencyText, isMostlyUnexplained } from './outlook.ts';
 
 export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
-  return [uncompactedText(plan), unexplainedText(plan), quotaRoomText(plan)];
+  return [estimateText(plan), uncompactedText(plan), unexplainedText(plan), quotaRoomText(plan)];
+}
+
+/** An existing cluster shows its real size in a minute, and that can be far from the estimate. */
+function estimateText(plan: AnsweredPlan): string | undefined {
+  const { state } = findRow(plan, 'quotaBytes')!;
+  const { isMeasured, isKubernetes } = plan.order.sizing;
+  const isOpen = isAtLeast(state, 'tight') && isKubernetes && !isMeasured && !hasAction(plan, 'measure-database');
+  return isOpen && !isOrder(plan) && !plan.target
+    ? `first check the database’s size, which is estimated at ${formatBytes(plan.databaseBytes.value)} today`
+    : undefined;
 }
 
 /** The quota is only tight if the plan cannot see whether anything compacts, but it may then fill within hours. */

@@ -174,7 +174,11 @@ function asOptional([name, text]: Fact): Fact {
 
 function snapshotFact(plan: Plan, isSummary: boolean): Fact {
   const { sizing } = plannedSize(plan).order;
-  const fact = snapshotRow(sizing.snapshotCount, isSummary ? undefined : walText(sizing));
+  const fact = snapshotRow(
+    sizing.snapshotCount,
+    isSummary ? undefined : walText(sizing),
+    plan.host?.untunedReserveBytes !== undefined,
+  );
   return plan.answer === undefined || hasAction(plan, 'snapshot-count') ? fact : asOptional(fact);
 }
 

@@ -18,7 +18,7 @@ function switchText(plan: AnsweredPlan): string | undefined {
   const { product } = parseVolumeName(to);
   if (product === parseVolumeName(from).product) return undefined;
   const { addedPricePerMonth = 0 } = step;
-  return `the fix is a switch to ${product}${addedPricePerMonth < 0 ? ', which costs less' : ''}`;
+  return `for the disk, switch to ${product}${addedPricePerMonth < 0 ? ', which costs less' : ''}`;
 }
 
 function cheaperVolumeText(plan: AnsweredPlan): string | undefined {

@@ -90,8 +90,9 @@ export function evictionText(basis: MaintenanceBasis | undefined): string | unde
     : undefined;
 }
 
-export function snapshotRow(count: number, reason: string | undefined): Fact {
-  return ['Snapshots', joined([`Set --snapshot-count=${count} to limit the WAL.`, reason && `${reason}.`], ' ')];
+export function snapshotRow(count: number, reason: string | undefined, savesMemory = false): Fact {
+  const purpose = savesMemory ? 'save memory and limit the WAL' : 'limit the WAL';
+  return ['Snapshots', joined([`Set --snapshot-count=${count} to ${purpose}.`, reason && `${reason}.`], ' ')];
 }
 
 export function settingFigure(
