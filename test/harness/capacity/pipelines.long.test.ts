@@ -144,7 +144,7 @@ it.each([
         : /(At\s+the\s+high\s+estimate,\s+only|[Uu]p\s+to|At\s+least)\s+[\d,]+\s+jobs\s+(would\s+)?fit/,
     );
     // A summary drops no step, and a database beyond the limits has five.
-    expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(reason === 'beyond-limits' ? 36 : 30);
+    expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(reason === 'beyond-limits' ? 35 : 30);
   },
 );
 

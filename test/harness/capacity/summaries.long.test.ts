@@ -32,6 +32,6 @@ it.each(Object.entries(PLANS))('prints the summary %s', async (name, flags) => {
   const clock = { ...realClock(), wallMs: () => Date.UTC(2027, 0, 2) };
   const { stdout } = await runCli(['plan', ...flags.split(' ')], { clock });
   const hasSeveralDisks = /^ +Disk +(IOPS|WAL fsync p99)/m.test(stdout);
-  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(hasSeveralDisks ? 46 : 30);
+  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(hasSeveralDisks ? 45 : 30);
   expectGolden(`plans/${name}.txt`, `$ etcdmark plan ${flags}\n${stdout}`);
 });

@@ -20,6 +20,7 @@ import {
 } from '../../blocks.ts';
 import { toText } from '../../formats/text.ts';
 import { joined } from '../phrases.ts';
+import { phraseFor } from './conditions.ts';
 import { largestFact } from './contents.ts';
 import {
   asksWhichDisk,
@@ -99,11 +100,10 @@ export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: b
   );
 }
 
-/** An assumption that decides the answer is always shown. */
-export function assumptionsTable({ answer: { assumptions } }: AnsweredPlan, max = Infinity): Blocks {
-  const rows = assumptions
-    .filter(({ isDeciding }, i) => isDeciding === true || i < max)
-    .map(({ text, flags }) => [text, flags]);
+type Assumptions = AnsweredPlan['answer']['assumptions'];
+
+export function assumptionsTable(assumptions: Assumptions): Blocks {
+  const rows = assumptions.map(({ text, flags }) => [text, flags]);
   return table({ columns: ['Assumes', 'If not'], rows, words: true });
 }
 
@@ -154,28 +154,33 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   const main = [io2, workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
   const settings = plan.managed ? [] : [...summarySettings(plan), memoryFact(plan)];
   const whole = essentials(leadText(plan));
-  const build = (rows: readonly Fact[], maxAssumptions: number, last: Blocks, top = whole): Blocks => [
+  const { assumptions } = plan.answer;
+  const first = (count: number): Assumptions =>
+    assumptions.filter(({ isDeciding }, i) => isDeciding === true || i < count);
+  const build = (rows: readonly Fact[], listed: Assumptions, last: Blocks, top = whole): Blocks => [
     top,
     facts(rows),
-    assumptionsTable(plan, maxAssumptions),
+    assumptionsTable(listed),
     section('Warnings', warnings),
     last,
   ];
   const more = line('Add --details for all settings and assumptions.');
+  const timeouts = settings.filter(([name]) => name === 'Timeouts');
+  const brief = essentials(briefLeadText(plan));
   const candidates = [
-    build([...main, fileFact(plan), ...settings], Infinity, nextStep(plan)),
-    build([...main, ...settings], Infinity, nextStep(plan)),
-    build([...main, ...settings], Infinity, undefined),
-    build([...main, ...settings], 3, more),
-    build([...main, ...settings.filter(([name]) => name === 'Timeouts')], 3, more),
-    build(main, 3, more),
-    build(caveats, 2, more),
-    build(caveats, 0, more),
+    build([...main, fileFact(plan), ...settings], assumptions, nextStep(plan)),
+    build([...main, ...settings], assumptions, nextStep(plan)),
+    build([...main, ...settings], assumptions, undefined),
+    build([...main, ...settings], first(3), more),
+    build([...main, ...timeouts], first(3), more),
+    build(main, first(3), more),
+    build(caveats, first(2), more),
+    build(caveats, first(0), more),
+    build(caveats, first(0), more, brief),
   ];
   const height = (blocks: Blocks): number =>
     toText(blocksForFormat('text', blocks), { summary: true }).trimEnd().split('\n').length;
   const maxLines = MAX_SUMMARY_LINES[hasChoice ? 'withDisks' : 'plain'];
-  return (
-    candidates.find((blocks) => height(blocks) <= maxLines) ?? build(caveats, 0, more, essentials(briefLeadText(plan)))
-  );
+  const notInHeadline = first(0).filter((assumption) => phraseFor(plan, assumption) === undefined);
+  return candidates.find((blocks) => height(blocks) <= maxLines) ?? build(caveats, notInHeadline, more, brief);
 }

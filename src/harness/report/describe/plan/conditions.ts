@@ -1,6 +1,7 @@
 /** The sentences that end a plan's headline: what its answer assumes, and what was not checked. */
 import { findInstanceType } from '../../../../common/disk-models/instance-types.ts';
 import { formatPercent, formatSeconds } from '../../../format/figures.ts';
+import type { Answer } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { midSentence } from '../phrases.ts';
@@ -14,7 +15,11 @@ type Phrase = (plan: AnsweredPlan) => string | undefined;
 /** By the code of the assumption. Any other is quoted as it is listed. */
 const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   growth: ({ answer }) => `${formatPercent(answer.guess!.assumed)} growth per month`,
-  'job-duration': ({ answer }) => `jobs of ${formatSeconds(answer.guess!.assumed)}`,
+  'job-duration': ({ answer: { guess, assumptions } }) => {
+    // The Job controller's default rate limit would make them last longer.
+    const isUnthrottled = assumptions.some(({ id }) => id === 'controller-rate');
+    return `${isUnthrottled ? 'unthrottled ' : ''}jobs of ${formatSeconds(guess!.assumed)}`;
+  },
   'keep-finished': ({ jobs }) =>
     jobs?.pipeline && `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)}`,
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
@@ -28,22 +33,23 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
       : undefined,
 };
 
+/** Undefined if the headline leaves the assumption out. */
+export function phraseFor(
+  plan: AnsweredPlan,
+  { id = '', text, isDeciding }: Answer['assumptions'][number],
+): string | undefined {
+  if (!isDeciding) return undefined;
+  return PHRASES[id] ? PHRASES[id](plan) : `that ${midSentence(text)}`;
+}
+
 /** Names the assumptions that decide the answer. Undefined if there is none. */
 export function assumesText(plan: AnsweredPlan): string | undefined {
-  const deciding = plan.answer.assumptions
-    .filter(({ isDeciding }) => isDeciding)
-    .map(({ id = '', text }) => (PHRASES[id] ? PHRASES[id](plan) : `that ${midSentence(text)}`));
-  const phrases = [...deciding, rateLimitText(plan), cpuCreditsText(plan)].filter((phrase) => phrase !== undefined);
+  const deciding = plan.answer.assumptions.map((assumption) => phraseFor(plan, assumption));
+  const phrases = [...deciding, cpuCreditsText(plan)].filter((phrase) => phrase !== undefined);
   // A noun after a clause would read as part of that clause.
   const isClause = (phrase: string): boolean => phrase.startsWith('that ');
   phrases.sort((a, b) => Number(isClause(a)) - Number(isClause(b)));
   return phrases.length > 0 ? `assumes ${listText(phrases)}` : undefined;
-}
-
-/** The default limit makes jobs last longer, so it matters wherever their duration does. */
-function rateLimitText({ answer: { guess, assumptions } }: AnsweredPlan): string | undefined {
-  const matters = guess?.input === 'job-duration' && assumptions.some(({ id }) => id === 'controller-rate');
-  return matters ? 'a raised Job controller rate limit' : undefined;
 }
 
 function cpuCreditsText({ host }: AnsweredPlan): string | undefined {

@@ -12,12 +12,12 @@ import { joinClauses } from './problems.ts';
 
 /** The headline has the result if it names other hosts to order, or if everything fits. Any other still needs a step. */
 export function isGuessInHeadline(plan: AnsweredPlan): boolean {
-  const { guess, interimHost, cheaperHost } = plan.answer;
+  const { guess, interimHost } = plan.answer;
   if (guess === undefined) return false;
   if (!isOrder(plan)) return guess.open.length === 0;
-  const hosts = [orderedHost(plan), cheaperHost].map((host) => host && hostText(host));
+  const isSame = hostText(guess.host!) === hostText(orderedHost(plan));
   // The end date of an order's smaller hosts says more about the growth.
-  const isCovered = hosts.includes(hostText(guess.host!)) || (guess.input === 'growth' && interimHost !== undefined);
+  const isCovered = isSame || (guess.input === 'growth' && interimHost !== undefined);
   return isOrderInHeadline(plan) && !isCovered && guess.open.every(({ state }) => state === 'unknown');
 }
 

@@ -100,7 +100,7 @@ function fullReport(plan: Plan): Blocks {
     maintenanceTimes(plan),
     section(
       'Assumptions',
-      hasAnswer(plan) && assumptionsTable(plan),
+      hasAnswer(plan) && assumptionsTable(plan.answer.assumptions),
       plan.target === undefined && paragraph(paceText(plan)),
       facts([['Not included', notIncludedText(plan)], retentionFact(plan)]),
       list(inputItems(plan)),
@@ -139,7 +139,7 @@ function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
     section('Database', databaseGrowth(plan), table(fileTable(plan))),
     section(
       'Assumptions',
-      hasAnswer(plan) && assumptionsTable(plan),
+      hasAnswer(plan) && assumptionsTable(plan.answer.assumptions),
       facts([managedQuotaFact(plan, provider), ['Not included', notIncludedText(plan)], retentionFact(plan)]),
       list(inputItems({ ...plan, inputs })),
       reportOnly(paragraph('Quota source:'), list([linkItem(MANAGED_SERVICES[provider].source)])),
