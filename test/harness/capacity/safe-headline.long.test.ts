@@ -180,7 +180,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
     [
       '--jobs 400 --disk gp3,io2',
-      /on hosts such as m7i\.xlarge, .* Hosts that also run kube-apiserver may need more\. .* Assumes unthrottled jobs of 20 s/,
+      /on hosts such as m7i\.xlarge, .* Hosts that also run kube-apiserver may need more\. .* Assumes jobs of 20 s/,
     ],
     [
       '--nodes 500 --disk gp3,io2',
@@ -200,7 +200,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB',
-      /\(estimated\)\. First check the database’s size, which is estimated at 1\.24 GiB today\. Assumes unthrottled jobs of 20 s\./,
+      /\(estimated\)\. First check the database’s size, which is estimated at 1\.24 GiB today\. Assumes jobs of 20 s and no Job controller rate limit \(the default one lowers the load\)\./,
     ],
     ['--nodes 30 --jobs 40 --set system=argo --quota 8GiB', /Assumes that you delete finished runs after 60 min\./],
     ['--nodes 30 --jobs 40 --set system=argo --disk gp3,io2', /Assumes that you delete finished runs/],
@@ -239,8 +239,8 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
     ['--nodes 20 --instance t3.medium --disk gp3', /Assumes etcd 3\.5 and unlimited CPU credits\.$/],
     ['--nodes 20 --instance m5.xlarge --disk gp3', /measured\)\.$/],
-    ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*unthrottled)/],
-    ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*unthrottled)/],
+    ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*rate limit)/],
+    ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*rate limit)/],
     ['--nodes 25 --disk nfs', /the disk nfs is probably too slow .* The election timeout should be at least 7\.7 s\./],
     ['--nodes 25 --disk nfs --election-timeout 10s', /^(?!.*timeout)/],
     ['--nodes 25 --disk hdd', /^(?!.*timeout)/],
@@ -257,6 +257,10 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 1200 --instance m6i.2xlarge --disk gp3', /more vCPUs \(and, for later, more memory\) by/],
     ['--jobs 600 --distribution openshift --provider aws', /Assumes .*etcd 3\.5/],
     ['--nodes 50 --distribution openshift --provider aws', /^(?!.*etcd 3\.5)/],
+    [
+      '--object locks=5000:1kB:50/s --provider aws --auto-compaction-retention 1h',
+      /start etcd with the given auto-compaction\./,
+    ],
     ['--nodes 200 --provider gcp', /^(?!.*Probe a volume)/],
     [
       '--nodes 400 --database-size 2.5GiB --database-in-use 2.2GiB --quota 8GiB',
@@ -481,7 +485,8 @@ describe('the body of a report', () => {
   });
 
   it('lists the rate limit of the Job controller only if the jobs exceed its default', async () => {
-    const assumes = async (options) => (await details(`--nodes 50 ${options}`)).includes('No rate limit throttles');
+    const assumes = async (options) =>
+      (await details(`--nodes 50 ${options}`)).includes('No Job controller rate limit');
     const cases = ['--jobs 58', '--jobs 57', '--jobs 200 --set controller-qps=50', '--jobs 5000 --set system=argo'];
     expect(await Promise.all(cases.map(assumes))).toEqual([true, false, false, false]);
   });
@@ -502,6 +507,12 @@ describe('the body of a report', () => {
     expect(await details(options)).toContain('If the assumptions hold, the steps make the quota last');
   });
 
+  it('says that the quota’s row is for the database before the steps that free space', async () => {
+    const options = '--nodes 80 --database-size 1.9GiB --database-in-use 600MiB';
+    expect(await details(`${options} --quota 2GiB`)).toContain('row shows the need without the steps');
+    expect(await details('--nodes 150 --jobs 200 --quota 2GiB')).not.toContain('row shows the need without the steps');
+  });
+
   it('has one probe command', async () => {
     expect((await details('--nodes 200 --provider gcp')).match(/etcdmark probe /g)).toHaveLength(1);
   });
@@ -511,9 +522,7 @@ describe('a guess that decides', () => {
   it('is the job duration, with the result for longer jobs', async () => {
     const result = await plan(MORE_JOBS);
     expect(result.answer.guess).toMatchObject({ input: 'job-duration', tried: 360, open: [] });
-    expect(result.text).toMatch(
-      /Assumes unthrottled jobs of 20.s\. With 6.min jobs, everything fits through \w+ \d{4}\.$/,
-    );
+    expect(result.text).toMatch(/Assumes jobs of 20.s and .*\. With 6.min jobs, everything fits through \w+ \d{4}\.$/);
     expect((await summary(result)).match(/With 6 min jobs/g)).toHaveLength(1);
     const given = await plan(`${MORE_JOBS} --set job-duration=6m`);
     expect([given.answer.guess, given.answer.actions]).toEqual([undefined, []]);

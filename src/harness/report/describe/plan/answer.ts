@@ -85,6 +85,11 @@ function tunedText({ answer: { rows, actions } }: AnsweredPlan): string | false 
   return isTuned && 'The needs in the table assume the lower snapshot count.';
 }
 
+function unfreedText({ outlook, answer }: AnsweredPlan): string | false {
+  const frees = outlook.steps.some(({ savesBytes }) => savesBytes > 0) && answer.rows[0]!.atHorizon !== null;
+  return frees && 'The quota’s row shows the need without the steps.';
+}
+
 export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean, isSummary = false): Blocks {
   const items = plan.answer.actions.map((action) => ({
     text: actionText(plan, action),
@@ -95,7 +100,17 @@ export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: b
     section(
       title,
       list(items, 'steps'),
-      note(joined([earlyText(plan), !isSummary && tunedText(plan), hasCommands && stepsNote(plan, isSummary)], ' ')),
+      note(
+        joined(
+          [
+            earlyText(plan),
+            !isSummary && tunedText(plan),
+            !isSummary && unfreedText(plan),
+            hasCommands && stepsNote(plan, isSummary),
+          ],
+          ' ',
+        ),
+      ),
     )
   );
 }

@@ -15,11 +15,7 @@ type Phrase = (plan: AnsweredPlan) => string | undefined;
 /** By the code of the assumption. Any other is quoted as it is listed. */
 const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   growth: ({ answer }) => `${formatPercent(answer.guess!.assumed)} growth per month`,
-  'job-duration': ({ answer: { guess, assumptions } }) => {
-    // The Job controller's default rate limit would make them last longer.
-    const isUnthrottled = assumptions.some(({ id }) => id === 'controller-rate');
-    return `${isUnthrottled ? 'unthrottled ' : ''}jobs of ${formatSeconds(guess!.assumed)}`;
-  },
+  'job-duration': ({ answer }) => `jobs of ${formatSeconds(answer.guess!.assumed)}`,
   'keep-finished': ({ jobs }) =>
     jobs?.pipeline && `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)}`,
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
@@ -45,11 +41,17 @@ export function phraseFor(
 /** Names the assumptions that decide the answer. Undefined if there is none. */
 export function assumesText(plan: AnsweredPlan): string | undefined {
   const deciding = plan.answer.assumptions.map((assumption) => phraseFor(plan, assumption));
-  const phrases = [...deciding, cpuCreditsText(plan)].filter((phrase) => phrase !== undefined);
+  const phrases = [...deciding, cpuCreditsText(plan), rateLimitText(plan)].filter((phrase) => phrase !== undefined);
   // A noun after a clause would read as part of that clause.
   const isClause = (phrase: string): boolean => phrase.startsWith('that ');
   phrases.sort((a, b) => Number(isClause(a)) - Number(isClause(b)));
   return phrases.length > 0 ? `assumes ${listText(phrases)}` : undefined;
+}
+
+/** The default limit makes jobs last longer, so it matters wherever their duration does. */
+function rateLimitText({ answer: { guess, assumptions } }: AnsweredPlan): string | undefined {
+  const matters = guess?.input === 'job-duration' && assumptions.some(({ id }) => id === 'controller-rate');
+  return matters ? 'no Job controller rate limit (the default one lowers the load)' : undefined;
 }
 
 function cpuCreditsText({ host }: AnsweredPlan): string | undefined {

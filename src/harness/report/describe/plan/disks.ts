@@ -224,7 +224,7 @@ export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary 
   // A summary has no paragraph to say that the prices are for all members.
   const cost = isSummary ? `${pluralize(plan.members, 'disk')}/mo` : 'Cost/mo';
   return {
-    columns: ['Disk', 'IOPS', cost, 'fsync p99', 'Source', ...(isSummary ? [] : ['Defrag', 'Speed']), 'Verdict'],
+    columns: ['Disk', 'IOPS', cost, 'fsync p99', 'Source', ...(isSummary ? [] : ['Defrag', 'IOPS, MiB/s']), 'Verdict'],
     words: true,
     highlighted: disks.flatMap((disk, i) => (disks.length > 1 && disk === recommendedDisk(plan) ? i : [])),
     rows: disks.map((disk) => [

@@ -98,6 +98,12 @@ const FIRST_SETTINGS: Readonly<Partial<Record<string, string>>> = {
   'shorter-retention': 'a shorter retention',
 };
 
+/** etcd compacts nothing by default, so the order depends on a retention that no step names. */
+function hasGivenRetention({ current, order }: AnsweredPlan): boolean {
+  const { isKubernetes, autoCompaction } = order.sizing;
+  return !isKubernetes && autoCompaction === undefined && current?.compaction.origin === 'given';
+}
+
 /** The settings for the rows that are not lacking, because the others name their own. An order is sized for the recommended quota, also if the default would last. */
 export function startText(plan: AnsweredPlan): string | undefined {
   const { has, basis } = findRow(plan, 'quotaBytes')!;
@@ -107,6 +113,7 @@ export function startText(plan: AnsweredPlan): string | undefined {
   const settings = [
     ...(basis === 'recommended' ? [`a quota of ${formatBytes(has!)}`] : []),
     ...actions.flatMap(({ id }) => FIRST_SETTINGS[id] ?? []),
+    ...(hasGivenRetention(plan) ? ['the given auto-compaction'] : []),
   ];
   return settings.length > 0 ? `start etcd with ${listText(settings)}` : undefined;
 }

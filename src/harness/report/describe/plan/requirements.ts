@@ -33,6 +33,9 @@ export function hostRequirements(plan: Plan): Blocks {
     `At least ${terabytes(bytes)} written per year at the average write rate. A probe reports more, because it runs a burst every minute.`;
   const growth = plan.growthPerMonth === 0 ? '' : `${pluralize(plan.horizon.months, 'month')} of growth, `;
   const basis = `Sized for ${growth}bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full list requests, compaction, defragmentation and a snapshot transfer to a new member.`;
+  const rollout =
+    order.sizing.isKubernetes &&
+    'Most IOPS go to the burst of a single rollout, so a small cluster needs nearly as many as a large one.';
   const guideHost = coversInstance(plan) ? `an entire ${guide.machine} instance` : 'a dedicated host';
   const comparisons = [
     today && `Without growth, the recommended volume has ${formatBytes(today.sizeBytes)}, ${speedText(plan, today)}.`,
@@ -45,7 +48,7 @@ export function hostRequirements(plan: Plan): Blocks {
       memoryFact(plan),
       // A cloud provider replaces worn drives.
       ['Drive wear', machine && machine.provider !== 'metal' ? undefined : ifKnown(writtenBytesPerYear, wearText)],
-      ['Workload', joined([basis, plan.answer === undefined && 'Assumes a dedicated volume.'], ' ')],
+      ['Workload', joined([basis, rollout, plan.answer === undefined && 'Assumes a dedicated volume.'], ' ')],
     ]),
     workloadTable(plan),
     collapsed('Comparison with today’s size and the etcd hardware guide', note(joined(comparisons, ' '))),

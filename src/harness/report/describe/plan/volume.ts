@@ -130,8 +130,6 @@ export function volumeReasons(plan: Plan): Item[] {
   ];
   const speed = [
     `Below the minimum, the estimated workload fails the disk checks. The need is at least ${SAFETY_FACTOR} times the minimum. Fast maintenance also takes enough throughput to copy the database.`,
-    order.sizing.isKubernetes &&
-      'Most IOPS go to the burst of a single rollout, so a small cluster needs nearly as many as a large one.',
     order.iops > (order.sustained?.iops ?? Infinity) &&
       'The instance’s baseline IOPS can be lower, because the peaks last less than a second.',
   ];
