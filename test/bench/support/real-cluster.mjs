@@ -34,6 +34,7 @@ const padded = (object) => {
 };
 export const appWith = (replicas) => (i) => padded(deployment(`app-${i}`, replicas, 1, `v${randomInt(1e9)}`));
 const app = appWith(REPLICAS);
+export const nthJob = (i) => padded(job(`job-${i}`, 0));
 export const nthNode = (i) => node(`node-${i}`);
 const secret = (i) => {
   // From 1 to 64 kB, most of them small.

@@ -397,6 +397,26 @@ describe('a plan for OpenShift, which has no setting for the snapshot count', ()
   });
 });
 
+describe('the vCPUs of a shared host', () => {
+  const cpusFor = async (options) => row(await plan(`--nodes 100 --growth 0 --memory 64GiB ${options}`), 'cpus');
+
+  // A real control plane and its etcd used 1.3 CPUs at 18 Jobs/s, so two cannot run 40.
+  it('cover the control plane’s work for CI jobs', async () => {
+    expect(await cpusFor('--jobs 800 --cpus 2')).toMatchObject({ state: 'tight', today: 4 });
+    expect((await cpusFor('--jobs 800 --cpus 4')).state).toBe('fits');
+    expect((await cpusFor('--jobs 200 --cpus 2')).state).toBe('fits');
+  });
+
+  it('do not apply to a dedicated host', async () => {
+    expect((await cpusFor('--jobs 800 --cpus 2 --dedicated-host')).state).toBe('fits');
+  });
+
+  it('are not blamed on a published sizing that is lower', async () => {
+    const { text } = await plan('--nodes 300 --jobs 1200 --growth 0 --cpus 2 --memory 64GiB');
+    expect([text.includes('more vCPUs'), text.includes('RKE2')]).toEqual([true, false]);
+  });
+});
+
 describe('a cheaper host', () => {
   it.each(['--nodes 60 --jobs 120', '--jobs 500 --dedicated-host'])(
     'fits %s, and is named beside the order',

@@ -4,7 +4,6 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { wholeCount } from '../../judge/plan/limits.ts';
 import { maxGrowthFactor } from '../../judge/plan/fit.ts';
 import type { Use } from '../../judge/plan/gauges.ts';
-import type { WriteLoad } from '../../judge/plan/load.ts';
 import { maxDatabaseBytes } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { minSnapshotCount } from '../../judge/wal.ts';
@@ -31,8 +30,6 @@ export interface WorkloadUse extends Use {
   readonly workload: string | undefined;
   readonly cluster: Cluster;
   readonly overhead: Overhead;
-  /** The part of `disk` that is fast to compute. */
-  readonly writes: () => WriteLoad;
 }
 
 /** One way to resize a cluster. Returns the use of each workload that it applies to. */

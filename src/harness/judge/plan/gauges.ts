@@ -3,7 +3,7 @@ import type { AnswerResource } from '../../results/plan-answer.ts';
 import type { State } from '../../results/plan-terms.ts';
 import { worstState } from './answer.ts';
 import type { CpuUse } from './cpu.ts';
-import type { DiskLoad } from './load.ts';
+import type { DiskLoad, WriteLoad } from './load.ts';
 
 type MemoryUse = Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>;
 
@@ -15,6 +15,8 @@ export interface Use {
   readonly databaseBytes: () => number;
   /** Whether the high estimate could fill this quota, if this is the load at the horizon. */
   readonly mayFill: (quotaBytes: number) => boolean;
+  /** The part of `disk` that is fast to compute. */
+  readonly writes: () => WriteLoad;
   readonly disk: () => DiskLoad;
   readonly memory: () => MemoryUse;
   /** `disk` and `memory` assume the recommended snapshot count. These are the figures with the cluster's own. */

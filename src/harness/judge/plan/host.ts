@@ -2,7 +2,7 @@
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
 import type { State } from '../../results/plan-terms.ts';
-import { APISERVER_SHARE, controlPlaneBytes } from './control-plane.ts';
+import { APISERVER_SHARE, controlPlaneBytes, controlPlaneCpus } from './control-plane.ts';
 import type { Gauge, Use } from './gauges.ts';
 import { instanceSize, memoryToReserve, MIN_RECOMMENDED_CPUS, SYSTEM_BYTES } from './instance.ts';
 import { isSufficient, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
@@ -59,14 +59,20 @@ export function untunedMemoryNeed(use: Use, sharing: Sharing | undefined, hostBy
 
 /** The vCPUs with the recommended margin. */
 export function cpuNeed(use: Use, sharing: Sharing | undefined): number {
-  const sharedCpus = sharing ? publishedSizing(use.nodes, sharing.distribution).cpus : 0;
-  return Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(use.cpu().targetCpus), sharedCpus);
+  const publishedCpus = sharing ? publishedSizing(use.nodes, sharing.distribution).cpus : 0;
+  return Math.max(estimatedCpus(use, sharing), publishedCpus);
+}
+
+/** A published sizing follows the nodes, but CI jobs can keep a small cluster's control plane just as busy. */
+function estimatedCpus(use: Use, sharing: Sharing | undefined): number {
+  const sharedCpus = sharing ? controlPlaneCpus(use.writes().writesPerS) : 0;
+  return Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(use.cpu().targetCpus + sharedCpus));
 }
 
 /** Whether the need of a shared host is that of a published sizing, rather than one that is estimated from the load. */
 export function restsOnSizing(resource: 'cpus' | 'memoryBytes', use: Use, sharing: Sharing): boolean {
   const published = publishedSizing(use.nodes, sharing.distribution);
-  if (resource === 'cpus') return published.cpus > cpuNeed(use, undefined);
+  if (resource === 'cpus') return published.cpus > estimatedCpus(use, sharing);
   return hasOwnSizing(sharing.distribution) && !sharing.apiserver && published.memoryBytes === memoryNeed(use, sharing);
 }
 

@@ -65,7 +65,7 @@ export function controlPlaneFact(plan: Plan): Fact {
     nodes === 0
       ? 'The node count is unknown, and a large cluster needs more.'
       : answer &&
-        `The vCPUs derive from the sizing that ${published[0]!.name} publishes for ${pluralize(nodes, 'node')}.`,
+        `The vCPUs cover its writes, and at least the sizing that ${published[0]!.name} publishes for ${pluralize(nodes, 'node')}.`,
   ];
   return [host.isGiven || isInRows ? 'Sizing' : 'If shared', joined(sentences, ' ')];
 }
