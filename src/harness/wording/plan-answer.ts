@@ -174,7 +174,7 @@ export function toStoredAction(action: Action, target: CommandTarget | undefined
 
 const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> = {
   'job-duration': ({ measured }) => [`A job lasts ${formatSeconds(measured)}`, '--set job-duration=6m'],
-  'controller-rate': ({ measured }) => ['No Job controller rate limit', `--set controller-qps=${measured}`],
+  'controller-rate': ({ measured }) => ['The Job controller has no rate limit', `--set controller-qps=${measured}`],
   'keep-finished': ({ measured }) => [`Runs are deleted after ${formatSeconds(measured)}`, '--set keep-finished=24h'],
   'plain-jobs': () => ['A job is one plain pod', '--set system=tekton or argo'],
   'pipeline-sizes': () => ['Pipeline objects have typical sizes', '--set run-size, task-size, pod-size'],

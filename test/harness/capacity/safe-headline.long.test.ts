@@ -506,7 +506,7 @@ describe('the body of a report', () => {
 
   it('lists the rate limit of the Job controller only if the jobs exceed its default', async () => {
     const assumes = async (options) =>
-      (await details(`--nodes 50 ${options}`)).includes('No Job controller rate limit');
+      (await details(`--nodes 50 ${options}`)).includes('The Job controller has no rate limit');
     const cases = ['--jobs 58', '--jobs 57', '--jobs 200 --set controller-qps=50', '--jobs 5000 --set system=argo'];
     expect(await Promise.all(cases.map(assumes))).toEqual([true, false, false, false]);
   });

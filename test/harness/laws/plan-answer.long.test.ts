@@ -93,7 +93,7 @@ describe.each(INPUTS)('the answer for %j', (options) => {
       'etcd-version': /Assumes .*etcd 3\.5/,
       'shared-host': /Assumes .*control plane/,
       'published-sizing': /Assumes .*sizing|order 3/,
-      'volume-baseline': /Assumes .*volumes have/,
+      'volume-baseline': /Assumes .*GiB volumes/,
       quota: /Assumes .*quota/,
     };
     for (const { id } of result.answer.assumptions.filter(({ isDeciding }) => isDeciding))

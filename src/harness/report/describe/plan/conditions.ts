@@ -1,6 +1,8 @@
 /** The sentences that end a plan's headline: what its answer assumes, and what was not checked. */
+import { GIB } from '../../../../common/base/byte-units.ts';
 import { findInstanceType } from '../../../../common/disk-models/instance-types.ts';
-import { formatPercent, formatSeconds } from '../../../format/figures.ts';
+import { formatBytes, formatPercent, formatSeconds } from '../../../format/figures.ts';
+import { shownDisk } from '../../../judge/plan/chosen.ts';
 import type { Answer } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
@@ -19,6 +21,7 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   'keep-finished': ({ jobs }) =>
     jobs?.pipeline && `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)}`,
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
+  'volume-baseline': (plan) => `${formatBytes(GIB * shownDisk(plan)!.sizeGiB)} volumes`,
   'etcd-version': () => 'etcd 3.5',
   // An order names its hosts, so it needs no word on why they have that size.
   'published-sizing': (plan) =>
