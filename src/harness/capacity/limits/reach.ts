@@ -164,6 +164,8 @@ function describeUse(
 
 /** `maxGrowthFactor` has steps of under 1%. */
 const MAX_STEP = 1.01;
+/** Divides such a step, which takes weeks of growth, into parts of under an hour at the default rate. */
+const PARTS_PER_STEP = 1024;
 const ROUNDING = 1 + 1e-9;
 
 export interface Edge<Reason> {
@@ -201,11 +203,14 @@ export function findGrowth<Reason>(
   const edge = findEdge((size: number) => growth(size / count), findReason);
   if (!edge.size) return edge;
   const rough = edge.size / count;
+  const isRejected = (factor: number): boolean => growth(factor).some(findReason);
+  const factorAt = (part: number): number => rough * MAX_STEP ** (part / PARTS_PER_STEP);
+  const part = firstTrue(1, PARTS_PER_STEP, (each) => isRejected(factorAt(each))) - 1;
   const exact = [horizon, 1].find(
-    (factor) => factor > rough && factor < MAX_STEP * rough && !growth(factor).some(findReason),
+    (factor) => factor >= factorAt(part) && factor < factorAt(part + 1) && !isRejected(factor),
   );
   // An edge at the horizon must not be dated a day before it.
-  return { ...edge, size: exact === undefined ? rough : exact * ROUNDING };
+  return { ...edge, size: exact === undefined ? factorAt(part) : exact * ROUNDING };
 }
 
 /** The largest cluster without a reason against it, as a growth factor and in the user's unit. */
