@@ -6,7 +6,7 @@
 // this build refuses a database, or makes etcd load more than 64 MiB.
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,7 +15,7 @@ import { execa } from 'execa';
 import { withControl } from '../../dist/harness/cluster/control/index.js';
 import { formatBytes } from '../../dist/harness/format/figures.js';
 import { scratch } from './support/etcdmark.mjs';
-import { startMember } from './support/lone-member.mjs';
+import { measureCpuS, startMember } from './support/lone-member.mjs';
 import { startRangeMeter } from './support/range-meter.mjs';
 
 const MIB = 2 ** 20;
@@ -65,17 +65,6 @@ async function fill(endpoint, { keys, valueBytes }) {
   });
 }
 
-function cpuS(pid) {
-  const readNs = (thread) => Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]);
-  return readdirSync(`/proc/${pid}/task`).reduce((total, thread) => total + readNs(thread), 0) / 1e9;
-}
-
-async function measureCpuS(pid, work) {
-  const beforeS = cpuS(pid);
-  await work();
-  return (cpuS(pid) - beforeS).toFixed(2);
-}
-
 async function measure(database) {
   const directory = join(scratch, 'data');
   const member = startMember(directory, { flags: [`--max-txn-ops=${TXN.maxPuts}`, '--unsafe-no-fsync'] });
@@ -86,7 +75,7 @@ async function measure(database) {
     await fill(endpoint, database);
     const idleS = await measureCpuS(member.pid, () => sleep(10_000));
     console.log(
-      `${database.keys.toLocaleString('en')} keys of ${formatBytes(database.valueBytes)} (idle for 10 s: ${idleS} s of CPU)`,
+      `${database.keys.toLocaleString('en')} keys of ${formatBytes(database.valueBytes)} (idle for 10 s: ${idleS.toFixed(2)} s of CPU)`,
     );
     for (const [task, run] of Object.entries(TASKS)) {
       for (const [build, main] of Object.entries(BUILDS)) {
@@ -95,7 +84,7 @@ async function measure(database) {
         const usedS = await measureCpuS(member.pid, async () => (isAccepted = await run(main, meter.endpoint)));
         const { requests, loadedValues } = meter.stop();
         const loadedBytes = loadedValues * database.valueBytes;
-        const figures = `${usedS} s of CPU, ${formatBytes(loadedBytes)} of values, ${requests} ranges`;
+        const figures = `${usedS.toFixed(2)} s of CPU, ${formatBytes(loadedBytes)} of values, ${requests} ranges`;
         console.log(`  ${task.padEnd(6)} ${build.padEnd(5)} ${figures}${isAccepted ? '' : ', refused'}`);
         if (build === 'this' && (!isAccepted || loadedBytes > MAX_LOADED_BYTES)) process.exitCode = 1;
       }

@@ -179,6 +179,10 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
   'plain-jobs': () => ['A job is one plain pod', '--set system=tekton or argo'],
   'pipeline-sizes': () => ['Pipeline objects have typical sizes', '--set run-size, task-size, pod-size'],
   'object-size': ({ kind, measured }) => [`Each of ${kind} has ${formatBytes(measured)}`, '--database-size'],
+  'large-lists': ({ kind, cpus }) => [
+    `Clients keep listing ${kind} (${formatCount(cpus)} of the vCPUs)`,
+    '--profile with fewer lists',
+  ],
   'no-burst-credits': () => ['The volume has no burst credits', '--disk TYPE:SIZE, then probe --plan'],
   'dedicated-volume': ({ isGp3 }) => [
     'etcd has its own volume',

@@ -1,7 +1,7 @@
 // Starts single etcd members on fixed ports, and builds their databases. Runs in the network namespace of a stack.
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,6 +18,17 @@ export async function timeS(work) {
   const startMs = performance.now();
   await work();
   return (performance.now() - startMs) / 1000;
+}
+
+function cpuS(pid) {
+  const readNs = (thread) => Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]);
+  return readdirSync(`/proc/${pid}/task`).reduce((total, thread) => total + readNs(thread), 0) / 1e9;
+}
+
+export async function measureCpuS(pid, work) {
+  const beforeS = cpuS(pid);
+  await work();
+  return cpuS(pid) - beforeS;
 }
 
 /** `before` is a command that etcd runs under. */

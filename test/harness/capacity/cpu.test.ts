@@ -96,9 +96,23 @@ describe('a profile', () => {
 });
 
 describe('the CPU use', () => {
-  it('grows with the load', () => {
-    const cluster = clusterOf(profileOf([on('list'), LEASES]));
+  it.each([on('list'), LEASES])('grows with the load of %j', (source) => {
+    const cluster = clusterOf(profileOf([source]));
     expect(addedCpus(scaleAll(cluster, 2)) / addedCpus(cluster)).toBeCloseTo(2, 1);
+  });
+
+  // The CPU times are those of etcd 3.6.16 in test/bench/plan-cpu-list.mjs.
+  it.each([
+    [30_000, on('list', { page: 100 }), 0.326],
+    [700_000, on('list', { page: 5000 }), 14.5],
+    [1_200_000, on('list', { page: 500 }), 299],
+    [1_000_000, on('count'), 0.206],
+  ])('of %i keys and %j is near the measured %f s', (count, source, measuredS) => {
+    const objects = { entry: { resource: 'entries', count, preload: count, size: '786B' } };
+    const cluster = clusterOf(profileOf([{ ...source, arrivals: perS(1) }], { objects }));
+    // A burst has three times the rate, on three members.
+    expect(addedCpus(cluster)).toBeGreaterThan(measuredS / 1.5);
+    expect(addedCpus(cluster)).toBeLessThan(measuredS * 1.5);
   });
 
   it('counts twice the events for twice the jobs', () => {

@@ -273,6 +273,30 @@ describe('a headline that is quoted alone', () => {
     expect((await plan(options)).text.replaceAll('\u00a0', ' ')).toMatch(expected);
   });
 
+  it('says how many vCPUs are for large lists, if they decide a host', async () => {
+    const lists = ({ answer }) => answer.assumptions.find(({ id }) => id === 'large-lists');
+    const order = await plan('--nodes 100 --profile event-flood');
+    const [, cpus] = /clients keep listing events \((\d+) of the vCPUs\)/.exec(order.text)!;
+    expect(row(order, 'cpus').atHorizon - Number(cpus)).toBeGreaterThan(0);
+    expect(row(order, 'cpus').atHorizon - Number(cpus)).toBeLessThan(10);
+    expect(lists(await plan('--profile event-flood --cpus 16 --memory 64GiB')).isDeciding).toBe(true);
+    expect(lists(await plan('--profile event-flood --cpus 192 --memory 64GiB')).isDeciding).toBeFalsy();
+    expect(lists(await plan('--profile event-flood --provider eks'))).toBeUndefined();
+    expect(lists(await plan('--profile event-flood --set events-per-second=20/s'))).toBeUndefined();
+    expect(lists(await plan('--nodes 100 --jobs 2000'))).toBeUndefined();
+  });
+
+  it('does not call the ordered hosts enough without growth, as if they were others', async () => {
+    expect(await summary(await plan('--nodes 3000 --distribution openshift'))).toMatch(
+      /Without growth, the hosts stay the same \(\$[\d,]+ per month\)\./,
+    );
+  });
+
+  it.each(['2%', '5%/year', '4%'])('dates a full quota like the forecast, at a growth of %s', async (growth) => {
+    const result = await plan(`--nodes 180 --provider eks --database-size 6.1GiB --growth ${growth} --months 96`);
+    expect(row(result, 'quotaBytes')).toMatchObject({ state: 'short', day: result.outlook.forecast.full.value });
+  });
+
   it('offers no larger tier that would be outgrown too', async () => {
     expect((await plan('--nodes 400 --jobs 700 --provider eks --growth 200%/year')).text).not.toContain('tier');
   });

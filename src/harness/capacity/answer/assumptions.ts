@@ -3,6 +3,7 @@ import { GIB } from '../../../common/base/byte-units.ts';
 import { parseVolumeName } from '../../../common/disk-models/index.ts';
 import type { Action, Assumption } from '../../judge/plan/answer.ts';
 import { restsOnSizing, type Sharing } from '../../judge/plan/host.ts';
+import { MIN_RECOMMENDED_CPUS } from '../../judge/plan/instance.ts';
 import { publishedSizing } from '../../judge/plan/published-sizings.ts';
 import type { Guess } from '../../results/plan-answer.ts';
 import { isDriveClass } from '../../judge/plan/volume.ts';
@@ -10,6 +11,7 @@ import { DEFAULT_CONTROLLER_QPS, PODS_PER_NODE, REQUESTS_PER_JOB } from '../../w
 import type { Cluster } from '../estimate/cluster.ts';
 import { currentState } from '../estimate/current-state.ts';
 import { hasPipelines } from '../estimate/job-objects.ts';
+import { maxBy } from '../order/covering.ts';
 import type { PlanParts } from '../parts.ts';
 import { isQuotaRaise, openPipelineParameters } from './quota-actions.ts';
 import { unreadQuota } from './quota-row.ts';
@@ -32,6 +34,7 @@ export function listAssumptions(
     ...aboutChange(parts),
     ...aboutJobs(parts, actions),
     ...(rows.volume ? aboutVolume(parts, rows.volume, raisesQuota) : []),
+    ...aboutLists(parts, rows),
     ...aboutContents(parts),
     ...aboutGrowth(parts),
     ...aboutVersion(parts, rows, actions),
@@ -131,6 +134,18 @@ function* aboutVolume(
   if (isDriveClass({ ...offer, reason: offer.ruling.id })) yield { id: 'drive-class', title: offer.title };
   if (product !== undefined && product !== 'gp3-busy' && volume.name !== 'gp3-busy')
     yield { id: 'dedicated-volume', isGp3: product === 'gp3' };
+}
+
+/** A profile's lists are short in a run. A plan applies their rate to all the objects that the workload leaves behind. */
+function* aboutLists({ hardware: { axes }, isOrder }: PlanParts, { host }: Rows): Generator<Assumption> {
+  const row = host?.size.find(({ resource }) => resource === 'cpus');
+  const busiest = maxBy(axes.growth(axes.horizon), (use) => use.cpu().usedCpus);
+  const { usedCpus, targetCpus, scanCpus } = busiest.cpu();
+  if (!host || targetCpus <= MIN_RECOMMENDED_CPUS || scanCpus <= usedCpus / 2) return;
+  const { name } = maxBy(busiest.cluster.kinds, ({ requests }) => requests?.mean.scannedKeysPerS ?? 0);
+  const isDeciding = isOrder || (row !== undefined && isLacking(row));
+  const cpus = Math.floor((targetCpus * scanCpus) / usedCpus);
+  yield { id: 'large-lists', kind: name, cpus, isDeciding };
 }
 
 function* aboutContents(parts: PlanParts): Generator<Assumption> {

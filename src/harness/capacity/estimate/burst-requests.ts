@@ -1,4 +1,5 @@
 /** The reads, watch events and lease renewals of a cluster in a burst. */
+import { scanWeight } from '../../judge/plan/cpu.ts';
 import type { RequestRates } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
 import type { Cluster, ObjectKind } from './cluster.ts';
@@ -34,7 +35,7 @@ function kindRates(kind: ObjectKind, factors: BurstFactors): RequestRates {
   const valuesPerS = readsPerS + listedKeysPerS + VALUES_PER_EVENT * watchEventsPerS;
   return {
     readsPerS,
-    scannedKeysPerS: known('scannedKeysPerS') ?? 0,
+    scannedKeysPerS: scanWeight(kind.count(readValue)) * (known('scannedKeysPerS') ?? 0),
     listedKeysPerS,
     watchEventsPerS,
     readBytesPerS: known('readBytesPerS') ?? valuesPerS * kind.valueBytes(readValue),

@@ -68,6 +68,7 @@ export type Assumption = { readonly isDeciding?: boolean | undefined } & (
   | Ruling<'unscaled-kinds', { kinds: readonly string[] }>
   | Ruling<'volume-baseline', { measured: number; product: string }>
   | Ruling<'object-size', { kind: string; measured: number }>
+  | Ruling<'large-lists', { kind: string; cpus: number }>
   | Ruling<
       'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm' | 'no-burst-credits' | 'etcd-version'
     >

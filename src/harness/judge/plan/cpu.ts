@@ -1,7 +1,7 @@
 /** Estimates the CPU use of the leader, which is the busiest member, from the requests that the cluster serves. */
 import type { RequestRates } from '../../results/run/index.ts';
 
-/** The load on the whole cluster. */
+/** The load on the whole cluster. Each scanned key counts with its `scanWeight`. */
 export interface CpuLoad extends RequestRates {
   readonly writesPerS: number;
   readonly writtenBytesPerS: number;
@@ -11,6 +11,8 @@ export interface CpuUse {
   readonly usedCpus: number;
   /** The same with the recommended margin. */
   readonly targetCpus: number;
+  /** The part of `usedCpus` that lists and counts spend on scanning keys. */
+  readonly scanCpus: number;
 }
 
 /** Source of these two constants: test/bench/plan-cpu.mjs, on three members of etcd 3.6.16 with TLS. */
@@ -29,6 +31,15 @@ const CPU_SECONDS: Readonly<Record<keyof CpuLoad, number>> = {
 };
 /** Assumed: the other half is for compaction and the garbage collector. */
 const BUSY_SHARE = 0.5;
+/** The largest range to which the cost of a scanned key is fitted. */
+const SMALL_RANGE_KEYS = 10_000;
+/** Source: test/bench/plan-cpu-list.mjs, with etcd 3.6.16. */
+const ADDED_SCAN_WEIGHT_PER_DECADE = 1.9;
+
+/** A key takes longer to scan in a larger range. Returns the number of keys in a small range that take as long. */
+export function scanWeight(rangeKeys: number): number {
+  return 1 + ADDED_SCAN_WEIGHT_PER_DECADE * Math.log10(Math.max(1, rangeKeys / SMALL_RANGE_KEYS));
+}
 
 /** The leader handles every write and lease renewal. Assumed: the clients that read and watch are spread evenly over the members. */
 export function leaderLoad(load: CpuLoad, members: number): CpuLoad {
@@ -48,5 +59,5 @@ export function cpuUse(load: CpuLoad, members: number): CpuUse {
   const rates = leaderLoad(load, members);
   const names = Object.keys(CPU_SECONDS) as (keyof CpuLoad)[];
   const usedCpus = names.reduce((cpus, name) => cpus + rates[name] * CPU_SECONDS[name], BASE_CPUS);
-  return { usedCpus, targetCpus: usedCpus / BUSY_SHARE };
+  return { usedCpus, targetCpus: usedCpus / BUSY_SHARE, scanCpus: rates.scannedKeysPerS * CPU_SECONDS.scannedKeysPerS };
 }

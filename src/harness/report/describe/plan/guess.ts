@@ -15,10 +15,13 @@ export function isGuessInHeadline(plan: AnsweredPlan): boolean {
   const { guess, interimHost } = plan.answer;
   if (guess === undefined) return false;
   if (!isOrder(plan)) return guess.open.length === 0;
-  const isSame = hostText(guess.host!) === hostText(orderedHost(plan));
   // The end date of an order's smaller hosts says more about the growth.
-  const isCovered = isSame || (guess.input === 'growth' && interimHost !== undefined);
+  const isCovered = isOrderedHost(plan, guess.host!) || (guess.input === 'growth' && interimHost !== undefined);
   return isOrderInHeadline(plan) && !isCovered && guess.open.every(({ state }) => state === 'unknown');
+}
+
+function isOrderedHost(plan: AnsweredPlan, host: NonNullable<Guess['host']>): boolean {
+  return hostText(host) === hostText(orderedHost(plan));
 }
 
 export function guessText(plan: AnsweredPlan): string | undefined {
@@ -53,7 +56,10 @@ function purchaseText(
   { host, addedPricePerMonth = 0, orderPricePerMonth }: Guess,
 ): string | undefined {
   const price = orderPricePerMonth === undefined ? '' : ` (${roundedMoney(orderPricePerMonth, plan)} per month)`;
-  if (host && isOrder(plan)) return `${hostsText(plan, host)} are enough${price}`;
+  if (host && isOrder(plan))
+    return isOrderedHost(plan, host)
+      ? `the hosts stay the same${price}`
+      : `${hostsText(plan, host)} are enough${price}`;
   if (addedPricePerMonth >= 1) return `the steps add ${roundedMoney(addedPricePerMonth, plan)} per month`;
   return host && `${hostText(host)} is enough`;
 }
