@@ -23,6 +23,7 @@ import { currentState } from './estimate/current-state.ts';
 import { collectQuotaEvidence, describeOutlook } from './limits/quota-outlook.ts';
 import type { QuotaEvidence } from '../judge/plan/quota.ts';
 import { withMeasuredFile } from './estimate/file-parts.ts';
+import { withSlowLists } from './estimate/lists.ts';
 import { withPagedKinds } from './estimate/memory.ts';
 import { MONTH_S, Forecast } from './limits/forecast.ts';
 import type { HostOptions } from './limits/host.ts';
@@ -58,6 +59,8 @@ export interface PlanOptions {
   readonly isGrowthAssumed?: boolean;
   /** The same options with longer jobs. Set only if the job duration is a default. */
   readonly withLongJobs?: (() => PlanOptions) | undefined;
+  /** The same options with `--set jobs`. Set only if that switches a profile to another workload. */
+  readonly withJobsSet?: (() => PlanOptions) | undefined;
   /** The result of a run's knee search for this cluster. */
   readonly headroom?: Headroom | undefined;
 }
@@ -88,7 +91,7 @@ export function planWorkload(options: PlanOptions, months: number, growth: numbe
   if (cluster.kinds.length === 0 || !(databaseSize(cluster, overheadNow).value > 0)) return undefined;
 
   const size = (given: Cluster, overhead = computeOverhead(given)): SizedWorkload =>
-    sizeWorkload(given, overhead, growth, months * MONTH_S);
+    sizeWorkload(withSlowLists(given, growth), overhead, growth, months * MONTH_S);
   const now = size(cluster, overheadNow);
   const planned = target ? size(withPagedKinds(resizeCluster(cluster, target), overheadNow)) : now;
   const forecast = new Forecast(planned.cluster, planned.overhead, { growthPerMonth, nowMs, months });

@@ -19,6 +19,7 @@ export const RESOURCES = [
   'cpus',
   'nodes',
   'pods',
+  'listS',
   'runLoad',
   'networkMs',
 ] as const;

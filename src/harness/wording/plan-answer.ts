@@ -147,6 +147,17 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'purchase',
     text: 'Split the cluster, because Kubernetes does not support this size.',
   }),
+  'smaller-lists': ({ kind }) => {
+    const reason = 'On any host, a compaction can end the list before its last page. No host is sized for these lists.';
+    return kind === 'events'
+      ? {
+          id: 'fewer-listed-events',
+          kind: 'setting',
+          text: `Shorten the event TTL or stop listing all events, and plan again. ${reason}`,
+          command: '--event-ttl DURATION',
+        }
+      : { kind: 'setting', text: `Keep fewer ${kind} or stop listing all of them, and plan again. ${reason}` };
+  },
   'test-network': ({ measured }) => ({
     kind: 'measurement',
     text: `Test your workload with the peer RTT of ${formatMs(measured)}, because reads through a follower can be too slow.`,
@@ -181,7 +192,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
   'object-size': ({ kind, measured }) => [`Each of ${kind} has ${formatBytes(measured)}`, '--database-size'],
   'large-lists': ({ kind, cpus }) => [
     `Clients keep listing ${kind} (${formatCount(cpus)} of the vCPUs)`,
-    '--profile with fewer lists',
+    kind === 'events' ? '--event-ttl DURATION' : '--profile FILE',
   ],
   'no-burst-credits': () => ['The volume has no burst credits', '--disk TYPE:SIZE, then probe --plan'],
   'dedicated-volume': ({ isGp3 }) => [
@@ -209,7 +220,10 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     `The host needs ${name}’s sizing for ${pluralize(nodes, 'node')}`,
     '--dedicated-host',
   ],
-  'unscaled-kinds': ({ kinds }) => [`The change adds no ${listText(kinds)}`, '--what-if pods=N, or --growth'],
+  'unscaled-kinds': ({ kinds }) => [
+    `The change adds no ${listText(kinds)}`,
+    kinds.includes('unexplained data') ? '--database-size, or --growth' : '--what-if pods=N, or --growth',
+  ],
   'volume-baseline': ({ measured, product }) => [`The volumes have ${formatBytes(measured)}`, `--disk ${product}:SIZE`],
   growth: ({ measured }) => [`Growth of ${formatPercent(measured)} per month`, '--growth 10%/year'],
   'shared-host': () => ['The host also runs the control plane', '--dedicated-host'],

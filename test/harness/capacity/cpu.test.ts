@@ -96,7 +96,7 @@ describe('a profile', () => {
 });
 
 describe('the CPU use', () => {
-  it.each([on('list'), LEASES])('grows with the load of %j', (source) => {
+  it.each([on('list', { page: 0 }), LEASES])('grows with the load of %j', (source) => {
     const cluster = clusterOf(profileOf([source]));
     expect(addedCpus(scaleAll(cluster, 2)) / addedCpus(cluster)).toBeCloseTo(2, 1);
   });
@@ -113,6 +113,20 @@ describe('the CPU use', () => {
     // A burst has three times the rate, on three members.
     expect(addedCpus(cluster)).toBeGreaterThan(measuredS / 1.5);
     expect(addedCpus(cluster)).toBeLessThan(measuredS * 1.5);
+  });
+
+  const listing = (objects: object): Cluster =>
+    clusterOf(profileOf([on('list', { page: 500, arrivals: perS(1) })], { objects }));
+  const stored = (resource: string, count: number) => ({ resource, count, preload: count, size: '1kB' });
+
+  it('of a list that has grown is that of a list of that size', () => {
+    const grown = scaleAll(listing({ entry: stored('entries', 100_000) }), 3);
+    expect(addedCpus(grown) / addedCpus(listing({ entry: stored('entries', 300_000) }))).toBeCloseTo(1, 2);
+  });
+
+  it.each(['entries', 'entries/more'])('of a list includes the other objects under %s', (resource) => {
+    const split = listing({ entry: stored('entries', 1000), other: stored(resource, 399_000) });
+    expect(addedCpus(split) / addedCpus(listing({ entry: stored('entries', 400_000) }))).toBeCloseTo(1, 2);
   });
 
   it('counts twice the events for twice the jobs', () => {

@@ -19,7 +19,7 @@ describe('the objects and writes that a plan includes or leaves out', () => {
   it.each([
     ['--set=jobs=280 --set=job-duration=15m', 'The cluster runs nothing else', /--set system=tekton/],
     ['--nodes=36 --pods=3000', 'No custom resources', /No custom resources.*--snapshot/],
-    ['--profile=event-flood', 'The cluster runs nothing else', /The cluster runs nothing else.*--/],
+    ['--profile=event-flood --event-ttl=10m', 'The cluster runs nothing else', /The cluster runs nothing else.*--/],
   ])('notes the omission in the summary for %s, and its remedy in the details', async (flags, summary, details) => {
     const result = await plan(`${flags} --disk=gp3`);
     expect((await render(result, 'text', { summary: true })).replaceAll(/\s+/g, ' ')).toContain(summary);

@@ -275,15 +275,58 @@ describe('a headline that is quoted alone', () => {
 
   it('says how many vCPUs are for large lists, if they decide a host', async () => {
     const lists = ({ answer }) => answer.assumptions.find(({ id }) => id === 'large-lists');
-    const order = await plan('--nodes 100 --profile event-flood');
+    const order = await plan('--nodes 100 --profile event-flood --event-ttl 30m');
     const [, cpus] = /clients keep listing events \((\d+) of the vCPUs\)/.exec(order.text)!;
     expect(row(order, 'cpus').atHorizon - Number(cpus)).toBeGreaterThan(0);
     expect(row(order, 'cpus').atHorizon - Number(cpus)).toBeLessThan(10);
-    expect(lists(await plan('--profile event-flood --cpus 16 --memory 64GiB')).isDeciding).toBe(true);
-    expect(lists(await plan('--profile event-flood --cpus 192 --memory 64GiB')).isDeciding).toBeFalsy();
-    expect(lists(await plan('--profile event-flood --provider eks'))).toBeUndefined();
+    expect(lists(await plan('--profile event-flood --event-ttl 30m --cpus 16 --memory 64GiB')).isDeciding).toBe(true);
+    expect(lists(await plan('--profile event-flood --event-ttl 30m --cpus 96 --memory 64GiB')).isDeciding).toBeFalsy();
+    expect(lists(await plan('--profile event-flood --event-ttl 30m --provider eks'))).toBeUndefined();
     expect(lists(await plan('--profile event-flood --set events-per-second=20/s'))).toBeUndefined();
+    const large = '--profile event-flood --nodes 2000 --set events-per-second=80/s';
+    expect(lists(await plan(large)).isDeciding).toBeFalsy();
     expect(lists(await plan('--nodes 100 --jobs 2000'))).toBeUndefined();
+  });
+
+  it.each(['--cpus 192 --memory 64GiB --quota 8GiB', '--provider eks', '--nodes 100'])(
+    'fails lists that outlast a compaction, with %s, until the event TTL is shorter',
+    async (options) => {
+      const flood = await plan(`--profile event-flood ${options}`);
+      expect(flood.verdict).toBe('fail');
+      expect(row(flood, 'listS')).toMatchObject({ state: 'short', has: 300, day: flood.horizon.from });
+      expect(flood.text).toMatch(/[Ll]isting all events takes too long for etcd \(fix now: a shorter event TTL/);
+      expect(action(flood, 'fewer-listed-events').day).toBe(flood.horizon.from);
+      expect(row(flood, 'cpus')?.atHorizon ?? 0).toBeLessThan(8);
+      expect((await plan(`--profile event-flood ${options} --event-ttl 10m`)).verdict).toBe('pass');
+    },
+  );
+
+  it('dates lists that only become too slow, and allows them the time of a longer history', async () => {
+    const options = '--profile event-flood --cpus 192 --memory 64GiB --quota 8GiB --event-ttl 50m';
+    const growing = await plan(options);
+    expect(row(growing, 'listS').day > growing.horizon.from).toBe(true);
+    expect(growing.text).toMatch(/takes too long for etcd from \w+.\d{4} /);
+    expect(action(growing, 'fewer-listed-events').day).toBe(growing.horizon.from);
+    expect(row(await plan(`${options} --growth 0%`), 'listS')).toBeUndefined();
+    expect(row(await plan(`${options} --compaction-interval 15m`), 'listS')).toBeUndefined();
+  });
+
+  it('gives ci-200-jobs a job limit that fits when it is set', async () => {
+    const options = '--profile ci-200-jobs --disk gp3 --instance m6i.xlarge';
+    const { jobs, afterSteps } = (await plan(options)).answer.jobLimit;
+    for (const tried of [
+      `--set jobs=${jobs}`,
+      `--what-if jobs=${jobs}`,
+      `--set jobs=${afterSteps.jobs} --quota 8GiB`,
+    ]) {
+      const { answer } = await plan(`${options} ${tried}`);
+      expect(
+        answer.rows.filter(
+          ({ state, needsOnlySetting }) => state !== 'fits' && !(needsOnlySetting && tried.includes('quota')),
+        ),
+        tried,
+      ).toEqual([]);
+    }
   });
 
   it('does not call the ordered hosts enough without growth, as if they were others', async () => {

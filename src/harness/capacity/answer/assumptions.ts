@@ -137,13 +137,18 @@ function* aboutVolume(
 }
 
 /** A profile's lists are short in a run. A plan applies their rate to all the objects that the workload leaves behind. */
-function* aboutLists({ hardware: { axes }, isOrder }: PlanParts, { host }: Rows): Generator<Assumption> {
+function* aboutLists(parts: PlanParts, { host }: Rows): Generator<Assumption> {
+  const { axes } = parts.hardware;
   const row = host?.size.find(({ resource }) => resource === 'cpus');
   const busiest = maxBy(axes.growth(axes.horizon), (use) => use.cpu().usedCpus);
   const { usedCpus, targetCpus, scanCpus } = busiest.cpu();
   if (!host || targetCpus <= MIN_RECOMMENDED_CPUS || scanCpus <= usedCpus / 2) return;
-  const { name } = maxBy(busiest.cluster.kinds, ({ requests }) => requests?.mean.scannedKeysPerS ?? 0);
-  const isDeciding = isOrder || (row !== undefined && isLacking(row));
+  const { kinds, slowLists = [] } = busiest.cluster;
+  const scanned = kinds.filter(({ name }) => !slowLists.includes(name));
+  const { name } = maxBy(scanned, ({ requests }) => requests?.mean.scannedKeysPerS ?? 0);
+  const sharing = rowSharing(parts, host);
+  const leadsToPurchase = row !== undefined && (parts.isOrder || isLacking(row));
+  const isDeciding = leadsToPurchase && !(sharing && restsOnTable(parts, row, sharing));
   const cpus = Math.floor((targetCpus * scanCpus) / usedCpus);
   yield { id: 'large-lists', kind: name, cpus, isDeciding };
 }
@@ -165,9 +170,15 @@ function* aboutGrowth({ options, forecast }: PlanParts): Generator<Assumption> {
   if (isGrowthAssumed && forecast.horizon.months > 0) yield { id: 'growth', measured: growthPerMonth };
 }
 
-function* aboutHost(parts: PlanParts, { size, shared }: HostRows): Generator<Assumption> {
-  const { hardware, host, isOrder } = parts;
-  const sharing = isOrder ? shared && host.controlPlane : host.sharing;
+/** Undefined if the host's rows are for etcd alone. */
+function rowSharing({ host, isOrder }: PlanParts, { shared }: HostRows): Sharing | undefined {
+  return isOrder ? shared && host.controlPlane : host.sharing;
+}
+
+function* aboutHost(parts: PlanParts, rows: HostRows): Generator<Assumption> {
+  const { hardware, isOrder } = parts;
+  const { size } = rows;
+  const sharing = rowSharing(parts, rows);
   if (sharing === undefined) return;
   const uses = hardware.axes.growth(hardware.axes.horizon);
   const deciding = isOrder ? size : size.filter(isLacking);

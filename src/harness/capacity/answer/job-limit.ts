@@ -4,16 +4,33 @@ import { minVolumeFor } from '../../judge/sizing.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import { firstTrue, roundNumbers } from '../../stats/index.ts';
 import type { Axes } from '../limits/reach.ts';
-import type { PlanParts } from '../parts.ts';
-import { allRows, type Rows } from './rows.ts';
+import { computeParts, type PlanParts } from '../parts.ts';
+import { allRows, readRows, type Rows } from './rows.ts';
 
 /** Assumed: an estimate for a larger multiple of the question's load means little. */
 const MAX_JOBS_FACTOR = 10;
 
 type JobLimit = Omit<NonNullable<Answer['jobLimit']>, 'afterSteps'>;
 
-/** Undefined if no number of jobs is known to fit. */
+/** Undefined if no number of jobs is known to fit. The limit holds whether it is tried with `--what-if` or with `--set`. */
 export function findJobLimit(parts: PlanParts, rows: Rows): Answer['jobLimit'] {
+  const own = findOwnLimit(parts, rows);
+  const { withJobsSet } = parts.options;
+  if (own === undefined || withJobsSet === undefined) return own;
+  const otherParts = computeParts(withJobsSet());
+  const other = findOwnLimit(otherParts, readRows(otherParts));
+  if (other === undefined) return undefined;
+  const limit = lowerLimit(own, other);
+  const afterSteps = own.afterSteps && lowerLimit(own.afterSteps, other.afterSteps ?? other);
+  return afterSteps && afterSteps.jobs > limit.jobs ? { ...limit, afterSteps } : limit;
+}
+
+function lowerLimit(one: JobLimit, other: JobLimit): JobLimit {
+  const { jobs, resource, isLowerBound } = other.jobs < one.jobs ? other : one;
+  return { jobs, resource, isLowerBound };
+}
+
+function findOwnLimit(parts: PlanParts, rows: Rows): Answer['jobLimit'] {
   const { jobs } = parts.question;
   const { axes } = parts.hardware;
   const all = allRows(rows);

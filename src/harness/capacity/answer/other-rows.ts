@@ -1,8 +1,10 @@
-/** The rows that appear only if they do not fit: Kubernetes' limits, the load that a run sustained, and the network. */
+/** The rows that appear only if they do not fit: Kubernetes' limits, the time of a list, the load that a run sustained, and the network. */
 import type { Action, Step } from '../../judge/plan/answer.ts';
 import { exceedsLimit, wholeCount } from '../../judge/plan/limits.ts';
 import { judgeNetwork } from '../../judge/plan/network.ts';
 import type { Plan } from '../../results/plan.ts';
+import { maxListS, timeLists } from '../estimate/lists.ts';
+import { findFirstDay, type WorkloadUse } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
 import { untilSizeLimit } from '../workload-plan.ts';
 import { constantRow, type Row } from './row.ts';
@@ -14,7 +16,9 @@ export interface OtherRow {
 }
 
 export function readOtherRows(parts: PlanParts): OtherRow[] {
-  return [readSizeLimit(parts), readRunLoad(parts), readNetwork(parts)].filter((found) => found !== undefined);
+  return [readSizeLimit(parts), readListTime(parts), readRunLoad(parts), readNetwork(parts)].filter(
+    (found) => found !== undefined,
+  );
 }
 
 export function listOtherActions(others: readonly OtherRow[]): Action[] {
@@ -46,6 +50,21 @@ function readSizeLimit(parts: PlanParts): OtherRow | undefined {
   return {
     row: { resource, state: 'tight', has, basis: 'limit', today, atHorizon, day, dueDay: day },
     step: { id: 'split-cluster' },
+  };
+}
+
+/** The step is due at once, because the vCPUs' row leaves these lists out from today. */
+function readListTime({ hardware: { axes }, forecast }: PlanParts): OtherRow | undefined {
+  const slow = axes.growth(axes.horizon).find(({ cluster }) => cluster.slowLists?.length);
+  if (slow === undefined) return undefined;
+  const durationS = (uses: readonly WorkloadUse[]): number =>
+    Math.max(...uses.map(({ cluster }) => timeLists(cluster)[0]?.durationS ?? 0));
+  const has = maxListS(slow.cluster);
+  const amounts = { has, today: durationS(axes.growth(1)), atHorizon: durationS([slow]) };
+  const day = findFirstDay((use) => durationS([use]) > has, axes, forecast);
+  return {
+    row: { resource: 'listS', state: 'short', basis: 'limit', ...amounts, day, dueDay: forecast.today },
+    step: { id: 'smaller-lists', kind: slow.cluster.slowLists![0]! },
   };
 }
 

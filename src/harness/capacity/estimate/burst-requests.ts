@@ -4,6 +4,7 @@ import type { RequestRates } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
 import type { Cluster, ObjectKind } from './cluster.ts';
 import { type Input, readValue } from './estimate.ts';
+import { rangeKeys } from './lists.ts';
 import { buildRates, VALUES_PER_EVENT } from './requests.ts';
 
 /** Assumed for a source without these rates: a controller reads what it writes, and two kube-apiservers watch it. */
@@ -16,8 +17,12 @@ interface BurstFactors {
   readonly min: number;
 }
 
-export function burstRequestRates({ kinds }: Cluster, factors: BurstFactors): RequestRates {
-  const parts = kinds.map((kind) => kindRates(kind, factors));
+export function burstRequestRates(cluster: Cluster, factors: BurstFactors): RequestRates {
+  const parts = cluster.kinds.map((kind) => {
+    const rates = kindRates(kind, factors);
+    const weight = cluster.slowLists?.includes(kind.name) ? 0 : scanWeight(rangeKeys(kind));
+    return { ...rates, scannedKeysPerS: weight * rates.scannedKeysPerS };
+  });
   return buildRates((name) => sum(parts, (part) => part[name]));
 }
 
@@ -35,7 +40,7 @@ function kindRates(kind: ObjectKind, factors: BurstFactors): RequestRates {
   const valuesPerS = readsPerS + listedKeysPerS + VALUES_PER_EVENT * watchEventsPerS;
   return {
     readsPerS,
-    scannedKeysPerS: scanWeight(kind.count(readValue)) * (known('scannedKeysPerS') ?? 0),
+    scannedKeysPerS: known('scannedKeysPerS') ?? 0,
     listedKeysPerS,
     watchEventsPerS,
     readBytesPerS: known('readBytesPerS') ?? valuesPerS * kind.valueBytes(readValue),

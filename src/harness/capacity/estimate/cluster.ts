@@ -73,6 +73,8 @@ export interface Cluster {
   readonly kinds: readonly ObjectKind[];
   /** The resource types whose full list does not fit in one response today, so that clients already read them in pages. */
   readonly pagedKinds?: readonly string[];
+  /** The resource types whose lists cannot finish. That is a step of the plan, so no host is sized for their scans. */
+  readonly slowLists?: readonly string[];
   readonly members: number;
   readonly compaction: Compaction;
   readonly compactionOrigin?: Input['origin'];

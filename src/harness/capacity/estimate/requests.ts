@@ -1,4 +1,5 @@
 /** The rates of reads, watch events and lease renewals. */
+import { scannedKeys } from '../../judge/plan/cpu.ts';
 import type { RequestRates } from '../../results/run/index.ts';
 
 /** A missing rate is unknown. */
@@ -9,6 +10,10 @@ export interface Requests {
   readonly mean: KnownRates;
   /** The highest rates, if they are known. */
   readonly peak?: KnownRates | undefined;
+  /** The keys that a list or a count covers, which can include other objects under the same prefix. */
+  readonly rangeKeys?: number | undefined;
+  /** The smallest page of the lists, if any is known to be paged. */
+  readonly pageKeys?: number | undefined;
 }
 
 type RateName = keyof RequestRates;
@@ -44,13 +49,27 @@ export function sumRates(parts: readonly KnownRates[], factor = 1): KnownRates {
   return total;
 }
 
-export function scaleRequests({ mean, peak }: Requests, factor: number): Requests {
-  return { mean: sumRates([mean], factor), peak: peak && sumRates([peak], factor) };
+/** A larger range also has more pages, and each of them scans it. */
+export function scaleRequests({ mean, peak, rangeKeys, pageKeys }: Requests, factor: number): Requests {
+  const scansPerKey = (keys: number): number => scannedKeys(1, Math.max(1, keys / (pageKeys ?? Infinity)));
+  const addedScans = scansPerKey(factor * (rangeKeys ?? 0)) / scansPerKey(rangeKeys ?? 0);
+  const scale = (rates: KnownRates): KnownRates => {
+    const scaled = sumRates([rates], factor);
+    return scaled.scannedKeysPerS ? { ...scaled, scannedKeysPerS: addedScans * scaled.scannedKeysPerS } : scaled;
+  };
+  return { mean: scale(mean), peak: peak && scale(peak), rangeKeys: rangeKeys && factor * rangeKeys, pageKeys };
 }
 
 /** The requests to several resource types together. Undefined if none of them has known rates. */
 export function mergeRequests(kinds: readonly { readonly requests?: Requests | undefined }[]): Requests | undefined {
   const known = kinds.flatMap(({ requests }) => requests ?? []);
   if (known.length === 0) return undefined;
-  return { mean: sumRates(known.map(({ mean }) => mean)), peak: sumRates(known.map(({ mean, peak = mean }) => peak)) };
+  const ranges = known.flatMap(({ rangeKeys }) => rangeKeys ?? []);
+  const pages = known.flatMap(({ pageKeys }) => pageKeys ?? []);
+  return {
+    mean: sumRates(known.map(({ mean }) => mean)),
+    peak: sumRates(known.map(({ mean, peak = mean }) => peak)),
+    ...(ranges.length > 0 && { rangeKeys: Math.max(...ranges) }),
+    ...(pages.length > 0 && { pageKeys: Math.min(...pages) }),
+  };
 }

@@ -21,7 +21,7 @@ import { listAssumedInputs, assumedParameters } from './assumed-parameters.ts';
 import { COMPACT_EVERY_S, EVENTS, NODE_LEASES } from '../estimate/cluster.ts';
 import type { Input } from '../estimate/estimate.ts';
 import { type Observed, sampledRateSpread } from './observed.ts';
-import { deriveRequests, type StoredObject } from './profile-requests.ts';
+import { deriveRequests, describeRange, type StoredObject } from './profile-requests.ts';
 import { isBuiltInResource, resourceFromPath } from '../../cluster/resources.ts';
 import { UNSEEN_RETENTION } from './store.ts';
 
@@ -240,9 +240,11 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
   const peakLevel = split.jobs ? levels.overBurst : levels.highest;
   const meanRequests = requestsAt(levels.usual);
   const peakRequests = requestsAt(peakLevel);
+  const counts = objects.map(({ name }, i) => ({ name, count: kinds[i]!.count }));
   const parts = objects.flatMap(({ name }, i) => {
     const part = split.parts.get(name);
-    return part ? { ...part, requests: { mean: meanRequests[i]!, peak: peakRequests[i]! } } : [];
+    const requests = { mean: meanRequests[i]!, peak: peakRequests[i]!, ...describeRange(name, profile, counts) };
+    return part ? { ...part, requests } : [];
   });
   return {
     isKubernetes: modelsKubernetes(profile),

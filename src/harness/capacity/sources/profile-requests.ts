@@ -1,4 +1,5 @@
 /** Derives the reads, watch events and lease renewals of a workload profile. */
+import { scannedKeys } from '../../judge/plan/cpu.ts';
 import type { RequestRates } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
 import {
@@ -53,8 +54,23 @@ export function deriveRequests(
   });
 }
 
+/** The size of the range in which the sources list or count this object, and their smallest page. Empty if none does. */
+export function describeRange(
+  object: string,
+  profile: Profile,
+  objects: readonly Pick<StoredObject, 'name' | 'count'>[],
+): { rangeKeys?: number; pageKeys?: number } {
+  const scans = profile.sources.filter(
+    (source) => ['list', 'list-keys', 'count'].includes(source.model) && 'object' in source && source.object === object,
+  );
+  if (scans.length === 0) return {};
+  const rangeKeys = sum(objectsInRange(object, profile, objects), ({ count }) => count);
+  const pages = scans.flatMap((source) => (source.model === 'list' && source.page > 0 ? source.page : []));
+  return pages.length > 0 ? { rangeKeys, pageKeys: Math.min(...pages) } : { rangeKeys };
+}
+
 /** A list or a watch covers all objects under the prefix of its resource type. */
-function objectsInRange(name: string, profile: Profile, objects: readonly StoredObject[]): StoredObject[] {
+function objectsInRange<Of extends { name: string }>(name: string, profile: Profile, objects: readonly Of[]): Of[] {
   const prefixOf = (object: string): string => `${profile.objects[object]!.resource}/`;
   return objects.filter((stored) => prefixOf(stored.name).startsWith(prefixOf(name)));
 }
@@ -112,8 +128,7 @@ function listRequests(source: Source, profile: Profile, objects: readonly Stored
         {
           object,
           readsPerS: pages + Number(source.exact),
-          // Each page counts all keys from its start to the end of the range.
-          scannedKeysPerS: (keys * (pages + 1)) / 2,
+          scannedKeysPerS: scannedKeys(keys, pages),
           listedKeysPerS: keys,
           readBytesPerS: rangeBytes,
         },

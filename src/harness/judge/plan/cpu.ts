@@ -41,6 +41,17 @@ export function scanWeight(rangeKeys: number): number {
   return 1 + ADDED_SCAN_WEIGHT_PER_DECADE * Math.log10(Math.max(1, rangeKeys / SMALL_RANGE_KEYS));
 }
 
+/** Each page of a list counts all keys from its start to the end of the range. */
+export function scannedKeys(rangeKeys: number, pages: number): number {
+  return (rangeKeys * (pages + 1)) / 2;
+}
+
+/** The time that the scans of one list take. Its pages are read one after another, so more CPUs do not shorten it. */
+export function listDurationS(rangeKeys: number, pageKeys: number): number {
+  const pages = Math.ceil(rangeKeys / pageKeys);
+  return scanWeight(rangeKeys) * scannedKeys(rangeKeys, pages) * CPU_SECONDS.scannedKeysPerS;
+}
+
 /** The leader handles every write and lease renewal. Assumed: the clients that read and watch are spread evenly over the members. */
 export function leaderLoad(load: CpuLoad, members: number): CpuLoad {
   return {

@@ -31,6 +31,7 @@ function rowReason(plan: AnsweredPlan, { resource, state, basis }: AnswerRow): R
   if (resource === 'nodes' || resource === 'pods') return 'beyond-limits';
   if (resource === 'memoryBytes' && basis === 'recommended') return 'measure-first';
   if (resource === 'memoryBytes' || resource === 'cpus' || basis === 'instance') return 'raise-host';
+  if (resource === 'listS') return 'shrink-database';
   if (resource === 'runLoad') return 'probe-first';
   if (plannedSize(plan).order.disk === null) return 'no-disk';
   return state === 'unknown' ? 'probe-first' : 'raise-disk';

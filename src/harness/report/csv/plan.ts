@@ -96,6 +96,7 @@ function amountColumns({ answer: { question } }: AnsweredPlan): Columns<AnswerRo
     cpus: 'vCPUs',
     nodes: 'nodes',
     pods: 'pods',
+    listS: 's',
     runLoad: 'multiple',
     networkMs: 'ms',
   };

@@ -404,7 +404,13 @@ const LoadObjectsSchema = storedObject({
         count: z.number().nonnegative(),
         growsWith: z.enum(['jobs', 'load']).optional(),
         /** The rates on average, and in the busiest phase. Releases up to 1.8.0 did not store them. */
-        requests: storedObject({ mean: RequestRatesSchema.loose(), peak: RequestRatesSchema.loose() }).optional(),
+        requests: storedObject({
+          mean: RequestRatesSchema.loose(),
+          peak: RequestRatesSchema.loose(),
+          /** The keys that a list or a count of these objects covers, and the smallest page. Releases up to 1.9.0 did not store them. */
+          rangeKeys: z.number().nonnegative().optional(),
+          pageKeys: count.optional(),
+        }).optional(),
         isFinished: z.boolean().optional(),
         most: count.optional(),
       }),

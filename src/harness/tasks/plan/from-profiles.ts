@@ -40,13 +40,28 @@ function observe(profile: Profile, args: PlanArguments): Observed {
   return observeProfile(profile, { compactEveryS: activeCompactionS(args), eventTtlS: args.eventTtl });
 }
 
-/** Empty if no profile has a job duration. */
+/** Empty if no profile has a job duration, or if the user gave it. */
 export function observeWithLongJobs(loads: readonly NamedProfile[], args: PlanArguments): Observed[] {
+  return observeWith(['job-duration', `${LONG_JOB_S}s`], loads, args);
+}
+
+/** Setting the number of jobs can switch a profile to another workload. Empty if the user has set one of its parameters already. */
+export function observeWithJobsSet(loads: readonly NamedProfile[], args: PlanArguments): Observed[] {
+  const jobs = loads.find(({ profile, observed }) => observed.jobs && !profile.set)?.observed.jobs?.atOnce;
+  return jobs ? observeWith(['jobs', `${Math.round(jobs)}`], loads, args) : [];
+}
+
+/** Empty if no profile has the parameter, or if the user gave it. */
+function observeWith(
+  [parameter, value]: [string, string],
+  loads: readonly NamedProfile[],
+  args: PlanArguments,
+): Observed[] {
   const names = loads.map(({ name }) => name);
   const known = names.flatMap(parameterNames);
-  if (!known.includes('job-duration')) return [];
   const given = Object.fromEntries(args.set.filter(([name]) => known.includes(name)));
-  const parameters = { ...given, 'job-duration': `${LONG_JOB_S}s` };
+  if (!known.includes(parameter) || parameter in given) return [];
+  const parameters = { ...given, [parameter]: value };
   return loadProfiles(names, { nodes: args.nodes, pods: args.pods, parameters }).map((profile) =>
     observe(profile, args),
   );

@@ -6,6 +6,7 @@ import { splitList } from '../../../common/base/units.ts';
 import {
   PODS_PER_NODE,
   DEFAULT_HORIZON,
+  type Observed,
   isWorkloadOnly,
   maxBy,
   addToTypicalCluster,
@@ -64,7 +65,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       .map((cluster, i) => ({ ...withOptions(cluster, args, managed, inputs), workload: loads[i]?.name }));
   const clusters = toClusters([known, ...others]);
   const givenParameters = Object.keys(stated.parameters ?? {});
-  const longJobs = givenParameters.includes('job-duration') ? [] : await describeLongJobs(args, loads, context);
+  const { longJobs, jobsSet } = await describeVariants(args, loads, context);
   const options: PlanOptions = {
     ...known,
     ...(others.length > 0 && { source: profilesSource(profiles.map(({ name }) => name)) }),
@@ -87,11 +88,13 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     arePodsGiven: (stated.pods ?? args.whatIf?.pods) !== undefined,
     isGrowthAssumed: growthOrigin === 'assumed',
   };
-  const withLongJobs = (): PlanOptions => {
-    const [cluster, ...otherWorkloads] = toClusters(longJobs);
-    return { ...options, cluster: cluster!, otherWorkloads };
+  const variant = (descriptions: readonly ClusterDescription[]): (() => PlanOptions) | undefined => {
+    if (descriptions.length === 0) return undefined;
+    const [cluster, ...otherWorkloads] = toClusters(descriptions);
+    return () => ({ ...options, cluster: cluster!, otherWorkloads });
   };
-  const { plan, hardware, complete } = makePlan({ ...known, ...options, ...(longJobs.length > 0 && { withLongJobs }) });
+  const variants = { withLongJobs: variant(longJobs), withJobsSet: variant(jobsSet) };
+  const { plan, hardware, complete } = makePlan({ ...known, ...options, ...variants });
   const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];
   const diskLabels = managed || args.disk === undefined ? [] : splitList(args.disk);
   const diskComparison =
@@ -115,15 +118,20 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   return { plan: described, hardware, complete };
 }
 
-/** The workloads with longer jobs. Empty if none has a job duration, or if describing the cluster again would query it again. */
-async function describeLongJobs(
+/** The workloads with other parameters. Empty if describing the cluster again would query it again. */
+async function describeVariants(
   args: PlanArguments,
   loads: readonly NamedProfile[],
   context: TaskContext,
-): Promise<ClusterDescription[]> {
-  if (loads.length === 0 || args.prometheus !== undefined) return [];
-  const { observeWithLongJobs } = await import('./from-profiles.ts');
-  return Promise.all(observeWithLongJobs(loads, args).map((observed) => describeCluster(args, observed, context)));
+): Promise<Record<'longJobs' | 'jobsSet', ClusterDescription[]>> {
+  if (loads.length === 0 || args.prometheus !== undefined) return { longJobs: [], jobsSet: [] };
+  const { observeWithJobsSet, observeWithLongJobs } = await import('./from-profiles.ts');
+  const describeAll = (all: readonly Observed[]): Promise<ClusterDescription[]> =>
+    Promise.all(all.map((observed) => describeCluster(args, observed, context)));
+  return {
+    longJobs: await describeAll(observeWithLongJobs(loads, args)),
+    jobsSet: await describeAll(observeWithJobsSet(loads, args)),
+  };
 }
 
 function givenHost({ instance, cpus, memory }: PlanArguments): NonNullable<PlanOptions['host']>['given'] {

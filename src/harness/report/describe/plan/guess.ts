@@ -70,5 +70,6 @@ const OTHER_FINDINGS: Readonly<Partial<Record<AnswerResource, string>>> = {
   fsyncMs: 'the disk is not suitable',
   nodes: 'the cluster exceeds Kubernetes’ limits',
   pods: 'the cluster exceeds Kubernetes’ limits',
+  listS: 'a list still takes too long',
   networkMs: 'the members are too far apart',
 };

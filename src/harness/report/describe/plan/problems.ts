@@ -75,12 +75,21 @@ function predicateForLimit(plan: AnsweredPlan, rows: readonly AnswerRow[], subje
     });
 }
 
-/** For a row that fails under any load. */
-function faultClause(plan: AnsweredPlan, { resource }: AnswerRow): string[] {
+/** For a row that no amount of a resource resolves. */
+function faultClause(plan: AnsweredPlan, { resource, day }: AnswerRow): string[] {
   if (resource === 'networkMs') return ['the members are too far apart for etcd'];
+  if (resource === 'listS') return [slowListClause(plan, day!)];
   if (resource !== 'disk' && resource !== 'fsyncMs') return [];
   const name = shownDisk(plan)?.name;
   return [name ? `the disk ${name} is not suitable for etcd` : 'none of these disks is suitable for etcd'];
+}
+
+function slowListClause(plan: AnsweredPlan, day: string): string {
+  const when = isDueNow(plan, day) ? '' : ` from ${formatMonth(day)}`;
+  const [objects, fix] = hasAction(plan, 'fewer-listed-events')
+    ? ['events', 'a shorter event TTL']
+    : ['objects of one type', 'fewer objects'];
+  return `listing all ${objects} takes too long for etcd${when} (fix now: ${fix}, or narrower lists)`;
 }
 
 function isReplacedFirst({ answer: { actions } }: AnsweredPlan): boolean {

@@ -3,7 +3,15 @@ import { currentVolume } from '../../../judge/plan/chosen.ts';
 import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { State } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
-import { formatBytes, formatCount, formatMonth, formatMs, formatNumber, pluralize } from '../../../format/figures.ts';
+import {
+  formatBytes,
+  formatCount,
+  formatMonth,
+  formatMs,
+  formatNumber,
+  formatSeconds,
+  pluralize,
+} from '../../../format/figures.ts';
 import type { Mark } from '../../blocks.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { hostText, roundedMoney } from './cost.ts';
@@ -35,6 +43,7 @@ const ROW_NAMES: Readonly<Record<AnswerResource, string>> = {
   cpus: 'vCPUs',
   nodes: 'Nodes',
   pods: 'Pods',
+  listS: 'Time per list',
   runLoad: 'Tested load',
   networkMs: 'Follower latency',
 };
@@ -60,6 +69,7 @@ function amountText(plan: AnsweredPlan, { resource }: AnswerRow, value: number, 
   if (resource === 'iops' || resource === 'mibPerS') return format(plan, resource, value);
   if (resource === 'diskLoad' && (jobs ?? nodes) !== undefined) return pluralize(value, jobs ? 'job' : 'node');
   if (resource === 'diskLoad' || resource === 'runLoad') return `${formatNumber(value)}× today`;
+  if (resource === 'listS') return formatSeconds(value);
   if (resource.endsWith('Bytes')) return formatBytes(value);
   return resource.endsWith('Ms') ? formatMs(value) : formatCount(value);
 }

@@ -1,0 +1,33 @@
+/** How long a cluster's paged lists take, and which of them cannot finish. */
+import { maxHistoryS } from '../../judge/plan/compaction.ts';
+import { listDurationS } from '../../judge/plan/cpu.ts';
+import { type Cluster, type ObjectKind, scaleAll } from './cluster.ts';
+import { readValue } from './estimate.ts';
+import { modelWalWrites } from './needs.ts';
+
+/** The number of keys that a list or a count of this resource type covers. */
+export function rangeKeys({ count, requests }: ObjectKind): number {
+  return Math.max(count(readValue), requests?.rangeKeys ?? 0);
+}
+
+/** Slowest first. */
+export function timeLists({ kinds }: Cluster): { kind: string; durationS: number }[] {
+  return kinds
+    .flatMap((kind) => {
+      const { pageKeys } = kind.requests ?? {};
+      return pageKeys ? { kind: kind.name, durationS: listDurationS(rangeKeys(kind), pageKeys) } : [];
+    })
+    .sort((a, b) => b.durationS - a.durationS);
+}
+
+/** Every page is read at the revision of the first. A compaction may remove that after this time, and the list then fails. */
+export function maxListS(cluster: Cluster): number {
+  return maxHistoryS(cluster.compaction, modelWalWrites(cluster).writes(readValue)) / 2;
+}
+
+/** Marks the resource types whose lists take too long once the cluster has grown by `growth`. */
+export function withSlowLists(cluster: Cluster, growth: number): Cluster {
+  const grown = scaleAll(cluster, growth);
+  const slow = timeLists(grown).filter(({ durationS }) => durationS > maxListS(grown));
+  return { ...cluster, slowLists: slow.map(({ kind }) => kind) };
+}
