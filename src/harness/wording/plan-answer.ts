@@ -153,7 +153,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
       ? {
           id: 'fewer-listed-events',
           kind: 'setting',
-          text: `Shorten the event TTL or stop listing all events, and plan again. ${reason}`,
+          text: `Write fewer events, shorten their TTL or stop listing all of them, and plan again. ${reason}`,
           command: '--event-ttl DURATION',
         }
       : { kind: 'setting', text: `Keep fewer ${kind} or stop listing all of them, and plan again. ${reason}` };

@@ -267,6 +267,9 @@ describe('a headline that is quoted alone', () => {
       /1\.9\d GiB of the file is unexplained/,
     ],
     ['--nodes 55 --database-size 250MiB --quota 2GiB', /^(?!.*unexplained)/],
+    ['--nodes 110 --jobs 450 --instance m6i.2xlarge --disk gp3', /Reserve 14 GiB of memory for etcd, with no limit\./],
+    ['--nodes 110 --jobs 450 --instance m6i.large --disk gp3', /^(?!.*Reserve).* memory/],
+    ['--nodes 110 --instance m6i.2xlarge --disk gp3', /^(?!.*Reserve)/],
     ['--nodes 200 --disk gp2:80GiB', /^(?!.*Without growth).* burst credits/],
     ['--nodes 400 --jobs 700 --provider eks --growth 60%/year', /less load or a larger tier by/],
   ])('has what a reader needs to act on `%s`', async (options, expected) => {
@@ -294,7 +297,7 @@ describe('a headline that is quoted alone', () => {
       const flood = await plan(`--profile event-flood ${options}`);
       expect(flood.verdict).toBe('fail');
       expect(row(flood, 'listS')).toMatchObject({ state: 'short', has: 300, day: flood.horizon.from });
-      expect(flood.text).toMatch(/[Ll]isting all events takes too long for etcd \(fix now: a shorter event TTL/);
+      expect(flood.text).toMatch(/leaves too many events for etcd to list \(fix now: fewer events or a shorter/);
       expect(action(flood, 'fewer-listed-events').day).toBe(flood.horizon.from);
       expect(row(flood, 'cpus')?.atHorizon ?? 0).toBeLessThan(8);
       expect((await plan(`--profile event-flood ${options} --event-ttl 10m`)).verdict).toBe('pass');
@@ -305,7 +308,7 @@ describe('a headline that is quoted alone', () => {
     const options = '--profile event-flood --cpus 192 --memory 64GiB --quota 8GiB --event-ttl 50m';
     const growing = await plan(options);
     expect(row(growing, 'listS').day > growing.horizon.from).toBe(true);
-    expect(growing.text).toMatch(/takes too long for etcd from \w+.\d{4} /);
+    expect(growing.text).toMatch(/for etcd to list from \w+.\d{4} /);
     expect(action(growing, 'fewer-listed-events').day).toBe(growing.horizon.from);
     expect(row(await plan(`${options} --growth 0%`), 'listS')).toBeUndefined();
     expect(row(await plan(`${options} --compaction-interval 15m`), 'listS')).toBeUndefined();

@@ -3,11 +3,11 @@ import type { Action, Step } from '../../judge/plan/answer.ts';
 import { exceedsLimit, wholeCount } from '../../judge/plan/limits.ts';
 import { judgeNetwork } from '../../judge/plan/network.ts';
 import type { Plan } from '../../results/plan.ts';
-import { maxListS, timeLists } from '../estimate/lists.ts';
+import { maxListS, slowestListS } from '../estimate/lists.ts';
 import { findFirstDay, type WorkloadUse } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
 import { untilSizeLimit } from '../workload-plan.ts';
-import { constantRow, type Row } from './row.ts';
+import { constantRow, readAmounts, type Row } from './row.ts';
 
 /** Each of these rows has exactly one action. */
 export interface OtherRow {
@@ -54,16 +54,17 @@ function readSizeLimit(parts: PlanParts): OtherRow | undefined {
 }
 
 /** The step is due at once, because the vCPUs' row leaves these lists out from today. */
-function readListTime({ hardware: { axes }, forecast }: PlanParts): OtherRow | undefined {
+function readListTime(parts: PlanParts): OtherRow | undefined {
+  const { forecast } = parts;
+  const { axes } = parts.hardware;
   const slow = axes.growth(axes.horizon).find(({ cluster }) => cluster.slowLists?.length);
   if (slow === undefined) return undefined;
-  const durationS = (uses: readonly WorkloadUse[]): number =>
-    Math.max(...uses.map(({ cluster }) => timeLists(cluster)[0]?.durationS ?? 0));
   const has = maxListS(slow.cluster);
-  const amounts = { has, today: durationS(axes.growth(1)), atHorizon: durationS([slow]) };
-  const day = findFirstDay((use) => durationS([use]) > has, axes, forecast);
+  const need = ({ workload, cluster }: WorkloadUse): number => (workload === slow.workload ? slowestListS(cluster) : 0);
+  const amounts = readAmounts(need, parts);
+  const day = findFirstDay((use) => need(use) > has, axes, forecast);
   return {
-    row: { resource: 'listS', state: 'short', basis: 'limit', ...amounts, day, dueDay: forecast.today },
+    row: { resource: 'listS', has, state: 'short', basis: 'limit', ...amounts, day, dueDay: forecast.today },
     step: { id: 'smaller-lists', kind: slow.cluster.slowLists![0]! },
   };
 }

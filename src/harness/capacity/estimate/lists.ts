@@ -1,5 +1,5 @@
 /** How long a cluster's paged lists take, and which of them cannot finish. */
-import { maxHistoryS } from '../../judge/plan/compaction.ts';
+import { minHistoryS } from '../../judge/plan/compaction.ts';
 import { listDurationS } from '../../judge/plan/cpu.ts';
 import { type Cluster, type ObjectKind, scaleAll } from './cluster.ts';
 import { readValue } from './estimate.ts';
@@ -11,7 +11,7 @@ export function rangeKeys({ count, requests }: ObjectKind): number {
 }
 
 /** Slowest first. */
-export function timeLists({ kinds }: Cluster): { kind: string; durationS: number }[] {
+function timeLists({ kinds }: Cluster): { kind: string; durationS: number }[] {
   return kinds
     .flatMap((kind) => {
       const { pageKeys } = kind.requests ?? {};
@@ -20,9 +20,14 @@ export function timeLists({ kinds }: Cluster): { kind: string; durationS: number
     .sort((a, b) => b.durationS - a.durationS);
 }
 
+/** The time of the slowest list after the cluster has grown by `growth`. Zero without paged lists. */
+export function slowestListS(cluster: Cluster, growth = 1): number {
+  return timeLists(scaleAll(cluster, growth))[0]?.durationS ?? 0;
+}
+
 /** Every page is read at the revision of the first. A compaction may remove that after this time, and the list then fails. */
 export function maxListS(cluster: Cluster): number {
-  return maxHistoryS(cluster.compaction, modelWalWrites(cluster).writes(readValue)) / 2;
+  return minHistoryS(cluster.compaction, modelWalWrites(cluster).writes(readValue));
 }
 
 /** Marks the resource types whose lists take too long once the cluster has grown by `growth`. */

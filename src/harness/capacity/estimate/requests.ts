@@ -60,6 +60,19 @@ export function scaleRequests({ mean, peak, rangeKeys, pageKeys }: Requests, fac
   return { mean: scale(mean), peak: peak && scale(peak), rangeKeys: rangeKeys && factor * rangeKeys, pageKeys };
 }
 
+/** The same lists and counts, if their range gains `addedKeys`. The other rates stay the same. */
+export function resizeRange(requests: Requests, addedKeys: number): Requests {
+  const { rangeKeys, mean, peak } = requests;
+  if (!rangeKeys) return requests;
+  const scaled = scaleRequests(requests, Math.max(0, rangeKeys + addedKeys) / rangeKeys);
+  const withScans = (rates: KnownRates, { scannedKeysPerS = 0, listedKeysPerS = 0 }: KnownRates = {}): KnownRates => ({
+    ...rates,
+    scannedKeysPerS,
+    listedKeysPerS,
+  });
+  return { ...scaled, mean: withScans(mean, scaled.mean), peak: peak && withScans(peak, scaled.peak) };
+}
+
 /** The requests to several resource types together. Undefined if none of them has known rates. */
 export function mergeRequests(kinds: readonly { readonly requests?: Requests | undefined }[]): Requests | undefined {
   const known = kinds.flatMap(({ requests }) => requests ?? []);

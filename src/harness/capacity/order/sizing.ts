@@ -8,7 +8,7 @@ import {
   keepTestedQuota,
   sizeEtcd,
 } from '../../judge/sizing.ts';
-import { APISERVER_COMPACTION } from '../../judge/plan/compaction.ts';
+import { APISERVER_COMPACTION, RETENTIONS_S } from '../../judge/plan/compaction.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { scaleAll, type Cluster } from '../estimate/cluster.ts';
 import { currentState } from '../estimate/current-state.ts';
@@ -23,6 +23,7 @@ import {
   historyAgeS,
   expectedDatabaseBytes,
 } from '../estimate/needs.ts';
+import { slowestListS } from '../estimate/lists.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { DEFAULT_HORIZON } from '../defaults.ts';
 
@@ -118,7 +119,10 @@ export function withShorterRetention(cluster: Cluster, overhead: Overhead, growt
   });
   const peakWith = (retentionS: number): number =>
     cappedHighEstimate(databaseSize(scaleAll(withoutSlack(retaining(retentionS)), growth), overhead));
-  const shorter = retaining(chooseRetention(peakWith, present?.quotaBytes));
+  // A list fails if its revision is compacted before its last page.
+  const listS = slowestListS(cluster, growth);
+  const forListsS = RETENTIONS_S.findLast((retentionS) => retentionS >= listS) ?? 0;
+  const shorter = retaining(Math.max(chooseRetention(peakWith, present?.quotaBytes), forListsS));
   const isShorter = historyAgeS(shorter, readValue) < historyAgeS(cluster, readValue);
-  return isShorter || replacedCompaction.mode === 'none' ? shorter : cluster;
+  return (isShorter && forListsS > 0) || replacedCompaction.mode === 'none' ? shorter : cluster;
 }

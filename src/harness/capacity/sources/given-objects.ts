@@ -3,7 +3,7 @@ import { sum } from '../../stats/index.ts';
 import { isWorkloadKind, isWorkloadOnly, none, type Cluster, type ObjectKind } from '../estimate/cluster.ts';
 import { readValue } from '../estimate/estimate.ts';
 import { computeOverhead } from '../estimate/needs.ts';
-import { mergeRequests } from '../estimate/requests.ts';
+import { mergeRequests, resizeRange } from '../estimate/requests.ts';
 
 /** A resource type with a known count and size. */
 export interface GivenObjects {
@@ -27,6 +27,7 @@ export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): C
     const kind = { name, valueBytes: () => valueBytes, createsPerS: none, growsWith: firstPart?.growsWith ?? 'pods' };
     // The overhead is simulated separately at a fixed count, so that more objects never need less space.
     const alone = computeOverhead({ ...cluster, mix: [{ ...kind, count: () => 2_000, updatesPerS: () => 1 }] });
+    const requests = mergeRequests(parts);
     known.set(name, {
       ...kind,
       count: () => count,
@@ -35,7 +36,7 @@ export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): C
       createsPerS: (read) => sum(parts, (part) => part.createsPerS(read)),
       keptShare: firstPart?.keptShare,
       revokedShare: firstPart?.revokedShare,
-      requests: mergeRequests(parts),
+      requests: requests && resizeRange(requests, count - sum(parts, (part) => part.count(readValue))),
       pageFactor: alone.pages.value,
     });
   }

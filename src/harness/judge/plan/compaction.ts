@@ -26,6 +26,20 @@ export function maxHistoryS(compaction: Compaction, writesPerS: number): number 
   }
 }
 
+/** The age of the oldest revision just after a compaction. */
+export function minHistoryS(compaction: Compaction, writesPerS: number): number {
+  switch (compaction.mode) {
+    case 'interval':
+      return compaction.everyS;
+    case 'periodic':
+      return compaction.retentionS;
+    case 'revision':
+      return compaction.revisions / writesPerS;
+    case 'none':
+      return Infinity;
+  }
+}
+
 /** Reads etcd's two auto-compaction flags. Undefined if the retention is unknown or invalid. */
 export function parseAutoCompaction({
   autoCompactionMode,

@@ -33,7 +33,11 @@ export function guessText(plan: AnsweredPlan): string | undefined {
 
 function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
   const { open } = guess;
-  const clauses = [findingText(open), purchaseText(plan, guess)].filter((text) => text !== undefined);
+  // No host is sized for lists that take too long.
+  const isSized = open.every(({ resource }) => resource !== 'listS');
+  const clauses = [findingText(open), isSized ? purchaseText(plan, guess) : undefined].filter(
+    (text) => text !== undefined,
+  );
   if (clauses.length > 0) return joinClauses(clauses);
   return open.length > 0 ? 'nothing is known to be short' : `everything fits${until}`;
 }

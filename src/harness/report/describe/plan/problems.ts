@@ -86,10 +86,10 @@ function faultClause(plan: AnsweredPlan, { resource, day }: AnswerRow): string[]
 
 function slowListClause(plan: AnsweredPlan, day: string): string {
   const when = isDueNow(plan, day) ? '' : ` from ${formatMonth(day)}`;
-  const [objects, fix] = hasAction(plan, 'fewer-listed-events')
-    ? ['events', 'a shorter event TTL']
-    : ['objects of one type', 'fewer objects'];
-  return `listing all ${objects} takes too long for etcd${when} (fix now: ${fix}, or narrower lists)`;
+  const isEvents = hasAction(plan, 'fewer-listed-events');
+  const finding = isEvents ? 'leaves too many events' : 'has too many objects of one type';
+  const fix = isEvents ? 'fewer events or a shorter event TTL' : 'fewer objects';
+  return `the workload ${finding} for etcd to list${when} (fix now: ${fix}, or no lists of all of them)`;
 }
 
 function isReplacedFirst({ answer: { actions } }: AnsweredPlan): boolean {
