@@ -184,7 +184,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 500 --disk gp3,io2',
-      /Use dedicated volumes, on control-plane hosts such as \S+, for about \$888 per month\./,
+      /Use dedicated 20 GiB volumes, on control-plane hosts such as \S+, for about \$888 per month\./,
     ],
     [
       '--nodes 100 --jobs 350 --disk gp3,io2',
@@ -267,9 +267,7 @@ describe('a headline that is quoted alone', () => {
       /1\.9\d GiB of the file is unexplained/,
     ],
     ['--nodes 55 --database-size 250MiB --quota 2GiB', /^(?!.*unexplained)/],
-    ['--nodes 110 --jobs 450 --instance m6i.2xlarge --disk gp3', /Reserve 14 GiB of memory for etcd, with no limit\./],
-    ['--nodes 110 --jobs 450 --instance m6i.large --disk gp3', /^(?!.*Reserve).* memory/],
-    ['--nodes 110 --instance m6i.2xlarge --disk gp3', /^(?!.*Reserve)/],
+    ['--jobs 600 --disk gp3,io2', /Use dedicated 30 GiB volumes at 3,400 IOPS and 200 MiB\/s, on hosts/],
     ['--nodes 200 --disk gp2:80GiB', /^(?!.*Without growth).* burst credits/],
     ['--nodes 400 --jobs 700 --provider eks --growth 60%/year', /less load or a larger tier by/],
   ])('has what a reader needs to act on `%s`', async (options, expected) => {

@@ -70,11 +70,11 @@ describe('the headline', () => {
   it.each([
     [
       FOUR_DISKS,
-      'For 200 CI jobs, gp3 is the cheapest disk that is sufficient (modeled; nvme and ssd would need a probe). Use dedicated volumes, on hosts such as m6in.large,',
+      'For 200 CI jobs, gp3 is the cheapest disk that is sufficient (modeled; nvme and ssd would need a probe). Use dedicated 20 GiB volumes, on hosts such as m6in.large,',
     ],
     [
       '--nodes=50 --disk=hdd,io2',
-      'For 50 nodes, io2 is the only one of these disks that is sufficient (modeled). Use dedicated volumes, on control-plane hosts such as m7i.large',
+      'For 50 nodes, io2 is the only one of these disks that is sufficient (modeled). Use dedicated 20 GiB volumes at 1,600 IOPS, on control-plane hosts such as m7i.large',
     ],
     ['--nodes=50 --disk=ssd,nvme', 'For 50 nodes, only a probe can tell whether nvme or ssd is sufficient.'],
     ['--nodes=50 --disk=hdd,io2:100iops', 'For 50 nodes, none of these disks is sufficient (modeled).'],

@@ -13,7 +13,6 @@ import { coversDisk, findRow, isOrder, isVolumeRow } from './coverage.ts';
 import { asksWhichDisk, type ComparingPlan, diskChoiceText, probeBasisText } from './disks.ts';
 import { growthFactor, horizonText, presentSizeText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
-import { largeReservationText } from './host.ts';
 import { needsText } from './needs.ts';
 import { hostsForDiskText, isOrderInHeadline, listOrderNotes, orderText, startText } from './order.ts';
 import { emergencyText } from './outlook.ts';
@@ -38,7 +37,6 @@ export function planHeadline(plan: AnsweredPlan): Headline {
     ...answerQuestion(plan),
     ...listQuotaNotes(plan),
     ...listVolumeNotes(plan),
-    largeReservationText(plan),
     longerTimeoutsText(plan),
     assumesText(plan),
     isGuessInHeadline(plan) ? withoutStop(guessText(plan)!) : undefined,

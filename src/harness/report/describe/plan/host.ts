@@ -1,5 +1,4 @@
 /** Presents a plan's host, and what the rest of the control plane adds. */
-import { GIB } from '../../../../common/base/byte-units.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
@@ -25,28 +24,17 @@ export function withSettingText({ host }: Plan): string {
   return host?.untunedReserveBytes === undefined ? '' : ` ${WITH_SETTING}`;
 }
 
-/** Source: etcd's hardware guide, for which 8 GB is typically enough. */
-const TYPICAL_MEMORY_BYTES = 8 * GIB;
-
 /** The reservation holds from today on, so it assumes only a setting that is due now. */
-function reservedNowBytes(plan: Plan, { reserveBytes, untunedReserveBytes = reserveBytes }: Host): number {
-  const step = findAction(plan, 'snapshot-count');
-  return step !== undefined && isDueNow(plan, step.day) ? reserveBytes : untunedReserveBytes;
-}
-
 export function reservationText(plan: Plan): string | undefined {
   if (plan.host === undefined) return undefined;
-  const { reserveBytes } = plan.host;
-  const bytes = reservedNowBytes(plan, plan.host);
-  const tuned = bytes !== reserveBytes && `(${formatBytes(reserveBytes)} ${WITH_SETTING})`;
-  return `${joined([`Reserve ${formatBytes(bytes)} for etcd`, tuned], ' ')}, with no container limit.`;
-}
-
-/** For a headline. A host's memory fits only if etcd may use it, which a limit of the usual size would prevent. */
-export function largeReservationText(plan: Plan): string | undefined {
-  if (findRow(plan, 'memoryBytes')?.state !== 'fits') return undefined;
-  const bytes = reservedNowBytes(plan, plan.host!);
-  return bytes > TYPICAL_MEMORY_BYTES ? `reserve ${formatBytes(bytes)} of memory for etcd, with no limit` : undefined;
+  const { reserveBytes, untunedReserveBytes } = plan.host;
+  const step = findAction(plan, 'snapshot-count');
+  const isSetNow = step !== undefined && isDueNow(plan, step.day);
+  const amount =
+    untunedReserveBytes === undefined || isSetNow
+      ? `${formatBytes(reserveBytes)} for etcd`
+      : `${formatBytes(untunedReserveBytes)} for etcd (${formatBytes(reserveBytes)} ${WITH_SETTING})`;
+  return `Reserve ${amount}, with no container limit.`;
 }
 
 /** What the disk and the host need, if the user did not describe them. */

@@ -30,11 +30,11 @@ export function orderText(plan: AnsweredPlan): string {
   return `order ${hosts}${dedicatedText(plan)}, each with ${volumeText(plan)}${priceText(plan)}`;
 }
 
-/** What a choice among disks assumes of the hosts. */
+/** What a choice among disks assumes of the volumes and the hosts. */
 export function hostsForDiskText(plan: AnsweredPlan): string {
   const host = orderedHost(plan);
   const name = host.type ? `such as ${host.type}` : `of ${sizeText(host)}`;
-  return `use dedicated volumes, on ${hostNoun(plan)}s ${name}${dedicatedText(plan)}${priceText(plan)}`;
+  return `use dedicated ${volumeSizeText(plan)} volumes${provisionedText(plan)}, on ${hostNoun(plan)}s ${name}${dedicatedText(plan)}${priceText(plan)}`;
 }
 
 function priceText(plan: AnsweredPlan): string {
@@ -78,17 +78,30 @@ function sharedHostText({ answer, host }: AnsweredPlan): string | undefined {
   return mayBeShared ? 'hosts that also run kube-apiserver may need more' : undefined;
 }
 
-/** Includes the IOPS and throughput that must be provisioned beyond what the type includes. */
 function volumeText(plan: AnsweredPlan): string {
   const disk = shownDisk(plan)!;
-  const size = formatBytes(disk.sizeGiB * GIB);
-  if (disk.confidence === 'measured') return `a dedicated ${size} volume like ${disk.name}`;
-  const { product, type, given } = parseVolumeName(plannedSize(plan).order.volume ?? disk.name);
+  if (disk.confidence === 'measured') return `a dedicated ${volumeSizeText(plan)} volume like ${disk.name}`;
+  return `a dedicated ${volumeSizeText(plan)} ${orderedVolume(plan).product} volume${provisionedText(plan)}`;
+}
+
+function orderedVolume(plan: AnsweredPlan): ReturnType<typeof parseVolumeName> {
+  return parseVolumeName(plannedSize(plan).order.volume ?? shownDisk(plan)!.name);
+}
+
+function volumeSizeText(plan: AnsweredPlan): string {
+  return formatBytes(shownDisk(plan)!.sizeGiB * GIB);
+}
+
+/** The IOPS and throughput that must be provisioned beyond what the type includes. */
+function provisionedText(plan: AnsweredPlan): string {
+  if (shownDisk(plan)!.confidence === 'measured') return '';
+  const { product, type, given } = orderedVolume(plan);
   const limits = [
     given.iops !== undefined && given.iops > (type?.base.iops ?? 0) && `${formatCount(given.iops)} IOPS`,
     given.mibPerS !== undefined && throughputText(product, given.mibPerS),
   ];
-  return joined([`a dedicated ${size} ${product} volume`, joined(limits, ' and ')], ' at ');
+  const text = joined(limits, ' and ');
+  return text && ` at ${text}`;
 }
 
 /** What a new cluster must be started with, by the code of the action. The quota comes from its row. */
