@@ -88,8 +88,16 @@ export function isMeasurement(call: string): boolean {
 
 /** Paths that a call no longer prints because its result was corrected. Other calls still print them. CHANGELOG.md names each. */
 const CORRECTED: Readonly<Record<string, readonly string[]>> = {
-  // Expiring events are no WAL syncs, so the default volume is sufficient and no larger one is offered.
-  'plan --profile event-flood --disk gp3 --json --quiet': ['disks[name=gp3:30GiB:3500iops]', 'order.present.lacks'],
+  'plan --profile event-flood --disk gp3 --json --quiet': [
+    // Expiring events are no WAL syncs, so the default volume is sufficient and no larger one is offered.
+    'disks[name=gp3:30GiB:3500iops]',
+    'order.present.lacks',
+    // A list of an hour's events outlasts its revision, and would do so sooner with a shorter compaction interval.
+    'verdict = pass',
+    'reason = ok',
+    'answer.state = fits',
+    'remedies[].id = compact-sooner',
+  ],
   // The upgraded volume no longer gets throughput only to copy the database.
   'plan --nodes 5000 --disk gp3 --json --quiet': ['disks[name=gp3:30GiB:3200iops:210MiB/s]', 'limits[].next.mibPerS'],
   // A container's memory limit is not a hardware limit.
