@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { buildRates } from '../../dist/harness/capacity/estimate/requests.js';
 import { withControl } from '../../dist/harness/cluster/control/index.js';
-import { cpuUse, scanWeight } from '../../dist/harness/judge/plan/cpu.js';
+import { cpuUse, scannedKeys, scanWeight } from '../../dist/harness/judge/plan/cpu.js';
 import { scratch } from './support/etcdmark.mjs';
 import { measureCpuS, startMember } from './support/lone-member.mjs';
 
@@ -57,7 +57,7 @@ function estimateCpuS({ keys, pageKeys }) {
   const oncePerS = {
     ...idle,
     readsPerS: pages,
-    scannedKeysPerS: (scanWeight(keys) * keys * (pages + 1)) / 2,
+    scannedKeysPerS: scanWeight(keys) * scannedKeys(keys, pages),
     listedKeysPerS: listedKeys,
     readBytesPerS: listedKeys * VALUE_BYTES,
   };

@@ -148,15 +148,19 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     text: 'Split the cluster, because Kubernetes does not support this size.',
   }),
   'smaller-lists': ({ kind }) => {
-    const reason = 'On any host, a compaction can end the list before its last page. No host is sized for these lists.';
+    const reason =
+      'One list takes so long that a compaction can abort it. More vCPUs do not help, so their need excludes these lists.';
     return kind === 'events'
       ? {
           id: 'fewer-listed-events',
           kind: 'setting',
-          text: `Write fewer events, shorten their TTL or stop listing all of them, and plan again. ${reason}`,
+          text: `Shorten the event TTL, reduce the event rate, or stop clients from listing all events. Then plan again. ${reason}`,
           command: '--event-ttl DURATION',
         }
-      : { kind: 'setting', text: `Keep fewer ${kind} or stop listing all of them, and plan again. ${reason}` };
+      : {
+          kind: 'setting',
+          text: `Store fewer ${kind}, or stop clients from listing all ${kind}. Then plan again. ${reason}`,
+        };
   },
   'test-network': ({ measured }) => ({
     kind: 'measurement',

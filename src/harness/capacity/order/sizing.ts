@@ -121,8 +121,9 @@ export function withShorterRetention(cluster: Cluster, overhead: Overhead, growt
     cappedHighEstimate(databaseSize(scaleAll(withoutSlack(retaining(retentionS)), growth), overhead));
   // A list fails if its revision is compacted before its last page.
   const listS = slowestListS(cluster, growth);
-  const forListsS = RETENTIONS_S.findLast((retentionS) => retentionS >= listS) ?? 0;
-  const shorter = retaining(Math.max(chooseRetention(peakWith, present?.quotaBytes), forListsS));
+  const forListsS = RETENTIONS_S.findLast((retentionS) => retentionS >= listS);
+  const shorter = retaining(Math.max(chooseRetention(peakWith, present?.quotaBytes), forListsS ?? 0));
+  if (replacedCompaction.mode === 'none') return shorter;
   const isShorter = historyAgeS(shorter, readValue) < historyAgeS(cluster, readValue);
-  return (isShorter && forListsS > 0) || replacedCompaction.mode === 'none' ? shorter : cluster;
+  return isShorter && forListsS !== undefined ? shorter : cluster;
 }

@@ -89,7 +89,7 @@ function slowListClause(plan: AnsweredPlan, day: string): string {
   const isEvents = hasAction(plan, 'fewer-listed-events');
   const finding = isEvents ? 'leaves too many events' : 'has too many objects of one type';
   const fix = isEvents ? 'fewer events or a shorter event TTL' : 'fewer objects';
-  return `the workload ${finding} for etcd to list${when} (fix now: ${fix}, or no lists of all of them)`;
+  return `the workload ${finding} for etcd to list${when} (fix now: ${fix}, or no full lists)`;
 }
 
 function isReplacedFirst({ answer: { actions } }: AnsweredPlan): boolean {
