@@ -12,7 +12,8 @@ const directory = mkdtempSync(join(tmpdir(), 'etcdmark-neighbour-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 it('delays WAL fsyncs on a simulated disk with --neighbour image-pull', async () => {
-  const command = 'run ci-200-jobs --duration 2s --members 1 --disk-model gp3 --neighbour image-pull --json';
+  // Tests skip most of the warm-up, so the run must outlast the neighbor's delay of 3 s and its first layers.
+  const command = 'run ci-200-jobs --duration 6s --members 1 --disk-model gp3 --neighbour image-pull --json';
   const run = JSON.parse((await runCli([...command.split(' '), '--output', directory])).stdout) as Run;
   expect(run.target).toMatchObject({ neighbour: 'image-pull', diskModelConfidence: 'high' });
   expect(run.server.walFsyncMs.max).toBeGreaterThanOrEqual(256);
