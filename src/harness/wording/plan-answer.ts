@@ -147,20 +147,26 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'purchase',
     text: 'Split the cluster, because Kubernetes does not support this size.',
   }),
-  'smaller-lists': ({ kind }) => {
-    const reason =
-      'One list takes so long that a compaction can abort it. More vCPUs do not help, so their need excludes these lists.';
-    return kind === 'events'
-      ? {
-          id: 'fewer-listed-events',
-          kind: 'setting',
-          text: `Shorten the event TTL, reduce the event rate, or stop clients from listing all events. Then plan again. ${reason}`,
-          command: '--event-ttl DURATION',
-        }
-      : {
-          kind: 'setting',
-          text: `Store fewer ${kind}, or stop clients from listing all ${kind}. Then plan again. ${reason}`,
-        };
+  'smaller-lists': ({ kind, hasRetention }) => {
+    const reason = 'A compaction can abort a list that takes this long, and more vCPUs do not shorten it.';
+    if (hasRetention)
+      return {
+        id: 'longer-retention',
+        kind: 'setting',
+        text: `Lengthen the retention, store fewer ${kind}, or stop clients from listing all ${kind}. Then plan again. ${reason}`,
+        command: '--auto-compaction-retention RETENTION',
+      };
+    if (kind === 'events')
+      return {
+        id: 'fewer-listed-events',
+        kind: 'setting',
+        text: `Shorten the event TTL, reduce the event rate, or stop clients from listing all events. Then plan again. ${reason}`,
+        command: '--event-ttl DURATION',
+      };
+    return {
+      kind: 'setting',
+      text: `Store fewer ${kind}, or stop clients from listing all ${kind}. Then plan again. ${reason}`,
+    };
   },
   'test-network': ({ measured }) => ({
     kind: 'measurement',

@@ -295,7 +295,7 @@ describe('a headline that is quoted alone', () => {
       const flood = await plan(`--profile event-flood ${options}`);
       expect(flood.verdict).toBe('fail');
       expect(row(flood, 'listS')).toMatchObject({ state: 'short', has: 300, day: flood.horizon.from });
-      expect(flood.text).toMatch(/leaves too many events for etcd to list \(fix now: fewer events or a shorter/);
+      expect(flood.text).toMatch(/Lists of events take too long to finish \(fix now: fewer events, a shorter/);
       expect(action(flood, 'fewer-listed-events').day).toBe(flood.horizon.from);
       expect(row(flood, 'cpus')?.atHorizon ?? 0).toBeLessThan(8);
       expect((await plan(`--profile event-flood ${options} --event-ttl 10m`)).verdict).toBe('pass');
@@ -306,10 +306,19 @@ describe('a headline that is quoted alone', () => {
     const options = '--profile event-flood --cpus 192 --memory 64GiB --quota 8GiB --event-ttl 50m';
     const growing = await plan(options);
     expect(row(growing, 'listS').day > growing.horizon.from).toBe(true);
-    expect(growing.text).toMatch(/for etcd to list from \w+.\d{4} /);
+    expect(growing.text).toMatch(/take too long to finish from \w+.\d{4} /);
     expect(action(growing, 'fewer-listed-events').day).toBe(growing.horizon.from);
-    expect(row(await plan(`${options} --growth 0%`), 'listS')).toBeUndefined();
-    expect(row(await plan(`${options} --compaction-interval 15m`), 'listS')).toBeUndefined();
+    expect(row(await plan(`${options} --growth 0%`), 'listS').state).toBe('tight');
+    expect(row(await plan(`${options} --compaction-interval 30m`), 'listS')).toBeUndefined();
+  });
+
+  it('dates the step for tight lists by the day on which they lose their margin', async () => {
+    const tight = await plan('--profile event-flood --provider eks --event-ttl 35m');
+    expect(row(tight, 'listS').day > tight.horizon.from).toBe(true);
+    expect([tight.verdict, action(tight, 'fewer-listed-events').day]).toEqual([
+      'inconclusive',
+      row(tight, 'listS').day,
+    ]);
   });
 
   it('gives ci-200-jobs a job limit that fits when it is set', async () => {

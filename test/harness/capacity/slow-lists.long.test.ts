@@ -38,19 +38,47 @@ const LARGE = profileFlag('large', [{ resource: 'entries', count: 2_000_000 }]);
 const HUGE = profileFlag('huge', [{ resource: 'entries', count: 6_000_000 }]);
 
 it.each([
-  [MEDIUM, '--auto-compaction-mode revision --auto-compaction-retention 1000', 20],
-  [MEDIUM, '--auto-compaction-mode revision --auto-compaction-retention 5000', undefined],
-  [MEDIUM, '--auto-compaction-retention 20s', 20],
-  [HUGE, '--auto-compaction-retention 2h', 7200],
-  [HUGE, '--auto-compaction-retention 4h', undefined],
-])('allows a list the history that is certain to be kept (%#)', async (profile, compaction, limitS) => {
-  expect(row(await plan(`${profile} ${HOST} ${compaction} --growth 0%`), 'listS')?.has).toBe(limitS);
+  [MEDIUM, '--auto-compaction-mode revision --auto-compaction-retention 1000', 20, 'short'],
+  [MEDIUM, '--auto-compaction-mode revision --auto-compaction-retention 6000', undefined, undefined],
+  [MEDIUM, '--auto-compaction-retention 20s', 20, 'short'],
+  [MEDIUM, '--auto-compaction-retention 60s', 60, 'tight'],
+  [MEDIUM, '--auto-compaction-retention 90s', 90, 'tight'],
+  [HUGE, '--auto-compaction-retention 2h', 7200, 'short'],
+  [HUGE, '--auto-compaction-retention 4h', 14_400, 'tight'],
+  [HUGE, '--auto-compaction-retention 7h', undefined, undefined],
+])('compares a list with the history that is certain to be kept (%#)', async (profile, compaction, has, state) => {
+  const lists = row(await plan(`${profile} ${HOST} ${compaction} --growth 0%`), 'listS');
+  expect([lists?.has, lists?.state]).toEqual([has, state]);
+});
+
+it('passes with the retention that a tight row needs, and not before', async () => {
+  const withRetention = (seconds) => plan(`${MEDIUM} ${HOST} --auto-compaction-retention ${seconds}s --growth 0%`);
+  const tight = await withRetention(60);
+  expect([tight.verdict, tight.answer.actions.map(({ id }) => id)]).toEqual(['inconclusive', ['longer-retention']]);
+  expect(tight.text).toMatch(/^The largest lists may take too long to finish \(fix: a longer retention, /);
+  expect((await withRetention(Math.ceil(row(tight, 'listS').today))).verdict).toBe('pass');
+});
+
+it('sizes the host for lists that are only tight, and does not pass its vCPUs without those that are short', async () => {
+  const cpus = async (cpuCount, retention) =>
+    row(
+      await plan(`${LARGE} --cpus ${cpuCount} --memory 64GiB --auto-compaction-retention ${retention} --growth 0%`),
+      'cpus',
+    );
+  expect((await cpus(4, '20m')).state).toBe('short');
+  expect(await cpus(4, '5m')).toMatchObject({ state: 'unknown', today: null });
+});
+
+it('recommends the longest retention for lists that need even more', async () => {
+  const profile = profileFlag('long', [{ resource: 'entries', count: 3_000_000 }], { updatesPerS: 2000 });
+  const result = await plan(`${profile} --growth 0%`);
+  expect([result.order.sizing.autoCompaction.retentionS, row(result, 'listS').state]).toEqual([3600, 'tight']);
 });
 
 it('recommends a retention that the lists need', async () => {
   const { answer, order } = await plan(`${LARGE} --growth 0%`);
   expect(answer.rows.map(({ resource }) => resource)).not.toContain('listS');
-  expect(order.sizing.autoCompaction.retentionS).toBeGreaterThanOrEqual(1800);
+  expect(order.sizing.autoCompaction.retentionS).toBe(3600);
 });
 
 it('advises a shorter compaction interval only if the lists still finish', async () => {

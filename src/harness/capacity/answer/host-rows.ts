@@ -1,12 +1,12 @@
 /** The rows of the host: its memory, its vCPUs, and the limits that an instance sets on its volumes. */
 import type { Speed } from '../../../common/disk-models/index.ts';
-import { readState } from '../../judge/plan/gauges.ts';
+import { type Gauge, readState } from '../../judge/plan/gauges.ts';
 import { cpuGauge, memoryGauge, untunedMemoryNeed } from '../../judge/plan/host.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import type { PlannedDisk } from '../limits/hardware.ts';
 import { newHost } from '../limits/host-choice.ts';
 import type { PlanParts } from '../parts.ts';
-import { beforeSetting, readRow, type Row } from './row.ts';
+import { beforeSetting, constantRow, readRow, type Row } from './row.ts';
 
 export interface HostRows {
   /** Memory and vCPUs. Empty if the user neither has a host nor needs an order. */
@@ -40,7 +40,14 @@ function readSizeRows(parts: PlanParts, shared: Answer['sharedHost']): Row[] {
     readState([memory], hardware.axes.growth(factor)) === 'unknown' ? null : need;
   const today = unlessUnknown(memoryRow.today, 1);
   const atHorizon = unlessUnknown(memoryRow.atHorizon, hardware.axes.horizon);
-  return [withOwnSnapshotCount({ ...memoryRow, today, atHorizon }, parts), readRow(cpu, basis, parts)];
+  return [withOwnSnapshotCount({ ...memoryRow, today, atHorizon }, parts), readCpuRow(cpu, basis, parts)];
+}
+
+/** The need leaves out lists that cannot finish, so it cannot show that a host is large enough for them. */
+function readCpuRow(gauge: Gauge, basis: Row['basis'], parts: PlanParts): Row {
+  const row = readRow(gauge, basis, parts);
+  const omitsLists = parts.workloads.some(({ planned }) => planned.cluster.slowLists?.length);
+  return row.state === 'fits' && omitsLists ? constantRow({ ...row, state: 'unknown' }, null, parts) : row;
 }
 
 /** The memory is sized for the recommended snapshot count, which a new cluster has from the start. */

@@ -1,10 +1,12 @@
-/** The rows that appear only if they do not fit: Kubernetes' limits, the time of a list, the load that a run sustained, and the network. */
+/** The rows that appear only if they do not fit: Kubernetes' limits, the history that lists need, the load that a run sustained, and the network. */
 import type { Action, Step } from '../../judge/plan/answer.ts';
+import { LIST_MARGIN } from '../../judge/plan/cpu.ts';
 import { exceedsLimit, wholeCount } from '../../judge/plan/limits.ts';
 import { judgeNetwork } from '../../judge/plan/network.ts';
 import type { Plan } from '../../results/plan.ts';
-import { maxListS, slowestListS } from '../estimate/lists.ts';
+import { historyForListsS, maxListS, timeLists } from '../estimate/lists.ts';
 import { findFirstDay, type WorkloadUse } from '../limits/reach.ts';
+import { maxBy } from '../order/covering.ts';
 import type { PlanParts } from '../parts.ts';
 import { untilSizeLimit } from '../workload-plan.ts';
 import { constantRow, readAmounts, type Row } from './row.ts';
@@ -16,7 +18,7 @@ export interface OtherRow {
 }
 
 export function readOtherRows(parts: PlanParts): OtherRow[] {
-  return [readSizeLimit(parts), readListTime(parts), readRunLoad(parts), readNetwork(parts)].filter(
+  return [readSizeLimit(parts), readListHistory(parts), readRunLoad(parts), readNetwork(parts)].filter(
     (found) => found !== undefined,
   );
 }
@@ -53,19 +55,23 @@ function readSizeLimit(parts: PlanParts): OtherRow | undefined {
   };
 }
 
-/** The step is due at once, because the vCPUs' row leaves these lists out from today. */
-function readListTime(parts: PlanParts): OtherRow | undefined {
+/** A short row's step is due at once, because the vCPUs' row leaves those lists out from today. */
+function readListHistory(parts: PlanParts): OtherRow | undefined {
   const { forecast } = parts;
   const { axes } = parts.hardware;
-  const slow = axes.growth(axes.horizon).find(({ cluster }) => cluster.slowLists?.length);
-  if (slow === undefined) return undefined;
-  const has = maxListS(slow.cluster);
-  const need = ({ workload, cluster }: WorkloadUse): number => (workload === slow.workload ? slowestListS(cluster) : 0);
-  const amounts = readAmounts(need, parts);
-  const day = findFirstDay((use) => need(use) > has, axes, forecast);
+  const usedShare = ({ cluster }: WorkloadUse): number => historyForListsS(cluster) / maxListS(cluster);
+  const worst = maxBy(axes.growth(axes.horizon), usedShare);
+  if (usedShare(worst) <= 1) return undefined;
+  const has = maxListS(worst.cluster);
+  const need = (use: WorkloadUse): number => (use.workload === worst.workload ? historyForListsS(use.cluster) : 0);
+  const shortDay = findFirstDay((use) => need(use) / LIST_MARGIN > has, axes, forecast);
+  const day = shortDay ?? findFirstDay((use) => need(use) > has, axes, forecast)!;
+  const state = shortDay ? 'short' : 'tight';
+  const dueDay = shortDay ? forecast.today : day;
+  const { kind } = timeLists(worst.cluster)[0]!;
   return {
-    row: { resource: 'listS', has, state: 'short', basis: 'limit', ...amounts, day, dueDay: forecast.today },
-    step: { id: 'smaller-lists', kind: slow.cluster.slowLists![0]! },
+    row: { resource: 'listS', has, state, basis: 'current', ...readAmounts(need, parts), day, dueDay },
+    step: { id: 'smaller-lists', kind, hasRetention: worst.cluster.compaction.mode !== 'interval' },
   };
 }
 

@@ -1,6 +1,6 @@
 /** How long a cluster's paged lists take, and which of them cannot finish. */
 import { minHistoryS } from '../../judge/plan/compaction.ts';
-import { listDurationS } from '../../judge/plan/cpu.ts';
+import { LIST_MARGIN, listDurationS } from '../../judge/plan/cpu.ts';
 import { type Cluster, type ObjectKind, scaleAll } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { modelWalWrites } from './needs.ts';
@@ -11,7 +11,7 @@ export function rangeKeys({ count, requests }: ObjectKind): number {
 }
 
 /** Slowest first. */
-function timeLists({ kinds }: Cluster): { kind: string; durationS: number }[] {
+export function timeLists({ kinds }: Cluster): { kind: string; durationS: number }[] {
   return kinds
     .flatMap((kind) => {
       const { pageKeys } = kind.requests ?? {};
@@ -20,9 +20,9 @@ function timeLists({ kinds }: Cluster): { kind: string; durationS: number }[] {
     .sort((a, b) => b.durationS - a.durationS);
 }
 
-/** The time of the slowest list after the cluster has grown by `growth`. Zero without paged lists. */
-export function slowestListS(cluster: Cluster, growth = 1): number {
-  return timeLists(scaleAll(cluster, growth))[0]?.durationS ?? 0;
+/** The history that the slowest list needs, with the margin, after the cluster has grown by `growth`. Zero without paged lists. */
+export function historyForListsS(cluster: Cluster, growth = 1): number {
+  return LIST_MARGIN * (timeLists(scaleAll(cluster, growth))[0]?.durationS ?? 0);
 }
 
 /** Every page is read at the revision of the first. A compaction may remove that after this time, and the list then fails. */

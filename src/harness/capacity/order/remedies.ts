@@ -23,7 +23,7 @@ import {
 import { readValue } from '../estimate/estimate.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { PRUNED_AFTER_S, withFewerFinished } from '../estimate/job-objects.ts';
-import { slowestListS } from '../estimate/lists.ts';
+import { historyForListsS } from '../estimate/lists.ts';
 import { type Overhead, estimateUsage, expectedDatabaseBytes } from '../estimate/needs.ts';
 import { SMALL_KINDS } from '../sources/observed.ts';
 import { sizeCluster, retentionOf, withShorterRetention } from './sizing.ts';
@@ -162,7 +162,7 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
         count: (read) => keptShare * kind.count(read),
       })),
     },
-    everyS >= slowestListS(cluster, growth) && {
+    everyS >= historyForListsS(cluster, growth) && {
       id: 'compact-sooner',
       needed: everyS,
       apply: (subject) => ({ ...subject, compaction: { mode: 'interval', everyS } }),

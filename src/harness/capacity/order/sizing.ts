@@ -23,7 +23,7 @@ import {
   historyAgeS,
   expectedDatabaseBytes,
 } from '../estimate/needs.ts';
-import { slowestListS } from '../estimate/lists.ts';
+import { historyForListsS } from '../estimate/lists.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { DEFAULT_HORIZON } from '../defaults.ts';
 
@@ -120,9 +120,9 @@ export function withShorterRetention(cluster: Cluster, overhead: Overhead, growt
   const peakWith = (retentionS: number): number =>
     cappedHighEstimate(databaseSize(scaleAll(withoutSlack(retaining(retentionS)), growth), overhead));
   // A list fails if its revision is compacted before its last page.
-  const listS = slowestListS(cluster, growth);
+  const listS = historyForListsS(cluster, growth);
   const forListsS = RETENTIONS_S.findLast((retentionS) => retentionS >= listS);
-  const shorter = retaining(Math.max(chooseRetention(peakWith, present?.quotaBytes), forListsS ?? 0));
+  const shorter = retaining(Math.max(chooseRetention(peakWith, present?.quotaBytes), forListsS ?? RETENTIONS_S[0]));
   if (replacedCompaction.mode === 'none') return shorter;
   const isShorter = historyAgeS(shorter, readValue) < historyAgeS(cluster, readValue);
   return isShorter && forListsS !== undefined ? shorter : cluster;

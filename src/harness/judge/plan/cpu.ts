@@ -52,6 +52,9 @@ export function listDurationS(rangeKeys: number, pageKeys: number): number {
   return scanWeight(rangeKeys) * scannedKeys(rangeKeys, pages) * CPU_SECONDS.scannedKeysPerS;
 }
 
+/** Source: test/bench/plan-list-history.mjs, where lists take up to about twice their estimate. */
+export const LIST_MARGIN = 2;
+
 /** The leader handles every write and lease renewal. Assumed: the clients that read and watch are spread evenly over the members. */
 export function leaderLoad(load: CpuLoad, members: number): CpuLoad {
   return {

@@ -34,7 +34,7 @@ export function guessText(plan: AnsweredPlan): string | undefined {
 function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
   const { open } = guess;
   // No host is sized for lists that take too long.
-  const isSized = open.every(({ resource }) => resource !== 'listS');
+  const isSized = !open.some(({ resource, state }) => resource === 'listS' && state === 'short');
   const clauses = [findingText(open), isSized ? purchaseText(plan, guess) : undefined].filter(
     (text) => text !== undefined,
   );
@@ -74,6 +74,6 @@ const OTHER_FINDINGS: Readonly<Partial<Record<AnswerResource, string>>> = {
   fsyncMs: 'the disk is not suitable',
   nodes: 'the cluster exceeds Kubernetes’ limits',
   pods: 'the cluster exceeds Kubernetes’ limits',
-  listS: 'a list still takes too long',
+  listS: 'a compaction can still abort a list',
   networkMs: 'the members are too far apart',
 };

@@ -76,20 +76,23 @@ function predicateForLimit(plan: AnsweredPlan, rows: readonly AnswerRow[], subje
 }
 
 /** For a row that no amount of a resource resolves. */
-function faultClause(plan: AnsweredPlan, { resource, day }: AnswerRow): string[] {
+function faultClause(plan: AnsweredPlan, row: AnswerRow): string[] {
+  const { resource } = row;
   if (resource === 'networkMs') return ['the members are too far apart for etcd'];
-  if (resource === 'listS') return [slowListClause(plan, day!)];
+  if (resource === 'listS') return [slowListClause(plan, row)];
   if (resource !== 'disk' && resource !== 'fsyncMs') return [];
   const name = shownDisk(plan)?.name;
   return [name ? `the disk ${name} is not suitable for etcd` : 'none of these disks is suitable for etcd'];
 }
 
-function slowListClause(plan: AnsweredPlan, day: string): string {
-  const when = isDueNow(plan, day) ? '' : ` from ${formatMonth(day)}`;
-  const isEvents = hasAction(plan, 'fewer-listed-events');
-  const finding = isEvents ? 'leaves too many events' : 'has too many objects of one type';
-  const fix = isEvents ? 'fewer events or a shorter event TTL' : 'fewer objects';
-  return `the workload ${finding} for etcd to list${when} (fix now: ${fix}, or no full lists)`;
+function slowListClause(plan: AnsweredPlan, { state, day }: AnswerRow): string {
+  const when = isDueNow(plan, day!) ? '' : ` from ${formatMonth(day!)}`;
+  const finding = `${state === 'short' ? 'take' : 'may take'} too long to finish${when}`;
+  const fix = state === 'short' ? 'fix now' : 'fix';
+  if (hasAction(plan, 'fewer-listed-events'))
+    return `lists of events ${finding} (${fix}: fewer events, a shorter event TTL, or no full lists)`;
+  const retention = hasAction(plan, 'longer-retention') ? 'a longer retention, ' : '';
+  return `the largest lists ${finding} (${fix}: ${retention}fewer objects, or no full lists)`;
 }
 
 function isReplacedFirst({ answer: { actions } }: AnsweredPlan): boolean {
@@ -99,6 +102,7 @@ function isReplacedFirst({ answer: { actions } }: AnsweredPlan): boolean {
 
 function unknownClause(plan: AnsweredPlan, { resource, has, worstCase }: AnswerRow): string {
   if (resource === 'memoryBytes') return 'the control plane’s memory needs a measurement';
+  if (resource === 'cpus') return 'the vCPUs for those lists are unknown';
   if (resource === 'runLoad') return 'the tested load does not cover that';
   if (resource === 'networkMs') return 'the network needs a test';
   if (resource === 'quotaBytes') {
@@ -128,7 +132,7 @@ export function listUnknownClauses(plan: AnsweredPlan, rows: readonly AnswerRow[
     );
   // A volume that is replaced needs no probe.
   const hasStep = ({ resource }: AnswerRow): boolean =>
-    resource === 'quotaBytes' || plan.answer.actions.some(({ kind }) => kind === 'measurement');
+    resource === 'quotaBytes' || resource === 'cpus' || plan.answer.actions.some(({ kind }) => kind === 'measurement');
   return [...new Set(rows.filter((row) => isMeasured(row) && hasStep(row)).map((row) => unknownClause(plan, row)))];
 }
 

@@ -43,7 +43,7 @@ const ROW_NAMES: Readonly<Record<AnswerResource, string>> = {
   cpus: 'vCPUs',
   nodes: 'Nodes',
   pods: 'Pods',
-  listS: 'Time per list',
+  listS: 'History for lists',
   runLoad: 'Tested load',
   networkMs: 'Follower latency',
 };
