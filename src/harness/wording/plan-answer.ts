@@ -204,6 +204,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     `Clients keep listing ${kind} (${formatCount(cpus)} of the vCPUs)`,
     kind === 'events' ? '--event-ttl DURATION' : '--profile FILE',
   ],
+  'unlisted-data': () => ['No client lists the unexplained data at once', '--snapshot'],
   'no-burst-credits': () => ['The volume has no burst credits', '--disk TYPE:SIZE, then probe --plan'],
   'dedicated-volume': ({ isGp3 }) => [
     'etcd has its own volume',

@@ -65,7 +65,7 @@ describe('the mark and the headline', () => {
     ['--nodes 500 --pods 20000 --growth 10% --months 36', /need a smaller database by/],
     [
       '--nodes 150 --distribution openshift --cpus 8 --memory 32GiB',
-      /need hosts with more memory and vCPUs now \(estimated\)\. Assumes 2% growth per month and OpenShift’s sizing for a control-plane host\./,
+      /need hosts with more memory and vCPUs now \(estimated\)\. .* Assumes 2% growth per month and OpenShift’s sizing for a control-plane host\./,
     ],
     ['--nodes 50 --database-size 1.8GiB --database-in-use 1.7GiB --quota 2GiB', /and possibly a larger quota/],
     ['--nodes 200 --distribution openshift --instance m6i.2xlarge', /memory needs a measurement/],
@@ -169,13 +169,13 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /could fill the quota, so pipeline size and retention need a check now\. The disk was not checked\.$/,
+      /could fill the quota, so pipeline size and retention need a check now\. Reserve [^,]+, with no container limit\. The disk was not checked\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     ['--jobs 500 --set system=tekton --provider aws', /could fill the quota, so [\w ]+ need a check first; then order/],
     [
       '--nodes 500 --provider aws',
-      /per month\. Probe a volume before you use it, and start etcd with a quota of 8 GiB\.$/,
+      /per month\. Probe a volume before you use it, and start etcd with a quota of 8 GiB\. Reserve 4 GiB [^.]+\.$/,
     ],
     ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
     [
@@ -208,7 +208,7 @@ describe('a headline that is quoted alone', () => {
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h',
       /measured\)\. The disk and the host were not checked\.$/,
     ],
-    ['--object configs=80000:2kB:40/s --provider aws', /and start etcd with auto-compaction\.$/],
+    ['--object configs=80000:2kB:40/s --provider aws', /and start etcd with auto-compaction\. Reserve/],
     ['--nodes 60 --what-if nodes=240 --disk pd-ssd:100GB', /the disk needs a probe before the change/],
     [
       '--object locks=20000:500B:300/s --quota 2GiB --auto-compaction-retention 1h',
@@ -238,7 +238,7 @@ describe('a headline that is quoted alone', () => {
     ],
     ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
     ['--nodes 20 --instance t3.medium --disk gp3', /Assumes etcd 3\.5 and unlimited CPU credits\.$/],
-    ['--nodes 20 --instance m5.xlarge --disk gp3', /measured\)\.$/],
+    ['--nodes 20 --instance m5.xlarge --disk gp3', /measured\)\. Reserve 2 GiB [^.]+\.$/],
     ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*rate limit)/],
     ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*rate limit)/],
     ['--nodes 25 --disk nfs', /the disk nfs is probably too slow .* The election timeout should be at least 7\.7 s\./],
@@ -272,6 +272,28 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 400 --jobs 700 --provider eks --growth 60%/year', /less load or a larger tier by/],
   ])('has what a reader needs to act on `%s`', async (options, expected) => {
     expect((await plan(options)).text.replaceAll('\u00a0', ' ')).toMatch(expected);
+  });
+
+  it('says that the memory fits only while nobody lists the unexplained data', async () => {
+    const assumes = async (options) => /no client lists the unexplained data/.test((await plan(options)).text);
+    const size = '--nodes 100 --database-size 1GiB --quota 8GiB --cpus 4';
+    expect(await assumes(`${size} --memory 16GiB`)).toBe(true);
+    expect(await assumes(`${size} --memory 32GiB`)).toBe(false);
+    expect(await assumes('--nodes 100 --cpus 4 --memory 8GiB')).toBe(false);
+  });
+
+  it('has the memory to reserve wherever a row depends on it', async () => {
+    const { text, host } = await plan('--nodes 300 --instance m6i.2xlarge --etcd-version 3.6');
+    expect(text.replaceAll('\u00a0', ' ')).toContain(`Reserve ${host.reserveBytes / GIB} GiB of memory for etcd`);
+    expect((await plan('--nodes 300 --disk gp3')).text).not.toContain('Reserve');
+  });
+
+  it('names no reservation for a file that must be defragmented to fit the host', async () => {
+    const result = await plan(
+      '--nodes 100 --database-size 6GiB --database-in-use 0.3GiB --quota 8GiB --cpus 4 --memory 8GiB',
+    );
+    expect(result.host.reserveBytes).toBeGreaterThan(8 * GIB);
+    expect(await summary(result)).not.toMatch(/reserve/i);
   });
 
   it('says how many vCPUs are for large lists, if they decide a host', async () => {
@@ -407,9 +429,9 @@ describe('the lower snapshot count', () => {
     expect(await dueDay('--memory 88GiB --disk gp3:25GiB')).toBe(forSpace);
   });
 
-  it('is not assumed by the reservation before it is due', async () => {
+  it('comes before the reservation that assumes it', async () => {
     const result = await plan(`${LARGE_VALUES} --quota 8GiB --memory 88GiB`);
-    expect(await summary(result)).toContain(`Reserve ${result.host.untunedReserveBytes / GIB} GiB for etcd (`);
+    expect(await summary(result)).toContain(`After the steps, reserve ${result.host.reserveBytes / GIB} GiB of`);
   });
 
   it('is not assumed by the reservation or an unchecked host, unless it is a step', async () => {
@@ -417,13 +439,11 @@ describe('the lower snapshot count', () => {
     const result = await plan(`${options} --cpus 4 --memory 16GiB`);
     const { reserveBytes, untunedReserveBytes } = result.host;
     expect(ids(result)).toEqual([]);
-    expect(await summary(result)).toContain(
-      `Reserve ${untunedReserveBytes / GIB} GiB for etcd (${reserveBytes / GIB} GiB with the lower snapshot count)`,
-    );
+    expect(await summary(result)).toContain(`Reserve ${untunedReserveBytes / GIB} GiB of memory`);
     const need = row(result, 'memoryBytes').atHorizon;
     expect((await plan(options)).answer.notChecked).toContainEqual({ resource: 'memoryBytes', need });
     const tight = await plan(`${options} --cpus 4 --memory 8GiB`);
-    expect(await summary(tight)).toContain(`Reserve ${reserveBytes / GIB} GiB for etcd, with`);
+    expect(await summary(tight)).toContain(`After the steps, reserve ${reserveBytes / GIB} GiB of memory`);
   });
 });
 

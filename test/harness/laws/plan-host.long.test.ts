@@ -52,6 +52,15 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
     expect((await on(small.host.next.type)).host.verdict).toBe('pass');
   });
 
+  it.each(['t3.small', 'm6i.large', 'm6i.xlarge'])(
+    'names a reservation that fits %s, or the host after it',
+    async (type) => {
+      const { text, host } = await plan(`${size} ${rest} --disk=gp3 --instance=${type}`);
+      const [, amount, unit] = /reserve ([\d.]+)\s(\w+) of memory/i.exec(text);
+      expect(amount * (unit === 'GiB' ? GIB : 2 ** 20)).toBeLessThan((host.next ?? host).memoryBytes);
+    },
+  );
+
   it('reserves enough memory for the database size that it names', async () => {
     const { reserveBytes, reserveCoversBytes } = (await first()).host;
     // The advice includes the lower snapshot count, which kubeadm sets.

@@ -2,6 +2,7 @@
 import { GIB } from '../../../common/base/byte-units.ts';
 import { parseVolumeName } from '../../../common/disk-models/index.ts';
 import type { Action, Assumption } from '../../judge/plan/answer.ts';
+import { type MemoryUse, readState, type Use } from '../../judge/plan/gauges.ts';
 import { restsOnSizing, type Sharing } from '../../judge/plan/host.ts';
 import { MIN_RECOMMENDED_CPUS } from '../../judge/plan/instance.ts';
 import { publishedSizing } from '../../judge/plan/published-sizings.ts';
@@ -11,6 +12,8 @@ import { DEFAULT_CONTROLLER_QPS, PODS_PER_NODE, REQUESTS_PER_JOB } from '../../w
 import type { Cluster } from '../estimate/cluster.ts';
 import { currentState } from '../estimate/current-state.ts';
 import { hasPipelines } from '../estimate/job-objects.ts';
+import { MAX_RESPONSE_BYTES } from '../estimate/memory.ts';
+import type { WorkloadUse } from '../limits/reach.ts';
 import { maxBy } from '../order/covering.ts';
 import type { PlanParts } from '../parts.ts';
 import { isQuotaRaise, openPipelineParameters } from './quota-actions.ts';
@@ -35,6 +38,7 @@ export function listAssumptions(
     ...aboutJobs(parts, actions),
     ...(rows.volume ? aboutVolume(parts, rows.volume, raisesQuota) : []),
     ...aboutLists(parts, rows),
+    ...aboutUnexplained(parts, rows),
     ...aboutContents(parts),
     ...aboutGrowth(parts),
     ...aboutVersion(parts, rows, actions),
@@ -151,6 +155,24 @@ function* aboutLists(parts: PlanParts, { host }: Rows): Generator<Assumption> {
   const isDeciding = leadsToPurchase && !(sharing && restsOnTable(parts, row, sharing));
   const cpus = Math.floor((targetCpus * scanCpus) / usedCpus);
   yield { id: 'large-lists', kind: name, cpus, isDeciding };
+}
+
+/** Unexplained data has no resource type, so the memory covers no list of it. */
+function* aboutUnexplained({ hardware: { axes } }: PlanParts, { host }: Rows): Generator<Assumption> {
+  const row = host?.size.find(({ resource }) => resource === 'memoryBytes');
+  if (row?.state !== 'fits') return;
+  if (readState([row.gauge!], axes.growth(axes.horizon).map(withUnexplainedList)) !== 'fits')
+    yield { id: 'unlisted-data', isDeciding: true };
+}
+
+function withUnexplainedList(use: WorkloadUse): Use {
+  const unexplainedBytes = Math.min(MAX_RESPONSE_BYTES, use.cluster.unexplained?.bytes ?? 0);
+  const withList = (memory: MemoryUse): MemoryUse => ({
+    ...memory,
+    listBytes: Math.max(memory.listBytes, unexplainedBytes),
+  });
+  const untuned = { ...use.untuned, memory: () => withList(use.untuned.memory()) };
+  return { ...use, memory: () => withList(use.memory()), untuned };
 }
 
 function* aboutContents(parts: PlanParts): Generator<Assumption> {

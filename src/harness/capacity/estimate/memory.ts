@@ -18,7 +18,7 @@ interface Memory {
 }
 
 /** The largest response that etcd sends. Source: `maxSendBytes` in etcd's server/etcdserver/api/v3rpc/grpc.go. */
-const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
+export const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
 
 function fullListBytes({ count, valueBytes }: Needs['kinds'][number]): number {
   return count * valueBytes;

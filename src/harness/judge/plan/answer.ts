@@ -71,7 +71,14 @@ export type Assumption = { readonly isDeciding?: boolean | undefined } & (
   | Ruling<'object-size', { kind: string; measured: number }>
   | Ruling<'large-lists', { kind: string; cpus: number }>
   | Ruling<
-      'plain-jobs' | 'pipeline-sizes' | 'only-workload' | 'shared-host' | 'alarm' | 'no-burst-credits' | 'etcd-version'
+      | 'plain-jobs'
+      | 'pipeline-sizes'
+      | 'only-workload'
+      | 'shared-host'
+      | 'alarm'
+      | 'no-burst-credits'
+      | 'etcd-version'
+      | 'unlisted-data'
     >
 );
 

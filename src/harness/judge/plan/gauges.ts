@@ -5,7 +5,7 @@ import { worstState } from './answer.ts';
 import type { CpuUse } from './cpu.ts';
 import type { DiskLoad, WriteLoad } from './load.ts';
 
-type MemoryUse = Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>;
+export type MemoryUse = Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>;
 
 /** What a cluster of one size asks of a member. A search needs only some of the figures, so each is computed on demand. */
 export interface Use {

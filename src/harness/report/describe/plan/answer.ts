@@ -38,7 +38,7 @@ import { coversDisk, isOrder } from './coverage.ts';
 import { planHeadline } from './headline.ts';
 import { briefLeadText, leadText, orderDetailsText } from './lead.ts';
 import { worstState } from '../../../judge/plan/answer.ts';
-import { notCheckedFact, reservationText } from './host.ts';
+import { isReservationInHeadline, notCheckedFact, reservationText } from './host.ts';
 import { isOrderInHeadline } from './order.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
@@ -142,7 +142,8 @@ export function hostFact(plan: AnsweredPlan): Fact {
 function memoryFact(plan: AnsweredPlan): Fact {
   const limitBytes = plan.answer.memoryLimitDatabaseBytes;
   const limit = limitBytes !== undefined && `Today, the host has room for a database of ${formatBytes(limitBytes)}.`;
-  return ['Memory', joined([reservationText(plan), limit], ' ') || undefined];
+  const reservation = !isReservationInHeadline(plan) && reservationText(plan);
+  return ['Memory', joined([reservation, limit], ' ') || undefined];
 }
 
 /** One screen of a terminal, and room for a table of disks. */

@@ -13,6 +13,7 @@ import { coversDisk, findRow, isOrder, isVolumeRow } from './coverage.ts';
 import { asksWhichDisk, type ComparingPlan, diskChoiceText, probeBasisText } from './disks.ts';
 import { growthFactor, horizonText, presentSizeText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
+import { isReservationInHeadline, reservationText } from './host.ts';
 import { needsText } from './needs.ts';
 import { hostsForDiskText, isOrderInHeadline, listOrderNotes, orderText, startText } from './order.ts';
 import { emergencyText } from './outlook.ts';
@@ -29,7 +30,7 @@ import { listQuotaNotes } from './quota-notes.ts';
 import { longerTimeoutsText } from './settings.ts';
 import { listVolumeNotes } from './volume-notes.ts';
 
-/** Sentences without their capital and their period. */
+/** Sentences that may lack their capital and their period. */
 type Sentences = (string | undefined)[];
 
 export function planHeadline(plan: AnsweredPlan): Headline {
@@ -37,12 +38,15 @@ export function planHeadline(plan: AnsweredPlan): Headline {
     ...answerQuestion(plan),
     ...listQuotaNotes(plan),
     ...listVolumeNotes(plan),
+    isReservationInHeadline(plan) ? reservationText(plan) : undefined,
     longerTimeoutsText(plan),
     assumesText(plan),
-    isGuessInHeadline(plan) ? withoutStop(guessText(plan)!) : undefined,
+    isGuessInHeadline(plan) ? guessText(plan) : undefined,
     uncheckedText(plan),
   ];
-  const [text, ...conditions] = sentences.flatMap((sentence) => (sentence ? capitalize(`${sentence}.`) : []));
+  const [text, ...conditions] = sentences.flatMap((sentence) =>
+    sentence ? capitalize(`${withoutStop(sentence)}.`) : [],
+  );
   return { text: text!, conditions: conditions.join(' ') };
 }
 

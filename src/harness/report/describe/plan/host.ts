@@ -1,4 +1,5 @@
 /** Presents a plan's host, and what the rest of the control plane adds. */
+import { isAtLeast } from '../../../judge/plan/answer.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
@@ -17,24 +18,28 @@ export function givenHostFact(host: Host): Fact {
   return ['Host', `${name}, ${host.isShared ? 'shared with the control plane' : 'for etcd alone'}`];
 }
 
-const WITH_SETTING = 'with the lower snapshot count';
-
 /** Follows a size that assumes the recommended snapshot count. Empty if that saves no memory. */
 export function withSettingText({ host }: Plan): string {
-  return host?.untunedReserveBytes === undefined ? '' : ` ${WITH_SETTING}`;
+  return host?.untunedReserveBytes === undefined ? '' : ' with the lower snapshot count';
 }
 
-/** The reservation holds from today on, so it assumes only a setting that is due now. */
+/**
+ * A host that lacks memory has no room for the reservation until the steps are done. Undefined if that step is a defragmentation, because
+ * the reservation covers today's file.
+ */
 export function reservationText(plan: Plan): string | undefined {
-  if (plan.host === undefined) return undefined;
-  const { reserveBytes, untunedReserveBytes } = plan.host;
+  if (plan.host === undefined || plan.host.fitsDefragmented) return undefined;
+  const { reserveBytes, untunedReserveBytes = reserveBytes } = plan.host;
+  const isAfterSteps = isAtLeast(findRow(plan, 'memoryBytes')?.state ?? 'fits', 'tight');
   const step = findAction(plan, 'snapshot-count');
-  const isSetNow = step !== undefined && isDueNow(plan, step.day);
-  const amount =
-    untunedReserveBytes === undefined || isSetNow
-      ? `${formatBytes(reserveBytes)} for etcd`
-      : `${formatBytes(untunedReserveBytes)} for etcd (${formatBytes(reserveBytes)} ${WITH_SETTING})`;
-  return `Reserve ${amount}, with no container limit.`;
+  const isTuned = step !== undefined && (isAfterSteps || isDueNow(plan, step.day));
+  const amount = formatBytes(isTuned ? reserveBytes : untunedReserveBytes);
+  return `${isAfterSteps ? 'After the steps, reserve' : 'Reserve'} ${amount} of memory for etcd, with no container limit.`;
+}
+
+/** The memory's row holds only if etcd may use its share of the host. */
+export function isReservationInHeadline(plan: Plan): boolean {
+  return findRow(plan, 'memoryBytes') !== undefined;
 }
 
 /** What the disk and the host need, if the user did not describe them. */
