@@ -72,7 +72,7 @@ const licenses = [
 write('LICENSES', licenses.join('\n'));
 
 async function bundle(input, output) {
-  const build = await rolldown({ platform: 'node', cwd: at(''), checks: { eval: false }, ...input });
+  const build = await rolldown({ platform: 'node', cwd: at(''), ...input });
   return (await build.generate({ ...output, comments: { jsdoc: false } })).output;
 }
 

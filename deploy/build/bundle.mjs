@@ -31,8 +31,8 @@ await bundle('harness', ['cli/own-process', 'runner/worker/load-process'], {
   // Node.js opens all parts of an ES module at once, which can exceed a low open file limit. CommonJS also loads faster.
   type: 'commonjs',
   ...COMMONJS_OPTIONS,
-  // hdr-histogram-js finds zlib with `require`. The others are rarely or never loaded.
-  external: ['hdr-histogram-js', 'undici', 'yauzl', '@grpc/proto-loader'],
+  // These are rarely or never loaded.
+  external: ['undici', 'yauzl', '@grpc/proto-loader'],
   treeshake: HARNESS_TREESHAKE,
 });
 // LMDB finds its binary relative to its own files.

@@ -8,6 +8,8 @@ export const COMMONJS_OPTIONS = {
   resolve: { alias: { 'vega-canvas': fileURLToPath(withoutCanvas) } },
   // yargs names import.meta.resolve, which CommonJS lacks, for a kind of configuration file that etcdmark does not use.
   transform: { define: { 'import.meta.resolve': 'require.resolve' } },
+  // hdr-histogram-js finds zlib by evaluating a `require`, which a CommonJS file has.
+  checks: { eval: false },
 };
 
 export const COMMONJS_OUTPUT = { format: 'cjs', dynamicImportInCjs: false, strict: true };

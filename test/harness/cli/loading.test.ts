@@ -13,7 +13,7 @@ const MARKERS = {
   yaml: 'YAMLParseError',
   grpc: 'grpc-node-js',
   execa: 'ExecaSyncError',
-  histogram: 'require("hdr-histogram-js")',
+  histogram: 'V2CompressedEncodingCookieBase',
   vega: 'vega.github.io/schema/vega/',
   x509: 'TBSCertificate',
 };
