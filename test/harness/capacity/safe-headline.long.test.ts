@@ -343,6 +343,11 @@ describe('a headline that is quoted alone', () => {
     ]);
   });
 
+  it('gives ci-200-jobs no job limit below the 200 jobs that fit', async () => {
+    const { verdict, answer } = await plan('--profile ci-200-jobs --disk gp3 --quota 2.2GiB');
+    expect([verdict, answer.jobLimit]).toEqual(['pass', undefined]);
+  });
+
   it('gives ci-200-jobs a job limit that fits when it is set', async () => {
     const options = '--profile ci-200-jobs --disk gp3 --instance m6i.xlarge';
     const { jobs, afterSteps } = (await plan(options)).answer.jobLimit;

@@ -21,6 +21,9 @@ export function findJobLimit(parts: PlanParts, rows: Rows): Answer['jobLimit'] {
   const other = findOwnLimit(otherParts, readRows(otherParts));
   if (other === undefined) return undefined;
   const limit = lowerLimit(own, other);
+  // A limit below a number of jobs that fits would contradict the rows.
+  const askedJobs = parts.question.jobs!;
+  if (limit.jobs < askedJobs && askedJobs <= own.jobs) return undefined;
   const afterSteps = own.afterSteps && lowerLimit(own.afterSteps, other.afterSteps ?? other);
   return afterSteps && afterSteps.jobs > limit.jobs ? { ...limit, afterSteps } : limit;
 }
