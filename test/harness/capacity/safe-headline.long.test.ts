@@ -288,6 +288,12 @@ describe('a headline that is quoted alone', () => {
     expect((await plan('--nodes 300 --disk gp3')).text).not.toContain('Reserve');
   });
 
+  it('does not apply the reservation to smaller hosts that cannot hold it', async () => {
+    const { text, host, answer } = await plan('--nodes 30 --jobs 600 --provider metal');
+    expect(answer.interimHost.memoryBytes).toBeLessThan(host.reserveBytes);
+    expect(text).toContain('of memory for etcd (less on a smaller host)');
+  });
+
   it('names no reservation for a file that must be defragmented to fit the host', async () => {
     const result = await plan(
       '--nodes 100 --database-size 6GiB --database-in-use 0.3GiB --quota 8GiB --cpus 4 --memory 8GiB',

@@ -33,8 +33,10 @@ export function reservationText(plan: Plan): string | undefined {
   const isAfterSteps = isAtLeast(findRow(plan, 'memoryBytes')?.state ?? 'fits', 'tight');
   const step = findAction(plan, 'snapshot-count');
   const isTuned = step !== undefined && (isAfterSteps || isDueNow(plan, step.day));
-  const amount = formatBytes(isTuned ? reserveBytes : untunedReserveBytes);
-  return `${isAfterSteps ? 'After the steps, reserve' : 'Reserve'} ${amount} of memory for etcd, with no container limit.`;
+  const bytes = isTuned ? reserveBytes : untunedReserveBytes;
+  const others = [plan.answer?.interimHost, plan.answer?.guess?.host];
+  const less = others.some((host) => host && host.memoryBytes <= bytes) ? ' (less on a smaller host)' : '';
+  return `${isAfterSteps ? 'After the steps, reserve' : 'Reserve'} ${formatBytes(bytes)} of memory for etcd${less}, with no container limit.`;
 }
 
 /** The memory's row holds only if etcd may use its share of the host. */
