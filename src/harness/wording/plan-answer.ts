@@ -5,7 +5,15 @@ import type { Action, Assumption, Step } from '../judge/plan/answer.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
 import { type CommandTarget, etcdmarkCommand } from '../results/commands.ts';
 import type { Answer, AnswerAction, AnswerResource } from '../results/plan-answer.ts';
-import { formatBytes, formatCount, formatMs, formatPercent, formatSeconds, pluralize } from '../format/figures.ts';
+import {
+  formatBytes,
+  formatCount,
+  formatMs,
+  formatPercent,
+  formatRetention,
+  formatSeconds,
+  pluralize,
+} from '../format/figures.ts';
 import type { Resources } from '../results/run/index.ts';
 import { fitText } from './disk-models.ts';
 import { toStoredRemedy } from './remedies.ts';
@@ -147,7 +155,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'purchase',
     text: 'Split the cluster, because Kubernetes does not support this size.',
   }),
-  'smaller-lists': ({ kind, hasRetention }) => {
+  'smaller-lists': ({ kind, hasRetention, eventTtlS }) => {
     const reason = 'A compaction can abort a list that takes this long, and more vCPUs do not shorten it.';
     if (hasRetention)
       return {
@@ -156,14 +164,15 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
         text: `Lengthen the retention, store fewer ${kind}, or stop clients from listing all ${kind}. Then plan again. ${reason}`,
         command: '--auto-compaction-retention RETENTION',
       };
-    if (kind === 'events')
+    if (eventTtlS !== undefined)
       return {
         id: 'fewer-listed-events',
         kind: 'setting',
-        text: `Shorten the event TTL, reduce the event rate, or stop clients from listing all events. Then plan again. ${reason}`,
-        command: '--event-ttl DURATION',
+        text: `Shorten the event TTL to ${formatSeconds(eventTtlS)}, reduce the event rate, or stop clients from listing all events. Then plan again. ${reason}`,
+        command: `--event-ttl=${formatRetention(eventTtlS)}`,
       };
     return {
+      ...(kind === 'events' && { id: 'fewer-listed-events' }),
       kind: 'setting',
       text: `Store fewer ${kind}, or stop clients from listing all ${kind}. Then plan again. ${reason}`,
     };
@@ -201,7 +210,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
   'pipeline-sizes': () => ['Pipeline objects have typical sizes', '--set run-size, task-size, pod-size'],
   'object-size': ({ kind, measured }) => [`Each of ${kind} has ${formatBytes(measured)}`, '--database-size'],
   'large-lists': ({ kind, cpus }) => [
-    `Clients keep listing ${kind} (${formatCount(cpus)} of the vCPUs)`,
+    `Clients keep listing ${kind} (up to ${pluralize(cpus, 'vCPU')})`,
     kind === 'events' ? '--event-ttl DURATION' : '--profile FILE',
   ],
   'unlisted-data': () => ['No client lists the unexplained data at once', '--snapshot'],

@@ -254,7 +254,7 @@ describe('a headline that is quoted alone', () => {
     ],
     ['--nodes 300 --database-size 2.1GiB', /Assumes that the quota is 8 GiB\./],
     ['--jobs 200 --provider gcp', /^(?!.*are enough)/],
-    ['--nodes 1200 --instance m6i.2xlarge --disk gp3', /more vCPUs \(and, for later, more memory\) by/],
+    ['--nodes 1200 --instance m6i.2xlarge --disk gp3', /more vCPUs by .* the new hosts also need more memory\./],
     ['--jobs 600 --distribution openshift --provider aws', /Assumes .*etcd 3\.5/],
     ['--nodes 50 --distribution openshift --provider aws', /^(?!.*etcd 3\.5)/],
     [
@@ -305,7 +305,7 @@ describe('a headline that is quoted alone', () => {
   it('says how many vCPUs are for large lists, if they decide a host', async () => {
     const lists = ({ answer }) => answer.assumptions.find(({ id }) => id === 'large-lists');
     const order = await plan('--nodes 100 --profile event-flood --event-ttl 30m');
-    const [, cpus] = /clients keep listing events \((\d+) of the vCPUs\)/.exec(order.text)!;
+    const [, cpus] = /clients keep listing events \(up to (\d+) vCPUs\)/.exec(order.text)!;
     expect(row(order, 'cpus').atHorizon - Number(cpus)).toBeGreaterThan(0);
     expect(row(order, 'cpus').atHorizon - Number(cpus)).toBeLessThan(10);
     expect(lists(await plan('--profile event-flood --event-ttl 30m --cpus 16 --memory 64GiB')).isDeciding).toBe(true);
@@ -323,10 +323,46 @@ describe('a headline that is quoted alone', () => {
       const flood = await plan(`--profile event-flood ${options}`);
       expect(flood.verdict).toBe('fail');
       expect(row(flood, 'listS')).toMatchObject({ state: 'short', has: 300, day: flood.horizon.from });
-      expect(flood.text).toMatch(/Lists of events take too long to finish \(fix now: fewer events, a shorter/);
+      expect(flood.text).toMatch(/Lists of events take too long to finish \(fix now: a shorter event TTL, fewer/);
       expect(action(flood, 'fewer-listed-events').day).toBe(flood.horizon.from);
       expect(row(flood, 'cpus')?.atHorizon ?? 0).toBeLessThan(8);
       expect((await plan(`--profile event-flood ${options} --event-ttl 10m`)).verdict).toBe('pass');
+    },
+  );
+
+  it('names an event TTL only if the lists then finish', async () => {
+    const options = '--profile event-flood --provider eks';
+    const { command } = action(await plan(options), 'fewer-listed-events');
+    expect(command).toBe('--event-ttl=15m');
+    expect(row(await plan(`${options} ${command}`), 'listS')).toBeUndefined();
+    const heavy = `${options} --set events-per-second=900/s`;
+    expect(row(await plan(`${heavy} ${command}`), 'listS').state).toBe('tight');
+    const result = await plan(heavy);
+    expect(action(result, 'fewer-listed-events').command).toBeUndefined();
+    expect(result.text).toContain('(fix now: fewer events, or no full lists)');
+  });
+
+  it('leads with the lists that fail, before the rows that are only tight', async () => {
+    const result = await plan('--profile event-flood --instance m6i.xlarge --disk gp3');
+    expect(result.text).toMatch(/^Lists of events take too long .*; the workload needs a larger quota now/);
+    expect((await plan('--profile event-flood')).answer.actions[0].id).toBe('fewer-listed-events');
+  });
+
+  it('suggests fewer lists before hosts that are bought for them', async () => {
+    const advice = 'Before you buy, try fewer or smaller lists';
+    expect(await summary(await plan('--profile event-flood --event-ttl 15m --instance m6i.xlarge'))).toContain(advice);
+    expect(await summary(await plan('--nodes 400 --instance m6i.xlarge'))).not.toContain(advice);
+  });
+
+  it.each(['--nodes 100 --set system=argo --jobs 500', '--nodes 1600'])(
+    'does not say that %s fits today, if the quota is tight later and could be full already',
+    async (options) => {
+      const result = await plan(`${options} --quota 2GiB`);
+      expect(row(result, 'quotaBytes').state).toBe('tight');
+      expect(row(result, 'quotaBytes').worstCase.today).toBeGreaterThan(2.5 * GIB);
+      expect(result.text).toContain('this load could fill the quota');
+      expect(result.text).not.toContain('fit today');
+      expect(await summary(result)).toMatch(/! Quota 2 GiB [\d.]+ GiB [\d.]+ to [\d.]+ GiB/);
     },
   );
 
@@ -404,7 +440,7 @@ describe('the lower snapshot count', () => {
     expect(row(result, 'memoryBytes').needsOnlySetting).toBe(onlySetting);
     expect(ids(result)).toEqual(['larger-host']);
     expect(result.text).toMatch(
-      /need hosts with more vCPUs \(and, for later, more memory\) (now|by \w+ \d{4})(, and would| \(estimated\))/,
+      /need hosts with more vCPUs (now|by \w+ \d{4})(, and would| \(estimated\)).* also need more memory\./,
     );
     expect(ids(await plan(`${load} --disk gp3 --instance ${result.host.next.type}`))).toEqual([]);
   });
@@ -442,7 +478,9 @@ describe('the lower snapshot count', () => {
 
   it('comes before the reservation that assumes it', async () => {
     const result = await plan(`${LARGE_VALUES} --quota 8GiB --memory 88GiB`);
-    expect(await summary(result)).toContain(`After the steps, reserve ${result.host.reserveBytes / GIB} GiB of`);
+    expect(await summary(result)).toContain(
+      `With the lower snapshot count, reserve ${result.host.reserveBytes / GIB} GiB of`,
+    );
   });
 
   it('is not assumed by the reservation or an unchecked host, unless it is a step', async () => {
@@ -454,7 +492,9 @@ describe('the lower snapshot count', () => {
     const need = row(result, 'memoryBytes').atHorizon;
     expect((await plan(options)).answer.notChecked).toContainEqual({ resource: 'memoryBytes', need });
     const tight = await plan(`${options} --cpus 4 --memory 8GiB`);
-    expect(await summary(tight)).toContain(`After the steps, reserve ${reserveBytes / GIB} GiB of memory`);
+    expect(await summary(tight)).toContain(
+      `With the lower snapshot count, reserve ${reserveBytes / GIB} GiB of memory`,
+    );
   });
 });
 

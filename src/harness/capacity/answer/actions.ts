@@ -19,7 +19,7 @@ export function listActions(parts: PlanParts, rows: Rows): Action[] {
 }
 
 function canChangeOrder({ id }: Action): boolean {
-  return id === 'probe' || id === 'measure-database' || id === 'measure-control-plane';
+  return id === 'probe' || id === 'measure-database' || id === 'measure-control-plane' || id === 'smaller-lists';
 }
 
 /** A defragmentation and a larger quota need the space, so it comes first. */

@@ -4,7 +4,8 @@ import { LIST_MARGIN } from '../../judge/plan/cpu.ts';
 import { exceedsLimit, wholeCount } from '../../judge/plan/limits.ts';
 import { judgeNetwork } from '../../judge/plan/network.ts';
 import type { Plan } from '../../results/plan.ts';
-import { historyForListsS, maxListS, timeLists } from '../estimate/lists.ts';
+import { EVENTS } from '../estimate/cluster.ts';
+import { eventTtlForListsS, historyForListsS, maxListS, timeLists } from '../estimate/lists.ts';
 import { findFirstDay, type WorkloadUse } from '../limits/reach.ts';
 import { maxBy } from '../order/covering.ts';
 import type { PlanParts } from '../parts.ts';
@@ -69,9 +70,10 @@ function readListHistory(parts: PlanParts): OtherRow | undefined {
   const state = shortDay ? 'short' : 'tight';
   const dueDay = shortDay ? forecast.today : day;
   const { kind } = timeLists(worst.cluster)[0]!;
+  const eventTtlS = kind === EVENTS ? eventTtlForListsS(worst.cluster) : undefined;
   return {
     row: { resource: 'listS', has, state, basis: 'current', ...readAmounts(need, parts), day, dueDay },
-    step: { id: 'smaller-lists', kind, hasRetention: worst.cluster.compaction.mode !== 'interval' },
+    step: { id: 'smaller-lists', kind, hasRetention: worst.cluster.compaction.mode !== 'interval', eventTtlS },
   };
 }
 

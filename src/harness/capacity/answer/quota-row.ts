@@ -1,6 +1,6 @@
 /** The row of the quota. */
 import type { Gauge } from '../../judge/plan/gauges.ts';
-import { needsAtMostRaise, quotaGauge, quotaState } from '../../judge/plan/quota.ts';
+import { needsAtMostRaise, quotaGauge, quotaState, restsOnAssumption } from '../../judge/plan/quota.ts';
 import { configuredQuota, type CurrentDatabase, isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { worstDatabaseBytes } from '../estimate/assumed-size.ts';
@@ -38,13 +38,14 @@ export function readQuotaRow(parts: PlanParts): QuotaRow {
   });
   const dueDay = state === 'unknown' ? forecast.today : findDueDay(parts, has, alertDay);
   const day = overflows ? findOverflowDay(parts, has) : dueDay;
+  const isUncertain = state === 'unknown' || (state === 'tight' && restsOnAssumption(fullest.quota));
   return {
     resource: 'quotaBytes',
     state,
     has,
     basis,
     ...readShownAmounts(parts, gauge, { state, day, alertDay }),
-    ...(state === 'unknown' && { worstCase: readWorstCase(parts) }),
+    ...(isUncertain && { worstCase: readWorstCase(parts) }),
     day: state === 'fits' ? null : day,
     ...(state === 'tight' && needsAtMostRaise(fullest.quota) && { needsOnlySetting: true }),
     dueDay,

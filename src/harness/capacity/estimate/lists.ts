@@ -1,8 +1,9 @@
 /** How long a cluster's paged lists take, and which of them cannot finish. */
 import { minHistoryS } from '../../judge/plan/compaction.ts';
 import { LIST_MARGIN, listDurationS } from '../../judge/plan/cpu.ts';
-import { type Cluster, type ObjectKind, scaleAll } from './cluster.ts';
+import { type Cluster, EVENTS, type ObjectKind, scaleAll, scaleKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
+import { inferEventTtlS, MIN_EVENT_TTL_S } from './event-ttl.ts';
 import { modelWalWrites } from './needs.ts';
 
 /** The number of keys that a list or a count of this resource type covers. */
@@ -28,6 +29,14 @@ export function historyForListsS(cluster: Cluster, growth = 1): number {
 /** Every page is read at the revision of the first. A compaction may remove that after this time, and the list then fails. */
 export function maxListS(cluster: Cluster): number {
   return minHistoryS(cluster.compaction, modelWalWrites(cluster).writes(readValue));
+}
+
+/** The shortest recommended event TTL, if lists of events then finish in time, with the margin. */
+export function eventTtlForListsS(cluster: Cluster): number | undefined {
+  const keptShare = MIN_EVENT_TTL_S / inferEventTtlS(cluster);
+  const kinds = cluster.kinds.filter(({ name }) => name === EVENTS).map((kind) => scaleKind(kind, keptShare));
+  const durationS = timeLists({ ...cluster, kinds })[0]!.durationS;
+  return LIST_MARGIN * durationS <= maxListS(cluster) ? MIN_EVENT_TTL_S : undefined;
 }
 
 /** Marks the resource types whose lists take too long once the cluster has grown by `growth`. */

@@ -11,16 +11,9 @@ import { alertThresholdBytes, maxDatabaseBytes } from '../../judge/sizing.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
 import { largestKind } from '../estimate/assumed-size.ts';
-import {
-  COMPACT_EVERY_S,
-  scaleAll,
-  type ObjectKind,
-  EVENTS,
-  scaleKind,
-  EVENT_TTL_S,
-  type Cluster,
-} from '../estimate/cluster.ts';
+import { COMPACT_EVERY_S, scaleAll, type ObjectKind, EVENTS, scaleKind, type Cluster } from '../estimate/cluster.ts';
 import { readValue } from '../estimate/estimate.ts';
+import { inferEventTtlS, MIN_EVENT_TTL_S } from '../estimate/event-ttl.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { PRUNED_AFTER_S, withFewerFinished } from '../estimate/job-objects.ts';
 import { historyForListsS } from '../estimate/lists.ts';
@@ -28,8 +21,8 @@ import { type Overhead, estimateUsage, expectedDatabaseBytes } from '../estimate
 import { SMALL_KINDS } from '../sources/observed.ts';
 import { sizeCluster, retentionOf, withShorterRetention } from './sizing.ts';
 
-/** Assumed lower bounds: events must last until someone reads them, and a paginated list must finish before its revision is compacted. */
-const MIN_SETTINGS = { eventTtlS: 900, compactEveryS: 60 };
+/** Assumed: a paginated list must finish before its revision is compacted. */
+const MIN_COMPACT_EVERY_S = 60;
 /** Assumed: the size of a Node whose status lists ten images. */
 const SMALL_NODE_BYTES = 8_000;
 /** Assumed: a removal leaves this share of the size limit in use, so that a small error does not trigger the alert. */
@@ -138,11 +131,9 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
     return cluster.replacedCompaction ? [] : [{ id: 'shorter-retention', needed: retentionOf(apply(cluster)), apply }];
   }
   const isEvent = ({ name }: ObjectKind): boolean => name === EVENTS;
-  const keptShare = Math.min(1, MIN_SETTINGS.eventTtlS / inferEventTtlS(cluster));
+  const keptShare = Math.min(1, MIN_EVENT_TTL_S / inferEventTtlS(cluster));
   const everyS =
-    compaction.mode === 'interval'
-      ? Math.max(MIN_SETTINGS.compactEveryS, Math.ceil(compaction.everyS / 2))
-      : COMPACT_EVERY_S;
+    compaction.mode === 'interval' ? Math.max(MIN_COMPACT_EVERY_S, Math.ceil(compaction.everyS / 2)) : COMPACT_EVERY_S;
   const runs = kinds.find(({ name, isFinished }) => isFinished && name.includes('.'));
   const all: (Change | false | undefined)[] = [
     runs && {
@@ -154,7 +145,7 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
     {
       id: 'shorter-event-ttl',
       measured: eventTtlS,
-      needed: MIN_SETTINGS.eventTtlS,
+      needed: MIN_EVENT_TTL_S,
       managed: present?.managed,
       apply: changeKinds(isEvent, (kind) => ({
         ...kind,
@@ -233,11 +224,4 @@ function runFewerJobs(cluster: Cluster, overhead: Overhead, name: string, bytes:
   const jobBytes = expectedDatabaseBytes(cluster, overhead) - expectedDatabaseBytes(without(1)(cluster), overhead);
   const share = Math.min(MAX_REMOVAL.share, bytes / jobBytes);
   return { id: 'fewer-writes', kind: name, share, isOfJobs: true, apply: without(share) };
-}
-
-/** The event TTL. If it is unknown, a low event count relative to the event rate shows that it is below the default. */
-function inferEventTtlS({ eventTtlS, kinds }: Cluster): number {
-  const events = kinds.find(({ name }) => name === EVENTS);
-  const lifeS = events && events.count(readValue) / events.createsPerS(readValue);
-  return eventTtlS ?? Math.min(EVENT_TTL_S, lifeS || Infinity);
 }

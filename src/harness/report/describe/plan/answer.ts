@@ -19,7 +19,7 @@ import {
   table,
 } from '../../blocks.ts';
 import { toText } from '../../formats/text.ts';
-import { joined } from '../phrases.ts';
+import { ifKnown, joined } from '../phrases.ts';
 import { phraseFor } from './conditions.ts';
 import { largestFact } from './contents.ts';
 import {
@@ -38,7 +38,7 @@ import { coversDisk, isOrder } from './coverage.ts';
 import { planHeadline } from './headline.ts';
 import { briefLeadText, leadText, orderDetailsText } from './lead.ts';
 import { worstState } from '../../../judge/plan/answer.ts';
-import { isReservationInHeadline, notCheckedFact, reservationText } from './host.ts';
+import { notCheckedFact } from './host.ts';
 import { isOrderInHeadline } from './order.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
@@ -139,11 +139,9 @@ export function hostFact(plan: AnsweredPlan): Fact {
   return ['Order', orderDetailsText(plan, isOrderInHeadline(plan)) || undefined];
 }
 
-function memoryFact(plan: AnsweredPlan): Fact {
-  const limitBytes = plan.answer.memoryLimitDatabaseBytes;
-  const limit = limitBytes !== undefined && `Today, the host has room for a database of ${formatBytes(limitBytes)}.`;
-  const reservation = !isReservationInHeadline(plan) && reservationText(plan);
-  return ['Memory', joined([reservation, limit], ' ') || undefined];
+function memoryFact({ answer }: AnsweredPlan): Fact {
+  const roomText = (bytes: number): string => `Today, the host has room for a database of ${formatBytes(bytes)}.`;
+  return ['Memory', ifKnown(answer.memoryLimitDatabaseBytes, roomText)];
 }
 
 /** One screen of a terminal, and room for a table of disks. */

@@ -21,7 +21,7 @@ import { hasAction } from './coverage.ts';
 import { asksWhichDisk } from './disks.ts';
 import { clusterLine } from './growth.ts';
 import { leadText } from './lead.ts';
-import { columnTitles, isLatency, rowCells, STATES } from './rows.ts';
+import { columnTitles, isLatency, rowCells, shownWorstCase, STATES } from './rows.ts';
 import { answerSettingsPanel } from './settings.ts';
 
 const LEGEND = 'Needs include safety margins. A bar shows the need, and its tick what a member has.';
@@ -50,9 +50,10 @@ function withAside(text: string, aside: string | undefined): Item {
 }
 
 /** Each cell has one amount. A worst case is not a need, so it is small print below the last one. */
-function needRow(plan: AnsweredPlan, { worstCase, ...row }: AnswerRow): NeedRow {
-  const { mark, name, has, today, atHorizon, from } = rowCells(plan, row);
-  const worst = rowCells(plan, { ...row, ...(row.state === 'unknown' && worstCase) }).atHorizon;
+function needRow(plan: AnsweredPlan, row: AnswerRow): NeedRow {
+  const expected = { ...row, worstCase: undefined };
+  const { mark, name, has, today, atHorizon, from } = rowCells(plan, expected);
+  const worst = rowCells(plan, { ...expected, ...shownWorstCase(row) }).atHorizon;
   const lastNeed = withAside(atHorizon, worst === atHorizon ? undefined : `worst case ${worst}`);
   const hasGrowth = columnTitles(plan).atHorizon !== undefined;
   return {

@@ -13,8 +13,8 @@ import { coversDisk, findRow, isOrder, isVolumeRow } from './coverage.ts';
 import { asksWhichDisk, type ComparingPlan, diskChoiceText, probeBasisText } from './disks.ts';
 import { growthFactor, horizonText, presentSizeText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
-import { isReservationInHeadline, reservationText } from './host.ts';
-import { needsText } from './needs.ts';
+import { reservationText } from './host.ts';
+import { laterHostNeedsText, needsText } from './needs.ts';
 import { hostsForDiskText, isOrderInHeadline, listOrderNotes, orderText, startText } from './order.ts';
 import { emergencyText } from './outlook.ts';
 import {
@@ -38,7 +38,8 @@ export function planHeadline(plan: AnsweredPlan): Headline {
     ...answerQuestion(plan),
     ...listQuotaNotes(plan),
     ...listVolumeNotes(plan),
-    isReservationInHeadline(plan) ? reservationText(plan) : undefined,
+    laterHostNeedsText(plan),
+    reservationText(plan),
     longerTimeoutsText(plan),
     assumesText(plan),
     isGuessInHeadline(plan) ? guessText(plan) : undefined,
@@ -70,8 +71,7 @@ function withoutStop(sentence: string): string {
 }
 
 function problemsText(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string {
-  const [first, ...rest] = listProblems(plan, rows, subject);
-  return joined([first, joinClauses(rest)], '; ');
+  return listProblems(plan, rows, subject).join('; ');
 }
 
 function emergencyAnswer(plan: AnsweredPlan, finding: string): Sentences {

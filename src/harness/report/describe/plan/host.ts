@@ -6,7 +6,7 @@ import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
-import { findAction, findRow } from './coverage.ts';
+import { findAction, findRow, hasAction } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 
 export function sizeText({ cpus, memoryBytes }: HostSize): string {
@@ -23,25 +23,34 @@ export function withSettingText({ host }: Plan): string {
   return host?.untunedReserveBytes === undefined ? '' : ' with the lower snapshot count';
 }
 
-/**
- * A host that lacks memory has no room for the reservation until the steps are done. Undefined if that step is a defragmentation, because
- * the reservation covers today's file.
- */
-export function reservationText(plan: Plan): string | undefined {
-  if (plan.host === undefined || plan.host.fitsDefragmented) return undefined;
-  const { reserveBytes, untunedReserveBytes = reserveBytes } = plan.host;
-  const isAfterSteps = isAtLeast(findRow(plan, 'memoryBytes')?.state ?? 'fits', 'tight');
-  const step = findAction(plan, 'snapshot-count');
-  const isTuned = step !== undefined && (isAfterSteps || isDueNow(plan, step.day));
-  const bytes = isTuned ? reserveBytes : untunedReserveBytes;
-  const others = [plan.answer?.interimHost, plan.answer?.guess?.host];
-  const less = others.some((host) => host && host.memoryBytes <= bytes) ? ' (less on a smaller host)' : '';
-  return `${isAfterSteps ? 'After the steps, reserve' : 'Reserve'} ${formatBytes(bytes)} of memory for etcd${less}, with no container limit.`;
+function lacksMemory(plan: Plan): boolean {
+  return isAtLeast(findRow(plan, 'memoryBytes')?.state ?? 'fits', 'tight');
 }
 
-/** The memory's row holds only if etcd may use its share of the host. */
-export function isReservationInHeadline(plan: Plan): boolean {
-  return findRow(plan, 'memoryBytes') !== undefined;
+/** The amount for a host that lacks memory is that after its steps. Undefined if one is a defragmentation, because it covers today's file. */
+export function reservedBytes(plan: Plan): number | undefined {
+  if (plan.host === undefined || plan.host.fitsDefragmented) return undefined;
+  const { reserveBytes, untunedReserveBytes = reserveBytes } = plan.host;
+  const step = findAction(plan, 'snapshot-count');
+  const isTuned = step !== undefined && (lacksMemory(plan) || isDueNow(plan, step.day));
+  return isTuned ? reserveBytes : untunedReserveBytes;
+}
+
+/** The memory's row holds only if etcd may use its share of the host. Undefined if the host was not checked. */
+export function reservationText(plan: Plan): string | undefined {
+  const bytes = reservedBytes(plan);
+  if (bytes === undefined || findRow(plan, 'memoryBytes') === undefined) return undefined;
+  const others = [plan.answer?.interimHost, plan.answer?.guess?.host];
+  const less = others.some((host) => host && host.memoryBytes <= bytes) ? ' (less on a smaller host)' : '';
+  return `${reserveVerb(plan)} ${formatBytes(bytes)} of memory for etcd${less}, with no container limit.`;
+}
+
+/** Names the step that makes room for the reservation. */
+function reserveVerb(plan: Plan): string {
+  if (!lacksMemory(plan)) return 'Reserve';
+  const isSettingEnough = findRow(plan, 'memoryBytes')!.needsOnlySetting && hasAction(plan, 'snapshot-count');
+  if (isSettingEnough) return 'With the lower snapshot count, reserve';
+  return hasAction(plan, 'larger-host') ? 'On the new hosts, reserve' : 'Reserve';
 }
 
 /** What the disk and the host need, if the user did not describe them. */

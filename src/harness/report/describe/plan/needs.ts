@@ -1,4 +1,5 @@
 /** Names what a plan's rows need, and when. Every step of the plan is among these needs, except for the measurements. */
+import { isAtLeast } from '../../../judge/plan/answer.ts';
 import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
@@ -132,14 +133,25 @@ function isResolvedByMove(plan: AnsweredPlan, row: AnswerRow): boolean {
   return hasAction(plan, 'larger-host') && isHostRow(row) && !(row.needsOnlySetting && isSet);
 }
 
-/** One move resolves all of the host's rows, so it has one date, although some may be due only later. */
+/** The rows that are due only after the month of the move, unless that applies to all of them. */
+function listLaterRows(plan: AnsweredPlan, moved: readonly AnswerRow[]): AnswerRow[] {
+  const later = moved.filter((row) => dueDay(row).slice(0, 7) > findAction(plan, 'larger-host')!.day.slice(0, 7));
+  return later.length < moved.length ? later : [];
+}
+
+/** One move resolves all of the host's rows, so it has one date, and is named after the rows that are due then. */
 function describeMove(plan: AnsweredPlan, moved: readonly AnswerRow[]): DatedNeed[] {
-  if (moved.every((row) => isShortToday(plan, row))) return [];
-  const { day } = findAction(plan, 'larger-host')!;
-  const later = moved.filter((row) => dueDay(row).slice(0, 7) > day.slice(0, 7));
+  const later = listLaterRows(plan, moved);
   const due = moved.filter((row) => !later.includes(row));
-  if (later.length === 0 || due.length === 0) return [{ need: `hosts with more ${nounsText(moved)}`, day }];
-  return [{ need: `hosts with more ${nounsText(due)} (and, for later, more ${nounsText(later)})`, day }];
+  if (due.every((row) => isShortToday(plan, row))) return [];
+  return [{ need: `hosts with more ${nounsText(due)}`, day: findAction(plan, 'larger-host')!.day }];
+}
+
+/** What the move must add beyond its cause, so that no second one is needed. */
+export function laterHostNeedsText(plan: AnsweredPlan): string | undefined {
+  const moved = plan.answer.rows.filter((row) => isAtLeast(row.state, 'tight') && isResolvedByMove(plan, row));
+  const later = listLaterRows(plan, moved);
+  return later.length > 0 ? `for later growth, the new hosts also need more ${nounsText(later)}` : undefined;
 }
 
 /** A purchase can be sized for the lower snapshot count, and the row of an instance's limit can hide that of the volume. */

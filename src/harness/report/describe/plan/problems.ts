@@ -4,9 +4,10 @@ import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import { isProbablySlow } from '../../../judge/plan/fit.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
+import type { State } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { hasAction, isOrder } from './coverage.ts';
+import { findAction, hasAction, isOrder } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import { type DatedNeed, dueDay, isShortToday, listDatedNeeds, nounOf, shortagesText } from './needs.ts';
 
@@ -89,8 +90,9 @@ function slowListClause(plan: AnsweredPlan, { state, day }: AnswerRow): string {
   const when = isDueNow(plan, day!) ? '' : ` from ${formatMonth(day!)}`;
   const finding = `${state === 'short' ? 'take' : 'may take'} too long to finish${when}`;
   const fix = state === 'short' ? 'fix now' : 'fix';
-  if (hasAction(plan, 'fewer-listed-events'))
-    return `lists of events ${finding} (${fix}: fewer events, a shorter event TTL, or no full lists)`;
+  const eventsStep = findAction(plan, 'fewer-listed-events');
+  const ttl = eventsStep?.command ? 'a shorter event TTL, ' : '';
+  if (eventsStep) return `lists of events ${finding} (${fix}: ${ttl}fewer events, or no full lists)`;
   const retention = hasAction(plan, 'longer-retention') ? 'a longer retention, ' : '';
   return `the largest lists ${finding} (${fix}: ${retention}fewer objects, or no full lists)`;
 }
@@ -100,7 +102,13 @@ function isReplacedFirst({ answer: { actions } }: AnsweredPlan): boolean {
   return indexOf('upgrade-volume') >= 0 && indexOf('upgrade-volume') < indexOf('probe');
 }
 
-function unknownClause(plan: AnsweredPlan, { resource, has, worstCase }: AnswerRow): string {
+/** Whether the high end of the estimate fills the quota at today's load. */
+function mayBeFull({ resource, has, worstCase }: AnswerRow): boolean {
+  return resource === 'quotaBytes' && DEFAULT_THRESHOLDS.quotaFullShare.value * (worstCase?.today ?? 0) >= has!;
+}
+
+function unknownClause(plan: AnsweredPlan, row: AnswerRow): string {
+  const { resource } = row;
   if (resource === 'memoryBytes') return 'the control plane’s memory needs a measurement';
   if (resource === 'cpus') return 'the vCPUs for those lists are unknown';
   if (resource === 'runLoad') return 'the tested load does not cover that';
@@ -108,12 +116,11 @@ function unknownClause(plan: AnsweredPlan, { resource, has, worstCase }: AnswerR
   if (resource === 'quotaBytes') {
     const isUnread = plan.answer.actions.some(({ id }) => id === 'read-quota');
     if (isUnread) return 'a member’s quota is unknown';
-    const mayBeFull = worstCase !== undefined && DEFAULT_THRESHOLDS.quotaFullShare.value * worstCase.today >= has!;
     const need = plan.jobs?.pipeline
       ? 'pipeline size and retention need a check'
       : 'the database size needs a measurement';
     // An order's headline says that the measurement comes first.
-    return mayBeFull ? `this load could fill the quota, so ${need}${isOrder(plan) ? '' : ' now'}` : need;
+    return mayBeFull(row) ? `this load could fill the quota, so ${need}${isOrder(plan) ? '' : ' now'}` : need;
   }
   const disk = shownDisk(plan);
   if (isReplacedFirst(plan)) return 'the new disk needs a probe';
@@ -136,11 +143,12 @@ export function listUnknownClauses(plan: AnsweredPlan, rows: readonly AnswerRow[
   return [...new Set(rows.filter((row) => isMeasured(row) && hasStep(row)).map((row) => unknownClause(plan, row)))];
 }
 
-/** One clause per kind of problem. Empty if all of `rows` fit. */
+/** One clause per kind of problem, beginning with any that no amount of a resource resolves. Empty if all of `rows` fit. */
 export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
   const lacking = rows.filter(({ state }) => state === 'tight' || state === 'short');
   const amounts = lacking.filter((row) => nounOf(row) !== undefined);
-  const faults = lacking.flatMap((row) => faultClause(plan, row));
+  const faultsOf = (state: State): string[] =>
+    rows.filter((row) => row.state === state).flatMap((row) => faultClause(plan, row));
   const unknowns = listUnknownClauses(plan, rows);
   const needs = listDatedNeeds(plan, amounts);
   const shortages = predicateForToday(plan, amounts, subject);
@@ -154,12 +162,13 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
     ...predicateForMaxQuota(plan, amounts, subject),
     ...predicateForLimit(plan, lacking, subject),
   ];
-  if (predicates.length === 0) return [...faults, ...unknowns];
+  const lesser = [...faultsOf('tight'), ...unknowns];
+  if (predicates.length === 0) return [...faultsOf('short'), ...lesser];
   const days = [...rows.filter(({ day }) => day !== null).map(dueDay), ...needs.map(({ day }) => day)];
-  const fitsToday = subject !== THE_CLUSTER && !days.some((day) => isDueNow(plan, day));
+  const fitsToday = subject !== THE_CLUSTER && !rows.some(mayBeFull) && !days.some((day) => isDueNow(plan, day));
   const start = fitsToday ? `${verb(subject, 'fit')} ${plan.target ? 'at first' : 'today'}, but ` : '';
   const basis = amounts.length > 0 && !hasAction(plan, 'measure-database') ? ' (estimated)' : '';
-  return [`${subject.text} ${start}${joinClauses(predicates)}${basis}`, ...faults, ...unknowns];
+  return [...faultsOf('short'), `${subject.text} ${start}${joinClauses(predicates)}${basis}`, ...lesser];
 }
 
 /** Clauses can contain lists, so a comma precedes the last one too. */

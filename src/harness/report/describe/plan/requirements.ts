@@ -20,7 +20,7 @@ import {
 import { ifKnown, midSentence, roughly, joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
 import { coversDisk, coversInstance, hasAction } from './coverage.ts';
-import { controlPlaneFact, givenHostFact, reservationText, sizeText, withSettingText } from './host.ts';
+import { controlPlaneFact, givenHostFact, reservationText, reservedBytes, sizeText, withSettingText } from './host.ts';
 import { isMostlyUnexplained } from './outlook.ts';
 import { speedText } from './volume.ts';
 import { evictionText } from '../settings/setting-rows.ts';
@@ -85,12 +85,17 @@ function terabytes(bytes: number): string {
   return `${formatNumber(roughly(bytes / 1e12))} TB`;
 }
 
+/** For a host that was not checked. */
+function shareText(bytes: number): string {
+  return `etcd needs ${formatBytes(bytes)} of the host’s memory, with no container limit.`;
+}
+
 /** Names the etcd version where it matters: 3.5 keeps far more of its Raft log in memory. */
 function memoryFact(plan: Plan): Fact {
   const { order, machineMemoryBytes, maintenance } = plannedSize(plan);
   const { newerMemoryBytes = Infinity } = order;
   const sentences = [
-    reservationText(plan),
+    reservationText(plan) ?? ifKnown(reservedBytes(plan), shareText),
     newerMemoryBytes < machineMemoryBytes &&
       `That is for etcd before 3.6. With a later version, a dedicated host with ${formatBytes(newerMemoryBytes)} is enough.`,
     ifKnown(

@@ -15,7 +15,7 @@ import {
 import type { Mark } from '../../blocks.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { hostText, roundedMoney } from './cost.ts';
-import { isOrder } from './coverage.ts';
+import { coversDisk, isOrder } from './coverage.ts';
 import { growthFactor, isDueNow } from './growth.ts';
 import { formatAvailable, formatResource } from './volume.ts';
 
@@ -74,20 +74,25 @@ function amountText(plan: AnsweredPlan, { resource }: AnswerRow, value: number, 
   return resource.endsWith('Ms') ? formatMs(value) : formatCount(value);
 }
 
+/** A worst case is not a need. It is shown only if the plan asks for the measurement that would narrow it. */
+export function shownWorstCase({ resource, state, worstCase }: AnswerRow): AnswerRow['worstCase'] {
+  return state === 'unknown' || resource === 'quotaBytes' ? worstCase : undefined;
+}
+
 export interface RowCells extends Readonly<Record<'name' | 'has' | 'today' | 'atHorizon' | 'from', string>> {
   readonly mark: Mark;
 }
 
 export function rowCells(plan: AnsweredPlan, row: AnswerRow): RowCells {
-  const { resource, state, has, basis, worstCase, day } = row;
+  const { resource, state, has, basis, day } = row;
+  const worstCase = shownWorstCase(row);
   const needText = (when: 'today' | 'atHorizon'): string => {
     const need = row[when];
     if (need === null && state === 'unknown' && resource !== 'disk') return 'unknown';
     if (need === null) return resource === 'iops' || resource === 'mibPerS' ? 'on burst credits' : '–';
     const low = amountText(plan, row, need);
-    // A worst case is not a need. It is shown once, and only if it is why the row is unknown.
     const isLast = when === 'atHorizon' || growthFactor(plan) <= 1;
-    const high = worstCase && isLast && state === 'unknown' ? amountText(plan, row, worstCase[when]) : low;
+    const high = worstCase && isLast ? amountText(plan, row, worstCase[when]) : low;
     if (isLatency(row)) return `under ${low}`;
     // A unit that both ends share is written once.
     const unit = /\s\S+$/.exec(high)?.[0] ?? '';
@@ -115,7 +120,7 @@ export function columnTitles(plan: AnsweredPlan): Record<'has' | 'today', string
   const bases = plan.answer.rows.map(({ basis }) => basis);
   return {
     has:
-      bases.includes('recommended') || (plan.disks.length > 1 && bases.length > 1 && !currentVolume(plan))
+      bases.includes('recommended') || (plan.disks.length > 1 && coversDisk(plan) && !currentVolume(plan))
         ? 'Available'
         : 'You have',
     today: plan.target ? 'Planned need' : 'Needed now',
@@ -130,6 +135,7 @@ export function actionText(plan: AnsweredPlan, action: AnswerAction): string {
     `${isDueNow(plan, day) ? firstDayText(plan, action) : `By ${formatMonth(day)}`}: ${midSentence(text)}`,
     addedPricePerMonth !== undefined && priceText(plan, addedPricePerMonth),
     id === 'larger-host' && interimText(plan),
+    id === 'larger-host' && fewerListsText(plan),
   ];
   return joined(sentences, ' ');
 }
@@ -153,4 +159,10 @@ function interimText(plan: AnsweredPlan): string | undefined {
   const added = interimHost.addedPricePerMonth;
   const price = added !== undefined ? ` (${roundedMoney(added, plan)} more)` : '';
   return `Alternatively, ${hostText(interimHost)}${price} lasts until ${formatMonth(interimHost.lastsUntil)}.`;
+}
+
+/** Clients that list less cost nothing. */
+function fewerListsText({ answer }: AnsweredPlan): string | false {
+  const isForLists = answer.assumptions.some(({ id, isDeciding }) => id === 'large-lists' && isDeciding);
+  return isForLists && 'Before you buy, try fewer or smaller lists, which take most of etcd’s CPU time.';
 }

@@ -151,7 +151,7 @@ function quotaFact(plan: Plan): Fact {
   const reasons = {
     fits: QUOTA_REASONS[quotaReason],
     uncertain:
-      (row?.has ?? Infinity) < quotaBytes
+      row?.state === 'unknown' && row.has! < quotaBytes
         ? 'This is needed only if the database is larger than estimated, so measure the database first'
         : 'The database can outgrow this quota if it is larger than estimated',
     outgrows: withSteps,
