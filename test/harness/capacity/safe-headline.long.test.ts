@@ -169,10 +169,13 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /could fill the quota, so pipeline size and retention need a check now\. Reserve [^,]+, with no container limit\. The disk was not checked\.$/,
+      /even without growth, so pipeline size and retention need a check now\. If the database [^.]+\. Reserve [^,]+, with no container limit\. The disk was not checked\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
-    ['--jobs 500 --set system=tekton --provider aws', /could fill the quota, so [\w ]+ need a check first; then order/],
+    [
+      '--jobs 500 --set system=tekton --provider aws',
+      /could fill the 8 GiB quota even without growth, so [\w ]+ need a check first; then order/,
+    ],
     [
       '--nodes 500 --provider aws',
       /per month\. Probe a volume before you use it, and start etcd with a quota of 8 GiB\. Reserve 4 GiB [^.]+\.$/,
@@ -288,6 +291,23 @@ describe('a headline that is quoted alone', () => {
     expect((await plan('--nodes 300 --disk gp3')).text).not.toContain('Reserve');
   });
 
+  it('names the volume that it chose for the user’s hosts', async () => {
+    const options = '--nodes 100 --instance m6i.xlarge';
+    const { text } = await plan(`${options} --disk io2`);
+    expect(text).toMatch(/Each member needs a dedicated 20 GiB io2 volume at 1,600 IOPS, for about \$3\d\d per month/);
+    const tried = await plan(`${options} --disk io2:20GiB:1600iops`);
+    expect(tried.verdict).toBe('pass');
+    expect(tried.text).not.toContain('Each member needs');
+  });
+
+  it('says which quota a measurement may call for, unless the cluster has it', async () => {
+    const options = '--nodes 1100 --jobs 50 --set system=argo';
+    expect((await plan(`${options} --quota 2GiB`)).text).toContain(
+      'If the database is larger than estimated, raise the quota to 8 GiB, on volumes of 20 GiB or more.',
+    );
+    expect((await plan('--jobs 200 --set system=tekton --quota 8GiB')).text).not.toContain('raise the quota');
+  });
+
   it('does not apply the reservation to smaller hosts that cannot hold it', async () => {
     const { text, host, answer } = await plan('--nodes 30 --jobs 600 --provider metal');
     expect(answer.interimHost.memoryBytes).toBeLessThan(host.reserveBytes);
@@ -360,7 +380,7 @@ describe('a headline that is quoted alone', () => {
       const result = await plan(`${options} --quota 2GiB`);
       expect(row(result, 'quotaBytes').state).toBe('tight');
       expect(row(result, 'quotaBytes').worstCase.today).toBeGreaterThan(2.5 * GIB);
-      expect(result.text).toContain('this load could fill the quota');
+      expect(result.text).toContain('this load could fill the 2 GiB quota even without growth');
       expect(result.text).not.toContain('fit today');
       expect(await summary(result)).toMatch(/! Quota 2 GiB [\d.]+ GiB [\d.]+ to [\d.]+ GiB/);
     },

@@ -31,6 +31,13 @@ export function isQuotaOptional(plan: Plan): boolean {
   return row?.state === 'fits' && row.has! < plannedSize(plan).order.sizing.quotaBytes;
 }
 
+/** Whether only a measurement of the database can show that the recommended quota is needed. */
+export function isRaiseInDoubt(plan: Plan): boolean {
+  const row = findRow(plan, 'quotaBytes');
+  const isOpen = row?.state === 'unknown' && hasAction(plan, 'measure-database');
+  return isOpen && row.has! < plannedSize(plan).order.sizing.quotaBytes;
+}
+
 /** The instance's limits belong to the host. */
 export function isVolumeRow({ resource, basis }: AnswerRow): boolean {
   return DISK_RESOURCES.includes(resource) && basis !== 'instance';

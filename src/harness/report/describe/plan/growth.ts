@@ -30,9 +30,9 @@ export function isDueNow({ horizon }: Plan, day: string): boolean {
   return formatMonth(day) === formatMonth(horizon.from);
 }
 
-/** `through Dec 2028`, or `at this size` for a plan without growth. */
+/** `through Dec 2028`, or `if nothing grows`. */
 export function horizonText(plan: Plan): string {
-  return growthFactor(plan) > 1 ? `through ${formatMonth(plan.horizon.until)}` : 'at this size';
+  return growthFactor(plan) > 1 ? `through ${formatMonth(plan.horizon.until)}` : 'if nothing grows';
 }
 
 /** The heading of a column of needs at the horizon. */

@@ -7,7 +7,7 @@ import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
-import { hostsText, orderedHost, orderPricePerMonth, roundedMoney, totalText } from './cost.ts';
+import { hostsText, monthlyCosts, orderedHost, orderPricePerMonth, roundedMoney, totalText } from './cost.ts';
 import { findRow, hasAction, isOrder, isVolumeRow } from './coverage.ts';
 import { asksWhichDisk } from './disks.ts';
 import { sizeText } from './host.ts';
@@ -37,6 +37,16 @@ export function hostsForDiskText(plan: AnsweredPlan): string {
   return `use dedicated ${volumeSizeText(plan)} volumes${provisionedText(plan)}, on ${hostNoun(plan)}s ${name}${dedicatedText(plan)}${priceText(plan)}`;
 }
 
+/** For the user's hosts. The volume's rows hold only at the size and speed that the plan chose. */
+export function volumeOrderText(plan: AnsweredPlan): string | undefined {
+  const rows = plan.answer.rows.filter(isVolumeRow);
+  const isChosen = rows.some(({ basis }) => basis === 'recommended');
+  if (isOrder(plan) || !isChosen || rows.some(({ state }) => isAtLeast(state, 'tight'))) return undefined;
+  const { storage } = monthlyCosts(plan);
+  const price = storage === null ? '' : `, for about ${roundedMoney(storage, plan)} per month in total`;
+  return `each member needs ${volumeText(plan)}${price}`;
+}
+
 function priceText(plan: AnsweredPlan): string {
   const price = orderPricePerMonth(plan);
   return price === null ? '' : `, for about ${roundedMoney(price, plan)} per month`;
@@ -53,7 +63,7 @@ export function interimText(plan: AnsweredPlan): string | undefined {
   const { interimHost } = plan.answer;
   if (interimHost === undefined) return undefined;
   const price = totalText(plan, interimHost.pricePerMonth);
-  return `${hostsText(plan, interimHost)}${price} last until ${formatMonth(interimHost.lastsUntil)}`;
+  return `Alternatively, ${hostsText(plan, interimHost)}${price} last until ${formatMonth(interimHost.lastsUntil)}`;
 }
 
 /** The sentences that follow the hosts of an order. */

@@ -120,7 +120,8 @@ function unknownClause(plan: AnsweredPlan, row: AnswerRow): string {
       ? 'pipeline size and retention need a check'
       : 'the database size needs a measurement';
     // An order's headline says that the measurement comes first.
-    return mayBeFull(row) ? `this load could fill the quota, so ${need}${isOrder(plan) ? '' : ' now'}` : need;
+    const risk = `this load could fill ${quotaText(row)} even without growth`;
+    return mayBeFull(row) ? `${risk}, so ${need}${isOrder(plan) ? '' : ' now'}` : need;
   }
   const disk = shownDisk(plan);
   if (isReplacedFirst(plan)) return 'the new disk needs a probe';

@@ -5,11 +5,11 @@ import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { fillTimeText } from '../../../wording/sizing.ts';
-import { findRow, hasAction, isOrder } from './coverage.ts';
+import { findRow, hasAction, isOrder, isRaiseInDoubt } from './coverage.ts';
 import { emergencyText, isMostlyUnexplained } from './outlook.ts';
 
 export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
-  return [estimateText(plan), uncompactedText(plan), unexplainedText(plan), quotaRoomText(plan)];
+  return [estimateText(plan), fallbackText(plan), uncompactedText(plan), unexplainedText(plan), quotaRoomText(plan)];
 }
 
 /** An existing cluster shows its real size in a minute, and that can be far from the estimate. */
@@ -20,6 +20,13 @@ function estimateText(plan: AnsweredPlan): string | undefined {
   return isOpen && !isOrder(plan) && !plan.target
     ? `first check the database’s size, which is estimated at ${formatBytes(plan.databaseBytes.value)} today`
     : undefined;
+}
+
+/** What the measurement decides. */
+function fallbackText(plan: AnsweredPlan): string | undefined {
+  if (!isRaiseInDoubt(plan)) return undefined;
+  const { quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
+  return `if the database is larger than estimated, raise the quota to ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
 }
 
 /** The quota is only tight if the plan cannot see whether anything compacts, but it may then fill within hours. */

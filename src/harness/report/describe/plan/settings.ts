@@ -19,7 +19,7 @@ import { type Blocks, type Fact, facts, type Figure, type FigurePanel, section }
 import type { SettingFormat } from '../../setting-formats.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { slowNetworkText } from './caveats.ts';
-import { findRow, hasAction, isQuotaOptional } from './coverage.ts';
+import { findRow, hasAction, isQuotaOptional, isRaiseInDoubt } from './coverage.ts';
 import {
   compactionRow,
   quotaRow,
@@ -147,13 +147,11 @@ function quotaFact(plan: Plan): Fact {
   const withSteps =
     quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the database below its alert threshold';
   const keep = !currentQuotaBytes && quotaBytes < outlook.quotaBytes && 'If yours is larger, keep it.';
-  const row = findRow(plan, 'quotaBytes');
   const reasons = {
     fits: QUOTA_REASONS[quotaReason],
-    uncertain:
-      row?.state === 'unknown' && row.has! < quotaBytes
-        ? 'This is needed only if the database is larger than estimated, so measure the database first'
-        : 'The database can outgrow this quota if it is larger than estimated',
+    uncertain: isRaiseInDoubt(plan)
+      ? 'This is needed only if the database is larger than estimated, so measure the database first'
+      : 'The database can outgrow this quota if it is larger than estimated',
     outgrows: withSteps,
     full: withSteps,
   };

@@ -1,12 +1,13 @@
-/** What a plan's headline says about the user's volume, beyond its rows. */
+/** What a plan's headline says about the volume of an existing cluster, beyond its rows. */
 import { parseVolumeName } from '../../../../common/disk-models/index.ts';
 import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { roundedMoney } from './cost.ts';
 import { findAction } from './coverage.ts';
+import { volumeOrderText } from './order.ts';
 
 export function listVolumeNotes(plan: AnsweredPlan): (string | undefined)[] {
-  return [switchText(plan), cheaperVolumeText(plan)];
+  return [volumeOrderText(plan), switchText(plan), cheaperVolumeText(plan)];
 }
 
 /** A shortage reads as an expense, but another type can cost less. */
