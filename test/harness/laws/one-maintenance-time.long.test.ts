@@ -47,7 +47,9 @@ it('gives one set of times and one memory reserve in probe, assess and plan', as
     expect(timesOf(times)).toEqual(timesOf(probe.maintenance));
   const shown = await Promise.all(
     [probe, assessment, plan].map(async (result) =>
-      (await render(result, 'markdown')).match(/^\| Restart after a reboot.*|Reserve \S+\s\S+ for etcd/gm).sort(),
+      (await render(result, 'markdown'))
+        .match(/^\| Restart after a reboot.*|\S+\sGiB(?= for etcd| of the host’s memory)/gm)
+        .sort(),
     ),
   );
   expect(shown[0]).toHaveLength(2);
