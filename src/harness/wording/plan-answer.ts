@@ -5,18 +5,10 @@ import type { Action, Assumption, Step } from '../judge/plan/answer.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
 import { type CommandTarget, etcdmarkCommand } from '../results/commands.ts';
 import type { Answer, AnswerAction, AnswerResource } from '../results/plan-answer.ts';
-import {
-  formatBytes,
-  formatCount,
-  formatMs,
-  formatPercent,
-  formatRetention,
-  formatSeconds,
-  pluralize,
-} from '../format/figures.ts';
+import { formatBytes, formatCount, formatMs, formatPercent, formatSeconds, pluralize } from '../format/figures.ts';
 import type { Resources } from '../results/run/index.ts';
 import { fitText } from './disk-models.ts';
-import { toStoredRemedy } from './remedies.ts';
+import { eventTtlCommand, toStoredRemedy } from './remedies.ts';
 import { listText, lookUpWording, type Wording } from './wording.ts';
 
 function resourcesText({ sizeBytes, iops, mibPerS }: Partial<Resources>, diskName: string): string {
@@ -155,7 +147,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'purchase',
     text: 'Split the cluster, because Kubernetes does not support this size.',
   }),
-  'smaller-lists': ({ kind, hasRetention, eventTtlS }) => {
+  'smaller-lists': ({ kind, hasRetention, eventTtlS, managed }) => {
     const reason = 'A compaction can abort a list that takes this long, and more vCPUs do not shorten it.';
     if (hasRetention)
       return {
@@ -169,7 +161,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
         id: 'fewer-listed-events',
         kind: 'setting',
         text: `Shorten the event TTL to ${formatSeconds(eventTtlS)}, reduce the event rate, or stop clients from listing all events. Then plan again. ${reason}`,
-        command: `--event-ttl=${formatRetention(eventTtlS)}`,
+        command: eventTtlCommand(eventTtlS, managed),
       };
     return {
       ...(kind === 'events' && { id: 'fewer-listed-events' }),

@@ -20,6 +20,12 @@ const EKS_UPDATE = 'aws eks update-cluster-config --name CLUSTER';
 const EKS_TIER_TERMS =
   'The tier costs at least $1.65 per hour (about $1,200 per month), and returning to Standard requires a database under 8 GB.';
 
+/** Of the managed services, only EKS has this setting. */
+export function eventTtlCommand(ttlS: number, managed: Remedy['managed']): string {
+  const ttl = formatRetention(ttlS);
+  return managed ? `${EKS_UPDATE} --kube-api-server-config eventTtl=${ttl}` : `--event-ttl=${ttl}`;
+}
+
 function largerTierText({ lastsUntil }: Remedy): string {
   if (lastsUntil)
     return `To postpone this until ${formatMonth(lastsUntil)}, move to an EKS Provisioned Control Plane tier, which has a 16 GB quota.`;
@@ -99,15 +105,15 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
   ],
   'shorter-event-ttl': (remedy) => {
     const current = formatSeconds(remedy.measured ?? 3600);
-    const ttl = formatRetention(remedy.needed!);
+    const command = eventTtlCommand(remedy.needed!, remedy.managed);
     return remedy.managed
       ? [
           `Shorten the event TTL to free ${saving(remedy)}, assuming that it is ${current} now. Existing events keep their TTL, so this takes ${current}.`,
-          `${EKS_UPDATE} --kube-api-server-config eventTtl=${ttl}`,
+          command,
         ]
       : [
           `Shorten kube-apiserver’s event TTL (eventTTLMinutes on OpenShift) to free ${saving(remedy)}, assuming that it is ${current} now. Existing events keep their TTL, so this takes ${current}.`,
-          `--event-ttl=${ttl}`,
+          command,
         ];
   },
   'compact-sooner': (remedy) => [

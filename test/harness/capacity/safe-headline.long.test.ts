@@ -351,7 +351,7 @@ describe('a headline that is quoted alone', () => {
   );
 
   it('names an event TTL only if the lists then finish', async () => {
-    const options = '--profile event-flood --provider eks';
+    const options = '--profile event-flood --quota 8GiB';
     const { command } = action(await plan(options), 'fewer-listed-events');
     expect(command).toBe('--event-ttl=15m');
     expect(row(await plan(`${options} ${command}`), 'listS')).toBeUndefined();

@@ -130,3 +130,97 @@ it('does not shorten a retention that the lists need', async () => {
   expect(row(result, 'quotaBytes').state).toBe('short');
   expect(result.answer.actions.map(({ id }) => id)).not.toContain('shorter-retention');
 });
+
+const ids = ({ answer }) => answer.actions.map(({ id }) => id);
+
+it('counts the cluster’s own objects in the lists of a workload', async () => {
+  const options = `--profile list-storm ${HOST} --growth 0% --object events=2000000:600B:10/s`;
+  const alone = row(await plan(options), 'listS');
+  expect(alone.state).toBe('short');
+  expect(row(await plan(`${options} --nodes 100`), 'listS').today).toBeGreaterThanOrEqual(alone.today);
+});
+
+it('charges CPU time for the cluster’s own objects in those lists', async () => {
+  const profile = profileFlag('few', [{ resource: 'secrets', count: 1000 }]);
+  const cpus = async (resource) =>
+    row(await plan(`${profile} ${HOST} --nodes 10 --growth 0% --object ${resource}=700000:300B:1/s`), 'cpus').today;
+  expect(await cpus('secrets')).toBeGreaterThan(await cpus('configmaps'));
+});
+
+it('gives a job limit at which the lists still finish', async () => {
+  const profile = {
+    schemaVersion: 1,
+    name: 'listed-jobs',
+    description: 'CI jobs whose events are listed',
+    parameters: { jobs: { default: 200, description: 'jobs' } },
+    objects: {
+      pod: { resource: 'pods', size: '4KiB' },
+      job: { resource: 'jobs', size: '2KiB' },
+      event: { resource: 'events', size: '547B' },
+    },
+    sources: [
+      {
+        name: 'jobs',
+        model: 'jobs',
+        object: 'pod',
+        ownerObject: 'job',
+        eventObject: 'event',
+        eventLease: { ttl: '1h', reuseFor: '60s', reuseObjects: 1000 },
+        jobs: '$jobs',
+        jobDuration: '20s',
+        bindAfter: '200ms',
+        statusEvery: '800ms',
+      },
+      { name: 'lists', model: 'list', object: 'event', page: 500, arrivals: { kind: 'constant', rate: '1/min' } },
+    ],
+    phases: [{ name: 'hold', kind: 'hold', duration: '60s' }],
+  };
+  const options = `--profile ${save('listed-jobs.yaml', JSON.stringify(profile))} --cpus 64 --memory 128GiB --quota 8GiB`;
+  const { jobs, resource } = (await plan(options)).answer.jobLimit;
+  expect(resource).toBe('listS');
+  expect((await plan(`${options} --what-if jobs=${jobs}`)).verdict).toBe('pass');
+  expect(row(await plan(`${options} --what-if jobs=${2 * jobs}`), 'listS')).toBeDefined();
+});
+
+it('lets etcd’s own compaction abort a list while kube-apiserver compacts too', async () => {
+  const options = `--profile event-flood --event-ttl 10m ${HOST} --auto-compaction-mode revision --growth 0%`;
+  const result = await plan(`${options} --auto-compaction-retention 1000`);
+  expect([row(result, 'listS').state, ids(result)]).toEqual(['short', ['longer-retention']]);
+  expect((await plan(`${options} --auto-compaction-retention 100000`)).verdict).toBe('pass');
+});
+
+it('advises no longer retention if kube-apiserver compacts too often anyway', async () => {
+  const options = `--profile event-flood ${HOST} --auto-compaction-retention 2m`;
+  expect(ids(await plan(options))).toEqual(['fewer-listed-events']);
+  expect(ids(await plan(`${options} --compaction-interval 1h`))).toEqual(['longer-retention']);
+});
+
+it.each([
+  ['eks', 'aws eks update-cluster-config --name CLUSTER --kube-api-server-config eventTtl=15m'],
+  ['gke', undefined],
+  ['aks', undefined],
+])('advises a shorter event TTL on %s only if the service has that setting', async (provider, command) => {
+  const { answer, text } = await plan(`--profile event-flood --provider ${provider}`);
+  expect(answer.actions.find(({ id }) => id === 'fewer-listed-events').command).toBe(command);
+  expect(text.includes('TTL')).toBe(command !== undefined);
+});
+
+it('puts the step for the lists before a purchase that it makes unnecessary', async () => {
+  const options = '--profile event-flood --instance m6i.2xlarge --quota 8GiB --growth 0%';
+  expect(ids(await plan(`${options} --event-ttl 45m`))).toEqual(['fewer-listed-events', 'larger-host']);
+  expect(ids(await plan(`${options} --event-ttl 15m`))).toEqual([]);
+});
+
+it.each(['--cpus 2 --memory 8GiB --quota 8GiB', '--disk gp3,io2', '--provider aws'])(
+  'warns against buying hosts whose size leaves out the lists, with %s',
+  async (options) => {
+    const result = await plan(`--profile event-flood ${options}`);
+    expect(result.text).toContain('the vCPUs for those lists are unknown');
+    expect(result.text).not.toContain('$');
+    expect(result.text).toContain('Before you buy hosts, fix the lists and plan again');
+  },
+);
+
+it('leaves the vCPUs unknown if only one of the workloads has lists that cannot finish', async () => {
+  expect(row(await plan(`--profile event-flood --profile list-storm ${HOST}`), 'cpus').state).toBe('unknown');
+});

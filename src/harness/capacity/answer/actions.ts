@@ -13,7 +13,8 @@ export function listActions(parts: PlanParts, rows: Rows): Action[] {
   const changes = [...listQuotaActions(parts, quota), ...(volume ? listVolumeActions(parts, volume) : [])];
   const hostActions = host ? listHostActions(parts, host) : [];
   const settings = listSnapshotActions(parts, rows, [...changes, ...hostActions]);
-  const actions = [...changes, ...settings, ...hostActions, ...listOtherActions(others)];
+  // Smaller lists can make larger hosts unnecessary.
+  const actions = [...changes, ...settings, ...listOtherActions(others), ...hostActions];
   const comesFirst = parts.isOrder ? canChangeOrder : addsSpace;
   return actions.sort((a, b) => a.day.localeCompare(b.day) || Number(comesFirst(b)) - Number(comesFirst(a)));
 }

@@ -1,5 +1,6 @@
 /** How many jobs fit, by the gauges of the rows. */
 import { type Gauge, readState, type Use } from '../../judge/plan/gauges.ts';
+import { LIST_GAUGE } from '../../judge/plan/lists.ts';
 import { minVolumeFor } from '../../judge/sizing.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import { firstTrue, roundNumbers } from '../../stats/index.ts';
@@ -65,8 +66,9 @@ function assumedVolume(parts: PlanParts, rows: Rows): Gauge[] {
 
 function searchJobs(gauges: readonly Gauge[], askedJobs: number, axes: Axes): JobLimit | undefined {
   const usesWith = axes.jobsAfter(axes.horizon);
+  // Lists have no row while they fit.
   const findLacking = (jobs: number): Gauge | undefined =>
-    gauges.find((gauge) => readState([gauge], usesWith(jobs)) !== 'fits');
+    [...gauges, LIST_GAUGE].find((gauge) => readState([gauge], usesWith(jobs)) !== 'fits');
   const maxJobs = MAX_JOBS_FACTOR * askedJobs;
   if (!findLacking(maxJobs)) return { jobs: maxJobs, resource: 'quotaBytes', isLowerBound: true };
   const counts = [...new Set([...roundNumbers(1, maxJobs), askedJobs, maxJobs])].sort((a, b) => a - b);

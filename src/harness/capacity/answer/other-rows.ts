@@ -1,16 +1,17 @@
 /** The rows that appear only if they do not fit: Kubernetes' limits, the history that lists need, the load that a run sustained, and the network. */
 import type { Action, Step } from '../../judge/plan/answer.ts';
-import { LIST_MARGIN } from '../../judge/plan/cpu.ts';
 import { exceedsLimit, wholeCount } from '../../judge/plan/limits.ts';
+import { LIST_GAUGE } from '../../judge/plan/lists.ts';
 import { judgeNetwork } from '../../judge/plan/network.ts';
+import { canChange } from '../../judge/plan/remedies.ts';
 import type { Plan } from '../../results/plan.ts';
-import { EVENTS } from '../estimate/cluster.ts';
-import { eventTtlForListsS, historyForListsS, maxListS, timeLists } from '../estimate/lists.ts';
-import { findFirstDay, type WorkloadUse } from '../limits/reach.ts';
+import { type Cluster, EVENTS } from '../estimate/cluster.ts';
+import { eventTtlForListsS, historyForListsS, isRetentionTooShort, maxListS, timeLists } from '../estimate/lists.ts';
+import type { WorkloadUse } from '../limits/reach.ts';
 import { maxBy } from '../order/covering.ts';
 import type { PlanParts } from '../parts.ts';
 import { untilSizeLimit } from '../workload-plan.ts';
-import { constantRow, readAmounts, type Row } from './row.ts';
+import { constantRow, readAmounts, readRow, type Row } from './row.ts';
 
 /** Each of these rows has exactly one action. */
 export interface OtherRow {
@@ -58,23 +59,23 @@ function readSizeLimit(parts: PlanParts): OtherRow | undefined {
 
 /** A short row's step is due at once, because the vCPUs' row leaves those lists out from today. */
 function readListHistory(parts: PlanParts): OtherRow | undefined {
-  const { forecast } = parts;
   const { axes } = parts.hardware;
-  const usedShare = ({ cluster }: WorkloadUse): number => historyForListsS(cluster) / maxListS(cluster);
-  const worst = maxBy(axes.growth(axes.horizon), usedShare);
-  if (usedShare(worst) <= 1) return undefined;
-  const has = maxListS(worst.cluster);
-  const need = (use: WorkloadUse): number => (use.workload === worst.workload ? historyForListsS(use.cluster) : 0);
-  const shortDay = findFirstDay((use) => need(use) / LIST_MARGIN > has, axes, forecast);
-  const day = shortDay ?? findFirstDay((use) => need(use) > has, axes, forecast)!;
-  const state = shortDay ? 'short' : 'tight';
-  const dueDay = shortDay ? forecast.today : day;
-  const { kind } = timeLists(worst.cluster)[0]!;
-  const eventTtlS = kind === EVENTS ? eventTtlForListsS(worst.cluster) : undefined;
+  const { state, day, basis, resource } = readRow(LIST_GAUGE, 'current', parts);
+  if (state === 'fits') return undefined;
+  const { workload, cluster } = maxBy(axes.growth(axes.horizon), (use) => use.listShare());
+  const need = (use: WorkloadUse): number => (use.workload === workload ? historyForListsS(use.cluster) : 0);
+  const dueDay = state === 'short' ? parts.forecast.today : day!;
   return {
-    row: { resource: 'listS', has, state, basis: 'current', ...readAmounts(need, parts), day, dueDay },
-    step: { id: 'smaller-lists', kind, hasRetention: worst.cluster.compaction.mode !== 'interval', eventTtlS },
+    row: { resource, has: maxListS(cluster), state, basis, ...readAmounts(need, parts), day, dueDay },
+    step: listStep(cluster, parts),
   };
+}
+
+function listStep(cluster: Cluster, { options: { managed } }: PlanParts): Step {
+  const { kind } = timeLists(cluster)[0]!;
+  const canShortenTtl = kind === EVENTS && canChange('shorter-event-ttl', managed);
+  const eventTtlS = canShortenTtl ? eventTtlForListsS(cluster) : undefined;
+  return { id: 'smaller-lists', kind, hasRetention: isRetentionTooShort(cluster), eventTtlS, managed };
 }
 
 function readRunLoad({ hardware: { axes, needs }, forecast }: PlanParts): OtherRow | undefined {

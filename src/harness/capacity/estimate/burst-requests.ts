@@ -4,7 +4,7 @@ import type { RequestRates } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
 import type { Cluster, ObjectKind } from './cluster.ts';
 import { type Input, readValue } from './estimate.ts';
-import { rangeKeys } from './lists.ts';
+import { kindsWithWholeRanges, rangeKeys } from './lists.ts';
 import { buildRates, VALUES_PER_EVENT } from './requests.ts';
 
 /** Assumed for a source without these rates: a controller reads what it writes, and two kube-apiservers watch it. */
@@ -18,7 +18,7 @@ interface BurstFactors {
 }
 
 export function burstRequestRates(cluster: Cluster, factors: BurstFactors): RequestRates {
-  const parts = cluster.kinds.map((kind) => {
+  const parts = kindsWithWholeRanges(cluster).map((kind) => {
     const rates = kindRates(kind, factors);
     const weight = cluster.slowLists?.includes(kind.name) ? 0 : scanWeight(rangeKeys(kind));
     return { ...rates, scannedKeysPerS: weight * rates.scannedKeysPerS };

@@ -77,6 +77,8 @@ export interface Cluster {
   readonly slowLists?: readonly string[];
   readonly members: number;
   readonly compaction: Compaction;
+  /** Set if both etcd and kube-apiserver compact. The size follows `compaction`, but either can abort a list. */
+  readonly otherCompaction?: Compaction | undefined;
   readonly compactionOrigin?: Input['origin'];
   /** The cluster's current compaction, if `compaction` is the one that is recommended instead. */
   readonly replacedCompaction?: Compaction;

@@ -1,19 +1,32 @@
 /** How long a cluster's paged lists take, and which of them cannot finish. */
 import { minHistoryS } from '../../judge/plan/compaction.ts';
 import { LIST_MARGIN, listDurationS } from '../../judge/plan/cpu.ts';
-import { type Cluster, EVENTS, type ObjectKind, scaleAll, scaleKind } from './cluster.ts';
+import type { Compaction } from '../../results/current-state.ts';
+import { sum } from '../../stats/index.ts';
+import { type Cluster, EVENTS, isWorkloadKind, type ObjectKind, scaleAll, scaleKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { inferEventTtlS, MIN_EVENT_TTL_S } from './event-ttl.ts';
 import { modelWalWrites } from './needs.ts';
+import { resizeRange } from './requests.ts';
 
 /** The number of keys that a list or a count of this resource type covers. */
 export function rangeKeys({ count, requests }: ObjectKind): number {
   return Math.max(count(readValue), requests?.rangeKeys ?? 0);
 }
 
+/** The cluster's resource types. A workload's lists and counts also cover the objects that the cluster has without it. */
+export function kindsWithWholeRanges({ kinds }: Cluster): ObjectKind[] {
+  return kinds.map((kind) => {
+    if (!kind.requests?.rangeKeys || !isWorkloadKind(kind)) return kind;
+    const others = kinds.filter((other) => other.name === kind.name && !isWorkloadKind(other));
+    const addedKeys = sum(others, ({ count }) => count(readValue));
+    return addedKeys > 0 ? { ...kind, requests: resizeRange(kind.requests, addedKeys) } : kind;
+  });
+}
+
 /** Slowest first. */
-export function timeLists({ kinds }: Cluster): { kind: string; durationS: number }[] {
-  return kinds
+export function timeLists(cluster: Cluster): { kind: string; durationS: number }[] {
+  return kindsWithWholeRanges(cluster)
     .flatMap((kind) => {
       const { pageKeys } = kind.requests ?? {};
       return pageKeys ? { kind: kind.name, durationS: listDurationS(rangeKeys(kind), pageKeys) } : [];
@@ -28,7 +41,23 @@ export function historyForListsS(cluster: Cluster, growth = 1): number {
 
 /** Every page is read at the revision of the first. A compaction may remove that after this time, and the list then fails. */
 export function maxListS(cluster: Cluster): number {
-  return minHistoryS(cluster.compaction, modelWalWrites(cluster).writes(readValue));
+  const writesPerS = modelWalWrites(cluster).writes(readValue);
+  return Math.min(...listCompactions(cluster).map((compaction) => minHistoryS(compaction, writesPerS)));
+}
+
+export function listShare(cluster: Cluster): number {
+  const neededS = historyForListsS(cluster);
+  return neededS && neededS / maxListS(cluster);
+}
+
+function listCompactions({ compaction, otherCompaction }: Cluster): Compaction[] {
+  return otherCompaction ? [compaction, otherCompaction] : [compaction];
+}
+
+/** Whether a longer retention in etcd would let all lists finish. kube-apiserver's compactions do not depend on it. */
+export function isRetentionTooShort(cluster: Cluster): boolean {
+  const neededS = historyForListsS(cluster);
+  return listCompactions(cluster).every((compaction) => compaction.mode !== 'interval' || compaction.everyS >= neededS);
 }
 
 /** The shortest recommended event TTL, if lists of events then finish in time, with the margin. */

@@ -13,6 +13,7 @@ import { firstTrue } from '../../stats/index.ts';
 import { worstDatabaseBytes } from '../estimate/assumed-size.ts';
 import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from '../estimate/cluster.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
+import { listShare } from '../estimate/lists.ts';
 import { memoryUsage } from '../estimate/memory.ts';
 import { databaseSize, estimateUsage, expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
 import {
@@ -159,6 +160,7 @@ function describeUse(
       walBytes: () => (disk().sizing.replacedSnapshotCount ?? disk().sizing).walBytes,
     },
     cpu: () => computeCpuUse(cluster),
+    listShare: () => listShare(cluster),
   };
 }
 

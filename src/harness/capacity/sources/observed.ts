@@ -78,7 +78,7 @@ export interface StatedCompaction {
   readonly auto?: Compaction | undefined;
 }
 
-type KnownCompaction = Pick<Cluster, 'compaction' | 'compactionOrigin'>;
+type KnownCompaction = Pick<Cluster, 'compaction' | 'otherCompaction' | 'compactionOrigin'>;
 
 /** What the user has stated takes precedence over etcd's flags, and those over an observed compaction. */
 export function resolveCompaction(
@@ -91,10 +91,12 @@ export function resolveCompaction(
   if (retention === undefined) {
     const everyS = stated.everyS ?? compactEveryS ?? COMPACT_EVERY_S;
     if (everyS === 0) return { compaction: auto ?? NO_COMPACTION, compactionOrigin: auto ? ownOrigin : 'given' };
+    const interval = { mode: 'interval', everyS } as const;
     // If both compact, the shorter history applies.
-    if (auto?.mode === 'periodic' && auto.retentionS < everyS) return { compaction: auto, compactionOrigin: ownOrigin };
+    if (auto?.mode === 'periodic' && auto.retentionS < everyS)
+      return { compaction: auto, otherCompaction: interval, compactionOrigin: ownOrigin };
     const compactionOrigin = stated.everyS ? 'given' : compactEveryS ? 'measured' : 'assumed';
-    return { compaction: { mode: 'interval', everyS }, compactionOrigin };
+    return { compaction: interval, otherCompaction: auto, compactionOrigin };
   }
   if (stated.everyS && !stated.auto)
     return { compaction: { mode: 'periodic', retentionS: stated.everyS }, compactionOrigin: 'given' };

@@ -52,7 +52,10 @@ export type Step =
   | Ruling<
       'shrink-file' | 'measure-control-plane' | 'check-durability' | 'repeat-search' | 'test-load' | 'split-cluster'
     >
-  | Ruling<'smaller-lists', { kind: string; hasRetention: boolean; eventTtlS: number | undefined }>
+  | Ruling<
+      'smaller-lists',
+      { kind: string; hasRetention: boolean; eventTtlS: number | undefined; managed: Remedy['managed'] }
+    >
   | Ruling<'read-quota', { members: readonly string[] }>
   | Ruling<'test-network' | 'closer-members', { measured: number }>;
 

@@ -22,6 +22,8 @@ export interface Use {
   /** `disk` and `memory` assume the recommended snapshot count. These are the figures with the cluster's own. */
   readonly untuned: { readonly memory: () => MemoryUse; readonly walBytes: () => number };
   readonly cpu: () => CpuUse;
+  /** The history that the slowest paged list needs, with the margin, as a share of the history that is kept. */
+  readonly listShare: () => number;
 }
 
 export interface Gauge {

@@ -52,6 +52,11 @@ export function isOrder(plan: Plan): boolean {
   return findRow(plan, 'memoryBytes')?.basis === 'recommended';
 }
 
+/** Whether the hosts' size leaves out lists that cannot finish, so that it is no size to buy yet. */
+export function omitsLists(plan: Plan): boolean {
+  return findRow(plan, 'listS')?.state === 'short';
+}
+
 /** A plan from a release without rows covers everything. */
 export function coversDisk({ answer }: Plan): boolean {
   return answer?.rows.some(isVolumeRow) ?? true;

@@ -13,7 +13,7 @@ import { coversDisk, findRow, isOrder, isVolumeRow } from './coverage.ts';
 import { asksWhichDisk, type ComparingPlan, diskChoiceText, probeBasisText } from './disks.ts';
 import { growthFactor, horizonText, presentSizeText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
-import { reservationText } from './host.ts';
+import { beforeBuyingText, reservationText } from './host.ts';
 import { laterHostNeedsText, needsText } from './needs.ts';
 import { hostsForDiskText, isOrderInHeadline, listOrderNotes, orderText, startText } from './order.ts';
 import { emergencyText } from './outlook.ts';
@@ -38,6 +38,7 @@ export function planHeadline(plan: AnsweredPlan): Headline {
     ...answerQuestion(plan),
     ...listQuotaNotes(plan),
     ...listVolumeNotes(plan),
+    beforeBuyingText(plan),
     laterHostNeedsText(plan),
     reservationText(plan),
     longerTimeoutsText(plan),

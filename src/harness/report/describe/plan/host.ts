@@ -6,7 +6,7 @@ import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
-import { findAction, findRow, hasAction } from './coverage.ts';
+import { findAction, findRow, hasAction, isOrder, omitsLists } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 
 export function sizeText({ cpus, memoryBytes }: HostSize): string {
@@ -21,6 +21,11 @@ export function givenHostFact(host: Host): Fact {
 /** Follows a size that assumes the recommended snapshot count. Empty if that saves no memory. */
 export function withSettingText({ host }: Plan): string {
   return host?.untunedReserveBytes === undefined ? '' : ' with the lower snapshot count';
+}
+
+export function beforeBuyingText(plan: Plan): string | undefined {
+  const buysHosts = isOrder(plan) || hasAction(plan, 'larger-host');
+  return buysHosts && omitsLists(plan) ? 'Before you buy hosts, fix the lists and plan again.' : undefined;
 }
 
 function lacksMemory(plan: Plan): boolean {

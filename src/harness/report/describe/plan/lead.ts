@@ -74,6 +74,7 @@ function etcdAloneText(plan: AnsweredPlan, shared: HostChoice): string | undefin
 }
 
 function limitText(plan: AnsweredPlan, resource: AnswerResource): string {
+  if (resource === 'listS') return 'the time that lists take';
   const row = findRow(plan, resource) ?? { resource, basis: 'instance' };
   return resource === 'quotaBytes' ? quotaText(findRow(plan, resource)!) : nounOf(row)!;
 }

@@ -8,14 +8,14 @@ import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
 import { hostsText, monthlyCosts, orderedHost, orderPricePerMonth, roundedMoney, totalText } from './cost.ts';
-import { findRow, hasAction, isOrder, isVolumeRow } from './coverage.ts';
+import { findRow, hasAction, isOrder, isVolumeRow, omitsLists } from './coverage.ts';
 import { asksWhichDisk } from './disks.ts';
 import { sizeText } from './host.ts';
 
 /** Whether the headline names the hosts of an order and their price. */
 export function isOrderInHeadline(plan: AnsweredPlan): boolean {
   const { rows } = plan.answer;
-  if (!isOrder(plan)) return false;
+  if (!isOrder(plan) || omitsLists(plan)) return false;
   return asksWhichDisk(plan)
     ? rows.filter(isVolumeRow).every(({ state }) => state === 'fits')
     : !rows.some(({ state }) => isAtLeast(state, 'tight'));

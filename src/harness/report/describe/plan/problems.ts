@@ -7,7 +7,7 @@ import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { State } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { findAction, hasAction, isOrder } from './coverage.ts';
+import { findAction, hasAction, isOrder, omitsLists } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import { type DatedNeed, dueDay, isShortToday, listDatedNeeds, nounOf, shortagesText } from './needs.ts';
 
@@ -135,6 +135,7 @@ function unknownClause(plan: AnsweredPlan, row: AnswerRow): string {
 export function listUnknownClauses(plan: AnsweredPlan, rows: readonly AnswerRow[]): string[] {
   const isMeasured = ({ resource, state }: AnswerRow): boolean =>
     state === 'unknown' ||
+    (resource === 'cpus' && omitsLists(plan)) ||
     plan.answer.actions.some(
       (action) => ['measure-database', 'measure-control-plane'].includes(action.id) && action.resource === resource,
     );
