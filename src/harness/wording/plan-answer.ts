@@ -11,6 +11,11 @@ import { fitText } from './disk-models.ts';
 import { eventTtlCommand, toStoredRemedy } from './remedies.ts';
 import { listText, lookUpWording, type Wording } from './wording.ts';
 
+/** A managed cluster has no backup to read. Once its size is known, only its contents can say more. */
+function managedSourceFlag(isMeasured: boolean): string {
+  return isMeasured ? '--apiserver KUBECONFIG' : '--database-size SIZE';
+}
+
 function resourcesText({ sizeBytes, iops, mibPerS }: Partial<Resources>, diskName: string): string {
   const amounts = [
     sizeBytes && formatBytes(sizeBytes),
@@ -47,7 +52,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     const { text, command } = toStoredRemedy(remedy, target);
     return { id: remedy.id, kind: REMEDY_KINDS[remedy.id] ?? 'setting', text, command };
   },
-  'measure-database': ({ assumption, parameters, isManaged }) =>
+  'measure-database': ({ assumption, parameters, isManaged, isMeasured }) =>
     parameters.length > 0
       ? {
           kind: 'measurement',
@@ -60,7 +65,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
       : {
           kind: 'measurement',
           text: `Plan from the cluster’s own data, because the assumed ${assumption} could fill the quota.`,
-          command: isManaged ? '--database-size SIZE' : '--snapshot BACKUP',
+          command: isManaged ? managedSourceFlag(isMeasured) : '--snapshot BACKUP',
         },
   'read-quota': ({ members }) => ({
     kind: 'measurement',

@@ -217,7 +217,7 @@ it('opens the report with the state, a bar per row and the actions, and without 
 it('does not say that a cluster fits today if a row that will be short has already lost its margin', async () => {
   const host = '--nodes 400 --instance m6i.xlarge --disk gp3';
   expect((await plan(`${host} --pods 40000`)).text).toMatch(
-    /^400 nodes need .* hosts with more memory now, and would run out of memory in \w+ \d{4}/,
+    /^400 nodes need .* hosts with more memory now, and would otherwise run out of memory in \w+ \d{4}/,
   );
   expect((await plan(`${host} --growth 8%`)).text).toMatch(
     /fit today, but need hosts with more vCPUs by \w+ \d{4}, .*then a larger quota by/,

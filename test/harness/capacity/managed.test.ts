@@ -40,7 +40,7 @@ it.each([
 it('reports quota usage, the date it fills up, the largest resource type and how to free space', async () => {
   const plan = await planned('--provider=gke', '--apiserver', REPORTS, '--database-size=4.5GB');
   const summary = (await render(plan, 'text', { summary: true })).replaceAll(/\s+/g, ' ');
-  expect(summary).toContain(`would run out of quota in ${formatMonth(plan.outlook.forecast!.full.value!)}`);
+  expect(summary).toContain(`would otherwise run out of quota in ${formatMonth(plan.outlook.forecast!.full.value!)}`);
   expect(summary).toMatch(/Database: 4.19 GiB now.* To do .*admissionreports.kyverno.io/);
   expect(await render(plan, 'markdown')).toMatch(/Resource type.* admissionreports.kyverno.io \| 1,550,000/s);
   expect(plan.outlook.steps).toMatchObject([

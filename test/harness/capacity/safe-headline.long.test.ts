@@ -195,7 +195,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 70 --jobs 250 --instance t3.large --disk gp2:100GiB',
-      /are short of IOPS, and also need a lower snapshot/,
+      /are short of IOPS, and also need a lower Raft snapshot/,
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3 --quota 2GiB',
@@ -229,7 +229,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 5000 --provider aws',
-      /5,000 nodes with any growth\. Start etcd with a quota of 8 GiB and a lower snapshot count/,
+      /5,000 nodes with any growth\. Start etcd with a quota of 8 GiB and a lower Raft snapshot count/,
     ],
     ['--database-size 7.9GiB --provider eks', /^(?!.*unexplained)/],
     ['--object keys=10000:50kB:20/s --auto-compaction-retention 24h --quota 2GiB', /^(?!.*maximum)/],
@@ -237,7 +237,7 @@ describe('a headline that is quoted alone', () => {
     ['--jobs 200 --disk nvme,gp3,io2', /gp3 is the cheapest .*\(modeled; nvme would need a probe\)/],
     [
       '--nodes 100 --jobs 150 --disk gp3 --instance m5.large',
-      /^100 nodes with 150 CI jobs need a lower snapshot count \(to save memory\) now, then hosts with more memory by/,
+      /^100 nodes with 150 CI jobs need a lower Raft snapshot count \(to save memory\) now, then hosts with more memory by/,
     ],
     ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
     ['--nodes 20 --instance t3.medium --disk gp3', /Assumes etcd 3\.5 and unlimited CPU credits\.$/],
@@ -312,6 +312,36 @@ describe('a headline that is quoted alone', () => {
     const { text, host, answer } = await plan('--nodes 30 --jobs 600 --provider metal');
     expect(answer.interimHost.memoryBytes).toBeLessThan(host.reserveBytes);
     expect(text).toContain('of memory for etcd (less on a smaller host)');
+  });
+
+  it('advises no defragmentation for live data that only a later step removes', async () => {
+    const result = await plan(
+      '--set system=tekton --jobs 300 --set job-duration=8m --set tasks=6 --set run-size=30kB --set keep-finished=24h --nodes 60 --instance m6i.xlarge --quota 8GiB',
+    );
+    expect(result.outlook.day > result.horizon.from).toBe(true);
+    expect(action(result, 'shrink-file')).toBeUndefined();
+    expect(action(result, 'larger-host').day).toBe(result.horizon.from);
+  });
+
+  it('asks a managed cluster only for data that the plan does not have', async () => {
+    const measurement = async (options) => action(await plan(`--provider gke ${options}`), 'measure-database').command;
+    expect(await measurement('--nodes 3000')).toBe('--database-size SIZE');
+    const known = '--nodes 300 --what-if nodes=600 --database-size';
+    expect(await measurement(`${known} 2.2GiB`)).toBe('--apiserver KUBECONFIG');
+    expect((await plan(`--provider gke ${known} 3.5GiB --growth 0%`)).text).toMatch(/a measurement before the change/);
+  });
+
+  it('says that longer jobs would not avoid a step', async () => {
+    const { text } = await plan('--nodes 350 --jobs 100 --instance m6i.xlarge --disk gp3:50GiB --quota 4GiB');
+    expect(text).toMatch(/With 6.min jobs, the cluster still needs more vCPUs/);
+  });
+
+  it('explains in the summary why a setting is due before the date of its row', async () => {
+    const result = await plan(
+      '--nodes 120 --pods 4500 --instance m5.large --quota 2GiB --database-size 900MiB --database-in-use 500MiB',
+    );
+    expect(action(result, 'snapshot-count').day < row(result, 'memoryBytes').day).toBe(true);
+    expect(await summary(result)).toContain('The needs in the table assume the lower snapshot count.');
   });
 
   it('names no reservation for a file that must be defragmented to fit the host', async () => {
@@ -485,7 +515,7 @@ describe('the lower snapshot count', () => {
   it('is due with a raise of the quota, if the volume that the raise names assumes it', async () => {
     const result = await plan(`${LARGE_VALUES} --quota 2GiB --memory 128GiB`);
     expect(action(result, 'snapshot-count').day).toBe(action(result, 'raise-quota').day);
-    expect(result.text).toContain('a larger quota and a lower snapshot count (to save disk space)');
+    expect(result.text).toContain('a larger quota and a lower Raft snapshot count (to save disk space)');
   });
 
   it('is due on the first of the days on which the volume and the memory need it', async () => {

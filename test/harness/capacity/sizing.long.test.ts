@@ -27,7 +27,7 @@ describe('a plan', () => {
       '--disk=gp3:10GiB',
     ];
     const { text, order, machineMemoryBytes } = await planned(...flags);
-    expect(text).toMatch(/^The workload needs a lower snapshot count \(to save disk space\) now/);
+    expect(text).toMatch(/^The workload needs a lower Raft snapshot count \(to save disk space\) now/);
     expect(order.sizing.replacedSnapshotCount!.walBytes).toBeGreaterThan(30e9);
     expect(machineMemoryBytes).toBe(16 * GIB);
     expect(await printed('plan', ...flags, '--format=flags')).toContain('--snapshot-count=1000 ');

@@ -70,5 +70,6 @@ function listMeasurements(parts: PlanParts): Step[] {
   const isRaiseInDoubt = fullest.outlook.state === 'full' && !fullest.quota.isMeasured && parameters.length > 0;
   const assumption = isRaiseInDoubt ? workloads[0]!.assumptions[0] : fullest.outlook.assumption;
   if (assumption === undefined) return [];
-  return [{ id: 'measure-database', assumption, parameters, isManaged: options.managed !== undefined }];
+  const { isMeasured } = fullest.quota;
+  return [{ id: 'measure-database', assumption, parameters, isManaged: options.managed !== undefined, isMeasured }];
 }

@@ -83,6 +83,12 @@ export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedS
       describeUse(grow, workload, planned, { sizing, peak: beforeSteps(workload, factor) }),
     );
   });
+  const defragmented = cached((factor: number) =>
+    workloads.map((workload) => {
+      const peak = beforeSteps({ ...workload, tuned: withoutSlack(workload.tuned) }, factor);
+      return describeUse((cluster) => scaleAll(withoutSlack(cluster), factor), workload, planned, { peak });
+    }),
+  );
   const withJobs = workloads.filter(({ tuned }) => tuned.jobs?.atOnce);
   const jobsAfter = (factor: number): Axis =>
     axis(withJobs, (cluster, jobs) => scaleAll(scaleJobs(withoutSlack(cluster), jobs / cluster.jobs!.atOnce), factor));
@@ -95,7 +101,7 @@ export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedS
     horizon,
     growth,
     ends: () => [...growth(horizon), ...growth(1)],
-    defragmented: axis(workloads, (cluster, factor) => scaleAll(withoutSlack(cluster), factor)),
+    defragmented,
     nodes: axis(workloads, (cluster, size) => scaleNodes(withoutSlack(cluster), size / (nodes || 1))),
     jobs: jobsAfter(1),
     jobsAfter,

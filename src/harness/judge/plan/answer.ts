@@ -29,7 +29,10 @@ export function answerState(rows: readonly AnswerRow[]): State {
 /** What to do. Prices are for all members. */
 export type Step =
   | Ruling<'free-space', { remedy: Remedy }>
-  | Ruling<'measure-database', { assumption: string; parameters: readonly string[]; isManaged: boolean }>
+  | Ruling<
+      'measure-database',
+      { assumption: string; parameters: readonly string[]; isManaged: boolean; isMeasured: boolean }
+    >
   | Ruling<'snapshot-count', { needed: number; saves: 'memory' | 'disk space' }>
   | Ruling<'upgrade-volume', { to: Partial<Resources>; diskName: string; addedPrice: number | undefined }>
   | Ruling<'change-volume', { to: Partial<Resources>; diskName: string; addedPrice: number | undefined }>

@@ -39,6 +39,7 @@ import { planHeadline } from './headline.ts';
 import { briefLeadText, leadText, orderDetailsText } from './lead.ts';
 import { worstState } from '../../../judge/plan/answer.ts';
 import { notCheckedFact } from './host.ts';
+import { dueDay } from './needs.ts';
 import { isOrderInHeadline } from './order.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
@@ -78,11 +79,13 @@ function earlyText({ answer: { rows, actions } }: AnsweredPlan): string | false 
   return actions.some(isEarly) && 'A step is due when the margin ends, which is before the shortage begins.';
 }
 
-/** The row of a resource that is lacking even with the lower snapshot count shows the need with that setting. */
-function tunedText({ answer: { rows, actions } }: AnsweredPlan): string | false {
+/** A row that is lacking even with the lower snapshot count shows the need with that setting. A summary says so if their dates differ. */
+function tunedText({ answer: { rows, actions } }: AnsweredPlan, isSummary: boolean): string | false {
   const step = actions.find(({ id, resource }) => id === 'snapshot-count' && resource !== 'quotaBytes');
-  const isTuned = rows.some((row) => row.resource === step?.resource && row.state !== 'fits' && !row.needsOnlySetting);
-  return isTuned && 'The needs in the table assume the lower snapshot count.';
+  const row = rows.find(({ resource }) => resource === step?.resource);
+  if (row === undefined || row.state === 'fits' || row.needsOnlySetting) return false;
+  const isStepEarlier = step!.day.slice(0, 7) < dueDay(row).slice(0, 7);
+  return (!isSummary || isStepEarlier) && 'The needs in the table assume the lower snapshot count.';
 }
 
 function unfreedText({ outlook, answer }: AnsweredPlan): string | false {
@@ -104,7 +107,7 @@ export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: b
         joined(
           [
             earlyText(plan),
-            !isSummary && tunedText(plan),
+            tunedText(plan, isSummary),
             !isSummary && unfreedText(plan),
             hasCommands && stepsNote(plan, isSummary),
           ],

@@ -10,11 +10,12 @@ import { nounOf } from './needs.ts';
 import { isOrderInHeadline } from './order.ts';
 import { joinClauses } from './problems.ts';
 
-/** The headline has the result if it names other hosts to order, or if everything fits. Any other still needs a step. */
+/** The headline has the result if it names other hosts to order, if everything fits, or if the reader has time to check the jobs. */
 export function isGuessInHeadline(plan: AnsweredPlan): boolean {
-  const { guess, interimHost } = plan.answer;
+  const { guess, interimHost, rows } = plan.answer;
   if (guess === undefined) return false;
-  if (!isOrder(plan)) return guess.open.length === 0;
+  const isUrgent = rows.some(({ state }) => state === 'short');
+  if (!isOrder(plan)) return guess.open.length === 0 || (guess.input === 'job-duration' && !isUrgent);
   // The end date of an order's smaller hosts says more about the growth.
   const isCovered = isOrderedHost(plan, guess.host!) || (guess.input === 'growth' && interimHost !== undefined);
   return isOrderInHeadline(plan) && !isCovered && guess.open.every(({ state }) => state === 'unknown');

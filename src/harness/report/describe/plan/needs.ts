@@ -53,7 +53,7 @@ const CHANGES: Readonly<Partial<Record<string, string>>> = {
 /** The setting does not say by itself which resource it saves. */
 function snapshotCountNeed(plan: AnsweredPlan): string {
   const savesMemory = (findAction(plan, 'snapshot-count')?.resource ?? 'memoryBytes') === 'memoryBytes';
-  return `a lower snapshot count (to save ${savesMemory ? 'memory' : 'disk space'})`;
+  return `a lower Raft snapshot count (to save ${savesMemory ? 'memory' : 'disk space'})`;
 }
 
 const SMALLER_DATABASE = 'a smaller database';

@@ -116,7 +116,7 @@ function provisionedText(plan: AnsweredPlan): string {
 
 /** What a new cluster must be started with, by the code of the action. The quota comes from its row. */
 const FIRST_SETTINGS: Readonly<Partial<Record<string, string>>> = {
-  'snapshot-count': 'a lower snapshot count',
+  'snapshot-count': 'a lower Raft snapshot count',
   'auto-compact': 'auto-compaction',
   'shorter-retention': 'a shorter retention',
 };

@@ -52,7 +52,7 @@ function predicateForShortage(rows: readonly AnswerRow[]): string[] {
     .filter((row) => row.state === 'short' && formatMonth(row.day!) !== formatMonth(dueDay(row)))
     .sort((a, b) => a.day!.localeCompare(b.day!));
   const [first] = ending;
-  return first ? [`would run out of ${nounOf(first)} in ${formatMonth(first.day!)}`] : [];
+  return first ? [`would otherwise run out of ${nounOf(first)} in ${formatMonth(first.day!)}`] : [];
 }
 
 /** No raise of the quota helps beyond the maximum. */
@@ -121,7 +121,7 @@ function unknownClause(plan: AnsweredPlan, row: AnswerRow): string {
       : 'the database size needs a measurement';
     // An order's headline says that the measurement comes first.
     const risk = `this load could fill ${quotaText(row)} even without growth`;
-    return mayBeFull(row) ? `${risk}, so ${need}${isOrder(plan) ? '' : ' now'}` : need;
+    return mayBeFull(row) ? `${risk}, so ${need}${isOrder(plan) || plan.target ? '' : ' now'}` : need;
   }
   const disk = shownDisk(plan);
   if (isReplacedFirst(plan)) return 'the new disk needs a probe';

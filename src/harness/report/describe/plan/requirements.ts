@@ -87,7 +87,7 @@ function terabytes(bytes: number): string {
 
 /** For a host that was not checked. */
 function shareText(bytes: number): string {
-  return `etcd needs ${formatBytes(bytes)} of the host’s memory, with no container limit.`;
+  return `etcd needs ${formatBytes(bytes)} of the host’s memory.`;
 }
 
 /** Names the etcd version where it matters: 3.5 keeps far more of its Raft log in memory. */
