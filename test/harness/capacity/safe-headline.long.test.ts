@@ -241,6 +241,8 @@ describe('a headline that is quoted alone', () => {
     ],
     ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
     ['--nodes 20 --instance t3.medium --disk gp3', /Assumes etcd 3\.5 and unlimited CPU credits\.$/],
+    ['--nodes 1100 --database-size 1.5GiB --quota 2GiB', /\. \d+ MiB of the file is unexplained\./],
+    ['--nodes 500 --disk gp2:500GiB', /the disk may depend on its burst credits and needs a probe/],
     ['--nodes 20 --instance m5.xlarge --disk gp3', /measured\)\. Reserve 2 GiB [^.]+\.$/],
     ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*rate limit)/],
     ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*rate limit)/],
@@ -540,7 +542,11 @@ describe('the lower snapshot count', () => {
     expect(ids(result)).toEqual([]);
     expect(await summary(result)).toContain(`Reserve ${untunedReserveBytes / GIB} GiB of memory`);
     const need = row(result, 'memoryBytes').atHorizon;
-    expect((await plan(options)).answer.notChecked).toContainEqual({ resource: 'memoryBytes', need });
+    const unchecked = await plan(options);
+    expect(unchecked.answer.notChecked).toContainEqual({ resource: 'memoryBytes', need });
+    expect((await render(unchecked, 'markdown')).replaceAll('\u00a0', ' ')).toContain(
+      `etcd needs ${untunedReserveBytes / GIB} GiB of the host’s memory with its current snapshot count.`,
+    );
     const tight = await plan(`${options} --cpus 4 --memory 8GiB`);
     expect(await summary(tight)).toContain(
       `With the lower snapshot count, reserve ${reserveBytes / GIB} GiB of memory`,

@@ -127,6 +127,7 @@ function unknownClause(plan: AnsweredPlan, row: AnswerRow): string {
   if (isReplacedFirst(plan)) return 'the new disk needs a probe';
   if (disk?.isDurabilityInDoubt) return `the disk ${disk.name} may lose data in a power failure`;
   if (disk && isProbablySlow(disk)) return `the disk ${disk.name} is probably too slow and needs a probe`;
+  if (row.basis === 'burst') return 'the disk may depend on its burst credits and needs a probe';
   if (disk?.reason === 'provisional') return 'the disk needs a longer probe';
   return disk?.confidence === 'measured' ? 'the disk needs another probe' : 'the disk needs a probe';
 }

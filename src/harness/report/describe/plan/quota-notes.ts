@@ -6,7 +6,7 @@ import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { fillTimeText } from '../../../wording/sizing.ts';
 import { findRow, hasAction, isOrder, isRaiseInDoubt } from './coverage.ts';
-import { emergencyText, isMostlyUnexplained } from './outlook.ts';
+import { emergencyText } from './outlook.ts';
 
 export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
   return [estimateText(plan), fallbackText(plan), uncompactedText(plan), unexplainedText(plan), quotaRoomText(plan)];
@@ -36,12 +36,12 @@ function uncompactedText(plan: AnsweredPlan): string | undefined {
   return `if nothing compacts the history, it fills the quota in about ${fillTimeText(fillsInS)}`;
 }
 
-/** The steps for the quota may not remove the cause of unexplained data. If it exceeds the quota's margin, it can also upset a pass. */
+/** Unexplained data that exceeds the quota's margin can upset a pass, and the steps may not remove its cause. */
 function unexplainedText(plan: AnsweredPlan): string | undefined {
-  const { unexplainedBytes = 0 } = plan.file ?? {};
-  const { state, has } = findRow(plan, 'quotaBytes')!;
-  const marginBytes = (1 - DEFAULT_THRESHOLDS.quotaFullShare.value) * has!;
-  const matters = isMostlyUnexplained(plan) && (state !== 'fits' || unexplainedBytes > marginBytes);
+  const { unexplainedBytes = 0, liveBytes = 0 } = plan.file ?? {};
+  const marginBytes = (1 - DEFAULT_THRESHOLDS.quotaFullShare.value) * findRow(plan, 'quotaBytes')!.has!;
+  // Without any objects, nothing could have explained it.
+  const matters = liveBytes > 0 && unexplainedBytes > marginBytes;
   return matters ? `${formatBytes(unexplainedBytes)} of the file is unexplained` : undefined;
 }
 

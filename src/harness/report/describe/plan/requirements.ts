@@ -86,8 +86,9 @@ function terabytes(bytes: number): string {
 }
 
 /** For a host that was not checked. */
-function shareText(bytes: number): string {
-  return `etcd needs ${formatBytes(bytes)} of the host’s memory.`;
+function shareText({ host }: Plan, bytes: number): string {
+  const setting = bytes === host!.untunedReserveBytes ? ' with its current snapshot count' : '';
+  return `etcd needs ${formatBytes(bytes)} of the host’s memory${setting}.`;
 }
 
 /** Names the etcd version where it matters: 3.5 keeps far more of its Raft log in memory. */
@@ -95,7 +96,7 @@ function memoryFact(plan: Plan): Fact {
   const { order, machineMemoryBytes, maintenance } = plannedSize(plan);
   const { newerMemoryBytes = Infinity } = order;
   const sentences = [
-    reservationText(plan) ?? ifKnown(reservedBytes(plan), shareText),
+    reservationText(plan) ?? ifKnown(reservedBytes(plan), (bytes) => shareText(plan, bytes)),
     newerMemoryBytes < machineMemoryBytes &&
       `That is for etcd before 3.6. With a later version, a dedicated host with ${formatBytes(newerMemoryBytes)} is enough.`,
     ifKnown(
