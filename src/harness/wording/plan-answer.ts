@@ -158,7 +158,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
       return {
         id: 'longer-retention',
         kind: 'setting',
-        text: `Lengthen the retention, store fewer ${kind}, or stop clients from listing all ${kind}. Then plan again. ${reason}`,
+        text: `Plan again with a longer retention, and set it only if the quota then fits. Otherwise, store fewer ${kind}, or stop clients from listing all ${kind}. ${reason}`,
         command: '--auto-compaction-retention RETENTION',
       };
     if (eventTtlS !== undefined)

@@ -305,7 +305,7 @@ describe('a headline that is quoted alone', () => {
   it('says which quota a measurement may call for, unless the cluster has it', async () => {
     const options = '--nodes 1100 --jobs 50 --set system=argo';
     expect((await plan(`${options} --quota 2GiB`)).text).toContain(
-      'If the database is larger than estimated, raise the quota to 8 GiB, on volumes of 20 GiB or more.',
+      'If the database is larger than estimated, raise the quota to 8 GiB, on volumes of 20 GiB or more, and plan again.',
     );
     expect((await plan('--jobs 200 --set system=tekton --quota 8GiB')).text).not.toContain('raise the quota');
   });
@@ -345,6 +345,15 @@ describe('a headline that is quoted alone', () => {
     expect(action(result, 'snapshot-count').day < row(result, 'memoryBytes').day).toBe(true);
     expect(await summary(result)).toContain('The needs in the table assume the lower snapshot count.');
   });
+
+  it.each(['--cpus 8 --memory 4GiB', '--nodes 300 --instance m6i.large'])(
+    'says that the reservation assumes a database that the steps shrink, with %s',
+    async (host) => {
+      const result = await plan(`--profile event-flood --set events-per-second=2500/s --quota 8GiB ${host}`);
+      expect(result.host.reserveBytes).toBeLessThan(result.databaseBytes.value);
+      expect(result.text).toContain('Once the database is smaller, reserve');
+    },
+  );
 
   it('names no reservation for a file that must be defragmented to fit the host', async () => {
     const result = await plan(
@@ -401,7 +410,7 @@ describe('a headline that is quoted alone', () => {
   });
 
   it('suggests fewer lists before hosts that are bought for them', async () => {
-    const advice = 'Before you buy, try fewer or smaller lists';
+    const advice = 'so first try listing less often';
     expect(await summary(await plan('--profile event-flood --event-ttl 15m --instance m6i.xlarge'))).toContain(advice);
     expect(await summary(await plan('--nodes 400 --instance m6i.xlarge'))).not.toContain(advice);
   });

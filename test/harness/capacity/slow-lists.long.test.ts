@@ -55,7 +55,9 @@ it('passes with the retention that a tight row needs, and not before', async () 
   const withRetention = (seconds) => plan(`${MEDIUM} ${HOST} --auto-compaction-retention ${seconds}s --growth 0%`);
   const tight = await withRetention(60);
   expect([tight.verdict, tight.answer.actions.map(({ id }) => id)]).toEqual(['inconclusive', ['longer-retention']]);
-  expect(tight.text).toMatch(/^The largest lists may take too long to finish \(fix: a longer retention, /);
+  expect(tight.text).toMatch(
+    /^The largest lists may take too long to finish \(fix: a longer retention if the quota allows, /,
+  );
   expect((await withRetention(Math.ceil(row(tight, 'listS').today))).verdict).toBe('pass');
 });
 

@@ -90,7 +90,7 @@ function tunedText({ answer: { rows, actions } }: AnsweredPlan, isSummary: boole
 
 function unfreedText({ outlook, answer }: AnsweredPlan): string | false {
   const frees = outlook.steps.some(({ savesBytes }) => savesBytes > 0) && answer.rows[0]!.atHorizon !== null;
-  return frees && 'The quota’s row shows the need without the steps.';
+  return frees && 'The quota’s row shows the need without the steps, and the other rows assume them.';
 }
 
 export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean, isSummary = false): Blocks {

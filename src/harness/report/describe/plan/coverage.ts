@@ -57,6 +57,11 @@ export function omitsLists(plan: Plan): boolean {
   return findRow(plan, 'listS')?.state === 'short';
 }
 
+/** Whether the hardware is sized for a smaller database than today's, because the steps that free space are due at once. */
+export function shrinksNow({ outlook, horizon }: Plan): boolean {
+  return outlook.day === horizon.from && outlook.steps.some(({ savesBytes }) => savesBytes > 0);
+}
+
 /** A plan from a release without rows covers everything. */
 export function coversDisk({ answer }: Plan): boolean {
   return answer?.rows.some(isVolumeRow) ?? true;

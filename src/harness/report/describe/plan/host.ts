@@ -6,7 +6,7 @@ import type { Plan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
-import { findAction, findRow, hasAction, isOrder, omitsLists } from './coverage.ts';
+import { findAction, findRow, hasAction, isOrder, omitsLists, shrinksNow } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 
 export function sizeText({ cpus, memoryBytes }: HostSize): string {
@@ -52,6 +52,7 @@ export function reservationText(plan: Plan): string | undefined {
 
 /** Names the step that makes room for the reservation. */
 function reserveVerb(plan: Plan): string {
+  if (shrinksNow(plan)) return 'Once the database is smaller, reserve';
   if (!lacksMemory(plan)) return 'Reserve';
   const isSettingEnough = findRow(plan, 'memoryBytes')!.needsOnlySetting && hasAction(plan, 'snapshot-count');
   if (isSettingEnough) return 'With the lower snapshot count, reserve';

@@ -8,7 +8,7 @@ import { sum } from '../../../stats/index.ts';
 import { joined } from '../phrases.ts';
 import { extrapolationText } from './caveats.ts';
 import { hostsText, hostText, orderPricePerMonth, roundedMoney, totalText } from './cost.ts';
-import { findRow, isOrder } from './coverage.ts';
+import { findRow, isOrder, omitsLists } from './coverage.ts';
 import { databaseText, growthFactor } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
 import { nounOf } from './needs.ts';
@@ -56,6 +56,7 @@ export function orderDetailsText(plan: AnsweredPlan, isInHeadline: boolean): str
   const sentences = [
     !isInHeadline &&
       `${hostsText(plan, sharedHost ?? host)}${total === null ? '' : `, for about ${roundedMoney(total, plan)} per month`}.`,
+    omitsLists(plan) && 'This size leaves out the lists.',
     total === null && storage !== null && `The volumes cost about ${roundedMoney(storage, plan)} per month.`,
     later > count && `This covers growth to ${pluralize(later, question.jobs ? 'job' : 'node')}.`,
     !isInHeadline && interimText(plan)?.concat('.'),

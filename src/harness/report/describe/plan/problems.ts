@@ -93,7 +93,7 @@ function slowListClause(plan: AnsweredPlan, { state, day }: AnswerRow): string {
   const eventsStep = findAction(plan, 'fewer-listed-events');
   const ttl = eventsStep?.command ? 'a shorter event TTL, ' : '';
   if (eventsStep) return `lists of events ${finding} (${fix}: ${ttl}fewer events, or no full lists)`;
-  const retention = hasAction(plan, 'longer-retention') ? 'a longer retention, ' : '';
+  const retention = hasAction(plan, 'longer-retention') ? 'a longer retention if the quota allows, ' : '';
   return `the largest lists ${finding} (${fix}: ${retention}fewer objects, or no full lists)`;
 }
 

@@ -26,7 +26,7 @@ function estimateText(plan: AnsweredPlan): string | undefined {
 function fallbackText(plan: AnsweredPlan): string | undefined {
   if (!isRaiseInDoubt(plan)) return undefined;
   const { quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
-  return `if the database is larger than estimated, raise the quota to ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
+  return `if the database is larger than estimated, raise the quota to ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more, and plan again`;
 }
 
 /** The quota is only tight if the plan cannot see whether anything compacts, but it may then fill within hours. */

@@ -164,5 +164,5 @@ function interimText(plan: AnsweredPlan): string | undefined {
 /** Clients that list less cost nothing. */
 function fewerListsText({ answer }: AnsweredPlan): string | false {
   const isForLists = answer.assumptions.some(({ id, isDeciding }) => id === 'large-lists' && isDeciding);
-  return isForLists && 'Before you buy, try fewer or smaller lists, which take most of etcd’s CPU time.';
+  return isForLists && 'Lists take most of etcd’s CPU time, so first try listing less often.';
 }
