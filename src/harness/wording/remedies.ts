@@ -20,7 +20,7 @@ const EKS_UPDATE = 'aws eks update-cluster-config --name CLUSTER';
 const EKS_TIER_TERMS =
   'The tier costs at least $1.65 per hour (about $1,200 per month), and returning to Standard requires a database under 8 GB.';
 
-/** Of the managed services, only EKS has this setting. */
+/** EKS is the only managed service that exposes the event TTL. */
 export function eventTtlCommand(ttlS: number, managed: Remedy['managed']): string {
   const ttl = formatRetention(ttlS);
   return managed ? `${EKS_UPDATE} --kube-api-server-config eventTtl=${ttl}` : `--event-ttl=${ttl}`;

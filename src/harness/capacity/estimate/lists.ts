@@ -34,9 +34,9 @@ export function timeLists(cluster: Cluster): { kind: string; durationS: number }
     .sort((a, b) => b.durationS - a.durationS);
 }
 
-/** The history that the slowest list needs, with the margin, after the cluster has grown by `growth`. Zero without paged lists. */
-export function historyForListsS(cluster: Cluster, growth = 1): number {
-  return LIST_MARGIN * (timeLists(scaleAll(cluster, growth))[0]?.durationS ?? 0);
+/** The history that the slowest list needs, with the margin. Zero without paged lists. */
+export function historyForListsS(cluster: Cluster): number {
+  return LIST_MARGIN * (timeLists(cluster)[0]?.durationS ?? 0);
 }
 
 /** Every page is read at the revision of the first. A compaction may remove that after this time, and the list then fails. */

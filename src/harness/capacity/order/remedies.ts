@@ -153,7 +153,7 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
         count: (read) => keptShare * kind.count(read),
       })),
     },
-    everyS >= historyForListsS(cluster, growth) && {
+    everyS >= historyForListsS(scaleAll(cluster, growth)) && {
       id: 'compact-sooner',
       needed: everyS,
       apply: (subject) => ({ ...subject, compaction: { mode: 'interval', everyS } }),

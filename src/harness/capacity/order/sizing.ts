@@ -120,7 +120,7 @@ export function withShorterRetention(cluster: Cluster, overhead: Overhead, growt
   const peakWith = (retentionS: number): number =>
     cappedHighEstimate(databaseSize(scaleAll(withoutSlack(retaining(retentionS)), growth), overhead));
   // A list fails if its revision is compacted before its last page.
-  const listS = historyForListsS(cluster, growth);
+  const listS = historyForListsS(scaleAll(cluster, growth));
   const forListsS = RETENTIONS_S.findLast((retentionS) => retentionS >= listS);
   const shorter = retaining(Math.max(chooseRetention(peakWith, present?.quotaBytes), forListsS ?? RETENTIONS_S[0]));
   if (replacedCompaction.mode === 'none') return shorter;

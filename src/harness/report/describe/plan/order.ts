@@ -42,13 +42,11 @@ export function volumeOrderText(plan: AnsweredPlan): string | undefined {
   const rows = plan.answer.rows.filter(isVolumeRow);
   const isChosen = rows.some(({ basis }) => basis === 'recommended');
   if (isOrder(plan) || !isChosen || rows.some(({ state }) => isAtLeast(state, 'tight'))) return undefined;
-  const { storage } = monthlyCosts(plan);
-  const price = storage === null ? '' : `, for about ${roundedMoney(storage, plan)} per month in total`;
-  return `each member needs ${volumeText(plan)}${price}`;
+  const price = priceText(plan, monthlyCosts(plan).storage);
+  return `each member needs ${volumeText(plan)}${price && `${price} in total`}`;
 }
 
-function priceText(plan: AnsweredPlan): string {
-  const price = orderPricePerMonth(plan);
+function priceText(plan: AnsweredPlan, price = orderPricePerMonth(plan)): string {
   return price === null ? '' : `, for about ${roundedMoney(price, plan)} per month`;
 }
 

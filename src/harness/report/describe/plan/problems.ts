@@ -119,8 +119,8 @@ function unknownClause(plan: AnsweredPlan, row: AnswerRow): string {
     const need = plan.jobs?.pipeline
       ? 'pipeline size and retention need a check'
       : 'the database size needs a measurement';
-    // An order's headline says that the measurement comes first.
     const risk = `this load could fill ${quotaText(row)} even without growth`;
+    // The headline of an order or a --what-if already says when to measure.
     return mayBeFull(row) ? `${risk}, so ${need}${isOrder(plan) || plan.target ? '' : ' now'}` : need;
   }
   const disk = shownDisk(plan);
