@@ -153,25 +153,26 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     text: 'Split the cluster, because Kubernetes does not support this size.',
   }),
   'smaller-lists': ({ kind, hasRetention, eventTtlS, managed }) => {
-    const reason = 'A compaction can abort a list that takes this long, and more vCPUs do not shorten it.';
+    const reason = 'so that lists finish before a compaction aborts them';
+    const next = 'Then plan again. More vCPUs do not make a list faster.';
     if (hasRetention)
       return {
         id: 'longer-retention',
         kind: 'setting',
-        text: `Plan again with a longer retention, and set it only if the quota then fits. Otherwise, store fewer ${kind}, or stop clients from listing all ${kind}. ${reason}`,
+        text: `Lengthen the retention, ${reason}. This makes the database larger, so plan with the new value first. If the quota is then too small, store fewer ${kind} or stop listing all of them.`,
         command: '--auto-compaction-retention RETENTION',
       };
     if (eventTtlS !== undefined)
       return {
         id: 'fewer-listed-events',
         kind: 'setting',
-        text: `Shorten the event TTL to ${formatSeconds(eventTtlS)}, reduce the event rate, or stop clients from listing all events. Then plan again. ${reason}`,
+        text: `Shorten the event TTL to ${formatSeconds(eventTtlS)}, ${reason}. Alternatively, create fewer events or stop listing all of them. ${next}`,
         command: eventTtlCommand(eventTtlS, managed),
       };
     return {
       ...(kind === 'events' && { id: 'fewer-listed-events' }),
       kind: 'setting',
-      text: `Store fewer ${kind}, or stop clients from listing all ${kind}. Then plan again. ${reason}`,
+      text: `Store fewer ${kind} or stop listing all of them, ${reason}. ${next}`,
     };
   },
   'test-network': ({ measured }) => ({
