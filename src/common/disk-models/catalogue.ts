@@ -1,6 +1,7 @@
 /** The disk models that ship with etcdmark: cloud volumes, local disks and network storage. */
 import { MIB } from '../base/byte-units.ts';
 import { definedOf } from '../base/defined.ts';
+import { groupDigits } from '../base/digits.ts';
 import { UsageError } from '../base/errors.ts';
 import { DEVICE_WRITES_PER_SYNC, MAX_WRITE_BYTES } from './commit-writes.ts';
 import { citeEvidence } from './measurements.ts';
@@ -89,7 +90,7 @@ function buildSpeedLimits({ iops, mibPerS }: Speed): Pick<DiskModel, 'bytesPerS'
 function gp3(speed: Speed = volumeWithDefaults(VOLUME_TYPES.gp3)): DiskModel {
   return {
     name: 'gp3',
-    title: `EBS gp3, ${speed.iops.toLocaleString('en')} IOPS`,
+    title: `EBS gp3, ${groupDigits(speed.iops)} IOPS`,
     asOf: SOURCES_ACCESSED,
     ...citeEvidence('gp3', EC2_GUIDE, BURST_BENCHMARK_SOURCE),
     note: 'Assumes a dedicated volume.',
@@ -117,7 +118,7 @@ function provisionedIopsModel(kind: 'io1' | 'io2', speed: Speed = volumeWithDefa
   const blockExpress = kind === 'io2';
   return {
     name: kind,
-    title: `EBS ${kind}${blockExpress ? ' Block Express' : ''}, ${speed.iops.toLocaleString('en')} IOPS`,
+    title: `EBS ${kind}${blockExpress ? ' Block Express' : ''}, ${groupDigits(speed.iops)} IOPS`,
     asOf: SOURCES_ACCESSED,
     ...citeEvidence(
       kind,
@@ -215,7 +216,7 @@ function googleSsd(name: 'pd-ssd' | 'pd-balanced', volume: Volume = volumeWithDe
 }
 
 function azurePremiumV2({ iops, mibPerS }: Speed = volumeWithDefaults(VOLUME_TYPES['azure-premium-v2'])): DiskModel {
-  const title = `Azure Premium SSD v2, ${iops.toLocaleString('en')} IOPS`;
+  const title = `Azure Premium SSD v2, ${groupDigits(iops)} IOPS`;
   return {
     ...persistentDisk('azure-premium-v2', title, iops, mibPerS * MIB),
     sources: [AZURE_TYPES],

@@ -1,4 +1,5 @@
 /** Each provider's disks, list prices and instance types, with the disk performance that the instances sustain without burst credits. */
+import { groupDigits } from '../base/digits.ts';
 import { type PriceList, type Volume, AWS_PRICES, MIB_PER_UNIT, roundedDown, roundedUp } from './volume-types.ts';
 import { instanceTypesOf } from './instance-types.ts';
 import { parseVolumeName } from './volume-names.ts';
@@ -105,7 +106,7 @@ export function throughputText(diskName: string, mibPerS: number, isAvailable = 
   const unit = findProvider([parseVolumeName(diskName).product]) === 'azure' ? 'MB/s' : 'MiB/s';
   const value = mibPerS / MIB_PER_UNIT[unit];
   const steps = value < 10 ? 10 : 1;
-  return `${(isAvailable ? roundedDown(steps * value) / steps : roundedUp(value)).toLocaleString('en')} ${unit}`;
+  return `${groupDigits(isAvailable ? roundedDown(steps * value) / steps : roundedUp(value))} ${unit}`;
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Formats numbers for display: at most three significant digits, always with a unit, independent of the locale. */
+import { groupDigits } from '../../common/base/digits.ts';
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
 
@@ -13,7 +14,7 @@ export function formatNumber(value: number): string {
 
 /** A whole number with all its digits. */
 export function formatCount(value: number): string {
-  return String(Math.round(value)).replace(/\B(?=(\d{3})+(?!\d))/g, ',');
+  return groupDigits(Math.round(value));
 }
 
 /** `1 key`, `2,000 keys`. */

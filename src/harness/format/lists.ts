@@ -1,4 +1,5 @@
-/** `a, b and c` */
+/** `a, b and c`. Creating an `Intl.ListFormat` loads locale data, which would slow every command. */
 export function listText(items: Iterable<string>): string {
-  return new Intl.ListFormat('en-GB').format(items);
+  const all = [...items];
+  return all.length < 2 ? all.join('') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`;
 }

@@ -1,4 +1,5 @@
 /** The monthly cost of a plan. */
+import { groupDigits } from '../../../../common/base/digits.ts';
 import { recommendedDisk, plannedSize } from '../../../judge/plan/chosen.ts';
 import type { HostChoice } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
@@ -8,7 +9,7 @@ import { sizeText } from './host.ts';
 
 export function formatMoney(amount: number | null, { prices: { currency } }: Plan, decimals = 2): string {
   if (amount === null) return 'unknown';
-  const digits = amount.toLocaleString('en', { minimumFractionDigits: decimals, maximumFractionDigits: decimals });
+  const digits = groupDigits(amount.toFixed(decimals));
   return currency === 'USD' ? `$${digits}` : `${digits} ${currency}`;
 }
 
