@@ -6,15 +6,13 @@
 // One cluster grows in steps, with 30 pods of about 8 kB per node, in Deployments of ten. When all pods of a step are available, and
 // 20 s more have passed, the peak resident memory of each component is read. The line must predict the last size within 20 %.
 // The constants of src/harness/judge/plan/control-plane.ts come from this line.
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { scratch } from './support/etcdmark.mjs';
-import { appWith, limitsOf, nthNode, withApiserver } from './support/real-cluster.mjs';
+import { appWith, CONTROL_PLANE, limitsOf, nthNode, peakMiBOf, withApiserver } from './support/real-cluster.mjs';
 
-const PARTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const PODS_PER_NODE = 30;
 const REPLICAS = 10;
 const QPS = 100;
@@ -28,7 +26,6 @@ if (sizes.length < 3 || !sizes.every((pods, i) => pods % PODS_PER_NODE === 0 && 
   throw new Error(`--pods takes three or more ascending multiples of ${PODS_PER_NODE}`);
 
 const sum = (values) => values.reduce((a, b) => a + b);
-const peakMiBOf = (pid) => Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]) / 1024;
 
 /** Least squares. */
 function fit(steps) {
@@ -58,13 +55,13 @@ await withApiserver(options, async ({ plane }) => {
   // On a busy host, late Leases would mark pods as not ready, and kwok never restores them.
   plane.startControllers(['--leader-elect=false', ...limitsOf(QPS)], ['--node-monitor-grace-period=1h']);
   plane.startKubelets();
-  console.log(`| pods | ${PARTS.join(' | ')} | total MiB | line |\n|-|-|-|-|-|-|`);
+  console.log(`| pods | ${CONTROL_PLANE.join(' | ')} | total MiB | line |\n|-|-|-|-|-|-|`);
   const steps = [];
   for (const pods of sizes) {
     const line = pods === sizes.at(-1) ? fit(steps) : undefined;
     const predictedMiB = line && line.baseMiB + line.perPodMiB * pods;
     await grow(plane, steps.at(-1)?.pods ?? 0, pods);
-    const peaksMiB = PARTS.map((part) => peakMiBOf(plane.pidOf(part)));
+    const peaksMiB = CONTROL_PLANE.map((part) => peakMiBOf(plane.pidOf(part)));
     const totalMiB = sum(peaksMiB);
     steps.push({ pods, totalMiB });
     console.log(`| ${[pods, ...peaksMiB, totalMiB, predictedMiB].map((cell) => cell?.toFixed(0)).join(' | ')} |`);

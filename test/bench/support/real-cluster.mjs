@@ -1,6 +1,6 @@
 // A real Kubernetes control plane on one real etcd, with rollouts and Jobs. kwok stands in for the kubelets.
 import { randomBytes, randomInt } from 'node:crypto';
-import { cpSync, existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -24,6 +24,9 @@ const ANNOTATION_BYTES = 5000;
 /** Kubernetes runs on other machines than etcd, or beside it on many CPUs. Here it gets what etcd leaves of two. */
 export const PRIORITY = { etcd: -15, kubernetes: 19 };
 
+export const CONTROL_PLANE = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
+export const peakMiBOf = (pid) => Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]) / 1024;
+
 const padded = (object) => {
   const { template } = object.spec;
   template.metadata = {
@@ -35,6 +38,7 @@ const padded = (object) => {
 export const appWith = (replicas) => (i) => padded(deployment(`app-${i}`, replicas, 1, `v${randomInt(1e9)}`));
 const app = appWith(REPLICAS);
 export const nthJob = (i) => padded(job(`job-${i}`, 0));
+export const nthKeptJob = (i) => padded(job(`job-${i}`));
 export const nthNode = (i) => node(`node-${i}`);
 const secret = (i) => {
   // From 1 to 64 kB, most of them small.
