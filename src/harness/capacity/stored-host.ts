@@ -6,7 +6,7 @@ import { publishedSizing } from '../judge/plan/published-sizings.ts';
 import { MAX_DATABASE_BYTES } from '../judge/sizing.ts';
 import type { Host } from '../results/plan-limits.ts';
 import { fitsDefragmented } from './answer/host-actions.ts';
-import type { HostRows } from './answer/host-rows.ts';
+import { beforeShrinking, type HostRows } from './answer/host-rows.ts';
 import { earliestDueDay, isLacking, type Row } from './answer/row.ts';
 import { largerHost } from './limits/host-choice.ts';
 import { neededHost, needsLowerSnapshotCount, reservedBytes } from './limits/host.ts';
@@ -21,6 +21,7 @@ export function describeHost(parts: PlanParts, hostRows: HostRows): Host {
   // The rows of a host to order are for a shared one, but this field describes the host for etcd alone.
   const rows = isGiven ? [...hostRows.size, ...hostRows.disk] : [];
   const lacking = rows.filter(isLacking);
+  const shown = rows.map((row) => beforeShrinking(row, parts));
   const isUnverified = sharing !== undefined && axes.growth(axes.horizon).some((use) => lacksEvidence(use, sharing));
   const reserveBytes = reservedBytes(parts, 'tuned');
   const untunedReserveBytes = reservedBytes(parts, 'cluster');
@@ -32,12 +33,12 @@ export function describeHost(parts: PlanParts, hostRows: HostRows): Host {
     memoryBytes,
     isGiven,
     isShared: sharing !== undefined,
-    verdict: STATE_VERDICTS[answerState(rows)],
+    verdict: STATE_VERDICTS[answerState(shown)],
     reserveBytes,
     reserveCoversBytes: Math.max(0, Math.min(...coveredSizes)),
     hostCoversBytes: Number.isFinite(memoryLimitBytes) ? memoryLimitBytes : largestBytes,
     needsSnapshotCount: needsLowerSnapshotCount(parts),
-    shortfalls: listShortfalls(lacking),
+    shortfalls: listShortfalls(shown.filter(isLacking)),
     ...definedOf({
       untunedReserveBytes: untunedReserveBytes > reserveBytes ? untunedReserveBytes : undefined,
       isUnverified: isUnverified || undefined,

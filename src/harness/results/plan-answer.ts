@@ -27,6 +27,11 @@ const RowSchema = object({
     ),
   today: number.nullable().describe('The need with its margin, after --what-if. Null if no amount describes it.'),
   atHorizon: number.nullable().describe('The same at the horizon.'),
+  todayAfterSteps: number
+    .optional()
+    .describe(
+      'Today’s need for memory once the actions have made the database smaller. `atHorizon` assumes those too.',
+    ),
   worstCase: object({ today: number, atHorizon: number })
     .optional()
     .describe('The upper end of a need that depends on something unmeasured.'),
@@ -111,6 +116,12 @@ export const AnswerSchema = object({
   })
     .optional()
     .describe('A host of at most half the price or size of the one to order or to move to, if it lasts over a year.'),
+  hostAlternative: object({
+    id: z.enum(['prune-runs', 'free-unexplained']),
+    keptS: number.optional().describe('For prune-runs, the longest retention of finished runs that was found to fit.'),
+  })
+    .optional()
+    .describe('A change that makes the database small enough for the user’s hosts, instead of the action larger-host.'),
   sharedHost: HostChoiceSchema.optional().describe(
     'The host to order for etcd and the rest of the control plane. `host` has the one for etcd alone.',
   ),

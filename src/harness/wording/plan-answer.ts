@@ -8,7 +8,7 @@ import type { Answer, AnswerAction, AnswerResource } from '../results/plan-answe
 import { formatBytes, formatCount, formatMs, formatPercent, formatSeconds, pluralize } from '../format/figures.ts';
 import type { Resources } from '../results/run/index.ts';
 import { fitText } from './disk-models.ts';
-import { eventTtlCommand, toStoredRemedy } from './remedies.ts';
+import { eventTtlCommand, retentionFlags, toStoredRemedy } from './remedies.ts';
 import { listText, lookUpWording, type Wording } from './wording.ts';
 
 /** A managed cluster has no backup to read. Once its size is known, only its contents can say more. */
@@ -152,15 +152,15 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'purchase',
     text: 'Split the cluster, because Kubernetes does not support this size.',
   }),
-  'smaller-lists': ({ kind, hasRetention, eventTtlS, managed }) => {
+  'smaller-lists': ({ kind, retentionS, eventTtlS, managed }) => {
     const reason = 'so that lists finish before a compaction aborts them';
     const next = 'Then plan again. More vCPUs do not make a list faster.';
-    if (hasRetention)
+    if (retentionS !== undefined)
       return {
         id: 'longer-retention',
         kind: 'setting',
-        text: `Lengthen the retention, ${reason}. This makes the database larger, so plan with the new value first. If the quota is then too small, store fewer ${kind} or stop listing all of them.`,
-        command: '--auto-compaction-retention RETENTION',
+        text: `Lengthen the retention to ${formatSeconds(retentionS)}, ${reason}. This makes the database larger, so plan with the new value first. If the quota is then too small, store fewer ${kind} or stop listing all of them.`,
+        command: retentionFlags(retentionS),
       };
     if (eventTtlS !== undefined)
       return {

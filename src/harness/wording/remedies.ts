@@ -67,8 +67,8 @@ function fewerWritesText(remedy: Remedy): string {
   return `Find the clients that write ${remedy.kind} most often, and reduce these writes by ${share(remedy)} to free ${saving(remedy)}.${argoAdvice}`;
 }
 
-function retentionFlags({ needed }: Remedy): string {
-  return `--auto-compaction-mode=periodic --auto-compaction-retention=${formatRetention(needed!)}`;
+export function retentionFlags(retentionS: number): string {
+  return `--auto-compaction-mode=periodic --auto-compaction-retention=${formatRetention(retentionS)}`;
 }
 
 /** A step's text, and its command or setting if it has one. */
@@ -91,7 +91,10 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
   ],
   'auto-compact': (remedy) => {
     if (!remedy.isByApiserver)
-      return ['Enable auto-compaction on each member, so that the history stops growing.', retentionFlags(remedy)];
+      return [
+        'Enable auto-compaction on each member, so that the history stops growing.',
+        retentionFlags(remedy.needed!),
+      ];
     return remedy.managed
       ? ['Ask your provider to turn on kube-apiserver’s compaction, so that the history stops growing.']
       : [
@@ -101,7 +104,7 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
   },
   'shorter-retention': (remedy) => [
     `Shorten the retention on each member to save ${saving(remedy)} of history.`,
-    retentionFlags(remedy),
+    retentionFlags(remedy.needed!),
   ],
   'shorter-event-ttl': (remedy) => {
     const current = formatSeconds(remedy.measured ?? 3600);

@@ -209,7 +209,7 @@ it('opens the report with the state, a bar per row and the actions, and without 
   const [header] = /<header[^]*<\/header>/.exec(await render(result, 'html'));
   const text = header.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
   expect(text).toMatch(
-    /Short .* are short of quota, and also need hosts with more memory by .* ✗ Quota 2 GiB .* To do .* raise the quota .* m5.2xlarge.* \$420 per month/,
+    /Short .* are short of quota, and also need hosts with more memory before the change.* ✗ Quota 2 GiB .* To do .* raise the quota .* m5.2xlarge.* \$420 per month/,
   );
   expect(text).not.toMatch(/--\w/);
 });

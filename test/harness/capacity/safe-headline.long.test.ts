@@ -62,7 +62,7 @@ describe('the mark and the headline', () => {
 
   it.each([
     ['--nodes 100 --database-size 6GB --database-in-use 6GB --quota 8GiB', /a smaller database by/],
-    ['--nodes 500 --pods 20000 --growth 10% --months 36', /need a smaller database by/],
+    ['--nodes 500 --pods 20000 --growth 10% --months 36', /need more frequent compaction and a smaller database by/],
     [
       '--nodes 150 --distribution openshift --cpus 8 --memory 32GiB',
       /need hosts with more memory and vCPUs now \(estimated\)\. .* Assumes 2% growth per month and OpenShift’s sizing for a control-plane host\./,
@@ -493,7 +493,7 @@ describe('the lower snapshot count', () => {
   const ids = ({ answer }) => answer.actions.map(({ id }) => id);
 
   it.each([
-    ['--nodes 300 --jobs 100', true],
+    ['--nodes 350 --jobs 60', true],
     ['--nodes 500', undefined],
     ['--nodes 300 --growth 8%', undefined],
   ])('is no step for %s, whose larger host comes first and is large enough without it', async (load, onlySetting) => {
@@ -545,7 +545,7 @@ describe('the lower snapshot count', () => {
   });
 
   it('is not assumed by the reservation or an unchecked host, unless it is a step', async () => {
-    const options = '--nodes 120 --jobs 100 --disk gp3:50GiB';
+    const options = '--nodes 115 --jobs 100 --disk gp3:50GiB';
     const result = await plan(`${options} --cpus 4 --memory 16GiB`);
     const { reserveBytes, untunedReserveBytes } = result.host;
     expect(ids(result)).toEqual([]);

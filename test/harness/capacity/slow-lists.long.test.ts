@@ -61,6 +61,15 @@ it('passes with the retention that a tight row needs, and not before', async () 
   expect((await withRetention(Math.ceil(row(tight, 'listS').today))).verdict).toBe('pass');
 });
 
+it.each(['--auto-compaction-retention 60s', '--auto-compaction-mode revision --auto-compaction-retention 1000'])(
+  'passes with the retention that replaces %s, which covers the growth',
+  async (compaction) => {
+    const { answer } = await plan(`${MEDIUM} ${HOST} ${compaction}`);
+    const { command } = answer.actions.find(({ id }) => id === 'longer-retention');
+    expect((await plan(`${MEDIUM} ${HOST} ${command}`)).verdict).toBe('pass');
+  },
+);
+
 it('sizes the host for lists that are only tight, and does not pass its vCPUs without those that are short', async () => {
   const cpus = async (cpuCount, retention) =>
     row(

@@ -12,6 +12,8 @@ import type { PlanParts } from '../parts.ts';
 import { listActions } from './actions.ts';
 import { listAssumptions } from './assumptions.ts';
 import { findGuess } from './guess.ts';
+import { findHostAlternative } from './host-alternative.ts';
+import { unshrunkMemoryNeed } from './host-rows.ts';
 import { findJobLimit } from './job-limit.ts';
 import { readAmounts, type Row } from './row.ts';
 import { type Rows, shownRows } from './rows.ts';
@@ -35,6 +37,7 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
       cheaperVolume: findCheaperVolume(parts, rows),
       cheaperHost: cheaperHost(parts, rows),
       interimHost: interimHost(parts, rows, actions),
+      hostAlternative: findHostAlternative(parts, rows.host, actions),
       sharedHost: rows.host?.shared,
       jobLimit: findJobLimit(parts, rows),
       memoryLimitDatabaseBytes: memoryLimitBytes(parts, host),
@@ -43,9 +46,18 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
 }
 
 function toAnswerRow(row: Row): AnswerRow {
-  const { resource, state, has, basis, today, atHorizon, worstCase, day, needsOnlySetting } = row;
+  const { resource, state, has, basis, today, atHorizon, worstCase, day, needsOnlySetting, todayAfterSteps } = row;
   const dueDay = day !== null && row.dueDay < day ? row.dueDay : undefined;
-  return { resource, state, has, basis, today, atHorizon, day, ...definedOf({ worstCase, dueDay, needsOnlySetting }) };
+  return {
+    resource,
+    state,
+    has,
+    basis,
+    today,
+    atHorizon,
+    day,
+    ...definedOf({ todayAfterSteps, worstCase, dueDay, needsOnlySetting }),
+  };
 }
 
 /** The needs that have no row, because the user did not describe the disk or the host. */
@@ -57,7 +69,10 @@ function listUnchecked(parts: PlanParts, { volume, host }: Rows): Answer['notChe
   if (host.size.length === 0)
     needs.push(
       ['cpus', (use) => cpuNeed(use, sharing)],
-      ['memoryBytes', (use) => untunedMemoryNeed(use, sharing, Infinity)],
+      [
+        'memoryBytes',
+        (use) => Math.max(untunedMemoryNeed(use, sharing, Infinity), unshrunkMemoryNeed(parts, sharing, Infinity)),
+      ],
     );
   const unchecked = needs.map(([resource, need]) => ({ resource, need: readAmounts(need, parts).atHorizon }));
   return unchecked.length > 0 ? unchecked : undefined;

@@ -1,7 +1,8 @@
 /** The rows of the host: its memory, its vCPUs, and the limits that an instance sets on its volumes. */
 import type { Speed } from '../../../common/disk-models/index.ts';
-import { type Gauge, readState } from '../../judge/plan/gauges.ts';
-import { cpuGauge, memoryGauge, untunedMemoryNeed } from '../../judge/plan/host.ts';
+import { isAtLeast } from '../../judge/plan/answer.ts';
+import { type Gauge, readState, type Use } from '../../judge/plan/gauges.ts';
+import { cpuGauge, memoryGauge, type Sharing, untunedMemoryNeed } from '../../judge/plan/host.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import type { PlannedDisk } from '../limits/hardware.ts';
 import { newHost } from '../limits/host-choice.ts';
@@ -54,6 +55,34 @@ function readCpuRow(gauge: Gauge, basis: Row['basis'], parts: PlanParts): Row {
 function withOwnSnapshotCount(row: Row, parts: PlanParts): Row {
   const { isGiven, sharing, memoryBytes } = parts.host;
   return isGiven ? beforeSetting(row, (use) => untunedMemoryNeed(use, sharing, memoryBytes), parts) : row;
+}
+
+/** Today's uses before the steps that shrink the database. Empty unless such steps are due at once. */
+function unshrunkUses({ workloads, hardware }: PlanParts): readonly Use[] {
+  const shrinksNow = workloads.some(
+    ({ planned: { space } }) => space.due?.growth === 1 && space.due.steps.some(({ savesBytes }) => savesBytes > 0),
+  );
+  return shrinksNow ? hardware.axes.withoutSteps((cluster) => cluster) : [];
+}
+
+/** The memory that a host of `hostBytes` needs until those steps are done. Zero if there are none. */
+export function unshrunkMemoryNeed(parts: PlanParts, sharing: Sharing | undefined, hostBytes: number): number {
+  return Math.max(0, ...unshrunkUses(parts).map((use) => untunedMemoryNeed(use, sharing, hostBytes)));
+}
+
+/**
+ * The memory's actions are for the database after its steps, but the user's host must hold all of it until then. Any other row is returned
+ * unchanged.
+ */
+export function beforeShrinking(row: Row, parts: PlanParts): Row {
+  if (row.resource !== 'memoryBytes' || row.basis !== 'current' || row.today === null) return row;
+  const today = unshrunkMemoryNeed(parts, parts.host.sharing, row.has!);
+  if (today <= row.today) return row;
+  const shown = { ...row, today, todayAfterSteps: row.today };
+  if (today <= row.has!) return shown;
+  const state = readState([row.gauge!], unshrunkUses(parts)) === 'short' ? 'short' : 'tight';
+  const due = { dueDay: parts.forecast.today, needsOnlySetting: undefined };
+  return isAtLeast(state, row.state) ? { ...shown, ...due, state, day: due.dueDay } : { ...shown, ...due };
 }
 
 function readInstanceRows(parts: PlanParts, { offer }: PlannedDisk): Row[] {

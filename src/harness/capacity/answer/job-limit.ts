@@ -65,7 +65,7 @@ function assumedVolume(parts: PlanParts, rows: Rows): Gauge[] {
 }
 
 function searchJobs(gauges: readonly Gauge[], askedJobs: number, axes: Axes): JobLimit | undefined {
-  const usesWith = axes.jobsAfter(axes.horizon);
+  const usesWith = axes.jobsWithoutSteps;
   // Lists have no row while they fit.
   const findLacking = (jobs: number): Gauge | undefined =>
     [...gauges, LIST_GAUGE].find((gauge) => readState([gauge], usesWith(jobs)) !== 'fits');

@@ -6,7 +6,7 @@ import { judgeNetwork } from '../../judge/plan/network.ts';
 import { canChange } from '../../judge/plan/remedies.ts';
 import type { Plan } from '../../results/plan.ts';
 import { type Cluster, EVENTS } from '../estimate/cluster.ts';
-import { eventTtlForListsS, historyForListsS, isRetentionTooShort, maxListS, timeLists } from '../estimate/lists.ts';
+import { eventTtlForListsS, historyForListsS, maxListS, retentionForListsS, timeLists } from '../estimate/lists.ts';
 import type { WorkloadUse } from '../limits/reach.ts';
 import { maxBy } from '../order/covering.ts';
 import type { PlanParts } from '../parts.ts';
@@ -75,7 +75,7 @@ function listStep(cluster: Cluster, { options: { managed } }: PlanParts): Step {
   const { kind } = timeLists(cluster)[0]!;
   const canShortenTtl = kind === EVENTS && canChange('shorter-event-ttl', managed);
   const eventTtlS = canShortenTtl ? eventTtlForListsS(cluster) : undefined;
-  return { id: 'smaller-lists', kind, hasRetention: isRetentionTooShort(cluster), eventTtlS, managed };
+  return { id: 'smaller-lists', kind, retentionS: retentionForListsS(cluster), eventTtlS, managed };
 }
 
 function readRunLoad({ hardware: { axes, needs }, forecast }: PlanParts): OtherRow | undefined {

@@ -3,7 +3,7 @@ import { isAtLeast } from '../../judge/plan/answer.ts';
 import { RESOURCES } from '../../results/plan-terms.ts';
 import { plannedDisk } from '../limits/hardware.ts';
 import type { PlanParts } from '../parts.ts';
-import { type HostRows, readHostRows } from './host-rows.ts';
+import { beforeShrinking, type HostRows, readHostRows } from './host-rows.ts';
 import { type OtherRow, readOtherRows } from './other-rows.ts';
 import { type QuotaRow, readQuotaRow } from './quota-row.ts';
 import type { Row } from './row.ts';
@@ -32,8 +32,9 @@ export function allRows({ quota, volume, host, others }: Rows): Row[] {
 }
 
 /** The answer has one row per resource. The volume and the instance both limit the speed, and the worse limit is shown. */
-export function shownRows({ fullest }: PlanParts, rows: Rows): Row[] {
-  const all = allRows(rows);
+export function shownRows(parts: PlanParts, rows: Rows): Row[] {
+  const { fullest } = parts;
+  const all = allRows(rows).map((row) => beforeShrinking(row, parts));
   const isShown = (row: Row): boolean => {
     const rival = all.find((other) => other !== row && other.resource === row.resource);
     if (row.basis !== 'instance') return rival === undefined || !isAtLeast(rival.state, row.state);

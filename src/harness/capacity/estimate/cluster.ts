@@ -1,10 +1,11 @@
 /** The cluster model of a plan: its objects, their write rates, and its etcd configuration. */
-import { assumed, type Figure, type Input, measured, type Read } from './estimate.ts';
+import { assumed, type Figure, type Input, measured, type Read, readValue } from './estimate.ts';
 import { type Requests, scaleRequests } from './requests.ts';
 import type { CurrentDatabase } from '../../judge/sizing.ts';
 import { defaultSnapshotCount, isBefore36 } from '../../judge/wal.ts';
 import type { LoadObjects, Settings } from '../../results/run/index.ts';
 import type { Contents, Plan } from '../../results/plan.ts';
+import { sum } from '../../stats/index.ts';
 import { PODS_PER_NODE } from '../../workload/index.ts';
 import type { Compaction } from '../../results/current-state.ts';
 import { APISERVER_COMPACTION } from '../../judge/plan/compaction.ts';
@@ -179,7 +180,8 @@ export function resizeCluster(cluster: Cluster, size: Size, restFactor = 1): Clu
   return {
     ...cluster,
     nodes,
-    pods,
+    // Without a cluster around it, all pods are the workload's. Only a limited number of finished ones is kept.
+    pods: isWorkloadOnly(cluster) ? countPods({ kinds }) : pods,
     kinds,
     sizeFactor,
     ...(jobs && { jobs: { ...jobs, atOnce } }),
@@ -222,10 +224,17 @@ export function scaleNodes(cluster: Cluster, factor: number): Cluster {
     : resizeCluster(cluster, { nodes: factor * nodes, pods: factor * pods }, pods === 0 ? factor : 1);
 }
 
-/** Scales the jobs. Without a cluster around them, all pods are theirs. */
 export function scaleJobs(cluster: Cluster, factor: number): Cluster {
-  const pods = isWorkloadOnly(cluster) ? factor * cluster.pods : undefined;
-  return resizeCluster(cluster, { jobs: factor * cluster.jobs!.atOnce, pods });
+  return resizeCluster(cluster, { jobs: factor * cluster.jobs!.atOnce });
+}
+
+export function keptCount({ count, most = Infinity }: ObjectKind, read: Read): number {
+  return Math.min(most, count(read));
+}
+
+/** All stored pods. Unlike `Cluster.pods`, this includes those that a workload adds to a cluster. */
+export function countPods({ kinds }: Pick<Cluster, 'kinds'>): number {
+  return sum(kinds, (kind) => (kind.name === 'pods' ? keptCount(kind, readValue) : 0));
 }
 
 export function isWorkloadOnly({ kinds }: Cluster): boolean {

@@ -12,7 +12,9 @@ export function hasPipelines(cluster: Cluster): boolean {
   return hasAssumedSizes(cluster) || Boolean(cluster.jobs?.keptS);
 }
 
-export function withFewerFinished(cluster: Cluster, share: number): Cluster {
+/** The cluster if it keeps finished runs for at most `keptS`. */
+export function withRunsKeptFor(cluster: Cluster, keptS: number): Cluster {
+  const share = Math.min(1, keptS / (cluster.jobs?.keptS ?? 0));
   const kinds = cluster.kinds.map((kind): ObjectKind =>
     kind.isFinished ? { ...kind, count: (read) => share * kind.count(read) } : kind,
   );

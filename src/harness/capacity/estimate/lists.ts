@@ -54,10 +54,11 @@ function listCompactions({ compaction, otherCompaction }: Cluster): Compaction[]
   return otherCompaction ? [compaction, otherCompaction] : [compaction];
 }
 
-/** Whether a longer retention in etcd would let all lists finish. kube-apiserver's compactions do not depend on it. */
-export function isRetentionTooShort(cluster: Cluster): boolean {
+/** The retention in etcd that lets all lists finish, in whole minutes. Undefined if kube-apiserver compacts too often anyway. */
+export function retentionForListsS(cluster: Cluster): number | undefined {
   const neededS = historyForListsS(cluster);
-  return listCompactions(cluster).every((compaction) => compaction.mode !== 'interval' || compaction.everyS >= neededS);
+  const isEnough = listCompactions(cluster).every((each) => each.mode !== 'interval' || each.everyS >= neededS);
+  return isEnough ? 60 * Math.ceil(neededS / 60) : undefined;
 }
 
 /** The shortest recommended event TTL, if lists of events then finish in time, with the margin. */

@@ -6,11 +6,11 @@ import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { ASSUMED_DISK, MAINTENANCE_ERROR, maintenanceSeconds, type Operation } from '../../judge/maintenance.ts';
 import type { DiskSpeed, MaintainedDatabase, Maintenance } from '../../results/run/maintenance.ts';
 import { sum } from '../../stats/index.ts';
-import type { Cluster } from './cluster.ts';
+import { type Cluster, keptCount } from './cluster.ts';
 import type { SizedDisk } from '../order/disks.ts';
 import { estimate, measured, type Read, readValue } from './estimate.ts';
 import { withoutSlack } from './file-parts.ts';
-import { keptCount, modelDatabaseSize, type Overhead } from './needs.ts';
+import { modelDatabaseSize, type Overhead } from './needs.ts';
 
 const MODEL_ERROR = measured('maintenance model', 1, 'back-test on etcd 3.6.16', MAINTENANCE_ERROR);
 

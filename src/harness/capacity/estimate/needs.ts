@@ -8,6 +8,7 @@ import { assumed, estimate, type Figure, measured, readValue, type Read } from '
 import {
   COMPACT_EVERY_S,
   EVENTS,
+  keptCount,
   logEntriesInMemory,
   TYPICAL_MIX,
   type Cluster,
@@ -222,10 +223,6 @@ export function estimateUsage(cluster: Cluster, overhead = computeOverhead(clust
       };
     }),
   };
-}
-
-export function keptCount({ count, most = Infinity }: ObjectKind, read: Read): number {
-  return Math.min(most, count(read));
 }
 
 /** Raft proposals, each of which is an entry of the WAL. */

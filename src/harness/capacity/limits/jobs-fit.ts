@@ -1,5 +1,5 @@
 /** How many concurrent CI jobs a quota supports, and how much deleting finished runs sooner helps. */
-import { hasAssumedSizes, PRUNED_AFTER_S, withFewerFinished } from '../estimate/job-objects.ts';
+import { hasAssumedSizes, PRUNED_AFTER_S, withRunsKeptFor } from '../estimate/job-objects.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
 import { cappedHighEstimate, maxQuotaOf } from '../../judge/sizing.ts';
@@ -24,7 +24,7 @@ export function jobsFit(
   if (cluster.jobs === undefined || !cluster.kinds.some(({ growsWith }) => growsWith === 'jobs')) return undefined;
   const { atOnce, durationS, keptS = 0, parts } = cluster.jobs;
   const kept = withoutSlack(cluster);
-  const pruned = keptS > PRUNED_AFTER_S ? withFewerFinished(kept, PRUNED_AFTER_S / keptS) : undefined;
+  const pruned = keptS > PRUNED_AFTER_S ? withRunsKeptFor(kept, PRUNED_AFTER_S) : undefined;
   // Assumed sizes and parameters can be ten times too low, so the worst case is reported separately.
   const hasWideRange =
     hasAssumedSizes(cluster) || parts.some(({ assumedInputs = [] }) => assumedInputs.some(({ high }) => high > 1));

@@ -11,7 +11,7 @@ import type { Reach } from '../../results/plan-limits.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { firstTrue } from '../../stats/index.ts';
 import { worstDatabaseBytes } from '../estimate/assumed-size.ts';
-import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from '../estimate/cluster.ts';
+import { type Cluster, countPods, isWorkloadOnly, scaleAll, scaleJobs, scaleNodes } from '../estimate/cluster.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { listShare } from '../estimate/lists.ts';
 import { memoryUsage } from '../estimate/memory.ts';
@@ -48,10 +48,14 @@ export interface Axes {
   readonly ends: () => readonly WorkloadUse[];
   /** Like `growth`, without the free space in the database file. */
   readonly defragmented: Axis;
+  /** The uses of the cluster after `change`, if the steps that shrink the database are not taken. */
+  readonly withoutSteps: (change: (cluster: Cluster) => Cluster) => readonly WorkloadUse[];
   readonly nodes: Axis;
   readonly jobs: Axis;
   /** Today's jobs, with their use after the whole cluster has grown by `factor`. */
   readonly jobsAfter: (factor: number) => Axis;
+  /** The same at the horizon, without the steps that shrink the database. */
+  readonly jobsWithoutSteps: Axis;
 }
 
 /** The disks of a plan ask for the same sizes. */
@@ -90,8 +94,8 @@ export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedS
     }),
   );
   const withJobs = workloads.filter(({ tuned }) => tuned.jobs?.atOnce);
-  const jobsAfter = (factor: number): Axis =>
-    axis(withJobs, (cluster, jobs) => scaleAll(scaleJobs(withoutSlack(cluster), jobs / cluster.jobs!.atOnce), factor));
+  const jobsAfter = (factor: number, subjects = withJobs): Axis =>
+    axis(subjects, (cluster, jobs) => scaleAll(scaleJobs(withoutSlack(cluster), jobs / cluster.jobs!.atOnce), factor));
   const hasNodes = workloads.every(
     ({ tuned }) => tuned.nodes > 0 && tuned.hasKubernetes !== false && !isWorkloadOnly(tuned),
   );
@@ -102,10 +106,16 @@ export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedS
     growth,
     ends: () => [...growth(horizon), ...growth(1)],
     defragmented,
+    withoutSteps: (change) => workloads.map((workload) => describeUse(change, withoutSteps(workload), planned)),
     nodes: axis(workloads, (cluster, size) => scaleNodes(withoutSlack(cluster), size / (nodes || 1))),
     jobs: jobsAfter(1),
     jobsAfter,
+    jobsWithoutSteps: jobsAfter(horizon, withJobs.map(withoutSteps)),
   };
+}
+
+function withoutSteps(workload: SizedWorkload): SizedWorkload {
+  return { ...workload, stored: workload.tuned };
 }
 
 /** A volume must hold the user's own quota while that is enough, and then the recommended one. Undefined for a size that would get another plan. */
@@ -147,7 +157,7 @@ function describeUse(
     cluster,
     overhead,
     nodes: isWorkloadOnly(cluster) ? 0 : wholeCount(cluster.nodes),
-    pods: cluster.pods,
+    pods: () => countPods(held()),
     databaseBytes: () => expectedDatabaseBytes(cluster, overhead),
     mayFill(quotaBytes) {
       // An unknown quota may be raised to the maximum.

@@ -15,7 +15,7 @@ import { COMPACT_EVERY_S, scaleAll, type ObjectKind, EVENTS, scaleKind, type Clu
 import { readValue } from '../estimate/estimate.ts';
 import { inferEventTtlS, MIN_EVENT_TTL_S } from '../estimate/event-ttl.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
-import { PRUNED_AFTER_S, withFewerFinished } from '../estimate/job-objects.ts';
+import { PRUNED_AFTER_S, withRunsKeptFor } from '../estimate/job-objects.ts';
 import { historyForListsS } from '../estimate/lists.ts';
 import { type Overhead, estimateUsage, expectedDatabaseBytes } from '../estimate/needs.ts';
 import { SMALL_KINDS } from '../sources/observed.ts';
@@ -125,7 +125,7 @@ function changeKinds(
 
 /** The settings that this cluster's user can change, easiest first. One that is already low enough saves nothing. */
 function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Change[] {
-  const { compaction, eventTtlS, jobs, kinds, present } = cluster;
+  const { compaction, eventTtlS, kinds, present } = cluster;
   if (cluster.hasKubernetes === false) {
     const apply = (subject: Cluster): Cluster => withShorterRetention(subject, overhead, growth);
     return cluster.replacedCompaction ? [] : [{ id: 'shorter-retention', needed: retentionOf(apply(cluster)), apply }];
@@ -140,7 +140,7 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
       id: removalRemedy(runs.name),
       kind: runs.name,
       needed: PRUNED_AFTER_S,
-      apply: (subject) => withFewerFinished(subject, Math.min(1, PRUNED_AFTER_S / (jobs?.keptS ?? 0))),
+      apply: (subject) => withRunsKeptFor(subject, PRUNED_AFTER_S),
     },
     {
       id: 'shorter-event-ttl',

@@ -10,12 +10,11 @@ import {
 } from '../../judge/sizing.ts';
 import { APISERVER_COMPACTION, RETENTIONS_S } from '../../judge/plan/compaction.ts';
 import type { Sizing } from '../../results/run/index.ts';
-import { scaleAll, type Cluster } from '../estimate/cluster.ts';
+import { keptCount, scaleAll, type Cluster } from '../estimate/cluster.ts';
 import { currentState } from '../estimate/current-state.ts';
 import { readValue } from '../estimate/estimate.ts';
 import {
   databaseSize,
-  keptCount,
   modelWalWrites,
   type Overhead,
   computeOverhead,

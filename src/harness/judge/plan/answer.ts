@@ -57,7 +57,7 @@ export type Step =
     >
   | Ruling<
       'smaller-lists',
-      { kind: string; hasRetention: boolean; eventTtlS: number | undefined; managed: Remedy['managed'] }
+      { kind: string; retentionS: number | undefined; eventTtlS: number | undefined; managed: Remedy['managed'] }
     >
   | Ruling<'read-quota', { members: readonly string[] }>
   | Ruling<'test-network' | 'closer-members', { measured: number }>;

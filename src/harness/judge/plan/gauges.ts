@@ -11,7 +11,8 @@ export type MemoryUse = Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'li
 export interface Use {
   /** Whole nodes. Zero if unknown. */
   readonly nodes: number;
-  readonly pods: number;
+  /** Includes the pods of a workload, also the finished ones. */
+  readonly pods: () => number;
   readonly databaseBytes: () => number;
   /** Whether the high estimate could fill this quota, if this is the load at the horizon. */
   readonly mayFill: (quotaBytes: number) => boolean;

@@ -37,7 +37,7 @@ function sharedMemory(use: Use, sharing: Sharing | undefined): Record<'minBytes'
     return { minBytes: bytes, neededBytes: (bytes * growth) / APISERVER_SHARE };
   }
   // k3s runs its components in one process, which only its own table describes.
-  const minBytes = sharing === undefined || sharing.distribution === 'k3s' ? 0 : controlPlaneBytes(use.pods);
+  const minBytes = sharing === undefined || sharing.distribution === 'k3s' ? 0 : controlPlaneBytes(use.pods());
   return { minBytes, neededBytes: CONTROL_PLANE_MARGIN * minBytes };
 }
 

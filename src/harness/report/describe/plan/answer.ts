@@ -88,9 +88,11 @@ function tunedText({ answer: { rows, actions } }: AnsweredPlan, isSummary: boole
   return (!isSummary || isStepEarlier) && 'The needs in the table assume the lower snapshot count.';
 }
 
-function unfreedText({ outlook, answer }: AnsweredPlan): string | false {
+function unfreedText({ outlook, answer }: AnsweredPlan, isSummary: boolean): string | false {
+  if (answer.rows.some(({ todayAfterSteps }) => todayAfterSteps !== undefined))
+    return 'The quota’s row and today’s memory show the need without the steps, and the rest assumes them.';
   const frees = outlook.steps.some(({ savesBytes }) => savesBytes > 0) && answer.rows[0]!.atHorizon !== null;
-  return frees && 'The quota’s row shows the need without the steps, and the other rows assume them.';
+  return frees && !isSummary && 'The quota’s row shows the need without the steps, and the other rows assume them.';
 }
 
 export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean, isSummary = false): Blocks {
@@ -108,7 +110,7 @@ export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: b
           [
             earlyText(plan),
             tunedText(plan, isSummary),
-            !isSummary && unfreedText(plan),
+            unfreedText(plan, isSummary),
             hasCommands && stepsNote(plan, isSummary),
           ],
           ' ',

@@ -62,7 +62,10 @@ function needRow(plan: AnsweredPlan, row: AnswerRow): NeedRow {
     amounts: [{ text: has }, ...(hasGrowth ? [{ text: today }] : []), lastNeed],
     share: isLatency(row)
       ? fractionOf(row.has, row.today ?? undefined)
-      : fractionOf(row.atHorizon, row.has ?? undefined),
+      : fractionOf(
+          row.todayAfterSteps ? Math.max(row.today!, row.atHorizon ?? 0) : row.atHorizon,
+          row.has ?? undefined,
+        ),
     state: withAside(stateText(row, from), stateReason(plan, row)),
   };
 }

@@ -3,7 +3,7 @@ import { isAtLeast } from '../../../judge/plan/answer.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
+import { formatBytes, formatCount, formatMonth, formatSeconds, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
 import { findAction, findRow, hasAction, isOrder, omitsLists, shrinksNow } from './coverage.ts';
@@ -25,7 +25,14 @@ export function withSettingText({ host }: Plan): string {
 
 export function beforeBuyingText(plan: Plan): string | undefined {
   const buysHosts = isOrder(plan) || hasAction(plan, 'larger-host');
-  return buysHosts && omitsLists(plan) ? 'Before you buy hosts, fix the lists and plan again.' : undefined;
+  return buysHosts && omitsLists(plan) ? 'Before you buy hosts, fix the lists and plan again.' : keepHostsText(plan);
+}
+
+/** What can replace a move to larger hosts. */
+export function keepHostsText({ answer }: Plan): string | undefined {
+  const { id, keptS } = answer?.hostAlternative ?? {};
+  if (id === 'prune-runs') return `To keep your hosts instead, delete finished runs after ${formatSeconds(keptS!)}.`;
+  return id && 'Before you buy hosts, compact and defragment, and plan again: yours may then be large enough.';
 }
 
 function lacksMemory(plan: Plan): boolean {

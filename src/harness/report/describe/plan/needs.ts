@@ -3,7 +3,8 @@ import { isAtLeast } from '../../../judge/plan/answer.ts';
 import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { findAction, hasAction, isHostRow } from './coverage.ts';
+import { findAction, hasAction, isHostRow, shrinksNow } from './coverage.ts';
+import { isDueNow } from './growth.ts';
 
 /** What a row that has an amount is short of, and what it then needs. */
 const AMOUNTS: Readonly<Partial<Record<AnswerResource, readonly [noun: string, need: string]>>> = {
@@ -30,9 +31,11 @@ function nounsText(rows: readonly Named[]): string {
 
 /** `quota (fix: a shorter retention) and IOPS`. More of the resource is the remedy that goes without saying. */
 export function shortagesText(plan: AnsweredPlan, rows: readonly AnswerRow[]): string {
-  const texts = rows.map((row) => {
-    const remedy = needsText(plan, row);
-    return remedy === AMOUNTS[row.resource]![1] ? nounOf(row)! : `${nounOf(row)!} (fix: ${remedy})`;
+  const remedies = rows.map((row) => needsText(plan, row));
+  const texts = rows.map((row, i) => {
+    const remedy = remedies[i]!;
+    if (remedy === AMOUNTS[row.resource]![1]) return nounOf(row)!;
+    return `${nounOf(row)!} (${remedy === remedies[i - 1] ? 'same fix' : `fix: ${remedy}`})`;
   });
   return distinctText(texts);
 }
@@ -58,6 +61,15 @@ function snapshotCountNeed(plan: AnsweredPlan): string {
 
 const SMALLER_DATABASE = 'a smaller database';
 
+/** The steps that make a database store less, by the code of their action. Any other is a removal of objects. */
+const REDUCTIONS: Readonly<Partial<Record<string, string>>> = {
+  'prune-tekton': 'fewer finished runs',
+  'prune-argo': 'fewer finished runs',
+  'shorter-event-ttl': 'a shorter event TTL',
+  'compact-sooner': 'more frequent compaction',
+  'move-events': 'a second etcd for events',
+};
+
 /** What resolves a row. The quota can take several steps, each with its own date. */
 function listNeeds(plan: AnsweredPlan, row: AnswerRow): DatedNeed[] {
   // A search for objects to remove is a change too. A new cluster starts with the quota of its row.
@@ -65,6 +77,7 @@ function listNeeds(plan: AnsweredPlan, row: AnswerRow): DatedNeed[] {
     id === 'find-objects' || (kind !== 'measurement' && !(id === 'raise-quota' && row.basis === 'recommended'));
   const changes = plan.answer.actions.filter((action) => action.resource === row.resource && isChange(action));
   if (row.resource === 'quotaBytes' && changes.length > 0) return listQuotaNeeds(plan, changes);
+  if (awaitsSmallerDatabase(row)) return listShrinkingNeeds(plan);
   const day = dueDay(row);
   if (row.needsOnlySetting) return [{ need: snapshotCountNeed(plan), day }];
   const isFileTooLarge = changes.some(({ id }) => id === 'shrink-file');
@@ -74,16 +87,28 @@ function listNeeds(plan: AnsweredPlan, row: AnswerRow): DatedNeed[] {
 function listQuotaNeeds(plan: AnsweredPlan, changes: readonly AnswerAction[]): DatedNeed[] {
   const steps = changes.filter(({ id }) => id !== 'larger-tier' || changes.length === 1);
   const nameOf = (id: string): string =>
-    id === 'snapshot-count' ? snapshotCountNeed(plan) : (CHANGES[id] ?? SMALLER_DATABASE);
+    id === 'snapshot-count' ? snapshotCountNeed(plan) : (CHANGES[id] ?? REDUCTIONS[id] ?? SMALLER_DATABASE);
   const needs = steps.map(({ id, isConditional, day }) => ({
     need: `${isConditional ? 'possibly ' : ''}${nameOf(id)}`,
     day,
   }));
   // Reclaiming space is then only the first of the steps that shrink the database.
-  const shrinks = needs.some(({ need }) => need === SMALLER_DATABASE);
+  const shrinks = needs.some(({ need }) => [SMALLER_DATABASE, ...Object.values(REDUCTIONS)].includes(need));
   const main = shrinks ? needs.filter(({ need }) => !need.endsWith('defragmentation')) : needs;
   if (steps.length === changes.length || !doesTierLast(plan)) return main;
   return [{ need: `${distinctText(main.map(({ need }) => need))} or ${CHANGES['larger-tier']}`, day: steps[0]!.day }];
+}
+
+/** Whether the memory lacks its margin today, before the steps that shrink the database. */
+function awaitsSmallerDatabase({ has, today, todayAfterSteps }: AnswerRow): boolean {
+  return todayAfterSteps !== undefined && today! > has!;
+}
+
+/** With several workloads, the plan lists the steps of only one. */
+function listShrinkingNeeds(plan: AnsweredPlan): DatedNeed[] {
+  const shrinking = plan.outlook.steps.filter(({ savesBytes }) => savesBytes > 0);
+  const changes = plan.answer.actions.filter(({ id }) => shrinking.some((step) => step.id === id));
+  return shrinksNow(plan) ? listQuotaNeeds(plan, changes) : [{ need: SMALLER_DATABASE, day: plan.horizon.from }];
 }
 
 /** A larger tier replaces the other steps only if it lasts through the horizon. */
@@ -93,8 +118,15 @@ function doesTierLast({ outlook, horizon }: AnsweredPlan): boolean {
   );
 }
 
+/** What ends a shortage that has begun. A step that is only needed later has its own date. */
+function listFirstNeeds(plan: AnsweredPlan, row: AnswerRow): string[] {
+  const needs = listNeeds(plan, row);
+  const first = needs.filter(({ day }) => isDueNow(plan, day));
+  return (first.length > 0 ? first : needs).map(({ need }) => need);
+}
+
 export function needsText(plan: AnsweredPlan, row: AnswerRow): string {
-  return distinctText(listNeeds(plan, row).map(({ need }) => need));
+  return distinctText(listFirstNeeds(plan, row));
 }
 
 function distinctText(texts: readonly string[]): string {
@@ -118,9 +150,11 @@ export interface DatedNeed {
 /** Earliest first. A shortage that has begun is left out, because the headline states it as such. */
 export function listDatedNeeds(plan: AnsweredPlan, rows: readonly AnswerRow[]): DatedNeed[] {
   const moved = rows.filter((row) => isResolvedByMove(plan, row));
+  const stated = rows.filter((row) => isShortToday(plan, row)).flatMap((row) => listFirstNeeds(plan, row));
   const ofRows = rows
-    .filter((row) => !isShortToday(plan, row) && !moved.includes(row))
-    .flatMap((row) => listNeeds(plan, row));
+    .filter((row) => !moved.includes(row) || awaitsSmallerDatabase(row))
+    .flatMap((row) => listNeeds(plan, row))
+    .filter(({ need }) => !stated.includes(need));
   const all = [...ofRows, ...listStepsWithoutRow(plan, rows), ...describeMove(plan, moved)];
   // Within a month, the hosts stay last, so that no other need reads as one of their properties.
   all.sort((a, b) => a.day.slice(0, 7).localeCompare(b.day.slice(0, 7)));
@@ -129,6 +163,7 @@ export function listDatedNeeds(plan: AnsweredPlan, rows: readonly AnswerRow[]): 
 
 /** A row that only needs the lower snapshot count gets its memory from the move, unless that setting is a step too. */
 function isResolvedByMove(plan: AnsweredPlan, row: AnswerRow): boolean {
+  if (awaitsSmallerDatabase(row)) return findAction(plan, 'larger-host')?.resource === row.resource;
   const isSet = findAction(plan, 'snapshot-count')?.resource === row.resource;
   return hasAction(plan, 'larger-host') && isHostRow(row) && !(row.needsOnlySetting && isSet);
 }
@@ -143,7 +178,7 @@ function listLaterRows(plan: AnsweredPlan, moved: readonly AnswerRow[]): AnswerR
 function describeMove(plan: AnsweredPlan, moved: readonly AnswerRow[]): DatedNeed[] {
   const later = listLaterRows(plan, moved);
   const due = moved.filter((row) => !later.includes(row));
-  if (due.every((row) => isShortToday(plan, row))) return [];
+  if (due.every((row) => isShortToday(plan, row) && !awaitsSmallerDatabase(row))) return [];
   return [{ need: `hosts with more ${nounsText(due)}`, day: findAction(plan, 'larger-host')!.day }];
 }
 

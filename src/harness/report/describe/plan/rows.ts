@@ -17,6 +17,7 @@ import { joined, midSentence } from '../phrases.ts';
 import { hostText, roundedMoney } from './cost.ts';
 import { coversDisk, isOrder } from './coverage.ts';
 import { growthFactor, isDueNow } from './growth.ts';
+import { keepHostsText } from './host.ts';
 import { formatAvailable, formatResource } from './volume.ts';
 
 export function hasAnswer<Of extends Plan>(plan: Of): plan is Of & AnsweredPlan {
@@ -136,6 +137,7 @@ export function actionText(plan: AnsweredPlan, action: AnswerAction): string {
     addedPricePerMonth !== undefined && priceText(plan, addedPricePerMonth),
     id === 'larger-host' && interimText(plan),
     id === 'larger-host' && fewerListsText(plan),
+    id === 'larger-host' && keepHostsText(plan),
   ];
   return joined(sentences, ' ');
 }
