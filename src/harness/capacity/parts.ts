@@ -8,6 +8,7 @@ import { isBefore36 } from '../judge/wal.ts';
 import type { Answer } from '../results/plan-answer.ts';
 import { DEFAULT_HORIZON } from './defaults.ts';
 import { type Cluster, isWorkloadOnly, scaleAll } from './estimate/cluster.ts';
+import { RUN_RETENTIONS_S } from './estimate/job-objects.ts';
 import type { Forecast } from './limits/forecast.ts';
 import { type Hardware, volumeBytes } from './limits/hardware.ts';
 import { type PlannedHost, resolveHost, savesHostSize } from './limits/host.ts';
@@ -41,13 +42,34 @@ export interface PlanParts {
   readonly judgesDisk: boolean;
 }
 
-/** Settings are free, so a lower snapshot count comes before more memory, and the user's own quota before a larger volume. */
+/** A step that deletes finished runs anyway deletes them soon enough for the user's hosts, if any retention is. */
 export function computeParts(options: PlanOptions): PlanParts {
+  const parts = sizeWithSettings(options);
+  const keptS = prunedAfterS(parts);
+  if (keptS === undefined || !needsMoreMemory(parts)) return parts;
+  for (const maxKeptS of RUN_RETENTIONS_S.filter((seconds) => seconds < keptS)) {
+    const pruned = sizeWithSettings(withClusterFields(options, { maxKeptS }));
+    if (!needsMoreMemory(pruned)) return pruned;
+  }
+  return parts;
+}
+
+/** The retention that a step sets for finished runs. */
+export function prunedAfterS({ fullest }: PlanParts): number | undefined {
+  return fullest.quota.recovery?.steps.find(({ id }) => id.startsWith('prune-'))?.needed;
+}
+
+function withClusterFields(options: PlanOptions, fields: Partial<Cluster>): PlanOptions {
+  const otherWorkloads = (options.otherWorkloads ?? []).map((cluster) => ({ ...cluster, ...fields }));
+  return { ...options, cluster: { ...options.cluster, ...fields }, otherWorkloads };
+}
+
+/** Settings are free, so a lower snapshot count comes before more memory, and the user's own quota before a larger volume. */
+function sizeWithSettings(options: PlanOptions): PlanParts {
   const parts = sizeParts(options);
   const lacks = { lacksMemory: lacksMemory(parts), lacksSpace: lacksSpace(parts) };
   if (!lacks.lacksMemory && !lacks.lacksSpace) return parts;
-  const otherWorkloads = (options.otherWorkloads ?? []).map((cluster) => ({ ...cluster, ...lacks }));
-  const resized = sizeParts({ ...options, cluster: { ...options.cluster, ...lacks }, otherWorkloads });
+  const resized = sizeParts(withClusterFields(options, lacks));
   return { ...resized, advisedSizing: lacks.lacksSpace ? parts.advisedSizing : resized.advisedSizing };
 }
 
@@ -58,8 +80,12 @@ function lacksMemory(parts: PlanParts): boolean {
   if (!workloads.some(canSave)) return false;
   const uses = hardware.axes.growth(hardware.axes.horizon);
   if (isOrder) return savesHostSize(uses, parts.question.nodes === undefined ? undefined : host.controlPlane);
+  return needsMoreMemory(parts);
+}
+
+function needsMoreMemory({ host, hardware: { axes } }: PlanParts): boolean {
   const { has, need } = host.gauges.memory;
-  return host.isGiven && uses.some((use) => need!(use) > has);
+  return host.isGiven && axes.growth(axes.horizon).some((use) => need!(use) > has);
 }
 
 /** Whether a volume is too small only for a quota that the database does not need. */

@@ -61,6 +61,8 @@ export interface PlanOptions {
   readonly withLongJobs?: (() => PlanOptions) | undefined;
   /** The same options with `--set jobs`. Set only if that switches a profile to another workload. */
   readonly withJobsSet?: (() => PlanOptions) | undefined;
+  /** The same options with each shorter retention of finished runs, longest first. */
+  readonly withFewerRuns?: readonly { readonly keptS: number; readonly options: () => PlanOptions }[];
   /** The result of a run's knee search for this cluster. */
   readonly headroom?: Headroom | undefined;
 }

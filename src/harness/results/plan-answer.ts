@@ -67,7 +67,9 @@ const GuessSchema = object({
   input: z.enum(['job-duration', 'growth']),
   assumed: number.describe('The default: seconds per job, or the growth per month as a share.'),
   tried: number.describe('The other value, in the same unit. The remaining fields are those of the plan with it.'),
-  open: listOf(RowSchema.pick({ resource: true, state: true, basis: true })).describe('The rows that do not fit.'),
+  open: listOf(RowSchema.pick({ resource: true, state: true, basis: true, needsOnlySetting: true })).describe(
+    'The rows that do not fit.',
+  ),
   addedPricePerMonth: number.optional().describe('The cost of the purchases. Absent if unknown, or if there are none.'),
   host: HostChoiceSchema.optional().describe('The host to order or to move to.'),
   orderPricePerMonth: number.optional().describe('The cost of the hosts and volumes to order. Absent if unknown.'),
@@ -106,7 +108,9 @@ export const AnswerSchema = object({
     isLessDurable: flag,
   })
     .optional()
-    .describe('A volume of at most half the price that passes too. Set only if the user’s volume fits.'),
+    .describe(
+      'A volume that passes at half the price or less if the user’s volume fits, or at a lower price if that one needs a probe.',
+    ),
   cheaperHost: HostChoiceSchema.optional().describe(
     'A host that costs less than the one to order and fits too, but lacks the disk throughput for fast maintenance.',
   ),

@@ -205,10 +205,13 @@ describe('a headline that is quoted alone', () => {
       '--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB',
       /\(estimated\)\. First check the database’s size, which is estimated at 1\.24 GiB today\. Assumes jobs of 20 s and no Job controller rate limit \(the default one lowers the load\)\./,
     ],
-    ['--nodes 30 --jobs 40 --set system=argo --quota 8GiB', /Assumes that you delete finished runs after 60 min\./],
-    ['--nodes 30 --jobs 40 --set system=argo --disk gp3,io2', /Assumes that you delete finished runs/],
     [
-      '--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h',
+      '--nodes 30 --jobs 40 --set system=argo --quota 8GiB',
+      /Assumes jobs of 15 min and that you delete finished runs after 60 min\./,
+    ],
+    ['--nodes 30 --jobs 40 --set system=argo --disk gp3,io2', /Assumes .*that you delete finished runs/],
+    [
+      '--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h --set job-duration=15m',
       /measured\)\. The disk and the host were not checked\.$/,
     ],
     ['--object configs=80000:2kB:40/s --provider aws', /and start etcd with auto-compaction\. Reserve/],
@@ -330,7 +333,9 @@ describe('a headline that is quoted alone', () => {
     expect(await measurement('--nodes 3000')).toBe('--database-size SIZE');
     const known = '--nodes 300 --what-if nodes=600 --database-size';
     expect(await measurement(`${known} 2.2GiB`)).toBe('--apiserver KUBECONFIG');
-    expect((await plan(`--provider gke ${known} 3.5GiB --growth 0%`)).text).toMatch(/a measurement before the change/);
+    expect((await plan(`--provider gke ${known} 3.5GiB --growth 0%`)).text).toMatch(
+      /contents need a check before the change/,
+    );
   });
 
   it('says that longer jobs would not avoid a step', async () => {
@@ -351,7 +356,7 @@ describe('a headline that is quoted alone', () => {
     async (host) => {
       const result = await plan(`--profile event-flood --set events-per-second=2500/s --quota 8GiB ${host}`);
       expect(result.host.reserveBytes).toBeLessThan(result.databaseBytes.value);
-      expect(result.text).toContain('Once the database is smaller, reserve');
+      expect(result.text).toMatch(/Once the database is smaller, (on the new hosts, )?reserve/);
     },
   );
 
@@ -861,4 +866,24 @@ describe('a limit', () => {
     const result = await plan('--nodes 50 --pods 1500 --object secrets=5000:10kB --what-if nodes=200 --growth 0');
     expect(deciding(result)).toEqual([expect.stringMatching(/^The change adds no .*secrets/)]);
   });
+});
+
+it('names the default duration of a pipeline’s jobs, because shorter ones store more', async () => {
+  const options = '--nodes 30 --jobs 100 --set system=argo --provider aws';
+  expect((await plan(options)).text).toMatch(/Assumes jobs of 15 min/);
+  expect((await plan(`${options} --set job-duration=20m`)).text).not.toMatch(/jobs of/);
+});
+
+it('says that only a setting is needed without growth, rather than more memory', async () => {
+  const options = '--nodes 50 --jobs 200 --set system=tekton --set job-duration=8m --instance m6i.xlarge --quota 8GiB';
+  expect(await summary(await plan(options))).toContain('Without growth, a lower snapshot count is still needed.');
+  expect(row(await plan(`${options} --growth 0%`), 'memoryBytes').needsOnlySetting).toBe(true);
+});
+
+it('names a cheaper volume that passes, if the user’s needs a probe', async () => {
+  const options = '--nodes 60 --cpus 4 --memory 8GiB';
+  const { verdict, text, answer } = await plan(`${options} --disk gp2:100GiB`);
+  expect(verdict).toBe('inconclusive');
+  expect(text).toMatch(/Alternatively, volumes of gp3:100GiB\S* would be sufficient, and save \$6 per month/);
+  expect((await plan(`${options} --disk ${answer.cheaperVolume.name}`)).verdict).toBe('pass');
 });

@@ -32,7 +32,9 @@ describe('steps that shrink the database at once', () => {
   });
 
   it('are the fix for the memory that today’s database lacks', async () => {
-    const result = await plan(`${TEKTON} --set jobs=500 --set keep-finished=72h --quota 8GiB --cpus 8 --memory 16GiB`);
+    const result = await plan(
+      `${TEKTON} --set jobs=500 --set keep-finished=72h --quota 8GiB --cpus 8 --memory 24GiB --dedicated-host`,
+    );
     expect(result.text).toMatch(/are short of quota \(fix: fewer finished runs\) and memory \(same fix\)/);
     expect(ids(result)).not.toContain('larger-host');
     expect(await summary(result)).toContain('today’s memory show the need without the steps');
@@ -44,10 +46,69 @@ describe('steps that shrink the database at once', () => {
     expect(result.host.next.memoryBytes).toBeLessThan(memory(result).today);
   });
 
+  it('leave a host short whose need is that of a published sizing', async () => {
+    const result = await plan(`${FRAGMENTED} --distribution openshift --cpus 16 --memory 8GiB --quota 8GiB`);
+    expect(memory(result).state).toBe('short');
+  });
+
+  it('are named once for a host that is tight until then, and give no job limit', async () => {
+    const result = await plan(`${FRAGMENTED} --quota 8GiB --jobs 200 --cpus 8 --memory 16GiB`);
+    expect(result.text).toContain(
+      'needs a defragmentation now. The cluster is tight on memory until the database is smaller',
+    );
+    expect(result.answer.jobLimit).toBeUndefined();
+    expect(await render(result, 'csv')).toMatch(/^Host memory,.*defragment/m);
+  });
+
   it('do not lower the need of a host that was not checked', async () => {
     const { answer } = await plan(`${FRAGMENTED} --quota 8GiB`);
     const { need } = answer.notChecked.find(({ resource }) => resource === 'memoryBytes');
     expect(memory(await plan(`${FRAGMENTED} --quota 8GiB --cpus 8 --memory ${need}`)).state).toBe('fits');
+  });
+});
+
+describe('the deletion of finished runs', () => {
+  const retention = ({ answer }) => /^Delete finished runs after (.*?) to free/.exec(answer.actions[0].text)[1];
+
+  it('keeps them as long as the quota allows, and the next plan agrees on the size and the memory', async () => {
+    const options = `${TEKTON.replace('tekton', 'argo')} --set jobs=600 --quota 8GiB --cpus 4 --memory 32GiB --etcd-version 3.6`;
+    const result = await plan(`${options} --set keep-finished=24h`);
+    expect(retention(result)).toBe('6 h');
+    const next = await plan(`${options} --set keep-finished=6h`);
+    expect(ids(next)).toEqual([]);
+    expect(result.order.databaseBytes.value / next.order.databaseBytes.value).toBeCloseTo(1, 2);
+    expect(result.host.reserveBytes).toBeGreaterThanOrEqual(next.host.reserveBytes);
+  });
+
+  it('comes sooner if that saves larger hosts', async () => {
+    const options = `${TEKTON} --set jobs=500 --quota 8GiB --cpus 8 --dedicated-host --etcd-version 3.6 --memory`;
+    const [large, small] = await Promise.all(
+      ['64GiB', '12GiB'].map((size) => plan(`${options} ${size} --set keep-finished=72h`)),
+    );
+    expect([retention(large), retention(small), ids(small)]).toEqual(['6 h', '60 min', ['prune-tekton']]);
+    expect(ids(await plan(`${options} 12GiB --set keep-finished=60m`))).toEqual([]);
+  });
+
+  it('leaves the memory for the pods that finish until it is due', async () => {
+    const options = `${TEKTON.replace('15kB', '150kB')} --set jobs=30 --quota 8GiB --cpus 8 --memory 64GiB --growth 20% --months 12`;
+    const [shared, alone] = await Promise.all(
+      ['', ' --dedicated-host'].map((flag) => plan(`${options} --set keep-finished=24h${flag}`)),
+    );
+    expect(shared.answer.actions[0].day > shared.horizon.from).toBe(true);
+    // Twice the memory of 12,500 pods.
+    expect(memory(shared).atHorizon - memory(alone).atHorizon).toBeGreaterThan(6.4 * GIB);
+  });
+
+  it('is followed by a shorter event TTL rather than a second etcd, however large the database was', async () => {
+    const options = '--nodes 50 --jobs 600 --set system=tekton --set job-duration=5m --quota 8GiB';
+    const result = await plan(`${options} --set keep-finished=24h`);
+    expect(retention(result)).toBe('5 min');
+    expect(ids(result)).toEqual(['prune-tekton', 'shorter-event-ttl', 'compact-sooner', 'measure-database']);
+  });
+
+  it('is no reason to doubt object sizes that the user has set', async () => {
+    const result = await plan(`${TEKTON} --nodes 50 --set jobs=250 --set keep-finished=12h --quota 8GiB`);
+    expect([result.verdict, result.order.assumedSize]).toEqual(['pass', undefined]);
   });
 });
 
@@ -92,6 +153,15 @@ describe('instead of larger hosts', () => {
     expect(ids(await withRuns(longer, host))).toContain('larger-host');
   });
 
+  it('names a retention that also holds after growth, and without a setting that is no step', async () => {
+    const options =
+      '--set system=argo --set job-duration=30m --set jobs=600 --instance r6i.large --quota 8GiB --distribution rke2';
+    const result = await plan(`${options} --set keep-finished=24h`);
+    expect(result.answer.hostAlternative).toEqual({ id: 'prune-runs', keptS: 3600 });
+    expect(ids(await plan(`${options} --set keep-finished=6h`))).toContain('larger-host');
+    expect(ids(result)).toEqual(expect.arrayContaining(ids(await plan(`${options} --set keep-finished=1h`))));
+  });
+
   it('names no retention if the vCPUs are too few anyway', async () => {
     const result = await withRuns('24h', '--quota 8GiB --cpus 1 --memory 16GiB --etcd-version 3.6');
     expect([ids(result).includes('larger-host'), result.answer.hostAlternative]).toEqual([true, undefined]);
@@ -104,4 +174,9 @@ describe('instead of larger hosts', () => {
     const larger = await plan(`--nodes 900 --database-size 5000MiB ${HOST}`);
     expect([ids(larger).includes('larger-host'), larger.answer.hostAlternative]).toEqual([true, undefined]);
   });
+});
+
+it('counts all pods of a cluster for the control plane, even if --object has fewer', async () => {
+  const result = await plan('--nodes 500 --object pods=100:5kB --cpus 8 --memory 8GiB --etcd-version 3.6 --quota 8GiB');
+  expect(memory(result).state).toBe('tight');
 });

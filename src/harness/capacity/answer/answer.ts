@@ -1,6 +1,6 @@
 /** Builds a plan's answer from its rows: their actions, their limits and their assumptions. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { type Action, answerState, type DecidedAnswer } from '../../judge/plan/answer.ts';
+import { type Action, answerState, type DecidedAnswer, isAtLeast } from '../../judge/plan/answer.ts';
 import { cpuNeed, untunedMemoryNeed } from '../../judge/plan/host.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
 import type { Answer, AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
@@ -37,7 +37,7 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
       cheaperVolume: findCheaperVolume(parts, rows),
       cheaperHost: cheaperHost(parts, rows),
       interimHost: interimHost(parts, rows, actions),
-      hostAlternative: findHostAlternative(parts, rows.host, actions),
+      hostAlternative: findHostAlternative(parts, rows, actions),
       sharedHost: rows.host?.shared,
       jobLimit: findJobLimit(parts, rows),
       memoryLimitDatabaseBytes: memoryLimitBytes(parts, host),
@@ -85,8 +85,8 @@ function findOptionalQuota({ advisedSizing }: PlanParts, { quota }: Rows): Answe
 
 /** While the quota is in doubt, so is the volume that the database needs. */
 function findCheaperVolume({ hardware }: PlanParts, { quota, volume }: Rows): Answer['cheaperVolume'] {
-  const fits = volume !== undefined && [quota, ...volume.rows].every(({ state }) => state === 'fits');
-  return fits ? hardware.cheaperVolume() : undefined;
+  const mayFit = quota.state === 'fits' && volume?.rows.every(({ state }) => !isAtLeast(state, 'tight'));
+  return mayFit ? hardware.cheaperVolume() : undefined;
 }
 
 function cheaperHost({ isOrder, hardware, host }: PlanParts, rows: Rows): Answer['cheaperHost'] {

@@ -104,17 +104,14 @@ function* aboutJobs(parts: PlanParts, actions: readonly Action[]): Generator<Ass
   const { assumedSize } = parts.hardware.needs.order;
   const cluster = mainCluster(parts);
   const { jobs } = cluster;
+  // Tekton and Argo delete nothing by default, and shorter runs store more. A measurement of the pipelines covers both.
+  const isDeciding = hasPipelines(cluster) && actions.every(({ id }) => id !== 'measure-database');
   if (jobs?.durationS !== undefined && !givenParameters.includes('job-duration'))
-    yield { id: 'job-duration', measured: jobs.durationS };
+    yield { id: 'job-duration', measured: jobs.durationS, isDeciding };
   if (exceedsRateLimit(cluster) && !givenParameters.includes('controller-qps'))
     yield { id: 'controller-rate', measured: DEFAULT_CONTROLLER_QPS };
-  // Tekton and Argo delete nothing by default. A measurement of the pipelines covers their retention.
   if (jobs?.keptS && !givenParameters.includes('keep-finished'))
-    yield {
-      id: 'keep-finished',
-      measured: jobs.keptS,
-      isDeciding: actions.every(({ id }) => id !== 'measure-database'),
-    };
+    yield { id: 'keep-finished', measured: jobs.keptS, isDeciding };
   if (jobs && !hasPipelines(cluster) && !givenParameters.includes('system')) yield { id: 'plain-jobs' };
   if (openPipelineParameters(parts).some((name) => name.endsWith('-size'))) yield { id: 'pipeline-sizes' };
   if (assumedSize && !hasPipelines(cluster))

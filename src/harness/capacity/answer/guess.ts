@@ -51,7 +51,11 @@ function solve(options: PlanOptions): Outcome {
 function describeOutcome(parts: PlanParts, rows: Rows, actions: readonly Action[]): Outcome {
   const open = shownRows(parts, rows)
     .filter(({ state }) => state !== 'fits')
-    .map(({ resource, state, basis }) => ({ resource, state, basis }));
+    .map(({ resource, state, basis, needsOnlySetting }) => {
+      // A larger quota is always a setting, so only the other rows can differ in whether they need a purchase.
+      const isFree = resource === 'quotaBytes' ? undefined : needsOnlySetting;
+      return { resource, state, basis, ...definedOf({ needsOnlySetting: isFree }) };
+    });
   const prices = actions.flatMap((action) => ('addedPrice' in action ? [action.addedPrice] : []));
   const knownPrices = prices.filter((price) => price !== undefined);
   const isPriced = prices.length > 0 && knownPrices.length === prices.length;

@@ -4,34 +4,40 @@ import { readState } from '../../judge/plan/gauges.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import { type Cluster, scaleAll } from '../estimate/cluster.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
-import { PRUNED_AFTER_S, withRunsKeptFor } from '../estimate/job-objects.ts';
-import type { PlanParts } from '../parts.ts';
-import type { HostRows } from './host-rows.ts';
-
-/** Assumed: the times for which users keep finished runs, longest first. */
-const RUN_RETENTIONS_S = [24 * 3600, 6 * 3600, 3600, 900, PRUNED_AFTER_S];
+import { computeParts, type PlanParts, prunedAfterS } from '../parts.ts';
+import type { PlanOptions } from '../workload-plan.ts';
+import { listActions } from './actions.ts';
+import { isLacking } from './row.ts';
+import { readRows, type Rows } from './rows.ts';
 
 /** Neither change is a step: one loses the history of runs, and the other depends on what the unexplained data is. */
 export function findHostAlternative(
-  { hardware: { axes } }: PlanParts,
-  host: HostRows | undefined,
+  parts: PlanParts,
+  rows: Rows,
   actions: readonly Action[],
 ): Answer['hostAlternative'] {
-  const move = actions.find((action) => action.id === 'larger-host');
-  if (move === undefined) return undefined;
-  const gauges = [...host!.size, ...host!.disk]
-    .filter(({ resource }) => move.lacks.includes(resource))
-    .map(({ gauge, tunedGauge = gauge }) => (move.replacesSnapshotCount ? gauge! : tunedGauge!));
-  const fitsWith = (change: (cluster: Cluster) => Cluster): boolean =>
-    readState(
-      gauges,
-      axes.withoutSteps((cluster) => scaleAll(change(cluster), axes.horizon)),
-    ) === 'fits';
-  if (fitsWith(withoutUnexplained)) return { id: 'free-unexplained' };
-  const keptS = RUN_RETENTIONS_S.find((seconds) => fitsWith((cluster) => withRunsKeptFor(cluster, seconds)));
-  return keptS === undefined ? undefined : { id: 'prune-runs', keptS };
+  if (!actions.some(({ id }) => id === 'larger-host')) return undefined;
+  if (mayFitDefragmented(parts, rows)) return { id: 'free-unexplained' };
+  const { withFewerRuns = [] } = parts.options;
+  const maxKeptS = prunedAfterS(parts) ?? Infinity;
+  const found = withFewerRuns.find(({ keptS, options }) => keptS <= maxKeptS && needsNoOtherSteps(options(), actions));
+  return found && { id: 'prune-runs', keptS: found.keptS };
 }
 
-function withoutUnexplained(cluster: Cluster): Cluster {
-  return cluster.unexplained?.bytes ? { ...withoutSlack(cluster), unexplained: undefined } : cluster;
+function mayFitDefragmented({ hardware: { axes } }: PlanParts, { host }: Rows): boolean {
+  const withoutUnexplained = (cluster: Cluster): Cluster =>
+    cluster.unexplained?.bytes ? { ...withoutSlack(cluster), unexplained: undefined } : cluster;
+  const uses = axes.withoutSteps((cluster) => scaleAll(withoutUnexplained(cluster), axes.horizon));
+  const gauges = [...host!.size, ...host!.disk].filter(isLacking).map(({ gauge, tunedGauge }) => tunedGauge ?? gauge!);
+  return readState(gauges, uses) === 'fits';
+}
+
+/** Whether the plan for `options` keeps the hosts, deletes nothing more, and needs a lower snapshot count only if `actions` has it too. */
+function needsNoOtherSteps(options: PlanOptions, actions: readonly Action[]): boolean {
+  const parts = computeParts(options);
+  const lowersSnapshotCount = actions.some(({ id }) => id === 'snapshot-count');
+  return listActions(parts, readRows(parts)).every((action) => {
+    if (action.id === 'free-space') return action.remedy.savesBytes === 0;
+    return action.id === 'snapshot-count' ? lowersSnapshotCount : action.id !== 'larger-host';
+  });
 }

@@ -77,10 +77,13 @@ export function unshrunkMemoryNeed(parts: PlanParts, sharing: Sharing | undefine
 export function beforeShrinking(row: Row, parts: PlanParts): Row {
   if (row.resource !== 'memoryBytes' || row.basis !== 'current' || row.today === null) return row;
   const today = unshrunkMemoryNeed(parts, parts.host.sharing, row.has!);
-  if (today <= row.today) return row;
+  const isShortWith = (uses: readonly Use[]): boolean => readState([row.gauge!], uses) === 'short';
+  const isShort = isShortWith(unshrunkUses(parts));
+  // A published sizing can set the need, which then stays the same although the minimum changes.
+  if (today <= row.today && (!isShort || isShortWith(parts.hardware.axes.growth(1)))) return row;
   const shown = { ...row, today, todayAfterSteps: row.today };
   if (today <= row.has!) return shown;
-  const state = readState([row.gauge!], unshrunkUses(parts)) === 'short' ? 'short' : 'tight';
+  const state = isShort ? 'short' : 'tight';
   const due = { dueDay: parts.forecast.today, needsOnlySetting: undefined };
   return isAtLeast(state, row.state) ? { ...shown, ...due, state, day: due.dueDay } : { ...shown, ...due };
 }

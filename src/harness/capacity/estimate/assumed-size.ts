@@ -3,7 +3,7 @@ import type { ClusterNeeds, KindNeeds, Needs, StoredPlan } from '../../results/p
 import { sum } from '../../stats/index.ts';
 import type { Cluster } from './cluster.ts';
 import type { Figure } from './estimate.ts';
-import { hasAssumedSizes } from './job-objects.ts';
+import { hasAssumedSizes, hasPipelines } from './job-objects.ts';
 
 /** Source: Kyverno's own test has about 17 kB of database per policy report, where 1.8 kB are assumed. */
 const MAX_SIZE_ERROR = 10;
@@ -46,12 +46,15 @@ export function worstDatabaseBytes(cluster: Cluster, needs: Needs): number {
   return cluster.present?.managed && cluster.measured === undefined ? high : 0;
 }
 
-function isSizeAssumed({ kinds }: Cluster, name: string): boolean {
+function isSizeAssumed(cluster: Cluster, name: string): boolean {
+  const kinds = cluster.kinds.filter((kind) => kind.name === name);
+  // A profile's figures count as assumed, but the user can set the sizes of a pipeline's objects.
+  if (hasPipelines(cluster) && kinds.some(({ growsWith }) => growsWith === 'jobs')) return hasAssumedSizes(cluster);
   const figures: Figure[] = [];
   const record = (figure: Figure): number => {
     figures.push(figure);
     return figure.value;
   };
-  for (const kind of kinds) if (kind.name === name) kind.valueBytes(record);
+  for (const kind of kinds) kind.valueBytes(record);
   return figures.some(({ origin }) => origin === 'assumed');
 }

@@ -99,6 +99,8 @@ export interface Cluster {
   readonly settings?: Settings;
   /** The user's host is too small with the current snapshot count. */
   readonly lacksMemory?: boolean;
+  /** A step that deletes finished runs may keep them for at most this long, or the user's host is too small. */
+  readonly maxKeptS?: number;
   /** The user’s volume is too small for an optional larger quota. */
   readonly lacksSpace?: boolean;
   /** The peak write rate as a multiple of the average. */

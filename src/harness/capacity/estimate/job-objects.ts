@@ -3,6 +3,8 @@ import type { Cluster, ObjectKind } from './cluster.ts';
 
 /** Source: the shortest retention in the manual of Tekton's pruner. */
 export const PRUNED_AFTER_S = 300;
+/** Assumed: the times for which users keep finished runs, longest first. */
+export const RUN_RETENTIONS_S = [24 * 3600, 6 * 3600, 3600, 900, PRUNED_AFTER_S];
 
 export function hasAssumedSizes({ jobs }: Cluster): boolean {
   return jobs?.parts.some(({ sizeSpread }) => sizeSpread !== undefined) ?? false;

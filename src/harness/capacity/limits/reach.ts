@@ -54,7 +54,7 @@ export interface Axes {
   readonly jobs: Axis;
   /** Today's jobs, with their use after the whole cluster has grown by `factor`. */
   readonly jobsAfter: (factor: number) => Axis;
-  /** The same at the horizon, without the steps that shrink the database. */
+  /** The same at the horizon, without the steps that shrink the database or its file. */
   readonly jobsWithoutSteps: Axis;
 }
 
@@ -94,8 +94,10 @@ export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedS
     }),
   );
   const withJobs = workloads.filter(({ tuned }) => tuned.jobs?.atOnce);
-  const jobsAfter = (factor: number, subjects = withJobs): Axis =>
-    axis(subjects, (cluster, jobs) => scaleAll(scaleJobs(withoutSlack(cluster), jobs / cluster.jobs!.atOnce), factor));
+  const resizeJobs = (cluster: Cluster, jobs: number, factor: number): Cluster =>
+    scaleAll(scaleJobs(cluster, jobs / cluster.jobs!.atOnce), factor);
+  const jobsAfter = (factor: number): Axis =>
+    axis(withJobs, (cluster, jobs) => resizeJobs(withoutSlack(cluster), jobs, factor));
   const hasNodes = workloads.every(
     ({ tuned }) => tuned.nodes > 0 && tuned.hasKubernetes !== false && !isWorkloadOnly(tuned),
   );
@@ -110,7 +112,7 @@ export function buildAxes(workloads: readonly SizedWorkload[], planned: PlannedS
     nodes: axis(workloads, (cluster, size) => scaleNodes(withoutSlack(cluster), size / (nodes || 1))),
     jobs: jobsAfter(1),
     jobsAfter,
-    jobsWithoutSteps: jobsAfter(horizon, withJobs.map(withoutSteps)),
+    jobsWithoutSteps: axis(withJobs.map(withoutSteps), (cluster, jobs) => resizeJobs(cluster, jobs, horizon)),
   };
 }
 
@@ -157,7 +159,7 @@ function describeUse(
     cluster,
     overhead,
     nodes: isWorkloadOnly(cluster) ? 0 : wholeCount(cluster.nodes),
-    pods: () => countPods(held()),
+    pods: () => Math.max(kept.pods, countPods(kept), peak ? countPods(peak) : 0),
     databaseBytes: () => expectedDatabaseBytes(cluster, overhead),
     mayFill(quotaBytes) {
       // An unknown quota may be raised to the maximum.

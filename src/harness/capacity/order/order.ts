@@ -194,10 +194,18 @@ function judgeVolume(disk: SizedDisk, isCurrent: boolean, axes: Axes): Verdict {
   return STATE_VERDICTS[readState(Object.values(gaugesOf(disk, isCurrent)), uses)];
 }
 
-/** Only provisioned IOPS make a volume much more expensive than another of its size, which must be known. */
+/** Assumed: the share of the price at which it is worth replacing a volume that passes, and one that needs a probe. */
+const CHEAPER_PRICE_SHARE = { passing: 0.5, unproven: 0.95 };
+
+/** The size must be known. Only provisioned IOPS make a volume much more expensive than another of its size. */
 function findCheaperVolume(current: SizedDisk, demands: readonly Demand[], axes: Axes): Answer['cheaperVolume'] {
-  if (current.given?.iops === undefined || current.given.sizeGiB === undefined) return undefined;
-  const cheaper = listCheaperVolumes(current, demands).find((disk) => judgeVolume(disk, true, axes) === 'pass');
+  if (current.given?.sizeGiB === undefined) return undefined;
+  const passes = (disk: SizedDisk): boolean => judgeVolume(disk, true, axes) === 'pass';
+  const isPassing = passes(current);
+  if (isPassing && current.given.iops === undefined) return undefined;
+  const cheaper = listCheaperVolumes(current, demands, CHEAPER_PRICE_SHARE[isPassing ? 'passing' : 'unproven']).find(
+    passes,
+  );
   if (cheaper === undefined) return undefined;
   const own = coveringOffer(current, demands);
   const other = coveringOffer(cheaper, demands);

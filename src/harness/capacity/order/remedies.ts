@@ -15,9 +15,11 @@ import { COMPACT_EVERY_S, scaleAll, type ObjectKind, EVENTS, scaleKind, type Clu
 import { readValue } from '../estimate/estimate.ts';
 import { inferEventTtlS, MIN_EVENT_TTL_S } from '../estimate/event-ttl.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
-import { PRUNED_AFTER_S, withRunsKeptFor } from '../estimate/job-objects.ts';
+import { PRUNED_AFTER_S, RUN_RETENTIONS_S, withRunsKeptFor } from '../estimate/job-objects.ts';
 import { historyForListsS } from '../estimate/lists.ts';
+import { withPagedKinds } from '../estimate/memory.ts';
 import { type Overhead, estimateUsage, expectedDatabaseBytes } from '../estimate/needs.ts';
+import { withOwnPages } from '../sources/loads.ts';
 import { SMALL_KINDS } from '../sources/observed.ts';
 import { sizeCluster, retentionOf, withShorterRetention } from './sizing.ts';
 
@@ -35,6 +37,8 @@ const LISTED_SHARE = 0.25;
 /** A remedy whose effect the plan can model. */
 interface Change extends Omit<Remedy, 'savesBytes'> {
   readonly apply: (cluster: Cluster) => Cluster;
+  /** Values of the same setting that free less, mildest first. */
+  readonly milder?: readonly Change[];
 }
 
 interface Goal {
@@ -56,18 +60,17 @@ export function shrinkContents(
     expectedDatabaseBytes(scaleAll(subject, factor), overhead);
   let after = withoutSlack(cluster);
   const steps: Remedy[] = [];
-  const take = ({ apply, ...remedy }: Change): void => {
+  const take = ({ apply, milder: _, ...remedy }: Change): void => {
     steps.push({ ...remedy, savesBytes: bytesAt(after, dueGrowth) - bytesAt(apply(after), dueGrowth) });
     after = apply(after);
   };
-  const settings = listSettings(cluster, overhead, growth).filter(({ apply }) =>
-    isWorthwhile(bytesAt(after, 1) - bytesAt(apply(after), 1), bytesAt(after, 1)),
-  );
+  const { settings, changed } = selectSettings(after, listSettings(cluster, overhead, growth), overhead);
   // A setting is changed only if that avoids a larger quota, or the removal of objects.
-  const smallest = sizingOf(settings.reduce((changed, { apply }) => apply(changed), after));
+  const smallest = sizingOf(changed);
   const fits = (subject: Cluster): boolean =>
     bytesAt(subject, growth) < alertThresholdBytes(smallest) && sizingOf(subject).quotaBytes <= smallest.quotaBytes;
-  for (const setting of settings) if (!fits(after)) take(setting);
+  const suffices = ({ apply }: Change): boolean => fits(apply(after));
+  for (const setting of settings) if (!fits(after)) take(setting.milder?.find(suffices) ?? setting);
   const maxBytes = maxDatabaseBytes(smallest);
   const removals: Change[] = [];
   let reduced = after;
@@ -80,7 +83,26 @@ export function shrinkContents(
   }
   if (bytesAt(reduced, growth) < maxBytes) removals.forEach(take);
   else steps.push({ id: 'split-data', savesBytes: 0, needed: maxBytes });
-  return { steps, after: { ...after, fileBytes: heldBytes } };
+  // A list that was too large for one response can fit in one after the steps, and then takes memory.
+  return { steps, after: { ...withPagedKinds(after, overhead), fileBytes: heldBytes } };
+}
+
+/** The settings that free a worthwhile share of what the earlier ones leave, and the cluster after all of them. */
+function selectSettings(
+  cluster: Cluster,
+  all: readonly Change[],
+  overhead: Overhead,
+): { settings: Change[]; changed: Cluster } {
+  const settings: Change[] = [];
+  let changed = cluster;
+  for (const setting of all) {
+    const next = setting.apply(changed);
+    const bytes = expectedDatabaseBytes(changed, overhead);
+    if (!isWorthwhile(bytes - expectedDatabaseBytes(next, overhead), bytes)) continue;
+    settings.push(setting);
+    changed = next;
+  }
+  return { settings, changed };
 }
 
 /** Ways to reduce the database size, each on its own and whether or not it is needed. Only the JSON lists them. */
@@ -98,7 +120,7 @@ export function listRemedies(cluster: Cluster, overhead: Overhead, growth: numbe
     managed: cluster.present?.managed,
     apply: (subject) => ({ ...subject, unexplained: undefined }),
   });
-  const all = changes.map(({ apply, ...remedy }) => ({
+  const all = changes.map(({ apply, milder: _, ...remedy }) => ({
     ...remedy,
     savesBytes: bytes - expectedDatabaseBytes(apply(before), overhead),
   }));
@@ -123,6 +145,13 @@ function changeKinds(
   return (cluster) => ({ ...cluster, kinds: cluster.kinds.map((kind) => (matches(kind) ? change(kind) : kind)) });
 }
 
+/** With fewer finished runs, more of the database is history, whose pages are sparser. */
+function pruneRuns({ name }: ObjectKind, keptS: number, overhead: Overhead): Change {
+  const apply = (cluster: Cluster): Cluster =>
+    keptS < (cluster.jobs?.keptS ?? 0) ? withOwnPages(withRunsKeptFor(cluster, keptS), overhead) : cluster;
+  return { id: removalRemedy(name), kind: name, needed: keptS, apply };
+}
+
 /** The settings that this cluster's user can change, easiest first. One that is already low enough saves nothing. */
 function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Change[] {
   const { compaction, eventTtlS, kinds, present } = cluster;
@@ -135,12 +164,11 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
   const everyS =
     compaction.mode === 'interval' ? Math.max(MIN_COMPACT_EVERY_S, Math.ceil(compaction.everyS / 2)) : COMPACT_EVERY_S;
   const runs = kinds.find(({ name, isFinished }) => isFinished && name.includes('.'));
+  const retentionsS = RUN_RETENTIONS_S.filter((keptS) => keptS <= (cluster.maxKeptS ?? Infinity));
   const all: (Change | false | undefined)[] = [
     runs && {
-      id: removalRemedy(runs.name),
-      kind: runs.name,
-      needed: PRUNED_AFTER_S,
-      apply: (subject) => withRunsKeptFor(subject, PRUNED_AFTER_S),
+      ...pruneRuns(runs, PRUNED_AFTER_S, overhead),
+      milder: retentionsS.map((keptS) => pruneRuns(runs, keptS, overhead)),
     },
     {
       id: 'shorter-event-ttl',

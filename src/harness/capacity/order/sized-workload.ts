@@ -8,7 +8,7 @@ import { checkAssumedSizes } from '../estimate/assumed-size.ts';
 import { type Cluster, scaleAll } from '../estimate/cluster.ts';
 import { burstRequestRates } from '../estimate/burst-requests.ts';
 import { readValue } from '../estimate/estimate.ts';
-import { planMemory } from '../estimate/memory.ts';
+import { memoryUsage, planMemory } from '../estimate/memory.ts';
 import {
   estimateUsage,
   expectedDatabaseBytes,
@@ -33,7 +33,7 @@ export interface SizedWorkload {
   /** The same after the steps. The sizes are for this database. */
   readonly stored: Cluster;
   readonly storedAtHorizon: Cluster;
-  /** The same, unless the database is larger just before its steps. The memory must hold this one. */
+  /** The same, unless the cluster takes more memory just before its steps. The memory must hold this one. */
   readonly largest: Cluster;
   readonly sizing: Sizing;
   readonly memory: ReturnType<typeof planMemory>;
@@ -82,8 +82,9 @@ export function beforeSteps(
   return dueGrowth > 1 ? scaleAll(tuned, Math.min(factor, dueGrowth)) : undefined;
 }
 
+/** The one that takes more of etcd's memory. A smaller database can, if a client lists more of it at once. */
 export function largerOf(one: Cluster, other: Cluster | undefined, overhead: Overhead): Cluster {
-  return other && expectedDatabaseBytes(other, overhead) > expectedDatabaseBytes(one, overhead) ? other : one;
+  return other && memoryUsage(other, overhead).peakBytes > memoryUsage(one, overhead).peakBytes ? other : one;
 }
 
 export function currentBytes({ cluster, overhead }: Pick<SizedWorkload, 'cluster' | 'overhead'>): number {

@@ -23,14 +23,11 @@ export function chooseUpgrade(current: SizedDisk, demands: readonly Demand[]): S
   return candidates.toSorted((a, b) => priceOf(a) - priceOf(b))[0];
 }
 
-/** Assumed: a volume is worth naming at no more than this share of the price. */
-const CHEAPER_PRICE_SHARE = 0.5;
-
-/** The volumes of the same provider that are no smaller, and cost far less. Cheapest first. */
-export function listCheaperVolumes(current: SizedDisk, demands: readonly Demand[]): SizedDisk[] {
+/** The volumes of the same provider that are no smaller, and cost at most `priceShare` of the current one. Cheapest first. */
+export function listCheaperVolumes(current: SizedDisk, demands: readonly Demand[], priceShare: number): SizedDisk[] {
   const priceOf = (disk: SizedDisk): number => coveringOffer(disk, demands).pricePerMonth ?? NaN;
   return listAlternatives(current, demands)
-    .filter((disk) => priceOf(disk) <= CHEAPER_PRICE_SHARE * priceOf(current))
+    .filter((disk) => priceOf(disk) <= priceShare * priceOf(current))
     .sort((a, b) => priceOf(a) - priceOf(b));
 }
 

@@ -8,7 +8,7 @@ import {
   type Cluster,
   type Quantity,
 } from '../estimate/cluster.ts';
-import { computeOverhead } from '../estimate/needs.ts';
+import { computeOverhead, type Overhead } from '../estimate/needs.ts';
 
 /** Page overhead is always simulated for this many jobs. Otherwise, simulation noise could make more jobs need less space. */
 const SIMULATED_JOBS = 200;
@@ -34,12 +34,13 @@ export function withJobsMix(cluster: Cluster): Cluster {
 /** Adds a workload to a typical cluster. The workload keeps its own page overhead, so it adds the same amount at any cluster size. */
 export function addToTypicalCluster(load: Cluster, size: Pick<Cluster, 'nodes' | 'pods'>): Cluster {
   const typical = { ...load, ...typicalCluster({ ...size, eventTtlS: load.eventTtlS ?? EVENT_TTL_S }) };
-  const kinds = load.kinds.filter(isWorkloadKind);
-  const { pages, file } = computeOverhead(withJobsMix({ ...load, kinds }));
-  const pageFactor = (pages.value * file.value) / computeOverhead(typical).file.value;
-  return {
-    ...typical,
-    leftOut: 'operators',
-    kinds: [...typical.kinds, ...kinds.map((kind) => ({ ...kind, pageFactor }))],
-  };
+  const kinds = withOwnPages({ ...load, kinds: load.kinds.filter(isWorkloadKind) }, computeOverhead(typical)).kinds;
+  return { ...typical, leftOut: 'operators', kinds: [...typical.kinds, ...kinds] };
+}
+
+/** Simulates the pages of the cluster's workload on its own. `overhead` is that of the rest of the cluster. */
+export function withOwnPages(cluster: Cluster, overhead: Overhead): Cluster {
+  const { pages, file } = computeOverhead(withJobsMix({ ...cluster, kinds: cluster.kinds.filter(isWorkloadKind) }));
+  const pageFactor = (pages.value * file.value) / overhead.file.value;
+  return { ...cluster, kinds: cluster.kinds.map((kind) => (isWorkloadKind(kind) ? { ...kind, pageFactor } : kind)) };
 }

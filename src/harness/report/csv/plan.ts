@@ -12,6 +12,7 @@ import { sum } from '../../stats/index.ts';
 import { monthlyCosts, orderedHost, orderPricePerMonth } from '../describe/plan/cost.ts';
 import { isOrder } from '../describe/plan/coverage.ts';
 import { stepText } from '../describe/plan/limits.ts';
+import { awaitsSmallerDatabase } from '../describe/plan/needs.ts';
 import { forecastMonth } from '../describe/plan/outlook.ts';
 import { actionText, hasAnswer, rowCells } from '../describe/plan/rows.ts';
 import { HEADROOM_COLUMNS } from './probes.ts';
@@ -58,7 +59,9 @@ function answerColumns(plan: AnsweredPlan): Columns<AnswerRow> {
     From: (row) => rowCells(plan, row).from,
     Action: (row) =>
       plan.answer.actions
-        .filter(({ resource }) => resource === row.resource)
+        .filter(
+          ({ resource }) => resource === row.resource || (resource === 'quotaBytes' && awaitsSmallerDatabase(row)),
+        )
         .map((action) => actionText(plan, action))
         .join(' '),
   };

@@ -1,5 +1,5 @@
 /** Selects the profiles that a plan covers. */
-import { hasKnownRates, LONG_JOB_S, type Observed, observeProfile } from '../../capacity/index.ts';
+import { hasKnownRates, LONG_JOB_S, type Observed, observeProfile, RUN_RETENTIONS_S } from '../../capacity/index.ts';
 import { loadProfiles, parameterNames } from '../../profiles/load.ts';
 import { computePace, type Pace, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
@@ -42,16 +42,30 @@ function observe(profile: Profile, args: PlanArguments): Observed {
 
 /** Empty if no profile has a job duration, or if the user gave it. */
 export function observeWithLongJobs(loads: readonly NamedProfile[], args: PlanArguments): Observed[] {
-  return observeWith(['job-duration', `${LONG_JOB_S}s`], loads, args);
+  const isGiven = args.set.some(([name]) => name === 'job-duration');
+  return isGiven ? [] : observeWith(['job-duration', `${LONG_JOB_S}s`], loads, args);
 }
 
 /** Setting the number of jobs can switch a profile to another workload. Empty if the user has set one of its parameters already. */
 export function observeWithJobsSet(loads: readonly NamedProfile[], args: PlanArguments): Observed[] {
   const jobs = loads.find(({ profile, observed }) => observed.jobs && !profile.set)?.observed.jobs?.atOnce;
-  return jobs ? observeWith(['jobs', `${Math.round(jobs)}`], loads, args) : [];
+  const isGiven = args.set.some(([name]) => name === 'jobs');
+  return jobs && !isGiven ? observeWith(['jobs', `${Math.round(jobs)}`], loads, args) : [];
 }
 
-/** Empty if no profile has the parameter, or if the user gave it. */
+/** One entry for each retention of finished runs that is shorter than the profile's. Empty without Tekton or Argo. */
+export function observeWithFewerRuns(
+  loads: readonly NamedProfile[],
+  args: PlanArguments,
+): { keptS: number; observed: Observed[] }[] {
+  const ownS = Math.max(...loads.map(({ observed }) => observed.jobs?.keptS ?? 0));
+  return RUN_RETENTIONS_S.filter((keptS) => keptS < ownS).map((keptS) => ({
+    keptS,
+    observed: observeWith(['keep-finished', `${keptS}s`], loads, args),
+  }));
+}
+
+/** Empty if no profile has the parameter. */
 function observeWith(
   [parameter, value]: [string, string],
   loads: readonly NamedProfile[],
@@ -60,7 +74,7 @@ function observeWith(
   const names = loads.map(({ name }) => name);
   const known = names.flatMap(parameterNames);
   const given = Object.fromEntries(args.set.filter(([name]) => known.includes(name)));
-  if (!known.includes(parameter) || parameter in given) return [];
+  if (!known.includes(parameter)) return [];
   const parameters = { ...given, [parameter]: value };
   return loadProfiles(names, { nodes: args.nodes, pods: args.pods, parameters }).map((profile) =>
     observe(profile, args),

@@ -83,7 +83,7 @@ function earlyText({ answer: { rows, actions } }: AnsweredPlan): string | false 
 function tunedText({ answer: { rows, actions } }: AnsweredPlan, isSummary: boolean): string | false {
   const step = actions.find(({ id, resource }) => id === 'snapshot-count' && resource !== 'quotaBytes');
   const row = rows.find(({ resource }) => resource === step?.resource);
-  if (row === undefined || row.state === 'fits' || row.needsOnlySetting) return false;
+  if (row === undefined || row.state === 'fits' || row.needsOnlySetting || row.todayAfterSteps) return false;
   const isStepEarlier = step!.day.slice(0, 7) < dueDay(row).slice(0, 7);
   return (!isSummary || isStepEarlier) && 'The needs in the table assume the lower snapshot count.';
 }

@@ -17,7 +17,7 @@ type Phrase = (plan: AnsweredPlan) => string | undefined;
 /** By the code of the assumption. Any other is quoted as it is listed. */
 const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   growth: ({ answer }) => `${formatPercent(answer.guess!.assumed)} growth per month`,
-  'job-duration': ({ answer }) => `jobs of ${formatSeconds(answer.guess!.assumed)}`,
+  'job-duration': ({ answer, jobs }) => `jobs of ${formatSeconds(jobs?.pipeline ? jobs.jobS : answer.guess!.assumed)}`,
   'keep-finished': ({ jobs }) =>
     jobs?.pipeline && `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)}`,
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',

@@ -47,10 +47,12 @@ function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
 function findingText(open: Guess['open']): string | undefined {
   const state = open.some((row) => row.state === 'short') ? 'short' : 'tight';
   const rows = open.filter((row) => row.state === state);
-  const amounts = [...new Set(rows.flatMap((row) => nounOf(row) ?? []))];
+  const amounts = [...new Set(rows.flatMap((row) => (row.needsOnlySetting ? [] : (nounOf(row) ?? []))))];
+  const needsSetting = rows.some(({ needsOnlySetting }) => needsOnlySetting);
   const shortage = state === 'short' ? 'the cluster is still short of' : 'the cluster still needs more';
   const clauses = [
     ...(amounts.length > 0 ? [`${shortage} ${listText(amounts)}`] : []),
+    ...(needsSetting ? ['a lower snapshot count is still needed'] : []),
     ...new Set(rows.flatMap(({ resource }) => OTHER_FINDINGS[resource] ?? [])),
   ];
   return clauses.length > 0 ? joinClauses(clauses) : undefined;

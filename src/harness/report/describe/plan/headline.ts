@@ -1,5 +1,5 @@
 /** A plan's headline, which is safe to quote without the rest: a sentence that answers its question, and a short one for each condition. */
-import { pluralize } from '../../../format/figures.ts';
+import { capitalize, pluralize } from '../../../format/figures.ts';
 import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { shownDisk } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
@@ -50,10 +50,6 @@ export function planHeadline(plan: AnsweredPlan): Headline {
     sentence ? capitalize(`${withoutStop(sentence)}.`) : [],
   );
   return { text: text!, conditions: conditions.join(' ') };
-}
-
-function capitalize(text: string): string {
-  return `${text[0]!.toUpperCase()}${text.slice(1)}`;
 }
 
 function answerQuestion(plan: AnsweredPlan): Sentences {

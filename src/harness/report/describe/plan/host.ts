@@ -3,7 +3,14 @@ import { isAtLeast } from '../../../judge/plan/answer.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { formatBytes, formatCount, formatMonth, formatSeconds, pluralize } from '../../../format/figures.ts';
+import {
+  capitalize,
+  formatBytes,
+  formatCount,
+  formatMonth,
+  formatSeconds,
+  pluralize,
+} from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
 import { findAction, findRow, hasAction, isOrder, omitsLists, shrinksNow } from './coverage.ts';
@@ -54,16 +61,18 @@ export function reservationText(plan: Plan): string | undefined {
   if (bytes === undefined || findRow(plan, 'memoryBytes') === undefined) return undefined;
   const others = [plan.answer?.interimHost, plan.answer?.guess?.host];
   const less = others.some((host) => host && host.memoryBytes <= bytes) ? ' (less on a smaller host)' : '';
-  return `${reserveVerb(plan)} ${formatBytes(bytes)} of memory for etcd${less}, with no container limit.`;
+  return capitalize(`${reserveVerb(plan)} ${formatBytes(bytes)} of memory for etcd${less}, with no container limit.`);
 }
 
-/** Names the step that makes room for the reservation. */
+/** Names the steps that make room for the reservation. */
 function reserveVerb(plan: Plan): string {
-  if (shrinksNow(plan)) return 'Once the database is smaller, reserve';
-  if (!lacksMemory(plan)) return 'Reserve';
   const isSettingEnough = findRow(plan, 'memoryBytes')!.needsOnlySetting && hasAction(plan, 'snapshot-count');
-  if (isSettingEnough) return 'With the lower snapshot count, reserve';
-  return hasAction(plan, 'larger-host') ? 'On the new hosts, reserve' : 'Reserve';
+  const conditions = [
+    shrinksNow(plan) && 'once the database is smaller',
+    isSettingEnough && 'with the lower snapshot count',
+    !isSettingEnough && lacksMemory(plan) && hasAction(plan, 'larger-host') && 'on the new hosts',
+  ];
+  return joined([...conditions, 'reserve'], ', ');
 }
 
 /** What the disk and the host need, if the user did not describe them. */

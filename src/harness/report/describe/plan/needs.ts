@@ -100,7 +100,7 @@ function listQuotaNeeds(plan: AnsweredPlan, changes: readonly AnswerAction[]): D
 }
 
 /** Whether the memory lacks its margin today, before the steps that shrink the database. */
-function awaitsSmallerDatabase({ has, today, todayAfterSteps }: AnswerRow): boolean {
+export function awaitsSmallerDatabase({ has, today, todayAfterSteps }: AnswerRow): boolean {
   return todayAfterSteps !== undefined && today! > has!;
 }
 
@@ -152,7 +152,7 @@ export function listDatedNeeds(plan: AnsweredPlan, rows: readonly AnswerRow[]): 
   const moved = rows.filter((row) => isResolvedByMove(plan, row));
   const stated = rows.filter((row) => isShortToday(plan, row)).flatMap((row) => listFirstNeeds(plan, row));
   const ofRows = rows
-    .filter((row) => !moved.includes(row) || awaitsSmallerDatabase(row))
+    .filter((row) => !moved.includes(row) && !awaitsSmallerDatabase(row))
     .flatMap((row) => listNeeds(plan, row))
     .filter(({ need }) => !stated.includes(need));
   const all = [...ofRows, ...listStepsWithoutRow(plan, rows), ...describeMove(plan, moved)];

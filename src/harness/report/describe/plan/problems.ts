@@ -9,7 +9,15 @@ import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { findAction, hasAction, isOrder, omitsLists } from './coverage.ts';
 import { isDueNow } from './growth.ts';
-import { type DatedNeed, dueDay, isShortToday, listDatedNeeds, nounOf, shortagesText } from './needs.ts';
+import {
+  awaitsSmallerDatabase,
+  type DatedNeed,
+  dueDay,
+  isShortToday,
+  listDatedNeeds,
+  nounOf,
+  shortagesText,
+} from './needs.ts';
 
 export interface Subject {
   readonly text: string;
@@ -37,6 +45,12 @@ function predicateForNeeds(plan: AnsweredPlan, needs: readonly DatedNeed[], subj
     return `${listText(due.map(({ need }) => need))} ${deadline}`;
   });
   return dated.length > 0 ? [`${verb(subject, 'need')} ${dated.join(', then ')}`] : [];
+}
+
+/** The steps for the quota end this, so the row has no need of its own. */
+function predicateForMemory(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
+  const isTight = rows.some((row) => awaitsSmallerDatabase(row) && !isShortToday(plan, row));
+  return isTight ? [`${verb(subject, 'are', 'is')} tight on memory until the database is smaller`] : [];
 }
 
 /** A volume whose baseline will be too low keeps up today only while its credits last. */
@@ -107,6 +121,11 @@ function mayBeFull({ resource, has, worstCase }: AnswerRow): boolean {
   return resource === 'quotaBytes' && DEFAULT_THRESHOLDS.quotaFullShare.value * (worstCase?.today ?? 0) >= has!;
 }
 
+function databaseCheckText({ jobs, order }: AnsweredPlan): string {
+  if (jobs?.pipeline) return 'pipeline size and retention need a check';
+  return order.sizing.isMeasured ? 'the database’s contents need a check' : 'the database size needs a measurement';
+}
+
 function unknownClause(plan: AnsweredPlan, row: AnswerRow): string {
   const { resource } = row;
   if (resource === 'memoryBytes') return 'the control plane’s memory needs a measurement';
@@ -116,9 +135,7 @@ function unknownClause(plan: AnsweredPlan, row: AnswerRow): string {
   if (resource === 'quotaBytes') {
     const isUnread = plan.answer.actions.some(({ id }) => id === 'read-quota');
     if (isUnread) return 'a member’s quota is unknown';
-    const need = plan.jobs?.pipeline
-      ? 'pipeline size and retention need a check'
-      : 'the database size needs a measurement';
+    const need = databaseCheckText(plan);
     const risk = `this load could fill ${quotaText(row)} even without growth`;
     // The headline of an order or a --what-if already says when to measure.
     return mayBeFull(row) ? `${risk}, so ${need}${isOrder(plan) || plan.target ? '' : ' now'}` : need;
@@ -160,6 +177,7 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
   const predicates = [
     ...shortages,
     ...predicateForNeeds(plan, needs, subject).map((predicate) => `${also}${predicate}`),
+    ...predicateForMemory(plan, amounts, subject),
     ...predicateForShortage(amounts),
     ...predicateForCredits(amounts, subject),
     ...predicateForMaxQuota(plan, amounts, subject),

@@ -3,7 +3,7 @@ import { parseVolumeName } from '../../../../common/disk-models/index.ts';
 import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { roundedMoney } from './cost.ts';
-import { findAction } from './coverage.ts';
+import { findAction, hasAction } from './coverage.ts';
 import { volumeOrderText } from './order.ts';
 
 export function listVolumeNotes(plan: AnsweredPlan): (string | undefined)[] {
@@ -27,5 +27,6 @@ function cheaperVolumeText(plan: AnsweredPlan): string | undefined {
   if (cheaperVolume === undefined) return undefined;
   const saving = roundedMoney(cheaperVolume.savedPricePerMonth, plan);
   const durability = cheaperVolume.isLessDurable ? ', but are less durable' : '';
-  return `volumes of ${cheaperVolume.name} would be sufficient too, and save ${saving} per month${durability}`;
+  const start = hasAction(plan, 'probe') ? 'alternatively, ' : '';
+  return `${start}volumes of ${cheaperVolume.name} would be sufficient${start ? '' : ' too'}, and save ${saving} per month${durability}`;
 }
