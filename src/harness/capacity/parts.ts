@@ -2,18 +2,19 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { findProvider, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
+import type { Sharing } from '../judge/plan/host.ts';
+import { instanceMemoryBytes } from '../judge/plan/instance.ts';
 import { isFull, needsAtMostRaise } from '../judge/plan/quota.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { isBefore36 } from '../judge/wal.ts';
 import type { Answer } from '../results/plan-answer.ts';
 import { DEFAULT_HORIZON } from './defaults.ts';
 import { type Cluster, isWorkloadOnly, scaleAll } from './estimate/cluster.ts';
-import { RUN_RETENTIONS_S } from './estimate/job-objects.ts';
+import { PRUNED_AFTER_S, RUN_RETENTIONS_S } from './estimate/job-objects.ts';
 import type { Forecast } from './limits/forecast.ts';
 import { type Hardware, volumeBytes } from './limits/hardware.ts';
-import { type PlannedHost, resolveHost, savesHostSize } from './limits/host.ts';
+import { neededHost, type PlannedHost, resolveHost, savesHostSize } from './limits/host.ts';
 import { maxBy } from './order/covering.ts';
-import type { SizedDisk } from './order/disks.ts';
 import { recommendResources } from './order/order.ts';
 import { fitsOwnQuota, ownQuotaBytes } from './order/sizing.ts';
 import type { Sizing } from '../results/run/index.ts';
@@ -42,16 +43,39 @@ export interface PlanParts {
   readonly judgesDisk: boolean;
 }
 
-/** A step that deletes finished runs anyway deletes them soon enough for the user's hosts, if any retention is. */
+/** A step that deletes finished runs keeps them as long as that takes no more hardware than the shortest retention. */
 export function computeParts(options: PlanOptions): PlanParts {
   const parts = sizeWithSettings(options);
-  const keptS = prunedAfterS(parts);
-  if (keptS === undefined || !needsMoreMemory(parts)) return parts;
-  for (const maxKeptS of RUN_RETENTIONS_S.filter((seconds) => seconds < keptS)) {
-    const pruned = sizeWithSettings(withClusterFields(options, { maxKeptS }));
-    if (!needsMoreMemory(pruned)) return pruned;
+  const keptS = prunedAfterS(parts) ?? PRUNED_AFTER_S;
+  if (keptS === PRUNED_AFTER_S) return parts;
+  const keeping = (maxKeptS: number): PlanParts => sizeWithSettings(withClusterFields(options, { maxKeptS }));
+  const shortest = keeping(PRUNED_AFTER_S);
+  for (const maxKeptS of RUN_RETENTIONS_S.filter((seconds) => seconds > PRUNED_AFTER_S && seconds <= keptS)) {
+    const longer = maxKeptS === keptS ? parts : keeping(maxKeptS);
+    if (!buysMore(longer, shortest)) return longer;
   }
-  return parts;
+  return shortest;
+}
+
+function buysMore(one: PlanParts, other: PlanParts): boolean {
+  return memoryToBuyBytes(one) > memoryToBuyBytes(other) || (hasSmallVolume(one) && !hasSmallVolume(other));
+}
+
+/** Zero unless the plan orders or replaces the hosts. */
+function memoryToBuyBytes(parts: PlanParts): number {
+  const { axes } = parts.hardware;
+  if (!parts.isOrder && !needsMoreMemory(parts)) return 0;
+  return instanceMemoryBytes(neededHost(axes.growth(axes.horizon), boughtSharing(parts)));
+}
+
+/** What shares a host that the plan names. Without the number of nodes, an order is for etcd alone. */
+function boughtSharing({ isOrder, host, question }: PlanParts): Sharing | undefined {
+  return isOrder && question.nodes === undefined ? undefined : host.controlPlane;
+}
+
+function hasSmallVolume({ hardware }: PlanParts): boolean {
+  const { sizing, present } = hardware.needs.order;
+  return hardware.volumes.some((volume) => volumeBytes(volume, present !== undefined) < sizing.volumeBytes);
 }
 
 /** The retention that a step sets for finished runs. */
@@ -74,12 +98,12 @@ function sizeWithSettings(options: PlanOptions): PlanParts {
 }
 
 function lacksMemory(parts: PlanParts): boolean {
-  const { workloads, hardware, host, isOrder } = parts;
+  const { workloads, hardware, isOrder } = parts;
   const canSave = ({ planned: { cluster, sizing } }: WorkloadPlan): boolean =>
     isBefore36(cluster.version) && sizing.snapshotCount > DEFAULT_THRESHOLDS.snapshotCount.value;
   if (!workloads.some(canSave)) return false;
   const uses = hardware.axes.growth(hardware.axes.horizon);
-  if (isOrder) return savesHostSize(uses, parts.question.nodes === undefined ? undefined : host.controlPlane);
+  if (isOrder) return savesHostSize(uses, boughtSharing(parts));
   return needsMoreMemory(parts);
 }
 
@@ -89,11 +113,11 @@ function needsMoreMemory({ host, hardware: { axes } }: PlanParts): boolean {
 }
 
 /** Whether a volume is too small only for a quota that the database does not need. */
-function lacksSpace({ cluster, workloads, hardware }: PlanParts): boolean {
-  const { sizing, present } = hardware.needs.order;
-  const isTooSmall = (volume: SizedDisk): boolean => volumeBytes(volume, present !== undefined) < sizing.volumeBytes;
+function lacksSpace(parts: PlanParts): boolean {
+  const { cluster, workloads, hardware } = parts;
+  const { sizing } = hardware.needs.order;
   const keepsQuota = ({ planned }: WorkloadPlan): boolean => fitsOwnQuota(planned.storedAtHorizon, planned.overhead);
-  return sizing.quotaBytes > ownQuotaBytes(cluster) && hardware.volumes.some(isTooSmall) && workloads.every(keepsQuota);
+  return sizing.quotaBytes > ownQuotaBytes(cluster) && hasSmallVolume(parts) && workloads.every(keepsQuota);
 }
 
 function sizeParts(options: PlanOptions): PlanParts {

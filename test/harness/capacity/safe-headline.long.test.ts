@@ -207,7 +207,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB',
-      /Assumes jobs of 15 min and that you delete finished runs after 60 min\./,
+      /Assumes that a job lasts 15 min and that you delete finished runs after 60 min\./,
     ],
     ['--nodes 30 --jobs 40 --set system=argo --disk gp3,io2', /Assumes .*that you delete finished runs/],
     [
@@ -870,8 +870,8 @@ describe('a limit', () => {
 
 it('names the default duration of a pipeline’s jobs, because shorter ones store more', async () => {
   const options = '--nodes 30 --jobs 100 --set system=argo --provider aws';
-  expect((await plan(options)).text).toMatch(/Assumes jobs of 15 min/);
-  expect((await plan(`${options} --set job-duration=20m`)).text).not.toMatch(/jobs of/);
+  expect((await plan(options)).text).toMatch(/Assumes .*that a job lasts 15 min/);
+  expect((await plan(`${options} --set job-duration=20m`)).text).not.toMatch(/a job lasts/);
 });
 
 it('says that only a setting is needed without growth, rather than more memory', async () => {

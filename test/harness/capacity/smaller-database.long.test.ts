@@ -1,8 +1,10 @@
 /** A host is judged with the database that it holds today, and is not replaced without naming a smaller database that fits it. */
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { render } from '../../../src/harness/index.ts';
-import { planned } from './planned.ts';
+import { fileSaver, planned } from './planned.ts';
 
+const save = fileSaver();
 const GIB = 2 ** 30;
 const plan = (options) => planned(...options.split(' '));
 const row = ({ answer }, name) => answer.rows.find(({ resource }) => resource === name);
@@ -68,7 +70,8 @@ describe('steps that shrink the database at once', () => {
 });
 
 describe('the deletion of finished runs', () => {
-  const retention = ({ answer }) => /^Delete finished runs after (.*?) to free/.exec(answer.actions[0].text)[1];
+  const retention = ({ answer }) =>
+    /^Delete finished runs after (.*?) to free/.exec(answer.actions.find(({ id }) => id.startsWith('prune-')).text)[1];
 
   it('keeps them as long as the quota allows, and the next plan agrees on the size and the memory', async () => {
     const options = `${TEKTON.replace('tekton', 'argo')} --set jobs=600 --quota 8GiB --cpus 4 --memory 32GiB --etcd-version 3.6`;
@@ -87,6 +90,16 @@ describe('the deletion of finished runs', () => {
     );
     expect([retention(large), retention(small), ids(small)]).toEqual(['6 h', '60 min', ['prune-tekton']]);
     expect(ids(await plan(`${options} 12GiB --set keep-finished=60m`))).toEqual([]);
+  });
+
+  it.each([
+    ['--nodes 50 --provider aws', '15 min', ({ answer }) => answer.sharedHost.type],
+    ['--quota 8GiB --disk gp3:20GiB', '60 min', (result) => row(result, 'sizeBytes').state],
+  ])('takes no more hardware than after 5 min, with %s', async (hardware, kept, bought) => {
+    const options = `${TEKTON} --set jobs=500 --etcd-version 3.6 ${hardware}`;
+    const result = await plan(`${options} --set keep-finished=72h`);
+    expect(retention(result)).toBe(kept);
+    expect(bought(result)).toBe(bought(await plan(`${options} --set keep-finished=5m`)));
   });
 
   it('leaves the memory for the pods that finish until it is due', async () => {
@@ -160,6 +173,18 @@ describe('instead of larger hosts', () => {
     expect(result.answer.hostAlternative).toEqual({ id: 'prune-runs', keptS: 3600 });
     expect(ids(await plan(`${options} --set keep-finished=6h`))).toContain('larger-host');
     expect(ids(result)).toEqual(expect.arrayContaining(ids(await plan(`${options} --set keep-finished=1h`))));
+  });
+
+  it('names no retention for a profile without that parameter', async () => {
+    const profile = readFileSync('profiles/ci-200-jobs.yaml', 'utf8').replaceAll('keep-finished', 'retention');
+    const result = await plan(`--profile ${save('own.yaml', profile)} --set system=tekton --cpus 4 --memory 8GiB`);
+    expect([ids(result).includes('larger-host'), result.answer.hostAlternative]).toEqual([true, undefined]);
+  });
+
+  it('names no retention whose own plan would still have to free space', async () => {
+    const options = `${TEKTON} --set jobs=500 --quota 8GiB --cpus 8 --memory 20GiB --etcd-version 3.6 --dedicated-host`;
+    const result = await plan(`${options} --set keep-finished=12h --database-size 6GiB`);
+    expect([ids(result).includes('larger-host'), result.answer.hostAlternative]).toEqual([true, undefined]);
   });
 
   it('names no retention if the vCPUs are too few anyway', async () => {

@@ -99,7 +99,7 @@ export interface Cluster {
   readonly settings?: Settings;
   /** The user's host is too small with the current snapshot count. */
   readonly lacksMemory?: boolean;
-  /** A step that deletes finished runs may keep them for at most this long, or the user's host is too small. */
+  /** A step that deletes finished runs may keep them for at most this long, because a longer time takes more hardware. */
   readonly maxKeptS?: number;
   /** The user’s volume is too small for an optional larger quota. */
   readonly lacksSpace?: boolean;

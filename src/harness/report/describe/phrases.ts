@@ -32,5 +32,5 @@ export function reasonList(reasons: readonly { readonly verdict: Mark; readonly 
 
 /** Lowercases the start of a metric's name, unless it is an acronym such as WAL. */
 export function midSentence(name: string): string {
-  return name.replace(/^[A-Z](?=[a-z])/, (letter) => letter.toLowerCase());
+  return name.replace(/^([A-Z](?=[a-z])|A(?= ))/, (letter) => letter.toLowerCase());
 }

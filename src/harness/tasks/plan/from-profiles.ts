@@ -53,16 +53,15 @@ export function observeWithJobsSet(loads: readonly NamedProfile[], args: PlanArg
   return jobs && !isGiven ? observeWith(['jobs', `${Math.round(jobs)}`], loads, args) : [];
 }
 
-/** One entry for each retention of finished runs that is shorter than the profile's. Empty without Tekton or Argo. */
+/** One entry for each retention of finished runs that is shorter than the profile's. Empty unless that is a parameter. */
 export function observeWithFewerRuns(
   loads: readonly NamedProfile[],
   args: PlanArguments,
 ): { keptS: number; observed: Observed[] }[] {
   const ownS = Math.max(...loads.map(({ observed }) => observed.jobs?.keptS ?? 0));
-  return RUN_RETENTIONS_S.filter((keptS) => keptS < ownS).map((keptS) => ({
-    keptS,
-    observed: observeWith(['keep-finished', `${keptS}s`], loads, args),
-  }));
+  return RUN_RETENTIONS_S.filter((keptS) => keptS < ownS)
+    .map((keptS) => ({ keptS, observed: observeWith(['keep-finished', `${keptS}s`], loads, args) }))
+    .filter(({ observed }) => observed.length > 0);
 }
 
 /** Empty if no profile has the parameter. */

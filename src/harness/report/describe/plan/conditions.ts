@@ -12,12 +12,14 @@ import { isOrder } from './coverage.ts';
 /** Assumed: a reader who expects the whole database to scale is misled from this share on. */
 const MIN_UNSCALED_SHARE = 0.25;
 
-type Phrase = (plan: AnsweredPlan) => string | undefined;
+/** `clause` quotes the assumption as it is listed. */
+type Phrase = (plan: AnsweredPlan, clause: string) => string | undefined;
 
 /** By the code of the assumption. Any other is quoted as it is listed. */
 const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   growth: ({ answer }) => `${formatPercent(answer.guess!.assumed)} growth per month`,
-  'job-duration': ({ answer, jobs }) => `jobs of ${formatSeconds(jobs?.pipeline ? jobs.jobS : answer.guess!.assumed)}`,
+  'job-duration': ({ answer: { guess } }, clause) =>
+    guess?.input === 'job-duration' ? `jobs of ${formatSeconds(guess.assumed)}` : clause,
   'keep-finished': ({ jobs }) =>
     jobs?.pipeline && `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)}`,
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
@@ -38,7 +40,8 @@ export function phraseFor(
   { id = '', text, isDeciding }: Answer['assumptions'][number],
 ): string | undefined {
   if (!isDeciding) return undefined;
-  return PHRASES[id] ? PHRASES[id](plan) : `that ${midSentence(text)}`;
+  const clause = `that ${midSentence(text)}`;
+  return PHRASES[id] ? PHRASES[id](plan, clause) : clause;
 }
 
 /** Names the assumptions that decide the answer. Undefined if there is none. */
