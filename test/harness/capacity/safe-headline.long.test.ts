@@ -169,7 +169,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /even without growth, so pipeline size and retention need a check now\. If the database [^.]+\. Reserve [^,]+, with no container limit\. The disk was not checked\.$/,
+      /even without growth, so pipeline size and retention need a check now\. Then plan again; if the database [^.]+\. Reserve [^,]+, with no container limit\. The disk was not checked\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     [
@@ -299,7 +299,9 @@ describe('a headline that is quoted alone', () => {
   it('names the volume that it chose for the user’s hosts', async () => {
     const options = '--nodes 100 --instance m6i.xlarge';
     const { text } = await plan(`${options} --disk io2`);
-    expect(text).toMatch(/Each member needs a dedicated 20 GiB io2 volume at 1,600 IOPS, for about \$3\d\d per month/);
+    expect(text).toMatch(
+      /Each member needs a dedicated 20 GiB io2 volume at 1,600 IOPS; all volumes cost about \$3\d\d per month/,
+    );
     const tried = await plan(`${options} --disk io2:20GiB:1600iops`);
     expect(tried.verdict).toBe('pass');
     expect(tried.text).not.toContain('Each member needs');
@@ -308,7 +310,7 @@ describe('a headline that is quoted alone', () => {
   it('says which quota a measurement may call for, unless the cluster has it', async () => {
     const options = '--nodes 1100 --jobs 50 --set system=argo';
     expect((await plan(`${options} --quota 2GiB`)).text).toContain(
-      'If the database is larger than estimated, raise the quota to 8 GiB, on volumes of 20 GiB or more, and plan again.',
+      'Then plan again; if the database is larger than estimated, raise the quota to 8 GiB, on volumes of 20 GiB or more.',
     );
     expect((await plan('--jobs 200 --set system=tekton --quota 8GiB')).text).not.toContain('raise the quota');
   });
@@ -886,4 +888,12 @@ it('names a cheaper volume that passes, if the user’s needs a probe', async ()
   expect(verdict).toBe('inconclusive');
   expect(text).toMatch(/Alternatively, volumes of gp3:100GiB\S* would be sufficient, and save \$6 per month/);
   expect((await plan(`${options} --disk ${answer.cheaperVolume.name}`)).verdict).toBe('pass');
+});
+
+it('suggests the optional quota only if the high estimate fills the current one within the horizon', async () => {
+  const large = await plan('--nodes 1000 --quota 2GiB');
+  expect(large.verdict).toBe('pass');
+  expect(large.text).toMatch(/high estimate fills the quota in \w+ \d{4}, so consider a quota of 8 GiB, on volumes of/);
+  expect((await plan('--nodes 1000 --quota 8GiB')).text).not.toContain('high estimate');
+  expect((await plan('--nodes 1000 --quota 2GiB --months 6')).text).not.toContain('high estimate');
 });

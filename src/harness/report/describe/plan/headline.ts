@@ -142,5 +142,5 @@ function fitsText(plan: AnsweredPlan, subject: Subject): string {
 function basisText(plan: AnsweredPlan): string {
   const disk = shownDisk(plan);
   if (disk?.confidence === 'measured') return probeBasisText(disk);
-  return plan.order.sizing.isMeasured ? 'estimated' : 'estimated, not measured';
+  return plan.order.sizing.isMeasured ? 'estimated from today’s size' : 'estimated, not measured';
 }

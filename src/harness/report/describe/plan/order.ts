@@ -42,11 +42,13 @@ export function volumeOrderText(plan: AnsweredPlan): string | undefined {
   const rows = plan.answer.rows.filter(isVolumeRow);
   const isChosen = rows.some(({ basis }) => basis === 'recommended');
   if (isOrder(plan) || !isChosen || rows.some(({ state }) => isAtLeast(state, 'tight'))) return undefined;
-  const price = priceText(plan, monthlyCosts(plan).storage);
-  return `each member needs ${volumeText(plan)}${price && `${price} in total`}`;
+  const { storage } = monthlyCosts(plan);
+  const price = storage === null ? '' : `; all volumes cost about ${roundedMoney(storage, plan)} per month`;
+  return `each member needs ${volumeText(plan)}${price}`;
 }
 
-function priceText(plan: AnsweredPlan, price = orderPricePerMonth(plan)): string {
+function priceText(plan: AnsweredPlan): string {
+  const price = orderPricePerMonth(plan);
   return price === null ? '' : `, for about ${roundedMoney(price, plan)} per month`;
 }
 

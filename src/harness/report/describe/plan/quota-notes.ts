@@ -1,5 +1,5 @@
 /** What a reader of a plan's headline must know before taking a step for the quota. */
-import { formatBytes } from '../../../format/figures.ts';
+import { formatBytes, formatMonth } from '../../../format/figures.ts';
 import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
@@ -9,7 +9,14 @@ import { findRow, hasAction, isOrder, isRaiseInDoubt } from './coverage.ts';
 import { emergencyText } from './outlook.ts';
 
 export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
-  return [estimateText(plan), fallbackText(plan), uncompactedText(plan), unexplainedText(plan), quotaRoomText(plan)];
+  return [
+    estimateText(plan),
+    fallbackText(plan),
+    highEstimateText(plan),
+    uncompactedText(plan),
+    unexplainedText(plan),
+    quotaRoomText(plan),
+  ];
 }
 
 /** An existing cluster shows its real size in a minute, and that can be far from the estimate. */
@@ -26,7 +33,17 @@ function estimateText(plan: AnsweredPlan): string | undefined {
 function fallbackText(plan: AnsweredPlan): string | undefined {
   if (!isRaiseInDoubt(plan)) return undefined;
   const { quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
-  return `if the database is larger than estimated, raise the quota to ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more, and plan again`;
+  return `then plan again; if the database is larger than estimated, raise the quota to ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
+}
+
+/** A quota that fits the estimate can still fill within the horizon, which makes an optional raise worthwhile. */
+function highEstimateText(plan: AnsweredPlan): string | undefined {
+  const { answer, outlook, horizon } = plan;
+  const day = outlook.forecast?.full.low;
+  const row = findRow(plan, 'quotaBytes')!;
+  if (!answer.optionalQuota || !day || day > horizon.until || row.has !== outlook.quotaBytes) return undefined;
+  const { quotaBytes, volumeBytes } = answer.optionalQuota;
+  return `the high estimate fills the quota in ${formatMonth(day)}, so consider a quota of ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
 }
 
 /** The quota is only tight if the plan cannot see whether anything compacts, but it may then fill within hours. */
