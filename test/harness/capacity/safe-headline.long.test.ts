@@ -886,14 +886,17 @@ it('names a cheaper volume that passes, if the user’s needs a probe', async ()
   const options = '--nodes 60 --cpus 4 --memory 8GiB';
   const { verdict, text, answer } = await plan(`${options} --disk gp2:100GiB`);
   expect(verdict).toBe('inconclusive');
-  expect(text).toMatch(/Alternatively, volumes of gp3:100GiB\S* would be sufficient, and save \$6 per month/);
+  expect(text).toMatch(
+    /Probe an idle volume, not one in use\. Alternatively, volumes of gp3:100GiB\S* would be sufficient, and save \$6 per month/,
+  );
   expect((await plan(`${options} --disk ${answer.cheaperVolume.name}`)).verdict).toBe('pass');
 });
 
 it('suggests the optional quota only if the high estimate fills the current one within the horizon', async () => {
   const large = await plan('--nodes 1000 --quota 2GiB');
   expect(large.verdict).toBe('pass');
-  expect(large.text).toMatch(/high estimate fills the quota in \w+ \d{4}, so consider a quota of 8 GiB, on volumes of/);
+  expect(large.text).toMatch(/high estimate fills the quota by \w+ \d{4}, so consider a quota of 8 GiB, on volumes of/);
+  expect((await plan('--nodes 1100 --instance m6i.4xlarge')).text).toContain('high estimate');
   expect((await plan('--nodes 1000 --quota 8GiB')).text).not.toContain('high estimate');
   expect((await plan('--nodes 1000 --quota 2GiB --months 6')).text).not.toContain('high estimate');
 });

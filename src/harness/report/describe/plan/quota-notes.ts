@@ -38,12 +38,11 @@ function fallbackText(plan: AnsweredPlan): string | undefined {
 
 /** A quota that fits the estimate can still fill within the horizon, which makes an optional raise worthwhile. */
 function highEstimateText(plan: AnsweredPlan): string | undefined {
-  const { answer, outlook, horizon } = plan;
-  const day = outlook.forecast?.full.low;
-  const row = findRow(plan, 'quotaBytes')!;
-  if (!answer.optionalQuota || !day || day > horizon.until || row.has !== outlook.quotaBytes) return undefined;
-  const { quotaBytes, volumeBytes } = answer.optionalQuota;
-  return `the high estimate fills the quota in ${formatMonth(day)}, so consider a quota of ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
+  const { optionalQuota } = plan.answer;
+  if (!optionalQuota || plannedSize(plan).order.databaseBytes.high < findRow(plan, 'quotaBytes')!.has!)
+    return undefined;
+  const { quotaBytes, volumeBytes } = optionalQuota;
+  return `the high estimate fills the quota by ${formatMonth(plan.horizon.until)}, so consider a quota of ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
 }
 
 /** The quota is only tight if the plan cannot see whether anything compacts, but it may then fill within hours. */

@@ -3,11 +3,16 @@ import { parseVolumeName } from '../../../../common/disk-models/index.ts';
 import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { roundedMoney } from './cost.ts';
-import { findAction, hasAction } from './coverage.ts';
+import { findAction, hasAction, isOrder } from './coverage.ts';
 import { volumeOrderText } from './order.ts';
 
 export function listVolumeNotes(plan: AnsweredPlan): (string | undefined)[] {
-  return [volumeOrderText(plan), switchText(plan), cheaperVolumeText(plan)];
+  return [volumeOrderText(plan), switchText(plan), idleVolumeText(plan), cheaperVolumeText(plan)];
+}
+
+/** A probe of a member's own volume would slow the member down, and use up its burst credits. */
+function idleVolumeText(plan: AnsweredPlan): string | undefined {
+  return hasAction(plan, 'probe') && !isOrder(plan) ? 'probe an idle volume, not one in use' : undefined;
 }
 
 /** A shortage reads as an expense, but another type can cost less. */
