@@ -1,14 +1,13 @@
 /** What to do about the host's rows. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Action } from '../../judge/plan/answer.ts';
-import { readState } from '../../judge/plan/gauges.ts';
 import { lacksEvidence } from '../../judge/plan/host.ts';
 import type { HostChoice } from '../../results/plan-answer.ts';
 import { findInterimHost, largerHost, withPrice } from '../limits/host-choice.ts';
 import { findFirstDay } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
 import type { HostRows } from './host-rows.ts';
-import { earliestDueDay, isLacking, readRow, type Row } from './row.ts';
+import { earliestDueDay, fitWithSettings, isLacking, readRow, type Row } from './row.ts';
 
 /** Without `lastsUntil`, the host must last through the horizon. */
 type OfferedHost = HostChoice & { readonly lastsUntil?: string };
@@ -26,10 +25,7 @@ function listMeasurements({ hardware: { axes }, host, forecast }: PlanParts, row
 
 /** Whether the rows would fit without the free space in the database file. */
 export function fitsDefragmented({ hardware: { axes } }: PlanParts, lacking: readonly Row[]): boolean {
-  const uses = axes.defragmented(axes.horizon);
-  return (
-    lacking.length > 0 && lacking.every(({ gauge, tunedGauge }) => readState([tunedGauge ?? gauge!], uses) === 'fits')
-  );
+  return lacking.length > 0 && fitWithSettings(lacking, axes.defragmented(axes.horizon));
 }
 
 function listMoves(parts: PlanParts, rows: readonly Row[]): Action[] {

@@ -1,13 +1,12 @@
 /** Finds a smaller database that would let the user keep hosts that the plan replaces. */
 import type { Action } from '../../judge/plan/answer.ts';
-import { readState } from '../../judge/plan/gauges.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import { type Cluster, scaleAll } from '../estimate/cluster.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
 import { computeParts, type PlanParts, prunedAfterS } from '../parts.ts';
 import type { PlanOptions } from '../workload-plan.ts';
 import { listActions } from './actions.ts';
-import { isLacking } from './row.ts';
+import { fitWithSettings, isLacking } from './row.ts';
 import { readRows, type Rows } from './rows.ts';
 
 /** Neither change is a step: one loses the history of runs, and the other depends on what the unexplained data is. */
@@ -28,8 +27,7 @@ function mayFitDefragmented({ hardware: { axes } }: PlanParts, { host }: Rows): 
   const withoutUnexplained = (cluster: Cluster): Cluster =>
     cluster.unexplained?.bytes ? { ...withoutSlack(cluster), unexplained: undefined } : cluster;
   const uses = axes.withoutSteps((cluster) => scaleAll(withoutUnexplained(cluster), axes.horizon));
-  const gauges = [...host!.size, ...host!.disk].filter(isLacking).map(({ gauge, tunedGauge }) => tunedGauge ?? gauge!);
-  return readState(gauges, uses) === 'fits';
+  return fitWithSettings([...host!.size, ...host!.disk].filter(isLacking), uses);
 }
 
 /** Whether the plan for `options` keeps the hosts, deletes nothing more, and needs a lower snapshot count only if `actions` has it too. */

@@ -3,6 +3,7 @@
  * validation, `--help` and the command's argument type are all derived from that declaration.
  */
 import { UsageError } from '../../../common/base/errors.ts';
+import { joinList } from '../../format/lists.ts';
 
 /** How a value is written, and what it refers to. */
 export interface ValueTraits {
@@ -195,5 +196,5 @@ export function isPositional({ flag }: Option): boolean {
 
 /** Formats choices as `a, b or c`. */
 export function formatChoices(choices: readonly string[]): string {
-  return choices.length < 2 ? choices.join('') : `${choices.slice(0, -1).join(', ')} or ${choices.at(-1)}`;
+  return joinList(choices, ' or ');
 }

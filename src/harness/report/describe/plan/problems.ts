@@ -1,5 +1,6 @@
 /** The clauses of a headline that name each row that does not fit, and when. */
 import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
+import { joinList } from '../../../format/lists.ts';
 import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import { isProbablySlow } from '../../../judge/plan/fit.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
@@ -194,7 +195,7 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
 
 /** Clauses can contain lists, so a comma precedes the last one too. */
 export function joinClauses(clauses: readonly string[]): string {
-  return clauses.length < 2 ? clauses.join('') : `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1)}`;
+  return joinList(clauses, ', and ');
 }
 
 /** The quota of the row, as in `the 2 GiB default quota`. */
