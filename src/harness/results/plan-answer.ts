@@ -122,10 +122,12 @@ export const AnswerSchema = object({
     .describe('A host of at most half the price or size of the one to order or to move to, if it lasts over a year.'),
   hostAlternative: object({
     id: z.enum(['prune-runs', 'free-unexplained']),
-    keptS: number.optional().describe('For prune-runs, the longest retention of finished runs that was found to fit.'),
+    keptS: number.optional().describe('For prune-runs: delete finished runs after this many seconds.'),
   })
     .optional()
-    .describe('A change that makes the database small enough for the user’s hosts, instead of the action larger-host.'),
+    .describe(
+      'How to avoid the action larger-host. prune-runs: delete finished runs sooner. free-unexplained: compact, defragment and plan again, which may be enough.',
+    ),
   sharedHost: HostChoiceSchema.optional().describe(
     'The host to order for etcd and the rest of the control plane. `host` has the one for etcd alone.',
   ),

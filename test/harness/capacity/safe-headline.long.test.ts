@@ -209,7 +209,10 @@ describe('a headline that is quoted alone', () => {
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB',
       /Assumes that a job lasts 15 min and that you delete finished runs after 60 min\./,
     ],
-    ['--nodes 30 --jobs 40 --set system=argo --disk gp3,io2', /Assumes .*that you delete finished runs/],
+    [
+      '--nodes 30 --jobs 40 --set system=argo --disk gp3,io2',
+      /Assumes that a job lasts 15 min and that you delete finished runs/,
+    ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h --set job-duration=15m',
       /measured\)\. The disk and the host were not checked\.$/,
