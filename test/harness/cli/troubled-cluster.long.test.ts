@@ -4,6 +4,7 @@ import { it } from 'vitest';
 import { AlarmAction, AlarmType } from '../../../src/common/api/index.ts';
 import { splitShellWords } from '../../../src/common/base/shell.ts';
 import { runCli } from '../../support/cli.ts';
+import { pauseMember } from '../../support/pause-member.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 import { withOperator } from '../runbook/operator.ts';
 
@@ -42,7 +43,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'an unhealthy cluster', () => {
         const { stdout, stderr } = await runCli([...line.split(' '), ...words, '--endpoints', endpoints]);
         return stdout + stderr;
       };
-      target.faults!.pause(name);
+      await pauseMember(target, name);
       const [diagnosis, runbook, plan, learned, run] = await Promise.all([
         outputOf('diagnose --for 5s'),
         outputOf('runbook replace-member'),

@@ -16,6 +16,7 @@ import { composeProfile, parseProfile, type Profile } from '../../../../src/harn
 import { metricAt } from '../../../../src/harness/results/run/index.ts';
 import { RunSchema } from '../../../../src/harness/results/run/run.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
+import { pauseMember } from '../../../support/pause-member.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { fullTrialProfile } from '../../../../src/harness/tasks/run/knee-trials.ts';
 import { CLEAN_AUDIT } from '../../../support/run-builder.ts';
@@ -180,7 +181,7 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
     const onFailure = vi.fn((error: Error) => Promise.reject(error));
     finish.mockImplementationOnce(async function (signal) {
       const reports = await this.finish(signal);
-      target.faults!.pause(name);
+      await pauseMember(target, name);
       unary.mockImplementationOnce(function (method, request) {
         return this.unary(method, request, { timeoutMs: 50 })
           .catch(onFailure)
