@@ -33,4 +33,3 @@ export { observeBackup } from './sources/from-backup.ts';
 export { resolveCompaction, observedCluster, type Observed, type StatedCompaction } from './sources/observed.ts';
 export { hasKnownRates, deriveObjects, observedLoad, observeProfile } from './sources/from-profile.ts';
 export { maxBy } from './order/covering.ts';
-export { RUN_RETENTIONS_S } from './estimate/job-objects.ts';

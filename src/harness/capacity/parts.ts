@@ -79,7 +79,7 @@ function hasSmallVolume({ hardware }: PlanParts): boolean {
 }
 
 /** The retention that a step sets for finished runs. */
-export function prunedAfterS({ fullest }: PlanParts): number | undefined {
+function prunedAfterS({ fullest }: PlanParts): number | undefined {
   return fullest.quota.recovery?.steps.find(({ id }) => id.startsWith('prune-'))?.needed;
 }
 

@@ -175,16 +175,27 @@ describe('instead of larger hosts', () => {
     expect(ids(result)).toEqual(expect.arrayContaining(ids(await plan(`${options} --set keep-finished=1h`))));
   });
 
-  it('names no retention for a profile without that parameter', async () => {
+  it('names the same retention for a profile that calls its parameter something else', async () => {
     const profile = readFileSync('profiles/ci-200-jobs.yaml', 'utf8').replaceAll('keep-finished', 'retention');
-    const result = await plan(`--profile ${save('own.yaml', profile)} --set system=tekton --cpus 4 --memory 8GiB`);
-    expect([ids(result).includes('larger-host'), result.answer.hostAlternative]).toEqual([true, undefined]);
+    const options = '--set system=tekton --cpus 4 --memory 8GiB --dedicated-host --quota 8GiB';
+    const own = await plan(`--profile ${save('own.yaml', profile)} ${options} --set retention=24h`);
+    const { hostAlternative } = (await plan(`${options} --set keep-finished=24h`)).answer;
+    expect([hostAlternative.id, own.answer.hostAlternative]).toEqual(['prune-runs', hostAlternative]);
   });
 
-  it('names no retention whose own plan would still have to free space', async () => {
-    const options = `${TEKTON} --set jobs=500 --quota 8GiB --cpus 8 --memory 20GiB --etcd-version 3.6 --dedicated-host`;
-    const result = await plan(`${options} --set keep-finished=12h --database-size 6GiB`);
-    expect([ids(result).includes('larger-host'), result.answer.hostAlternative]).toEqual([true, undefined]);
+  it('names a retention for a measured database, which must then be defragmented', async () => {
+    const options = `${TEKTON} --set jobs=150 ${HOST} --dedicated-host --database-size`;
+    const sizeOf = async (kept) => Math.round((await withRuns(kept)).databaseBytes.value);
+    const result = await plan(`${options} ${await sizeOf('24h')} --set keep-finished=24h`);
+    expect(result.text).toContain('delete finished runs after 6 h, then defragment and plan again.');
+    expect(ids(await plan(`${options} ${await sizeOf('6h')} --set keep-finished=6h`))).toEqual([]);
+  });
+
+  it('names the retention of a step that is due only after the move', async () => {
+    const options = `${TEKTON} --set jobs=600 --nodes 200 --instance r6i.large --dedicated-host --quota 8GiB --etcd-version 3.6`;
+    const result = await plan(`${options} --set keep-finished=6h`);
+    expect([ids(result), result.answer.hostAlternative.keptS]).toEqual([['larger-host', 'prune-tekton'], 3600]);
+    expect(ids(await plan(`${options} --set keep-finished=1h`))).toEqual([]);
   });
 
   it('names no retention if the vCPUs are too few anyway', async () => {

@@ -3,7 +3,8 @@ import type { Action } from '../../judge/plan/answer.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import { type Cluster, scaleAll } from '../estimate/cluster.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
-import { computeParts, type PlanParts, prunedAfterS } from '../parts.ts';
+import { RUN_RETENTIONS_S } from '../estimate/job-objects.ts';
+import { computeParts, type PlanParts } from '../parts.ts';
 import type { PlanOptions } from '../workload-plan.ts';
 import { listActions } from './actions.ts';
 import { fitWithSettings, isLacking } from './row.ts';
@@ -17,10 +18,17 @@ export function findHostAlternative(
 ): Answer['hostAlternative'] {
   if (!actions.some(({ id }) => id === 'larger-host')) return undefined;
   if (mayFitDefragmented(parts, rows)) return { id: 'free-unexplained' };
-  const { withFewerRuns = [] } = parts.options;
-  const maxKeptS = prunedAfterS(parts) ?? Infinity;
-  const found = withFewerRuns.find(({ keptS, options }) => keptS <= maxKeptS && needsNoOtherSteps(options(), actions));
-  return found && { id: 'prune-runs', keptS: found.keptS };
+  const keptS = listShorterRetentions(parts).find((each) =>
+    needsNoOtherSteps({ ...parts.options, keptS: each }, actions),
+  );
+  return keptS === undefined ? undefined : { id: 'prune-runs', keptS };
+}
+
+/** Longest first. The retention that a step sets is among them, because taking that step sooner can be enough. */
+function listShorterRetentions({ workloads }: PlanParts): number[] {
+  const longestS = (stage: 'cluster' | 'stored'): number =>
+    Math.max(...workloads.map(({ planned }) => planned[stage].jobs?.keptS ?? 0));
+  return RUN_RETENTIONS_S.filter((keptS) => keptS < longestS('cluster') && keptS <= longestS('stored'));
 }
 
 function mayFitDefragmented({ hardware: { axes } }: PlanParts, { host }: Rows): boolean {

@@ -16,9 +16,10 @@ export function hasPipelines(cluster: Cluster): boolean {
 
 /** The cluster if it keeps finished runs for at most `keptS`. */
 export function withRunsKeptFor(cluster: Cluster, keptS: number): Cluster {
-  const share = Math.min(1, keptS / (cluster.jobs?.keptS ?? 0));
+  const { jobs } = cluster;
+  const share = Math.min(1, keptS / (jobs?.keptS ?? 0));
   const kinds = cluster.kinds.map((kind): ObjectKind =>
     kind.isFinished ? { ...kind, count: (read) => share * kind.count(read) } : kind,
   );
-  return { ...cluster, kinds };
+  return { ...cluster, kinds, jobs: jobs && { ...jobs, keptS: Math.min(keptS, jobs.keptS ?? 0) } };
 }

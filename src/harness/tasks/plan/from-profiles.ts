@@ -1,5 +1,5 @@
 /** Selects the profiles that a plan covers. */
-import { hasKnownRates, LONG_JOB_S, type Observed, observeProfile, RUN_RETENTIONS_S } from '../../capacity/index.ts';
+import { hasKnownRates, LONG_JOB_S, type Observed, observeProfile } from '../../capacity/index.ts';
 import { loadProfiles, parameterNames } from '../../profiles/load.ts';
 import { computePace, type Pace, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
@@ -51,17 +51,6 @@ export function observeWithJobsSet(loads: readonly NamedProfile[], args: PlanArg
   const jobs = loads.find(({ profile, observed }) => observed.jobs && !profile.set)?.observed.jobs?.atOnce;
   const isGiven = args.set.some(([name]) => name === 'jobs');
   return jobs && !isGiven ? observeWith(['jobs', `${Math.round(jobs)}`], loads, args) : [];
-}
-
-/** One entry for each retention of finished runs that is shorter than the profile's. Empty unless that is a parameter. */
-export function observeWithFewerRuns(
-  loads: readonly NamedProfile[],
-  args: PlanArguments,
-): { keptS: number; observed: Observed[] }[] {
-  const ownS = Math.max(...loads.map(({ observed }) => observed.jobs?.keptS ?? 0));
-  return RUN_RETENTIONS_S.filter((keptS) => keptS < ownS)
-    .map((keptS) => ({ keptS, observed: observeWith(['keep-finished', `${keptS}s`], loads, args) }))
-    .filter(({ observed }) => observed.length > 0);
 }
 
 /** Empty if no profile has the parameter. */

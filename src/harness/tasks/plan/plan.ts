@@ -65,7 +65,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       .map((cluster, i) => ({ ...withOptions(cluster, args, managed, inputs), workload: loads[i]?.name }));
   const clusters = toClusters([known, ...others]);
   const givenParameters = Object.keys(stated.parameters ?? {});
-  const { longJobs, jobsSet, fewerRuns } = await describeVariants(args, loads, context);
+  const { longJobs, jobsSet } = await describeVariants(args, loads, context);
   const options: PlanOptions = {
     ...known,
     ...(others.length > 0 && { source: profilesSource(profiles.map(({ name }) => name)) }),
@@ -93,11 +93,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     const [cluster, ...otherWorkloads] = toClusters(descriptions);
     return () => ({ ...options, cluster: cluster!, otherWorkloads });
   };
-  const variants = {
-    withLongJobs: variant(longJobs),
-    withJobsSet: variant(jobsSet),
-    withFewerRuns: fewerRuns.map(({ keptS, descriptions }) => ({ keptS, options: variant(descriptions)! })),
-  };
+  const variants = { withLongJobs: variant(longJobs), withJobsSet: variant(jobsSet) };
   const { plan, hardware, complete } = makePlan({ ...known, ...options, ...variants });
   const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];
   const diskLabels = managed || args.disk === undefined ? [] : splitList(args.disk);
@@ -122,25 +118,17 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   return { plan: described, hardware, complete };
 }
 
-interface Variants extends Readonly<Record<'longJobs' | 'jobsSet', ClusterDescription[]>> {
-  readonly fewerRuns: readonly { readonly keptS: number; readonly descriptions: ClusterDescription[] }[];
-}
-
 /** The workloads with other parameters. Empty if describing the cluster again would query it again. */
 async function describeVariants(
   args: PlanArguments,
   loads: readonly NamedProfile[],
   context: TaskContext,
-): Promise<Variants> {
-  if (loads.length === 0 || args.prometheus !== undefined) return { longJobs: [], jobsSet: [], fewerRuns: [] };
-  const { observeWithFewerRuns, observeWithJobsSet, observeWithLongJobs } = await import('./from-profiles.ts');
+): Promise<Record<'longJobs' | 'jobsSet', ClusterDescription[]>> {
+  if (loads.length === 0 || args.prometheus !== undefined) return { longJobs: [], jobsSet: [] };
+  const { observeWithJobsSet, observeWithLongJobs } = await import('./from-profiles.ts');
   const describeAll = (all: readonly Observed[]): Promise<ClusterDescription[]> =>
     Promise.all(all.map((observed) => describeCluster(args, observed, context)));
-  const fewerRuns = givenHost(args) ? observeWithFewerRuns(loads, args) : [];
   return {
-    fewerRuns: await Promise.all(
-      fewerRuns.map(async ({ keptS, observed }) => ({ keptS, descriptions: await describeAll(observed) })),
-    ),
     longJobs: await describeAll(observeWithLongJobs(loads, args)),
     jobsSet: await describeAll(observeWithJobsSet(loads, args)),
   };

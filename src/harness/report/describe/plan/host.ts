@@ -36,9 +36,11 @@ export function beforeBuyingText(plan: Plan): string | undefined {
 }
 
 /** What can replace a move to larger hosts. */
-export function keepHostsText({ answer }: Plan): string | undefined {
+export function keepHostsText({ answer, order }: Plan): string | undefined {
   const { id, keptS } = answer?.hostAlternative ?? {};
-  if (id === 'prune-runs') return `To keep your hosts instead, delete finished runs after ${formatSeconds(keptS!)}.`;
+  const then = order.sizing.isMeasured ? ', then defragment and plan again' : '';
+  if (id === 'prune-runs')
+    return `To keep your hosts instead, delete finished runs after ${formatSeconds(keptS!)}${then}.`;
   return id && 'Before you buy hosts, compact and defragment, and plan again: yours may then be large enough.';
 }
 
