@@ -99,6 +99,9 @@ export const AnswerSchema = object({
   notChecked: listOf(object({ resource, need: number }))
     .optional()
     .describe('What an existing cluster needs at the horizon of a disk or host that the user did not describe.'),
+  earliestFullDay: text
+    .optional()
+    .describe('The day on which the high estimate fills a quota that fits. Absent if that is beyond the horizon.'),
   optionalQuota: object({ quotaBytes: number, volumeBytes: number })
     .optional()
     .describe('A larger quota that is advisable but not needed, and the volume that holds it.'),

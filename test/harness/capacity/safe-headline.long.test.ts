@@ -1,5 +1,6 @@
 /** A plan's headline and mark are safe to quote alone, and its purchases and limits hold when they are tried. */
 import { describe, expect, it } from 'vitest';
+import { formatMonth } from '../../../src/harness/format/figures.ts';
 import { render } from '../../../src/harness/index.ts';
 import { fileSaver, planned } from './planned.ts';
 
@@ -55,7 +56,7 @@ describe('the mark and the headline', () => {
   it('name the remedy of a full database, and the service that runs etcd', async () => {
     const full = await plan('--nodes 80 --database-size 1.9GiB --database-in-use 600MiB --quota 2GiB');
     expect(full.text).toMatch(
-      /so etcd needs a compaction and defragmentation now\. 5\d\d.MiB of the file is unexplained\. Assumes that etcd has raised its NOSPACE alarm and rejects writes\./,
+      /so etcd needs a compaction and defragmentation now\. 2\d\.\d% of the database is unexplained, so find out what it holds\. Assumes that etcd has raised its NOSPACE alarm and rejects writes\./,
     );
     expect((await plan('--nodes 80 --provider eks')).text).toMatch(/^80 nodes on EKS fit/);
   });
@@ -203,11 +204,11 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB',
-      /\(estimated\)\. First check the database’s size, which is estimated at 1\.24 GiB today\. Assumes jobs of 20 s and no Job controller rate limit \(the default one lowers the load\)\./,
+      /\(estimated\)\. First check the database’s size, which is estimated at 1\.24 GiB today\. Assumes jobs of 20 s, one pod per job .* and no Job controller rate limit \(the default one lowers the load\)\./,
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB',
-      /Assumes that a job lasts 15 min and that you delete finished runs after 60 min\./,
+      /that a job lasts 15 min and that you delete finished runs after 60 min \(by default, they pile up\)\./,
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --disk gp3,io2',
@@ -215,7 +216,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h --set job-duration=15m',
-      /measured\)\. The disk and the host were not checked\.$/,
+      /measured\)\. Assumes no other custom resources\. The disk and the host were not checked\.$/,
     ],
     ['--object configs=80000:2kB:40/s --provider aws', /and start etcd with auto-compaction\. Reserve/],
     ['--nodes 60 --what-if nodes=240 --disk pd-ssd:100GB', /the disk needs a probe before the change/],
@@ -223,8 +224,11 @@ describe('a headline that is quoted alone', () => {
       '--object locks=20000:500B:300/s --quota 2GiB --auto-compaction-retention 1h',
       /short of quota \(fix: a shorter retention\)/,
     ],
-    ['--nodes 250 --database-size 5GiB --quota 8GiB --growth 3%', /\. [\d.]+ GiB of the file is unexplained/],
-    ['--nodes 250 --database-size 1GiB --quota 8GiB --cpus 2 --memory 4GiB', /^(?!.*unexplained).* memory/],
+    [
+      '--nodes 250 --database-size 5GiB --quota 8GiB --growth 3%',
+      /\. 96\.\d% of the database is unexplained, so find out/,
+    ],
+    ['--nodes 250 --database-size 1GiB --quota 8GiB --cpus 2 --memory 4GiB', /^(?!.*lists the unexplained).* memory/],
     [
       '--nodes 220 --jobs 120 --instance m5.large --disk gp3:20GiB --growth 5%',
       /count \(to save memory\) and hosts with more .* now/,
@@ -246,10 +250,10 @@ describe('a headline that is quoted alone', () => {
       /^100 nodes with 150 CI jobs need a lower Raft snapshot count \(to save memory\) now, then hosts with more memory by/,
     ],
     ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
-    ['--nodes 20 --instance t3.medium --disk gp3', /Assumes etcd 3\.5 and unlimited CPU credits\.$/],
-    ['--nodes 1100 --database-size 1.5GiB --quota 2GiB', /\. \d+ MiB of the file is unexplained\./],
+    ['--nodes 20 --instance t3.medium --disk gp3', /etcd 3\.5 and unlimited CPU credits\.$/],
+    ['--nodes 1100 --database-size 1.5GiB --quota 2GiB', /\. 45\.\d% of the database is unexplained, so find out/],
     ['--nodes 500 --disk gp2:500GiB', /the disk may depend on its burst credits and needs a probe/],
-    ['--nodes 20 --instance m5.xlarge --disk gp3', /measured\)\. Reserve 2 GiB [^.]+\.$/],
+    ['--nodes 20 --instance m5.xlarge --disk gp3', /measured\)\. Reserve 2 GiB [^.]+\. Assumes no custom resources\.$/],
     ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*rate limit)/],
     ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*rate limit)/],
     ['--nodes 25 --disk nfs', /the disk nfs is probably too slow .* The election timeout should be at least 7\.7 s\./],
@@ -275,9 +279,9 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 200 --provider gcp', /^(?!.*Probe a volume)/],
     [
       '--nodes 400 --database-size 2.5GiB --database-in-use 2.2GiB --quota 8GiB',
-      /1\.9\d GiB of the file is unexplained/,
+      /76\.\d% of the database is unexplained, so find out/,
     ],
-    ['--nodes 55 --database-size 250MiB --quota 2GiB', /^(?!.*unexplained)/],
+    ['--nodes 55 --database-size 250MiB --quota 2GiB', /is unexplained, but the estimate includes it\./],
     ['--jobs 600 --disk gp3,io2', /Use dedicated 30 GiB volumes at 3,400 IOPS and 200 MiB\/s, on hosts/],
     ['--nodes 200 --disk gp2:80GiB', /^(?!.*Without growth).* burst credits/],
     ['--nodes 400 --jobs 700 --provider eks --growth 60%/year', /less load or a larger tier by/],
@@ -765,7 +769,7 @@ describe('a guess that decides', () => {
   it('is the job duration, with the result for longer jobs', async () => {
     const result = await plan(MORE_JOBS);
     expect(result.answer.guess).toMatchObject({ input: 'job-duration', tried: 360, open: [] });
-    expect(result.text).toMatch(/Assumes jobs of 20.s and .*\. With 6.min jobs, everything fits through \w+ \d{4}\.$/);
+    expect(result.text).toMatch(/Assumes jobs of 20.s, .*\. With 6.min jobs, everything fits through \w+ \d{4}\.$/);
     expect((await summary(result)).match(/With 6 min jobs/g)).toHaveLength(1);
     const given = await plan(`${MORE_JOBS} --set job-duration=6m`);
     expect([given.answer.guess, given.answer.actions]).toEqual([undefined, []]);
@@ -898,8 +902,48 @@ it('names a cheaper volume that passes, if the user’s needs a probe', async ()
 it('suggests the optional quota only if the high estimate fills the current one within the horizon', async () => {
   const large = await plan('--nodes 1000 --quota 2GiB');
   expect(large.verdict).toBe('pass');
-  expect(large.text).toMatch(/high estimate fills the quota by \w+ \d{4}, so consider a quota of 8 GiB, on volumes of/);
+  expect(large.text).toMatch(/high estimate fills the quota in \w+ \d{4}, so consider a quota of 8 GiB, on volumes of/);
   expect((await plan('--nodes 1100 --instance m6i.4xlarge')).text).toContain('high estimate');
   expect((await plan('--nodes 1000 --quota 8GiB')).text).not.toContain('high estimate');
   expect((await plan('--nodes 1000 --quota 2GiB --months 6')).text).not.toContain('high estimate');
+});
+
+describe('the day on which the high estimate fills a quota that fits', () => {
+  it.each(['--nodes 1000 --quota 2GiB', '--nodes 1100 --instance m6i.4xlarge', '--nodes 2500 --jobs 300 --quota 8GiB'])(
+    'is that of the forecast for %s',
+    async (options) => {
+      const result = await plan(options);
+      const { has } = row(result, 'quotaBytes');
+      const { month } = result.byMonth.find(({ highBytes }) => highBytes >= has);
+      const daysEarlier = (Date.parse(month) - Date.parse(result.answer.earliestFullDay.slice(0, 7))) / 86_400_000;
+      expect(daysEarlier).toBeGreaterThanOrEqual(0);
+      expect(daysEarlier).toBeLessThanOrEqual(31);
+      expect(result.text).toContain(`high estimate fills the quota in ${formatMonth(result.answer.earliestFullDay)}`);
+    },
+  );
+
+  it.each(['--nodes 100 --quota 2GiB', '--nodes 2000 --quota 2GiB'])('is absent for %s', async (options) => {
+    expect((await plan(options)).answer.earliestFullDay).toBeUndefined();
+  });
+});
+
+it.each([
+  ['--nodes 140 --jobs 350 --provider eks', true, true],
+  ['--nodes 140 --jobs 350 --provider aws', true, false],
+  ['--nodes 140 --jobs 350 --quota 8GiB --instance t3.small', true, false],
+  ['--nodes 140 --database-size 200MiB --quota 2GiB', false, false],
+])('says what the estimate for %s leaves out', async (options, hasPlainJobs, omitsCustomResources) => {
+  const { text } = await plan(options);
+  expect([text.includes('one pod per job'), text.includes('no custom resources')]).toEqual([
+    hasPlainJobs,
+    omitsCustomResources,
+  ]);
+});
+
+it('gives both dates of a row that is tight before it is short', async () => {
+  const result = await plan('--nodes 1100 --jobs 200 --instance m6i.xlarge --disk gp3:50GiB --quota 8GiB');
+  const month = formatMonth(row(result, 'memoryBytes').day);
+  expect(await summary(result)).toContain(`now (short: ${month})`);
+  expect(result.text).toContain(`would otherwise run out of memory in ${month}`);
+  expect(await render(result, 'html')).toMatch(new RegExp(`Short from ${month}.{0,80}tight now`));
 });

@@ -95,9 +95,13 @@ describe.each(INPUTS)('the answer for %j', (options) => {
       'published-sizing': /Assumes .*sizing|order 3/,
       'volume-baseline': /Assumes .*GiB volumes/,
       quota: /Assumes .*quota/,
+      'plain-jobs': /Assumes .*one pod per job/,
+      'no-custom-resources': /Assumes .*no custom resources/,
     };
-    for (const { id } of result.answer.assumptions.filter(({ isDeciding }) => isDeciding))
+    for (const { id } of result.answer.assumptions.filter(({ isDeciding }) => isDeciding)) {
+      expect(Object.keys(words)).toContain(id);
       expect(result.text, id).toMatch(words[id]);
+    }
     expect(result.text.endsWith('not checked.')).toBe(result.answer.notChecked !== undefined);
   });
 

@@ -33,6 +33,7 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
       guess,
       unscaledShare: sum(listUnscaled(parts), ({ share }) => share) || undefined,
       notChecked: listUnchecked(parts, rows),
+      earliestFullDay: findEarliestFullDay(parts, rows),
       optionalQuota: findOptionalQuota(parts, rows),
       cheaperVolume: findCheaperVolume(parts, rows),
       cheaperHost: cheaperHost(parts, rows),
@@ -76,6 +77,11 @@ function listUnchecked(parts: PlanParts, { volume, host }: Rows): Answer['notChe
     );
   const unchecked = needs.map(([resource, need]) => ({ resource, need: readAmounts(need, parts).atHorizon }));
   return unchecked.length > 0 ? unchecked : undefined;
+}
+
+function findEarliestFullDay({ hardware, workloads }: PlanParts, { quota }: Rows): string | undefined {
+  if (quota.state !== 'fits' || hardware.needs.order.databaseBytes.high < quota.has) return undefined;
+  return workloads.map(({ forecast }) => forecast.dueDay(forecast.growthTo(quota.has).low)).sort()[0];
 }
 
 function findOptionalQuota({ advisedSizing }: PlanParts, { quota }: Rows): Answer['optionalQuota'] {

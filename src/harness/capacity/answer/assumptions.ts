@@ -20,7 +20,7 @@ import { isQuotaRaise, openPipelineParameters } from './quota-actions.ts';
 import { unreadQuota } from './quota-row.ts';
 import type { HostRows } from './host-rows.ts';
 import { isLacking, type Row } from './row.ts';
-import type { Rows } from './rows.ts';
+import { allRows, type Rows } from './rows.ts';
 import { listUnscaled } from './unscaled.ts';
 import type { VolumeRows } from './volume-rows.ts';
 
@@ -39,7 +39,7 @@ export function listAssumptions(
     ...(rows.volume ? aboutVolume(parts, rows.volume, raisesQuota) : []),
     ...aboutLists(parts, rows),
     ...aboutUnexplained(parts, rows),
-    ...aboutContents(parts),
+    ...aboutContents(parts, rows),
     ...aboutGrowth(parts),
     ...aboutVersion(parts, rows, actions),
     ...(rows.host ? aboutHost(parts, rows.host) : []),
@@ -112,7 +112,8 @@ function* aboutJobs(parts: PlanParts, actions: readonly Action[]): Generator<Ass
     yield { id: 'controller-rate', measured: DEFAULT_CONTROLLER_QPS };
   if (jobs?.keptS && !givenParameters.includes('keep-finished'))
     yield { id: 'keep-finished', measured: jobs.keptS, isDeciding };
-  if (jobs && !hasPipelines(cluster) && !givenParameters.includes('system')) yield { id: 'plain-jobs' };
+  if (jobs && !hasPipelines(cluster) && !givenParameters.includes('system'))
+    yield { id: 'plain-jobs', isDeciding: true };
   if (openPipelineParameters(parts).some((name) => name.endsWith('-size'))) yield { id: 'pipeline-sizes' };
   if (assumedSize && !hasPipelines(cluster))
     yield { id: 'object-size', kind: assumedSize.kind, measured: assumedSize.valueBytes };
@@ -172,14 +173,21 @@ function withUnexplainedList(use: WorkloadUse): Use {
   return { ...use, memory: () => withList(use.memory()), untuned };
 }
 
-function* aboutContents(parts: PlanParts): Generator<Assumption> {
+function* aboutContents(parts: PlanParts, rows: Rows): Generator<Assumption> {
   const { managed, arePodsGiven } = parts.options;
   const { isMeasured } = parts.hardware.needs.order.sizing;
   const cluster = mainCluster(parts);
   if (cluster.leftOut === 'all-but-load' && !isMeasured) yield { id: 'only-workload' };
   if (cluster.leftOut !== 'operators') return;
+  // Only a pass rests on it. A new cluster gets a quota with room for custom resources.
+  const isDeciding = !parts.isOrder && rows.quota.state === 'fits' && !allRows(rows).some(isLacking);
   if (!isMeasured)
-    yield { id: 'no-custom-resources', hasPipelines: hasPipelines(cluster), isManaged: managed !== undefined };
+    yield {
+      id: 'no-custom-resources',
+      hasPipelines: hasPipelines(cluster),
+      isManaged: managed !== undefined,
+      isDeciding,
+    };
   // The pods decide the size of the database and of the control plane.
   if (!arePodsGiven && (!isMeasured || sharesHost(parts))) yield { id: 'pods', measured: PODS_PER_NODE };
 }

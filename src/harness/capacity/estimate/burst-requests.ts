@@ -57,6 +57,6 @@ export function listAssumedRequests({ kinds }: Cluster): Input[] {
   if (unwatched.length < kinds.length)
     return assumed(`${reads} read and ${watchEvents} watch events per write outside the workload`);
   if (kinds.some(({ requests }) => requests?.mean.readsPerS !== undefined))
-    return assumed(`${watchEvents} watch events per write and no lease renewals`);
-  return assumed(`${reads} read and ${watchEvents} watch events per write and no lease renewals`);
+    return assumed(`${watchEvents} watch events per write and no LeaseKeepAlive calls`);
+  return assumed(`${reads} read and ${watchEvents} watch events per write and no LeaseKeepAlive calls`);
 }

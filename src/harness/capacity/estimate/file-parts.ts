@@ -5,14 +5,13 @@
  * reuses their space. Unexplained space is either: the estimate treats it as live data, and its low end as reusable space.
  */
 import { MIB } from '../../../common/base/byte-units.ts';
+import { AGREEMENT_FACTOR, isLargePart } from '../../judge/plan/quota.ts';
 import type { Contents, Needs, FileParts } from '../../results/plan.ts';
 import { formatBytes, formatPercent } from '../../format/figures.ts';
 import { readValue, measured } from './estimate.ts';
 import { type Overhead, modelSizes } from './needs.ts';
 import type { Cluster } from './cluster.ts';
 
-/** The history alone changes the size by about this factor between two compactions. */
-const AGREEMENT_FACTOR = 1.25;
 /** This much free space is normal in any file. Source: etcd's alert etcdDatabaseHighFragmentationRatio ignores databases below it. */
 const NORMAL_FREE_BYTES = 100 * MIB;
 
@@ -33,12 +32,11 @@ export function withMeasuredFile(cluster: Cluster, overhead: Overhead): Cluster 
   const likelyBytes = isFilling ? modeledBytes : Math.min(fileBytes, modeledBytes);
   const size = { ...measured('database file size', likelyBytes, 'the current database'), high: modeledBytes };
   const hint = cluster.present?.managed || contents ? '' : ' For a breakdown, use plan --snapshot FILE.';
-  const isLarge = (partBytes: number): boolean => (fileBytes - partBytes) * AGREEMENT_FACTOR <= fileBytes;
   const warning = [
-    isLarge(bytes) &&
+    isLargePart(bytes, fileBytes) &&
       `${formatPercent(bytes / fileBytes)} of the ${formatBytes(fileBytes)} database is unexplained: it may be live data, or space that can be reclaimed. The estimate applies --growth to it, but not --what-if.${hint}`,
     !isUncompacted &&
-      isLarge(restBytes) &&
+      isLargePart(restBytes, fileBytes) &&
       `The backup has ${formatBytes(restBytes - bytes)} more history than its write rates explain. The estimate assumes that compaction frees it, so check that compaction is running.`,
     likelyBytes * AGREEMENT_FACTOR < modeledBytes &&
       `The database file (${formatBytes(fileBytes)}) is smaller than its objects and write rates suggest (${formatBytes(modeledBytes)}). A new or defragmented file grows back, so the range of the estimate includes the larger size.`,

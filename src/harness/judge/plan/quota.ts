@@ -100,3 +100,11 @@ export function outlookState(evidence: QuotaEvidence): Outlook['state'] {
   if (evidence.recovery !== undefined) return 'outgrows';
   return isUncertain(evidence) ? 'uncertain' : 'fits';
 }
+
+/** The history alone changes the size by about this factor between two compactions. */
+export const AGREEMENT_FACTOR = 1.25;
+
+/** Whether a part of the database file is more than the usual variation of its size. */
+export function isLargePart(partBytes: number, fileBytes: number): boolean {
+  return (fileBytes - partBytes) * AGREEMENT_FACTOR <= fileBytes;
+}

@@ -1,7 +1,6 @@
 /** Renders a plan's answer as the terminal's summary, and the parts that its report shares. */
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { currentVolume } from '../../../judge/plan/chosen.ts';
-import type { AnswerAction } from '../../../results/plan-answer.ts';
 import { formatBytes } from '../../../format/figures.ts';
 import {
   answer,
@@ -43,7 +42,7 @@ import { dueDay } from './needs.ts';
 import { isOrderInHeadline } from './order.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
-import { actionText, columnTitles, rowCells, STATES } from './rows.ts';
+import { actionText, columnTitles, type RowCells, rowCells, STATES } from './rows.ts';
 import { summarySettings } from './settings.ts';
 
 export const SUBJECT = 'Capacity plan';
@@ -66,17 +65,14 @@ export function rowsTable(plan: AnsweredPlan): DataTable {
     columns: ['  Per member', has, today, atHorizon ?? [], hasDates ? 'From' : []].flat(),
     rows: rows.map((cells) => [
       { mark: cells.mark, text: cells.name },
-      ...[cells.has, cells.today, atHorizon ? cells.atHorizon : [], hasDates ? cells.from : []].flat(),
+      ...[cells.has, cells.today, atHorizon ? cells.atHorizon : [], hasDates ? fromText(cells) : []].flat(),
     ]),
   };
 }
 
-/** Explains an action that is due before the date in its row. */
-function earlyText({ answer: { rows, actions } }: AnsweredPlan): string | false {
-  const isEarly = ({ resource, day, kind }: AnswerAction): boolean =>
-    kind !== 'measurement' &&
-    rows.some((row) => row.resource === resource && row.state === 'short' && row.day!.slice(0, 7) > day.slice(0, 7));
-  return actions.some(isEarly) && 'A step is due when the margin ends, which is before the shortage begins.';
+/** The first date is that of the row's step. */
+function fromText({ from, tightFrom }: RowCells): string {
+  return tightFrom ? `${tightFrom} (short: ${from})` : from;
 }
 
 /** A row that is lacking even with the lower snapshot count shows the need with that setting. A summary says so if their dates differ. */
@@ -107,12 +103,7 @@ export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: b
       list(items, 'steps'),
       note(
         joined(
-          [
-            earlyText(plan),
-            tunedText(plan, isSummary),
-            unfreedText(plan, isSummary),
-            hasCommands && stepsNote(plan, isSummary),
-          ],
+          [tunedText(plan, isSummary), unfreedText(plan, isSummary), hasCommands && stepsNote(plan, isSummary)],
           ' ',
         ),
       ),

@@ -21,7 +21,10 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   'job-duration': ({ answer: { guess } }, clause) =>
     guess?.input === 'job-duration' ? `jobs of ${formatSeconds(guess.assumed)}` : clause,
   'keep-finished': ({ jobs }) =>
-    jobs?.pipeline && `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)}`,
+    jobs?.pipeline &&
+    `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)} (by default, they pile up)`,
+  'plain-jobs': () => 'one pod per job (Tekton and Argo need more)',
+  'no-custom-resources': ({ jobs }) => (jobs?.pipeline ? 'no other custom resources' : 'no custom resources'),
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
   'volume-baseline': (plan) => `${formatBytes(GIB * shownDisk(plan)!.sizeGiB)} volumes`,
   'etcd-version': () => 'etcd 3.5',

@@ -2,6 +2,7 @@
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { State } from '../../../results/plan-terms.ts';
 import { formatBytes } from '../../../format/figures.ts';
 import {
   answer,
@@ -15,7 +16,7 @@ import {
   note,
   only,
 } from '../../blocks.ts';
-import { fractionOf, joined } from '../phrases.ts';
+import { fractionOf, joined, midSentence } from '../phrases.ts';
 import { actionsSection, headline, hostFact, rowsTable, whichDiskAnswer } from './answer.ts';
 import { hasAction } from './coverage.ts';
 import { asksWhichDisk } from './disks.ts';
@@ -38,7 +39,7 @@ function stateReason(plan: AnsweredPlan, { resource, state }: AnswerRow): string
   return RESOURCES_WITH_MINIMUM.includes(resource) ? 'meets only the minimum' : undefined;
 }
 
-function stateText({ state }: AnswerRow, from: string): string {
+function stateText(state: State, from: string): string {
   const { word } = STATES[state];
   if (state === 'fits' || state === 'unknown') return word;
   if (from === 'now') return `${word} now`;
@@ -52,7 +53,7 @@ function withAside(text: string, aside: string | undefined): Item {
 /** Each cell has one amount. A worst case is not a need, so it is small print below the last one. */
 function needRow(plan: AnsweredPlan, row: AnswerRow): NeedRow {
   const expected = { ...row, worstCase: undefined };
-  const { mark, name, has, today, atHorizon, from } = rowCells(plan, expected);
+  const { mark, name, has, today, atHorizon, from, tightFrom } = rowCells(plan, expected);
   const worst = rowCells(plan, { ...expected, ...shownWorstCase(row) }).atHorizon;
   const lastNeed = withAside(atHorizon, worst === atHorizon ? undefined : `worst case ${worst}`);
   const hasGrowth = columnTitles(plan).atHorizon !== undefined;
@@ -66,7 +67,10 @@ function needRow(plan: AnsweredPlan, row: AnswerRow): NeedRow {
           row.todayAfterSteps ? Math.max(row.today!, row.atHorizon ?? 0) : row.atHorizon,
           row.has ?? undefined,
         ),
-    state: withAside(stateText(row, from), stateReason(plan, row)),
+    state: withAside(
+      stateText(row.state, from),
+      tightFrom ? midSentence(stateText('tight', tightFrom)) : stateReason(plan, row),
+    ),
   };
 }
 

@@ -10,14 +10,14 @@ import { nounOf } from './needs.ts';
 import { isOrderInHeadline } from './order.ts';
 import { joinClauses } from './problems.ts';
 
-/** The headline has the result if it names other hosts to order, if everything fits, or if the reader has time to check the jobs. */
+/** The headline has the result if it names the hosts to order, if everything fits, or if the reader has time to check the jobs. */
 export function isGuessInHeadline(plan: AnsweredPlan): boolean {
   const { guess, interimHost, rows } = plan.answer;
   if (guess === undefined) return false;
   const isUrgent = rows.some(({ state }) => state === 'short');
   if (!isOrder(plan)) return guess.open.length === 0 || (guess.input === 'job-duration' && !isUrgent);
-  // The end date of an order's smaller hosts says more about the growth.
-  const isCovered = isOrderedHost(plan, guess.host!) || (guess.input === 'growth' && interimHost !== undefined);
+  // The end date of an order's smaller hosts says more about the growth, and the same hosts say nothing.
+  const isCovered = guess.input === 'growth' && (interimHost !== undefined || isOrderedHost(plan, guess.host!));
   return isOrderInHeadline(plan) && !isCovered && guess.open.every(({ state }) => state === 'unknown');
 }
 
@@ -40,7 +40,7 @@ function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
     (text) => text !== undefined,
   );
   if (clauses.length > 0) return joinClauses(clauses);
-  return open.length > 0 ? 'nothing is known to be short' : `everything fits${until}`;
+  return open.length > 0 ? 'only the measurement is still needed' : `everything fits${until}`;
 }
 
 /** The short rows, or else the tight ones. */

@@ -85,7 +85,7 @@ function jobLimitText(plan: AnsweredPlan): string | undefined {
   // A probed disk's row has its number of jobs, and so has the table of disks.
   if (jobLimit === undefined || jobLimit.resource === 'diskLoad' || plan.diskComparison) return undefined;
   const { jobs, resource, isLowerBound, afterSteps } = jobLimit;
-  const room = growthFactor(plan) > 1 ? ' with the growth on top' : '';
+  const room = growthFactor(plan) > 1 ? ' today, with room for their growth' : '';
   if (isLowerBound && jobs < question.jobs!)
     return resource === 'quotaBytes'
       ? `At the high estimate, only ${pluralize(jobs, 'job')} would fit${room}.`

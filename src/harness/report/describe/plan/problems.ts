@@ -61,7 +61,7 @@ function predicateForCredits(rows: readonly AnswerRow[], subject: Subject): stri
   return rows.some(isOnCredits) ? [`already ${verb(subject, 'depend')} on the disk’s burst credits`] : [];
 }
 
-/** When the first shortage begins if nothing is done, unless the date of its step says that. */
+/** Explains the mark of a plan that is short of nothing today: when the first shortage begins, unless the date of its step says that. */
 function predicateForShortage(rows: readonly AnswerRow[]): string[] {
   const ending = rows
     .filter((row) => row.state === 'short' && formatMonth(row.day!) !== formatMonth(dueDay(row)))
@@ -179,7 +179,7 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
     ...shortages,
     ...predicateForNeeds(plan, needs, subject).map((predicate) => `${also}${predicate}`),
     ...predicateForMemory(plan, amounts, subject),
-    ...predicateForShortage(amounts),
+    ...(shortages.length > 0 ? [] : predicateForShortage(amounts)),
     ...predicateForCredits(amounts, subject),
     ...predicateForMaxQuota(plan, amounts, subject),
     ...predicateForLimit(plan, lacking, subject),

@@ -1,11 +1,13 @@
 /** What a reader of a plan's headline must know before taking a step for the quota. */
-import { formatBytes, formatMonth } from '../../../format/figures.ts';
+import { formatBytes, formatMonth, formatPercent } from '../../../format/figures.ts';
 import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { plannedSize } from '../../../judge/plan/chosen.ts';
+import { isLargePart } from '../../../judge/plan/quota.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import type { AnsweredPlan } from '../../../results/plan.ts';
+import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import { fillTimeText } from '../../../wording/sizing.ts';
 import { findRow, hasAction, isOrder, isRaiseInDoubt } from './coverage.ts';
+import { isDueNow } from './growth.ts';
 import { emergencyText } from './outlook.ts';
 
 export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
@@ -38,11 +40,18 @@ function fallbackText(plan: AnsweredPlan): string | undefined {
 
 /** A quota that fits the estimate can still fill within the horizon, which makes an optional raise worthwhile. */
 function highEstimateText(plan: AnsweredPlan): string | undefined {
+  const finding = earliestFillText(plan);
   const { optionalQuota } = plan.answer;
-  if (!optionalQuota || plannedSize(plan).order.databaseBytes.high < findRow(plan, 'quotaBytes')!.has!)
-    return undefined;
+  if (finding === undefined) return undefined;
+  if (optionalQuota === undefined) return `${finding}, so watch the database’s size`;
   const { quotaBytes, volumeBytes } = optionalQuota;
-  return `the high estimate fills the quota by ${formatMonth(plan.horizon.until)}, so consider a quota of ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
+  return `${finding}, so consider a quota of ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
+}
+
+export function earliestFillText(plan: Plan): string | undefined {
+  const day = plan.answer?.earliestFullDay;
+  if (day === undefined) return undefined;
+  return `the high estimate fills the quota ${isDueNow(plan, day) ? 'even without growth' : `in ${formatMonth(day)}`}`;
 }
 
 /** The quota is only tight if the plan cannot see whether anything compacts, but it may then fill within hours. */
@@ -54,11 +63,12 @@ function uncompactedText(plan: AnsweredPlan): string | undefined {
 
 /** Unexplained data that exceeds the quota's margin can upset a pass, and the steps may not remove its cause. */
 function unexplainedText(plan: AnsweredPlan): string | undefined {
-  const { unexplainedBytes = 0, liveBytes = 0 } = plan.file ?? {};
-  const marginBytes = (1 - DEFAULT_THRESHOLDS.quotaFullShare.value) * findRow(plan, 'quotaBytes')!.has!;
+  const { unexplainedBytes = 0, liveBytes = 0, fileBytes = 0 } = plan.file ?? {};
   // Without any objects, nothing could have explained it.
-  const matters = liveBytes > 0 && unexplainedBytes > marginBytes;
-  return matters ? `${formatBytes(unexplainedBytes)} of the file is unexplained` : undefined;
+  if (liveBytes === 0 || !isLargePart(unexplainedBytes, fileBytes)) return undefined;
+  const marginBytes = (1 - DEFAULT_THRESHOLDS.quotaFullShare.value) * findRow(plan, 'quotaBytes')!.has!;
+  const advice = unexplainedBytes > marginBytes ? 'so find out what it holds' : 'but the estimate includes it';
+  return `${formatPercent(unexplainedBytes / fileBytes)} of the database is unexplained, ${advice}`;
 }
 
 /** A larger quota is harmful on a volume that cannot hold it, so the volume comes first. */

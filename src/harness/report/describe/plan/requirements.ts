@@ -98,7 +98,7 @@ function memoryFact(plan: Plan): Fact {
   const sentences = [
     reservationText(plan) ?? ifKnown(reservedBytes(plan), (bytes) => shareText(plan, bytes)),
     newerMemoryBytes < machineMemoryBytes &&
-      `That is for etcd before 3.6. With a later version, a dedicated host with ${formatBytes(newerMemoryBytes)} is enough.`,
+      `That is for etcd before 3.6. A later version needs less: on its own, it fits a host with ${formatBytes(newerMemoryBytes)}.`,
     ifKnown(
       plan.answer?.memoryLimitDatabaseBytes,
       (bytes) => `At today’s cluster size, the host is tight above a database of ${formatBytes(bytes)}.`,

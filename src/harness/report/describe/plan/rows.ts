@@ -82,10 +82,12 @@ export function shownWorstCase({ resource, state, worstCase }: AnswerRow): Answe
 
 export interface RowCells extends Readonly<Record<'name' | 'has' | 'today' | 'atHorizon' | 'from', string>> {
   readonly mark: Mark;
+  /** When a short row loses its margin, if that is in an earlier month than `from`. */
+  readonly tightFrom: string | undefined;
 }
 
 export function rowCells(plan: AnsweredPlan, row: AnswerRow): RowCells {
-  const { resource, state, has, basis, day } = row;
+  const { resource, state, has, basis, day, dueDay } = row;
   const worstCase = shownWorstCase(row);
   const needText = (when: 'today' | 'atHorizon'): string => {
     const need = row[when];
@@ -107,12 +109,14 @@ export function rowCells(plan: AnsweredPlan, row: AnswerRow): RowCells {
     has: has === null ? missing : joined([amountText(plan, row, has, formatAvailable), label && `(${label})`], ' '),
     today: needText('today'),
     atHorizon: needText('atHorizon'),
-    from: day === null ? '' : day === plan.horizon.from ? nowText(plan) : formatMonth(day),
+    from: day === null ? '' : dayText(plan, day),
+    tightFrom: dueDay && formatMonth(dueDay) !== formatMonth(day!) ? dayText(plan, dueDay) : undefined,
   };
 }
 
 /** With --what-if, the first day of the plan is that of the change, unless the database is in trouble already. */
-function nowText({ target, isQuotaFull }: Plan): string {
+function dayText({ horizon, target, isQuotaFull }: Plan, day: string): string {
+  if (day !== horizon.from) return formatMonth(day);
   return target && !isQuotaFull ? 'the change' : 'now';
 }
 

@@ -6,7 +6,7 @@ import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { Timeouts } from '../../../judge/settings.ts';
 import { configuredQuota, highestTestedQuota, keepTestedQuota, needsShorterWal } from '../../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { formatBytes, formatMs } from '../../../format/figures.ts';
+import { capitalize, formatBytes, formatMs } from '../../../format/figures.ts';
 import type { Run, Sizing } from '../../../results/run/index.ts';
 import {
   CUSTOM_RESOURCES_SOURCE,
@@ -20,6 +20,7 @@ import type { SettingFormat } from '../../setting-formats.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { slowNetworkText } from './caveats.ts';
 import { findRow, hasAction, isQuotaOptional, isRaiseInDoubt } from './coverage.ts';
+import { earliestFillText } from './quota-notes.ts';
 import {
   compactionRow,
   quotaRow,
@@ -145,10 +146,10 @@ function quotaFact(plan: Plan): Fact {
     return quotaRow(kept.quotaBytes, kept.quotaBytes, text);
   }
   const withSteps =
-    quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the database below its alert threshold';
+    quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the estimated size below its alert threshold';
   const keep = !currentQuotaBytes && quotaBytes < outlook.quotaBytes && 'If yours is larger, keep it.';
   const reasons = {
-    fits: QUOTA_REASONS[quotaReason],
+    fits: capitalize(earliestFillText(plan) ?? QUOTA_REASONS[quotaReason]),
     uncertain: isRaiseInDoubt(plan)
       ? 'This is needed only if the database is larger than estimated, so measure the database first'
       : 'The database can outgrow this quota if it is larger than estimated',
