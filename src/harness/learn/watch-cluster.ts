@@ -25,6 +25,8 @@ export interface LearnOptions {
   readonly name: string;
   readonly durationS: number;
   readonly keyPrefix?: string | undefined;
+  /** The used size of the database, which limits the sampled sizes. */
+  readonly inUseBytes?: number | undefined;
   /** URL or kubeconfig of a kube-apiserver, whose metrics break reads down by resource type. */
   readonly apiserver?: string | undefined;
   /** Returns the total number of Range requests that the members have served, or undefined if unknown. */
@@ -60,7 +62,11 @@ export async function learnProfile(options: LearnOptions): Promise<object> {
     );
   }
   const store = { ...found, otherControlPlanes: [], otherRanges: [] };
-  const observed = await observeEtcd(control, clock, { places: SAMPLES_PER_RESOURCE, store });
+  const observed = await observeEtcd(control, clock, {
+    places: SAMPLES_PER_RESOURCE,
+    store,
+    inUseBytes: options.inUseBytes,
+  });
   observed.warnings?.forEach(options.onWarning);
   options.onCost(estimateWatchBytesPerS(observed));
   const learner = new Learner(options.random);

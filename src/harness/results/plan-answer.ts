@@ -146,6 +146,11 @@ export const AnswerSchema = object({
     .describe(
       'The maximum number of concurrent jobs today, so that every row still fits at the horizon without an action.',
     ),
+  observedMemoryBytes: number
+    .optional()
+    .describe(
+      'The most memory that a member was seen to use, with today’s database. Set only if that raises the need.',
+    ),
   memoryLimitDatabaseBytes: number
     .optional()
     .describe('The database size above which the user’s host loses its margin of memory, at today’s cluster size.'),

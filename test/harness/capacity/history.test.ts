@@ -1,5 +1,6 @@
 /** Growth and rates from the history of an etcd. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { findDiskModel } from '../../../src/common/disk-models/index.ts';
 import { observedCluster, computeTrend, withTrend } from '../../../src/harness/capacity/index.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import type { History } from '../../../src/harness/cluster/metrics/history.ts';
@@ -47,4 +48,35 @@ it('scales up the write rates of an apiserver that sees only some of the writes'
   const kinds = [{ name: 'pods', count: 10, updatesPerS: 30, createsPerS: 0 }];
   const observed = withTrend({ kinds, source: '', sizeSpread: 1, rateSpread: 1 }, computeTrend(historyOf(1)));
   expect(observed.kinds[0]!.updatesPerS).toBeCloseTo(100);
+});
+
+describe('the resident memory of a member', () => {
+  const GIB = 2 ** 30;
+  /** `heapGiB` gives its memory beyond the database file in each hour. */
+  function planFor(heapGiB: (hour: number) => number, hostGiB: number) {
+    const history = historyOf(2);
+    for (const [hour, { values }] of history.members[0]!.readings.entries())
+      Object.assign(values, { rssBytes: values.dbSizeBytes! + heapGiB(hour) * GIB, dbInUseBytes: 2e9 });
+    const observed = withTrend(undefined, computeTrend(history));
+    const cluster = { ...observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION }), version: '3.6' };
+    const host = { given: { cpus: 8, memoryBytes: hostGiB * GIB }, isDedicated: true };
+    const plan = storedPlan({ cluster, host, source: '', disks: [findDiskModel('gp3')], growthPerMonth: 0, nowMs: 0 });
+    const { state } = plan.answer.rows.find(({ resource }) => resource === 'memoryBytes')!;
+    return [state, plan.answer.observedMemoryBytes];
+  }
+
+  it.each([
+    ['changes nothing below the estimate', () => 0.2, 8, 'fits', undefined],
+    ['makes a smaller host short', () => 10, 8, 'short', 2e9 + 10 * GIB],
+    [
+      'makes a host tight that is smaller than an earlier peak',
+      (hour) => (hour === 5 ? 10 : 0.2),
+      8,
+      'tight',
+      2e9 + 10 * GIB,
+    ],
+    ['fits a host that holds it', () => 10, 16, 'fits', 2e9 + 10 * GIB],
+  ])('%s', (_, heapGiB, hostGiB, ...expected) => {
+    expect(planFor(heapGiB, hostGiB)).toEqual(expected);
+  });
 });

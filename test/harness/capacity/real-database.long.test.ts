@@ -197,4 +197,19 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
       expect(order.memoryLimitBytes).toBeGreaterThan(peakBytes);
       expect(order.memoryLimitBytes).toBeLessThanOrEqual(2 * peakBytes);
     }));
+
+  it('gets no less memory than it uses after a burst of large writes', ({ expect }) =>
+    withEtcd(['--unsafe-no-fsync'], async (client, { endpoint, pid }) => {
+      // The Raft log keeps these writes in memory, although the database no longer has them.
+      await put(client, { count: 10, bytes: 500_000 }, 1_200);
+      await client.compact({ revision: (await client.status({})).header!.revision, physical: true });
+      await client.defragment({});
+      const options = ['--endpoints', endpoint, '--cpus=4', '--memory=1GiB', '--dedicated-host', '--growth=0'];
+      const [own, embedded] = await Promise.all([planned(...options), planned(...options, '--distribution=k3s')]);
+      const residentBytes = 1024 * Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
+      expect(own.answer.observedMemoryBytes).toBeGreaterThan(500 * MIB);
+      expect(own.host.reserveBytes).toBeGreaterThan(0.8 * residentBytes);
+      expect(own.text).toMatch(/short of memory.*A member has used .* Before you buy hosts, look for/);
+      expect(embedded.answer.observedMemoryBytes).toBeUndefined();
+    }));
 });

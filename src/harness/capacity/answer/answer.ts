@@ -1,7 +1,9 @@
 /** Builds a plan's answer from its rows: their actions, their limits and their assumptions. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { type Action, answerState, type DecidedAnswer, isAtLeast } from '../../judge/plan/answer.ts';
+import type { MemoryUse } from '../../judge/plan/gauges.ts';
 import { cpuNeed, untunedMemoryNeed } from '../../judge/plan/host.ts';
+import { memoryToReserve } from '../../judge/plan/instance.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
 import type { Answer, AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
 import type { Host } from '../../results/plan-limits.ts';
@@ -41,6 +43,7 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
       hostAlternative: findHostAlternative(parts, rows, actions),
       sharedHost: rows.host?.shared,
       jobLimit: findJobLimit(parts, rows),
+      observedMemoryBytes: findObservedMemory(parts, rows),
       memoryLimitDatabaseBytes: memoryLimitBytes(parts, host),
     }),
   };
@@ -104,6 +107,14 @@ function cheaperHost({ isOrder, hardware, host }: PlanParts, rows: Rows): Answer
 function interimHost(parts: PlanParts, { host }: Rows, actions: readonly Action[]): Answer['interimHost'] {
   if (parts.isOrder) return host!.shared && findInterimHost(parts, host!.shared);
   return actions.find((action) => action.id === 'larger-host')?.interim;
+}
+
+function findObservedMemory({ cluster, hardware: { axes } }: PlanParts, { host }: Rows): number | undefined {
+  if (host === undefined || cluster.heap === undefined) return undefined;
+  const raisesNeed = (memory: MemoryUse): boolean =>
+    memoryToReserve(memory) > memoryToReserve({ ...memory, observed: undefined });
+  const isDeciding = axes.ends().some((use) => raisesNeed(use.memory()));
+  return isDeciding ? cluster.heap.peakBytes + (cluster.fileBytes ?? 0) : undefined;
 }
 
 /** Undefined unless the user's host runs out of memory before the database fills the quota. */

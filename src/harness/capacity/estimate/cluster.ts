@@ -21,6 +21,8 @@ export interface ObjectKind {
   readonly count: Quantity;
   /** The mean value size. */
   readonly valueBytes: Quantity;
+  /** The true mean can be far below `valueBytes`. */
+  readonly isSizeUpperBound?: boolean | undefined;
   /** The standard deviation of the logarithm of the sizes. Undefined if all objects have about the same size. */
   readonly sizeSigma?: number | undefined;
   /** The key size, if known. */
@@ -106,6 +108,8 @@ export interface Cluster {
   /** The peak write rate as a multiple of the average. */
   readonly burstFactor?: number | undefined;
   readonly measured?: MeasuredFile | undefined;
+  /** The most resident memory of any member beyond its database file, as last observed and at its observed peak. */
+  readonly heap?: Readonly<Record<'latestBytes' | 'peakBytes', number>> | undefined;
   /** The size of the existing file, which never shrinks by itself. */
   readonly fileBytes?: number | undefined;
   /** A correction factor for the estimate of live data and history. */

@@ -1,4 +1,5 @@
 /** The recommended memory for a member, and the database size up to which it is sufficient. */
+import type { MemoryUse } from '../../judge/plan/gauges.ts';
 import { instanceSize, memoryToReserve, peakMemoryBytes, SYSTEM_BYTES } from '../../judge/plan/instance.ts';
 import { DATABASE_COPIES } from '../../judge/sizing.ts';
 import { isBefore36 } from '../../judge/wal.ts';
@@ -27,7 +28,8 @@ function fullListBytes({ count, valueBytes }: Needs['kinds'][number]): number {
 /** Marks the resource types that no working client lists in one response. `cluster` has today's size. */
 export function withPagedKinds(cluster: Cluster, overhead: Overhead): Cluster {
   const { kinds } = estimateUsage(cluster, overhead, pointEstimate);
-  const paged = kinds.filter((kind) => fullListBytes(kind) > MAX_RESPONSE_BYTES);
+  const mayBeSmaller = cluster.kinds.filter(({ isSizeUpperBound }) => isSizeUpperBound).map(({ name }) => name);
+  const paged = kinds.filter((kind) => fullListBytes(kind) > MAX_RESPONSE_BYTES && !mayBeSmaller.includes(kind.name));
   return { ...cluster, pagedKinds: paged.map(({ name }) => name) };
 }
 
@@ -45,17 +47,19 @@ export function memoryUsage(
   cluster: Cluster,
   overhead: Overhead,
   maxListBytes = MAX_RESPONSE_BYTES,
-): Record<'databaseBytes' | 'liveBytes' | 'listBytes' | 'usedBytes' | 'peakBytes', number> {
+): MemoryUse & { readonly peakBytes: number } {
   const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead, pointEstimate);
   const databaseBytes = needs.databaseBytes.value;
   const listBytes = largestListBytes(needs, cluster, maxListBytes);
   const usedBytes = needs.memoryBytes.value;
+  const { heap } = cluster;
   return {
     databaseBytes,
     liveBytes: needs.liveBytes.value,
     listBytes,
     usedBytes,
     peakBytes: peakMemoryBytes(usedBytes, databaseBytes, listBytes),
+    observed: heap && { usedBytes: heap.latestBytes + databaseBytes, peakBytes: heap.peakBytes + databaseBytes },
   };
 }
 
@@ -87,8 +91,10 @@ export function planMemory(cluster: Cluster, overhead: Overhead, omitsCustomReso
       memoryLimitBytes: limitBytes,
       ...(isBefore36(cluster.version) && { newerMemoryLimitBytes: newer.limitBytes }),
     },
-    maxDatabaseBytesWith: (bytes, version = cluster.version) =>
-      planned.databaseBytes +
-      (bytes - memoryUsage({ ...cluster, version }, overhead).peakBytes) / Math.max(DATABASE_COPIES, slope || 0),
+    maxDatabaseBytesWith(bytes, version = cluster.version) {
+      const spareBytes = bytes - memoryUsage({ ...cluster, version }, overhead).peakBytes;
+      const estimatedBytes = planned.databaseBytes + spareBytes / Math.max(DATABASE_COPIES, slope || 0);
+      return Math.min(estimatedBytes, bytes - (cluster.heap?.peakBytes ?? 0));
+    },
   };
 }

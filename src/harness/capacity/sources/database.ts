@@ -4,6 +4,7 @@ import type { Clock } from '../../../common/base/clock.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
 import { prefixRange } from '../../cluster/key-ranges.ts';
 import { formatSeconds } from '../../format/figures.ts';
+import { listText } from '../../format/lists.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from '../estimate/cluster.ts';
 import { measureCompactionS } from './compaction-interval.ts';
 import {
@@ -17,6 +18,7 @@ import {
 import { Tally } from './contents/tally.ts';
 import { type Observed, type ObservedKind, sampledRateSpread } from './observed.ts';
 import { sharedEtcdWarnings } from './control-planes.ts';
+import { boundSamples } from './sample-bounds.ts';
 import { sampleStore } from './store-sample.ts';
 import { compactedRevision, findStore, OTHER_KIND, inferRetention, resourceRoot, type Store } from './store.ts';
 import { watchWrites } from './watch-writes.ts';
@@ -35,30 +37,27 @@ interface ObserveOptions {
   readonly store?: Store;
   /** If set, the result includes a breakdown of the file's contents. */
   readonly file?: FileUsage | undefined;
+  /** Limits the sampled sizes. Defaults to that of `file`. */
+  readonly inUseBytes?: number | undefined;
   readonly compactEveryS?: number | undefined;
 }
 
 /** Counts the objects in a running etcd, samples each resource type, and measures write rates with a watch. */
 export async function observeEtcd(control: Control, clock: Clock, reading: ObserveOptions = {}): Promise<Observed> {
-  const { store = await findStore(control), file } = reading;
+  const { store = await findStore(control), file, inUseBytes = file?.inUseBytes } = reading;
   const { root, isKubernetes } = store;
-  const samples = new Map<string, Sample>();
   const tally = new Tally({ root: resourceRoot(store), isKubernetes });
-  for (const { name, count, objects } of await sampleStore(control, store, reading.places)) {
-    const sample = samples.get(name) ?? { count: 0, objects: [], hasNamespaces: false };
-    samples.set(name, sample);
-    sample.count += count;
-    for (const object of objects) addToSample(sample, object, store, tally, name);
-  }
+  const samples = boundSamples(await readSamples(control, store, tally, reading.places), inUseBytes);
   const { writes, watchedS, first, revisions } = await countWrites(control, clock, store, tally);
   const kinds = [...new Set([...samples.keys(), ...writes.keys()])].map((name): ObservedKind => {
-    const { count = 0, objects = [] } = samples.get(name) ?? {};
+    const { count = 0, objects = [], isUpperBound } = samples.get(name) ?? {};
     const { update = 0, create = 0, bytes = 0 } = writes.get(name) ?? {};
     return {
       name,
       count,
       valueBytes: sampleMean(objects, 'valueBytes') || bytes / (update + create) || undefined,
       writeBytes: bytes / (update + create) || undefined,
+      ...(isUpperBound && { isSizeUpperBound: true }),
       lengths: representativeSizes(objects),
       // A kubelet updates its node only every few minutes, so a short watch of a small cluster can miss it.
       updatesPerS: name === 'nodes' && update === 0 && isKubernetes ? undefined : update / watchedS,
@@ -69,17 +68,43 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
   const ageS = compacted ? ((first - compacted + 1) * watchedS) / revisions : undefined;
   const compactEveryS = isKubernetes ? await measureCompactionS(control, root) : undefined;
   const historyS = isKubernetes ? meanHistoryS(reading.compactEveryS ?? compactEveryS ?? COMPACT_EVERY_S) : ageS;
+  const { warnings, ...retention } = isKubernetes
+    ? { warnings: sharedEtcdWarnings(root, store.otherControlPlanes.length, store.isSearchComplete) }
+    : inferRetention(ageS);
   return {
     compactEveryS,
-    ...(isKubernetes
-      ? { warnings: sharedEtcdWarnings(root, store.otherControlPlanes.length, store.isSearchComplete) }
-      : inferRetention(ageS)),
+    ...retention,
+    warnings: [...warnings, ...sampleWarnings(kinds)],
     ...(file && { contents: await estimateContents(control, { store, samples, tally, watchedS, historyS }, file) }),
     source: `a sample of etcd’s objects and ${formatSeconds(Number(watchedS.toPrecision(2)))} of observed writes`,
     sizeSpread: 1.2,
     rateSpread: sampledRateSpread(watchedS),
     kinds,
   };
+}
+
+async function readSamples(
+  control: Control,
+  store: Store,
+  tally: Tally,
+  places?: number,
+): Promise<Map<string, Sample>> {
+  const samples = new Map<string, Sample>();
+  for (const { name, count, objects } of await sampleStore(control, store, places)) {
+    const sample = samples.get(name) ?? { count: 0, objects: [], hasNamespaces: false };
+    samples.set(name, sample);
+    sample.count += count;
+    for (const object of objects) addToSample(sample, object, store, tally, name);
+  }
+  return samples;
+}
+
+function sampleWarnings(kinds: readonly ObservedKind[]): string[] {
+  const names = kinds.filter(({ isSizeUpperBound }) => isSizeUpperBound).map(({ name }) => name);
+  if (names.length === 0) return [];
+  return [
+    `The sampled objects of ${listText(names)} are larger than the database allows for all of them, so they are assumed to fill its used space. For their exact sizes, use plan --snapshot FILE.`,
+  ];
 }
 
 interface WatchResult {

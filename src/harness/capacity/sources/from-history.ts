@@ -2,6 +2,7 @@
 import { OperationError } from '../../../common/base/errors.ts';
 import type { History } from '../../cluster/metrics/history.ts';
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
+import { heapFromMetrics } from '../../cluster/running/databases.ts';
 import { countVoters, withEarlierReading } from '../../judge/cluster.ts';
 import { currentDatabase } from '../../judge/current-database.ts';
 import type { CurrentDatabase } from '../../judge/sizing.ts';
@@ -27,6 +28,7 @@ export interface Trend {
   readonly requests?: Requests | undefined;
   /** Undefined if the history is too short. */
   readonly growthPerMonth: number | undefined;
+  readonly heap: NonNullable<Observed['heap']>;
   readonly keys: number | undefined;
   readonly bytesPerWrite: number | undefined;
   readonly warnings: readonly string[];
@@ -55,6 +57,7 @@ export function computeTrend(history: History): Trend {
     peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
     requests: measureRequests(steps, Math.max(1, countVoters(states))),
     growthPerMonth,
+    heap: { latestBytes: largestHeapBytes(latest), peakBytes: largestHeapBytes(readings.map(({ values }) => values)) },
     keys: Math.max(...latest.map(({ keys = 0 }) => keys)) || undefined,
     bytesPerWrite: total('bytes') / Math.max(1, total('writes')) || undefined,
     warnings: [
@@ -62,6 +65,13 @@ export function computeTrend(history: History): Trend {
       ...(growthPerMonth === undefined ? [tooShort] : []),
     ],
   };
+}
+
+function largestHeapBytes(all: readonly Reading['values'][]): number {
+  return largest(
+    all.map((values) => heapFromMetrics(values) ?? 0),
+    0,
+  );
 }
 
 interface Interval {
@@ -143,6 +153,7 @@ export function withTrend(observed: Observed | undefined, trend: Trend, givenQuo
     ({ name, updatesPerS = 0, createsPerS = 0 }) => updatesPerS + (name === EVENTS ? 1 : 2) * createsPerS,
   );
   const scaled = (perS: number | undefined): number | undefined => perS && (perS * writesPerS) / seenPerS;
+  const latestBytes = Math.max(observed?.heap?.latestBytes ?? 0, trend.heap.latestBytes);
   const totalWeight = sum(kinds, ({ count }) => 1 + count);
   return {
     source: observed === undefined ? source : `${observed.source}, and ${source}`,
@@ -155,6 +166,7 @@ export function withTrend(observed: Observed | undefined, trend: Trend, givenQuo
     sizeSpread: observed?.sizeSpread ?? 2,
     rateSpread: 1.1,
     present: combineDatabases(observed?.present, trend.members, givenQuotaBytes),
+    heap: { latestBytes, peakBytes: Math.max(latestBytes, trend.heap.peakBytes) },
     burstFactor: trend.peakWritesPerS / writesPerS || 1,
     warnings: [...(observed?.warnings ?? []), ...trend.warnings],
     contents: observed?.contents,

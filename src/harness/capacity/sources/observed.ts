@@ -19,7 +19,7 @@ import type { Settings } from '../../results/run/index.ts';
 import type { Compaction } from '../../results/current-state.ts';
 import { parseAutoCompaction, NO_COMPACTION, maxHistoryS } from '../../judge/plan/compaction.ts';
 
-export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most' | 'requests'> {
+export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most' | 'requests' | 'isSizeUpperBound'> {
   /** Inferred from the name by default. */
   readonly growsWith?: ObjectKind['growsWith'] | undefined;
   /** The resource, as kubectl names it. */
@@ -45,7 +45,7 @@ export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most' | '
 
 export interface Observed extends Pick<
   Cluster,
-  'present' | 'burstFactor' | 'warnings' | 'inputs' | 'contents' | 'jobs' | 'leftOut' | 'eventTtlS'
+  'present' | 'burstFactor' | 'warnings' | 'inputs' | 'contents' | 'jobs' | 'leftOut' | 'eventTtlS' | 'heap'
 > {
   /** kube-apiserver's resident memory. */
   readonly apiserverBytes?: number | undefined;
@@ -195,6 +195,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
       ? { fileBytes, inUseBytes: inUseBytes || undefined, hasSizes, isFilling: observed.retention?.isSeen === false }
       : undefined,
     ...(observed.settings && { settings: observed.settings }),
+    heap: observed.heap,
     burstFactor,
     warnings: [...warnings, ...rateWarnings],
     hasKubernetes: observed.retention === undefined,
@@ -224,6 +225,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
         most,
         count: withAssumed('count', () => count),
         valueBytes: (read) => bytes.value * (read(varied) / varied.value),
+        isSizeUpperBound: kind.isSizeUpperBound,
         sizeSigma,
         ...(kind.keyBytes !== undefined && { keyBytes: kind.keyBytes }),
         keptShare,

@@ -13,6 +13,7 @@ import { controlOptions, withControl } from '../../cluster/control/index.ts';
 import { COUNTERS } from '../../cluster/metrics/names.ts';
 import { fetchMemberMetrics } from '../../cluster/metrics/source.ts';
 import { parseMetrics } from '../../cluster/metrics/text.ts';
+import { currentDatabase } from '../../judge/current-database.ts';
 import { learnProfile } from '../../learn/watch-cluster.ts';
 import { printable } from '../../report/formats/characters.ts';
 import { formatBytes } from '../../format/figures.ts';
@@ -74,6 +75,7 @@ export const learnCommand = defineCommand({
         durationS,
         apiserver,
         keyPrefix: connection.keyPrefix,
+        inUseBytes: currentDatabase(cluster.members).inUseBytes,
         rangesServed: countRangeRequests,
         onCost: (bytesPerS) => {
           const traffic = `${formatBytes(bytesPerS)}/s`;

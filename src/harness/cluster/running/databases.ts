@@ -1,4 +1,4 @@
-/** Takes a member's database size and quota from its Status or its metrics. */
+/** Takes a member's database size, quota and memory from its Status or its metrics. */
 import type { Message } from '../../../common/api/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
@@ -18,4 +18,9 @@ export function databaseFromMetrics(values: Reading['values']): MemberDatabase |
   const { dbSizeBytes: fileBytes, dbInUseBytes, quotaBytes } = values;
   if (!fileBytes) return undefined;
   return { fileBytes, ...definedOf({ inUseBytes: dbInUseBytes || undefined, quotaBytes: quotaBytes || undefined }) };
+}
+
+/** The resident memory that the memory-mapped database cannot account for. Undefined if either is unknown. */
+export function heapFromMetrics({ rssBytes, dbSizeBytes }: Reading['values']): number | undefined {
+  return rssBytes && dbSizeBytes ? Math.max(0, rssBytes - dbSizeBytes) : undefined;
 }

@@ -16,7 +16,7 @@ import { parseReading } from '../metrics/readings.ts';
 import { type MetricsSource, ownMetricsUrls } from '../metrics/source.ts';
 import type { StoredMember } from '../stored-members.ts';
 import { alarmsOf } from './alarms.ts';
-import { databaseFromMetrics, databaseFromStatus } from './databases.ts';
+import { databaseFromMetrics, databaseFromStatus, heapFromMetrics } from './databases.ts';
 import { askMember, type EndpointAnswer } from './endpoint.ts';
 import { findMetrics, type FoundMetrics } from './find-metrics.ts';
 import { ownClientUrls, urlOf } from './urls.ts';
@@ -35,6 +35,8 @@ export interface RunningMember extends MemberState, Omit<StoredMember, 'id' | 'n
   /** Where the member serves its metrics. Without `hasMetrics`, where it should. */
   readonly metrics: MetricsSource | undefined;
   readonly hasMetrics: boolean;
+  /** Its resident memory beyond the database file. */
+  readonly heapBytes?: number;
 }
 
 export interface MemberListing {
@@ -164,7 +166,8 @@ function describeMember(
   const text = found?.text ?? '';
   const metricsUrl = found?.metricsUrl ?? ownUrl;
   const status = route?.status;
-  const fromMetrics = databaseFromMetrics(parseReading(name, 0, text).values);
+  const { values } = parseReading(name, 0, text);
+  const fromMetrics = databaseFromMetrics(values);
   // A member gets its name when it first starts.
   const hasStarted = name !== '' || route !== undefined;
   return {
@@ -174,6 +177,7 @@ function describeMember(
     ...definedOf({
       version: status?.version ?? parseMembership(text).version,
       database: status ? { ...fromMetrics, ...databaseFromStatus(status) } : fromMetrics,
+      heapBytes: heapFromMetrics(values),
     }),
     route,
     metrics: metricsUrl === undefined ? undefined : { id, metricsUrl, isShared: found?.isShared },

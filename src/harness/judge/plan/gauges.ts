@@ -5,7 +5,10 @@ import { worstState } from './answer.ts';
 import type { CpuUse } from './cpu.ts';
 import type { DiskLoad, WriteLoad } from './load.ts';
 
-export type MemoryUse = Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>;
+export interface MemoryUse extends Readonly<Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>> {
+  /** What a running etcd was seen to use, with this database in place of its own. No estimate counts as lower. */
+  readonly observed?: Readonly<Record<'usedBytes' | 'peakBytes', number>> | undefined;
+}
 
 /** What a cluster of one size asks of a member. A search needs only some of the figures, so each is computed on demand. */
 export interface Use {

@@ -9,6 +9,7 @@ import {
 } from '../../../common/disk-models/index.ts';
 import type { ClusterNeeds } from '../../results/plan.ts';
 import type { CpuUse } from './cpu.ts';
+import type { MemoryUse } from './gauges.ts';
 
 /** Source: etcd's hardware guide. */
 export const MIN_RECOMMENDED_CPUS = 2;
@@ -45,8 +46,9 @@ export function memoryToReserve({
   usedBytes,
   databaseBytes,
   listBytes = 0,
-}: Readonly<{ usedBytes: number; databaseBytes: number; listBytes?: number }>): number {
-  const peakBytes = peakMemoryBytes(usedBytes, databaseBytes, listBytes);
+  observed,
+}: Pick<MemoryUse, 'usedBytes' | 'databaseBytes'> & Partial<MemoryUse>): number {
+  const peakBytes = Math.max(peakMemoryBytes(usedBytes, databaseBytes, listBytes), observed?.peakBytes ?? 0);
   const stepBytes = peakBytes < GIB ? 2 ** 27 : 2 ** 29;
   return stepBytes * Math.ceil(peakBytes / stepBytes);
 }

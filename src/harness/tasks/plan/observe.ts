@@ -90,6 +90,7 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
     progress.note(`${proxy!.address} is an etcd grpc-proxy, which hides the member count: add --members N`);
   const present = currentDatabase(members, args.quota);
   const { fileBytes = 0, inUseBytes, alarms } = present;
+  const heapBytes = Math.max(...members.map((member) => member.heapBytes ?? 0));
   return withControl(connection, async (control) => {
     const reader = proxy === undefined ? control : withoutCache(control);
     const store = await findStore(reader, connection.keyPrefix).catch((error: unknown) => {
@@ -103,6 +104,7 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
       ...observed,
       warnings: [...endpointWarnings(cluster).map(({ text }) => text), ...(observed.warnings ?? [])],
       present,
+      heap: { latestBytes: heapBytes, peakBytes: heapBytes },
       settings: localSettings(givenUrls(cluster)),
       mayLackMembers: !isListComplete,
       commandTarget: connection.commandTarget,

@@ -157,6 +157,8 @@ function withOptions(
     ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
     ...(present && { present }),
     ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES, isSnapshotCountFixed: true }),
+    // k3s runs etcd in the same process as the rest of the control plane.
+    ...(distribution === 'k3s' && { heap: undefined }),
     settings: {
       ...(LOWER_SNAPSHOT_COUNT.has(distribution) && { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value }),
       ...cluster.settings,

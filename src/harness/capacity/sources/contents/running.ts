@@ -27,6 +27,14 @@ export function sampleMean(objects: Sample['objects'], figure: keyof Sample['obj
   return sum(objects, (object) => object.weight * object[figure]) / (sum(objects, ({ weight }) => weight) || 1);
 }
 
+function sampleTotal(sample: Sample | undefined, figure: 'keyBytes' | 'valueBytes' | 'encrypted'): number {
+  return sample ? sample.count * sampleMean(sample.objects, figure) : 0;
+}
+
+export function estimateLiveBytes(sample: Sample | undefined): number {
+  return sampleTotal(sample, 'keyBytes') + sampleTotal(sample, 'valueBytes');
+}
+
 /** The sampled sizes, each repeated in proportion to its weight. */
 export function representativeSizes(objects: Sample['objects']): number[] {
   const meanWeight = sum(objects, ({ weight }) => weight) / objects.length;
@@ -75,14 +83,9 @@ export async function estimateContents(
   file: FileUsage,
 ): Promise<Contents> {
   const { store, samples, tally, watchedS, historyS } = seen;
-  const sampled = (sample: Sample | undefined, figure: 'keyBytes' | 'valueBytes' | 'encrypted'): number =>
-    sample ? sample.count * sampleMean(sample.objects, figure) : 0;
-  const estimateLiveBytes = (sample: Sample | undefined): number =>
-    sampled(sample, 'keyBytes') + sampled(sample, 'valueBytes');
-  // Both estimates are capped at the used size of the file.
   const liveBytes = sum([...samples.values()], estimateLiveBytes);
-  const liveFactor = Math.min(1, file.inUseBytes / Math.max(1, liveBytes));
   const writtenBytes = Math.max(1, sum([...tally.kinds.values()], totalBytes));
+  // The history can take only what the live data leaves of the used space.
   const historyFactor = Math.min(
     (historyS ?? Infinity) / watchedS,
     Math.max(0, file.inUseBytes - liveBytes) / writtenBytes,
@@ -93,9 +96,9 @@ export async function estimateContents(
     const written = tally.kindOf(name);
     kinds.set(name, {
       count: sample?.count ?? 0,
-      liveBytes: liveFactor * estimateLiveBytes(sample),
+      liveBytes: estimateLiveBytes(sample),
       historyBytes: historyFactor * totalBytes(written),
-      encrypted: Math.round(sampled(sample, 'encrypted')),
+      encrypted: Math.round(sampleTotal(sample, 'encrypted')),
       namespaces: new Map(),
       hasOnlyObjects: written.hasOnlyObjects,
       writers: written.writers,

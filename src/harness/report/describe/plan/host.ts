@@ -16,6 +16,8 @@ import { joined } from '../phrases.ts';
 import { findAction, findRow, hasAction, isOrder, omitsLists, shrinksNow } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 
+const MEMORY_CAUSES = 'large lists, slow watchers or, before etcd 3.6, large writes with a high Raft snapshot count';
+
 export function sizeText({ cpus, memoryBytes }: HostSize): string {
   return `${pluralize(cpus, 'vCPU')} and ${formatBytes(memoryBytes)}`;
 }
@@ -31,8 +33,17 @@ export function withSettingText({ host }: Plan): string {
 }
 
 export function beforeBuyingText(plan: Plan): string | undefined {
-  const buysHosts = isOrder(plan) || hasAction(plan, 'larger-host');
-  return buysHosts && omitsLists(plan) ? 'Before you buy hosts, fix the lists and plan again.' : keepHostsText(plan);
+  if (!isOrder(plan) && !hasAction(plan, 'larger-host')) return undefined;
+  if (omitsLists(plan)) return 'Before you buy hosts, fix the lists and plan again.';
+  const observed = lacksMemory(plan) && observedMemoryText(plan);
+  return observed ? `${observed} Before you buy hosts, look for ${MEMORY_CAUSES}.` : keepHostsText(plan);
+}
+
+export function observedMemoryText({ answer }: Plan): string | undefined {
+  const bytes = answer?.observedMemoryBytes;
+  return bytes === undefined
+    ? undefined
+    : `A member has used ${formatBytes(bytes)} of memory, more than its data and load explain.`;
 }
 
 /** What can replace a move to larger hosts. */

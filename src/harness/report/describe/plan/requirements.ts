@@ -20,7 +20,15 @@ import {
 import { ifKnown, midSentence, roughly, joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
 import { coversDisk, coversInstance, hasAction } from './coverage.ts';
-import { controlPlaneFact, givenHostFact, reservationText, reservedBytes, sizeText, withSettingText } from './host.ts';
+import {
+  observedMemoryText,
+  controlPlaneFact,
+  givenHostFact,
+  reservationText,
+  reservedBytes,
+  sizeText,
+  withSettingText,
+} from './host.ts';
 import { isMostlyUnexplained } from './outlook.ts';
 import { speedText } from './volume.ts';
 import { evictionText } from '../settings/setting-rows.ts';
@@ -97,6 +105,7 @@ function memoryFact(plan: Plan): Fact {
   const { newerMemoryBytes = Infinity } = order;
   const sentences = [
     reservationText(plan) ?? ifKnown(reservedBytes(plan), (bytes) => shareText(plan, bytes)),
+    observedMemoryText(plan),
     newerMemoryBytes < machineMemoryBytes &&
       `That is for etcd before 3.6. A later version needs less: on its own, it fits a host with ${formatBytes(newerMemoryBytes)}.`,
     ifKnown(

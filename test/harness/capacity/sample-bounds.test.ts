@@ -1,0 +1,58 @@
+/** A sample whose objects are far larger than the rest of their resource type. */
+import { expect, it } from 'vitest';
+import { GIB, MIB } from '../../../src/common/base/byte-units.ts';
+import { observedCluster } from '../../../src/harness/capacity/index.ts';
+import { memoryUsage, withPagedKinds } from '../../../src/harness/capacity/estimate/memory.ts';
+import { computeOverhead } from '../../../src/harness/capacity/estimate/needs.ts';
+import { observeEtcd } from '../../../src/harness/capacity/sources/database.ts';
+import { findStore } from '../../../src/harness/capacity/sources/store.ts';
+import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
+import { sum } from '../../../src/harness/stats/index.ts';
+import { ManualClock } from '../../support/manual-clock.ts';
+import { controlPlaneKeys, meteredEtcd, numbered } from '../../support/metered-etcd.ts';
+import { fakeWatch } from './fake-watch.ts';
+
+const RELEASES = numbered(600, (i) => `/registry/secrets/team-${i % 40}/sh.helm.release.v1.app-${i}`);
+const TOKENS = numbered(30_000, (i) => `/registry/secrets/team-${i % 40}/token-${i}`);
+const KEYS = [...controlPlaneKeys('/registry/'), ...RELEASES, ...TOKENS];
+const valueBytes = (key: string) => (key.includes('helm') ? 500_000 : 1_500);
+const LIVE_BYTES = sum(KEYS, (key) => key.length + valueBytes(key));
+
+async function observe(inUseBytes: number | undefined, sizeOf = valueBytes) {
+  const { control } = meteredEtcd(KEYS, sizeOf);
+  const clock = new ManualClock();
+  const store = await findStore(control);
+  const observing = observeEtcd({ ...control, watch: fakeWatch([]) }, clock, { store, inUseBytes });
+  await new Promise(setImmediate);
+  clock.advance(10_000);
+  const observed = await observing;
+  const kind = (name: string) => observed.kinds.find((each) => each.name === name)!;
+  return { observed, secrets: kind('secrets'), pods: kind('pods') };
+}
+
+it('shrinks only that type, to what the database has room for', async () => {
+  expect((await observe(undefined)).secrets.valueBytes).toBeGreaterThan(100_000);
+  const { observed, secrets, pods } = await observe(LIVE_BYTES);
+  expect((secrets.count * secrets.valueBytes!) / LIVE_BYTES).toBeCloseTo(1, 1);
+  expect(pods.valueBytes).toBeCloseTo(1_500);
+  expect(observed.warnings).toEqual([expect.stringMatching(/sampled objects of secrets .* plan --snapshot/)]);
+});
+
+it.each([
+  ['a small database', LIVE_BYTES, 300 * MIB],
+  ['a database that is mostly history', 3 * GIB, 1.99 * GIB],
+])('plans memory for a full list of it in %s', async (_, inUseBytes, minListBytes) => {
+  const { observed } = await observe(inUseBytes);
+  const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
+  const overhead = computeOverhead(cluster);
+  expect(memoryUsage(withPagedKinds(cluster, overhead), overhead).listBytes).toBeGreaterThan(minListBytes);
+});
+
+it.each([
+  [1.2, 1],
+  [0.8, 0.8],
+])('trusts a uniform sample in a database of %d times its size', async (factor, share) => {
+  const { observed, secrets } = await observe(factor * 1_550 * KEYS.length, () => 1_500);
+  expect(secrets.valueBytes! / 1_500).toBeCloseTo(share, 1);
+  expect([secrets.isSizeUpperBound, observed.warnings]).toEqual([undefined, []]);
+});
