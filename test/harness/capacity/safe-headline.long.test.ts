@@ -204,7 +204,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB',
-      /\(estimated\)\. First check the database’s size, which is estimated at 1\.24 GiB today\. Assumes jobs of 20 s, one pod per job .* and no Job controller rate limit \(the default one lowers the load\)\./,
+      /\(estimated\)\. First check the database’s size, which is estimated at 1\.24 GiB today\. Assumes one-pod jobs of 20 s .* and no Job controller rate limit \(the default one lowers the load\)\./,
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB',
@@ -769,7 +769,9 @@ describe('a guess that decides', () => {
   it('is the job duration, with the result for longer jobs', async () => {
     const result = await plan(MORE_JOBS);
     expect(result.answer.guess).toMatchObject({ input: 'job-duration', tried: 360, open: [] });
-    expect(result.text).toMatch(/Assumes jobs of 20.s, .*\. With 6.min jobs, everything fits through \w+ \d{4}\.$/);
+    expect(result.text).toMatch(
+      /Assumes one-pod jobs of 20.s .*\. With 6.min jobs, everything fits through \w+ \d{4}\.$/,
+    );
     expect((await summary(result)).match(/With 6 min jobs/g)).toHaveLength(1);
     const given = await plan(`${MORE_JOBS} --set job-duration=6m`);
     expect([given.answer.guess, given.answer.actions]).toEqual([undefined, []]);
@@ -934,7 +936,7 @@ it.each([
   ['--nodes 140 --database-size 200MiB --quota 2GiB', false, false],
 ])('says what the estimate for %s leaves out', async (options, hasPlainJobs, omitsCustomResources) => {
   const { text } = await plan(options);
-  expect([text.includes('one pod per job'), text.includes('no custom resources')]).toEqual([
+  expect([text.includes('one-pod jobs of 20'), text.includes('no custom resources')]).toEqual([
     hasPlainJobs,
     omitsCustomResources,
   ]);
@@ -943,7 +945,27 @@ it.each([
 it('gives both dates of a row that is tight before it is short', async () => {
   const result = await plan('--nodes 1100 --jobs 200 --instance m6i.xlarge --disk gp3:50GiB --quota 8GiB');
   const month = formatMonth(row(result, 'memoryBytes').day);
-  expect(await summary(result)).toContain(`now (short: ${month})`);
+  expect(await summary(result)).toMatch(new RegExp(`Host memory .{0,30} now .* then short: host memory from ${month}`));
   expect(result.text).toContain(`would otherwise run out of memory in ${month}`);
   expect(await render(result, 'html')).toMatch(new RegExp(`Short from ${month}.{0,80}tight now`));
 });
+
+it.each([
+  ['c6i.2xlarge', 1100, 'm7i.4xlarge'],
+  ['c6i.large', 30, 'c6i.xlarge'],
+  ['r6i.large', 1100, 'r6i.4xlarge'],
+])('leaves the family of %s with %i nodes only if memory would take needless vCPUs', async (type, nodes, next) => {
+  expect((await plan(`--nodes ${nodes} --instance ${type} --disk gp3 --quota 8GiB`)).host.next.type).toBe(next);
+});
+
+it.each(['--disk io2', '--disk io2 --instance m6i.2xlarge'])(
+  'names a far cheaper volume than the one to order for %s',
+  async (options) => {
+    const { answer, disks } = await plan(`--nodes 350 ${options}`);
+    const cheaper = await plan(`--nodes 350 ${options.replace('io2', answer.cheaperVolume.name)}`);
+    expect(cheaper.verdict).toBe('pass');
+    expect(disks[0].pricePerMonth - cheaper.disks[0].pricePerMonth).toBeCloseTo(
+      answer.cheaperVolume.savedPricePerMonth,
+    );
+  },
+);

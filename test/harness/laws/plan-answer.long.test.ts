@@ -95,7 +95,7 @@ describe.each(INPUTS)('the answer for %j', (options) => {
       'published-sizing': /Assumes .*sizing|order 3/,
       'volume-baseline': /Assumes .*GiB volumes/,
       quota: /Assumes .*quota/,
-      'plain-jobs': /Assumes .*one pod per job/,
+      'plain-jobs': /Assumes .*one-pod jobs/,
       'no-custom-resources': /Assumes .*no custom resources/,
     };
     for (const { id } of result.answer.assumptions.filter(({ isDeciding }) => isDeciding)) {

@@ -1,6 +1,6 @@
 /** Chooses the host to order or to move to, and a smaller one that lasts for a while. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { findInstanceTypes, instancePricePerMonth } from '../../../common/disk-models/index.ts';
+import { findInstanceTypes, instancePricePerMonth, type InstanceResources } from '../../../common/disk-models/index.ts';
 import { INSTANCE_FAMILIES, instanceTypesOf } from '../../../common/disk-models/instance-types.ts';
 import { isAtLeast } from '../../judge/plan/answer.ts';
 import { type Gauge, readState } from '../../judge/plan/gauges.ts';
@@ -18,7 +18,7 @@ import { findFirstDay } from './reach.ts';
 /** Assumed: a smaller host is worth naming if it lasts this long, at no more than this share of the price. */
 const INTERIM = { months: 12, priceShare: 0.5 };
 
-/** The smallest host for the cluster at `factor` times its size. It is no smaller than the current one, and of its family if possible. */
+/** The smallest host for the cluster at `factor` times its size. It is no smaller than the current one, and of its family unless that has too little memory. */
 export function largerHost(hardware: Hardware, host: PlannedHost, factor: number): Omit<HostChoice, 'pricePerMonth'> {
   const uses = hardware.axes.growth(factor);
   const need = neededHost(uses, host.sharing);
@@ -32,10 +32,17 @@ export function largerHost(hardware: Hardware, host: PlannedHost, factor: number
     types.some(({ type }) => type === host.type),
   )!;
   const others = findInstanceTypes(family[0]!.provider, wanted, name).map((each) => ({ ...each, type: each.name }));
-  const found = [...family, ...others].find((each) =>
-    (['cpus', 'memoryBytes', 'iops', 'mibPerS'] as const).every((key) => each[key] >= wanted[key]),
-  );
+  const suffices = (each: InstanceResources): boolean =>
+    (['cpus', 'memoryBytes', 'iops', 'mibPerS'] as const).every((key) => each[key] >= wanted[key]);
+  const own = family.find(suffices);
+  const other = others.find(suffices);
+  const found = own === undefined || (other && buysCpusForMemory(own, other)) ? other : own;
   return found ? { type: found.type, cpus: found.cpus, memoryBytes: found.memoryBytes } : size;
+}
+
+/** The price of an instance follows its vCPUs, so a family with little memory per vCPU is an expensive way to more memory. */
+function buysCpusForMemory(one: HostSize, other: HostSize): boolean {
+  return one.cpus > other.cpus && one.memoryBytes / one.cpus < other.memoryBytes / other.cpus;
 }
 
 /** The smallest host to order for the cluster at `factor` times its size, and at least of `minSize`. */

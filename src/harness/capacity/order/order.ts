@@ -184,7 +184,8 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
     },
   };
   const iopsSteps: Hardware['iopsSteps'] = () => computeIopsSteps(volume, demands);
-  const cheaperVolume: Hardware['cheaperVolume'] = () => present && findCheaperVolume(volumes[0]!, demands, axes);
+  const cheaperVolume: Hardware['cheaperVolume'] = () =>
+    disks.length === 1 ? findCheaperVolume(volumes[0]!, hasCurrentVolume, demands, axes) : undefined;
   return { needs, volumes, axes, iopsSteps, cheaperVolume, members: cluster.members, prices: options.prices };
 }
 
@@ -197,12 +198,17 @@ function judgeVolume(disk: SizedDisk, isCurrent: boolean, axes: Axes): Verdict {
 /** Assumed: the share of the price at which it is worth replacing a volume that passes, and one that needs a probe. */
 const CHEAPER_PRICE_SHARE = { passing: 0.5, unproven: 0.95 };
 
-/** The size must be known. Only provisioned IOPS make a volume much more expensive than another of its size. */
-function findCheaperVolume(current: SizedDisk, demands: readonly Demand[], axes: Axes): Answer['cheaperVolume'] {
-  if (current.given?.sizeGiB === undefined) return undefined;
+/** The size must be known, or chosen by the plan. Only provisioned IOPS make a volume much more expensive than another of its size. */
+function findCheaperVolume(
+  current: SizedDisk,
+  isCurrent: boolean,
+  demands: readonly Demand[],
+  axes: Axes,
+): Answer['cheaperVolume'] {
+  if (isCurrent && current.given?.sizeGiB === undefined) return undefined;
   const passes = (disk: SizedDisk): boolean => judgeVolume(disk, true, axes) === 'pass';
   const isPassing = passes(current);
-  if (isPassing && current.given.iops === undefined) return undefined;
+  if (isCurrent && isPassing && current.given!.iops === undefined) return undefined;
   const cheaper = listCheaperVolumes(current, demands, CHEAPER_PRICE_SHARE[isPassing ? 'passing' : 'unproven']).find(
     passes,
   );

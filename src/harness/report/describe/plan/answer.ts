@@ -2,6 +2,7 @@
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { currentVolume } from '../../../judge/plan/chosen.ts';
 import { formatBytes } from '../../../format/figures.ts';
+import { listText } from '../../../wording/wording.ts';
 import {
   answer,
   type AnswerBlock,
@@ -18,7 +19,7 @@ import {
   table,
 } from '../../blocks.ts';
 import { toText } from '../../formats/text.ts';
-import { ifKnown, joined } from '../phrases.ts';
+import { ifKnown, joined, midSentence } from '../phrases.ts';
 import { phraseFor } from './conditions.ts';
 import { largestFact } from './contents.ts';
 import {
@@ -42,7 +43,7 @@ import { dueDay } from './needs.ts';
 import { isOrderInHeadline } from './order.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
-import { actionText, columnTitles, type RowCells, rowCells, STATES } from './rows.ts';
+import { actionText, columnTitles, rowCells, STATES } from './rows.ts';
 import { summarySettings } from './settings.ts';
 
 export const SUBJECT = 'Capacity plan';
@@ -65,14 +66,21 @@ export function rowsTable(plan: AnsweredPlan): DataTable {
     columns: ['  Per member', has, today, atHorizon ?? [], hasDates ? 'From' : []].flat(),
     rows: rows.map((cells) => [
       { mark: cells.mark, text: cells.name },
-      ...[cells.has, cells.today, atHorizon ? cells.atHorizon : [], hasDates ? fromText(cells) : []].flat(),
+      ...[
+        cells.has,
+        cells.today,
+        atHorizon ? cells.atHorizon : [],
+        hasDates ? (cells.tightFrom ?? cells.from) : [],
+      ].flat(),
     ]),
   };
 }
 
-/** The first date is that of the row's step. */
-function fromText({ from, tightFrom }: RowCells): string {
-  return tightFrom ? `${tightFrom} (short: ${from})` : from;
+/** The table dates a row like its step, so a later shortage is named below. The page's table has both dates. */
+function laterShortageText(plan: AnsweredPlan): string | false {
+  const later = plan.answer.rows.map((row) => rowCells(plan, row)).filter(({ tightFrom }) => tightFrom);
+  const shortages = later.map(({ name, from }) => `${midSentence(name)} from ${from}`);
+  return later.length > 0 && `Tight at first, and then short: ${listText(shortages)}.`;
 }
 
 /** A row that is lacking even with the lower snapshot count shows the need with that setting. A summary says so if their dates differ. */
@@ -103,7 +111,12 @@ export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: b
       list(items, 'steps'),
       note(
         joined(
-          [tunedText(plan, isSummary), unfreedText(plan, isSummary), hasCommands && stepsNote(plan, isSummary)],
+          [
+            hasCommands && laterShortageText(plan),
+            tunedText(plan, isSummary),
+            unfreedText(plan, isSummary),
+            hasCommands && stepsNote(plan, isSummary),
+          ],
           ' ',
         ),
       ),

@@ -18,12 +18,15 @@ type Phrase = (plan: AnsweredPlan, clause: string) => string | undefined;
 /** By the code of the assumption. Any other is quoted as it is listed. */
 const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   growth: ({ answer }) => `${formatPercent(answer.guess!.assumed)} growth per month`,
-  'job-duration': ({ answer: { guess } }, clause) =>
-    guess?.input === 'job-duration' ? `jobs of ${formatSeconds(guess.assumed)}` : clause,
+  'job-duration': (plan, clause) => {
+    if (assumes(plan, 'plain-jobs')) return plainJobsText(plan);
+    const { guess } = plan.answer;
+    return guess?.input === 'job-duration' ? `jobs of ${formatSeconds(guess.assumed)}` : clause;
+  },
   'keep-finished': ({ jobs }) =>
     jobs?.pipeline &&
     `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)} (by default, they pile up)`,
-  'plain-jobs': () => 'one pod per job (Tekton and Argo need more)',
+  'plain-jobs': plainJobsText,
   'no-custom-resources': ({ jobs }) => (jobs?.pipeline ? 'no other custom resources' : 'no custom resources'),
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
   'volume-baseline': (plan) => `${formatBytes(GIB * shownDisk(plan)!.sizeGiB)} volumes`,
@@ -36,6 +39,15 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
       ? `that ${formatPercent(unscaledShare)} of the database does not grow with the change`
       : undefined,
 };
+
+function assumes({ answer }: AnsweredPlan, id: string): boolean {
+  return answer.assumptions.some((assumption) => assumption.id === id);
+}
+
+function plainJobsText(plan: AnsweredPlan): string {
+  const durationS = assumes(plan, 'job-duration') ? plan.jobs?.jobS : undefined;
+  return `one-pod jobs${durationS ? ` of ${formatSeconds(durationS)}` : ''} (Tekton and Argo need more)`;
+}
 
 /** Undefined if the headline leaves the assumption out. */
 export function phraseFor(
@@ -50,7 +62,9 @@ export function phraseFor(
 /** Names the assumptions that decide the answer. Undefined if there is none. */
 export function assumesText(plan: AnsweredPlan): string | undefined {
   const deciding = plan.answer.assumptions.map((assumption) => phraseFor(plan, assumption));
-  const phrases = [...deciding, cpuCreditsText(plan), rateLimitText(plan)].filter((phrase) => phrase !== undefined);
+  const phrases = [...new Set(deciding), cpuCreditsText(plan), rateLimitText(plan)].filter(
+    (phrase) => phrase !== undefined,
+  );
   // A noun after a clause would read as part of that clause.
   const isClause = (phrase: string): boolean => phrase.startsWith('that ');
   phrases.sort((a, b) => Number(isClause(a)) - Number(isClause(b)));
@@ -58,8 +72,8 @@ export function assumesText(plan: AnsweredPlan): string | undefined {
 }
 
 /** The default limit makes jobs last longer, so it matters wherever their duration does. */
-function rateLimitText({ answer: { guess, assumptions } }: AnsweredPlan): string | undefined {
-  const matters = guess?.input === 'job-duration' && assumptions.some(({ id }) => id === 'controller-rate');
+function rateLimitText(plan: AnsweredPlan): string | undefined {
+  const matters = plan.answer.guess?.input === 'job-duration' && assumes(plan, 'controller-rate');
   return matters ? 'no Job controller rate limit (the default one lowers the load)' : undefined;
 }
 

@@ -52,7 +52,8 @@ export function databaseContentsSection(contents: Contents): Blocks {
     paragraph(
       joined(
         [
-          `The ${formatBytes(fileBytes)} database file contains ${breakdownText(contents)}. The remaining ${formatBytes(restBytes)} is ${rest}.`,
+          `The ${formatBytes(fileBytes)} database file contains ${breakdownText(contents)}.`,
+          restBytes >= 1 && `The remaining ${formatBytes(restBytes)} is ${rest}.`,
           encrypted > 0 && `${pluralize(encrypted, 'encrypted object')} could be counted but not inspected.`,
         ],
         ' ',

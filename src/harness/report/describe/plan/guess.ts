@@ -40,7 +40,7 @@ function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
     (text) => text !== undefined,
   );
   if (clauses.length > 0) return joinClauses(clauses);
-  return open.length > 0 ? 'only the measurement is still needed' : `everything fits${until}`;
+  return open.length > 0 ? 'nothing is short, but a measurement is needed' : `everything fits${until}`;
 }
 
 /** The short rows, or else the tight ones. */

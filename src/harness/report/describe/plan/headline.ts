@@ -46,9 +46,7 @@ export function planHeadline(plan: AnsweredPlan): Headline {
     isGuessInHeadline(plan) ? guessText(plan) : undefined,
     uncheckedText(plan),
   ];
-  const [text, ...conditions] = sentences.flatMap((sentence) =>
-    sentence ? capitalize(`${withoutStop(sentence)}.`) : [],
-  );
+  const [text, ...conditions] = sentences.flatMap((sentence) => (sentence ? asSentence(sentence) : []));
   return { text: text!, conditions: conditions.join(' ') };
 }
 
@@ -61,6 +59,11 @@ function answerQuestion(plan: AnsweredPlan): Sentences {
   if (rows.some(({ state }) => isAtLeast(state, 'tight')))
     return [problemsText(plan, rows, subject), isOrder(plan) ? startText(plan) : undefined];
   return isOrder(plan) ? orderAnswer(plan, subject) : [fitAnswer(plan, subject)];
+}
+
+/** The name etcd is never capitalized. */
+function asSentence(text: string): string {
+  return `${withoutStop(text.startsWith('etcd') ? text : capitalize(text))}.`;
 }
 
 function withoutStop(sentence: string): string {

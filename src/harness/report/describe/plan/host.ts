@@ -110,7 +110,7 @@ export function controlPlaneFact(plan: Plan): Fact {
   const sentences = [
     isInRows
       ? 'The host’s needs include the rest of the control plane.'
-      : `By ${formatMonth(horizon.until)}, etcd and the rest of the control plane need ${sizeText(host.controlPlane)}${withSettingText(plan)}.`,
+      : `By ${formatMonth(horizon.until)}, etcd and the rest of the control plane need ${sizeText(host.controlPlane)}${withSettingText(plan)}${shrinksNow(plan) ? ', once the database is smaller' : ''}.`,
     apiserverBytes !== undefined &&
       `kube-apiserver uses ${formatBytes(apiserverBytes)} (measured), which is assumed to grow with the cluster.`,
     nodes === 0

@@ -51,7 +51,10 @@ function predicateForNeeds(plan: AnsweredPlan, needs: readonly DatedNeed[], subj
 /** The steps for the quota end this, so the row has no need of its own. */
 function predicateForMemory(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
   const isTight = rows.some((row) => awaitsSmallerDatabase(row) && !isShortToday(plan, row));
-  return isTight ? [`${verb(subject, 'are', 'is')} tight on memory until the database is smaller`] : [];
+  const setting = findAction(plan, 'snapshot-count');
+  const needsSetting = setting?.resource === 'memoryBytes' && isDueNow(plan, setting.day);
+  const until = needsSetting ? 'the database is smaller and the snapshot count lower' : 'the database is smaller';
+  return isTight ? [`${verb(subject, 'are', 'is')} tight on memory until ${until}`] : [];
 }
 
 /** A volume whose baseline will be too low keeps up today only while its credits last. */
@@ -122,8 +125,9 @@ function mayBeFull({ resource, has, worstCase }: AnswerRow): boolean {
   return resource === 'quotaBytes' && DEFAULT_THRESHOLDS.quotaFullShare.value * (worstCase?.today ?? 0) >= has!;
 }
 
-function databaseCheckText({ jobs, order }: AnsweredPlan): string {
-  if (jobs?.pipeline) return 'pipeline size and retention need a check';
+function databaseCheckText({ answer, jobs, order }: AnsweredPlan): string {
+  if (answer.assumptions.some(({ id }) => id === 'keep-finished')) return 'pipeline size and retention need a check';
+  if (jobs?.pipeline) return 'pipeline size needs a check';
   return order.sizing.isMeasured ? 'the database’s contents need a check' : 'the database size needs a measurement';
 }
 
