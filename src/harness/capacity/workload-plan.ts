@@ -25,7 +25,7 @@ import { collectQuotaEvidence, describeOutlook } from './limits/quota-outlook.ts
 import type { QuotaEvidence } from '../judge/plan/quota.ts';
 import { withMeasuredFile, withoutSlack } from './estimate/file-parts.ts';
 import { withSlowLists } from './estimate/lists.ts';
-import { withPagedKinds } from './estimate/memory.ts';
+import { withPagedKinds, withUnexplainedHeap } from './estimate/memory.ts';
 import { MONTH_S, Forecast } from './limits/forecast.ts';
 import type { HostOptions } from './limits/host.ts';
 import { TRANSFER_BYTES_PER_S } from '../judge/maintenance.ts';
@@ -90,7 +90,7 @@ export function planWorkload(options: PlanOptions, months: number, growth: numbe
   const { growthPerMonth, nowMs, target, keptS, objects = [] } = options;
   const compacted = withRetention(options.cluster, growth);
   const givenOverhead = computeOverhead(compacted);
-  const calibrated = calibrateCluster(compacted, objects, givenOverhead);
+  const calibrated = withUnexplainedHeap(calibrateCluster(compacted, objects, givenOverhead), givenOverhead);
   const kept = keptS === undefined ? calibrated : afterPruning(calibrated, keptS, givenOverhead);
   const overheadNow = kept === calibrated ? givenOverhead : computeOverhead(kept);
   const cluster = withPagedKinds(kept, overheadNow);

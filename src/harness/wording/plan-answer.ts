@@ -223,8 +223,8 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
   ],
   'drive-class': ({ title }) => [title, 'etcdmark disks'],
   pods: ({ measured }) => [`${measured} pods per node`, '--pods'],
-  'no-custom-resources': ({ hasPipelines, isManaged }) => [
-    hasPipelines ? 'No other custom resources' : 'No custom resources',
+  'no-custom-resources': ({ hasOthers, isManaged }) => [
+    hasOthers ? 'No other custom resources' : 'No custom resources',
     isManaged ? '--apiserver ~/.kube/config' : '--apiserver, or --snapshot',
   ],
   alarm: () => ['etcd has raised its NOSPACE alarm', '--endpoints, or --snapshot'],

@@ -52,31 +52,40 @@ it('scales up the write rates of an apiserver that sees only some of the writes'
 
 describe('the resident memory of a member', () => {
   const GIB = 2 ** 30;
+  const memoryOf = ({ answer }) => answer.rows.find(({ resource }) => resource === 'memoryBytes');
+
   /** `heapGiB` gives its memory beyond the database file in each hour. */
-  function planFor(heapGiB: (hour: number) => number, hostGiB: number) {
+  function planFor(heapGiB: (hour: number) => number, hostGiB: number, version = '3.6', bytesPerWrite?: number) {
     const history = historyOf(2);
     for (const [hour, { values }] of history.members[0]!.readings.entries())
-      Object.assign(values, { rssBytes: values.dbSizeBytes! + heapGiB(hour) * GIB, dbInUseBytes: 2e9 });
-    const observed = withTrend(undefined, computeTrend(history));
-    const cluster = { ...observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION }), version: '3.6' };
+      Object.assign(values, { rssBytes: values.dbSizeBytes! + heapGiB(hour) * GIB, dbInUseBytes: 2e9, keys: 1_000 });
+    const observed = withTrend(undefined, { ...computeTrend(history), bytesPerWrite });
+    const cluster = { ...observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION }), version };
     const host = { given: { cpus: 8, memoryBytes: hostGiB * GIB }, isDedicated: true };
-    const plan = storedPlan({ cluster, host, source: '', disks: [findDiskModel('gp3')], growthPerMonth: 0, nowMs: 0 });
-    const { state } = plan.answer.rows.find(({ resource }) => resource === 'memoryBytes')!;
-    return [state, plan.answer.observedMemoryBytes];
+    return storedPlan({ cluster, host, source: '', disks: [findDiskModel('gp3')], growthPerMonth: 0, nowMs: 0 });
   }
 
   it.each([
     ['changes nothing below the estimate', () => 0.2, 8, 'fits', undefined],
     ['makes a smaller host short', () => 10, 8, 'short', 2e9 + 10 * GIB],
-    [
-      'makes a host tight that is smaller than an earlier peak',
-      (hour) => (hour === 5 ? 10 : 0.2),
-      8,
-      'tight',
-      2e9 + 10 * GIB,
-    ],
+    ['makes a host tight that is below an earlier peak', (hour) => (hour === 5 ? 10 : 0.2), 8, 'tight', 2e9 + 10 * GIB],
     ['fits a host that holds it', () => 10, 16, 'fits', 2e9 + 10 * GIB],
   ])('%s', (_, heapGiB, hostGiB, ...expected) => {
-    expect(planFor(heapGiB, hostGiB)).toEqual(expected);
+    const plan = planFor(heapGiB, hostGiB);
+    expect([memoryOf(plan).state, plan.answer.observedMemoryBytes]).toEqual(expected);
+  });
+
+  it('leaves its reservation no room for a much larger database', () => {
+    const { reserveBytes, reserveCoversBytes } = planFor(() => 10, 16).host!;
+    expect(reserveBytes).toBeGreaterThanOrEqual(2e9 + 9.9 * GIB);
+    expect(reserveCoversBytes).toBeLessThanOrEqual(reserveBytes - 9.9 * GIB);
+  });
+
+  it('leads to no purchase if the Raft log explains it, which a setting shortens', () => {
+    const stepsWith = (heapGiB: number) =>
+      planFor(() => heapGiB, 12, '3.5', 40_000).answer.actions.filter(({ resource }) => resource === 'memoryBytes');
+    expect(stepsWith(0).map(({ id }) => id)).toEqual(['snapshot-count']);
+    expect(stepsWith(10)).toEqual(stepsWith(0));
+    expect(stepsWith(25).map(({ id }) => id)).toContain('larger-host');
   });
 });

@@ -184,7 +184,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
     [
       '--jobs 400 --disk gp3,io2',
-      /on hosts such as m7i\.xlarge, .* Hosts that also run kube-apiserver may need more\. .* Assumes jobs of 20 s/,
+      /on hosts such as m7i\.xlarge, .* Hosts that also run kube-apiserver may need more\. .* Assumes one-pod jobs of 20 s/,
     ],
     [
       '--nodes 500 --disk gp3,io2',
@@ -952,7 +952,7 @@ it('gives both dates of a row that is tight before it is short', async () => {
 
 it.each([
   ['c6i.2xlarge', 1100, 'm7i.4xlarge'],
-  ['c6i.large', 30, 'c6i.xlarge'],
+  ['c6i.large', 150, 'c6i.xlarge'],
   ['r6i.large', 1100, 'r6i.4xlarge'],
 ])('leaves the family of %s with %i nodes only if memory would take needless vCPUs', async (type, nodes, next) => {
   expect((await plan(`--nodes ${nodes} --instance ${type} --disk gp3 --quota 8GiB`)).host.next.type).toBe(next);
@@ -969,3 +969,15 @@ it.each(['--disk io2', '--disk io2 --instance m6i.2xlarge'])(
     );
   },
 );
+
+it('does not deny custom resources that were given', async () => {
+  const { text } = await plan('--nodes 100 --quota 8GiB --object widgets.example.com=5000:10kB');
+  expect(text).toContain('Assumes no other custom resources.');
+});
+
+it.each([
+  ['', 'pipeline size and retention need a check'],
+  [' --set keep-finished=24h', 'pipeline size needs a check'],
+])('asks to check the retention of runs only if it is assumed:%s', async (retention, expected) => {
+  expect((await plan(`--nodes 30 --jobs 350 --set system=tekton --quota 8GiB${retention}`)).text).toContain(expected);
+});

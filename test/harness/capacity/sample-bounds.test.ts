@@ -18,8 +18,8 @@ const KEYS = [...controlPlaneKeys('/registry/'), ...RELEASES, ...TOKENS];
 const valueBytes = (key: string) => (key.includes('helm') ? 500_000 : 1_500);
 const LIVE_BYTES = sum(KEYS, (key) => key.length + valueBytes(key));
 
-async function observe(inUseBytes: number | undefined, sizeOf = valueBytes) {
-  const { control } = meteredEtcd(KEYS, sizeOf);
+async function observe(inUseBytes: number | undefined, sizeOf = valueBytes, keys = KEYS) {
+  const { control } = meteredEtcd(keys, sizeOf);
   const clock = new ManualClock();
   const store = await findStore(control);
   const observing = observeEtcd({ ...control, watch: fakeWatch([]) }, clock, { store, inUseBytes });
@@ -27,7 +27,7 @@ async function observe(inUseBytes: number | undefined, sizeOf = valueBytes) {
   clock.advance(10_000);
   const observed = await observing;
   const kind = (name: string) => observed.kinds.find((each) => each.name === name)!;
-  return { observed, secrets: kind('secrets'), pods: kind('pods') };
+  return { observed, secrets: kind('secrets'), pods: kind('pods'), configmaps: kind('configmaps') };
 }
 
 it('shrinks only that type, to what the database has room for', async () => {
@@ -55,4 +55,18 @@ it.each([
   const { observed, secrets } = await observe(factor * 1_550 * KEYS.length, () => 1_500);
   expect(secrets.valueBytes! / 1_500).toBeCloseTo(share, 1);
   expect([secrets.isSizeUpperBound, observed.warnings]).toEqual([undefined, []]);
+});
+
+it.each([
+  ['far beyond the database', 500_000],
+  ['within the database', 9_000],
+])('keeps the size of a large type beside one that is oversampled %s', async (_, releaseBytes) => {
+  const keys = [...KEYS, ...numbered(30_000, (i) => `/registry/configmaps/team-${i % 40}/settings-${i}`)];
+  const sizeOf = (key: string) => (key.includes('helm') ? releaseBytes : key.includes('configmaps') ? 20_000 : 1_500);
+  const { configmaps } = await observe(
+    sum(keys, (key) => key.length + sizeOf(key)),
+    sizeOf,
+    keys,
+  );
+  expect(configmaps.valueBytes).toBeCloseTo(20_000);
 });

@@ -181,13 +181,9 @@ function* aboutContents(parts: PlanParts, rows: Rows): Generator<Assumption> {
   if (cluster.leftOut !== 'operators') return;
   // Only a pass rests on it. A new cluster gets a quota with room for custom resources.
   const isDeciding = !parts.isOrder && rows.quota.state === 'fits' && !allRows(rows).some(isLacking);
-  if (!isMeasured)
-    yield {
-      id: 'no-custom-resources',
-      hasPipelines: hasPipelines(cluster),
-      isManaged: managed !== undefined,
-      isDeciding,
-    };
+  // Only custom resources keep their API group in their name.
+  const hasOthers = hasPipelines(cluster) || cluster.kinds.some(({ name }) => name.includes('.'));
+  if (!isMeasured) yield { id: 'no-custom-resources', hasOthers, isManaged: managed !== undefined, isDeciding };
   // The pods decide the size of the database and of the control plane.
   if (!arePodsGiven && (!isMeasured || sharesHost(parts))) yield { id: 'pods', measured: PODS_PER_NODE };
 }

@@ -110,6 +110,8 @@ export interface Cluster {
   readonly measured?: MeasuredFile | undefined;
   /** The most resident memory of any member beyond its database file, as last observed and at its observed peak. */
   readonly heap?: Readonly<Record<'latestBytes' | 'peakBytes', number>> | undefined;
+  /** The part of `heap` that today's estimate does not explain. No step or growth changes it. */
+  readonly unexplainedHeap?: Cluster['heap'];
   /** The size of the existing file, which never shrinks by itself. */
   readonly fileBytes?: number | undefined;
   /** A correction factor for the estimate of live data and history. */

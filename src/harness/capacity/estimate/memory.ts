@@ -52,15 +52,25 @@ export function memoryUsage(
   const databaseBytes = needs.databaseBytes.value;
   const listBytes = largestListBytes(needs, cluster, maxListBytes);
   const usedBytes = needs.memoryBytes.value;
-  const { heap } = cluster;
+  const { unexplainedHeap: extra } = cluster;
   return {
     databaseBytes,
     liveBytes: needs.liveBytes.value,
     listBytes,
     usedBytes,
     peakBytes: peakMemoryBytes(usedBytes, databaseBytes, listBytes),
-    observed: heap && { usedBytes: heap.latestBytes + databaseBytes, peakBytes: heap.peakBytes + databaseBytes },
+    observed: extra && { usedBytes: usedBytes + extra.latestBytes, peakBytes: usedBytes + extra.peakBytes },
   };
+}
+
+/** Compares the observed memory with the estimate. `cluster` has today's size and settings. */
+export function withUnexplainedHeap(cluster: Cluster, overhead: Overhead): Cluster {
+  if (!cluster.heap?.peakBytes) return cluster;
+  const { usedBytes, databaseBytes } = memoryUsage(cluster, overhead);
+  const estimatedBytes = usedBytes - databaseBytes / overhead.file.value;
+  const latestBytes = Math.max(0, cluster.heap.latestBytes - estimatedBytes);
+  const peakBytes = Math.max(0, cluster.heap.peakBytes - estimatedBytes);
+  return { ...cluster, unexplainedHeap: { latestBytes, peakBytes } };
 }
 
 /**
@@ -92,9 +102,9 @@ export function planMemory(cluster: Cluster, overhead: Overhead, omitsCustomReso
       ...(isBefore36(cluster.version) && { newerMemoryLimitBytes: newer.limitBytes }),
     },
     maxDatabaseBytesWith(bytes, version = cluster.version) {
-      const spareBytes = bytes - memoryUsage({ ...cluster, version }, overhead).peakBytes;
-      const estimatedBytes = planned.databaseBytes + spareBytes / Math.max(DATABASE_COPIES, slope || 0);
-      return Math.min(estimatedBytes, bytes - (cluster.heap?.peakBytes ?? 0));
+      const { peakBytes, observed } = memoryUsage({ ...cluster, version }, overhead);
+      const spareBytes = bytes - Math.max(peakBytes, observed?.peakBytes ?? 0);
+      return planned.databaseBytes + spareBytes / Math.max(DATABASE_COPIES, slope || 0);
     },
   };
 }

@@ -103,7 +103,7 @@ function sampleWarnings(kinds: readonly ObservedKind[]): string[] {
   const names = kinds.filter(({ isSizeUpperBound }) => isSizeUpperBound).map(({ name }) => name);
   if (names.length === 0) return [];
   return [
-    `The sampled objects of ${listText(names)} are larger than the database allows for all of them, so they are assumed to fill its used space. For their exact sizes, use plan --snapshot FILE.`,
+    `The sampled objects of ${listText(names)} are larger than the database allows for all of them, so they are assumed to fill the rest of it. For their exact sizes, use plan --snapshot FILE.`,
   ];
 }
 

@@ -10,27 +10,20 @@ export interface BoundedSample extends Sample {
   readonly isUpperBound: boolean;
 }
 
-/** Shrinks the largest resource types until all fit into `inUseBytes`. */
+/**
+ * Shrinks each resource type that exceeds `inUseBytes` on its own to the space that the others leave. Those keep their sizes even if they
+ * add up to more, because nothing shows which of them is too large.
+ */
 export function boundSamples(samples: ReadonlyMap<string, Sample>, inUseBytes = Infinity): Map<string, BoundedSample> {
-  const maxBytes = findLevel([...samples.values()].map(estimateLiveBytes), inUseBytes);
+  const plausibleBytes = [...samples.values()].map(estimateLiveBytes).filter((bytes) => bytes <= inUseBytes);
+  const leftBytes = inUseBytes - sum(plausibleBytes);
   const bound = (sample: Sample): BoundedSample => {
-    const share = Math.min(1, maxBytes / Math.max(1, estimateLiveBytes(sample)));
-    const objects = sample.objects.map((object) => ({
-      ...object,
-      keyBytes: share * object.keyBytes,
-      valueBytes: share * object.valueBytes,
-    }));
+    const bytes = estimateLiveBytes(sample);
+    if (bytes <= inUseBytes) return { ...sample, isUpperBound: false };
+    const readBytes = sum(sample.objects, ({ valueBytes }) => valueBytes);
+    const share = Math.min(1, Math.max(leftBytes, readBytes) / bytes);
+    const objects = sample.objects.map((object) => ({ ...object, valueBytes: share * object.valueBytes }));
     return { ...sample, objects, isUpperBound: share < MIN_REPRESENTATIVE_SHARE };
   };
   return new Map([...samples].map(([name, sample]) => [name, bound(sample)]));
-}
-
-/** The limit for each part at which they add up to `totalBytes`. Infinity if they fit as they are. */
-function findLevel(partsBytes: readonly number[], totalBytes: number): number {
-  const ascending = partsBytes.toSorted((a, b) => a - b);
-  for (const [i, bytes] of ascending.entries()) {
-    const levelBytes = (totalBytes - sum(ascending.slice(0, i))) / (ascending.length - i);
-    if (bytes > levelBytes) return levelBytes;
-  }
-  return Infinity;
 }

@@ -70,7 +70,7 @@ export type Assumption = { readonly isDeciding?: boolean | undefined } & (
   | Ruling<'drive-class', { title: string }>
   | Ruling<'quota', { measured: number; members: readonly string[] }>
   | Ruling<'job-duration' | 'controller-rate' | 'keep-finished' | 'pods' | 'growth', { measured: number }>
-  | Ruling<'no-custom-resources', { hasPipelines: boolean; isManaged: boolean }>
+  | Ruling<'no-custom-resources', { hasOthers: boolean; isManaged: boolean }>
   | Ruling<'published-sizing', { name: string; nodes: number }>
   | Ruling<'unscaled-kinds', { kinds: readonly string[] }>
   | Ruling<'volume-baseline', { measured: number; product: string }>

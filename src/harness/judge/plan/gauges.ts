@@ -6,7 +6,7 @@ import type { CpuUse } from './cpu.ts';
 import type { DiskLoad, WriteLoad } from './load.ts';
 
 export interface MemoryUse extends Readonly<Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>> {
-  /** What a running etcd was seen to use, with this database in place of its own. No estimate counts as lower. */
+  /** `usedBytes` plus what a running etcd uses beyond its estimate, as last observed and at its observed peak. */
   readonly observed?: Readonly<Record<'usedBytes' | 'peakBytes', number>> | undefined;
 }
 

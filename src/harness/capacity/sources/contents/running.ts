@@ -83,9 +83,10 @@ export async function estimateContents(
   file: FileUsage,
 ): Promise<Contents> {
   const { store, samples, tally, watchedS, historyS } = seen;
+  // Both estimates are capped at the used size of the file.
   const liveBytes = sum([...samples.values()], estimateLiveBytes);
+  const liveFactor = Math.min(1, file.inUseBytes / Math.max(1, liveBytes));
   const writtenBytes = Math.max(1, sum([...tally.kinds.values()], totalBytes));
-  // The history can take only what the live data leaves of the used space.
   const historyFactor = Math.min(
     (historyS ?? Infinity) / watchedS,
     Math.max(0, file.inUseBytes - liveBytes) / writtenBytes,
@@ -96,7 +97,7 @@ export async function estimateContents(
     const written = tally.kindOf(name);
     kinds.set(name, {
       count: sample?.count ?? 0,
-      liveBytes: estimateLiveBytes(sample),
+      liveBytes: liveFactor * estimateLiveBytes(sample),
       historyBytes: historyFactor * totalBytes(written),
       encrypted: Math.round(sampleTotal(sample, 'encrypted')),
       namespaces: new Map(),

@@ -8,26 +8,27 @@ import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { midSentence } from '../phrases.ts';
 import { isOrder } from './coverage.ts';
+import { isGuessInHeadline } from './guess.ts';
 
 /** Assumed: a reader who expects the whole database to scale is misled from this share on. */
 const MIN_UNSCALED_SHARE = 0.25;
 
-/** `clause` quotes the assumption as it is listed. */
-type Phrase = (plan: AnsweredPlan, clause: string) => string | undefined;
+/** `text` is the assumption as it is listed. */
+type Phrase = (plan: AnsweredPlan, text: string) => string | undefined;
 
 /** By the code of the assumption. Any other is quoted as it is listed. */
 const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   growth: ({ answer }) => `${formatPercent(answer.guess!.assumed)} growth per month`,
-  'job-duration': (plan, clause) => {
+  'job-duration': (plan, text) => {
     if (assumes(plan, 'plain-jobs')) return plainJobsText(plan);
     const { guess } = plan.answer;
-    return guess?.input === 'job-duration' ? `jobs of ${formatSeconds(guess.assumed)}` : clause;
+    return guess?.input === 'job-duration' ? `jobs of ${formatSeconds(guess.assumed)}` : `that ${text}`;
   },
   'keep-finished': ({ jobs }) =>
     jobs?.pipeline &&
     `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)} (by default, they pile up)`,
   'plain-jobs': plainJobsText,
-  'no-custom-resources': ({ jobs }) => (jobs?.pipeline ? 'no other custom resources' : 'no custom resources'),
+  'no-custom-resources': (_, text) => text,
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
   'volume-baseline': (plan) => `${formatBytes(GIB * shownDisk(plan)!.sizeGiB)} volumes`,
   'etcd-version': () => 'etcd 3.5',
@@ -55,8 +56,7 @@ export function phraseFor(
   { id = '', text, isDeciding }: Answer['assumptions'][number],
 ): string | undefined {
   if (!isDeciding) return undefined;
-  const clause = `that ${midSentence(text)}`;
-  return PHRASES[id] ? PHRASES[id](plan, clause) : clause;
+  return PHRASES[id] ? PHRASES[id](plan, midSentence(text)) : `that ${midSentence(text)}`;
 }
 
 /** Names the assumptions that decide the answer. Undefined if there is none. */
@@ -71,9 +71,10 @@ export function assumesText(plan: AnsweredPlan): string | undefined {
   return phrases.length > 0 ? `assumes ${listText(phrases)}` : undefined;
 }
 
-/** The default limit makes jobs last longer, so it matters wherever their duration does. */
+/** The default limit makes jobs last longer, so it goes with the headline's result for longer jobs. */
 function rateLimitText(plan: AnsweredPlan): string | undefined {
-  const matters = plan.answer.guess?.input === 'job-duration' && assumes(plan, 'controller-rate');
+  const matters =
+    plan.answer.guess?.input === 'job-duration' && isGuessInHeadline(plan) && assumes(plan, 'controller-rate');
   return matters ? 'no Job controller rate limit (the default one lowers the load)' : undefined;
 }
 
