@@ -55,12 +55,22 @@ describe('the resident memory of a member', () => {
   const memoryOf = ({ answer }) => answer.rows.find(({ resource }) => resource === 'memoryBytes');
 
   /** `heapGiB` gives its memory beyond the database file in each hour. */
-  function planFor(heapGiB: (hour: number) => number, hostGiB: number, version = '3.6', bytesPerWrite?: number) {
+  function planFor(
+    heapGiB: (hour: number) => number,
+    hostGiB: number,
+    { running = '3.6', bytesPerWrite, ...changes } = {},
+  ) {
     const history = historyOf(2);
     for (const [hour, { values }] of history.members[0]!.readings.entries())
       Object.assign(values, { rssBytes: values.dbSizeBytes! + heapGiB(hour) * GIB, dbInUseBytes: 2e9, keys: 1_000 });
-    const observed = withTrend(undefined, { ...computeTrend(history), bytesPerWrite });
-    const cluster = { ...observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION }), version };
+    const trend = computeTrend(history);
+    const members = trend.members.map((member) => ({ ...member, version: running }));
+    const observed = withTrend(undefined, { ...trend, members, bytesPerWrite });
+    const cluster = {
+      ...observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION }),
+      version: running,
+      ...changes,
+    };
     const host = { given: { cpus: 8, memoryBytes: hostGiB * GIB }, isDedicated: true };
     return storedPlan({ cluster, host, source: '', disks: [findDiskModel('gp3')], growthPerMonth: 0, nowMs: 0 });
   }
@@ -81,11 +91,15 @@ describe('the resident memory of a member', () => {
     expect(reserveCoversBytes).toBeLessThanOrEqual(reserveBytes - 9.9 * GIB);
   });
 
-  it('leads to no purchase if the Raft log explains it, which a setting shortens', () => {
-    const stepsWith = (heapGiB: number) =>
-      planFor(() => heapGiB, 12, '3.5', 40_000).answer.actions.filter(({ resource }) => resource === 'memoryBytes');
-    expect(stepsWith(0).map(({ id }) => id)).toEqual(['snapshot-count']);
-    expect(stepsWith(10)).toEqual(stepsWith(0));
-    expect(stepsWith(25).map(({ id }) => id)).toContain('larger-host');
+  const LONG_LOG = { running: '3.5.21', bytesPerWrite: 40_000, settings: { snapshotCount: 100_000 } };
+
+  it.each([
+    ['a long Raft log', 10, LONG_LOG, ['snapshot-count']],
+    ['a long Raft log that an upgrade ends', 10, { ...LONG_LOG, version: '3.6' }, []],
+    ['more than that log', 25, LONG_LOG, ['snapshot-count', 'larger-host']],
+    ['a Raft log of unknown length', 10, { ...LONG_LOG, settings: {} }, ['snapshot-count', 'larger-host']],
+  ])('gets the steps for %s', (_, heapGiB, cluster, expected) => {
+    const { actions } = planFor(() => heapGiB, 12, cluster).answer;
+    expect(actions.filter(({ resource }) => resource === 'memoryBytes').map(({ id }) => id)).toEqual(expected);
   });
 });

@@ -138,7 +138,7 @@ describe('assumptions in a plan', () => {
     expect([unknown.machineMemoryBytes, unknown.order.newerMemoryBytes]).toEqual([4 * GIB, newer.machineMemoryBytes]);
     expect(newer.order.newerMemoryBytes).toBeUndefined();
     expect(unknown.order.newerMemoryLimitBytes).toBe(newer.order.memoryLimitBytes);
-    expect(await render(unknown, 'text')).toMatch(/A\s+later\s+version\s+needs\s+less/);
+    expect(await render(unknown, 'text')).toMatch(/With\s+a\s+later\s+version,\s+a\s+host\s+for\s+etcd\s+alone/);
   });
 });
 

@@ -170,7 +170,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /even without growth, so pipeline size and retention need a check now\. Then plan again; if the database [^.]+\. Reserve [^,]+, with no container limit\. The disk was not checked\.$/,
+      /even without growth, so pipeline size and retention need a check now\. Then plan again; if the database [^.]+\. Reserve [^,]+, with no container limit\. Assumes pruning of runs after 60 min\. The disk was not checked\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     [
@@ -208,11 +208,11 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB',
-      /that a job lasts 15 min and that you delete finished runs after 60 min \(by default, they pile up\)\./,
+      /Assumes pruning of runs after 60 min, no other custom resources and that a job lasts 15 min\./,
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --disk gp3,io2',
-      /Assumes that a job lasts 15 min and that you delete finished runs/,
+      /Assumes pruning of runs after 60 min and that a job lasts 15 min/,
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h --set job-duration=15m',

@@ -52,9 +52,9 @@ it.each([
   [1.2, 1],
   [0.8, 0.8],
 ])('trusts a uniform sample in a database of %d times its size', async (factor, share) => {
-  const { observed, secrets } = await observe(factor * 1_550 * KEYS.length, () => 1_500);
-  expect(secrets.valueBytes! / 1_500).toBeCloseTo(share, 1);
-  expect([secrets.isSizeUpperBound, observed.warnings]).toEqual([undefined, []]);
+  const { observed, secrets } = await observe(factor * 15_050 * KEYS.length, () => 15_000);
+  expect(secrets.valueBytes! / 15_000).toBeCloseTo(share, 1);
+  expect([secrets.isSizeUnknown, observed.warnings]).toEqual([undefined, []]);
 });
 
 it.each([
@@ -69,4 +69,27 @@ it.each([
     keys,
   );
   expect(configmaps.valueBytes).toBeCloseTo(20_000);
+});
+
+it('plans memory for its list even if other oversampled types leave it no room', async () => {
+  const others = ['configmaps', 'services', 'deployments'].flatMap((type) => [
+    ...numbered(600, (i) => `/registry/${type}/team-${i % 40}/a-${i}`),
+    ...numbered(10_000, (i) => `/registry/${type}/team-${i % 40}/b-${i}`),
+  ]);
+  const keys = [...KEYS, ...others];
+  const sizeOf = (key: string) => (key.includes('/a-') ? 20_000 : valueBytes(key));
+  const { observed, secrets } = await observe(
+    sum(keys, (key) => key.length + sizeOf(key)),
+    sizeOf,
+    keys,
+  );
+  expect(secrets.valueBytes).toBeGreaterThan(0);
+  expect(secrets.valueBytes).toBeLessThan(1_500);
+  const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
+  expect(memoryUsage(cluster, computeOverhead(cluster)).listBytes).toBeGreaterThan(LIVE_BYTES);
+});
+
+it('trusts the sample of a small database whose used size lacks the latest writes', async () => {
+  const { observed, secrets } = await observe(16_384, () => 300);
+  expect([secrets.valueBytes, observed.warnings]).toEqual([expect.closeTo(300), []]);
 });

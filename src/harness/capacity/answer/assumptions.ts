@@ -104,14 +104,15 @@ function* aboutJobs(parts: PlanParts, actions: readonly Action[]): Generator<Ass
   const { assumedSize } = parts.hardware.needs.order;
   const cluster = mainCluster(parts);
   const { jobs } = cluster;
-  // Tekton and Argo delete nothing by default, and shorter runs store more. A measurement of the pipelines covers both.
+  // Shorter runs store more. A measurement of the pipelines covers that.
   const isDeciding = hasPipelines(cluster) && actions.every(({ id }) => id !== 'measure-database');
   if (jobs?.durationS !== undefined && !givenParameters.includes('job-duration'))
     yield { id: 'job-duration', measured: jobs.durationS, isDeciding };
   if (exceedsRateLimit(cluster) && !givenParameters.includes('controller-qps'))
     yield { id: 'controller-rate', measured: DEFAULT_CONTROLLER_QPS };
+  // Tekton and Argo delete nothing by default.
   if (jobs?.keptS && !givenParameters.includes('keep-finished'))
-    yield { id: 'keep-finished', measured: jobs.keptS, isDeciding };
+    yield { id: 'keep-finished', measured: jobs.keptS, isDeciding: true };
   if (jobs && !hasPipelines(cluster) && !givenParameters.includes('system'))
     yield { id: 'plain-jobs', isDeciding: true };
   if (openPipelineParameters(parts).some((name) => name.endsWith('-size'))) yield { id: 'pipeline-sizes' };

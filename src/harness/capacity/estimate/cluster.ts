@@ -21,8 +21,8 @@ export interface ObjectKind {
   readonly count: Quantity;
   /** The mean value size. */
   readonly valueBytes: Quantity;
-  /** The true mean can be far below `valueBytes`. */
-  readonly isSizeUpperBound?: boolean | undefined;
+  /** `valueBytes` is a guess, so this resource type could be any share of the database. */
+  readonly isSizeUnknown?: boolean | undefined;
   /** The standard deviation of the logarithm of the sizes. Undefined if all objects have about the same size. */
   readonly sizeSigma?: number | undefined;
   /** The key size, if known. */

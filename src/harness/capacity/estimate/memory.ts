@@ -1,7 +1,9 @@
 /** The recommended memory for a member, and the database size up to which it is sufficient. */
+import { oldestVersion } from '../../judge/cluster.ts';
 import type { MemoryUse } from '../../judge/plan/gauges.ts';
 import { instanceSize, memoryToReserve, peakMemoryBytes, SYSTEM_BYTES } from '../../judge/plan/instance.ts';
 import { DATABASE_COPIES } from '../../judge/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { isBefore36 } from '../../judge/wal.ts';
 import type { ClusterNeeds, Needs, StoredNeeds } from '../../results/plan.ts';
 import { scaleAll, type Cluster } from './cluster.ts';
@@ -21,6 +23,9 @@ interface Memory {
 /** The largest response that etcd sends. Source: `maxSendBytes` in etcd's server/etcdserver/api/v3rpc/grpc.go. */
 export const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
 
+/** Assumed: a smaller heap fits into the memory that a host keeps for its system. */
+const MIN_HEAP_BYTES = SYSTEM_BYTES / 4;
+
 function fullListBytes({ count, valueBytes }: Needs['kinds'][number]): number {
   return count * valueBytes;
 }
@@ -28,17 +33,18 @@ function fullListBytes({ count, valueBytes }: Needs['kinds'][number]): number {
 /** Marks the resource types that no working client lists in one response. `cluster` has today's size. */
 export function withPagedKinds(cluster: Cluster, overhead: Overhead): Cluster {
   const { kinds } = estimateUsage(cluster, overhead, pointEstimate);
-  const mayBeSmaller = cluster.kinds.filter(({ isSizeUpperBound }) => isSizeUpperBound).map(({ name }) => name);
-  const paged = kinds.filter((kind) => fullListBytes(kind) > MAX_RESPONSE_BYTES && !mayBeSmaller.includes(kind.name));
+  const paged = kinds.filter((kind) => fullListBytes(kind) > MAX_RESPONSE_BYTES);
   return { ...cluster, pagedKinds: paged.map(({ name }) => name) };
 }
 
 /**
  * The largest list that a client may request in one response. A list that outgrows a response later counts up to that limit, because the
- * member must serve it until then.
+ * member must serve it until then. A resource type of unknown size may be all of the data.
  */
-function largestListBytes({ kinds }: Needs, { pagedKinds = [] }: Cluster, maxListBytes: number): number {
-  const listed = kinds.filter(({ name }) => !pagedKinds.includes(name));
+function largestListBytes(needs: Needs, { kinds, pagedKinds = [] }: Cluster, maxListBytes: number): number {
+  if (kinds.some(({ isSizeUnknown }) => isSizeUnknown))
+    return Math.min(maxListBytes, needs.liveBytes.value + needs.historyBytes.value);
+  const listed = needs.kinds.filter(({ name }) => !pagedKinds.includes(name));
   return Math.min(maxListBytes, Math.max(0, ...listed.map(fullListBytes)));
 }
 
@@ -63,10 +69,15 @@ export function memoryUsage(
   };
 }
 
-/** Compares the observed memory with the estimate. `cluster` has today's size and settings. */
+/**
+ * Compares the observed memory with the estimate for the version that was running. `cluster` has today's size. A long Raft log explains
+ * memory only if the snapshot count is known.
+ */
 export function withUnexplainedHeap(cluster: Cluster, overhead: Overhead): Cluster {
-  if (!cluster.heap?.peakBytes) return cluster;
-  const { usedBytes, databaseBytes } = memoryUsage(cluster, overhead);
+  if (cluster.heap === undefined || cluster.heap.peakBytes < MIN_HEAP_BYTES) return cluster;
+  const version = oldestVersion(cluster.present?.members ?? []) ?? cluster.version;
+  const { snapshotCount = DEFAULT_THRESHOLDS.snapshotCount.value } = cluster.settings ?? {};
+  const { usedBytes, databaseBytes } = memoryUsage({ ...cluster, version, settings: { snapshotCount } }, overhead);
   const estimatedBytes = usedBytes - databaseBytes / overhead.file.value;
   const latestBytes = Math.max(0, cluster.heap.latestBytes - estimatedBytes);
   const peakBytes = Math.max(0, cluster.heap.peakBytes - estimatedBytes);

@@ -50,14 +50,14 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
   const samples = boundSamples(await readSamples(control, store, tally, reading.places), inUseBytes);
   const { writes, watchedS, first, revisions } = await countWrites(control, clock, store, tally);
   const kinds = [...new Set([...samples.keys(), ...writes.keys()])].map((name): ObservedKind => {
-    const { count = 0, objects = [], isUpperBound } = samples.get(name) ?? {};
+    const { count = 0, objects = [], isSizeUnknown } = samples.get(name) ?? {};
     const { update = 0, create = 0, bytes = 0 } = writes.get(name) ?? {};
     return {
       name,
       count,
       valueBytes: sampleMean(objects, 'valueBytes') || bytes / (update + create) || undefined,
       writeBytes: bytes / (update + create) || undefined,
-      ...(isUpperBound && { isSizeUpperBound: true }),
+      ...(isSizeUnknown && { isSizeUnknown }),
       lengths: representativeSizes(objects),
       // A kubelet updates its node only every few minutes, so a short watch of a small cluster can miss it.
       updatesPerS: name === 'nodes' && update === 0 && isKubernetes ? undefined : update / watchedS,
@@ -100,10 +100,10 @@ async function readSamples(
 }
 
 function sampleWarnings(kinds: readonly ObservedKind[]): string[] {
-  const names = kinds.filter(({ isSizeUpperBound }) => isSizeUpperBound).map(({ name }) => name);
+  const names = kinds.filter(({ isSizeUnknown }) => isSizeUnknown).map(({ name }) => name);
   if (names.length === 0) return [];
   return [
-    `The sampled objects of ${listText(names)} are larger than the database allows for all of them, so they are assumed to fill the rest of it. For their exact sizes, use plan --snapshot FILE.`,
+    `The sampled objects of ${listText(names)} are larger than the database allows for all of them, so their size is a guess, and a plan’s memory covers a list of the whole database. For exact sizes, use plan --snapshot FILE.`,
   ];
 }
 

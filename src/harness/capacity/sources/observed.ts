@@ -19,7 +19,7 @@ import type { Settings } from '../../results/run/index.ts';
 import type { Compaction } from '../../results/current-state.ts';
 import { parseAutoCompaction, NO_COMPACTION, maxHistoryS } from '../../judge/plan/compaction.ts';
 
-export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most' | 'requests' | 'isSizeUpperBound'> {
+export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most' | 'requests' | 'isSizeUnknown'> {
   /** Inferred from the name by default. */
   readonly growsWith?: ObjectKind['growsWith'] | undefined;
   /** The resource, as kubectl names it. */
@@ -225,7 +225,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
         most,
         count: withAssumed('count', () => count),
         valueBytes: (read) => bytes.value * (read(varied) / varied.value),
-        isSizeUpperBound: kind.isSizeUpperBound,
+        isSizeUnknown: kind.isSizeUnknown,
         sizeSigma,
         ...(kind.keyBytes !== undefined && { keyBytes: kind.keyBytes }),
         keptShare,

@@ -24,9 +24,7 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
     const { guess } = plan.answer;
     return guess?.input === 'job-duration' ? `jobs of ${formatSeconds(guess.assumed)}` : `that ${text}`;
   },
-  'keep-finished': ({ jobs }) =>
-    jobs?.pipeline &&
-    `that you delete finished runs after ${formatSeconds(jobs.pipeline.keptS)} (by default, they pile up)`,
+  'keep-finished': ({ jobs }) => jobs?.pipeline && `pruning of runs after ${formatSeconds(jobs.pipeline.keptS)}`,
   'plain-jobs': plainJobsText,
   'no-custom-resources': (_, text) => text,
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',

@@ -107,7 +107,7 @@ function memoryFact(plan: Plan): Fact {
     reservationText(plan) ?? ifKnown(reservedBytes(plan), (bytes) => shareText(plan, bytes)),
     observedMemoryText(plan),
     newerMemoryBytes < machineMemoryBytes &&
-      `That is for etcd before 3.6. A later version needs less: on its own, it fits a host with ${formatBytes(newerMemoryBytes)}.`,
+      `That is for etcd before 3.6. With a later version, a host for etcd alone needs ${formatBytes(newerMemoryBytes)} instead of ${formatBytes(machineMemoryBytes)}.`,
     ifKnown(
       plan.answer?.memoryLimitDatabaseBytes,
       (bytes) => `At today’s cluster size, the host is tight above a database of ${formatBytes(bytes)}.`,
