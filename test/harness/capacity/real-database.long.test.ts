@@ -1,7 +1,6 @@
 /** Compares a plan's database and memory sizes with a real etcd. The sizes and retentions are scaled down. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { execa } from 'execa';
 import { describe, it } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { type ControlClient, withControl } from '../../../src/harness/cluster/control/index.ts';
@@ -83,7 +82,7 @@ function planFor({ count, bytes }: Keys, perS: number, flags: string[]) {
   return planned(`--object=data=${count}:${bytes}B:${perS}/s`, '--months=0', `--etcd-version=${version}`, ...flags);
 }
 
-describeWithPeers(['etcd', 'etcdctl'], 'a real etcd', () => {
+describeWithPeers(['etcd'], 'a real etcd', () => {
   describe.concurrent('with a database to plan for', () => {
     it('shrinks to the predicted size after the recommended compaction step', ({ expect, annotate }) =>
       withEtcd([`--quota-backend-bytes=${64 * MIB}`], async (client, { endpoint }) => {
@@ -212,20 +211,5 @@ describeWithPeers(['etcd', 'etcdctl'], 'a real etcd', () => {
       expect(own.host.reserveBytes).toBeGreaterThan(0.8 * residentBytes);
       expect(own.text).toMatch(/short of memory.*A member has used .* Before you buy hosts, look for/);
       expect(embedded.answer.observedMemoryBytes).toBeUndefined();
-    }));
-
-  it('is planned for its own version from a backup', ({ expect }) =>
-    withEtcd([], async (client, { endpoint }) => {
-      await put(client, { count: 10, bytes: 1_000 });
-      const backup = save('version.db', '');
-      const readInputs = async () => {
-        await execa(peerPath('etcdctl'), ['--endpoints', endpoint, 'snapshot', 'save', backup]);
-        return [...(await planned('--snapshot', backup)).inputs];
-      };
-      const version = versionOfBinary(peerPath('etcd')).slice(0, 2).join('.');
-      // A new cluster agrees on its version a moment after it accepts writes.
-      await expect
-        .poll(readInputs, { timeout: 60_000 })
-        .toContainEqual({ name: `etcd ${version}`, origin: 'measured' });
     }));
 });

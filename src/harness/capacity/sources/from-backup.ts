@@ -5,7 +5,7 @@ import type { DiskFile } from '../../../common/base/disk.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { readBolt, type BoltReader } from '../../../common/bolt/reader.ts';
 import { storedRevisions } from '../../../common/bolt/revisions.ts';
-import { readClusterVersion, storedAlarms } from '../../backup/for-workload.ts';
+import { storedAlarms } from '../../backup/for-workload.ts';
 import { COMPACTION_KEY, inferKubernetesPrefix } from '../../cluster/key-prefix.ts';
 import { isBuiltInResource } from '../../cluster/resources.ts';
 import { formatSeconds } from '../../format/figures.ts';
@@ -115,7 +115,6 @@ export async function observeBackup(
       : { retention, warnings: [...warnings, NO_RATES] }),
     source: historyS ? `an etcd backup with ${span} of write history` : 'an etcd backup',
     present: { fileBytes, inUseBytes, alarms: storedAlarms(bolt) },
-    version: readClusterVersion(bolt),
     compactEveryS: measuredEveryS,
     sizeSpread: 1.05,
     rateSpread: Math.max(RATE_SPREAD, sampledRateSpread(historyS ?? Infinity)),

@@ -45,7 +45,7 @@ export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most' | '
 
 export interface Observed extends Pick<
   Cluster,
-  'present' | 'burstFactor' | 'warnings' | 'inputs' | 'contents' | 'jobs' | 'leftOut' | 'eventTtlS' | 'heap' | 'version'
+  'present' | 'burstFactor' | 'warnings' | 'inputs' | 'contents' | 'jobs' | 'leftOut' | 'eventTtlS' | 'heap'
 > {
   /** kube-apiserver's resident memory. */
   readonly apiserverBytes?: number | undefined;

@@ -71,7 +71,7 @@ export async function describeCluster(
   const observed = { ...(trend === undefined ? seen! : withTrend(seen, trend, args.quota)), ...withoutApiserver };
   const { members: listed = [] } = observed.present ?? {};
   const members = Math.max(countVoters(listed), listed.length === 0 || seen?.mayLackMembers ? DEFAULT_MEMBERS : 0);
-  const version = oldestVersion(listed) ?? seen?.version;
+  const version = oldestVersion(listed);
   return {
     source: `From ${observed.source}`,
     cluster: {
