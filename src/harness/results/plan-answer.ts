@@ -101,7 +101,9 @@ export const AnswerSchema = object({
     .describe('What an existing cluster needs at the horizon of a disk or host that the user did not describe.'),
   earliestFullDay: text
     .optional()
-    .describe('The day on which the high estimate fills a quota that fits. Absent if that is beyond the horizon.'),
+    .describe(
+      'The day on which the database would fill the quota at its high estimate. Set only if the quota’s row fits, and that day is within the horizon.',
+    ),
   optionalQuota: object({ quotaBytes: number, volumeBytes: number })
     .optional()
     .describe('A larger quota that is advisable but not needed, and the volume that holds it.'),

@@ -159,7 +159,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
       return {
         id: 'longer-retention',
         kind: 'setting',
-        text: `Plan again with a retention of ${formatSeconds(retentionS)}, which makes the database larger. If the quota still fits, set it, ${reason}. Otherwise, store fewer ${kind} or stop listing all of them.`,
+        text: `Plan again with a retention of ${formatSeconds(retentionS)}, which makes the database larger. If the database still fits the quota, set that retention, ${reason}. Otherwise, store fewer ${kind} or stop listing all of them.`,
         command: retentionFlags(retentionS),
       };
     if (eventTtlS !== undefined)

@@ -180,7 +180,7 @@ function* aboutContents(parts: PlanParts, rows: Rows): Generator<Assumption> {
   const cluster = mainCluster(parts);
   if (cluster.leftOut === 'all-but-load' && !isMeasured) yield { id: 'only-workload' };
   if (cluster.leftOut !== 'operators') return;
-  // Only a pass rests on it. A new cluster gets a quota with room for custom resources.
+  // This assumption decides only a pass. A new cluster gets a quota with room for custom resources.
   const isDeciding = !parts.isOrder && rows.quota.state === 'fits' && !allRows(rows).some(isLacking);
   // Only custom resources keep their API group in their name.
   const hasOthers = hasPipelines(cluster) || cluster.kinds.some(({ name }) => name.includes('.'));

@@ -24,7 +24,7 @@ interface Memory {
 export const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
 
 /** Assumed: a smaller heap fits into the memory that a host keeps for its system. */
-const MIN_HEAP_BYTES = SYSTEM_BYTES / 4;
+const NEGLIGIBLE_HEAP_BYTES = SYSTEM_BYTES / 4;
 
 function fullListBytes({ count, valueBytes }: Needs['kinds'][number]): number {
   return count * valueBytes;
@@ -74,7 +74,7 @@ export function memoryUsage(
  * memory only if the snapshot count is known.
  */
 export function withUnexplainedHeap(cluster: Cluster, overhead: Overhead): Cluster {
-  if (cluster.heap === undefined || cluster.heap.peakBytes < MIN_HEAP_BYTES) return cluster;
+  if (cluster.heap === undefined || cluster.heap.peakBytes < NEGLIGIBLE_HEAP_BYTES) return cluster;
   const version = oldestVersion(cluster.present?.members ?? []) ?? cluster.version;
   const { snapshotCount = DEFAULT_THRESHOLDS.snapshotCount.value } = cluster.settings ?? {};
   const { usedBytes, databaseBytes } = memoryUsage({ ...cluster, version, settings: { snapshotCount } }, overhead);

@@ -35,7 +35,7 @@ export interface RunningMember extends MemberState, Omit<StoredMember, 'id' | 'n
   /** Where the member serves its metrics. Without `hasMetrics`, where it should. */
   readonly metrics: MetricsSource | undefined;
   readonly hasMetrics: boolean;
-  /** Its resident memory beyond the database file. */
+  /** The member's resident memory minus the size of its database file. */
   readonly heapBytes?: number;
 }
 

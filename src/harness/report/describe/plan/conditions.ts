@@ -7,7 +7,7 @@ import type { Answer } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { midSentence } from '../phrases.ts';
-import { isOrder } from './coverage.ts';
+import { hasAssumption, isOrder } from './coverage.ts';
 import { isGuessInHeadline } from './guess.ts';
 
 /** Assumed: a reader who expects the whole database to scale is misled from this share on. */
@@ -20,7 +20,7 @@ type Phrase = (plan: AnsweredPlan, text: string) => string | undefined;
 const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   growth: ({ answer }) => `${formatPercent(answer.guess!.assumed)} growth per month`,
   'job-duration': (plan, text) => {
-    if (assumes(plan, 'plain-jobs')) return plainJobsText(plan);
+    if (hasAssumption(plan, 'plain-jobs')) return plainJobsText(plan);
     const { guess } = plan.answer;
     return guess?.input === 'job-duration' ? `jobs of ${formatSeconds(guess.assumed)}` : `that ${text}`;
   },
@@ -39,12 +39,8 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
       : undefined,
 };
 
-function assumes({ answer }: AnsweredPlan, id: string): boolean {
-  return answer.assumptions.some((assumption) => assumption.id === id);
-}
-
 function plainJobsText(plan: AnsweredPlan): string {
-  const durationS = assumes(plan, 'job-duration') ? plan.jobs?.jobS : undefined;
+  const durationS = hasAssumption(plan, 'job-duration') ? plan.jobs?.jobS : undefined;
   return `one-pod jobs${durationS ? ` of ${formatSeconds(durationS)}` : ''} (Tekton and Argo need more)`;
 }
 
@@ -72,7 +68,7 @@ export function assumesText(plan: AnsweredPlan): string | undefined {
 /** The default limit makes jobs last longer, so it goes with the headline's result for longer jobs. */
 function rateLimitText(plan: AnsweredPlan): string | undefined {
   const matters =
-    plan.answer.guess?.input === 'job-duration' && isGuessInHeadline(plan) && assumes(plan, 'controller-rate');
+    plan.answer.guess?.input === 'job-duration' && isGuessInHeadline(plan) && hasAssumption(plan, 'controller-rate');
   return matters ? 'no Job controller rate limit (the default one lowers the load)' : undefined;
 }
 

@@ -25,6 +25,10 @@ export function hasAction(plan: Plan, id: string): boolean {
   return findAction(plan, id) !== undefined;
 }
 
+export function hasAssumption({ answer }: Plan, id: string): boolean {
+  return answer?.assumptions.some((assumption) => assumption.id === id) ?? false;
+}
+
 /** Whether the user's quota fits, although the plan recommends a larger one. */
 export function isQuotaOptional(plan: Plan): boolean {
   const row = findRow(plan, 'quotaBytes');

@@ -8,7 +8,7 @@ import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { State } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { findAction, hasAction, isOrder, omitsLists } from './coverage.ts';
+import { findAction, hasAction, hasAssumption, isOrder, omitsLists } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import {
   awaitsSmallerDatabase,
@@ -125,8 +125,9 @@ function mayBeFull({ resource, has, worstCase }: AnswerRow): boolean {
   return resource === 'quotaBytes' && DEFAULT_THRESHOLDS.quotaFullShare.value * (worstCase?.today ?? 0) >= has!;
 }
 
-function databaseCheckText({ answer, jobs, order }: AnsweredPlan): string {
-  if (answer.assumptions.some(({ id }) => id === 'keep-finished')) return 'pipeline size and retention need a check';
+function databaseCheckText(plan: AnsweredPlan): string {
+  const { jobs, order } = plan;
+  if (hasAssumption(plan, 'keep-finished')) return 'pipeline size and retention need a check';
   if (jobs?.pipeline) return 'pipeline size needs a check';
   return order.sizing.isMeasured ? 'the database’s contents need a check' : 'the database size needs a measurement';
 }

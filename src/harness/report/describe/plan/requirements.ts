@@ -105,9 +105,9 @@ function memoryFact(plan: Plan): Fact {
   const { newerMemoryBytes = Infinity } = order;
   const sentences = [
     reservationText(plan) ?? ifKnown(reservedBytes(plan), (bytes) => shareText(plan, bytes)),
-    observedMemoryText(plan),
     newerMemoryBytes < machineMemoryBytes &&
       `That is for etcd before 3.6. With a later version, a host for etcd alone needs ${formatBytes(newerMemoryBytes)} instead of ${formatBytes(machineMemoryBytes)}.`,
+    observedMemoryText(plan),
     ifKnown(
       plan.answer?.memoryLimitDatabaseBytes,
       (bytes) => `At today’s cluster size, the host is tight above a database of ${formatBytes(bytes)}.`,
