@@ -70,7 +70,8 @@ export function storedAlarms(bolt: BoltReader): string[] {
   return (['NOSPACE', 'CORRUPT'] as const).filter((name) => types.includes(AlarmType[name]));
 }
 
-function readClusterVersion(bolt: BoltReader): string | undefined {
+/** The version of the oldest member, such as `3.6`. */
+export function readClusterVersion(bolt: BoltReader): string | undefined {
   for (const { key, value } of bolt.entries('cluster')) {
     if (byteStringFrom(key) === 'clusterVersion') return /^\d+\.\d+/.exec(byteStringFrom(value))?.[0];
   }

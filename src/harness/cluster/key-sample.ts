@@ -21,10 +21,15 @@ const MAX_UNIFORM_KEYS = 2_000;
 /** Assumed: enough to divide a million numbered names by each of their digits. */
 const MAX_NAME_GROUPS = 6;
 
+/** Assumed: a directory whose mean size is this many times that of any other may be the only one of its kind. */
+const OUTLIER_FACTOR = 3;
+
 /** A sampled object, and the number of keys that it stands for. */
 export interface WeightedObject {
   readonly kv: KeyValue;
   weight: number;
+  /** The same if no unread directory resembles one whose objects are far larger than all others. */
+  lowWeight: number;
 }
 
 /** A range whose keys all start with `group`. */
@@ -58,7 +63,7 @@ export async function sampleKeys(
     unread.splice(unread.indexOf(next), 1);
     const limit = chooseLimit(objects, next, (maxBytes - loadedBytes) / (positions - position));
     const page = await readFirstKeys(control, next, limit);
-    objects.push(...page.kvs.map((kv) => ({ kv, weight: 1 })));
+    objects.push(...page.kvs.map((kv) => ({ kv, weight: 1, lowWeight: 1 })));
     loadedBytes += page.loadedBytes;
     visitsLeft -= next.count;
     if (page.kvs.length < limit) continue;
@@ -75,14 +80,29 @@ export async function sampleKeys(
   for (const range of unread) {
     const alike = findAlike(range, objects);
     for (const object of alike) object.weight += range.count / alike.length;
+    const usual = withoutOutlier(alike);
+    for (const object of usual) object.lowWeight += range.count / usual.length;
   }
   return { objects, loadedBytes };
 }
 
 /** Favors directories with few samples. The square root lets a small directory have its turn, because its values can be the large ones. */
 function priority({ group, count }: GroupRange, objects: readonly WeightedObject[]): number {
-  const directory = group.slice(0, group.lastIndexOf('/') + 1);
-  return Math.sqrt(count) / (1 + directlyIn(directory, objects).length);
+  return Math.sqrt(count) / (1 + directlyIn(directoryOf(group), objects).length);
+}
+
+function directoryOf(key: ByteString): ByteString {
+  return key.slice(0, key.lastIndexOf('/') + 1);
+}
+
+function withoutOutlier(objects: readonly WeightedObject[]): readonly WeightedObject[] {
+  const directories = [...new Set(objects.map(({ kv }) => directoryOf(kv.key)))].map((directory) => {
+    const members = directlyIn(directory, objects);
+    return { members, meanBytes: sum(members, ({ kv }) => keyValueBytes(kv)) / members.length };
+  });
+  const [first, second] = directories.sort((a, b) => b.meanBytes - a.meanBytes);
+  const hasOutlier = second !== undefined && first!.meanBytes > OUTLIER_FACTOR * second.meanBytes;
+  return hasOutlier ? objects.filter((object) => !first!.members.includes(object)) : objects;
 }
 
 /** The number of objects that fit into `bytes`. The first read takes only one, because no size is known yet. */

@@ -10,6 +10,11 @@ export function resourceName(resource: string, group: string): string {
   return BUILT_IN.test(group) ? resource : `${resource}.${group}`;
 }
 
+/** `name` is a result of `resourceName`. */
+export function isCustomResource(name: string): boolean {
+  return name.includes('.');
+}
+
 const STORED_AS = new Map([
   ['minions', 'nodes'],
   ['services/specs', 'services'],

@@ -32,6 +32,11 @@ const RowSchema = object({
     .describe(
       'Today’s need for memory once the actions have made the database smaller. `atHorizon` assumes those too.',
     ),
+  unmetNeedBeforeChange: number
+    .optional()
+    .describe(
+      'What the cluster needs today, before the --what-if change. Set only if it is already short of this resource.',
+    ),
   worstCase: object({ today: number, atHorizon: number })
     .optional()
     .describe('The upper end of a need that depends on something unmeasured.'),
@@ -96,13 +101,19 @@ export const AnswerSchema = object({
   unscaledShare: number
     .optional()
     .describe('The share of today’s database that --what-if nodes or pods leaves unchanged.'),
-  notChecked: listOf(object({ resource, need: number }))
+  notChecked: listOf(
+    object({
+      resource,
+      need: number,
+      tunedNeed: number.optional().describe('The lower need for memory with the recommended snapshot count.'),
+    }),
+  )
     .optional()
     .describe('What an existing cluster needs at the horizon of a disk or host that the user did not describe.'),
   earliestFullDay: text
     .optional()
     .describe(
-      'The day on which the database would fill the quota at its high estimate. Set only if the quota’s row fits, and that day is within the horizon.',
+      'The day on which the database would fill the quota at its high estimate. Set if the quota’s row fits and that day is within the horizon, or if it makes a raise due before a --what-if change.',
     ),
   optionalQuota: object({ quotaBytes: number, volumeBytes: number })
     .optional()
@@ -148,6 +159,11 @@ export const AnswerSchema = object({
     .describe(
       'The maximum number of concurrent jobs today, so that every row still fits at the horizon without an action.',
     ),
+  unseenMemoryBytes: number
+    .optional()
+    .describe(
+      'The memory that etcd needs in addition if the data that the plan has not seen is large objects that clients list in full, or that are often rewritten.',
+    ),
   observedMemoryBytes: number
     .optional()
     .describe(
@@ -155,6 +171,6 @@ export const AnswerSchema = object({
     ),
   memoryLimitDatabaseBytes: number
     .optional()
-    .describe('The database size above which the user’s host loses its margin of memory, at today’s cluster size.'),
+    .describe('The database size above which the user’s host can lose its margin of memory, at today’s cluster size.'),
 });
 export type Answer = z.infer<typeof AnswerSchema>;

@@ -80,7 +80,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
   'set-quota': ({ needed }) => ({
     id: 'raise-quota',
     kind: 'setting',
-    text: `Set the quota to ${formatBytes(needed)}. The database will outgrow the default.`,
+    text: `Set the quota to ${formatBytes(needed)}. The default would be too small.`,
     command: `--quota-backend-bytes=${needed}`,
   }),
   'upgrade-volume': ({ to, diskName }) => ({
@@ -138,6 +138,11 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'setting',
     text: 'Defragment etcd. The host is large enough if the file does not grow back.',
     command: etcdmarkCommand('runbook defragment --run', target),
+  }),
+  'measure-contents': () => ({
+    kind: 'measurement',
+    text: 'Plan again from a new backup, which shows all objects and writes. A full list takes up to ten times its size in memory.',
+    command: '--snapshot BACKUP',
   }),
   'measure-control-plane': () => ({
     kind: 'measurement',
@@ -211,7 +216,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     `Clients keep listing ${kind} (up to ${pluralize(cpus, 'vCPU')})`,
     kind === 'events' ? '--event-ttl DURATION' : '--profile FILE',
   ],
-  'unlisted-data': () => ['No client lists the unexplained data at once', '--snapshot'],
+  'unlisted-data': ({ measured }) => [`No unseen data (+${formatBytes(measured)} of memory)`, '--snapshot'],
   'no-burst-credits': () => ['The volume has no burst credits', '--disk TYPE:SIZE, then probe --plan'],
   'dedicated-volume': ({ isGp3 }) => [
     'etcd has its own volume',
@@ -226,6 +231,12 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
   'no-custom-resources': ({ hasOthers, isManaged }) => [
     hasOthers ? 'No other custom resources' : 'No custom resources',
     isManaged ? '--apiserver ~/.kube/config' : '--apiserver, or --snapshot',
+  ],
+  compaction: ({ measured }) => [`kube-apiserver compacts every ${formatSeconds(measured)}`, '--compaction-interval'],
+  'no-auto-compaction': () => ['etcd’s own auto-compaction is off', '--auto-compaction-retention'],
+  'snapshot-count': ({ measured }) => [
+    `The snapshot count is ${formatCount(measured)}`,
+    '--endpoints on a member’s host',
   ],
   alarm: () => ['etcd has raised its NOSPACE alarm', '--endpoints, or --snapshot'],
   'only-workload': () => ['The cluster runs nothing else', '--nodes 100'],

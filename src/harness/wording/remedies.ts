@@ -186,7 +186,7 @@ export function toStoredRemedy(remedy: Remedy, target?: CommandTarget): Outlook[
   const { id, savesBytes, leavesBytes, isUpperBound, lastsUntil, repeatsFirst } = remedy;
   return {
     id,
-    text: repeatsFirst ? `${text} Then repeat step 1.` : text,
+    text: repeatsFirst ? `${text} Then compact and defragment again.` : text,
     savesBytes,
     ...definedOf({ command, lastsUntil, leavesBytes, isUpperBound: isUpperBound || undefined }),
   };

@@ -18,9 +18,9 @@ const CI = '--nodes 150 --jobs 60 --what-if jobs=200 --set job-duration=4m --ins
 it.each([
   ['a verified volume', '--nodes 120 --instance m6i.large --dedicated-host --disk model-verified.json', 'fits', []],
   ['a volume with a measured capacity', '--nodes 100 --instance m6i.large --dedicated-host --disk model-n-clean.json', 'fits', []],
-  ['a slow copy of the database', '--nodes 10 --database-size 1GiB --quota 8GiB --dedicated-host --instance m5.large', 'fits', []],
+  ['a slow copy of the database', '--nodes 10 --database-size 1GiB --database-in-use 20MiB --quota 8GiB --dedicated-host --instance m5.large', 'fits', []],
   ['an unknown burst allowance', '--nodes 50 --instance Standard_D2s_v3 --disk azure-p30 --months 0 --dedicated-host', 'unknown', ['probe']],
-  ['a free setting', '--nodes 3 --cpus 2 --memory 2GiB --disk gp3 --dedicated-host', 'fits', ['snapshot-count']],
+  ['a free setting', '--nodes 60 --cpus 2 --memory 2GiB --disk gp3 --dedicated-host', 'fits', ['snapshot-count']],
   ['a root volume', '--nodes 150 --instance m5.xlarge --disk gp3:root', 'unknown', ['probe']],
   ['k3s on its own sizing', '--nodes 350 --months 0 --cpus 2 --memory 4GiB --distribution k3s --disk gp3', 'fits', []],
   ['kubeadm on the sizing of k3s', '--nodes 350 --months 0 --cpus 2 --memory 4GiB --distribution kubeadm --disk gp3', 'tight', ['larger-host']],
@@ -190,7 +190,7 @@ it('shows the default quota as what the user has, and names the assumptions with
   const result = await plan(`${CI} --disk gp3`);
   expect(row(result, 'quotaBytes')).toMatchObject({ has: 2 * GIB, basis: 'default' });
   expect(result.text).toMatch(
-    /^150 nodes with 200 CI jobs \(60 jobs today\) fit through \w+ \d+ \(estimated, not measured\)\. Reserve [^,]+, with no container limit\. Assumes one-pod jobs \(Tekton and Argo need more\) and no custom resources\.$/,
+    /^150 nodes with 200 CI jobs \(60 jobs today\) fit through \w+ \d+ \(estimated, not measured\)\. To confirm, plan from the cluster’s own data\. Reserve [^,]+, with no container limit\. Assumes one-pod jobs \(Tekton and Argo need more\), a dedicated volume and no custom resources\.$/,
   );
   expect(await summaryOf(result)).toMatch(/^(?!.*(k3s|\$))(?=.*--disk gp3:root)(?=.*--set system=tekton)/);
 });

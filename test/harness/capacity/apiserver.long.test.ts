@@ -114,3 +114,49 @@ it.each([
   const { stdout, stderr } = await runCli(['plan', '--apiserver', save('m.txt', text)]);
   expect([stdout, stderr]).toEqual(['', expect.stringMatching(reason)]);
 });
+
+// Recorded from kube-apiserver 1.34.3, after 16 min with --etcd-compaction-interval=0.
+it.each([
+  ['the file could hold all writes', 1, '', true],
+  ['ten times as much was written', 10, '', false],
+  ['etcd compacts too', 1, '--auto-compaction-retention=10m', false],
+  ['etcd keeps an hour of history', 1, '--auto-compaction-retention=1h', false],
+  ['etcd keeps two hours of history', 1, '--auto-compaction-retention=2h', true],
+  ['etcd keeps days of history', 1, '--auto-compaction-retention=72h', true],
+  ['the user states it', 1, '--compaction-interval=5m', undefined],
+])('assumes compaction in its headline or not if %s', async (_, factor, option, isDeciding) => {
+  const metrics = caseOf('apiserver-uncompacted.txt');
+  const valueOf = (name) => Number(new RegExp(`^${name} (.+)`, 'm').exec(metrics)![1]);
+  const endS = valueOf('go_memstats_last_gc_time_seconds');
+  const startS = endS - factor * (endS - valueOf('process_start_time_seconds'));
+  const longer = metrics
+    .replace(/^(etcd_requests_total\S+) (.+)/gm, (_line, name, count) => `${name} ${factor * count}`)
+    .replace(/^(process_start_time_seconds) .+/m, `$1 ${startS}`);
+  const { answer, text } = await planned('--apiserver', save('uncompacted.txt', longer), ...(option ? [option] : []));
+  const assumption = answer.assumptions.find(({ id }) => id === 'compaction');
+  expect(assumption && Boolean(assumption.isDeciding)).toBe(isDeciding);
+  expect(text).toContain('unexplained');
+  expect(text.includes('that kube-apiserver compacts every')).toBe(isDeciding === true);
+});
+
+it('does not assume compaction in its headline if the objects explain the file', async () => {
+  const metrics = caseOf('apiserver-uncompacted.txt').replace(/^(apiserver_storage_size_bytes\S*) .+/m, '$1 9e6');
+  const younger = metrics.replace(/^(etcd_requests_total\S+) (.+)/gm, (_line, name, count) => `${name} ${count >> 1}`);
+  const { file, answer } = await planned('--apiserver', save('explained.txt', younger));
+  expect(file.unexplainedBytes).toBeLessThan(0.2 * file.fileBytes);
+  expect(answer.assumptions.find(({ id }) => id === 'compaction')).not.toHaveProperty('isDeciding');
+});
+
+// These metrics were written to match a load under which etcd 3.5.35 used 2.59 GiB: one ConfigMap of 100 kB was rewritten every second.
+it.each([
+  ['3.5', '2GiB', 'unknown'],
+  ['3.5', '3GiB', 'unknown'],
+  ['3.5', '6GiB', 'fits'],
+  ['3.6', '2GiB', 'fits'],
+])('allows for large writes, which it only counts, on etcd %s with %s', async (version, size, state) => {
+  const { answer } = await planned(
+    ...['--apiserver', save('rewritten.txt', caseOf('apiserver-rewritten-object.txt')), '--growth=0'],
+    ...['--dedicated-host', '--cpus=4', `--memory=${size}`, `--etcd-version=${version}`],
+  );
+  expect(answer.rows.find(({ resource }) => resource === 'memoryBytes').state).toBe(state);
+});

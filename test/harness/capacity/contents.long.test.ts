@@ -255,3 +255,16 @@ it.each([
     );
   },
 );
+
+it.each([
+  [[], true],
+  [['--auto-compaction-retention=0'], false],
+])('says that it assumes no auto-compaction in a backup that nothing compacts (%j)', async (options, isAssumed) => {
+  const file = backupOf([
+    ['/registry/pods/a/p', json(['x'])],
+    ...times(200, () => ['/registry/masterleases/a', json(['x'])]),
+  ]);
+  const { text, answer } = await planned('--snapshot', file, ...options);
+  expect(answer.actions.map(({ id }) => id)).toContain('auto-compact');
+  expect(text.includes('that etcd’s own auto-compaction is off')).toBe(isAssumed);
+});

@@ -150,7 +150,8 @@ describe('a plan for a database that is mostly one custom resource', () => {
     const counts = ['nodes"} 10', 'pods"} 100', 'reports.kyverno.io"} 50000'];
     const file = save('few.txt', counts.map((count) => `apiserver_storage_objects{resource="${count}\n`).join(''));
     const { verdict, answer } = await planned('--apiserver', file, ...flags);
-    expect([verdict, answer!.assumptions[0]!.text]).toEqual(['pass', expect.stringContaining('reports.kyverno.io')]);
+    const { text } = answer!.assumptions.find(({ id }) => id === 'object-size')!;
+    expect([verdict, text]).toEqual(['pass', expect.stringContaining('reports.kyverno.io')]);
   });
 
   it.each(['--database-size=3GB', '--object=admissionreports.kyverno.io=1550000:2kB'])(

@@ -78,7 +78,7 @@ describe('the memory for lists', () => {
       reserves.push(result.host!.reserveBytes);
     }
     expect(reserves).toEqual(reserves.toSorted((a, b) => a - b));
-    expect(reserves.at(-1)).toBeLessThan(22 * GIB);
+    expect(reserves.at(-1)).toBeLessThan(24 * GIB);
   });
 });
 

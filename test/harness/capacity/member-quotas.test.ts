@@ -231,7 +231,7 @@ it('allows no more jobs because a member is unread', async () => {
 
 it('does not present the size that a run would reach as the size of its file', async () => {
   const args = ['plan', '--run', fileOf(runWith(32 * MIB, undefined))];
-  const { stdout } = await runCli(args);
+  const { stdout } = await runCli([...args, '--details']);
   expect(stdout).toMatch(
     /At this load, the database would grow to [^]*Database: [\d.]+ MiB at this load[^]*File +[\d.]+ MiB at this load/,
   );

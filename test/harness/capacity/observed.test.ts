@@ -6,9 +6,13 @@ import { encodeRevision, writeRevisionKey } from '../../../src/common/api/revisi
 import { writeBolt } from '../../../src/common/bolt/writer.ts';
 import { observeMetrics } from '../../../src/harness/capacity/sources/apiserver.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
-import { measureCompactionS } from '../../../src/harness/capacity/sources/compaction-interval.ts';
+import { isCompactionStopped, observeCompaction } from '../../../src/harness/capacity/sources/compaction-interval.ts';
 import { observeBackup, observeEtcd, observedCluster, observeProfile } from '../../../src/harness/capacity/index.ts';
-import { sampledRateSpread, mergeSmallKinds } from '../../../src/harness/capacity/sources/observed.ts';
+import {
+  sampledRateSpread,
+  mergeSmallKinds,
+  resolveCompaction,
+} from '../../../src/harness/capacity/sources/observed.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
@@ -142,18 +146,18 @@ describe('collecting plan inputs from a backup', () => {
     readonly main: number;
     readonly key: string;
     readonly createRevision?: number;
+    readonly version?: number;
     readonly value?: Uint8Array;
   }
 
-  /** Compacted to revision 10. */
-  function backupOf(revisions: readonly Revision[]): Parameters<typeof observeBackup>[0] {
+  function backupOf(revisions: readonly Revision[], compactedAt = 10): Parameters<typeof observeBackup>[0] {
     const entries = revisions.map(({ main, ...kv }) => {
       const isTombstone = kv.value === undefined;
       const key = new Uint8Array(isTombstone ? 18 : 17);
       writeRevisionKey(main, 0, isTombstone, key, 0);
-      return { key, value: encodeKeyValue({ ...kv, modRevision: main, version: 1 }) };
+      return { key, value: encodeKeyValue({ version: 1, ...kv, modRevision: main }) };
     });
-    const meta = [{ key: Buffer.from('finishedCompactRev'), value: encodeRevision(10) }];
+    const meta = [{ key: Buffer.from('finishedCompactRev'), value: encodeRevision(compactedAt) }];
     const output = writeBolt([
       { name: 'key', entries: () => entries },
       { name: 'meta', entries: () => meta },
@@ -192,14 +196,15 @@ describe('collecting plan inputs from a backup', () => {
     expect(await clusterOf(60)).toMatchObject({ ratesOrigin: 'measured', warnings: [] });
   });
 
+  const renewals = (first: number, length: number): Revision[] =>
+    Array.from({ length }, (_, i) => ({
+      main: first + i,
+      key: `/registry/masterleases/${i % 2}`,
+      createRevision: 2,
+      value: value(60),
+    }));
+
   it('infers the history age and compaction interval from masterlease renewals', async () => {
-    const renewals = (first: number, length: number): Revision[] =>
-      Array.from({ length }, (_, i) => ({
-        main: first + i,
-        key: `/registry/masterleases/${i % 2}`,
-        createRevision: 2,
-        value: value(60),
-      }));
     const compaction = { main: 40, key: 'compact_rev_key', createRevision: 3, value: Buffer.from('10') };
     // Two apiservers renew six times before the last compaction, and twice after it.
     const observed = await observeBackup(backupOf([...OBJECTS, ...renewals(20, 12), compaction, ...renewals(50, 4)]));
@@ -207,28 +212,110 @@ describe('collecting plan inputs from a backup', () => {
     expect(observed.compactEveryS).toBe(60);
     expect(observed.rateWarnings).toBeUndefined();
   });
+
+  const MARK = { main: 400, key: 'compact_rev_key', createRevision: 3, value: Buffer.from('10') };
+  const overwrites = (length: number) => Array.from({ length }, (_, i) => ({ ...OBJECTS[2], main: 1_000 + i }));
+
+  it.each([
+    ['10 min after a compaction', [MARK, ...renewals(500, 120)], 10, undefined],
+    [
+      '10 min after one that took 10 min',
+      [...renewals(20, 120), { ...MARK, value: Buffer.from('7') }, ...renewals(500, 120)],
+      10,
+      undefined,
+    ],
+    ['a moment after a manual compaction', [{ ...renewals(500, 1)[0], version: 120 }], 10, true],
+    ['20 min after it', [MARK, ...renewals(500, 240)], 10, true],
+    [
+      '20 min after it, if the one before took 30 min',
+      [...renewals(20, 360), MARK, ...renewals(500, 240)],
+      10,
+      undefined,
+    ],
+    ['20 min after a manual compaction', renewals(500, 240), 10, true],
+    ['of a new cluster', [...renewals(500, 40), ...overwrites(11_000)], 0, undefined],
+    ['without masterleases, and a few overwrites', overwrites(9_000), 0, undefined],
+    ['without masterleases, and many', overwrites(11_000), 0, true],
+    ['without masterleases, but with a compaction', overwrites(11_000), 10, undefined],
+  ])('tells whether kube-apiserver has stopped compacting: %s', async (_, revisions, compactedAt, isStopped) => {
+    const observed = await observeBackup(backupOf([...OBJECTS, ...revisions], compactedAt));
+    expect(observed.isCompactionStopped).toBe(isStopped);
+  });
+
+  it('measures no write rates without a compaction and without masterleases', async () => {
+    const { isCompactionStopped, source } = await observeBackup(backupOf([...OBJECTS, ...overwrites(11_000)], 0));
+    expect([isCompactionStopped, source]).toEqual([true, 'an etcd backup']);
+  });
+
+  it.each([
+    [20, 100 / 1_200],
+    [3, undefined],
+  ])('measures write rates in %d min without any compaction only if that has stopped', async (minutes, perS) => {
+    const { kinds } = await observeBackup(backupOf([...OBJECTS, ...renewals(500, 12 * minutes), ...overwrites(99)], 0));
+    expect(kinds.find(({ name }) => name === 'pods')!.updatesPerS).toBe(perS);
+  });
 });
 
-describe('the compaction interval of a running etcd', () => {
-  /** The masterlease is renewed at every 100th revision. */
-  function measured(target: string, { oldest = 0, createRevision = 1 } = {}): Promise<number | undefined> {
+describe('the compaction of a running etcd', () => {
+  /** The masterlease is renewed at every 100th revision. Without `target`, kube-apiserver has never compacted. */
+  function observe(
+    target: string | undefined,
+    { oldest = 0, createRevision = 1, latest = 3_000, hasLease = true } = {},
+  ) {
     const range = ({ key = '', revision = 0 }): Promise<unknown> => {
+      const at = revision || latest;
+      if (at < oldest) return Promise.reject(apiError('compacted'));
       if (key === 'compact_rev_key')
-        return Promise.resolve({ kvs: [{ modRevision: 2800, value: Buffer.from(target) }] });
-      if (revision < oldest) return Promise.reject(apiError('compacted'));
-      const lease = { key: `${key}a`, createRevision: revision < createRevision ? 1 : createRevision };
-      return Promise.resolve({ kvs: [{ ...lease, version: revision / 100 }] });
+        return Promise.resolve({
+          header: { revision: latest },
+          kvs: target ? [{ modRevision: 2800, value: Buffer.from(target) }] : [],
+        });
+      const created = at < createRevision ? 1 : createRevision;
+      const lease = { key: `${key}a`, createRevision: created, version: Math.ceil((at - created) / 100) };
+      return Promise.resolve({ kvs: hasLease ? [lease] : [] });
     };
-    return measureCompactionS({ range } as unknown as Parameters<typeof measureCompactionS>[0], '/registry/');
+    return observeCompaction({ range } as unknown as Parameters<typeof observeCompaction>[0], '/registry/', latest);
   }
+  const measured = async (...args: Parameters<typeof observe>) => (await observe(...args)).everyS;
 
-  it('is measured by counting masterlease renewals between the last two compactions', async () => {
+  it('has its interval measured by counting masterlease renewals between the last two compactions', async () => {
     expect(await measured('1000')).toBe(180);
   });
 
-  it('is unknown before the first compaction, after an auto-compaction, and after a restart of kube-apiserver', async () => {
+  it('has an unknown interval before the first one, after an auto-compaction, and after a restart of kube-apiserver', async () => {
     const cases = [measured('0'), measured('1000', { oldest: 2000 }), measured('1000', { createRevision: 2000 })];
     expect(await Promise.all(cases)).toEqual([undefined, undefined, undefined]);
+  });
+
+  it.each([
+    ['10 min after the last one', '1000', { latest: 8_800 }, false],
+    ['20 min after it', '1000', { latest: 14_800 }, true],
+    ['10 min after a restart', '1000', { createRevision: 20_000, oldest: 5_000, latest: 26_000 }, false],
+    ['20 min after a restart', '1000', { createRevision: 20_000, oldest: 5_000, latest: 32_000 }, true],
+    ['5 min after another compaction', '1000', { oldest: 11_800, latest: 14_800 }, false],
+    ['20 min after another compaction', '1000', { oldest: 2_900, latest: 14_800 }, true],
+    ['in a new cluster', undefined, { latest: 3_000 }, false],
+    ['after 20 min without any', undefined, { latest: 12_000 }, true],
+    ['without masterleases, and a few overwrites', undefined, { hasLease: false, latest: 9_000 }, false],
+    ['without masterleases, and many', undefined, { hasLease: false, latest: 11_000 }, true],
+    ['without masterleases, but with a mark', '0', { hasLease: false, latest: 11_000 }, false],
+    ['without masterleases, but compacted', undefined, { hasLease: false, oldest: 50, latest: 11_000 }, false],
+  ])('is known to have stopped or not %s', async (_, target, etcd, isStopped) => {
+    expect(isCompactionStopped(await observe(target, etcd))).toBe(isStopped);
+  });
+
+  it('counts as none once it has stopped, unless the user or etcd’s flags name one', () => {
+    const stopped = { isCompactionStopped: true, compactEveryS: 300 };
+    const auto = { mode: 'periodic', retentionS: 3_600 } as const;
+    const warningsWith = (stated) =>
+      observedCluster(
+        { ...stopped, kinds: [], source: '', sizeSpread: 1, rateSpread: 1 },
+        { members: 3, ...resolveCompaction(stopped, stated) },
+      ).warnings!.length;
+    expect([{}, { everyS: 60 }, { auto }].map(warningsWith)).toEqual([1, 1, 0]);
+    expect(resolveCompaction(stopped)).toEqual({ compaction: { mode: 'none' }, compactionOrigin: 'assumed' });
+    expect(resolveCompaction(stopped, { auto }).compaction).toEqual(auto);
+    expect(resolveCompaction(stopped, { everyS: 60 }).compaction).toEqual({ mode: 'interval', everyS: 60 });
   });
 });
 

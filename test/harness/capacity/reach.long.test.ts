@@ -133,7 +133,7 @@ describe('assumptions in a plan', () => {
   });
 
   it('also gives the lower memory requirement of etcd 3.6 if etcd 3.5 is assumed', async () => {
-    const flags = '--nodes=25 --disk=gp3';
+    const flags = '--nodes=80 --disk=gp3';
     const [unknown, newer] = [await plan(flags), await plan(`${flags} --etcd-version=3.6`)];
     expect([unknown.machineMemoryBytes, unknown.order.newerMemoryBytes]).toEqual([4 * GIB, newer.machineMemoryBytes]);
     expect(newer.order.newerMemoryBytes).toBeUndefined();

@@ -1,6 +1,7 @@
 /** Compares a plan's database and memory sizes with a real etcd. The sizes and retentions are scaled down. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { execa } from 'execa';
 import { describe, it } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { type ControlClient, withControl } from '../../../src/harness/cluster/control/index.ts';
@@ -82,7 +83,7 @@ function planFor({ count, bytes }: Keys, perS: number, flags: string[]) {
   return planned(`--object=data=${count}:${bytes}B:${perS}/s`, '--months=0', `--etcd-version=${version}`, ...flags);
 }
 
-describeWithPeers(['etcd'], 'a real etcd', () => {
+describeWithPeers(['etcd', 'etcdctl'], 'a real etcd', () => {
   describe.concurrent('with a database to plan for', () => {
     it('shrinks to the predicted size after the recommended compaction step', ({ expect, annotate }) =>
       withEtcd([`--quota-backend-bytes=${64 * MIB}`], async (client, { endpoint }) => {
@@ -198,6 +199,24 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
       expect(order.memoryLimitBytes).toBeLessThanOrEqual(2 * peakBytes);
     }));
 
+  it('is not passed on a host that lacks the memory to list objects that the sample missed', ({ expect, annotate }) =>
+    withEtcd(['--unsafe-no-fsync', '--snapshot-count=100'], async (client, { endpoint, pid }) => {
+      for (let team = 0; team < 40; team++) {
+        await put(client, { prefix: `/app/data/team-${team}/a-`, count: 400, bytes: 500 });
+        await put(client, { prefix: `/app/data/team-${team}/z-`, count: 8, bytes: 500_000 });
+      }
+      // The Raft log then no longer holds the large values.
+      await put(client, { prefix: '/app/data/team-0/a-', count: 400, bytes: 500 }, 6_000);
+      const options = ['--endpoints', endpoint, '--cpus=4', '--memory=2GiB', '--dedicated-host', '--growth=0'];
+      const { answer, host } = await planned(...options);
+      const list = () => client.range({ key: '/app/', rangeEnd: '/app0' });
+      for (let pair = 0; pair < 3; pair++) await Promise.all([list(), list()]);
+      const peakBytes = 1024 * Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
+      await annotate(`peak ${peakBytes}, reserved ${host.reserveBytes} plus ${answer.unseenMemoryBytes}`);
+      expect(answer.rows.find(({ resource }) => resource === 'memoryBytes').state).toBe('unknown');
+      expect(host.reserveBytes + answer.unseenMemoryBytes).toBeGreaterThan(peakBytes);
+    }));
+
   it('gets no less memory than it uses after a burst of large writes', ({ expect }) =>
     withEtcd(['--unsafe-no-fsync'], async (client, { endpoint, pid }) => {
       // The Raft log keeps these writes in memory, although the database no longer has them.
@@ -211,5 +230,20 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
       expect(own.host.reserveBytes).toBeGreaterThan(0.8 * residentBytes);
       expect(own.text).toMatch(/short of memory.*A member has used .* Before you buy hosts, look for/);
       expect(embedded.answer.observedMemoryBytes).toBeUndefined();
+    }));
+
+  it('is planned for its own version from a backup', ({ expect }) =>
+    withEtcd([], async (client, { endpoint }) => {
+      await put(client, { count: 10, bytes: 1_000 });
+      const backup = save('version.db', '');
+      const readInputs = async () => {
+        await execa(peerPath('etcdctl'), ['--endpoints', endpoint, 'snapshot', 'save', backup]);
+        return [...(await planned('--snapshot', backup)).inputs];
+      };
+      const version = versionOfBinary(peerPath('etcd')).slice(0, 2).join('.');
+      // A new cluster agrees on its version a moment after it accepts writes.
+      await expect
+        .poll(readInputs, { timeout: 60_000 })
+        .toContainEqual({ name: `etcd ${version}`, origin: 'measured' });
     }));
 });

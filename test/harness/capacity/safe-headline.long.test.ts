@@ -53,6 +53,11 @@ describe('the mark and the headline', () => {
     expect(text.replaceAll(/\s/g, ' ')).toContain(`gp3 volume at ${order.iops.toLocaleString('en')} IOPS`);
   });
 
+  it('are followed by the free pages, which explain a size that does not grow', async () => {
+    const result = await plan('--nodes 220 --database-size 3GiB --database-in-use 1GiB --quota 8GiB');
+    expect(await summary(result)).toMatch(/Database: 3\sGiB now \(2\sGiB of it free pages\)/);
+  });
+
   it('name the remedy of a full database, and the service that runs etcd', async () => {
     const full = await plan('--nodes 80 --database-size 1.9GiB --database-in-use 600MiB --quota 2GiB');
     expect(full.text).toMatch(
@@ -115,7 +120,7 @@ describe('what a plan judges', () => {
     expect(result.answer.rows.filter(({ basis }) => basis === 'recommended')).toEqual([]);
     expect(text).not.toMatch(/gp3|io2|pd-|\$|to order/);
     expect(text).toMatch(/Not checked The disk needs [\d,]+ IOPS/);
-    expect(result.text).toMatch(/The disk (was|and the host were) not checked\.$/);
+    expect(result.text).toMatch(/The disk (was|and the host were) not checked; (it needs|they need) [\d,]+ IOPS.*\.$/);
   });
 
   it('includes a volume if the user names a provider', async () => {
@@ -158,7 +163,7 @@ describe('what a plan judges', () => {
     const result = await plan('--nodes 11 --jobs 257 --set system=tekton --set job-duration=8m --growth 1% --disk gp3');
     expect(row(result, 'quotaBytes').state).toBe('tight');
     expect(result.verdict).toBe('inconclusive');
-    expect(result.text).toContain('pipeline size and retention need a check');
+    expect(result.text).toContain('object sizes and retention need a check');
   });
 });
 
@@ -166,11 +171,12 @@ describe('a headline that is quoted alone', () => {
   it.each([
     [
       '--nodes 600 --instance m5.xlarge --disk gp2:200GiB',
-      /then more IOPS by \w+ \d{4}, and already depend on the disk’s burst credits/,
+      /then more IOPS by (\w+ \d{4}) .*For the hosts, .*For the disk, .*Until \1, the current volume depends on its burst credits\./,
     ],
+    ['--nodes 300 --disk gp2:100GiB --growth 10%', /^(?!.*Until).*need more IOPS now/],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /even without growth, so pipeline size and retention need a check now\. Then plan again; if the database [^.]+\. Reserve [^,]+, with no container limit\. Assumes pruning of runs after 60 min\. The disk was not checked\.$/,
+      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. Reserve [^,]+, with no container limit\. Assumes pruning of runs after 60 min \(off by default\)\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     [
@@ -184,7 +190,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
     [
       '--jobs 400 --disk gp3,io2',
-      /on hosts such as m7i\.xlarge, .* Hosts that also run kube-apiserver may need more\. .* Assumes one-pod jobs of 20 s/,
+      /on hosts such as m7i\.xlarge, .* Other workloads, or kube-apiserver on these hosts, may need more\. .* Assumes one-pod jobs of 20 s/,
     ],
     [
       '--nodes 500 --disk gp3,io2',
@@ -200,7 +206,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3 --quota 2GiB',
-      /Raise the quota only on volumes of 20 GiB or more\. .* The host was not checked\.$/,
+      /Raise the quota only on volumes of 20 GiB or more\. .* The host was not checked; it needs 3 vCPUs and 13\.5 GiB by \w+ \d{4} \(with the control plane\), or 1\.5 GiB less with a lower Raft snapshot count\.$/,
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB',
@@ -208,15 +214,15 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB',
-      /Assumes pruning of runs after 60 min, no other custom resources and that a job lasts 15 min\./,
+      /Assumes pruning of runs after 60 min \(off by default\), typical object sizes \(yours [^)]+\), no other custom resources and that a job lasts 15 min\./,
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --disk gp3,io2',
-      /Assumes pruning of runs after 60 min and that a job lasts 15 min/,
+      /Assumes pruning of runs after 60 min .* and that a job lasts 15 min/,
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h --set job-duration=15m',
-      /measured\)\. Assumes no other custom resources\. The disk and the host were not checked\.$/,
+      /own data\. Assumes typical object sizes [^.]+ and no other custom resources\. The disk and the host were not checked; they need 1,700 IOPS, 2 vCPUs and 7\.5 GiB by /,
     ],
     ['--object configs=80000:2kB:40/s --provider aws', /and start etcd with auto-compaction\. Reserve/],
     ['--nodes 60 --what-if nodes=240 --disk pd-ssd:100GB', /the disk needs a probe before the change/],
@@ -228,14 +234,13 @@ describe('a headline that is quoted alone', () => {
       '--nodes 250 --database-size 5GiB --quota 8GiB --growth 3%',
       /\. 96\.\d% of the database is unexplained, so find out/,
     ],
-    ['--nodes 250 --database-size 1GiB --quota 8GiB --cpus 2 --memory 4GiB', /^(?!.*lists the unexplained).* memory/],
     [
       '--nodes 220 --jobs 120 --instance m5.large --disk gp3:20GiB --growth 5%',
       /count \(to save memory\) and hosts with more .* now/,
     ],
     [
       '--object keys=100000:5kB:1/s --quota 2GiB --growth 8%',
-      /^The workload needs compaction now, then a larger quota by/,
+      /^The workload needs regular compaction now, then a larger quota by/,
     ],
     [
       '--nodes 5000 --provider aws',
@@ -250,10 +255,31 @@ describe('a headline that is quoted alone', () => {
       /^100 nodes with 150 CI jobs need a lower Raft snapshot count \(to save memory\) now, then hosts with more memory by/,
     ],
     ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
-    ['--nodes 20 --instance t3.medium --disk gp3', /etcd 3\.5 and unlimited CPU credits\.$/],
+    [SHORT, /choose m5\.4xlarge \(\$[\d,]+ more per month\)\. Alternatively, m5\.2xlarge \(\$\d+ more\) lasts until /],
+    [
+      '--nodes 900 --cpus 2 --memory 8GiB --growth 0',
+      /Before you buy, plan from the cluster’s own data\. For the hosts, choose 8 vCPUs and 32 GiB\./,
+    ],
+    ['--nodes 100 --instance m6i.xlarge --growth 0', /The disk was not checked; it needs 1,600 IOPS\.$/],
+    ['--jobs 50 --quota 2GiB', /they need [^;]+ \(for etcd alone\)/],
+    ['--nodes 35 --disk gp3:120GiB:root', /^(?!.*idle).*Give etcd its own volume, or probe the root volume/],
+    ['--nodes 900 --database-size 500MiB --cpus 2 --memory 8GiB', /^(?!.*own data)/],
+    ['--nodes 140 --database-size 900MiB', /9\.5 to 21 GiB by [^.]+\. A backup narrows that range\.$/],
+    ['--nodes 750 --growth 5% --quota 2GiB', /Assumes 5% growth per month/],
+    ['--nodes 100 --disk gp2:33GiB', /^(?!.*dedicated volume)/],
+    ['--nodes 40 --instance t3.medium --disk gp3', /etcd 3\.5 and unlimited CPU credits\./],
+    [
+      '--nodes 30 --jobs 100 --disk pd-ssd,pd-balanced',
+      /Probe pd-ssd first\. Start etcd with a quota of 8 GiB and a lower Raft/,
+    ],
+    ['--nodes 3 --distribution rke2 --cpus 2 --memory 4GiB --disk gp3', /room for a database of only 110 MiB/],
+    ['--nodes 20 --instance m6i.large', /^(?!.*room)/],
     ['--nodes 1100 --database-size 1.5GiB --quota 2GiB', /\. 45\.\d% of the database is unexplained, so find out/],
     ['--nodes 500 --disk gp2:500GiB', /the disk may depend on its burst credits and needs a probe/],
-    ['--nodes 20 --instance m5.xlarge --disk gp3', /measured\)\. Reserve 2 GiB [^.]+\. Assumes no custom resources\.$/],
+    [
+      '--nodes 20 --instance m5.xlarge --disk gp3',
+      /measured\)\. To confirm, [^.]+\. Reserve 1 GiB [^.]+\. Assumes a dedicated volume and no custom resources\.$/,
+    ],
     ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*rate limit)/],
     ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*rate limit)/],
     ['--nodes 25 --disk nfs', /the disk nfs is probably too slow .* The election timeout should be at least 7\.7 s\./],
@@ -269,8 +295,11 @@ describe('a headline that is quoted alone', () => {
     ],
     ['--nodes 300 --database-size 2.1GiB', /Assumes that the quota is 8 GiB\./],
     ['--jobs 200 --provider gcp', /^(?!.*are enough)/],
-    ['--nodes 1200 --instance m6i.2xlarge --disk gp3', /more vCPUs by .* the new hosts also need more memory\./],
-    ['--jobs 600 --distribution openshift --provider aws', /Assumes .*etcd 3\.5/],
+    [
+      '--nodes 1200 --instance m6i.2xlarge --disk gp3',
+      /more vCPUs by .* For the hosts, choose m6i\.4xlarge \(\$841 more per month\)/,
+    ],
+    ['--jobs 550 --distribution openshift --provider aws', /Assumes .*etcd 3\.5/],
     ['--nodes 50 --distribution openshift --provider aws', /^(?!.*etcd 3\.5)/],
     [
       '--object locks=5000:1kB:50/s --provider aws --auto-compaction-retention 1h',
@@ -289,14 +318,6 @@ describe('a headline that is quoted alone', () => {
     expect((await plan(options)).text.replaceAll('\u00a0', ' ')).toMatch(expected);
   });
 
-  it('says that the memory fits only while nobody lists the unexplained data', async () => {
-    const assumes = async (options) => /no client lists the unexplained data/.test((await plan(options)).text);
-    const size = '--nodes 100 --database-size 1GiB --quota 8GiB --cpus 4';
-    expect(await assumes(`${size} --memory 16GiB`)).toBe(true);
-    expect(await assumes(`${size} --memory 32GiB`)).toBe(false);
-    expect(await assumes('--nodes 100 --cpus 4 --memory 8GiB')).toBe(false);
-  });
-
   it('has the memory to reserve wherever a row depends on it', async () => {
     const { text, host } = await plan('--nodes 300 --instance m6i.2xlarge --etcd-version 3.6');
     expect(text.replaceAll('\u00a0', ' ')).toContain(`Reserve ${host.reserveBytes / GIB} GiB of memory for etcd`);
@@ -307,7 +328,7 @@ describe('a headline that is quoted alone', () => {
     const options = '--nodes 100 --instance m6i.xlarge';
     const { text } = await plan(`${options} --disk io2`);
     expect(text).toMatch(
-      /Each member needs a dedicated 20 GiB io2 volume at 1,600 IOPS; all volumes cost about \$3\d\d per month/,
+      /Each member needs a dedicated 20 GiB io2 volume at 1,600 IOPS \(\$3\d\d per month in total\)/,
     );
     const tried = await plan(`${options} --disk io2:20GiB:1600iops`);
     expect(tried.verdict).toBe('pass');
@@ -317,13 +338,206 @@ describe('a headline that is quoted alone', () => {
   it('says which quota a measurement may call for, unless the cluster has it', async () => {
     const options = '--nodes 1100 --jobs 50 --set system=argo';
     expect((await plan(`${options} --quota 2GiB`)).text).toContain(
-      'Then plan again; if the database is larger than estimated, raise the quota to 8 GiB, on volumes of 20 GiB or more.',
+      'Then plan again; if the database needs it, raise the quota to 8 GiB, on volumes of 20 GiB or more.',
     );
     expect((await plan('--jobs 200 --set system=tekton --quota 8GiB')).text).not.toContain('raise the quota');
   });
 
+  it.each([
+    ['--nodes 800 --jobs 400 --disk gp2:100GiB', 'upgrade-volume'],
+    ['--nodes 800 --jobs 400 --disk gp2:100GiB --database-size 1.9GiB --quota 2GiB', 'raise-quota'],
+    ['--nodes 800 --jobs 400 --disk gp2:100GiB --database-size 1.99GiB', 'raise-quota'],
+  ])('upgrades a volume that is too slow before a restart, unless the database is full: %s', async (options, first) => {
+    const { answer, text } = await plan(options);
+    const ids = answer.actions.map(({ id }) => id).filter((id) => ['upgrade-volume', 'raise-quota'].includes(id));
+    expect([ids.length, ids[0]]).toEqual([2, first]);
+    expect(text.includes('Before the other changes, switch to gp3')).toBe(first === 'upgrade-volume');
+  });
+
+  it.each([
+    ['--disk gp2:20GiB', 'iops', true],
+    ['--cpus 8 --memory 2GiB', 'memoryBytes', true],
+    ['--cpus 8 --memory 8GiB', 'memoryBytes', false],
+  ])('says if a cluster with %s is short before a change too', async (hardware, resource, isShort) => {
+    const [today, resized] = [
+      await plan(`--nodes 300 ${hardware} --growth 0`),
+      await plan(`--nodes 300 ${hardware} --what-if nodes=1500`),
+    ];
+    expect([row(today, resource).state === 'short', row(resized, resource).state]).toEqual([isShort, 'short']);
+    expect(resized.text.includes('Today’s cluster is already short of')).toBe(isShort);
+    expect(/ \d\. Now: /.test(await summary(resized))).toBe(isShort);
+  });
+
+  it.each(['', ' --database-size 1GiB'])('turns compaction on before it upgrades a volume%s', async (size) => {
+    const { answer, text } = await plan(`--nodes 800 --jobs 400 --disk gp2:100GiB --compaction-interval 0${size}`);
+    expect(answer.actions.find(({ kind }) => kind !== 'measurement').id).toBe('auto-compact');
+    expect(text).not.toContain('Before the other changes');
+  });
+
+  it.each([
+    '--nodes 1500 --cpus 8 --memory 2GiB --what-if nodes=300',
+    '--nodes 1500 --disk gp2:100GiB --what-if nodes=200 --growth 8%',
+  ])('offers no steps for a smaller cluster as the fix for today’s: %s', async (options) => {
+    const result = await plan(options);
+    expect(result.answer.state).toBe('short');
+    expect(result.text).not.toContain('fix that now');
+    expect(result.text).toContain('Until the change, the cluster is short of');
+  });
+
+  it.each([
+    [
+      '--nodes 800 --jobs 400 --disk gp2:18GiB --compaction-interval 0 --database-size 1.5GiB --quota 2GiB',
+      ['auto-compact', 'upgrade-volume', 'raise-quota'],
+    ],
+    [
+      '--nodes 800 --disk gp2:100GiB --database-size 600MiB --quota 2GiB --what-if nodes=3000',
+      ['upgrade-volume', 'raise-quota'],
+    ],
+    ['--nodes 800 --disk gp2:100GiB --database-size 1.7GiB --quota 2GiB', ['raise-quota', 'upgrade-volume']],
+    [
+      '--nodes 800 --jobs 400 --disk gp2:100GiB --compaction-interval 0 --database-size 1.5GiB --quota 2GiB',
+      ['auto-compact', 'raise-quota', 'upgrade-volume'],
+    ],
+    [
+      '--nodes 300 --disk gp2:10GiB --compaction-interval 0 --database-size 1.95GiB --quota 2GiB',
+      ['upgrade-volume', 'auto-compact'],
+    ],
+    [
+      '--object a=5000:10kB:30/s --auto-compaction-retention 72h --disk gp2:2GiB --quota 2GiB --database-size 1.5GiB',
+      ['shorter-retention', 'upgrade-volume'],
+    ],
+    ['--nodes 800 --jobs 400 --disk gp2:500GiB', ['raise-quota', 'upgrade-volume']],
+  ])('orders the steps of %s', async (options, expected) => {
+    const { actions } = (await plan(options)).answer;
+    expect(actions.map(({ id }) => id).filter((id) => expected.includes(id))).toEqual(expected);
+  });
+
+  it.each([
+    ['--nodes 300 --compaction-interval 0 --quota 8GiB --what-if nodes=400', /1\. Now: turn on compaction/],
+    [
+      '--nodes 300 --disk gp2:10GiB --quota 2GiB --what-if nodes=3000',
+      /1\. Now: change each volume.* 2\. Before the change: raise the quota/,
+    ],
+    ['--nodes 300 --jobs 200 --cpus 8 --memory 2GiB --what-if nodes=350', /so fix that now\..* 2\. Now: move to/],
+    [
+      '--nodes 800 --compaction-interval 0 --quota 2GiB --database-size 1.55GiB --what-if nodes=3000',
+      /Now: raise the quota/,
+    ],
+    [
+      '--nodes 300 --jobs 200 --cpus 8 --memory 2GiB --quota 2GiB --what-if nodes=3000',
+      /Before the change: raise the quota.* Now: move to/,
+    ],
+  ])('does not let a step that today’s cluster needs wait for the change: %s', async (options, expected) => {
+    expect(await summary(await plan(options))).toMatch(expected);
+  });
+
+  it.each([
+    ['--nodes 100 --dedicated-host --cpus 2 --memory 1.625GiB --growth 0', 'The memory has little to spare'],
+    ['--nodes 350 --dedicated-host --cpus 2 --memory 4GiB', 'The memory has little to spare'],
+    ['--nodes 120 --instance m6i.large --growth 4%', 'Until the move, the memory has room for a database of only'],
+  ])('asks for an alert on the hosts of %s', async (options, expected) => {
+    expect((await plan(`${options} --etcd-version 3.6`)).text).toContain(expected);
+  });
+
+  it.each([
+    ['--etcd-version 3.5 --memory 4GiB', true],
+    ['--etcd-version 3.5 --memory 16GiB', false],
+    ['--etcd-version 3.5 --memory 4GiB --distribution kubeadm', undefined],
+    ['--etcd-version 3.6 --memory 4GiB', undefined],
+  ])('names the default snapshot count as an assumption only if it is one: %s', async (options, isDeciding) => {
+    const load = '--object entries=5000:10kB:30/s --auto-compaction-retention 5m --growth 0 --cpus 4';
+    const { answer, text } = await plan(`${load} ${options}`);
+    const assumption = answer.assumptions.find(({ id }) => id === 'snapshot-count');
+    expect(assumption && Boolean(assumption.isDeciding)).toBe(isDeciding);
+    expect(text.includes('that the snapshot count is 100,000')).toBe(isDeciding === true);
+  });
+
+  it.each([
+    ['--nodes 60 --what-if nodes=2000', /1\. Before the change: raise the quota/],
+    [
+      '--nodes 60 --what-if nodes=2000',
+      /The high estimate fills the quota even without growth\..* everything else fits/,
+    ],
+    ['--nodes 60 --what-if nodes=1380', /fit at first.* 1\. By \w+ \d{4}: raise the quota/],
+    ['--nodes 2000', /1\. By \w+ \d{4}: raise the quota/],
+    [
+      '--nodes 800 --database-size 600MiB --quota 2GiB --what-if nodes=2100',
+      /could fill the 2 GiB quota even without growth.* 1\. Before the change: plan from/,
+    ],
+  ])('lets the quota wait only if the high estimate of a change fits it: %s', async (options, expected) => {
+    expect(await summary(await plan(`${options} --disk gp3`))).toMatch(expected);
+  });
+
+  it.each([
+    '--nodes 300 --cpus 2 --memory 10GiB --etcd-version 3.6',
+    '--nodes 100 --dedicated-host --cpus 4 --memory 4GiB --growth 10% --etcd-version 3.5',
+  ])('asks for no alert on hosts that are replaced now, or keep a long Raft log: %s', async (options) => {
+    const result = await plan(options);
+    expect(action(result, 'larger-host')).toBeDefined();
+    expect(result.text).not.toContain('so alert on');
+  });
+
+  it('names the step to repeat, whose number depends on the other steps', async () => {
+    const result = await plan(
+      '--nodes 300 --disk gp2:10GiB --compaction-interval 0 --database-size 1.95GiB --quota 2GiB',
+    );
+    expect(action(result, 'raise-quota').text).toMatch(/Then compact and defragment again\.$/);
+  });
+
+  it('names the cheaper hosts of an order once, although longer jobs lead to them too', async () => {
+    const { text, answer } = await plan('--jobs 200 --disk gp3,io2');
+    expect(answer.guess.host.type).toBe(answer.cheaperHost.type);
+    expect(text.split(answer.cheaperHost.type)).toHaveLength(2);
+  });
+
+  it('names a cheaper volume beside a later raise of the quota', async () => {
+    const result = await plan('--nodes 2000 --instance m6i.4xlarge --disk io2');
+    expect([row(result, 'quotaBytes').state, result.answer.cheaperVolume.name]).toEqual([
+      'tight',
+      expect.stringMatching(/^gp3/),
+    ]);
+  });
+
+  it.each([
+    ['--provider aws', true],
+    ['--cpus 2 --memory 2GiB', true],
+    ['--cpus 8 --memory 32GiB', false],
+  ])('says that a purchase allows for no growth: %s', async (options, isNamed) => {
+    expect(/Assumes .*no growth/.test((await plan(`--nodes 350 --growth 0 ${options}`)).text)).toBe(isNamed);
+  });
+
+  it('names today’s shortage if the cluster fits only once it is smaller', async () => {
+    const hardware = '--cpus 8 --memory 8GiB --growth 0';
+    const today = await plan(`--nodes 1500 ${hardware}`);
+    const smaller = await plan(`--nodes 1500 ${hardware} --what-if nodes=50`);
+    expect(row(today, 'memoryBytes').state).toBe('short');
+    expect(row(smaller, 'memoryBytes').state).toBe('fits');
+    expect(row(smaller, 'memoryBytes').unmetNeedBeforeChange).toBeGreaterThanOrEqual(row(today, 'memoryBytes').today);
+    expect(smaller.text).toContain('Until the change, the cluster is short of memory');
+    expect((await plan(`--nodes 100 ${hardware} --what-if nodes=50`)).text).not.toContain('short of');
+  });
+
+  it('names the room of a host that today’s high estimate exceeds', async () => {
+    const withMemory = (size) => plan(`--nodes 700 --dedicated-host --cpus 2 --memory ${size} --etcd-version 3.6`);
+    expect((await withMemory('8GiB')).text).toMatch(/room for a database of only 9\d\d.MiB/);
+    expect((await withMemory('16GiB')).text).not.toContain('room');
+  });
+
+  it('asks for no probe of a volume that is replaced, even if the database needs a measurement', async () => {
+    const result = await plan('--nodes 120 --jobs 200 --set system=tekton --quota 2GiB --disk gp2:20GiB');
+    expect([row(result, 'mibPerS').state, action(result, 'probe')]).toEqual(['unknown', undefined]);
+    expect(result.text).not.toContain('probe');
+  });
+
+  it.each([
+    ['--nodes 400 --instance m6i.xlarge --disk gp3', 'To do, after a check of the cluster’s own data 1.'],
+    ['--nodes 400 --instance m6i.xlarge --disk gp3 --database-size 300MB', 'To do 1.'],
+  ])('puts the same check before the steps of `%s`', async (options, title) => {
+    expect(await summary(await plan(options))).toContain(title);
+  });
+
   it('does not apply the reservation to smaller hosts that cannot hold it', async () => {
-    const { text, host, answer } = await plan('--nodes 30 --jobs 600 --provider metal');
+    const { text, host, answer } = await plan('--nodes 30 --jobs 620 --provider metal');
     expect(answer.interimHost.memoryBytes).toBeLessThan(host.reserveBytes);
     expect(text).toContain('of memory for etcd (less on a smaller host)');
   });
@@ -348,7 +562,7 @@ describe('a headline that is quoted alone', () => {
   });
 
   it('says that longer jobs would not avoid a step', async () => {
-    const { text } = await plan('--nodes 350 --jobs 100 --instance m6i.xlarge --disk gp3:50GiB --quota 4GiB');
+    const { text } = await plan('--nodes 350 --jobs 150 --instance m6i.xlarge --disk gp3:50GiB --quota 4GiB');
     expect(text).toMatch(/With 6.min jobs, the cluster still needs more vCPUs/);
   });
 
@@ -507,7 +721,7 @@ describe('the lower snapshot count', () => {
   const ids = ({ answer }) => answer.actions.map(({ id }) => id);
 
   it.each([
-    ['--nodes 350 --jobs 60', true],
+    ['--nodes 370 --jobs 90', true],
     ['--nodes 500', undefined],
     ['--nodes 300 --growth 8%', undefined],
   ])('is no step for %s, whose larger host comes first and is large enough without it', async (load, onlySetting) => {
@@ -515,7 +729,7 @@ describe('the lower snapshot count', () => {
     expect(row(result, 'memoryBytes').needsOnlySetting).toBe(onlySetting);
     expect(ids(result)).toEqual(['larger-host']);
     expect(result.text).toMatch(
-      /need hosts with more vCPUs (now|by \w+ \d{4})(, and would| \(estimated\)).* also need more memory\./,
+      /need hosts with more vCPUs (now|by \w+ \d{4})(, and would| \(estimated\)).* For the hosts, choose m5\.\dxlarge /,
     );
     expect(ids(await plan(`${load} --disk gp3 --instance ${result.host.next.type}`))).toEqual([]);
   });
@@ -531,7 +745,7 @@ describe('the lower snapshot count', () => {
   });
 
   it('stays a step if the larger host has no more memory', async () => {
-    const result = await plan('--nodes 280 --jobs 60 --cpus 2 --memory 16GiB --growth 6% --months 12');
+    const result = await plan('--nodes 280 --jobs 100 --cpus 2 --memory 16GiB --growth 6% --months 12');
     expect(ids(result)).toEqual(['larger-host', 'snapshot-count']);
   });
 
@@ -547,12 +761,12 @@ describe('the lower snapshot count', () => {
     const dueDay = async (hardware) =>
       action(await plan(`${LARGE_VALUES} --quota 8GiB ${hardware}`), 'snapshot-count').day;
     const forSpace = await dueDay('--memory 128GiB --disk gp3:25GiB');
-    expect(forSpace < (await dueDay('--memory 88GiB'))).toBe(true);
-    expect(await dueDay('--memory 88GiB --disk gp3:25GiB')).toBe(forSpace);
+    expect(forSpace < (await dueDay('--memory 44GiB'))).toBe(true);
+    expect(await dueDay('--memory 44GiB --disk gp3:25GiB')).toBe(forSpace);
   });
 
   it('comes before the reservation that assumes it', async () => {
-    const result = await plan(`${LARGE_VALUES} --quota 8GiB --memory 88GiB`);
+    const result = await plan(`${LARGE_VALUES} --quota 8GiB --memory 44GiB`);
     expect(await summary(result)).toContain(
       `With the lower snapshot count, reserve ${result.host.reserveBytes / GIB} GiB of`,
     );
@@ -566,11 +780,13 @@ describe('the lower snapshot count', () => {
     expect(await summary(result)).toContain(`Reserve ${untunedReserveBytes / GIB} GiB of memory`);
     const need = row(result, 'memoryBytes').atHorizon;
     const unchecked = await plan(options);
-    expect(unchecked.answer.notChecked).toContainEqual({ resource: 'memoryBytes', need });
+    const memory = unchecked.answer.notChecked.find(({ resource }) => resource === 'memoryBytes');
+    expect(memory.need).toBe(need);
+    expect(ids(await plan(`${options} --cpus 4 --memory ${memory.tunedNeed / GIB}GiB`))).toEqual(['snapshot-count']);
     expect((await render(unchecked, 'markdown')).replaceAll('\u00a0', ' ')).toContain(
       `etcd needs ${untunedReserveBytes / GIB} GiB of the host’s memory with its current snapshot count.`,
     );
-    const tight = await plan(`${options} --cpus 4 --memory 8GiB`);
+    const tight = await plan(`${options} --cpus 4 --memory 8.5GiB`);
     expect(await summary(tight)).toContain(
       `With the lower snapshot count, reserve ${reserveBytes / GIB} GiB of memory`,
     );
@@ -579,7 +795,7 @@ describe('the lower snapshot count', () => {
 
 describe('the lower snapshot count of a new cluster', () => {
   it('comes before larger hosts, so that a lighter load does not cost more', async () => {
-    const options = '--nodes 120 --jobs 100 --provider aws';
+    const options = '--nodes 140 --jobs 100 --provider aws';
     const light = await plan(`${options} --set job-duration=6m`);
     expect([light.answer.sharedHost.type, action(light, 'snapshot-count').resource]).toEqual([
       'm7i.large',
@@ -588,7 +804,7 @@ describe('the lower snapshot count of a new cluster', () => {
     expect(light.answer.sharedHost.pricePerMonth).toBeLessThanOrEqual(
       (await plan(options)).answer.sharedHost.pricePerMonth,
     );
-    const tried = await plan('--nodes 120 --jobs 100 --set job-duration=6m --instance m7i.large --disk gp3');
+    const tried = await plan('--nodes 140 --jobs 100 --set job-duration=6m --instance m7i.large --disk gp3');
     expect(tried.answer.actions.map(({ id }) => id)).toEqual(['snapshot-count']);
   });
 
@@ -721,7 +937,7 @@ describe('the body of a report', () => {
 
   it('asks for no probe, and shows no minimum above the need, just because the database is unknown', async () => {
     const options = '--nodes 60 --jobs 250 --set system=argo --disk gp2:100GiB';
-    expect((await plan(options)).answer.actions.map(({ id }) => id)).toEqual(['measure-database', 'upgrade-volume']);
+    expect((await plan(options)).answer.actions.map(({ id }) => id)).toEqual(['upgrade-volume', 'measure-database']);
     expect(await details(options)).toMatch(/Volume 10 GiB 4\.\d+ GiB 100 GiB/);
   });
 
@@ -794,7 +1010,7 @@ describe('a guess that decides', () => {
     const result = await plan(options);
     expect(action(result, 'larger-host').text).toContain('n2-standard-16');
     expect(result.answer.guess.input).toBe('growth');
-    expect(await summary(result)).toMatch(/Growth of 2% per month[^]*OpenShift’s sizing for 157 nodes/);
+    expect(await summary(result)).toMatch(/Assumes a dedicated volume, 2% growth per month and OpenShift’s sizing/);
     expect((await plan(`${options} --growth 2%`)).answer.guess).toBeUndefined();
   });
 
@@ -976,8 +1192,8 @@ it('does not deny custom resources that were given', async () => {
 });
 
 it.each([
-  ['', 'pipeline size and retention need a check'],
-  [' --set keep-finished=24h', 'pipeline size needs a check'],
+  ['', 'object sizes and retention need a check'],
+  [' --set keep-finished=24h', 'object sizes need a check'],
 ])('asks to check the retention of runs only if it is assumed:%s', async (retention, expected) => {
   expect((await plan(`--nodes 30 --jobs 350 --set system=tekton --quota 8GiB${retention}`)).text).toContain(expected);
 });

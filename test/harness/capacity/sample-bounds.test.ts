@@ -22,7 +22,10 @@ async function observe(inUseBytes: number | undefined, sizeOf = valueBytes, keys
   const { control } = meteredEtcd(keys, sizeOf);
   const clock = new ManualClock();
   const store = await findStore(control);
-  const observing = observeEtcd({ ...control, watch: fakeWatch([]) }, clock, { store, inUseBytes });
+  const observing = observeEtcd({ ...control, watch: fakeWatch([]) }, clock, {
+    store,
+    file: inUseBytes ? { fileBytes: inUseBytes, inUseBytes } : undefined,
+  });
   await new Promise(setImmediate);
   clock.advance(10_000);
   const observed = await observing;
@@ -41,11 +44,11 @@ it('shrinks only that type, to what the database has room for', async () => {
 it.each([
   ['a small database', LIVE_BYTES, 300 * MIB],
   ['a database that is mostly history', 3 * GIB, 1.99 * GIB],
-])('plans memory for a full list of it in %s', async (_, inUseBytes, minListBytes) => {
+])('allows for a full list of it in %s', async (_, inUseBytes, minListBytes) => {
   const { observed } = await observe(inUseBytes);
   const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
   const overhead = computeOverhead(cluster);
-  expect(memoryUsage(withPagedKinds(cluster, overhead), overhead).listBytes).toBeGreaterThan(minListBytes);
+  expect(memoryUsage(withPagedKinds(cluster, overhead), overhead).worstListBytes).toBeGreaterThan(minListBytes);
 });
 
 it.each([
@@ -54,7 +57,7 @@ it.each([
 ])('trusts a uniform sample in a database of %d times its size', async (factor, share) => {
   const { observed, secrets } = await observe(factor * 15_050 * KEYS.length, () => 15_000);
   expect(secrets.valueBytes! / 15_000).toBeCloseTo(share, 1);
-  expect([secrets.isSizeUnknown, observed.warnings]).toEqual([undefined, []]);
+  expect(observed.warnings).toEqual([]);
 });
 
 it.each([
@@ -71,7 +74,7 @@ it.each([
   expect(configmaps.valueBytes).toBeCloseTo(20_000);
 });
 
-it('plans memory for its list even if other oversampled types leave it no room', async () => {
+it('allows for its list even if other oversampled types leave it no room', async () => {
   const others = ['configmaps', 'services', 'deployments'].flatMap((type) => [
     ...numbered(600, (i) => `/registry/${type}/team-${i % 40}/a-${i}`),
     ...numbered(10_000, (i) => `/registry/${type}/team-${i % 40}/b-${i}`),
@@ -86,10 +89,78 @@ it('plans memory for its list even if other oversampled types leave it no room',
   expect(secrets.valueBytes).toBeGreaterThan(0);
   expect(secrets.valueBytes).toBeLessThan(1_500);
   const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
-  expect(memoryUsage(cluster, computeOverhead(cluster)).listBytes).toBeGreaterThan(LIVE_BYTES);
+  expect(memoryUsage(cluster, computeOverhead(cluster)).worstListBytes).toBeGreaterThan(LIVE_BYTES);
+});
+
+it('allows for the list of a type that it missed, although oversampled ones explain the database', async () => {
+  const large = numbered(600, (i) => `/registry/secrets/team-${i % 40}/zz-helm-${i}`);
+  const others = ['configmaps', 'services', 'deployments'].flatMap((type) => [
+    ...numbered(600, (i) => `/registry/${type}/team-${i % 40}/a-${i}`),
+    ...numbered(10_000, (i) => `/registry/${type}/team-${i % 40}/b-${i}`),
+  ]);
+  const keys = [...controlPlaneKeys('/registry/'), ...TOKENS, ...large, ...others];
+  const sizeOf = (key: string) => (key.includes('/a-') ? 12_000 : valueBytes(key));
+  const inUseBytes = sum(keys, (key) => key.length + sizeOf(key));
+  const { observed } = await observe(inUseBytes, sizeOf, keys);
+  const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
+  const { listBytes, worstListBytes } = memoryUsage(cluster, computeOverhead(cluster));
+  expect(listBytes).toBeLessThan(150e6);
+  expect(worstListBytes).toBeGreaterThan(345e6);
+});
+
+function memoryOf(observed) {
+  const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
+  return memoryUsage(cluster, computeOverhead(cluster));
+}
+
+it.each([1.5 * GIB, undefined])(
+  'counts one namespace of large objects once, and for all others only in the worst case (used size: %s)',
+  async (inUseBytes) => {
+    const things = (count, namespaceOf) =>
+      numbered(count, (i) => `/registry/a.example.com/things/${namespaceOf(i)}/x-${i}`);
+    const keys = [
+      ...controlPlaneKeys('/registry/'),
+      ...things(50, () => 'a'),
+      ...things(2_000, (i) => `team-${i % 100}`),
+    ];
+    const sizeOf = (key: string) => (key.includes('/things/a/') ? 600_000 : 2_000);
+    const { observed } = await observe(inUseBytes, sizeOf, keys);
+    const { count, valueBytes: meanBytes, likelyShare } = observed.kinds.find(({ name }) => name.startsWith('things'))!;
+    const { listBytes, worstListBytes } = memoryOf(observed);
+    expect(listBytes).toBeCloseTo(50 * 600_000 + 2_000 * 2_000 + likelyShare! * count * 100, -3);
+    expect(count * meanBytes!).toBeGreaterThan(2 * listBytes);
+    expect(worstListBytes).toBeGreaterThan(count * meanBytes!);
+  },
+);
+
+it('counts large objects that every sampled namespace has', async () => {
+  const keys = [
+    ...controlPlaneKeys('/registry/'),
+    ...numbered(3_000, (i) => `/registry/secrets/team-${i % 40}/s-${i}`),
+  ];
+  const sizeOf = (key: string) => (key.includes('/s-') && key.split('-').at(-1)! % 3 === 0 ? 300_000 : 2_000);
+  const { observed, secrets } = await observe(400e6, sizeOf, keys);
+  expect(secrets.valueBytes).toBeGreaterThan(50_000);
+  expect(memoryOf(observed).listBytes).toBeCloseTo(secrets.count * (secrets.valueBytes! + 100), -3);
 });
 
 it('trusts the sample of a small database whose used size lacks the latest writes', async () => {
   const { observed, secrets } = await observe(16_384, () => 300);
   expect([secrets.valueBytes, observed.warnings]).toEqual([expect.closeTo(300), []]);
+});
+
+it('allows for a Raft log of writes that the watch missed, unless the observed memory covers it', async () => {
+  const { observed } = await observe(LIVE_BYTES);
+  const kinds = observed.kinds.map((kind) => ({ ...kind, updatesPerS: 1, createsPerS: 0 }));
+  const cluster = {
+    ...observedCluster({ ...observed, kinds }, { members: 3, compaction: APISERVER_COMPACTION }),
+    unexplained: { bytes: 100 * MIB, unseenBytes: 100 * MIB, nodeBytes: 0, nodeFactor: 1 },
+  };
+  const logBytesWith = (latestBytes: number) =>
+    memoryUsage({ ...cluster, unexplainedHeap: { latestBytes, peakBytes: latestBytes } }, computeOverhead(cluster))
+      .unseenLogBytes;
+  expect(cluster.ratesOrigin).toBe('measured');
+  expect(logBytesWith(0)).toBeGreaterThan(200 * MIB);
+  expect(logBytesWith(0) - logBytesWith(200 * MIB)).toBeCloseTo(200 * MIB);
+  expect(logBytesWith(logBytesWith(0) + MIB)).toBe(0);
 });

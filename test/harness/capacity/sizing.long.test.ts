@@ -64,7 +64,7 @@ describe('a plan', () => {
   });
 
   it('reports the database size at which to add memory, unless memory covers a full quota', async () => {
-    const small = await planned('--nodes=400', '--disk=gp3');
+    const small = await planned('--nodes=450', '--disk=gp3');
     expect(small.order.addMemoryAtBytes).toBeGreaterThan(small.order.databaseBytes.value);
     expect([small.machineMemoryBytes, small.order.machine!.instance!.memoryBytes]).toEqual([8 * GIB, 8 * GIB]);
     expect(small.order.addMemoryAtBytes).toBeLessThan(small.order.newerMemoryLimitBytes! / 2);
@@ -85,7 +85,7 @@ describe('a plan', () => {
       });
       // A real etcd filled its quota in about 85 minutes.
       expect(order.sizing.autoCompaction!.fillsInS! / 60 / 85).toBeCloseTo(1.1, 0.6);
-      expect(text).toMatch(/^The workload needs compaction now .* it fills the quota in about [89]\d.min\./);
+      expect(text).toMatch(/^The workload needs regular compaction now .* it fills the quota in about [89]\d.min\./);
       expect(
         (await planned(flag, '--disk=gp3', '--compaction-interval=5m')).order.sizing.autoCompaction,
       ).toBeUndefined();

@@ -30,7 +30,7 @@ describe('steps that shrink the database at once', () => {
     expect(memory(full).today).toBe(memory(roomy).today);
     expect(memory(full).todayAfterSteps).toBeLessThan(8 * GIB);
     expect(full.host.shortfalls.map(({ resource }) => resource)).toEqual(state === 'fits' ? [] : ['memory']);
-    expect(ids(full)).toEqual(['compact']);
+    expect(ids(full)).toEqual(state === 'short' ? ['compact', 'measure-contents'] : ['compact']);
   });
 
   it('are the fix for the memory that today’s database lacks', async () => {
@@ -158,7 +158,7 @@ describe('instead of larger hosts', () => {
 
   it.each([
     [HOST, '6 h', '24h'],
-    ['--quota 8GiB --cpus 4 --memory 4GiB --etcd-version 3.6', '60 min', '6h'],
+    ['--quota 8GiB --cpus 4 --memory 4.5GiB --etcd-version 3.6', '60 min', '6h'],
   ])('names the longest retention of runs that fits %s', async (host, retention, longer) => {
     const result = await withRuns('24h', host);
     expect(result.text).toContain(`To keep your hosts instead, delete finished runs after ${retention}.`);

@@ -51,6 +51,17 @@ it('detects Kubernetes data under a custom prefix', async () => {
   expect(await findStore(etcd(['/k/namespaces/default']), '/k/')).toMatchObject({ root: '/k/', isKubernetes: true });
 });
 
+it.each([
+  [0, true],
+  [32_000, undefined],
+])('tells from a compaction at revision %i whether a Kubernetes etcd has none', async (compactedAt, isStopped) => {
+  const clock = new ManualClock();
+  const observing = observeEtcd(etcd(['/registry/pods/a/b'], compactedAt, clock), clock);
+  await new Promise(setImmediate);
+  clock.advance(10_000);
+  expect((await observing).isCompactionStopped).toBe(isStopped);
+});
+
 it('refuses an empty etcd, and a prefix without keys', async () => {
   await expect(findStore(etcd([]))).rejects.toThrow('has no keys');
   await expect(findStore(etcd(APISIX), '/service/')).rejects.toThrow('no keys under /service/');
@@ -63,7 +74,7 @@ it.each([0, 2, 777, 50_000])('detects that etcd was last compacted at revision %
 it.each([
   [APISIX, 0, { everyS: 3600, isSeen: false }, /^$/],
   [APISIX, 32_000, { everyS: 1800, isSeen: true }, /retains about 30 min/],
-  [['/registry/pods/a/b'], 0, undefined, /^$/],
+  [['/registry/pods/a/b'], 32_000, undefined, /^$/],
 ])('for keys %j compacted at revision %i, infers the retention %j', async (keys, compactedAt, expected, warning) => {
   const clock = new ManualClock();
   const observing = observeEtcd(etcd(keys, compactedAt, clock), clock);

@@ -88,10 +88,12 @@ describe.each(INPUTS)('the answer for %j', (options) => {
 
   it('names each deciding assumption in its headline, and what it did not check', () => {
     const words = {
+      'pipeline-sizes': /typical object sizes/,
+      'dedicated-volume': /dedicated volume/,
       growth: /Assumes .*growth/,
       'job-duration': /Assumes .*jobs of/,
       'etcd-version': /Assumes .*etcd 3\.5/,
-      'shared-host': /Assumes .*control plane/,
+      'shared-host': /Assumes .*kube-apiserver on each host/,
       'published-sizing': /Assumes .*sizing|order 3/,
       'volume-baseline': /Assumes .*GiB volumes/,
       quota: /Assumes .*quota/,
@@ -102,7 +104,7 @@ describe.each(INPUTS)('the answer for %j', (options) => {
       expect(Object.keys(words)).toContain(id);
       expect(result.text, id).toMatch(words[id]);
     }
-    expect(result.text.endsWith('not checked.')).toBe(result.answer.notChecked !== undefined);
+    expect(result.text.includes('not checked; ')).toBe(result.answer.notChecked !== undefined);
   });
 
   it('has the mark and the reason of its worst row', async () => {

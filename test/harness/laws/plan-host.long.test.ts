@@ -11,6 +11,7 @@ const save = fileSaver();
 const plan = (flags) => planned(...flags.trim().split(/ +/));
 const random = seededRandom(11);
 const between = (low, high) => Math.round(low * (high / low) ** random.float());
+const asksForBackup = ({ answer }) => answer.actions.some(({ id }) => id === 'measure-contents');
 const rank = ({ verdict }) => ['fail', 'inconclusive', 'pass'].indexOf(verdict);
 const CLUSTERS = Array.from({ length: 6 }, (_, i) => [
   `--nodes=${between(3, 2000)} ${i % 3 ? '' : `--jobs=${between(20, 300)}`}`,
@@ -38,7 +39,9 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
     const owned = await plan(
       `${size} ${rest} --disk=${ordered.order.volume} --instance=${ordered.host.type} --dedicated-host`,
     );
-    expect([owned.verdict, owned.host.shortfalls]).toEqual([ordered.verdict, []]);
+    // The first plan then gives the memory as a range.
+    const isOpen = asksForBackup(owned) && ordered.answer.unseenMemoryBytes > 0 && ordered.verdict === 'pass';
+    expect([owned.verdict, owned.host.shortfalls]).toEqual([isOpen ? 'inconclusive' : ordered.verdict, []]);
     for (const { requirements, limits, horizon } of [ordered, owned]) {
       expect(requirements.slice(1).filter(({ day, has, atHorizon }) => day || has < atHorizon)).toEqual([]);
       expect(limits.filter(({ resource, day }) => resource !== 'quota' && day && day < horizon.until)).toEqual([]);
@@ -49,14 +52,14 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
     const on = (type) => plan(`${size} ${rest} --disk=gp3 --instance=${type}`);
     const [small, medium] = [await on('t3.small'), await on('m6i.large')];
     expect(rank(medium)).toBeGreaterThanOrEqual(rank(small));
-    expect((await on(small.host.next.type)).host.verdict).toBe('pass');
+    expect((await on(small.host.next.type)).host.verdict).toBe(asksForBackup(small) ? 'inconclusive' : 'pass');
   });
 
   it.each(['t3.small', 'm6i.large', 'm6i.xlarge'])(
     'names a reservation that fits %s, or the host after it',
     async (type) => {
       const { text, host } = await plan(`${size} ${rest} --disk=gp3 --instance=${type}`);
-      const [, amount, unit] = /reserve ([\d.]+)\s(\w+) of memory/i.exec(text);
+      const [, amount, unit] = /reserve (?:at least )?([\d.]+)\s(\w+) of memory/i.exec(text);
       expect(amount * (unit === 'GiB' ? GIB : 2 ** 20)).toBeLessThan((host.next ?? host).memoryBytes);
     },
   );

@@ -145,15 +145,15 @@ describe('the parts of an order', () => {
   );
 
   it('include the database size that the memory limit of the stated version covers', async () => {
-    const { order } = await plan('--nodes=5 --etcd-version=3.5 --disk=gp3');
+    const { order } = await plan('--nodes=100 --etcd-version=3.5 --disk=gp3');
     expect(order.addMemoryAtBytes).toBeGreaterThan(1.5 * order.newerAddMemoryAtBytes);
-    for (const nodes of [420, 520]) {
+    for (const nodes of [600, 760]) {
       const grown = await plan(`--nodes=${nodes} --growth=0 --etcd-version=3.5 --disk=gp3`);
       const isOver = [
         grown.databaseBytes.value > order.addMemoryAtBytes,
         grown.order.memoryLimitBytes > order.memoryLimitBytes,
       ];
-      expect(isOver).toEqual([nodes === 520, nodes === 520]);
+      expect(isOver).toEqual([nodes === 760, nodes === 760]);
     }
   });
 

@@ -99,7 +99,7 @@ function applySteps(
     if (id === 'shorter-retention' || id === 'auto-compact')
       usedBytes = Math.min(usedBytes, growth * (file!.liveBytes + file!.unexplainedBytes));
     else usedBytes -= savesBytes;
-    if (managed || text.endsWith('repeat step 1.')) fileBytes = usedBytes;
+    if (managed || text.endsWith('defragment again.')) fileBytes = usedBytes;
   }
   // Steps that are taken in time keep the file just below the threshold.
   if (elapsedMonths > 0) fileBytes *= 0.999;

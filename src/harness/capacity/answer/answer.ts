@@ -1,11 +1,11 @@
 /** Builds a plan's answer from its rows: their actions, their limits and their assumptions. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { type Action, answerState, type DecidedAnswer, isAtLeast } from '../../judge/plan/answer.ts';
-import type { MemoryUse } from '../../judge/plan/gauges.ts';
-import { cpuNeed, untunedMemoryNeed } from '../../judge/plan/host.ts';
+import { type MemoryUse, readState } from '../../judge/plan/gauges.ts';
+import { cpuNeed, memoryNeed, untunedMemoryNeed } from '../../judge/plan/host.ts';
 import { memoryToReserve } from '../../judge/plan/instance.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
-import type { Answer, AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
+import type { Answer, AnswerRow } from '../../results/plan-answer.ts';
 import type { Host } from '../../results/plan-limits.ts';
 import { sum } from '../../stats/index.ts';
 import { findCheaperHost, findInterimHost, withPrice } from '../limits/host-choice.ts';
@@ -20,9 +20,10 @@ import { findJobLimit } from './job-limit.ts';
 import { readAmounts, type Row } from './row.ts';
 import { type Rows, shownRows } from './rows.ts';
 import { listUnscaled } from './unscaled.ts';
+import { unseenMemoryBytes } from './unseen-objects.ts';
 
 export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined): DecidedAnswer {
-  const shown = shownRows(parts, rows).map(toAnswerRow);
+  const shown = shownRows(parts, rows).map((row) => toAnswerRow(row, parts));
   const actions = listActions(parts, rows);
   const guess = findGuess(parts, rows, actions);
   return {
@@ -43,15 +44,28 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
       hostAlternative: findHostAlternative(parts, rows, actions),
       sharedHost: rows.host?.shared,
       jobLimit: findJobLimit(parts, rows),
+      unseenMemoryBytes: (rows.host && unseenMemoryBytes(parts)) || undefined,
       observedMemoryBytes: findObservedMemory(parts, rows),
       memoryLimitDatabaseBytes: memoryLimitBytes(parts, host),
     }),
   };
 }
 
-function toAnswerRow(row: Row): AnswerRow {
+/** The rows of a plan with --what-if are for the resized cluster. The quota's row covers a database that is full today by itself. */
+function findUnmetNeed(
+  { resource, basis, gauge, tunedGauge = gauge }: Row,
+  { options, hardwareNow }: PlanParts,
+): number | undefined {
+  const isOwned = basis !== 'recommended' && resource !== 'quotaBytes';
+  if (options.target === undefined || !isOwned || tunedGauge?.need === undefined) return undefined;
+  const uses = hardwareNow.axes.growth(1);
+  return readState([tunedGauge], uses) === 'short' ? Math.max(...uses.map(tunedGauge.need)) : undefined;
+}
+
+function toAnswerRow(row: Row, parts: PlanParts): AnswerRow {
   const { resource, state, has, basis, today, atHorizon, worstCase, day, needsOnlySetting, todayAfterSteps } = row;
   const dueDay = day !== null && row.dueDay < day ? row.dueDay : undefined;
+  const unmetNeedBeforeChange = findUnmetNeed(row, parts);
   return {
     resource,
     state,
@@ -60,7 +74,7 @@ function toAnswerRow(row: Row): AnswerRow {
     today,
     atHorizon,
     day,
-    ...definedOf({ todayAfterSteps, worstCase, dueDay, needsOnlySetting }),
+    ...definedOf({ todayAfterSteps, worstCase, dueDay, needsOnlySetting, unmetNeedBeforeChange }),
   };
 }
 
@@ -68,21 +82,30 @@ function toAnswerRow(row: Row): AnswerRow {
 function listUnchecked(parts: PlanParts, { volume, host }: Rows): Answer['notChecked'] {
   if (host === undefined) return undefined;
   const sharing = host.shared && parts.host.controlPlane;
-  const needs: [AnswerResource, (use: WorkloadUse) => number][] = [];
-  if (volume === undefined) needs.push(['iops', (use) => speedNeed(use.disk(), MAX_BURST_BUCKET_S).iops]);
-  if (host.size.length === 0)
-    needs.push(
-      ['cpus', (use) => cpuNeed(use, sharing)],
-      [
-        'memoryBytes',
-        (use) => Math.max(untunedMemoryNeed(use, sharing, Infinity), unshrunkMemoryNeed(parts, sharing, Infinity)),
-      ],
+  const atHorizon = (need: (use: WorkloadUse) => number): number => readAmounts(need, parts).atHorizon;
+  const unchecked: NonNullable<Answer['notChecked']>[number][] = [];
+  if (volume === undefined)
+    unchecked.push({ resource: 'iops', need: atHorizon((use) => speedNeed(use.disk(), MAX_BURST_BUCKET_S).iops) });
+  if (host.size.length === 0) {
+    const unshrunkBytes = unshrunkMemoryNeed(parts, sharing, Infinity);
+    const need = Math.max(
+      unshrunkBytes,
+      atHorizon((use) => untunedMemoryNeed(use, sharing, Infinity)),
     );
-  const unchecked = needs.map(([resource, need]) => ({ resource, need: readAmounts(need, parts).atHorizon }));
+    const tunedNeed = Math.max(
+      unshrunkBytes,
+      atHorizon((use) => memoryNeed(use, sharing)),
+    );
+    unchecked.push(
+      { resource: 'cpus', need: atHorizon((use) => cpuNeed(use, sharing)) },
+      { resource: 'memoryBytes', need, ...(tunedNeed < need && { tunedNeed }) },
+    );
+  }
   return unchecked.length > 0 ? unchecked : undefined;
 }
 
 function findEarliestFullDay({ hardware, workloads }: PlanParts, { quota }: Rows): string | undefined {
+  if (quota.isRaisedEarly) return quota.dueDay;
   if (quota.state !== 'fits' || hardware.needs.order.databaseBytes.high < quota.has) return undefined;
   return workloads.map(({ forecast }) => forecast.dueDay(forecast.growthTo(quota.has).low)).sort()[0];
 }
@@ -94,7 +117,8 @@ function findOptionalQuota({ advisedSizing }: PlanParts, { quota }: Rows): Answe
 
 /** While the quota is in doubt, so is the volume that the database needs. */
 function findCheaperVolume({ hardware }: PlanParts, { quota, volume }: Rows): Answer['cheaperVolume'] {
-  const mayFit = quota.state === 'fits' && volume?.rows.every(({ state }) => !isAtLeast(state, 'tight'));
+  const isQuotaSettled = quota.state === 'fits' || quota.needsOnlySetting === true;
+  const mayFit = isQuotaSettled && volume?.rows.every(({ state }) => !isAtLeast(state, 'tight'));
   return mayFit ? hardware.cheaperVolume() : undefined;
 }
 
@@ -112,12 +136,12 @@ function interimHost(parts: PlanParts, { host }: Rows, actions: readonly Action[
 function findObservedMemory({ cluster, hardware: { axes } }: PlanParts, { host }: Rows): number | undefined {
   if (host === undefined || cluster.heap === undefined) return undefined;
   const raisesNeed = (memory: MemoryUse): boolean =>
-    memoryToReserve(memory) > memoryToReserve({ ...memory, observed: undefined });
+    memoryToReserve(memory) > memoryToReserve({ ...memory, excess: undefined });
   const isDeciding = axes.ends().some((use) => raisesNeed(use.memory()));
   return isDeciding ? cluster.heap.peakBytes + (cluster.fileBytes ?? 0) : undefined;
 }
 
-/** Undefined unless the user's host runs out of memory before the database fills the quota. */
+/** Undefined unless the user's host can run out of memory before the database fills the quota. */
 function memoryLimitBytes({ hardware }: PlanParts, host: Host | undefined): number | undefined {
   const limitBytes = host?.isGiven ? host.hostCoversBytes : 0;
   return limitBytes > 0 && limitBytes < hardware.needs.order.sizing.quotaBytes ? limitBytes : undefined;

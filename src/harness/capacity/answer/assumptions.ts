@@ -1,19 +1,20 @@
 /** The assumptions that can change the answer, and that the user has not replaced. */
 import { GIB } from '../../../common/base/byte-units.ts';
 import { parseVolumeName } from '../../../common/disk-models/index.ts';
+import { isCustomResource } from '../../cluster/resources.ts';
 import type { Action, Assumption } from '../../judge/plan/answer.ts';
-import { type MemoryUse, readState, type Use } from '../../judge/plan/gauges.ts';
+import { RETENTIONS_S } from '../../judge/plan/compaction.ts';
 import { restsOnSizing, type Sharing } from '../../judge/plan/host.ts';
 import { MIN_RECOMMENDED_CPUS } from '../../judge/plan/instance.ts';
 import { publishedSizing } from '../../judge/plan/published-sizings.ts';
+import { isLargePart } from '../../judge/plan/quota.ts';
+import { defaultSnapshotCount, isBefore36 } from '../../judge/wal.ts';
 import type { Guess } from '../../results/plan-answer.ts';
 import { isDriveClass } from '../../judge/plan/volume.ts';
 import { DEFAULT_CONTROLLER_QPS, PODS_PER_NODE, REQUESTS_PER_JOB } from '../../workload/index.ts';
 import type { Cluster } from '../estimate/cluster.ts';
 import { currentState } from '../estimate/current-state.ts';
 import { hasPipelines } from '../estimate/job-objects.ts';
-import { MAX_RESPONSE_BYTES } from '../estimate/memory.ts';
-import type { WorkloadUse } from '../limits/reach.ts';
 import { maxBy } from '../order/covering.ts';
 import type { PlanParts } from '../parts.ts';
 import { isQuotaRaise, openPipelineParameters } from './quota-actions.ts';
@@ -22,6 +23,7 @@ import type { HostRows } from './host-rows.ts';
 import { isLacking, type Row } from './row.ts';
 import { allRows, type Rows } from './rows.ts';
 import { listUnscaled } from './unscaled.ts';
+import { unseenMemoryBytes } from './unseen-objects.ts';
 import type { VolumeRows } from './volume-rows.ts';
 
 /** Those that decide come first. Otherwise, largest effect first. */
@@ -32,16 +34,20 @@ export function listAssumptions(
   guess: Guess | undefined,
 ): Assumption[] {
   const raisesQuota = actions.some(isQuotaRaise);
+  const lowersCount = actions.some(({ id }) => id === 'snapshot-count');
   const assumptions = [
     ...aboutQuota(parts, rows),
+    ...aboutCompaction(parts),
+    ...aboutAutoCompaction(parts),
     ...aboutChange(parts),
     ...aboutJobs(parts, actions),
     ...(rows.volume ? aboutVolume(parts, rows.volume, raisesQuota) : []),
     ...aboutLists(parts, rows),
-    ...aboutUnexplained(parts, rows),
+    ...aboutUnseenObjects(parts, rows),
     ...aboutContents(parts, rows),
     ...aboutGrowth(parts),
-    ...aboutVersion(parts, rows, actions),
+    ...aboutVersion(parts, rows, lowersCount),
+    ...aboutSnapshotCount(parts, lowersCount),
     ...(rows.host ? aboutHost(parts, rows.host) : []),
   ];
   return assumptions
@@ -61,23 +67,66 @@ function* aboutQuota(parts: PlanParts, { quota }: Rows): Generator<Assumption> {
     yield { id: 'quota', measured: quota.has, members: [], isDeciding: true };
 }
 
+/** Assumed: the estimate of the written bytes is at most this many times too high. */
+const WRITTEN_BYTES_ERROR = 2;
+
+/** Unexplained space can be history that nothing compacts, unless far more has been written than the file holds. */
+function* aboutCompaction({ cluster, options, hardwareNow }: PlanParts): Generator<Assumption> {
+  const {
+    compaction,
+    replacedCompaction,
+    otherCompaction,
+    compactionOrigin = 'assumed',
+    measured,
+    unexplained,
+  } = cluster;
+  const isAssumed = compactionOrigin === 'assumed' && replacedCompaction === undefined && !options.managed;
+  if (!isAssumed || compaction.mode !== 'interval' || measured === undefined) return;
+  const { fileBytes, countedS = Infinity } = measured;
+  const holdsAllWrites = countedS * hardwareNow.needs.walBytesPerS.value < WRITTEN_BYTES_ERROR * fileBytes;
+  const hasShortRetention = otherCompaction?.mode === 'periodic' && otherCompaction.retentionS <= RETENTIONS_S[0];
+  const isDeciding = !hasShortRetention && holdsAllWrites && isLargePart(unexplained?.bytes ?? 0, fileBytes);
+  yield { id: 'compaction', measured: compaction.everyS, isDeciding };
+}
+
+/** Only a local etcd shows its flags, and those always give an auto-compaction mode. */
+function knowsFlags({ settings }: Cluster): boolean {
+  return settings?.autoCompactionMode !== undefined;
+}
+
+/** If no kube-apiserver compacts, etcd may do so itself. */
+function* aboutAutoCompaction({ cluster }: PlanParts): Generator<Assumption> {
+  const { hasKubernetes, replacedCompaction, compactionOrigin } = cluster;
+  const isStopped = hasKubernetes === true && replacedCompaction?.mode === 'none' && compactionOrigin === 'assumed';
+  if (isStopped && !knowsFlags(cluster)) yield { id: 'no-auto-compaction', isDeciding: true };
+}
+
 function* aboutChange(parts: PlanParts): Generator<Assumption> {
   const kinds = listUnscaled(parts).map(({ name }) => name);
   if (kinds.length > 0) yield { id: 'unscaled-kinds', kinds, isDeciding: true };
 }
 
 /** Without a version, the memory and the WAL are sized for etcd 3.5. */
-function* aboutVersion(parts: PlanParts, rows: Rows, actions: readonly Action[]): Generator<Assumption> {
+function* aboutVersion(parts: PlanParts, rows: Rows, lowersCount: boolean): Generator<Assumption> {
   const { cluster, host, isOrder } = parts;
   const memory = rows.host?.size.find(({ resource }) => resource === 'memoryBytes');
-  const lacksMemory = host.isGiven && memory !== undefined && isLacking(memory);
+  const sizesOwnHost = host.isGiven && memory !== undefined;
+  const lacksMemory = sizesOwnHost && isLacking(memory);
   const lacksEtcdMemory = lacksMemory && !(host.sharing && restsOnTable(parts, memory, host.sharing));
-  const hasStep = actions.some(({ id }) => id === 'snapshot-count');
   // Without the setting, only the version lowers the snapshot count.
   const lacksSpace = rows.volume?.rows.some((row) => row.resource === 'sizeBytes' && isLacking(row));
   const needsUpgrade = cluster.isSnapshotCountFixed && (isOrder ? cluster.lacksMemory : lacksSpace);
-  const isDeciding = needsUpgrade === true || (!isOrder && (lacksEtcdMemory || hasStep));
-  if (cluster.version === undefined && (isDeciding || hasStep || lacksMemory)) yield { id: 'etcd-version', isDeciding };
+  const isDeciding = needsUpgrade === true || (!isOrder && (lacksEtcdMemory || lowersCount));
+  if (cluster.version === undefined && (isDeciding || lowersCount || sizesOwnHost))
+    yield { id: 'etcd-version', isDeciding };
+}
+
+/** Without a version, the assumption of etcd 3.5 covers the snapshot count. */
+function* aboutSnapshotCount({ cluster, host, isOrder }: PlanParts, lowersCount: boolean): Generator<Assumption> {
+  const { version, settings, isSnapshotCountFixed } = cluster;
+  if (isOrder || isSnapshotCountFixed || knowsFlags(cluster) || settings?.snapshotCount !== undefined) return;
+  if (version !== undefined && isBefore36(version) && (lowersCount || host.isGiven))
+    yield { id: 'snapshot-count', measured: defaultSnapshotCount(version), isDeciding: lowersCount };
 }
 
 /** Whether the need in a host's row is that of a vendor's published sizing. */
@@ -104,7 +153,7 @@ function* aboutJobs(parts: PlanParts, actions: readonly Action[]): Generator<Ass
   const { assumedSize } = parts.hardware.needs.order;
   const cluster = mainCluster(parts);
   const { jobs } = cluster;
-  // Shorter runs store more. A measurement of the pipelines covers that.
+  // Shorter runs and larger objects store more. A measurement of the pipelines covers that.
   const isDeciding = hasPipelines(cluster) && actions.every(({ id }) => id !== 'measure-database');
   if (jobs?.durationS !== undefined && !givenParameters.includes('job-duration'))
     yield { id: 'job-duration', measured: jobs.durationS, isDeciding };
@@ -115,7 +164,7 @@ function* aboutJobs(parts: PlanParts, actions: readonly Action[]): Generator<Ass
     yield { id: 'keep-finished', measured: jobs.keptS, isDeciding: true };
   if (jobs && !hasPipelines(cluster) && !givenParameters.includes('system'))
     yield { id: 'plain-jobs', isDeciding: true };
-  if (openPipelineParameters(parts).some((name) => name.endsWith('-size'))) yield { id: 'pipeline-sizes' };
+  if (openPipelineParameters(parts).some((name) => name.endsWith('-size'))) yield { id: 'pipeline-sizes', isDeciding };
   if (assumedSize && !hasPipelines(cluster))
     yield { id: 'object-size', kind: assumedSize.kind, measured: assumedSize.valueBytes };
 }
@@ -135,8 +184,10 @@ function* aboutVolume(
   else if (raisesQuota && present?.isSizeKnown === false)
     yield { id: 'volume-size', needed: sizing.volumeBytes, product };
   if (isDriveClass({ ...offer, reason: offer.ruling.id })) yield { id: 'drive-class', title: offer.title };
+  // A volume to order is named as a dedicated one.
+  const isDeciding = present !== undefined && !rows.some(isLacking);
   if (product !== undefined && product !== 'gp3-busy' && volume.name !== 'gp3-busy')
-    yield { id: 'dedicated-volume', isGp3: product === 'gp3' };
+    yield { id: 'dedicated-volume', isGp3: product === 'gp3', isDeciding };
 }
 
 /** A profile's lists are short in a run. A plan applies their rate to all the objects that the workload leaves behind. */
@@ -156,22 +207,9 @@ function* aboutLists(parts: PlanParts, { host }: Rows): Generator<Assumption> {
   yield { id: 'large-lists', kind: name, cpus, isDeciding };
 }
 
-/** Unexplained data has no resource type, so the memory covers no list of it. */
-function* aboutUnexplained({ hardware: { axes } }: PlanParts, { host }: Rows): Generator<Assumption> {
-  const row = host?.size.find(({ resource }) => resource === 'memoryBytes');
-  if (row?.state !== 'fits') return;
-  if (readState([row.gauge!], axes.growth(axes.horizon).map(withUnexplainedList)) !== 'fits')
-    yield { id: 'unlisted-data', isDeciding: true };
-}
-
-function withUnexplainedList(use: WorkloadUse): Use {
-  const unexplainedBytes = Math.min(MAX_RESPONSE_BYTES, use.cluster.unexplained?.bytes ?? 0);
-  const withList = (memory: MemoryUse): MemoryUse => ({
-    ...memory,
-    listBytes: Math.max(memory.listBytes, unexplainedBytes),
-  });
-  const untuned = { ...use.untuned, memory: () => withList(use.untuned.memory()) };
-  return { ...use, memory: () => withList(use.memory()), untuned };
+function* aboutUnseenObjects(parts: PlanParts, { host }: Rows): Generator<Assumption> {
+  const addedBytes = host && unseenMemoryBytes(parts);
+  if (addedBytes) yield { id: 'unlisted-data', measured: addedBytes };
 }
 
 function* aboutContents(parts: PlanParts, rows: Rows): Generator<Assumption> {
@@ -182,8 +220,7 @@ function* aboutContents(parts: PlanParts, rows: Rows): Generator<Assumption> {
   if (cluster.leftOut !== 'operators') return;
   // This assumption decides only a pass. A new cluster gets a quota with room for custom resources.
   const isDeciding = !parts.isOrder && rows.quota.state === 'fits' && !allRows(rows).some(isLacking);
-  // Only custom resources keep their API group in their name.
-  const hasOthers = hasPipelines(cluster) || cluster.kinds.some(({ name }) => name.includes('.'));
+  const hasOthers = hasPipelines(cluster) || cluster.kinds.some(({ name }) => isCustomResource(name));
   if (!isMeasured) yield { id: 'no-custom-resources', hasOthers, isManaged: managed !== undefined, isDeciding };
   // The pods decide the size of the database and of the control plane.
   if (!arePodsGiven && (!isMeasured || sharesHost(parts))) yield { id: 'pods', measured: PODS_PER_NODE };

@@ -8,12 +8,17 @@ import { findFirstDay } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
 import type { HostRows } from './host-rows.ts';
 import { earliestDueDay, fitWithSettings, isLacking, readRow, type Row } from './row.ts';
+import { listContentsActions } from './unseen-objects.ts';
 
 /** Without `lastsUntil`, the host must last through the horizon. */
 type OfferedHost = HostChoice & { readonly lastsUntil?: string };
 
 export function listHostActions(parts: PlanParts, rows: HostRows): Action[] {
-  return [...listMeasurements(parts, rows), ...listMoves(parts, [...rows.size, ...rows.disk])];
+  const moves = listMoves(parts, [...rows.size, ...rows.disk]);
+  const memory = rows.size.find(({ resource }) => resource === 'memoryBytes');
+  const move = moves.find((action) => action.id === 'larger-host');
+  const contents = memory ? listContentsActions(parts, memory, move) : [];
+  return [...listMeasurements(parts, rows), ...contents, ...moves];
 }
 
 function listMeasurements({ hardware: { axes }, host, forecast }: PlanParts, rows: HostRows): Action[] {

@@ -8,6 +8,7 @@ import type { PlannedDisk } from '../limits/hardware.ts';
 import { newHost } from '../limits/host-choice.ts';
 import type { PlanParts } from '../parts.ts';
 import { beforeSetting, constantRow, readRow, type Row } from './row.ts';
+import { readMemoryRow } from './unseen-objects.ts';
 
 export interface HostRows {
   /** Memory and vCPUs. Empty if the user neither has a host nor needs an order. */
@@ -35,7 +36,7 @@ function readSizeRows(parts: PlanParts, shared: Answer['sharedHost']): Row[] {
   const basis = host.isGiven ? 'current' : 'recommended';
   const memory = shared ? memoryGauge(shared.memoryBytes, host.controlPlane) : host.gauges.memory;
   const cpu = shared ? cpuGauge(shared.cpus, host.controlPlane) : host.gauges.cpu;
-  const memoryRow = readRow(memory, basis, parts);
+  const memoryRow = readMemoryRow(memory, basis, parts);
   // Beyond a published sizing, its last row is only a lower bound.
   const unlessUnknown = (need: number | null, factor: number): number | null =>
     readState([memory], hardware.axes.growth(factor)) === 'unknown' ? null : need;
@@ -54,7 +55,9 @@ function readCpuRow(gauge: Gauge, basis: Row['basis'], parts: PlanParts): Row {
 /** The memory is sized for the recommended snapshot count, which a new cluster has from the start. */
 function withOwnSnapshotCount(row: Row, parts: PlanParts): Row {
   const { isGiven, sharing, memoryBytes } = parts.host;
-  return isGiven ? beforeSetting(row, (use) => untunedMemoryNeed(use, sharing, memoryBytes), parts) : row;
+  if (!isGiven) return row;
+  const untuned = beforeSetting(row, (use) => untunedMemoryNeed(use, sharing, memoryBytes), parts);
+  return untuned.state === 'fits' ? readMemoryRow(untuned.gauge!, untuned.basis, parts) : untuned;
 }
 
 /** Today's uses before the steps that shrink the database. Empty unless such steps are due at once. */

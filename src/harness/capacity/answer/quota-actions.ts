@@ -59,7 +59,14 @@ function listChanges({ hardware, forecast, fullest }: PlanParts, row: QuotaRow):
   }
   const needsRaise = quotaBytes > row.has && isNearQuota(databaseBytes.value, row.has);
   if (row.alertDay && needsRaise && !sizing.currentQuotaBytes && !hasStep('raise-quota', 'repair'))
-    actions.push(dueOn(row.alertDay, { id: 'raise-quota', needed: quotaBytes, savesBytes: 0, isMinimum: true }));
+    actions.push(
+      dueOn(row.isRaisedEarly ? forecast.today : row.alertDay, {
+        id: 'raise-quota',
+        needed: quotaBytes,
+        savesBytes: 0,
+        isMinimum: true,
+      }),
+    );
   return actions;
 }
 

@@ -17,6 +17,8 @@ export interface QuotaRow extends Row {
   readonly has: number;
   /** The day on which the database reaches the alert threshold of `has`. Null if it does not within the horizon. */
   readonly alertDay: string | null;
+  /** A raise that growth calls for later is due before a --what-if change, because the high estimate of that fills the quota at once. */
+  readonly isRaisedEarly: boolean;
 }
 
 /**
@@ -36,7 +38,8 @@ export function readQuotaRow(parts: PlanParts): QuotaRow {
     needsCompaction: sizing.autoCompaction !== undefined && !parts.isOrder,
     mayHitUnreadQuota: unreadQuota(parts) !== undefined && (alertDay !== null || mayFillUnreadQuota(parts, has)),
   });
-  const dueDay = state === 'unknown' ? forecast.today : findDueDay(parts, has, alertDay);
+  const isRaisedEarly = state === 'tight' && mayOverflowAtChange(parts, has) && alertDay !== forecast.today;
+  const dueDay = state === 'unknown' || isRaisedEarly ? forecast.today : findDueDay(parts, has, alertDay);
   const day = overflows ? findOverflowDay(parts, has) : dueDay;
   const isUncertain = state === 'unknown' || (state === 'tight' && restsOnAssumption(fullest.quota));
   return {
@@ -44,12 +47,13 @@ export function readQuotaRow(parts: PlanParts): QuotaRow {
     state,
     has,
     basis,
-    ...readShownAmounts(parts, gauge, { state, day, alertDay }),
+    ...readShownAmounts(parts, gauge, { state, day: isRaisedEarly ? alertDay : day, alertDay }),
     ...(isUncertain && { worstCase: readWorstCase(parts) }),
     day: state === 'fits' ? null : day,
     ...(state === 'tight' && needsAtMostRaise(fullest.quota) && { needsOnlySetting: true }),
     dueDay,
     alertDay,
+    isRaisedEarly,
     gauge,
     ...(sizing.quotaBytes > has && isLacking({ state }) && { tunedGauge: quotaGauge(sizing.quotaBytes) }),
   };
@@ -112,6 +116,12 @@ function cannotRaiseInTime({ fullest, hardware: { axes, needs } }: PlanParts): b
   if (recovery === undefined || fullest.outlook.state === 'full' || needsAtMostRaise(fullest.quota)) return false;
   const largestBytes = Math.max(quotaBytes, needs.order.sizing.quotaBytes);
   return (isQuotaKnown && exceedsAt(1, quotaBytes)) || exceedsAt(axes.horizon, largestBytes);
+}
+
+/** For a quota that is only the default. The plan asks for a measurement if a known one may be too small. */
+function mayOverflowAtChange({ options, fullest: { quota } }: PlanParts, quotaBytes: number): boolean {
+  const isRaiseEnough = quota.recovery === undefined && needsAtMostRaise(quota);
+  return options.target !== undefined && isRaiseEnough && quota.planned.high >= quotaBytes;
 }
 
 function mayFillUnreadQuota(parts: PlanParts, quotaBytes: number): boolean {

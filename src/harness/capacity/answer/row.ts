@@ -66,10 +66,10 @@ export function constantRow(
   return { ...row, today: need, atHorizon: need, day: today, dueDay: today };
 }
 
-/** Whether the rows fit under other loads, with the settings that the plan recommends. */
+/** Whether the rows lack nothing under other loads, with the settings that the plan recommends. */
 export function fitWithSettings(rows: readonly Row[], uses: readonly Use[]): boolean {
   const gauges = rows.map(({ gauge, tunedGauge }) => tunedGauge ?? gauge!);
-  return readState(gauges, uses) === 'fits';
+  return !isAtLeast(readState(gauges, uses), 'tight');
 }
 
 export function earliestDueDay(rows: readonly Row[]): string {

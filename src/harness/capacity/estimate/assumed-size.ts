@@ -1,4 +1,5 @@
 /** Detects whether a plan depends on unmeasured object sizes. */
+import { isCustomResource } from '../../cluster/resources.ts';
 import type { ClusterNeeds, KindNeeds, Needs, StoredPlan } from '../../results/plan.ts';
 import { sum } from '../../stats/index.ts';
 import type { Cluster } from './cluster.ts';
@@ -32,7 +33,7 @@ function findAssumedSize(cluster: Cluster, needs: Needs): ClusterNeeds['order'][
   const { name: kind, valueBytes, share } = largestKind(needs)!;
   // Only custom resources keep their API group in their name.
   const isDominant =
-    cluster.measured === undefined && share > 0.5 && kind.includes('.') && isSizeAssumed(cluster, kind);
+    cluster.measured === undefined && share > 0.5 && isCustomResource(kind) && isSizeAssumed(cluster, kind);
   return isDominant ? { kind, valueBytes, share } : undefined;
 }
 

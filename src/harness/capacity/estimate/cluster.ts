@@ -21,10 +21,10 @@ export interface ObjectKind {
   readonly count: Quantity;
   /** The mean value size. */
   readonly valueBytes: Quantity;
-  /** `valueBytes` is a guess, so this resource type could be any share of the database. */
-  readonly isSizeUnknown?: boolean | undefined;
   /** The standard deviation of the logarithm of the sizes. Undefined if all objects have about the same size. */
   readonly sizeSigma?: number | undefined;
+  /** The share of `valueBytes` that does not rest on one namespace of large objects. Undefined unless the size comes from a sample. */
+  readonly likelyShare?: number | undefined;
   /** The key size, if known. */
   readonly keyBytes?: number;
   readonly updatesPerS: Quantity;
@@ -54,8 +54,22 @@ export interface MeasuredFile {
   /** The object sizes were measured too. */
   readonly hasSizes: boolean;
   readonly isGiven?: boolean;
+  /** kube-apiserver has reported the size of every resource type. */
+  readonly hasAllTypes?: boolean | undefined;
+  /** How long the source has counted writes, if it cannot see compactions. */
+  readonly countedS?: number | undefined;
   /** No compaction has happened yet, so the file has not reached its final size. */
   readonly isFilling?: boolean;
+}
+
+/** Used space that the objects and their history do not account for. */
+export interface UnexplainedSpace {
+  readonly bytes: number;
+  /** The part that may grow with the nodes, by `nodeFactor`. */
+  readonly nodeBytes: number;
+  readonly nodeFactor: number;
+  /** The space that may hold objects which no source has seen. This can include space that counts as history. */
+  readonly unseenBytes: number;
 }
 
 export interface Cluster {
@@ -118,8 +132,7 @@ export interface Cluster {
   readonly sizeFactor?: Quantity;
   /** A constant allowance for the sparser pages of a small cluster. */
   readonly sparseBytes?: number;
-  /** Used space that the objects and their history do not account for. `nodeBytes` of it may grow with the nodes, by `nodeFactor`. */
-  readonly unexplained?: Readonly<Record<'bytes' | 'nodeBytes' | 'nodeFactor', number>> | undefined;
+  readonly unexplained?: UnexplainedSpace | undefined;
   /** The observed breakdown of the file. */
   readonly contents?: Contents | undefined;
   readonly jobs?: LoadObjects['jobs'];
@@ -154,6 +167,11 @@ export function meanHistoryS(compactEveryS: number): number {
 /** The entries of the Raft log that a member keeps in memory. An unknown version counts as 3.6. */
 export function logEntriesInMemory({ version = '3.6', settings, catchUpEntries = LOG_ENTRIES }: Cluster): number {
   return catchUpEntries + (isBefore36(version) ? (settings?.snapshotCount ?? defaultSnapshotCount(version)) : 0);
+}
+
+/** The contents of a running etcd come from a sample and a watch instead. */
+export function isFromBackup({ contents }: Cluster): boolean {
+  return contents !== undefined && contents.watchedS === undefined;
 }
 
 export function isWorkloadKind({ growsWith }: ObjectKind): boolean {
@@ -195,12 +213,16 @@ export function resizeCluster(cluster: Cluster, size: Size, restFactor = 1): Clu
     ...(jobs && { jobs: { ...jobs, atOnce } }),
     ...(unexplained && {
       unexplained: {
-        bytes: unexplained.bytes * restFactor,
-        nodeBytes: unexplained.nodeBytes * restFactor,
+        ...scaleUnexplained(unexplained, restFactor),
         nodeFactor: (unexplained.nodeFactor * Math.max(factors.nodes, factors.pods)) / (restFactor || 1),
       },
     }),
   };
+}
+
+export function scaleUnexplained(space: UnexplainedSpace, factor: number): UnexplainedSpace {
+  const { bytes, nodeBytes, nodeFactor, unseenBytes } = space;
+  return { bytes: factor * bytes, nodeBytes: factor * nodeBytes, nodeFactor, unseenBytes: factor * unseenBytes };
 }
 
 /** Scales the count and the request rates of a resource type. */

@@ -6,11 +6,11 @@
  */
 import { MIB } from '../../../common/base/byte-units.ts';
 import { AGREEMENT_FACTOR, isLargePart } from '../../judge/plan/quota.ts';
-import type { Contents, Needs, FileParts } from '../../results/plan.ts';
+import type { Needs, FileParts } from '../../results/plan.ts';
 import { formatBytes, formatPercent } from '../../format/figures.ts';
 import { readValue, measured } from './estimate.ts';
 import { type Overhead, modelSizes } from './needs.ts';
-import type { Cluster } from './cluster.ts';
+import { type Cluster, isFromBackup } from './cluster.ts';
 
 /** This much free space is normal in any file. Source: etcd's alert etcdDatabaseHighFragmentationRatio ignores databases below it. */
 const NORMAL_FREE_BYTES = 100 * MIB;
@@ -23,12 +23,14 @@ export function withMeasuredFile(cluster: Cluster, overhead: Overhead): Cluster 
   const { database, history } = modelSizes(cluster, overhead);
   const modeledBytes = database(readValue);
   const restBytes = Math.max(0, Math.min(fileBytes - modeledBytes, inUseBytes - modeledBytes / overhead.file.value));
-  const surplusBytes = isGiven ? 0 : Math.max(0, countedHistoryBytes(contents) - history(readValue));
-  // If the objects were counted and nothing compacts them, the rest can only be history.
-  const isUncompacted = contents !== undefined && !isGiven && replacedCompaction?.mode === 'none';
+  const surplusBytes = isGiven ? 0 : Math.max(0, countedHistoryBytes(cluster) - history(readValue));
+  // If the objects were counted and nothing compacts them, the rest is history. Kubernetes' objects vary too much for a sample to show that.
+  const isCounted = isFromBackup(cluster) || (contents !== undefined && cluster.hasKubernetes === false);
+  const isUncompacted = isCounted && !isGiven && replacedCompaction?.mode === 'none';
   const bytes = isUncompacted ? 0 : Math.max(0, restBytes - surplusBytes);
   // If the object sizes were measured, the rest cannot belong to nodes or pods.
   const nodeBytes = hasSizes && !isGiven ? 0 : Math.max(0, bytes - NORMAL_FREE_BYTES);
+  const unseenBytes = Math.min(restBytes, bytesBeyondSource(cluster));
   const likelyBytes = isFilling ? modeledBytes : Math.min(fileBytes, modeledBytes);
   const size = { ...measured('database file size', likelyBytes, 'the current database'), high: modeledBytes };
   const hint = cluster.present?.managed || contents ? '' : ' For a breakdown, use plan --snapshot FILE.';
@@ -45,16 +47,28 @@ export function withMeasuredFile(cluster: Cluster, overhead: Overhead): Cluster 
     ...cluster,
     fileBytes: Math.max(fileBytes, cluster.fileBytes ?? 0),
     sparseBytes: 0,
-    unexplained: { bytes, nodeBytes, nodeFactor: 1 },
+    unexplained: { bytes, nodeBytes, nodeFactor: 1, unseenBytes },
     sizeFactor: (read) => read(size) / Math.max(1, database(read)),
     warnings: warning ? [warning, ...warnings] : warnings,
   };
 }
 
+/** The most that objects can take which the plan's source has not seen. A sample or a model can miss any of them. */
+function bytesBeyondSource(cluster: Cluster): number {
+  const { fileBytes, inUseBytes, hasAllTypes } = cluster.measured!;
+  if (!isFromBackup(cluster)) return hasAllTypes ? 0 : Infinity;
+  // The database can have grown since the backup.
+  const backup = cluster.contents!;
+  return Math.max(
+    0,
+    inUseBytes === undefined ? fileBytes - backup.fileBytes : inUseBytes - (backup.fileBytes - backup.freeBytes),
+  );
+}
+
 /** The pages that a backup's history takes. The history of a running etcd is only an estimate, so it counts as zero. */
-function countedHistoryBytes(contents: Contents | undefined): number {
-  if (contents === undefined || contents.watchedS !== undefined) return 0;
-  const { fileBytes, freeBytes, liveBytes, historyBytes } = contents;
+function countedHistoryBytes(cluster: Cluster): number {
+  if (!isFromBackup(cluster)) return 0;
+  const { fileBytes, freeBytes, liveBytes, historyBytes } = cluster.contents!;
   return ((fileBytes - freeBytes) * historyBytes) / Math.max(1, liveBytes + historyBytes);
 }
 

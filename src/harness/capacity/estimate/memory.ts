@@ -6,10 +6,10 @@ import { DATABASE_COPIES } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { isBefore36 } from '../../judge/wal.ts';
 import type { ClusterNeeds, Needs, StoredNeeds } from '../../results/plan.ts';
-import { scaleAll, type Cluster } from './cluster.ts';
-import { pointEstimate } from './estimate.ts';
+import { isFromBackup, scaleAll, type Cluster } from './cluster.ts';
+import { pointEstimate, readValue } from './estimate.ts';
 import { withoutSlack } from './file-parts.ts';
-import { estimateUsage, type Overhead } from './needs.ts';
+import { estimateUsage, KEY_BYTES, logMemoryBytes, type Overhead } from './needs.ts';
 
 type MemoryLimits = Pick<StoredNeeds['order'], 'memoryLimitBytes' | 'newerMemoryLimitBytes'>;
 
@@ -21,13 +21,19 @@ interface Memory {
 }
 
 /** The largest response that etcd sends. Source: `maxSendBytes` in etcd's server/etcdserver/api/v3rpc/grpc.go. */
-export const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
+const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
 
 /** Assumed: a smaller heap fits into the memory that a host keeps for its system. */
 const NEGLIGIBLE_HEAP_BYTES = SYSTEM_BYTES / 4;
 
+/** Assumed: a cluster writes at most this many times the typical bytes on top of them. */
+const MAX_UNSEEN_HISTORY_FACTOR = 10;
+
+/** Assumed: a typical key, and the other fields of etcd's KeyValue. */
+const LIST_ENTRY_BYTES = KEY_BYTES + 40;
+
 function fullListBytes({ count, valueBytes }: Needs['kinds'][number]): number {
-  return count * valueBytes;
+  return count * (valueBytes + LIST_ENTRY_BYTES);
 }
 
 /** Marks the resource types that no working client lists in one response. `cluster` has today's size. */
@@ -39,33 +45,54 @@ export function withPagedKinds(cluster: Cluster, overhead: Overhead): Cluster {
 
 /**
  * The largest list that a client may request in one response. A list that outgrows a response later counts up to that limit, because the
- * member must serve it until then. A resource type of unknown size may be all of the data.
+ * member must serve it until then.
  */
-function largestListBytes(needs: Needs, { kinds, pagedKinds = [] }: Cluster, maxListBytes: number): number {
-  if (kinds.some(({ isSizeUnknown }) => isSizeUnknown))
-    return Math.min(maxListBytes, needs.liveBytes.value + needs.historyBytes.value);
+function largestLists(
+  needs: Needs,
+  cluster: Cluster,
+  maxListBytes: number,
+): Pick<MemoryUse, 'listBytes' | 'worstListBytes'> {
+  const { pagedKinds = [], unexplained } = cluster;
   const listed = needs.kinds.filter(({ name }) => !pagedKinds.includes(name));
-  return Math.min(maxListBytes, Math.max(0, ...listed.map(fullListBytes)));
+  // One namespace can decide the mean of a sample. That others resemble it is only the worst case.
+  const likelyShare = (name: string): number => cluster.kinds.find((kind) => kind.name === name)?.likelyShare ?? 1;
+  const listBytes = Math.max(0, ...listed.map((kind) => likelyShare(kind.name) * fullListBytes(kind)));
+  // A sample can miss one type's large objects, while its estimates of other types or of the history fill their space.
+  const isSampled = cluster.kinds.some((kind) => kind.likelyShare !== undefined);
+  const seenBytes = isSampled ? needs.liveBytes.value + needs.historyBytes.value : listBytes;
+  return {
+    listBytes: Math.min(maxListBytes, listBytes),
+    worstListBytes: Math.min(maxListBytes, seenBytes + (unexplained?.unseenBytes ?? 0)),
+  };
+}
+
+/**
+ * The memory for a Raft log of writes that no source has sized, if unexplained data is their history. kube-apiserver only counts writes,
+ * and a short watch misses rare ones. An observed excess can be that log already.
+ */
+function unseenLogBytes(logBytes: number, { historyBytes }: Needs, cluster: Cluster): number {
+  const { ratesOrigin, unexplained, unexplainedHeap } = cluster;
+  if (ratesOrigin === 'given' || unexplained === undefined) return 0;
+  const unseenBytes = Math.max(unexplained.unseenBytes, isFromBackup(cluster) ? 0 : unexplained.bytes);
+  if (unseenBytes === 0) return 0;
+  const factor = Math.min(MAX_UNSEEN_HISTORY_FACTOR, unseenBytes / historyBytes.value);
+  return Math.max(0, factor * logBytes - (unexplainedHeap?.latestBytes ?? 0));
 }
 
 /** An unknown version counts as etcd 3.5, which needs the most memory. */
-export function memoryUsage(
-  cluster: Cluster,
-  overhead: Overhead,
-  maxListBytes = MAX_RESPONSE_BYTES,
-): MemoryUse & { readonly peakBytes: number } {
-  const needs = estimateUsage({ ...cluster, version: cluster.version ?? '3.5' }, overhead, pointEstimate);
-  const databaseBytes = needs.databaseBytes.value;
-  const listBytes = largestListBytes(needs, cluster, maxListBytes);
-  const usedBytes = needs.memoryBytes.value;
-  const { unexplainedHeap: extra } = cluster;
+export function memoryUsage(cluster: Cluster, overhead: Overhead, maxListBytes = MAX_RESPONSE_BYTES): MemoryUse {
+  const versioned = { ...cluster, version: cluster.version ?? '3.5' };
+  const needs = estimateUsage(versioned, overhead, pointEstimate);
+  const logBytes = logMemoryBytes(versioned, readValue);
+  const recommended = { ...versioned, settings: { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value } };
   return {
-    databaseBytes,
+    databaseBytes: needs.databaseBytes.value,
     liveBytes: needs.liveBytes.value,
-    listBytes,
-    usedBytes,
-    peakBytes: peakMemoryBytes(usedBytes, databaseBytes, listBytes),
-    observed: extra && { usedBytes: usedBytes + extra.latestBytes, peakBytes: usedBytes + extra.peakBytes },
+    usedBytes: needs.memoryBytes.value,
+    longLogBytes: Math.max(0, logBytes - logMemoryBytes(recommended, readValue)),
+    unseenLogBytes: unseenLogBytes(logBytes, needs, cluster),
+    excess: cluster.unexplainedHeap,
+    ...largestLists(needs, cluster, maxListBytes),
   };
 }
 
@@ -89,32 +116,33 @@ export function withUnexplainedHeap(cluster: Cluster, overhead: Overhead): Clust
  * its host can spare.
  */
 export function planMemory(cluster: Cluster, overhead: Overhead, omitsCustomResources: boolean): Memory {
-  const sizesFor = (usage: ReturnType<typeof memoryUsage>): Record<'limitBytes' | 'hostBytes', number> => {
+  const sizesFor = (usage: MemoryUse): Record<'limitBytes' | 'hostBytes', number> => {
     const hostBytes = instanceSize(memoryToReserve(usage) + SYSTEM_BYTES);
     return { hostBytes, limitBytes: omitsCustomResources ? hostBytes - SYSTEM_BYTES : memoryToReserve(usage) };
   };
   const planned = memoryUsage(cluster, overhead);
   const { limitBytes, hostBytes } = sizesFor(planned);
   const newer = sizesFor(memoryUsage({ ...cluster, version: '3.6' }, overhead));
+  // Programs expect these fields in the plan of any backup.
+  const hasNewerSizes = isBefore36(cluster.version) || isFromBackup(cluster);
   // Memory rises linearly with more of the same objects. The current file is left out, because it hides their growth.
   // So is the limit on a list, which would understate the rise before that limit.
-  const usageAt = (factor: number): ReturnType<typeof memoryUsage> =>
-    memoryUsage(scaleAll(withoutSlack(cluster), factor), overhead, Infinity);
+  const usageAt = (factor: number): MemoryUse =>
+    memoryUsage(scaleAll({ ...withoutSlack(cluster), unexplainedHeap: undefined }, factor), overhead, Infinity);
   const single = usageAt(1);
   const double = usageAt(2);
-  const slope = (double.peakBytes - single.peakBytes) / (double.databaseBytes - single.databaseBytes);
+  const slope = (peakMemoryBytes(double) - peakMemoryBytes(single)) / (double.databaseBytes - single.databaseBytes);
   return {
     sizes: {
       machineMemoryBytes: hostBytes,
-      ...(isBefore36(cluster.version) && { newerMemoryBytes: newer.hostBytes }),
+      ...(hasNewerSizes && { newerMemoryBytes: newer.hostBytes }),
     },
     limits: {
       memoryLimitBytes: limitBytes,
-      ...(isBefore36(cluster.version) && { newerMemoryLimitBytes: newer.limitBytes }),
+      ...(hasNewerSizes && { newerMemoryLimitBytes: newer.limitBytes }),
     },
     maxDatabaseBytesWith(bytes, version = cluster.version) {
-      const { peakBytes, observed } = memoryUsage({ ...cluster, version }, overhead);
-      const spareBytes = bytes - Math.max(peakBytes, observed?.peakBytes ?? 0);
+      const spareBytes = bytes - peakMemoryBytes(memoryUsage({ ...cluster, version }, overhead));
       return planned.databaseBytes + spareBytes / Math.max(DATABASE_COPIES, slope || 0);
     },
   };

@@ -20,7 +20,7 @@ import type { Estimate, Needs } from '../../results/plan.ts';
 import { maxHistoryS } from '../../judge/plan/compaction.ts';
 
 /** The typical length of `/registry/pods/NAMESPACE/NAME`. */
-const KEY_BYTES = 60;
+export const KEY_BYTES = 60;
 /** Revisions, version and tags of a stored object. */
 const STORED_EXTRA_BYTES = 19;
 /**
@@ -184,13 +184,10 @@ export function estimateUsage(cluster: Cluster, overhead = computeOverhead(clust
   const { writes, syncs, bytes: walBytes } = modelWalWrites(cluster);
   const commits = (read: Read): number => Math.min(BACKEND_COMMITS_PER_S + revocationRate(kinds, read), writes(read));
   const logged = (read: Read): number => loggedBytesPerS(kinds, read);
-  const mix = cluster.mix?.concat(kinds.filter(({ pageFactor }) => pageFactor !== undefined)) ?? kinds;
   const memory = (read: Read): number => {
     const keys = sum(kinds, (kind) => keptCount(kind, read));
     const revisions = (writes(read) + sum(kinds, (kind) => expiriesPerS(kind, read))) * historyAgeS(cluster, read);
-    const entryBytes = loggedBytesPerS(mix, read) / Math.max(1e-9, writeRate(mix, read));
-    const heap =
-      2 * indexBytes(keys, keys + revisions, KEY_BYTES) + read(LOG_COPIES) * logEntriesInMemory(cluster) * entryBytes;
+    const heap = 2 * indexBytes(keys, keys + revisions, KEY_BYTES) + logMemoryBytes(cluster, read);
     return (PROCESS_BYTES + heap) * read(MEMORY_ERROR) + inUse(read) * read(DATABASE_IN_MEMORY);
   };
   return {
@@ -223,6 +220,14 @@ export function estimateUsage(cluster: Cluster, overhead = computeOverhead(clust
       };
     }),
   };
+}
+
+/** The memory that the Raft log takes at its longest. */
+export function logMemoryBytes(cluster: Cluster, read: Read): number {
+  const { kinds } = cluster;
+  const mix = cluster.mix?.concat(kinds.filter(({ pageFactor }) => pageFactor !== undefined)) ?? kinds;
+  const entryBytes = loggedBytesPerS(mix, read) / Math.max(1e-9, writeRate(mix, read));
+  return read(LOG_COPIES) * logEntriesInMemory(cluster) * entryBytes;
 }
 
 /** Raft proposals, each of which is an entry of the WAL. */

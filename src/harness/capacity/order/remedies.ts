@@ -7,11 +7,20 @@ import {
   isSystemKind,
   type Remedy,
 } from '../../judge/plan/remedies.ts';
+import { isCustomResource } from '../../cluster/resources.ts';
 import { alertThresholdBytes, maxDatabaseBytes } from '../../judge/sizing.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
 import { largestKind } from '../estimate/assumed-size.ts';
-import { COMPACT_EVERY_S, scaleAll, type ObjectKind, EVENTS, scaleKind, type Cluster } from '../estimate/cluster.ts';
+import {
+  COMPACT_EVERY_S,
+  scaleAll,
+  type ObjectKind,
+  EVENTS,
+  scaleKind,
+  scaleUnexplained,
+  type Cluster,
+} from '../estimate/cluster.ts';
 import { readValue } from '../estimate/estimate.ts';
 import { inferEventTtlS, MIN_EVENT_TTL_S } from '../estimate/event-ttl.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
@@ -163,7 +172,7 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
   const keptShare = Math.min(1, MIN_EVENT_TTL_S / inferEventTtlS(cluster));
   const everyS =
     compaction.mode === 'interval' ? Math.max(MIN_COMPACT_EVERY_S, Math.ceil(compaction.everyS / 2)) : COMPACT_EVERY_S;
-  const runs = kinds.find(({ name, isFinished }) => isFinished && name.includes('.'));
+  const runs = kinds.find(({ name, isFinished }) => isFinished && isCustomResource(name));
   const retentionsS = RUN_RETENTIONS_S.filter((keptS) => keptS <= (cluster.maxKeptS ?? Infinity));
   const all: (Change | false | undefined)[] = [
     runs && {
@@ -212,8 +221,7 @@ function removeLargest(
   const largest = largestKind({ kinds: kinds.filter(({ name }) => !isSystemKind(name) && !reduced.includes(name)) });
   const kindBytes = largest ? largest.liveBytes + largest.historyBytes : 0;
   if (unexplained !== undefined && unexplained.bytes > kindBytes) {
-    const left = Math.max(0, 1 - bytes / unexplained.bytes);
-    const rest = { ...unexplained, bytes: left * unexplained.bytes, nodeBytes: left * unexplained.nodeBytes };
+    const rest = scaleUnexplained(unexplained, Math.max(0, 1 - bytes / unexplained.bytes));
     return { id: 'find-objects', managed: present?.managed, apply: (subject) => ({ ...subject, unexplained: rest }) };
   }
   if (largest === undefined || kindBytes === 0) return undefined;

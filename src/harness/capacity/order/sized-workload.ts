@@ -1,6 +1,6 @@
 /** What one workload needs at a plan's horizon, whichever disk is chosen. */
 import { type CpuUse, cpuUse } from '../../judge/plan/cpu.ts';
-import { cpusFor } from '../../judge/plan/instance.ts';
+import { cpusFor, peakMemoryBytes } from '../../judge/plan/instance.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
 import { maxDatabaseBytes, withVolumeSizes } from '../../judge/sizing.ts';
 import type { Sizing } from '../../results/run/index.ts';
@@ -84,7 +84,8 @@ export function beforeSteps(
 
 /** The one that takes more of etcd's memory. A smaller database can, if a client lists more of it at once. */
 export function largerOf(one: Cluster, other: Cluster | undefined, overhead: Overhead): Cluster {
-  return other && memoryUsage(other, overhead).peakBytes > memoryUsage(one, overhead).peakBytes ? other : one;
+  const peakOf = (cluster: Cluster): number => peakMemoryBytes(memoryUsage(cluster, overhead));
+  return other && peakOf(other) > peakOf(one) ? other : one;
 }
 
 export function currentBytes({ cluster, overhead }: Pick<SizedWorkload, 'cluster' | 'overhead'>): number {

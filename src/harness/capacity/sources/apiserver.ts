@@ -10,7 +10,7 @@ import { EVENTS, RENEW_LEASE_S } from '../estimate/cluster.ts';
 import type { KnownRates } from '../estimate/requests.ts';
 import { type Observed, type ObservedKind, mergeSmallKinds } from './observed.ts';
 import { findMainEtcd } from './split-etcd.ts';
-import { resourceName } from '../../cluster/resources.ts';
+import { isCustomResource, resourceName } from '../../cluster/resources.ts';
 
 /** Metric names, from the newest Kubernetes version to the oldest. */
 const NAMES = {
@@ -148,7 +148,7 @@ function countRequests(metrics: Metrics, counts: Counts): Requests {
   }
   // Up to 1.25, all custom resources share one type label. Their requests are split in proportion to their object counts.
   const shared = kinds.get('unstructureds');
-  const custom = [...counts].filter(([name, count]) => name.includes('.') && count > 0);
+  const custom = [...counts].filter(([name, count]) => isCustomResource(name) && count > 0);
   if (shared === undefined || custom.length === 0) return kinds;
   kinds.delete('unstructureds');
   const allCustom = sum(custom, ([, count]) => count);
@@ -208,6 +208,8 @@ export function observeMetrics(metrics: Metrics, atMs: number | undefined): Obse
   return {
     present,
     source: `kube-apiserver metrics${isDated ? ` covering ${formatSeconds(uptimeS)} of uptime` : ''}`,
+    hasAllTypes: true,
+    countedS: uptimeS,
     sizeSpread: SIZE_SPREAD,
     rateSpread: sinceStartS >= MIN_UPTIME_S ? RATE_SPREAD.usual : RATE_SPREAD.rough,
     kinds: kinds.filter(({ count, updatesPerS = 0, createsPerS = 0 }) => count + updatesPerS + createsPerS > 0),

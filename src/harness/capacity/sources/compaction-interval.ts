@@ -1,5 +1,5 @@
 /**
- * Measures kube-apiserver's compaction interval. etcd stores no times, but each kube-apiserver rewrites its masterlease at a fixed period, so
+ * Measures kube-apiserver's compaction interval, and whether it still compacts. etcd stores no times, but each kube-apiserver rewrites its masterlease at a fixed period, so
  * the versions of that key are a clock.
  */
 import { ApiError, type KeyValue } from '../../../common/api/index.ts';
@@ -7,7 +7,9 @@ import { byteStringFrom } from '../../../common/base/bytes.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
 import { COMPACTION_KEY } from '../../cluster/key-prefix.ts';
 import { prefixRange } from '../../cluster/key-ranges.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { largest } from '../../stats/index.ts';
+import { compactedRevision } from './store.ts';
 
 export const MASTERLEASES = 'masterleases';
 /** Source: recorded from kube-apiserver 1.34.4. */
@@ -29,32 +31,77 @@ export function elapsedFromRenewalsS(renewals: readonly number[]): number | unde
   return maxRenewals >= MIN_RENEWALS ? maxRenewals * MASTERLEASE_PERIOD_S : undefined;
 }
 
-/** The time between the last two compactions. Undefined if there were none, or if their revisions cannot be read. */
-export async function measureCompactionS(
-  control: Pick<ControlClient, 'range'>,
+/** What an etcd shows of kube-apiserver's compaction. */
+export interface CompactionEvidence {
+  /** The time between the last two compactions. Undefined if it is unknown. */
+  readonly everyS: number | undefined;
+  /** How long a kube-apiserver has run without compacting, at least. Undefined without masterleases. */
+  readonly idleS: number | undefined;
+  /** The revisions beyond one per key, if nothing has ever compacted this etcd. Otherwise zero. */
+  readonly uncompactedRevisions: number;
+}
+
+/** Assumed: a kube-apiserver that has missed this many compactions makes none. */
+const MAX_IDLE_INTERVALS = 3;
+/** Assumed: a new cluster does not overwrite this many objects in the five minutes before its first compaction. */
+const MAX_FIRST_REVISIONS = 10_000;
+
+export function isCompactionStopped(
+  { everyS = 0, idleS, uncompactedRevisions }: CompactionEvidence,
+  statedEveryS = 0,
+): boolean {
+  if (idleS === undefined) return uncompactedRevisions > MAX_FIRST_REVISIONS;
+  return idleS > Math.max(DEFAULT_THRESHOLDS.compactionAge.value, MAX_IDLE_INTERVALS * Math.max(everyS, statedEveryS));
+}
+
+type Ranges = Pick<ControlClient, 'range'>;
+
+/** `overwrites` is the number of revisions beyond one per key. */
+export async function observeCompaction(
+  control: Ranges,
   root: string,
-): Promise<number | undefined> {
-  const leasesAt = async (revision: number): Promise<readonly KeyValue[]> =>
-    (
-      await control.range({
-        ...prefixRange(`${root}${MASTERLEASES}/`),
-        revision,
-        limit: MAX_MASTERLEASES,
-        serializable: true,
-      })
-    ).kvs;
+  overwrites: number,
+): Promise<CompactionEvidence> {
+  const marks = await ifReadable(control.range({ key: COMPACTION_KEY, serializable: true }));
+  if (marks === undefined) return { everyS: undefined, idleS: undefined, uncompactedRevisions: 0 };
+  const leasesAt = async (revision: number): Promise<readonly KeyValue[]> => {
+    const range = { ...prefixRange(`${root}${MASTERLEASES}/`), revision, limit: MAX_MASTERLEASES, serializable: true };
+    return (await ifReadable(control.range(range)))?.kvs ?? [];
+  };
+  const [mark] = marks.kvs;
+  const markRevision = mark?.modRevision ?? 0;
+  const previousRevision = mark === undefined ? 0 : compactionTarget(mark.value);
+  const hasInterval = previousRevision > 0 && previousRevision < markRevision;
+  const atPrevious = hasInterval ? await leasesAt(previousRevision) : [];
+  const atMark = mark ? await leasesAt(markRevision) : [];
+  const latest = await leasesAt(0);
+  // If another compaction has removed the mark's revision, the oldest one that is left gives a lower bound.
+  const isMarkRemoved = mark !== undefined && atMark.length === 0 && latest.length > 0;
+  const oldest = isMarkRemoved ? await compactedRevision(control, root, marks.header!.revision) : 0;
+  const since = oldest > markRevision ? await leasesAt(oldest) : atMark;
+  const newer = latest.filter(({ createRevision }) => createRevision > markRevision).map(({ version }) => version);
+  const isUncompacted =
+    mark === undefined && (await ifReadable(control.range({ key: COMPACTION_KEY, revision: 1, serializable: true })));
+  return {
+    everyS: elapsedFromRenewalsS(countRenewals(atPrevious, atMark)),
+    idleS: latest.length > 0 ? (elapsedFromRenewalsS([...countRenewals(since, latest), ...newer]) ?? 0) : undefined,
+    uncompactedRevisions: isUncompacted ? overwrites : 0,
+  };
+}
+
+/** For each masterlease that existed at both times. */
+function countRenewals(before: readonly KeyValue[], after: readonly KeyValue[]): number[] {
+  return after.flatMap(({ key, createRevision, version }) => {
+    const same = before.find((earlier) => earlier.key === key && earlier.createRevision === createRevision);
+    return same === undefined ? [] : version - same.version;
+  });
+}
+
+/** Undefined if a compaction has removed the revision, or if this user may read only the keys below the root. */
+async function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
-    const [mark] = (await control.range({ key: COMPACTION_KEY, serializable: true })).kvs;
-    const previousRevision = mark === undefined ? 0 : compactionTarget(mark.value);
-    if (mark === undefined || previousRevision === 0 || previousRevision >= mark.modRevision) return undefined;
-    const before = await leasesAt(previousRevision);
-    const renewals = (await leasesAt(mark.modRevision)).flatMap(({ key, createRevision, version }) => {
-      const same = before.find((earlier) => earlier.key === key && earlier.createRevision === createRevision);
-      return same === undefined ? [] : version - same.version;
-    });
-    return elapsedFromRenewalsS(renewals);
+    return await reading;
   } catch (error) {
-    // etcd's own auto-compaction has removed the revision, or this user may read only the keys below the root.
     if (error instanceof ApiError) return undefined;
     throw error;
   }

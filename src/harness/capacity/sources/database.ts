@@ -5,12 +5,14 @@ import type { ControlClient } from '../../cluster/control/index.ts';
 import { prefixRange } from '../../cluster/key-ranges.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import { listText } from '../../format/lists.ts';
+import { sum } from '../../stats/index.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from '../estimate/cluster.ts';
-import { measureCompactionS } from './compaction-interval.ts';
+import { isCompactionStopped, observeCompaction } from './compaction-interval.ts';
 import {
   addToSample,
   type FileUsage,
   estimateContents,
+  likelySizeShare,
   type Sample,
   representativeSizes,
   sampleMean,
@@ -18,7 +20,7 @@ import {
 import { Tally } from './contents/tally.ts';
 import { type Observed, type ObservedKind, sampledRateSpread } from './observed.ts';
 import { sharedEtcdWarnings } from './control-planes.ts';
-import { boundSamples } from './sample-bounds.ts';
+import { type BoundedSample, boundSamples } from './sample-bounds.ts';
 import { sampleStore } from './store-sample.ts';
 import { compactedRevision, findStore, OTHER_KIND, inferRetention, resourceRoot, type Store } from './store.ts';
 import { watchWrites } from './watch-writes.ts';
@@ -50,15 +52,15 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
   const samples = boundSamples(await readSamples(control, store, tally, reading.places), inUseBytes);
   const { writes, watchedS, first, revisions } = await countWrites(control, clock, store, tally);
   const kinds = [...new Set([...samples.keys(), ...writes.keys()])].map((name): ObservedKind => {
-    const { count = 0, objects = [], isSizeUnknown } = samples.get(name) ?? {};
+    const { count = 0, objects = [] } = samples.get(name) ?? {};
     const { update = 0, create = 0, bytes = 0 } = writes.get(name) ?? {};
     return {
       name,
       count,
       valueBytes: sampleMean(objects, 'valueBytes') || bytes / (update + create) || undefined,
       writeBytes: bytes / (update + create) || undefined,
-      ...(isSizeUnknown && { isSizeUnknown }),
       lengths: representativeSizes(objects),
+      likelyShare: likelySizeShare(objects),
       // A kubelet updates its node only every few minutes, so a short watch of a small cluster can miss it.
       updatesPerS: name === 'nodes' && update === 0 && isKubernetes ? undefined : update / watchedS,
       createsPerS: create / watchedS,
@@ -66,15 +68,20 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
   });
   const compacted = isKubernetes ? undefined : await compactedRevision(control, root, first);
   const ageS = compacted ? ((first - compacted + 1) * watchedS) / revisions : undefined;
-  const compactEveryS = isKubernetes ? await measureCompactionS(control, root) : undefined;
-  const historyS = isKubernetes ? meanHistoryS(reading.compactEveryS ?? compactEveryS ?? COMPACT_EVERY_S) : ageS;
+  const overwrites = first - sum(kinds, ({ count }) => count);
+  const compaction = isKubernetes ? await observeCompaction(control, root, overwrites) : undefined;
+  const compactEveryS = compaction?.everyS;
+  const isStopped = compaction !== undefined && isCompactionStopped(compaction, reading.compactEveryS);
+  const hasInterval = isKubernetes && (!isStopped || reading.compactEveryS !== undefined);
+  const historyS = hasInterval ? meanHistoryS(reading.compactEveryS ?? compactEveryS ?? COMPACT_EVERY_S) : ageS;
   const { warnings, ...retention } = isKubernetes
     ? { warnings: sharedEtcdWarnings(root, store.otherControlPlanes.length, store.isSearchComplete) }
     : inferRetention(ageS);
   return {
     compactEveryS,
+    ...(isStopped && { isCompactionStopped: true }),
     ...retention,
-    warnings: [...warnings, ...sampleWarnings(kinds)],
+    warnings: [...warnings, ...sampleWarnings(samples)],
     ...(file && { contents: await estimateContents(control, { store, samples, tally, watchedS, historyS }, file) }),
     source: `a sample of etcd’s objects and ${formatSeconds(Number(watchedS.toPrecision(2)))} of observed writes`,
     sizeSpread: 1.2,
@@ -99,11 +106,11 @@ async function readSamples(
   return samples;
 }
 
-function sampleWarnings(kinds: readonly ObservedKind[]): string[] {
-  const names = kinds.filter(({ isSizeUnknown }) => isSizeUnknown).map(({ name }) => name);
+function sampleWarnings(samples: ReadonlyMap<string, BoundedSample>): string[] {
+  const names = [...samples].filter(([, { isSizeUnknown }]) => isSizeUnknown).map(([name]) => name);
   if (names.length === 0) return [];
   return [
-    `The sampled objects of ${listText(names)} are larger than the database allows for all of them, so their size is a guess, and a plan’s memory covers a list of the whole database. For exact sizes, use plan --snapshot FILE.`,
+    `The sampled objects of ${listText(names)} are larger than the database allows for all of them, so their size is a guess. For exact sizes, use plan --snapshot FILE.`,
   ];
 }
 

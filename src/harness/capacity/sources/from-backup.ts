@@ -1,16 +1,17 @@
 /** Reads the objects of a cluster from a backup, or from the database file of a stopped member. */
-import { createRevisionOf, keyOf, valueOf } from '../../../common/api/key-value.ts';
+import { createRevisionOf, versionOf, keyOf, valueOf } from '../../../common/api/key-value.ts';
 import { mainOf } from '../../../common/api/revision-key.ts';
 import type { DiskFile } from '../../../common/base/disk.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { readBolt, type BoltReader } from '../../../common/bolt/reader.ts';
 import { storedRevisions } from '../../../common/bolt/revisions.ts';
-import { storedAlarms } from '../../backup/for-workload.ts';
+import { readClusterVersion, storedAlarms } from '../../backup/for-workload.ts';
 import { COMPACTION_KEY, inferKubernetesPrefix } from '../../cluster/key-prefix.ts';
 import { isBuiltInResource } from '../../cluster/resources.ts';
 import { formatSeconds } from '../../format/figures.ts';
+import { sum } from '../../stats/index.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from '../estimate/cluster.ts';
-import { compactionTarget, MASTERLEASES, elapsedFromRenewalsS } from './compaction-interval.ts';
+import { isCompactionStopped, compactionTarget, MASTERLEASES, elapsedFromRenewalsS } from './compaction-interval.ts';
 import { ControlPlaneTally, sharedEtcdWarnings } from './control-planes.ts';
 import { summarizeContents } from './contents/summary.ts';
 import { Tally } from './contents/tally.ts';
@@ -76,6 +77,9 @@ export async function observeBackup(
   const recent = new Map<string, typeof NO_WRITES>();
   const renewals = new Map<string, number>();
   let measuredEveryS: number | undefined;
+  let markRevision = 0;
+  /** By masterlease, since the last write of the compaction's mark. */
+  const idleRenewals = new Map<string, number>();
   let hasPrefix = keyPrefix === undefined;
   let revisionsRead = 0;
   let readBytes = 0;
@@ -89,6 +93,14 @@ export async function observeBackup(
     hasPrefix ||= key.startsWith(keyPrefix!);
     const kind = tally.add(key, value);
     if (kind === OTHER_KIND && store.isKubernetes) otherControlPlanes.add(key, value);
+    if (key === COMPACTION_KEY) {
+      markRevision = main;
+      idleRenewals.clear();
+    }
+    if (kind === MASTERLEASES && value !== undefined) {
+      const counted = (idleRenewals.get(key) ?? 0) + 1;
+      idleRenewals.set(key, createRevisionOf(kv) > markRevision ? Math.max(counted, versionOf(kv)) : counted);
+    }
     if (value === undefined || main <= compactedAt) continue;
     if (kind === MASTERLEASES) renewals.set(key, (renewals.get(key) ?? 0) + 1);
     if (key === COMPACTION_KEY && compactionTarget(value) === compactedAt)
@@ -100,8 +112,19 @@ export async function observeBackup(
   if (!hasPrefix) throw new OperationError(`the backup has no keys under ${keyPrefix}: check --etcd-prefix`);
   const { isKubernetes } = store;
   const { retention, warnings } = inferRetention(compactedAt === 0 ? undefined : Infinity);
-  // The age of the history is known only if kube-apiserver compacts it.
-  const hasHistory = isKubernetes && compactedAt > 0;
+  const overwrites = revisionsRead - sum([...tally.kinds.values()], ({ count }) => count);
+  const isStopped =
+    isKubernetes &&
+    isCompactionStopped(
+      {
+        everyS: measuredEveryS,
+        idleS: idleRenewals.size > 0 ? (elapsedFromRenewalsS([...idleRenewals.values()]) ?? 0) : undefined,
+        uncompactedRevisions: compactedAt === 0 && markRevision === 0 ? overwrites : 0,
+      },
+      statedEveryS,
+    );
+  // Before the first compaction, the history of a young cluster is mostly its setup.
+  const hasHistory = isKubernetes && (compactedAt > 0 || (isStopped && renewals.size > 0));
   const measuredS = hasHistory ? elapsedFromRenewalsS([...renewals.values()]) : undefined;
   const compactEveryS = statedEveryS ?? COMPACT_EVERY_S;
   const historyS = hasHistory ? (measuredS ?? meanHistoryS(compactEveryS)) : undefined;
@@ -115,7 +138,9 @@ export async function observeBackup(
       : { retention, warnings: [...warnings, NO_RATES] }),
     source: historyS ? `an etcd backup with ${span} of write history` : 'an etcd backup',
     present: { fileBytes, inUseBytes, alarms: storedAlarms(bolt) },
+    version: readClusterVersion(bolt),
     compactEveryS: measuredEveryS,
+    ...(isStopped && { isCompactionStopped: true }),
     sizeSpread: 1.05,
     rateSpread: Math.max(RATE_SPREAD, sampledRateSpread(historyS ?? Infinity)),
     ...(isAgeAssumed && { ratesOrigin: 'assumed', rateSpread: UNKNOWN_AGE_RATE_SPREAD, rateWarnings: [UNKNOWN_AGE] }),

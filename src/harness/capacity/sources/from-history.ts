@@ -4,6 +4,7 @@ import type { History } from '../../cluster/metrics/history.ts';
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
 import { heapFromMetrics } from '../../cluster/running/databases.ts';
 import { countVoters, withEarlierReading } from '../../judge/cluster.ts';
+import { compactionAge } from '../../judge/compaction-age.ts';
 import { currentDatabase } from '../../judge/current-database.ts';
 import type { CurrentDatabase } from '../../judge/sizing.ts';
 import { formatSeconds } from '../../format/figures.ts';
@@ -11,6 +12,7 @@ import { largest, sum } from '../../stats/index.ts';
 import { EVENTS } from '../estimate/cluster.ts';
 import { type KnownRates, type Requests, scaleRequests } from '../estimate/requests.ts';
 import type { MemberState } from '../../results/run/index.ts';
+import { type CompactionEvidence, isCompactionStopped } from './compaction-interval.ts';
 import { membersFromHistory, recentMembers } from './history-members.ts';
 import type { Observed, ObservedKind } from './observed.ts';
 
@@ -29,6 +31,7 @@ export interface Trend {
   /** Undefined if the history is too short. */
   readonly growthPerMonth: number | undefined;
   readonly heap: NonNullable<Observed['heap']>;
+  readonly compaction: CompactionEvidence;
   readonly keys: number | undefined;
   readonly bytesPerWrite: number | undefined;
   readonly warnings: readonly string[];
@@ -58,12 +61,35 @@ export function computeTrend(history: History): Trend {
     requests: measureRequests(steps, Math.max(1, countVoters(states))),
     growthPerMonth,
     heap: { latestBytes: largestHeapBytes(latest), peakBytes: largestHeapBytes(readings.map(({ values }) => values)) },
+    compaction: observeCompactions(history, latest, endMs),
     keys: Math.max(...latest.map(({ keys = 0 }) => keys)) || undefined,
     bytesPerWrite: total('bytes') / Math.max(1, total('writes')) || undefined,
     warnings: [
       ...warnings.map((text) => `Prometheus warning: ${text}`),
       ...(growthPerMonth === undefined ? [tooShort] : []),
     ],
+  };
+}
+
+/** Source: etcd's periodic auto-compaction runs at least once an hour. */
+const MAX_AUTO_COMPACTION_S = 3_600;
+
+/** A history that shows only one compaction may be of an etcd that compacts hourly. */
+function observeCompactions(
+  { members }: History,
+  latest: readonly Reading['values'][],
+  endMs: number,
+): CompactionEvidence {
+  const age = compactionAge(latest, endMs);
+  const lastGapsS = members.flatMap(({ readings }) => {
+    const times = [...new Set(readings.flatMap(({ values }) => values.compactedAtS || []))];
+    return times.length > 1 ? times.at(-1)! - times.at(-2)! : [];
+  });
+  const everyS = Math.min(MAX_AUTO_COMPACTION_S, ...lastGapsS);
+  return {
+    everyS: age?.wasCompacted || lastGapsS.length > 0 ? everyS : undefined,
+    idleS: age?.ageS,
+    uncompactedRevisions: 0,
   };
 }
 
@@ -136,7 +162,12 @@ function fitMonthlyGrowth(readings: readonly Reading[], endMs: number): number |
 }
 
 /** etcd's metrics have no resource types. If another source supplies them, its rates are scaled to match the measured total. */
-export function withTrend(observed: Observed | undefined, trend: Trend, givenQuotaBytes?: number): Observed {
+export function withTrend(
+  observed: Observed | undefined,
+  trend: Trend,
+  givenQuotaBytes?: number,
+  statedEveryS?: number,
+): Observed {
   const { source, writesPerS } = trend;
   const known = observed?.kinds ?? [];
   const hasRates = known.some(({ updatesPerS, createsPerS }) => Boolean(updatesPerS) || Boolean(createsPerS));
@@ -154,6 +185,7 @@ export function withTrend(observed: Observed | undefined, trend: Trend, givenQuo
   );
   const scaled = (perS: number | undefined): number | undefined => perS && (perS * writesPerS) / seenPerS;
   const latestBytes = Math.max(observed?.heap?.latestBytes ?? 0, trend.heap.latestBytes);
+  const isIdle = writesPerS > 0 && isCompactionStopped(trend.compaction, statedEveryS ?? observed?.compactEveryS);
   const totalWeight = sum(kinds, ({ count }) => 1 + count);
   return {
     source: observed === undefined ? source : `${observed.source}, and ${source}`,
@@ -170,7 +202,10 @@ export function withTrend(observed: Observed | undefined, trend: Trend, givenQuo
     burstFactor: trend.peakWritesPerS / writesPerS || 1,
     warnings: [...(observed?.warnings ?? []), ...trend.warnings],
     contents: observed?.contents,
+    hasAllTypes: observed?.hasAllTypes,
+    countedS: trend.compaction.idleS === undefined ? observed?.countedS : undefined,
     compactEveryS: observed?.compactEveryS,
+    isCompactionStopped: observed?.isCompactionStopped ?? (observed?.retention === undefined && isIdle),
     settings: observed?.settings,
     ...(observed?.retention && { retention: observed.retention }),
   };
@@ -198,7 +233,7 @@ function combineDatabases(
   return {
     ...present,
     fileBytes: Math.max(present.fileBytes ?? 0, seen?.fileBytes ?? 0),
-    inUseBytes: seen?.inUseBytes ?? present.inUseBytes,
+    inUseBytes: Math.max(present.inUseBytes ?? 0, seen?.inUseBytes ?? 0) || undefined,
     alarms: seen?.alarms?.length ? seen.alarms : (present.alarms ?? seen?.alarms),
   };
 }

@@ -22,7 +22,7 @@ import { COMPACT_EVERY_S, EVENTS, NODE_LEASES } from '../estimate/cluster.ts';
 import type { Input } from '../estimate/estimate.ts';
 import { type Observed, sampledRateSpread } from './observed.ts';
 import { deriveRequests, describeRange, type StoredObject } from './profile-requests.ts';
-import { isBuiltInResource, resourceFromPath } from '../../cluster/resources.ts';
+import { isCustomResource, isBuiltInResource, resourceFromPath } from '../../cluster/resources.ts';
 import { UNSEEN_RETENTION } from './store.ts';
 
 /** The number of object sizes to sample for the mean. */
@@ -125,7 +125,7 @@ function sizeParameterFor(resource: string): string {
 
 /** The name of a custom resource includes its API group. */
 export function isKubernetesResource(name: string): boolean {
-  return isBuiltInResource(name) || name === 'secrets' || name === NODE_LEASES || name.includes('.');
+  return isBuiltInResource(name) || name === 'secrets' || name === NODE_LEASES || isCustomResource(name);
 }
 
 /** Whether the profile models Kubernetes. Plain key-value and `lease` sources model other applications, regardless of their key names. */

@@ -3,7 +3,7 @@ import { currentDatabase } from '../../judge/current-database.ts';
 import { runMembers } from '../../judge/run/members.ts';
 import { combineSizings, testedQuota } from '../../judge/sizing.ts';
 import { isMeasured, type Facts, type LoadObjects, type Run, type Sizing } from '../../results/run/index.ts';
-import { type Cluster } from '../estimate/cluster.ts';
+import type { Cluster, UnexplainedSpace } from '../estimate/cluster.ts';
 import { measured } from '../estimate/estimate.ts';
 import { observedLoad } from './from-profile.ts';
 import { databaseSize, computeOverhead } from '../estimate/needs.ts';
@@ -52,8 +52,8 @@ export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCo
 }
 
 /** A run does not look into the data that was there before it. */
-function existingData(bytes: number): NonNullable<Cluster['unexplained']> {
-  return { bytes, nodeBytes: 0, nodeFactor: 1 };
+function existingData(bytes: number): UnexplainedSpace {
+  return { bytes, nodeBytes: 0, nodeFactor: 1, unseenBytes: bytes };
 }
 
 /** A compaction that the run did not cause shows that a client compacts the target. */

@@ -1,4 +1,5 @@
 /** Builds a cluster model from observations of kube-apiserver metrics, a running etcd, or a backup. */
+import { isCustomResource } from '../../cluster/resources.ts';
 import { sum } from '../../stats/index.ts';
 import type { AssumedInput } from './assumed-parameters.ts';
 import { assumed, type Figure, type Input, measured, type Origin } from '../estimate/estimate.ts';
@@ -19,7 +20,7 @@ import type { Settings } from '../../results/run/index.ts';
 import type { Compaction } from '../../results/current-state.ts';
 import { parseAutoCompaction, NO_COMPACTION, maxHistoryS } from '../../judge/plan/compaction.ts';
 
-export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most' | 'requests' | 'isSizeUnknown'> {
+export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most' | 'requests' | 'likelyShare'> {
   /** Inferred from the name by default. */
   readonly growsWith?: ObjectKind['growsWith'] | undefined;
   /** The resource, as kubectl names it. */
@@ -45,7 +46,7 @@ export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most' | '
 
 export interface Observed extends Pick<
   Cluster,
-  'present' | 'burstFactor' | 'warnings' | 'inputs' | 'contents' | 'jobs' | 'leftOut' | 'eventTtlS' | 'heap'
+  'present' | 'burstFactor' | 'warnings' | 'inputs' | 'contents' | 'jobs' | 'leftOut' | 'eventTtlS' | 'heap' | 'version'
 > {
   /** kube-apiserver's resident memory. */
   readonly apiserverBytes?: number | undefined;
@@ -55,6 +56,12 @@ export interface Observed extends Pick<
   readonly ratesOrigin?: Origin | undefined;
   /** kube-apiserver's compaction interval, if it was measured. */
   readonly compactEveryS?: number | undefined;
+  /** `kinds` has all objects that clients can list, rather than a sample or a model of them. */
+  readonly hasAllTypes?: boolean | undefined;
+  /** How long the source has counted writes, if it cannot see compactions. */
+  readonly countedS?: number | undefined;
+  /** kube-apiserver was seen not to compact. */
+  readonly isCompactionStopped?: boolean | undefined;
   readonly kinds: readonly ObservedKind[];
   /** Set if `kinds` is a workload on top of a typical cluster of this size. */
   readonly usualCluster?: Pick<Cluster, 'nodes' | 'pods'> | undefined;
@@ -82,15 +89,22 @@ type KnownCompaction = Pick<Cluster, 'compaction' | 'otherCompaction' | 'compact
 
 /** What the user has stated takes precedence over etcd's flags, and those over an observed compaction. */
 export function resolveCompaction(
-  { retention, compactEveryS, settings = {} }: Pick<Observed, 'retention' | 'compactEveryS' | 'settings'>,
+  {
+    retention,
+    compactEveryS,
+    isCompactionStopped,
+    settings = {},
+  }: Pick<Observed, 'retention' | 'compactEveryS' | 'isCompactionStopped' | 'settings'>,
   stated: StatedCompaction = {},
 ): KnownCompaction {
   const flags = parseAutoCompaction(settings);
   const auto = stated.auto ?? (flags?.mode === 'none' ? undefined : flags);
   const ownOrigin = stated.auto ? 'given' : 'measured';
   if (retention === undefined) {
-    const everyS = stated.everyS ?? compactEveryS ?? COMPACT_EVERY_S;
-    if (everyS === 0) return { compaction: auto ?? NO_COMPACTION, compactionOrigin: auto ? ownOrigin : 'given' };
+    const everyS = stated.everyS ?? (isCompactionStopped ? 0 : (compactEveryS ?? COMPACT_EVERY_S));
+    // A remote etcd does not show its own auto-compaction.
+    const noneOrigin = stated.everyS === 0 ? 'given' : 'assumed';
+    if (everyS === 0) return { compaction: auto ?? NO_COMPACTION, compactionOrigin: auto ? ownOrigin : noneOrigin };
     const interval = { mode: 'interval', everyS } as const;
     // If both compact, the shorter history applies.
     if (auto?.mode === 'periodic' && auto.retentionS < everyS)
@@ -192,12 +206,19 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
     present,
     fileBytes,
     measured: fileBytes
-      ? { fileBytes, inUseBytes: inUseBytes || undefined, hasSizes, isFilling: observed.retention?.isSeen === false }
+      ? {
+          fileBytes,
+          inUseBytes: inUseBytes || undefined,
+          hasSizes,
+          hasAllTypes: hasSizes && observed.hasAllTypes,
+          countedS: observed.countedS,
+          isFilling: observed.retention?.isSeen === false,
+        }
       : undefined,
     ...(observed.settings && { settings: observed.settings }),
     heap: observed.heap,
     burstFactor,
-    warnings: [...warnings, ...rateWarnings],
+    warnings: [...compactionWarnings(observed, settings.compaction), ...warnings, ...rateWarnings],
     hasKubernetes: observed.retention === undefined,
     inputs,
     ratesOrigin,
@@ -225,8 +246,8 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
         most,
         count: withAssumed('count', () => count),
         valueBytes: (read) => bytes.value * (read(varied) / varied.value),
-        isSizeUnknown: kind.isSizeUnknown,
         sizeSigma,
+        likelyShare: kind.likelyShare,
         ...(kind.keyBytes !== undefined && { keyBytes: kind.keyBytes }),
         keptShare,
         revokedShare: kind.revokedShare,
@@ -239,6 +260,14 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
     }),
   };
   return observed.usualCluster ? addToTypicalCluster(cluster, observed.usualCluster) : withJobsMix(cluster);
+}
+
+function compactionWarnings({ isCompactionStopped, retention }: Observed, { mode }: Compaction): string[] {
+  const hasOwnCompaction = mode !== 'none' && mode !== 'interval';
+  if (!isCompactionStopped || hasOwnCompaction || retention !== undefined) return [];
+  return [
+    'No kube-apiserver is compacting this etcd, so check its --etcd-compaction-interval. If etcd compacts its own history, plan with its --auto-compaction-retention.',
+  ];
 }
 
 function writesOf({ updatesPerS = 0, createsPerS = 0 }: ObservedKind): number {
@@ -263,7 +292,7 @@ function sizeFigure(
     return { ...measured(what, valueBytes, source, own ?? sizeSpread), origin };
   return assumed(
     what,
-    TYPICAL_BYTES[name] ?? (name.includes('.') ? CUSTOM_RESOURCE_BYTES : OTHER_BYTES),
+    TYPICAL_BYTES[name] ?? (isCustomResource(name) ? CUSTOM_RESOURCE_BYTES : OTHER_BYTES),
     'typical size',
   );
 }

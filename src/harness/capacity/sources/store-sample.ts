@@ -51,7 +51,12 @@ export async function sampleStore(
     const { objects, loadedBytes } = await sampleKeys(control, ranges, { positions, maxBytes });
     bytesLeft -= loadedBytes;
     const count = Math.round(scale * sum(ranges, (range) => range.count));
-    sampled.push({ name, count, objects: objects.map(({ kv, weight }) => ({ kv, weight: scale * weight })) });
+    const scaled = objects.map(({ kv, weight, lowWeight }) => ({
+      kv,
+      weight: scale * weight,
+      lowWeight: scale * lowWeight,
+    }));
+    sampled.push({ name, count, objects: scaled });
   }
   return sampled;
 }

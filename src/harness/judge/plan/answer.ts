@@ -53,7 +53,13 @@ export type Step =
       }
     >
   | Ruling<
-      'shrink-file' | 'measure-control-plane' | 'check-durability' | 'repeat-search' | 'test-load' | 'split-cluster'
+      | 'shrink-file'
+      | 'measure-contents'
+      | 'measure-control-plane'
+      | 'check-durability'
+      | 'repeat-search'
+      | 'test-load'
+      | 'split-cluster'
     >
   | Ruling<
       'smaller-lists',
@@ -69,7 +75,17 @@ export type Assumption = { readonly isDeciding?: boolean | undefined } & (
   | Ruling<'volume-size', { needed: number; product: string | undefined }>
   | Ruling<'drive-class', { title: string }>
   | Ruling<'quota', { measured: number; members: readonly string[] }>
-  | Ruling<'job-duration' | 'controller-rate' | 'keep-finished' | 'pods' | 'growth', { measured: number }>
+  | Ruling<
+      | 'job-duration'
+      | 'controller-rate'
+      | 'keep-finished'
+      | 'pods'
+      | 'growth'
+      | 'unlisted-data'
+      | 'compaction'
+      | 'snapshot-count',
+      { measured: number }
+    >
   | Ruling<'no-custom-resources', { hasOthers: boolean; isManaged: boolean }>
   | Ruling<'published-sizing', { name: string; nodes: number }>
   | Ruling<'unscaled-kinds', { kinds: readonly string[] }>
@@ -84,7 +100,7 @@ export type Assumption = { readonly isDeciding?: boolean | undefined } & (
       | 'alarm'
       | 'no-burst-credits'
       | 'etcd-version'
-      | 'unlisted-data'
+      | 'no-auto-compaction'
     >
 );
 

@@ -6,8 +6,14 @@ import type { CpuUse } from './cpu.ts';
 import type { DiskLoad, WriteLoad } from './load.ts';
 
 export interface MemoryUse extends Readonly<Record<'usedBytes' | 'databaseBytes' | 'liveBytes' | 'listBytes', number>> {
-  /** `usedBytes` plus what a running etcd uses beyond its estimate, as last observed and at its observed peak. */
-  readonly observed?: Readonly<Record<'usedBytes' | 'peakBytes', number>> | undefined;
+  /** `listBytes` if all data that may be unseen objects belongs to the largest list. */
+  readonly worstListBytes: number;
+  /** What the Raft log adds if that data is the history of rewritten objects instead. */
+  readonly unseenLogBytes: number;
+  /** The part of `usedBytes` that the recommended snapshot count would free. */
+  readonly longLogBytes: number;
+  /** What a running etcd uses beyond `usedBytes`, as last observed and at its observed peak. */
+  readonly excess?: Readonly<Record<'latestBytes' | 'peakBytes', number>> | undefined;
 }
 
 /** What a cluster of one size asks of a member. A search needs only some of the figures, so each is computed on demand. */

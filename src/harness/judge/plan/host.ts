@@ -86,8 +86,8 @@ export function memoryGauge(hostBytes: number, sharing: Sharing | undefined): Ga
   const minimum = (use: Use): number => {
     // The assumed system memory alone must not fail a host.
     const otherBytes = Math.max(sharedMemory(use, sharing).minBytes, Math.min(SYSTEM_BYTES, hostBytes / 2));
-    const { usedBytes, observed } = use.memory();
-    return Math.max(usedBytes, observed?.usedBytes ?? 0) + otherBytes;
+    const { usedBytes, excess } = use.memory();
+    return usedBytes + (excess?.latestBytes ?? 0) + otherBytes;
   };
   const state = (use: Use): State => {
     if (hostBytes < minimum(use)) return 'short';

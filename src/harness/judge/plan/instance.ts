@@ -28,29 +28,38 @@ export function cpusFor({ usedCpus, targetCpus }: CpuUse, hostBytes: number): { 
 const PEAK_FACTOR = 2.6;
 /**
  * Two clients list at once, and etcd holds each response both decoded and encoded. Go's garbage collector lets the heap grow to twice
- * that before it runs (GOGC=100).
+ * that before it runs (GOGC=100), and its allocator rounds a size up by as much as a quarter, just above 32 KiB.
  */
-const LIST_COPIES = 8;
+const LIST_COPIES = 10;
 /** Assumed: memory for the operating system. */
 export const SYSTEM_BYTES = GIB;
 
-/** Peak memory of a member. `usedBytes` includes the memory-mapped database, which has no peaks. */
-export function peakMemoryBytes(usedBytes: number, databaseBytes: number, listBytes: number): number {
-  const peakBytes = usedBytes + (PEAK_FACTOR - 1) * Math.max(0, usedBytes - databaseBytes);
+type Usage = Pick<MemoryUse, 'usedBytes' | 'databaseBytes'> & Partial<MemoryUse>;
+
+/**
+ * Peak memory of a member. `usedBytes` includes the memory-mapped database and a long Raft log, which slow watchers do not enlarge. The
+ * latest excess may be in use while clients list, but an earlier peak has its own lists in it.
+ */
+export function peakMemoryBytes({ usedBytes, databaseBytes, longLogBytes = 0, listBytes = 0, excess }: Usage): number {
+  const watchBytes = (PEAK_FACTOR - 1) * Math.max(0, usedBytes - longLogBytes - databaseBytes);
   // A member serves no lists during a defragmentation, so only the larger of the two counts.
-  return peakBytes + Math.max(LIST_COPIES * listBytes, databaseBytes);
+  const marginBytes = watchBytes + Math.max(LIST_COPIES * listBytes, databaseBytes);
+  return usedBytes + Math.max(marginBytes + (excess?.latestBytes ?? 0), excess?.peakBytes ?? 0);
 }
 
-/** The memory to reserve for etcd: its peak, rounded up. `usedBytes` includes the memory-mapped database. */
-export function memoryToReserve({
-  usedBytes,
-  databaseBytes,
-  listBytes = 0,
-  observed,
-}: Pick<MemoryUse, 'usedBytes' | 'databaseBytes'> & Partial<MemoryUse>): number {
-  const peakBytes = Math.max(peakMemoryBytes(usedBytes, databaseBytes, listBytes), observed?.peakBytes ?? 0);
+/** The memory to reserve for etcd: its peak, rounded up. */
+export function memoryToReserve(usage: Usage): number {
+  const peakBytes = peakMemoryBytes(usage);
   const stepBytes = peakBytes < GIB ? 2 ** 27 : 2 ** 29;
   return stepBytes * Math.ceil(peakBytes / stepBytes);
+}
+
+/** The data that a plan has not seen is either objects or their history, whichever takes more memory. */
+export function withUnseenData(memory: MemoryUse): MemoryUse {
+  const { usedBytes, longLogBytes, unseenLogBytes } = memory;
+  const listed = { ...memory, listBytes: memory.worstListBytes };
+  const logged = { ...memory, usedBytes: usedBytes + unseenLogBytes, longLogBytes: longLogBytes + unseenLogBytes };
+  return peakMemoryBytes(logged) > peakMemoryBytes(listed) ? logged : listed;
 }
 
 /** Instance sizes are powers of two. */

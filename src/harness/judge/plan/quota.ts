@@ -71,8 +71,8 @@ export function needsAtMostRaise(evidence: QuotaEvidence): boolean {
 
 /** Whether an assumed input decides if the database fits. */
 export function restsOnAssumption(evidence: QuotaEvidence): boolean {
-  const { recovery, restsOnSizes, isMeasured } = evidence;
-  return isUncertain(evidence) && (recovery === undefined || restsOnSizes || !isMeasured);
+  const { recovery, restsOnSizes, isMeasured, today } = evidence;
+  return isUncertain(evidence) && (recovery?.day !== today || restsOnSizes || !isMeasured);
 }
 
 /** How the expected size compares with the user's quota, within the horizon. */

@@ -34,3 +34,9 @@ export function reasonList(reasons: readonly { readonly verdict: Mark; readonly 
 export function midSentence(name: string): string {
   return name.replace(/^([A-Z](?=[a-z])|A(?= ))/, (letter) => letter.toLowerCase());
 }
+
+/** `2 to 4 GiB`. A unit that both ends share is written once. */
+export function rangeText(low: string, high: string): string {
+  const unit = /\s\S+$/.exec(high)?.[0] ?? '';
+  return low === high ? low : `${unit && low.endsWith(unit) ? low.slice(0, -unit.length) : low} to ${high}`;
+}

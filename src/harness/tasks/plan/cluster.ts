@@ -68,10 +68,13 @@ export async function describeCluster(
   }
   // etcd's metrics do not show whether it serves Kubernetes, but its own auto-compaction suggests that it does not.
   const withoutApiserver = seen === undefined && stated.auto && { retention: UNSEEN_RETENTION };
-  const observed = { ...(trend === undefined ? seen! : withTrend(seen, trend, args.quota)), ...withoutApiserver };
+  const observed = {
+    ...(trend === undefined ? seen! : withTrend(seen, trend, args.quota, stated.everyS)),
+    ...withoutApiserver,
+  };
   const { members: listed = [] } = observed.present ?? {};
   const members = Math.max(countVoters(listed), listed.length === 0 || seen?.mayLackMembers ? DEFAULT_MEMBERS : 0);
-  const version = oldestVersion(listed);
+  const version = oldestVersion(listed) ?? seen?.version;
   return {
     source: `From ${observed.source}`,
     cluster: {

@@ -45,7 +45,8 @@ it.each<[Partial<QuotaEvidence>, string, string, ('passes' | 'assumes')?]>([
   [DUE, 'outgrows', 'tight', 'passes'],
   [due('fewer-objects'), 'outgrows', 'tight'],
   [{ ...DUE, ...WIDE }, 'outgrows', 'tight', 'assumes'],
-  [{ ...DUE, ...WIDE, isMeasured: true }, 'outgrows', 'tight'],
+  [{ ...DUE, ...WIDE, isMeasured: true }, 'outgrows', 'tight', 'assumes'],
+  [{ ...NOW, ...WIDE, isMeasured: true }, 'outgrows', 'tight'],
   [{ ...DUE, restsOnSizes: true, isMeasured: true }, 'outgrows', 'tight', 'assumes'],
 ])(
   'forecasts whether the database fits its quota: %j gives %s, and the row is %s',

@@ -19,12 +19,19 @@ const MIN_EXPLAINED_SHARE = 0.25;
 /** The sampled objects of one resource type. */
 export interface Sample {
   count: number;
-  readonly objects: Record<'weight' | 'keyBytes' | 'valueBytes' | 'encrypted', number>[];
+  readonly objects: Record<'weight' | 'lowWeight' | 'keyBytes' | 'valueBytes' | 'encrypted', number>[];
   hasNamespaces: boolean;
 }
 
 export function sampleMean(objects: Sample['objects'], figure: keyof Sample['objects'][number]): number {
   return sum(objects, (object) => object.weight * object[figure]) / (sum(objects, ({ weight }) => weight) || 1);
+}
+
+/** The share of the mean size that does not rest on a single directory of large objects. */
+export function likelySizeShare(objects: Sample['objects']): number {
+  const meanBytes = sampleMean(objects, 'valueBytes');
+  const usual = objects.map((object) => ({ ...object, weight: object.lowWeight }));
+  return meanBytes > 0 ? sampleMean(usual, 'valueBytes') / meanBytes : 1;
 }
 
 function sampleTotal(sample: Sample | undefined, figure: 'keyBytes' | 'valueBytes' | 'encrypted'): number {
@@ -44,7 +51,7 @@ export function representativeSizes(objects: Sample['objects']): number[] {
 /** Sampled objects determine the writer only if the watch sees no writes of that type. */
 export function addToSample(
   sample: Sample,
-  { kv, weight }: WeightedObject,
+  { kv, weight, lowWeight }: WeightedObject,
   store: Store,
   tally: Tally,
   kind: string,
@@ -52,6 +59,7 @@ export function addToSample(
   const { key, value } = kv;
   sample.objects.push({
     weight,
+    lowWeight,
     keyBytes: key.length,
     valueBytes: value.length,
     encrypted: Number(isEncrypted(value)),

@@ -1,4 +1,5 @@
 /** Checks of the database's size and contents. */
+import { compactionAge } from '../../compaction-age.ts';
 import { isNearQuota } from '../../sizing.ts';
 import { quotaShare } from '../context.ts';
 import { unequalQuotas, type UnequalQuotas } from '../causes/quota.ts';
@@ -71,13 +72,8 @@ export const compaction: CheckRule<'compaction', { measured: number; wasCompacte
   id: 'compaction',
   limit: 'compactionAge',
   check({ last, facts }, limit) {
-    const times = last.flatMap(({ compactedAtS }) => compactedAtS ?? []);
-    if (times.length === 0 || facts.kinds === undefined) return undefined;
-    const newest = Math.max(...times);
-    const sinceS = newest > 0 ? newest : Math.min(...last.flatMap(({ startedAtS }) => startedAtS ?? []));
-    if (sinceS === Infinity) return undefined;
-    const ageS = Math.max(0, facts.atMs / 1_000 - sinceS);
-    return { ...passesIf(ageS <= limit), measured: ageS, needed: limit, wasCompacted: newest > 0 };
+    const age = facts.kinds && compactionAge(last, facts.atMs);
+    return age && { ...passesIf(age.ageS <= limit), measured: age.ageS, needed: limit, wasCompacted: age.wasCompacted };
   },
 };
 

@@ -38,10 +38,11 @@ import { coversDisk, isOrder } from './coverage.ts';
 import { planHeadline } from './headline.ts';
 import { briefLeadText, leadText, orderDetailsText } from './lead.ts';
 import { worstState } from '../../../judge/plan/answer.ts';
-import { notCheckedFact } from './host.ts';
+import { databaseRoomBytes, keepsLongLog, notCheckedFact } from './host.ts';
 import { dueDay } from './needs.ts';
 import { isOrderInHeadline } from './order.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
+import { firstCheckText } from './quota-notes.ts';
 import { nextStep, workloadsFact } from './requirements.ts';
 import { actionText, columnTitles, rowCells, STATES } from './rows.ts';
 import { summarySettings } from './settings.ts';
@@ -87,7 +88,9 @@ function laterShortageText(plan: AnsweredPlan): string | false {
 function tunedText({ answer: { rows, actions } }: AnsweredPlan, isSummary: boolean): string | false {
   const step = actions.find(({ id, resource }) => id === 'snapshot-count' && resource !== 'quotaBytes');
   const row = rows.find(({ resource }) => resource === step?.resource);
-  if (row === undefined || row.state === 'fits' || row.needsOnlySetting || row.todayAfterSteps) return false;
+  if (row === undefined || row.state === 'fits' || row.todayAfterSteps) return false;
+  if (row.needsOnlySetting)
+    return !isSummary && 'The needs in the table are those before the lower snapshot count, which is enough.';
   const isStepEarlier = step!.day.slice(0, 7) < dueDay(row).slice(0, 7);
   return (!isSummary || isStepEarlier) && 'The needs in the table assume the lower snapshot count.';
 }
@@ -97,6 +100,10 @@ function unfreedText({ outlook, answer }: AnsweredPlan, isSummary: boolean): str
     return 'The quota’s row and today’s memory show the need without the steps, and the rest assumes them.';
   const frees = outlook.steps.some(({ savesBytes }) => savesBytes > 0) && answer.rows[0]!.atHorizon !== null;
   return frees && !isSummary && 'The quota’s row shows the need without the steps, and the other rows assume them.';
+}
+
+export function toDoTitle(plan: AnsweredPlan): string {
+  return firstCheckText(plan) ? 'To do, after a check of the cluster’s own data' : 'To do';
 }
 
 export function actionsSection(plan: AnsweredPlan, title: string, hasCommands: boolean, isSummary = false): Blocks {
@@ -148,9 +155,11 @@ export function hostFact(plan: AnsweredPlan): Fact {
   return ['Order', orderDetailsText(plan, isOrderInHeadline(plan)) || undefined];
 }
 
-function memoryFact({ answer }: AnsweredPlan): Fact {
-  const roomText = (bytes: number): string => `Today, the host has room for a database of ${formatBytes(bytes)}.`;
-  return ['Memory', ifKnown(answer.memoryLimitDatabaseBytes, roomText)];
+function memoryFact(plan: AnsweredPlan): Fact {
+  const more = keepsLongLog(plan) ? ', or more with the snapshot count of etcd 3.6' : '';
+  const roomText = (bytes: number): string =>
+    `Today, the host has room for a database of ${formatBytes(bytes)}${more}.`;
+  return ['Memory', ifKnown(databaseRoomBytes(plan), roomText)];
 }
 
 /** One screen of a terminal, and room for a table of disks. */
@@ -169,12 +178,14 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
           about: clusterLine(plan),
           comparison: rowsTable(plan),
         }),
-    actionsSection(plan, 'To do', true, true),
+    actionsSection(plan, toDoTitle(plan), true, true),
     hasChoice && !asksWhichDisk(plan) && table(comparisonTable(plan, disks, true)),
   ];
   const io2: Fact = ['Disk type', hasChoice ? io2Text(plan) : undefined];
-  const caveats = [notCheckedFact(plan), probeFact(plan)];
+  const caveats = [probeFact(plan)];
   const main = [io2, workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
+  // The headline has the same needs, without their flags.
+  const briefMain = main.filter(([name]) => name !== 'Not checked');
   const settings = plan.managed ? [] : [...summarySettings(plan), memoryFact(plan)];
   const whole = essentials(leadText(plan));
   const { assumptions } = plan.answer;
@@ -194,9 +205,9 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
     build([...main, fileFact(plan), ...settings], assumptions, nextStep(plan)),
     build([...main, ...settings], assumptions, nextStep(plan)),
     build([...main, ...settings], assumptions, undefined),
-    build([...main, ...settings], first(3), more),
-    build([...main, ...timeouts], first(3), more),
-    build(main, first(3), more),
+    build([...briefMain, ...settings], first(3), more),
+    build([...briefMain, ...timeouts], first(3), more),
+    build(briefMain, first(3), more),
     build(caveats, first(2), more),
     build(caveats, first(0), more),
     build(caveats, first(0), more, brief),

@@ -1,14 +1,16 @@
 /** The sentences that end a plan's headline: what its answer assumes, and what was not checked. */
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { findInstanceType } from '../../../../common/disk-models/instance-types.ts';
-import { formatBytes, formatPercent, formatSeconds } from '../../../format/figures.ts';
+import { formatBytes, formatMonth, formatPercent, formatSeconds } from '../../../format/figures.ts';
 import { shownDisk } from '../../../judge/plan/chosen.ts';
 import type { Answer } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { midSentence } from '../phrases.ts';
-import { hasAssumption, isOrder } from './coverage.ts';
+import { findUnchecked, hasAssumption, hasPurchase, isOrder } from './coverage.ts';
+import { growthFactor } from './growth.ts';
 import { isGuessInHeadline } from './guess.ts';
+import { uncheckedNeeds } from './host.ts';
 
 /** Assumed: a reader who expects the whole database to scale is misled from this share on. */
 const MIN_UNSCALED_SHARE = 0.25;
@@ -24,11 +26,16 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
     const { guess } = plan.answer;
     return guess?.input === 'job-duration' ? `jobs of ${formatSeconds(guess.assumed)}` : `that ${text}`;
   },
-  'keep-finished': ({ jobs }) => jobs?.pipeline && `pruning of runs after ${formatSeconds(jobs.pipeline.keptS)}`,
+  'keep-finished': ({ jobs }) =>
+    jobs?.pipeline && `pruning of runs after ${formatSeconds(jobs.pipeline.keptS)} (off by default)`,
+  'pipeline-sizes': () => 'typical object sizes (yours can be several times larger)',
   'plain-jobs': plainJobsText,
   'no-custom-resources': (_, text) => text,
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
+  compaction: (_, text) => `that ${text} (otherwise the quota can fill within days)`,
   'volume-baseline': (plan) => `${formatBytes(GIB * shownDisk(plan)!.sizeGiB)} volumes`,
+  'dedicated-volume': () => 'a dedicated volume',
+  'shared-host': () => 'kube-apiserver on each host',
   'etcd-version': () => 'etcd 3.5',
   // An order names its hosts, so it needs no word on why they have that size.
   'published-sizing': (plan) =>
@@ -56,7 +63,7 @@ export function phraseFor(
 /** Names the assumptions that decide the answer. Undefined if there is none. */
 export function assumesText(plan: AnsweredPlan): string | undefined {
   const deciding = plan.answer.assumptions.map((assumption) => phraseFor(plan, assumption));
-  const phrases = [...new Set(deciding), cpuCreditsText(plan), rateLimitText(plan)].filter(
+  const phrases = [...new Set(deciding), ownGrowthText(plan), cpuCreditsText(plan), rateLimitText(plan)].filter(
     (phrase) => phrase !== undefined,
   );
   // A noun after a clause would read as part of that clause.
@@ -72,16 +79,37 @@ function rateLimitText(plan: AnsweredPlan): string | undefined {
   return matters ? 'no Job controller rate limit (the default one lowers the load)' : undefined;
 }
 
+/** Whoever gets the headline alone has not seen a growth that was given or measured. */
+function ownGrowthText(plan: AnsweredPlan): string | undefined {
+  if (hasAssumption(plan, 'growth')) return undefined;
+  if (growthFactor(plan) > 1) return `${formatPercent(plan.growthPerMonth)} growth per month`;
+  return isOrder(plan) || hasPurchase(plan) ? 'no growth' : undefined;
+}
+
 function cpuCreditsText({ host }: AnsweredPlan): string | undefined {
   const isBurstable = host?.type !== undefined && findInstanceType(host.type)?.isBurstable;
   return isBurstable ? 'unlimited CPU credits' : undefined;
 }
 
 /** Undefined if the user described both the disk and the host, or needs neither. */
-export function uncheckedText({ answer: { notChecked = [] } }: AnsweredPlan): string | undefined {
-  const isDiskUnchecked = notChecked.some(({ resource }) => resource === 'iops');
-  const isHostUnchecked = notChecked.some(({ resource }) => resource === 'memoryBytes');
-  if (isDiskUnchecked && isHostUnchecked) return 'the disk and the host were not checked';
-  if (isDiskUnchecked) return 'the disk was not checked';
-  return isHostUnchecked ? 'the host was not checked' : undefined;
+export function uncheckedText(plan: AnsweredPlan): string | undefined {
+  const { disk, host } = uncheckedNeeds(plan);
+  const when = growthFactor(plan) > 1 ? ` by ${formatMonth(plan.horizon.until)}` : '';
+  if (host === undefined) return disk && `the disk was not checked; it needs ${disk}${when}`;
+  const start = disk
+    ? `the disk and the host were not checked; they need ${disk},`
+    : 'the host was not checked; it needs';
+  const range = plan.answer.unseenMemoryBytes ? '. A backup narrows that range' : '';
+  return `${start} ${host}${when}${scopeText(plan)}${savingText(plan)}${range}`;
+}
+
+/** Without the number of nodes, only etcd's share of a control-plane host is known. */
+function scopeText({ answer, host }: AnsweredPlan): string {
+  if (host?.controlPlane === undefined) return '';
+  return answer.sharedHost ? ' (with the control plane)' : ' (for etcd alone)';
+}
+
+function savingText(plan: AnsweredPlan): string {
+  const { need, tunedNeed } = findUnchecked(plan, 'memoryBytes')!;
+  return tunedNeed ? `, or ${formatBytes(need - tunedNeed)} less with a lower Raft snapshot count` : '';
 }

@@ -1,6 +1,6 @@
 /** What a plan's answer covers. The body of its report follows the rows, and offers no hardware that they leave out. */
 import { plannedSize } from '../../../judge/plan/chosen.ts';
-import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { Answer, AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { Plan } from '../../../results/plan.ts';
 
 const DISK_RESOURCES: readonly AnswerResource[] = [
@@ -21,8 +21,19 @@ export function findAction({ answer }: Plan, id: string): AnswerAction | undefin
   return answer?.actions.find((action) => action.id === id);
 }
 
+export function findUnchecked(
+  { answer }: Plan,
+  resource: AnswerResource,
+): NonNullable<Answer['notChecked']>[number] | undefined {
+  return answer?.notChecked?.find((each) => each.resource === resource);
+}
+
 export function hasAction(plan: Plan, id: string): boolean {
   return findAction(plan, id) !== undefined;
+}
+
+export function hasPurchase({ answer }: Plan): boolean {
+  return answer?.actions.some(({ kind }) => kind === 'purchase') ?? false;
 }
 
 export function hasAssumption({ answer }: Plan, id: string): boolean {
@@ -42,9 +53,13 @@ export function isRaiseInDoubt(plan: Plan): boolean {
   return isOpen && row.has! < plannedSize(plan).order.sizing.quotaBytes;
 }
 
+export function isDiskResource(resource: AnswerResource): boolean {
+  return DISK_RESOURCES.includes(resource);
+}
+
 /** The instance's limits belong to the host. */
 export function isVolumeRow({ resource, basis }: AnswerRow): boolean {
-  return DISK_RESOURCES.includes(resource) && basis !== 'instance';
+  return isDiskResource(resource) && basis !== 'instance';
 }
 
 export function isHostRow({ resource, basis }: AnswerRow): boolean {
@@ -54,6 +69,12 @@ export function isHostRow({ resource, basis }: AnswerRow): boolean {
 /** Whether the plan chooses both the hosts and the volumes. */
 export function isOrder(plan: Plan): boolean {
   return findRow(plan, 'memoryBytes')?.basis === 'recommended';
+}
+
+/** Whether the plan estimates a cluster that exists, without the data that it has. */
+export function estimatesExistingCluster({ order: { sizing }, host, target, command = '' }: Plan): boolean {
+  if (command.includes('--apiserver')) return false;
+  return sizing.isKubernetes && !sizing.isMeasured && Boolean(host?.isGiven || sizing.currentQuotaBytes || target);
 }
 
 /** Whether the hosts' size leaves out lists that cannot finish, so that it is no size to buy yet. */

@@ -62,7 +62,7 @@ export function asksWhichDisk<Of extends Plan>(plan: Of): plan is ComparingPlan<
 }
 
 /** The disk as the comparison shows it: under its typed name, and with the price of the compared IOPS. */
-function asCompared(plan: Plan, disk: DiskOption): DiskOption {
+export function asCompared(plan: Plan, disk: DiskOption): DiskOption {
   const compared = plan.diskComparison?.disks[plannedSize(plan).disks.indexOf(disk)];
   return compared
     ? { ...disk, name: compared.label, iops: compared.iops, pricePerMonth: compared.pricePerMonth }

@@ -17,7 +17,7 @@ import {
   only,
 } from '../../blocks.ts';
 import { fractionOf, joined, midSentence } from '../phrases.ts';
-import { actionsSection, headline, hostFact, rowsTable, whichDiskAnswer } from './answer.ts';
+import { actionsSection, headline, hostFact, rowsTable, toDoTitle, whichDiskAnswer } from './answer.ts';
 import { hasAction } from './coverage.ts';
 import { asksWhichDisk } from './disks.ts';
 import { clusterLine } from './growth.ts';
@@ -79,7 +79,7 @@ function needsTable(plan: AnsweredPlan): NeedsTable {
   return {
     columns: [has, today, atHorizon ?? []].flat(),
     rows: plan.answer.rows.map((row) => needRow(plan, row)),
-    below: flat([note(LEGEND), actionsSection(plan, 'To do', false), facts([hostFact(plan)])]),
+    below: flat([note(LEGEND), actionsSection(plan, toDoTitle(plan), false), facts([hostFact(plan)])]),
   };
 }
 
@@ -92,12 +92,15 @@ export function reportAnswer(plan: AnsweredPlan): Blocks {
   if (asksWhichDisk(plan))
     return [
       whichDiskAnswer(plan, head.about),
-      only(['text', 'markdown'], actionsSection(plan, 'To do', true)),
-      htmlOnly(actionsSection(plan, 'To do', false)),
+      only(['text', 'markdown'], actionsSection(plan, toDoTitle(plan), true)),
+      htmlOnly(actionsSection(plan, toDoTitle(plan), false)),
       facts([hostFact(plan)]),
     ];
   return [
-    only(['text', 'markdown'], [answer({ ...head, comparison: rowsTable(plan) }), actionsSection(plan, 'To do', true)]),
+    only(
+      ['text', 'markdown'],
+      [answer({ ...head, comparison: rowsTable(plan) }), actionsSection(plan, toDoTitle(plan), true)],
+    ),
     htmlOnly(answer({ ...head, needs: needsTable(plan), panel: plan.managed ? undefined : answerSettingsPanel(plan) })),
   ];
 }

@@ -1,5 +1,6 @@
 /** The size of the planned cluster and its database, today and at the horizon. */
 import { plannedSize } from '../../../judge/plan/chosen.ts';
+import { isLargePart } from '../../../judge/plan/quota.ts';
 import { wholeCount } from '../../../judge/plan/limits.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
@@ -134,11 +135,17 @@ export function databaseText(plan: Plan, label = 'Database'): string {
     ? `${later}${byHorizon}, or ${sizeAfterSteps(plan)} after the steps`
     : `${sizeAfterSteps(plan)}${byHorizon} after the steps`;
   const sizes = [
-    `${now} ${isFilling || plan.file?.isProjected ? `at this load${compacted}` : 'now'}`,
+    `${now} ${isFilling || plan.file?.isProjected ? `at this load${compacted}` : `now${freeText(plan)}`}`,
     plan.target && `${planned} after the change`,
     uncompactedFile || plan.outlook.byMonth ? afterSteps : later !== planned && `${later}${byHorizon}`,
   ];
   return `${label}: ${joined(sizes, ', ')}.`;
+}
+
+/** Explains a size that does not grow, because new data reuses the free pages. */
+function freeText({ file, order }: Plan): string {
+  const hasMany = order.sizing.isMeasured && file !== undefined && isLargePart(file.freeBytes, file.fileBytes);
+  return hasMany ? ` (${formatBytes(file.freeBytes)} of it free pages)` : '';
 }
 
 export function databaseGrowth(plan: Plan): Blocks {

@@ -12,13 +12,14 @@ import { joinClauses } from './problems.ts';
 
 /** The headline has the result if it names the hosts to order, if everything fits, or if the reader has time to check the jobs. */
 export function isGuessInHeadline(plan: AnsweredPlan): boolean {
-  const { guess, interimHost, rows } = plan.answer;
+  const { guess, interimHost, cheaperHost, rows } = plan.answer;
   if (guess === undefined) return false;
   const isUrgent = rows.some(({ state }) => state === 'short');
   if (!isOrder(plan)) return guess.open.length === 0 || (guess.input === 'job-duration' && !isUrgent);
   // The end date of an order's smaller hosts says more about the growth, and the same hosts say nothing.
   const isCovered = guess.input === 'growth' && (interimHost !== undefined || isOrderedHost(plan, guess.host!));
-  return isOrderInHeadline(plan) && !isCovered && guess.open.every(({ state }) => state === 'unknown');
+  const isNamed = cheaperHost !== undefined && hostText(cheaperHost) === hostText(guess.host!);
+  return isOrderInHeadline(plan) && !isCovered && !isNamed && guess.open.every(({ state }) => state === 'unknown');
 }
 
 function isOrderedHost(plan: AnsweredPlan, host: NonNullable<Guess['host']>): boolean {
@@ -40,7 +41,9 @@ function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
     (text) => text !== undefined,
   );
   if (clauses.length > 0) return joinClauses(clauses);
-  return open.length > 0 ? 'nothing is short, but a measurement is needed' : `everything fits${until}`;
+  if (open.length > 0) return 'nothing is short, but a measurement is needed';
+  const mayOverflow = guess.input === 'growth' && plan.answer.earliestFullDay === plan.horizon.from;
+  return `everything ${mayOverflow ? 'else ' : ''}fits${until}`;
 }
 
 /** The short rows, or else the tight ones. */

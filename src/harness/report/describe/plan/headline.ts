@@ -9,12 +9,13 @@ import { listText } from '../../../wording/wording.ts';
 import type { Headline } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
 import { assumesText, uncheckedText } from './conditions.ts';
-import { coversDisk, findRow, isOrder, isVolumeRow } from './coverage.ts';
-import { asksWhichDisk, type ComparingPlan, diskChoiceText, probeBasisText } from './disks.ts';
+import { coversDisk, findRow, hasAction, isOrder, isVolumeRow } from './coverage.ts';
+import { asCompared, asksWhichDisk, type ComparingPlan, diskChoiceText, probeBasisText } from './disks.ts';
 import { growthFactor, horizonText, presentSizeText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
-import { beforeBuyingText, reservationText } from './host.ts';
-import { laterHostNeedsText, needsText } from './needs.ts';
+import { beforeBuyingText, littleRoomText, reservationText } from './host.ts';
+import { moveText } from './move.ts';
+import { needsText, shortBeforeChangeText } from './needs.ts';
 import { hostsForDiskText, isOrderInHeadline, listOrderNotes, orderText, startText } from './order.ts';
 import { emergencyText } from './outlook.ts';
 import {
@@ -36,11 +37,9 @@ type Sentences = (string | undefined)[];
 export function planHeadline(plan: AnsweredPlan): Headline {
   const sentences = [
     ...answerQuestion(plan),
+    shortBeforeChangeText(plan),
     ...listQuotaNotes(plan),
-    ...listVolumeNotes(plan),
-    beforeBuyingText(plan),
-    laterHostNeedsText(plan),
-    reservationText(plan),
+    ...listHardwareNotes(plan),
     longerTimeoutsText(plan),
     assumesText(plan),
     isGuessInHeadline(plan) ? guessText(plan) : undefined,
@@ -48,6 +47,16 @@ export function planHeadline(plan: AnsweredPlan): Headline {
   ];
   const [text, ...conditions] = sentences.flatMap((sentence) => (sentence ? asSentence(sentence) : []));
   return { text: text!, conditions: conditions.join(' ') };
+}
+
+/** Readers take the order of the notes for that of the steps. */
+function listHardwareNotes(plan: AnsweredPlan): Sentences {
+  const volume = listVolumeNotes(plan);
+  const host = [moveText(plan), beforeBuyingText(plan), reservationText(plan), littleRoomText(plan)];
+  const [first, second] = plan.answer.actions.filter(({ id }) =>
+    ['larger-host', 'upgrade-volume', 'probe'].includes(id),
+  );
+  return second && first!.id === 'larger-host' ? [...host, ...volume] : [...volume, ...host];
 }
 
 function answerQuestion(plan: AnsweredPlan): Sentences {
@@ -86,8 +95,14 @@ function diskAnswer(plan: ComparingPlan<AnsweredPlan>): Sentences {
   const { rows } = plan.answer;
   const others = rows.filter((row) => !isVolumeRow(row));
   const answer = joined([withoutStop(diskChoiceText(plan)), problemsText(plan, others, THE_CLUSTER)], ', but ');
-  if (!isOrderInHeadline(plan)) return [answer];
+  if (!isOrderInHeadline(plan)) return [answer, firstProbeText(plan), isOrder(plan) ? startText(plan) : undefined];
   return [answer, hostsForDiskText(plan), ...listOrderNotes(plan)];
+}
+
+/** The rows and the steps are for one of the compared disks. */
+function firstProbeText(plan: AnsweredPlan): string | undefined {
+  const disk = shownDisk(plan);
+  return disk && hasAction(plan, 'probe') ? `probe ${asCompared(plan, disk).name} first` : undefined;
 }
 
 /** A measurement can change the order, so it comes first. */

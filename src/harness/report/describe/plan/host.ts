@@ -1,5 +1,8 @@
 /** Presents a plan's host, and what the rest of the control plane adds. */
+import { MIB } from '../../../../common/base/byte-units.ts';
 import { isAtLeast } from '../../../judge/plan/answer.ts';
+import { plannedSize } from '../../../judge/plan/chosen.ts';
+import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
@@ -12,8 +15,8 @@ import {
   pluralize,
 } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
-import { joined } from '../phrases.ts';
-import { findAction, findRow, hasAction, isOrder, omitsLists, shrinksNow } from './coverage.ts';
+import { ifKnown, joined, rangeText } from '../phrases.ts';
+import { findAction, findRow, findUnchecked, hasAction, isOrder, omitsLists, shrinksNow } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 
 const MEMORY_CAUSES = 'large lists, slow watchers or, before etcd 3.6, large writes with a high Raft snapshot count';
@@ -74,7 +77,14 @@ export function reservationText(plan: Plan): string | undefined {
   if (bytes === undefined || findRow(plan, 'memoryBytes') === undefined) return undefined;
   const others = [plan.answer?.interimHost, plan.answer?.guess?.host];
   const less = others.some((host) => host && host.memoryBytes <= bytes) ? ' (less on a smaller host)' : '';
-  return capitalize(`${reserveVerb(plan)} ${formatBytes(bytes)} of memory for etcd${less}, with no container limit.`);
+  return capitalize(
+    `${reserveVerb(plan)} ${leastMemoryText(plan, bytes)} of memory for etcd${less}, with no container limit.`,
+  );
+}
+
+/** A list of unseen objects would take more. */
+export function leastMemoryText({ answer }: Plan, bytes: number): string {
+  return `${answer?.unseenMemoryBytes ? 'at least ' : ''}${formatBytes(bytes)}`;
 }
 
 /** Names the steps that make room for the reservation. */
@@ -89,15 +99,23 @@ function reserveVerb(plan: Plan): string {
 }
 
 /** What the disk and the host need, if the user did not describe them. */
-export function notCheckedFact({ answer }: Plan): Fact {
-  const needOf = (resource: AnswerResource): number | undefined =>
-    answer?.notChecked?.find((each) => each.resource === resource)?.need;
-  const iops = needOf('iops');
-  const cpus = needOf('cpus');
-  const sentences = [
-    iops !== undefined && `The disk needs ${formatCount(iops)} IOPS (--disk).`,
-    cpus !== undefined && `The host needs ${sizeText({ cpus, memoryBytes: needOf('memoryBytes')! })} (--instance).`,
-  ];
+export function uncheckedNeeds(plan: Plan): Record<'disk' | 'host', string | undefined> {
+  const needOf = (resource: AnswerResource): number | undefined => findUnchecked(plan, resource)?.need;
+  return {
+    disk: ifKnown(needOf('iops'), (iops) => `${formatCount(iops)} IOPS`),
+    host: ifKnown(needOf('cpus'), (cpus) => sizeRangeText(plan, { cpus, memoryBytes: needOf('memoryBytes')! })),
+  };
+}
+
+/** The upper end covers a list of unseen objects. */
+function sizeRangeText({ answer }: Plan, { cpus, memoryBytes }: HostSize): string {
+  const worstBytes = memoryBytes + (answer?.unseenMemoryBytes ?? 0);
+  return `${pluralize(cpus, 'vCPU')} and ${rangeText(formatBytes(memoryBytes), formatBytes(worstBytes))}`;
+}
+
+export function notCheckedFact(plan: Plan): Fact {
+  const { disk, host } = uncheckedNeeds(plan);
+  const sentences = [disk && `The disk needs ${disk} (--disk).`, host && `The host needs ${host} (--instance).`];
   return ['Not checked', joined(sentences, ' ') || undefined];
 }
 
@@ -110,7 +128,7 @@ export function controlPlaneFact(plan: Plan): Fact {
   const sentences = [
     isInRows
       ? 'The host’s needs include the rest of the control plane.'
-      : `By ${formatMonth(horizon.until)}, etcd and the rest of the control plane need ${sizeText(host.controlPlane)}${withSettingText(plan)}${shrinksNow(plan) ? ', once the database is smaller' : ''}.`,
+      : `By ${formatMonth(horizon.until)}, etcd and the rest of the control plane need ${sizeRangeText(plan, host.controlPlane)}${withSettingText(plan)}${shrinksNow(plan) ? ', once the database is smaller' : ''}.`,
     apiserverBytes !== undefined &&
       `kube-apiserver uses ${formatBytes(apiserverBytes)} (measured), which is assumed to grow with the cluster.`,
     nodes === 0
@@ -119,4 +137,45 @@ export function controlPlaneFact(plan: Plan): Fact {
         `The vCPUs cover its writes, and at least the sizing that ${published[0]!.name} publishes for ${pluralize(nodes, 'node')}.`,
   ];
   return [host.isGiven || isInRows ? 'Sizing' : 'If shared', joined(sentences, ' ')];
+}
+
+/** The size of database that the user's host has room for. Undefined unless that is more than it has. */
+export function databaseRoomBytes(plan: Plan): number | undefined {
+  const bytes = plan.answer?.memoryLimitDatabaseBytes ?? 0;
+  return bytes > plannedSize(plan).databaseBytes.value ? bytes : undefined;
+}
+
+/** A long Raft log multiplies any large writes, so the room for a database is then that of an unlikely worst case. */
+export function keepsLongLog(plan: Plan): boolean {
+  const { snapshotCount, replacedSnapshotCount } = plannedSize(plan).order.sizing;
+  const isLong = (replacedSnapshotCount?.count ?? snapshotCount) > DEFAULT_THRESHOLDS.snapshotCount.value;
+  const step = findAction(plan, 'snapshot-count');
+  return isLong && (step === undefined || !isDueNow(plan, step.day));
+}
+
+/** Assumed: a few operators can fill a smaller database. */
+const MIN_ROOM_BYTES = 512 * MIB;
+
+/** Assumed: a database varies by this factor between compactions, so an alert that is closer to the expected size would be a false alarm. */
+const MIN_ALERT_FACTOR = 1.1;
+
+/** For a host that fits today, but not with today's high estimate or a few operators. The quota's alert would fire too late. */
+export function littleRoomText(plan: Plan): string | undefined {
+  const { databaseBytes, order } = plannedSize(plan);
+  const bytes = plan.answer?.memoryLimitDatabaseBytes;
+  const minBytes = Math.max(MIN_ROOM_BYTES, databaseBytes.high);
+  if (!bytes || !keepsHostsToday(plan) || keepsLongLog(plan)) return undefined;
+  if (bytes >= Math.min(minBytes, findRow(plan, 'quotaBytes')!.has!)) return undefined;
+  const isMoved = hasAction(plan, 'larger-host');
+  const subject = isMoved ? 'until the move, the memory' : 'the memory';
+  const expected = isMoved ? databaseBytes : order.databaseBytes;
+  return bytes < MIN_ALERT_FACTOR * expected.value
+    ? `${subject} has little to spare, so alert on its use`
+    : `${subject} has room for a database of only ${formatBytes(bytes)}, so alert on that size`;
+}
+
+function keepsHostsToday(plan: Plan): boolean {
+  const move = findAction(plan, 'larger-host');
+  const state = findRow(plan, 'memoryBytes')?.state;
+  return move === undefined ? state === 'fits' : state !== 'unknown' && !isDueNow(plan, move.day);
 }

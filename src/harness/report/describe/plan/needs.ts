@@ -1,5 +1,4 @@
 /** Names what a plan's rows need, and when. Every step of the plan is among these needs, except for the measurements. */
-import { isAtLeast } from '../../../judge/plan/answer.ts';
 import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
@@ -29,6 +28,20 @@ function nounsText(rows: readonly Named[]): string {
   return distinctText(rows.map((row) => nounOf(row)!));
 }
 
+/** The steps of a plan with --what-if are for the resized cluster, so they end today's shortage only if that cluster needs at least as much. */
+export function fixesCurrentShortage({ state, today, unmetNeedBeforeChange }: AnswerRow): boolean {
+  return state === 'short' && unmetNeedBeforeChange !== undefined && unmetNeedBeforeChange <= today!;
+}
+
+/** With --what-if, the other sentences date everything by the change. */
+export function shortBeforeChangeText({ answer }: AnsweredPlan): string | undefined {
+  const rows = answer.rows.filter((row) => row.unmetNeedBeforeChange !== undefined && nounOf(row) !== undefined);
+  if (rows.length === 0) return undefined;
+  return rows.every(fixesCurrentShortage)
+    ? `today’s cluster is already short of ${nounsText(rows)}, so fix that now`
+    : `until the change, the cluster is short of ${nounsText(rows)}: for those steps, plan without --what-if`;
+}
+
 /** `quota (fix: a shorter retention) and IOPS`. More of the resource is the remedy that goes without saying. */
 export function shortagesText(plan: AnsweredPlan, rows: readonly AnswerRow[]): string {
   const remedies = rows.map((row) => needsText(plan, row));
@@ -44,7 +57,7 @@ export function shortagesText(plan: AnsweredPlan, rows: readonly AnswerRow[]): s
 const CHANGES: Readonly<Partial<Record<string, string>>> = {
   'raise-quota': 'a larger quota',
   'larger-tier': 'a larger tier',
-  'auto-compact': 'compaction',
+  'auto-compact': 'regular compaction',
   'shorter-retention': 'a shorter retention',
   'shrink-file': 'a defragmentation',
   defragment: 'a defragmentation',
@@ -180,13 +193,6 @@ function describeMove(plan: AnsweredPlan, moved: readonly AnswerRow[]): DatedNee
   const due = moved.filter((row) => !later.includes(row));
   if (due.every((row) => isShortToday(plan, row) && !awaitsSmallerDatabase(row))) return [];
   return [{ need: `hosts with more ${nounsText(due)}`, day: findAction(plan, 'larger-host')!.day }];
-}
-
-/** What the move must add beyond its cause, so that no second one is needed. */
-export function laterHostNeedsText(plan: AnsweredPlan): string | undefined {
-  const moved = plan.answer.rows.filter((row) => isAtLeast(row.state, 'tight') && isResolvedByMove(plan, row));
-  const later = listLaterRows(plan, moved);
-  return later.length > 0 ? `for later growth, the new hosts also need more ${nounsText(later)}` : undefined;
 }
 
 /** A purchase can be sized for the lower snapshot count, and the row of an instance's limit can hide that of the volume. */

@@ -43,7 +43,7 @@ export function volumeOrderText(plan: AnsweredPlan): string | undefined {
   const isChosen = rows.some(({ basis }) => basis === 'recommended');
   if (isOrder(plan) || !isChosen || rows.some(({ state }) => isAtLeast(state, 'tight'))) return undefined;
   const { storage } = monthlyCosts(plan);
-  const price = storage === null ? '' : `; all volumes cost about ${roundedMoney(storage, plan)} per month`;
+  const price = storage === null ? '' : ` (${roundedMoney(storage, plan)} per month in total)`;
   return `each member needs ${volumeText(plan)}${price}`;
 }
 
@@ -85,7 +85,7 @@ function dedicatedText({ host }: AnsweredPlan): string {
 /** Without the number of nodes, only etcd's share of a control-plane host is known, which can be a quarter of it. */
 function sharedHostText({ answer, host }: AnsweredPlan): string | undefined {
   const mayBeShared = answer.sharedHost === undefined && host!.controlPlane !== undefined;
-  return mayBeShared ? 'hosts that also run kube-apiserver may need more' : undefined;
+  return mayBeShared ? 'other workloads, or kube-apiserver on these hosts, may need more' : undefined;
 }
 
 function volumeText(plan: AnsweredPlan): string {

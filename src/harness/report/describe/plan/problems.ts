@@ -8,7 +8,8 @@ import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { State } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { findAction, hasAction, hasAssumption, isOrder, omitsLists } from './coverage.ts';
+import { joined } from '../phrases.ts';
+import { findAction, hasAction, hasAssumption, isDiskResource, isOrder, isVolumeRow, omitsLists } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import {
   awaitsSmallerDatabase,
@@ -55,13 +56,6 @@ function predicateForMemory(plan: AnsweredPlan, rows: readonly AnswerRow[], subj
   const needsSetting = setting?.resource === 'memoryBytes' && isDueNow(plan, setting.day);
   const until = needsSetting ? 'the database is smaller and the snapshot count lower' : 'the database is smaller';
   return isTight ? [`${verb(subject, 'are', 'is')} tight on memory until ${until}`] : [];
-}
-
-/** A volume whose baseline will be too low keeps up today only while its credits last. */
-function predicateForCredits(rows: readonly AnswerRow[], subject: Subject): string[] {
-  const isOnCredits = ({ resource, today }: AnswerRow): boolean =>
-    (resource === 'iops' || resource === 'mibPerS') && today === null;
-  return rows.some(isOnCredits) ? [`already ${verb(subject, 'depend')} on the disk’s burst credits`] : [];
 }
 
 /** Explains the mark of a plan that is short of nothing today: when the first shortage begins, unless the date of its step says that. */
@@ -127,14 +121,22 @@ function mayBeFull({ resource, has, worstCase }: AnswerRow): boolean {
 
 function databaseCheckText(plan: AnsweredPlan): string {
   const { jobs, order } = plan;
-  if (hasAssumption(plan, 'keep-finished')) return 'pipeline size and retention need a check';
-  if (jobs?.pipeline) return 'pipeline size needs a check';
+  if (hasAssumption(plan, 'keep-finished')) return 'object sizes and retention need a check';
+  if (jobs?.pipeline) return 'object sizes need a check';
   return order.sizing.isMeasured ? 'the database’s contents need a check' : 'the database size needs a measurement';
+}
+
+function memoryCheckText(plan: AnsweredPlan): string {
+  const clauses = [
+    hasAction(plan, 'measure-control-plane') && 'the control plane’s memory needs a measurement',
+    hasAction(plan, 'measure-contents') && 'etcd’s memory needs a check',
+  ];
+  return joined(clauses, ', and ');
 }
 
 function unknownClause(plan: AnsweredPlan, row: AnswerRow): string {
   const { resource } = row;
-  if (resource === 'memoryBytes') return 'the control plane’s memory needs a measurement';
+  if (resource === 'memoryBytes') return memoryCheckText(plan);
   if (resource === 'cpus') return 'the vCPUs for those lists are unknown';
   if (resource === 'runLoad') return 'the tested load does not cover that';
   if (resource === 'networkMs') return 'the network needs a test';
@@ -160,12 +162,13 @@ export function listUnknownClauses(plan: AnsweredPlan, rows: readonly AnswerRow[
   const isMeasured = ({ resource, state }: AnswerRow): boolean =>
     state === 'unknown' ||
     (resource === 'cpus' && omitsLists(plan)) ||
-    plan.answer.actions.some(
-      (action) => ['measure-database', 'measure-control-plane'].includes(action.id) && action.resource === resource,
-    );
-  // A volume that is replaced needs no probe.
-  const hasStep = ({ resource }: AnswerRow): boolean =>
-    resource === 'quotaBytes' || resource === 'cpus' || plan.answer.actions.some(({ kind }) => kind === 'measurement');
+    plan.answer.actions.some((action) => action.id.startsWith('measure-') && action.resource === resource);
+  // A volume or a host that is replaced needs no measurement. One probe covers all rows of the volume.
+  const measured = plan.answer.actions.filter(({ kind }) => kind === 'measurement').map(({ resource }) => resource);
+  const hasStep = (row: AnswerRow): boolean => {
+    if (isVolumeRow(row)) return measured.some(isDiskResource);
+    return row.resource === 'quotaBytes' || row.resource === 'cpus' || measured.includes(row.resource);
+  };
   return [...new Set(rows.filter((row) => isMeasured(row) && hasStep(row)).map((row) => unknownClause(plan, row)))];
 }
 
@@ -185,7 +188,6 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
     ...predicateForNeeds(plan, needs, subject).map((predicate) => `${also}${predicate}`),
     ...predicateForMemory(plan, amounts, subject),
     ...(shortages.length > 0 ? [] : predicateForShortage(amounts)),
-    ...predicateForCredits(amounts, subject),
     ...predicateForMaxQuota(plan, amounts, subject),
     ...predicateForLimit(plan, lacking, subject),
   ];

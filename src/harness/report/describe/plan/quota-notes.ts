@@ -6,13 +6,14 @@ import { isLargePart } from '../../../judge/plan/quota.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import { fillTimeText } from '../../../wording/sizing.ts';
-import { findRow, hasAction, isOrder, isRaiseInDoubt } from './coverage.ts';
+import { joined } from '../phrases.ts';
+import { estimatesExistingCluster, findRow, hasAction, hasPurchase, isOrder, isRaiseInDoubt } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import { emergencyText } from './outlook.ts';
 
 export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
   return [
-    estimateText(plan),
+    firstCheckText(plan) ?? confirmationText(plan),
     fallbackText(plan),
     highEstimateText(plan),
     uncompactedText(plan),
@@ -22,27 +23,34 @@ export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
 }
 
 /** An existing cluster shows its real size in a minute, and that can be far from the estimate. */
-function estimateText(plan: AnsweredPlan): string | undefined {
+export function firstCheckText(plan: AnsweredPlan): string | undefined {
+  if (hasAction(plan, 'measure-database')) return undefined;
   const { state } = findRow(plan, 'quotaBytes')!;
   const { isMeasured, isKubernetes } = plan.order.sizing;
-  const isOpen = isAtLeast(state, 'tight') && isKubernetes && !isMeasured && !hasAction(plan, 'measure-database');
-  return isOpen && !isOrder(plan) && !plan.target
-    ? `first check the database’s size, which is estimated at ${formatBytes(plan.databaseBytes.value)} today`
+  if (isAtLeast(state, 'tight') && isKubernetes && !isMeasured && !isOrder(plan) && !plan.target)
+    return `first check the database’s size, which is estimated at ${formatBytes(plan.databaseBytes.value)} today`;
+  return hasPurchase(plan) && estimatesExistingCluster(plan)
+    ? 'before you buy, plan from the cluster’s own data'
     : undefined;
+}
+
+function confirmationText(plan: AnsweredPlan): string | undefined {
+  const isUnconfirmed = estimatesExistingCluster(plan) && !hasAction(plan, 'measure-database');
+  return isUnconfirmed ? 'to confirm, plan from the cluster’s own data' : undefined;
 }
 
 /** What the measurement decides. */
 function fallbackText(plan: AnsweredPlan): string | undefined {
   if (!isRaiseInDoubt(plan)) return undefined;
   const { quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
-  return `then plan again; if the database is larger than estimated, raise the quota to ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
+  return `then plan again; if the database needs it, raise the quota to ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
 }
 
 /** A quota that fits the estimate can still fill within the horizon, which makes an optional raise worthwhile. */
 function highEstimateText(plan: AnsweredPlan): string | undefined {
   const finding = earliestFillText(plan);
   const { optionalQuota } = plan.answer;
-  if (finding === undefined) return undefined;
+  if (finding === undefined || hasAction(plan, 'raise-quota')) return finding;
   if (optionalQuota === undefined) return `${finding}, so watch the database’s size`;
   const { quotaBytes, volumeBytes } = optionalQuota;
   return `${finding}, so consider a quota of ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
@@ -65,10 +73,17 @@ function uncompactedText(plan: AnsweredPlan): string | undefined {
 function unexplainedText(plan: AnsweredPlan): string | undefined {
   const { unexplainedBytes = 0, liveBytes = 0, fileBytes = 0 } = plan.file ?? {};
   // Without any objects, nothing could have explained it.
-  if (liveBytes === 0 || !isLargePart(unexplainedBytes, fileBytes)) return undefined;
+  const isLarge = liveBytes > 0 && isLargePart(unexplainedBytes, fileBytes);
+  const finding = isLarge && `${formatPercent(unexplainedBytes / fileBytes)} of the database is unexplained`;
+  if (hasAction(plan, 'measure-contents')) return joined([finding, unseenObjectsText(plan)], ', so ');
+  if (!finding) return undefined;
   const marginBytes = (1 - DEFAULT_THRESHOLDS.quotaFullShare.value) * findRow(plan, 'quotaBytes')!.has!;
-  const advice = unexplainedBytes > marginBytes ? 'so find out what it holds' : 'but the estimate includes it';
-  return `${formatPercent(unexplainedBytes / fileBytes)} of the database is unexplained, ${advice}`;
+  return `${finding}, ${unexplainedBytes > marginBytes ? 'so find out what it holds' : 'but the estimate includes it'}`;
+}
+
+function unseenObjectsText({ answer: { unseenMemoryBytes } }: AnsweredPlan): string {
+  const amount = unseenMemoryBytes ? `${formatBytes(unseenMemoryBytes)} more` : 'more';
+  return `plan again from a backup: objects or writes that this plan has not seen could take ${amount} memory`;
 }
 
 /** A larger quota is harmful on a volume that cannot hold it, so the volume comes first. */

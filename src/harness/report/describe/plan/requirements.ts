@@ -19,7 +19,7 @@ import {
 } from '../../blocks.ts';
 import { ifKnown, midSentence, roughly, joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
-import { coversDisk, coversInstance, hasAction } from './coverage.ts';
+import { coversDisk, coversInstance, hasAction, estimatesExistingCluster } from './coverage.ts';
 import {
   observedMemoryText,
   controlPlaneFact,
@@ -28,6 +28,8 @@ import {
   reservedBytes,
   sizeText,
   withSettingText,
+  databaseRoomBytes,
+  leastMemoryText,
 } from './host.ts';
 import { isMostlyUnexplained } from './outlook.ts';
 import { speedText } from './volume.ts';
@@ -94,9 +96,9 @@ function terabytes(bytes: number): string {
 }
 
 /** For a host that was not checked. */
-function shareText({ host }: Plan, bytes: number): string {
-  const setting = bytes === host!.untunedReserveBytes ? ' with its current snapshot count' : '';
-  return `etcd needs ${formatBytes(bytes)} of the host’s memory${setting}.`;
+function shareText(plan: Plan, bytes: number): string {
+  const setting = bytes === plan.host!.untunedReserveBytes ? ' with its current snapshot count' : '';
+  return `etcd needs ${leastMemoryText(plan, bytes)} of the host’s memory${setting}.`;
 }
 
 /** Names the etcd version where it matters: 3.5 keeps far more of its Raft log in memory. */
@@ -109,8 +111,9 @@ function memoryFact(plan: Plan): Fact {
       `That is for etcd before 3.6. With a later version, a host for etcd alone needs ${formatBytes(newerMemoryBytes)} instead of ${formatBytes(machineMemoryBytes)}.`,
     observedMemoryText(plan),
     ifKnown(
-      plan.answer?.memoryLimitDatabaseBytes,
-      (bytes) => `At today’s cluster size, the host is tight above a database of ${formatBytes(bytes)}.`,
+      databaseRoomBytes(plan),
+      (bytes) =>
+        `At today’s cluster size, the host has room for a database of ${formatBytes(bytes)}, even if clients list all of it.`,
     ),
     coversDisk(plan) && evictionText(maintenance),
   ];
@@ -120,7 +123,7 @@ function memoryFact(plan: Plan): Fact {
 /** The host requirements, independent of the instance type. */
 function hostText(plan: Plan): string {
   const { order, machineMemoryBytes } = plannedSize(plan);
-  return `${order.cpus} vCPUs, ${formatBytes(machineMemoryBytes)} of memory${withSettingText(plan)}, and ${hostDiskText(plan)}`;
+  return `${order.cpus} vCPUs, ${leastMemoryText(plan, machineMemoryBytes)} of memory${withSettingText(plan)}, and ${hostDiskText(plan)}`;
 }
 
 function hostDiskText(plan: Plan): string {
@@ -154,7 +157,7 @@ function instanceFact(plan: Plan): Fact {
 
 /** An existing cluster has its own data to plan from. A new volume can be verified before etcd uses it. */
 function findNextStep(plan: Plan): { text: string; commands: string[] } | undefined {
-  const { command = 'etcdmark plan', host, order } = plan;
+  const { command = 'etcdmark plan', order } = plan;
   if (currentVolume(plan)?.isDurabilityInDoubt) return undefined;
   const bare = Object.fromEntries(OUTPUT_FLAGS.map((flag) => [flag, false]));
   if (planDiskVerdict(plan) === 'fail' && !currentVolume(plan) && command.includes('--disk'))
@@ -162,7 +165,7 @@ function findNextStep(plan: Plan): { text: string; commands: string[] } | undefi
   if (isMostlyUnexplained(plan) && !command.includes('--snapshot'))
     return { text: 'See what fills the database', commands: ['etcdmark plan --snapshot BACKUP --details'] };
   if (order.sizing.isMeasured) return { text: 'Check the disks, on a member’s host', commands: ['etcdmark diagnose'] };
-  if (order.sizing.isKubernetes && (host?.isGiven || order.sizing.currentQuotaBytes || plan.target))
+  if (estimatesExistingCluster(plan))
     return { text: 'Plan from the cluster’s own data', commands: ['etcdmark plan --apiserver ~/.kube/config'] };
   if (hasAction(plan, 'probe')) return undefined;
   const isProbed = (currentVolume(plan) ?? recommendedDisk(plan))?.confidence === 'measured';

@@ -13,11 +13,12 @@ import {
   pluralize,
 } from '../../../format/figures.ts';
 import type { Mark } from '../../blocks.ts';
-import { joined, midSentence } from '../phrases.ts';
-import { hostText, roundedMoney } from './cost.ts';
-import { coversDisk, isOrder } from './coverage.ts';
+import { joined, midSentence, rangeText } from '../phrases.ts';
+import { roundedMoney } from './cost.ts';
+import { coversDisk, hasAction, isDiskResource, isHostRow, isOrder, isVolumeRow } from './coverage.ts';
 import { growthFactor, isDueNow } from './growth.ts';
 import { keepHostsText } from './host.ts';
+import { fixesCurrentShortage } from './needs.ts';
 import { formatAvailable, formatResource } from './volume.ts';
 
 export function hasAnswer<Of extends Plan>(plan: Of): plan is Of & AnsweredPlan {
@@ -96,10 +97,7 @@ export function rowCells(plan: AnsweredPlan, row: AnswerRow): RowCells {
     const low = amountText(plan, row, need);
     const isLast = when === 'atHorizon' || growthFactor(plan) <= 1;
     const high = worstCase && isLast ? amountText(plan, row, worstCase[when]) : low;
-    if (isLatency(row)) return `under ${low}`;
-    // A unit that both ends share is written once.
-    const unit = /\s\S+$/.exec(high)?.[0] ?? '';
-    return low === high ? low : `${unit && low.endsWith(unit) ? low.slice(0, -unit.length) : low} to ${high}`;
+    return isLatency(row) ? `under ${low}` : rangeText(low, high);
   };
   const label = resource === 'quotaBytes' && basis === 'recommended' ? 'to set' : BASES[basis];
   const missing = resource === 'disk' && state === 'short' ? 'failed' : 'unknown';
@@ -109,7 +107,7 @@ export function rowCells(plan: AnsweredPlan, row: AnswerRow): RowCells {
     has: has === null ? missing : joined([amountText(plan, row, has, formatAvailable), label && `(${label})`], ' '),
     today: needText('today'),
     atHorizon: needText('atHorizon'),
-    from: day === null ? '' : dayText(plan, day),
+    from: day === null ? '' : fixesCurrentShortage(row) ? 'now' : dayText(plan, day),
     tightFrom: dueDay && formatMonth(dueDay) !== formatMonth(day!) ? dayText(plan, dueDay) : undefined,
   };
 }
@@ -139,16 +137,25 @@ export function actionText(plan: AnsweredPlan, action: AnswerAction): string {
   const sentences = [
     `${isDueNow(plan, day) ? firstDayText(plan, action) : `By ${formatMonth(day)}`}: ${midSentence(text)}`,
     addedPricePerMonth !== undefined && priceText(plan, addedPricePerMonth),
-    id === 'larger-host' && interimText(plan),
     id === 'larger-host' && fewerListsText(plan),
     id === 'larger-host' && keepHostsText(plan),
   ];
   return joined(sentences, ' ');
 }
 
-function firstDayText(plan: AnsweredPlan, { kind }: AnswerAction): string {
-  if (isOrder(plan) && !plan.isQuotaFull && kind === 'setting') return 'At setup';
-  return plan.target !== undefined && !plan.isQuotaFull ? 'Before the change' : 'Now';
+function firstDayText(plan: AnsweredPlan, action: AnswerAction): string {
+  if (isOrder(plan) && !plan.isQuotaFull && action.kind === 'setting') return 'At setup';
+  return plan.target === undefined || plan.isQuotaFull || isUrgent(plan, action) ? 'Now' : 'Before the change';
+}
+
+/** Whether today's cluster needs a step of a plan with --what-if. One step for a volume or a host resolves all of its rows. */
+function isUrgent(plan: AnsweredPlan, { id, kind, resource }: AnswerAction): boolean {
+  if (hasAction(plan, 'auto-compact') && (resource === 'quotaBytes' || resource === 'sizeBytes')) return true;
+  const isResolved = (row: AnswerRow): boolean => {
+    if (id === 'larger-host') return isHostRow(row);
+    return isDiskResource(resource) && id !== 'snapshot-count' ? isVolumeRow(row) : row.resource === resource;
+  };
+  return kind !== 'measurement' && plan.answer.rows.filter(isResolved).some(fixesCurrentShortage);
 }
 
 function priceText(plan: AnsweredPlan, addedPricePerMonth: number): string | undefined {
@@ -157,14 +164,6 @@ function priceText(plan: AnsweredPlan, addedPricePerMonth: number): string | und
   return addedPricePerMonth <= -1
     ? `This saves ${roundedMoney(-addedPricePerMonth, plan)} per month in total.`
     : undefined;
-}
-
-function interimText(plan: AnsweredPlan): string | undefined {
-  const { interimHost } = plan.answer;
-  if (interimHost === undefined) return undefined;
-  const added = interimHost.addedPricePerMonth;
-  const price = added !== undefined ? ` (${roundedMoney(added, plan)} more)` : '';
-  return `Alternatively, ${hostText(interimHost)}${price} lasts until ${formatMonth(interimHost.lastsUntil)}.`;
 }
 
 /** Clients that list less cost nothing. */

@@ -148,8 +148,10 @@ function quotaFact(plan: Plan): Fact {
   const withSteps =
     quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the estimated size below its alert threshold';
   const keep = !currentQuotaBytes && quotaBytes < outlook.quotaBytes && 'If yours is larger, keep it.';
+  // The high estimate fills the current quota, not the raised one.
+  const fillText = hasAction(plan, 'raise-quota') ? undefined : earliestFillText(plan);
   const reasons = {
-    fits: capitalize(earliestFillText(plan) ?? QUOTA_REASONS[quotaReason]),
+    fits: capitalize(fillText ?? QUOTA_REASONS[quotaReason]),
     uncertain: isRaiseInDoubt(plan)
       ? 'This is needed only if the database is larger than estimated, so measure the database first'
       : 'The database can outgrow this quota if it is larger than estimated',

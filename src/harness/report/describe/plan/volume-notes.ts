@@ -1,18 +1,36 @@
 /** What a plan's headline says about the volume of an existing cluster, beyond its rows. */
 import { parseVolumeName } from '../../../../common/disk-models/index.ts';
-import { currentVolume, plannedSize } from '../../../judge/plan/chosen.ts';
+import { formatMonth } from '../../../format/figures.ts';
+import { isAtLeast } from '../../../judge/plan/answer.ts';
+import { currentVolume, plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { roundedMoney } from './cost.ts';
 import { findAction, hasAction, isOrder } from './coverage.ts';
+import { isDueNow } from './growth.ts';
+import { dueDay } from './needs.ts';
 import { volumeOrderText } from './order.ts';
 
 export function listVolumeNotes(plan: AnsweredPlan): (string | undefined)[] {
-  return [volumeOrderText(plan), switchText(plan), idleVolumeText(plan), cheaperVolumeText(plan)];
+  return [volumeOrderText(plan), upgradeText(plan), creditsText(plan), idleVolumeText(plan), cheaperVolumeText(plan)];
 }
 
 /** A probe of a member's own volume would slow the member down, and use up its burst credits. */
 function idleVolumeText(plan: AnsweredPlan): string | undefined {
-  return hasAction(plan, 'probe') && !isOrder(plan) ? 'probe an idle volume, not one in use' : undefined;
+  if (!hasAction(plan, 'probe') || isOrder(plan)) return undefined;
+  return shownDisk(plan)?.name.startsWith('gp3-busy')
+    ? 'give etcd its own volume, or probe the root volume of a host without etcd, while its usual writers run'
+    : 'probe an idle volume, not one in use';
+}
+
+/** The other steps restart or defragment etcd, so it matters if the volume precedes them. */
+function upgradeText(plan: AnsweredPlan): string | undefined {
+  const [first, ...others] = plan.answer.actions.filter(
+    ({ kind, day }) => kind !== 'measurement' && isDueNow(plan, day),
+  );
+  const comesFirst = first?.id === 'upgrade-volume' && others.length > 0;
+  const change = switchText(plan);
+  if (!comesFirst) return change && `for the disk, ${change}`;
+  return `before the other changes, ${change ?? 'upgrade the volumes'}`;
 }
 
 /** A shortage reads as an expense, but another type can cost less. */
@@ -24,7 +42,18 @@ function switchText(plan: AnsweredPlan): string | undefined {
   const { product } = parseVolumeName(to);
   if (product === parseVolumeName(from).product) return undefined;
   const { addedPricePerMonth = 0 } = step;
-  return `for the disk, switch to ${product}${addedPricePerMonth < 0 ? ', which costs less' : ''}`;
+  return `switch to ${product}${addedPricePerMonth < 0 ? ', which costs less' : ''}`;
+}
+
+/** A volume whose baseline will be too low keeps up today only while its credits last. */
+function creditsText(plan: AnsweredPlan): string | undefined {
+  const onCredits = plan.answer.rows.filter(
+    ({ resource, state, today }) =>
+      (resource === 'iops' || resource === 'mibPerS') && isAtLeast(state, 'tight') && today === null,
+  );
+  const [day] = onCredits.map(dueDay).sort();
+  if (day === undefined || isDueNow(plan, day)) return undefined;
+  return `until ${formatMonth(day)}, the current volume depends on its burst credits`;
 }
 
 function cheaperVolumeText(plan: AnsweredPlan): string | undefined {

@@ -1,0 +1,96 @@
+/** Data that no source has seen may be objects, whose full list takes memory. */
+import { expect, it } from 'vitest';
+import { render } from '../../../src/harness/index.ts';
+import { planned } from './planned.ts';
+
+const GIB = 2 ** 30;
+const plan = (command: string) => planned(...command.split(' '));
+const memory = ({ answer }) => answer.rows.find(({ resource }) => resource === 'memoryBytes');
+const steps = ({ answer }) => answer.actions.map(({ id }) => id);
+const headline = ({ text }) => text.replaceAll('\u00a0', ' ');
+
+const SIZE = '--nodes 100 --database-size 1GiB --quota 8GiB --cpus 4 --growth 0';
+
+it('is unknown on a host that fits only without that list, and buys nothing', async () => {
+  const result = await plan(`${SIZE} --memory 12GiB`);
+  const { state, today, worstCase } = memory(result);
+  expect([result.verdict, result.host.verdict, state]).toEqual(['inconclusive', 'inconclusive', 'unknown']);
+  expect(steps(result)).toEqual(['measure-contents']);
+  expect(worstCase.today - today).toBeCloseTo(result.answer.unseenMemoryBytes, -9);
+  expect(headline(result)).toMatch(
+    /but etcd’s memory needs a check\. .* plan again from a backup: .* Reserve at least/,
+  );
+  expect(result.text).not.toContain('the estimate includes it');
+});
+
+it('fits on a host with the upper end of the range', async () => {
+  const { worstCase } = memory(await plan(`${SIZE} --memory 12GiB --etcd-version 3.6`));
+  const withMemory = (bytes: number) => plan(`${SIZE} --memory ${bytes / GIB}GiB --etcd-version 3.6`);
+  expect(memory(await withMemory(worstCase.atHorizon - GIB / 2)).state).toBe('unknown');
+  const result = await withMemory(worstCase.atHorizon);
+  expect([result.verdict, steps(result)]).toEqual(['pass', []]);
+  expect(headline(result)).toContain(`Reserve at least ${result.host.reserveBytes / GIB} GiB of memory`);
+});
+
+it('is unknown if only a lower snapshot count leaves room for that list', async () => {
+  const load =
+    '--object keys=1000:50kB:5/s --auto-compaction-retention 5m --database-size 1GiB --quota 8GiB --growth 0';
+  const withMemory = (gib: number) => plan(`${load} --etcd-version 3.5 --cpus 8 --memory ${gib}GiB`);
+  const untuned = await withMemory(16);
+  expect([memory(untuned).needsOnlySetting, steps(untuned)]).toEqual([true, ['snapshot-count']]);
+  const result = await withMemory(memory(untuned).today / GIB);
+  expect([memory(result).state, steps(result)]).toEqual(['unknown', ['measure-contents']]);
+});
+
+it('asks for the backup before a move to hosts that may be too small as well', async () => {
+  const result = await plan(`${SIZE} --memory 4GiB --etcd-version 3.6`);
+  expect(steps(result)).toEqual(['measure-contents', 'larger-host']);
+  expect(result.host.next.memoryBytes).toBe(8 * GIB);
+});
+
+it.each([
+  ['comes later', '--nodes 350 --growth 2%', ['measure-contents', 'larger-host']],
+  ['is due now', '--nodes 480 --growth 0', ['larger-host']],
+])('is settled by a move to large enough hosts only if that %s', async (_, load, expected) => {
+  const result = await plan(`${load} --database-size 1GiB --quota 8GiB --instance m6i.xlarge --etcd-version 3.6`);
+  expect([memory(result).state, steps(result)]).toEqual(['unknown', expected]);
+  expect(result.text.includes('etcd’s memory needs a check')).toBe(expected.length === 2);
+  expect(result.text).not.toContain('; .');
+});
+
+it('promises no room for a larger database on such a host', async () => {
+  const [open, roomy] = [await plan(`${SIZE} --memory 12GiB`), await plan(`${SIZE} --memory 20GiB`)];
+  expect(open.answer.memoryLimitDatabaseBytes).toBeLessThanOrEqual(GIB);
+  expect(await render(open, 'markdown')).not.toContain('has room for a database');
+  expect(await render(roomy, 'markdown')).toContain('has room for a database');
+});
+
+it('still advises a defragmentation instead of larger hosts', async () => {
+  const options = '--nodes 20 --database-size 3GiB --database-in-use 900MiB --quota 8GiB --growth 0 --dedicated-host';
+  expect(steps(await plan(`${options} --cpus 4 --memory 4GiB --etcd-version 3.6`))).toContain('shrink-file');
+});
+
+it.each(['--nodes 100', '--nodes 100 --database-size 1GiB --database-in-use 50MiB --quota 8GiB'])(
+  'adds nothing to %s, which has no such data',
+  async (options) => {
+    const result = await plan(`${options} --cpus 4 --memory 12GiB`);
+    expect([memory(result).state, result.answer.unseenMemoryBytes]).toEqual(['fits', undefined]);
+  },
+);
+
+// Each of three members of etcd 3.5.35 used about 2.6 GiB, because one object of 100 kB was rewritten every second.
+it.each([
+  ['3.5', '3GiB', 'unknown'],
+  ['3.5', '6GiB', 'unknown'],
+  ['3.5', '8GiB', 'fits'],
+  ['3.6', '3GiB', 'fits'],
+])('allows for a Raft log of unseen writes on etcd %s with %s', async (version, size, state) => {
+  const options = '--nodes 50 --database-size 125267968 --growth 0 --dedicated-host --cpus 4';
+  expect(memory(await plan(`${options} --etcd-version ${version} --memory ${size}`)).state).toBe(state);
+});
+
+it('trusts writes that the user gives', async () => {
+  const load = '--object a=100:10kB:1/s --database-size 60MB --auto-compaction-retention 5m --growth 0';
+  const result = await plan(`${load} --etcd-version 3.5 --quota 2GiB --cpus 4 --memory 8GiB`);
+  expect([memory(result).state, steps(result)]).toEqual(['fits', []]);
+});
