@@ -90,7 +90,7 @@ func (s *session) checkElection() {
 }
 
 // leads waits for a leader's word; what was said before it may be skipped.
-func (s *session) leads(seen <-chan clientv3.GetResponse, expected string) {
+func (s *session) leads(seen <-chan *clientv3.GetResponse, expected string) {
 	for answer := range seen {
 		if string(answer.Kvs[0].Value) == expected {
 			return
