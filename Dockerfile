@@ -3,20 +3,22 @@
 #   docker run --rm --pid host -v /var/lib/etcd:/var/lib/etcd etcdmark
 # With --pid host, etcdmark detects an etcd that is running on this host, and throttles the probe to protect it.
 
-ARG NODE=node:22-bookworm-slim
+ARG NODE=node:26-bookworm-slim
 # Any image with glibc and libstdc++. Started members need sh, and the probe needs fallocate to prepare files as etcd does.
 ARG BASE=debian:bookworm-slim
 
 FROM ${NODE} AS build
 WORKDIR /source
 COPY . .
+# Node.js needs libatomic, which slim images do not have.
 RUN npm pack --silent --pack-destination /tmp \
   && npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
-  && mkdir -p /image/opt/etcdmark /image/usr/local/bin \
+  && mkdir -p /image/opt/etcdmark /image/usr/local/bin /image/usr/lib \
   && tar -xzf /tmp/etcdmark-*.tgz --strip-components 1 -C /image/opt/etcdmark \
   && mv node_modules /image/opt/etcdmark/ \
   && chmod +x /image/opt/etcdmark/dist/main.js \
   && cp "$(command -v node)" /image/usr/local/bin/ \
+  && cp "$(ldd "$(command -v node)" | grep -o '/.*/libatomic[^ ]*')" /image/usr/lib/ \
   && ln -s /opt/etcdmark/dist/main.js /image/etcdmark \
   && ln -s /etcdmark /image/usr/local/bin/etcdmark
 

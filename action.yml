@@ -62,10 +62,10 @@ outputs:
 runs:
   using: composite
   steps:
-    # This also puts Node.js 22 on the PATH of the caller's later steps.
+    # This also puts Node.js 26 on the PATH of the caller's later steps.
     - uses: actions/setup-node@v5
       with:
-        node-version: 22
+        node-version: 26
         # The cache would be keyed on the caller's lockfile, not on etcdmark's.
         package-manager-cache: false
     - name: Build etcdmark

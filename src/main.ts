@@ -1,7 +1,14 @@
 #!/usr/bin/env node
 /** The program: `serve` goes to the server, every other command to the harness. Each loads only its own code. */
 import { bundledEntry, unbundledEntry } from './common/platform/bundled.ts';
+import { nodeVersionError } from './common/platform/node-version.ts';
 import type * as Harness from './harness/cli/own-process.ts';
+
+const versionError = nodeVersionError();
+if (versionError !== undefined) {
+  console.error(versionError);
+  process.exit(1);
+}
 
 // Only the compiled files have source maps, which give stack traces their source files and lines.
 const isDebug = process.argv.includes('--debug');

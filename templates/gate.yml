@@ -51,7 +51,7 @@ spec:
 # which would let a change merge although the project's other jobs failed.
 '$[[ inputs.job-name ]]':
   stage: $[[ inputs.stage ]]
-  image: node:22
+  image: node:26
   # A project's variables override those of a job, so these have a prefix.
   variables:
     GATE_REPOSITORY: $[[ inputs.etcdmark ]]

@@ -8,7 +8,6 @@ import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { inject } from 'postject';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 const filesIn = (folder, end) => fs.readdirSync(at(folder)).filter((file) => file.endsWith(end));
@@ -16,8 +15,7 @@ const executable = resolve(process.argv[2] ?? at('dist/etcdmark'));
 
 // The mark that Node looks for, from its documentation. A Node that is linked to libnode has it in the library.
 const sentinelFuse = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
-const node = fs.readFileSync(process.execPath);
-if (!node.includes(sentinelFuse)) {
+if (!fs.readFileSync(process.execPath).includes(sentinelFuse)) {
   console.error(`${process.execPath} needs its own libraries, so it cannot be copied: use a Node.js from nodejs.org`);
   process.exit(1);
 }
@@ -44,11 +42,7 @@ const assets = {
   LICENSES: at('dist/executable/LICENSES'),
   'lmdb.node': findLmdbAddon(),
 };
-const texts = {
-  ...JSON.parse(fs.readFileSync(at('dist/executable/code.json'), 'utf8')),
-  // Node 20 cannot list the assets, so a folder is an asset with the names of its files.
-  ...Object.fromEntries(PROFILE_FOLDERS.map((name) => [name, filesIn(name, '.yaml').join('\n')])),
-};
+const texts = JSON.parse(fs.readFileSync(at('dist/executable/code.json'), 'utf8'));
 
 // Renamed at the end, so that an interrupted build leaves no plain Node under the name of etcdmark.
 const folder = fs.mkdtempSync(join(dirname(executable), '.etcdmark-'));
@@ -58,13 +52,10 @@ try {
     fs.writeFileSync(assets[name], text);
   }
   // Node.js embeds the path of the main script, so it is relative.
-  const config = { main: 'main.cjs', output: 'blob', assets, disableExperimentalSEAWarning: true };
+  const config = { main: 'main.cjs', output: 'etcdmark', assets, disableExperimentalSEAWarning: true };
   fs.writeFileSync(join(folder, 'config.json'), JSON.stringify(config));
-  execFileSync(process.execPath, ['--experimental-sea-config', 'config.json'], { cwd: folder, stdio: 'pipe' });
-  const file = join(folder, 'etcdmark');
-  fs.writeFileSync(file, node, { mode: 0o755 });
-  await inject(file, 'NODE_SEA_BLOB', fs.readFileSync(join(folder, 'blob')), { sentinelFuse });
-  fs.renameSync(file, executable);
+  execFileSync(process.execPath, ['--build-sea', 'config.json'], { cwd: folder, stdio: 'pipe' });
+  fs.renameSync(join(folder, 'etcdmark'), executable);
 } finally {
   fs.rmSync(folder, { recursive: true, force: true });
 }

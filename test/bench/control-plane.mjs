@@ -11,7 +11,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { loadTranspiled } from '../conformance/program-files.mjs';
+import { compared, loadOf, nameOf, withRealPlane, writtenResource } from '../fidelity/apply-for-real.ts';
 import { ETCD, etcdmark } from './support/etcdmark.mjs';
 
 const RECORDED = join(import.meta.dirname, '../golden/kubernetes/applied.json');
@@ -36,10 +36,6 @@ const cases = args.sizes
   .flatMap((size) =>
     whats.map((what) => ({ what, count: Number(size), replicas: what === 'jobs' ? 1 : Number(args.replicas), qps })),
   );
-
-const { module, remove } = await loadTranspiled('test/fidelity/apply-for-real.ts');
-const { compared, loadOf, nameOf, withRealPlane, writtenResource } = module;
-process.on('exit', remove);
 
 function run(one, changed, ...flags) {
   const { profile, parameters } = loadOf(one);

@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { withControl } from '../../dist/harness/cluster/control/index.js';
 import { parseReading } from '../../dist/harness/cluster/metrics/readings.js';
-import { loadTranspiled } from '../conformance/program-files.mjs';
+import { startStallingCluster, whileStalling } from '../support/stalling-cluster.ts';
 import { ETCD, etcdmark } from './support/etcdmark.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';
 
@@ -27,9 +27,6 @@ const { values: args } = parseArgs({
     output: { type: 'string' },
   },
 });
-const { module, remove } = await loadTranspiled('test/support/stalling-cluster.ts');
-const { startStallingCluster, whileStalling } = module;
-process.on('exit', remove);
 // Many processes start at once, which delays their first connection.
 process.env.ETCDCTL_DIAL_TIMEOUT = '10s';
 process.env.ETCDCTL_COMMAND_TIMEOUT = '10s';

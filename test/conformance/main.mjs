@@ -14,7 +14,8 @@ import { performance } from 'node:perf_hooks';
 import { fileURLToPath, pathToFileURL, URL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { etcdOf } from '../peers/peers.mjs';
-import { faultyProgram, loadProgram } from './program-files.mjs';
+import * as differential from './differential.ts';
+import { faultyProgram } from './program-files.mjs';
 import { PLANTED_FAULTS } from './planted-faults.mjs';
 
 /** Attempts to find a shorter program with the same difference. */
@@ -41,13 +42,8 @@ const firstSeed = number('seed');
 const seeds = number('seeds');
 const requests = Math.ceil(number('requests') / seeds);
 
-const { differential, remove } = await loadProgram();
 const peer = differential.versionOfBinary(etcd);
-try {
-  process.exitCode = values.planted === undefined ? await runSeeds() : await runPlanted(values.planted);
-} finally {
-  remove();
-}
+process.exitCode = values.planted === undefined ? await runSeeds() : await runPlanted(values.planted);
 
 async function runSeeds() {
   const { Coverage, differ, minimized, describeDifference } = differential;

@@ -1,47 +1,19 @@
-/**
- * Transpiles the differential test into `dist/conformance`, so that it runs without a test runner, and makes copies of the
- * built server with a fault in them.
- */
+/** Makes copies of the built server with a fault in them. */
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL, URL } from 'node:url';
 import ts from 'typescript';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-const ENTRY = 'test/conformance/differential.ts';
 /** Folders of dist that a copy of the server does not need. The bundle would run without the fault. */
 const NOT_COPIED = new Set(['bundle', 'conformance', 'peers', 'simulation', 'test-types']);
 
 const OPTIONS = {
-  target: ts.ScriptTarget.ES2023,
+  target: ts.ScriptTarget.ES2025,
   module: ts.ModuleKind.ESNext,
   verbatimModuleSyntax: true,
   rewriteRelativeImportExtensions: true,
 };
-
-/** Transpiles and imports the differential test. */
-export async function loadProgram() {
-  const { module, remove } = await loadTranspiled(ENTRY);
-  return { differential: module, remove };
-}
-
-/** Transpiles and imports a module and everything that it imports. `entry` is its path in the repository. */
-export async function loadTranspiled(entry) {
-  const folder = join(ROOT, 'dist/conformance', `program-${process.pid}`);
-  const done = new Set();
-  const waiting = [join(ROOT, entry)];
-  for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
-    if (done.has(path)) continue;
-    done.add(path);
-    const code = transpile(path, readFileSync(path, 'utf8'));
-    write(join(folder, relative(ROOT, path).replace(/\.ts$/, '.js')), code);
-    for (const { fileName } of ts.preProcessFile(code, true, true).importedFiles) {
-      if (fileName.startsWith('.')) waiting.push(join(dirname(path), fileName.replace(/\.js$/, '.ts')));
-    }
-  }
-  const module = await import(pathToFileURL(join(folder, entry.replace(/\.ts$/, '.js'))).href);
-  return { module, remove: () => rmSync(folder, { recursive: true, force: true }) };
-}
 
 /** Copies the build of `program` and applies the fault's edits. Each `find` must occur exactly once in its file. */
 export function faultyProgram({ name, edits }, program) {

@@ -11,7 +11,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
-import { loadTranspiled } from '../conformance/program-files.mjs';
+import { distilled, record } from './record.ts';
 
 const { values } = parseArgs({
   options: {
@@ -26,22 +26,17 @@ const { values } = parseArgs({
     output: { type: 'string' },
   },
 });
-const { module, remove } = await loadTranspiled('test/fidelity/record.ts');
-try {
-  const recording = values.from === undefined ? await recorded() : deserialize(readFileSync(values.from));
-  if (values.keep !== undefined) writeFileSync(values.keep, serialize(recording));
-  const text = `${lines(module.distilled(recording), 4)}\n`;
-  if (values.output === undefined) console.log(text);
-  else writeFileSync(values.output, text);
-} finally {
-  remove();
-}
+const recording = values.from === undefined ? await recorded() : deserialize(readFileSync(values.from));
+if (values.keep !== undefined) writeFileSync(values.keep, serialize(recording));
+const text = `${lines(distilled(recording), 4)}\n`;
+if (values.output === undefined) console.log(text);
+else writeFileSync(values.output, text);
 
 async function recorded() {
   for (const name of ['kubernetes', 'kwok', 'endpoint']) {
     if (values[name] === undefined) throw new Error(`--${name} is missing`);
   }
-  const recording = await module.record({
+  const recording = await record({
     binaries: { kubernetes: values.kubernetes, kwok: values.kwok, stages: values['kwok-stages'] },
     endpoint: values.endpoint,
     only: values.only,

@@ -1,17 +1,20 @@
-/** The main job, with its cluster of bundled members, on other versions of Node.js: NODE_22=path/to/node, and so on. */
+/** The main job, with its cluster of bundled members, on this Node.js and on the oldest supported one: OLDEST_NODE=path/to/node. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
+import { OLDEST_NODE } from '../../src/common/platform/node-version.ts';
 import { expectAssessment, ROOT, SHORT_ASSESSMENT } from './support.ts';
 
-it.for([20, 22, 24, 26])('assesses a disk on Node.js %i', async (major, { skip, onTestFinished }) => {
-  const node = process.version.startsWith(`v${major}.`) ? process.execPath : process.env[`NODE_${major}`];
-  if (node === undefined) return skip(`needs NODE_${major}=path`);
+it.for([
+  [process.versions.node, process.execPath],
+  [OLDEST_NODE, process.env['OLDEST_NODE']],
+])('assesses a disk on Node.js %s', async ([version, node], { skip, onTestFinished }) => {
+  if (node === undefined) return skip('needs OLDEST_NODE=path');
   const cwd = mkdtempSync(join(tmpdir(), 'etcdmark-node-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const outcome = await execa(node, [join(ROOT, 'dist/main.js'), ...SHORT_ASSESSMENT], { cwd, reject: false });
-  expect(expectAssessment(outcome).runs[0]!.environment.node).toMatch(new RegExp(`^v?${major}\\.`));
+  expect(expectAssessment(outcome).runs[0]!.environment.node).toBe(version);
   expect(outcome.stderr).not.toContain('(node:');
 });

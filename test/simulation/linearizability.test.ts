@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Operation } from './history.ts';
 import { checkKeys, checkRegister } from './linearizability.ts';
@@ -168,12 +168,12 @@ describe('the per-key linearizability check', () => {
     expect(checkRegister(history)).toBe(verdict);
   });
 
-  it('agrees with a brute-force search of all orderings', () => {
+  it('agrees with a brute-force search of all orderings', async () => {
     const kind = fc.constantFrom<Operation['kind']>('put', 'get', 'delete', 'cas');
     const value = fc.constantFrom('a', 'b', undefined);
     const operation = fc.tuple(kind, value, fc.nat(12), fc.option(fc.integer({ min: 1, max: 8 }), { nil: undefined }));
     const swap = fc.record({ expected: value, changed: fc.boolean(), seen: value });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(operation, { maxLength: 6 }),
         fc.array(swap, { minLength: 6, maxLength: 6 }),

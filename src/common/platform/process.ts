@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { constants, getPriority, setPriority } from 'node:os';
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import * as sea from 'node:sea';
 import { errorMessage, UsageError } from '../base/errors.ts';
 import { withoutSecrets } from '../base/secrets.ts';
@@ -86,7 +86,9 @@ export function projectText(path: string): string {
 
 /** The names of the files in a folder that comes with the program. */
 export function projectFiles(folder: string): string[] {
-  return sea.isSea() ? projectText(folder).split('\n') : readdirSync(new URL(`../../../${folder}`, import.meta.url));
+  if (!sea.isSea()) return readdirSync(new URL(`../../../${folder}`, import.meta.url));
+  const paths = sea.getAssetKeys().filter((path) => dirname(path) === folder);
+  return paths.map((path) => basename(path));
 }
 
 /** This shell kills its parent after one second. If the parent ends earlier, its pipe closes and the shell ends too. */

@@ -121,8 +121,6 @@ export function getRequest(
   { agent = false, headers = {} }: GetOptions = {},
 ): ClientRequest {
   const timeout = AbortSignal.timeout(timeoutMs);
-  // Node.js 20 garbage-collects a timeout signal that only AbortSignal.any refers to, unless it has a listener.
-  timeout.addEventListener('abort', () => {}, { once: true });
   const options = { agent, headers, signal: signal === undefined ? timeout : AbortSignal.any([timeout, signal]) };
   if (!url.startsWith('https:')) return httpRequest(url, options);
   const { ca, cert, key, insecureSkipVerify } = tls ?? {};

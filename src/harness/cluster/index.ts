@@ -38,13 +38,6 @@ export type { ListedRange, MemberFaults, StartedSpec, Target, TargetSpec } from 
 /** Semi-space size in MiB. Node's default of 16 costs each member 25 MiB more and is no faster. */
 const SEMI_SPACE_FLAG = '--max-semi-space-size=2';
 
-/**
- * Node.js 20 optimizes a function only after it has run for a long time, so a new member is slow at first. The first
- * option cuts that threshold to a third. The second limits compilation to one thread, which leaves the CPUs free for
- * requests. Later versions optimize sooner and reject the first option.
- */
-const EARLY_JIT_FLAGS = process.versions.node.startsWith('20.') ? ['--interrupt-budget=20000', '--v8-pool-size=1'] : [];
-
 export async function startTarget(given: TargetSpec, options: StartOptions): Promise<Target> {
   if (given.kind === 'endpoints') return connectToCluster(given.connection, options.readyTimeoutMs);
   const { spec } = await configure(loadConfigFile(given));
@@ -75,6 +68,6 @@ export async function checkStartedSpec(spec: StartedSpec): Promise<void> {
 /** Throws OperationError if the standalone executable cannot run the server on this host. */
 function bundledServer(): Program {
   if (isSea()) loadEmbeddedAddon();
-  const program = ownProgram('server/serve-process.js', [SEMI_SPACE_FLAG, ...EARLY_JIT_FLAGS]);
+  const program = ownProgram('server/serve-process.js', [SEMI_SPACE_FLAG]);
   return { ...program, args: [...program.args, 'serve'] };
 }

@@ -88,14 +88,14 @@ export class MemberProcess implements Member {
     this.child = child;
     this.command.onProcess?.();
     // A wrapper script can exit and leave the real member running and writing.
-    child.once('exit', () => {
+    child.nodeChildProcess.once('exit', () => {
       killGroup(child.pid);
       const timer = setTimeout(() => {
         killByDataDir(this.dataDir);
         child.stdout.destroy();
         child.stderr.destroy();
       }, OUTPUT_CLOSE_TIMEOUT_MS);
-      child.once('close', () => clearTimeout(timer));
+      child.nodeChildProcess.once('close', () => clearTimeout(timer));
     });
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8');

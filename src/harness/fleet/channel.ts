@@ -90,7 +90,7 @@ export function connectAgent({ host, child, clock, explain, onText }: AgentConne
     waiting.clear();
   };
   const exited = new Promise<void>((resolve) => {
-    child.once('close', (exitCode) => {
+    child.nodeChildProcess.once('close', (exitCode) => {
       fail(explain(stderr, exitCode));
       resolve();
     });

@@ -6,6 +6,7 @@
  */
 import { execa } from 'execa';
 import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
@@ -13,6 +14,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
 import { CHANNEL_OPTIONS, connectAgent, type Agent } from './channel.ts';
 import { tempDirectoryName, SHELL_FUNCTIONS } from '../host/temp-directory.ts';
+import { attempt } from '../host/tree.ts';
 import { RUN_AS_OWNER_HINT } from '../probe/index.ts';
 
 /** The compressed executable that is sent to the hosts. */
@@ -21,12 +23,14 @@ export interface AgentExecutable {
   readonly sha256: string;
   /** The target platform, in the format of `uname -sm`. */
   readonly machine: string;
+  /** A copy of libatomic for hosts without it, because Node.js needs it to start. Empty if there is none for `machine`. */
+  readonly libatomic: Buffer;
 }
 
 /**
  * The bootstrap script for the host. Its arguments are the executable's compressed size, hash and platform, the ssh
- * connection, and the directory name. It must contain no single quote, exclamation mark or newline, so that every login
- * shell passes it through unchanged.
+ * connection, the directory name, and the size of libatomic. It must contain no single quote, exclamation mark or
+ * newline, so that every login shell passes it through unchanged.
  *
  * When the connection closes, the agent reads EOF and exits, and the directory is removed.
  */
@@ -43,6 +47,9 @@ const SCRIPT = [
   '[ -n "$own" ] || fail "cannot install the agent: no permission or space to run it from /tmp, /var/tmp or the home directory"',
   'head -c "$1" | gzip -dc >"$own/etcdmark" || fail "failed to copy the executable to the host"',
   '[ "$(sha256sum <"$own/etcdmark" | cut -c1-64)" = "$2" ] || fail "the copied executable has the wrong checksum"',
+  'head -c "$6" >"$own/libatomic.so.1" || fail "failed to copy libatomic to the host"',
+  // Prefer the host's own libatomic, which was built for its glibc.
+  '[ "$6" = 0 ] || "$own/etcdmark" --version </dev/null >/dev/null 2>&1 || export LD_LIBRARY_PATH="$own"',
   'echo "etcdmark-agent $4"',
   'echo "etcdmark-directory $own"',
   'TMPDIR="$t" "$own/etcdmark" fleet agent',
@@ -68,14 +75,27 @@ export async function readExecutable(path: string): Promise<AgentExecutable> {
   } catch (error) {
     throw new OperationError(`cannot read the executable for the hosts: ${errorMessage(error)}`);
   }
-  const machine = bytes.subarray(0, 4).equals(ELF) ? ELF_PLATFORMS[bytes.readUInt16LE(18)] : undefined;
+  const machine = machineOf(bytes);
   if (machine === undefined)
     throw new UsageError(`${path} is not a Linux executable: build one with npm run build:executable`);
   return {
     zipped: await promisify(gzip)(bytes, { level: 1 }),
     sha256: createHash('sha256').update(bytes).digest('hex'),
     machine,
+    libatomic: readOwnLibatomic(machine) ?? Buffer.alloc(0),
   };
+}
+
+function machineOf(binary: Buffer): string | undefined {
+  return binary.subarray(0, 4).equals(ELF) ? ELF_PLATFORMS[binary.readUInt16LE(18)] : undefined;
+}
+
+/** Returns the libatomic that this process has loaded, if it runs on `machine`. */
+function readOwnLibatomic(machine: string): Buffer | undefined {
+  const maps = attempt(() => readFileSync('/proc/self/maps', 'utf8')) ?? '';
+  const path = /\/.*\/libatomic\.so[.\d]*$/m.exec(maps)?.[0];
+  const library = path === undefined ? undefined : attempt(() => readFileSync(path));
+  return library !== undefined && machineOf(library) === machine ? library : undefined;
 }
 
 /** Throws OperationError with the message from ssh or the host. */
@@ -87,6 +107,7 @@ export async function startOverSsh(host: string, options: SshOptions): Promise<A
     `"${program.machine}"`,
     '"$SSH_CONNECTION"',
     tempDirectoryName('work'),
+    program.libatomic.length,
   ];
   const command = `${sudo ? 'sudo -n ' : ''}sh -c '${SCRIPT}' sh ${words.join(' ')}`;
   // Disable prompts, which would hang because several hosts are contacted at once.
@@ -109,6 +130,7 @@ export async function startOverSsh(host: string, options: SshOptions): Promise<A
     },
   });
   child.stdin.write(program.zipped);
+  child.stdin.write(program.libatomic);
   try {
     await agent.call('ping', {});
   } finally {
@@ -129,6 +151,7 @@ const HINTS: readonly (readonly [RegExp, (host: string) => string])[] = [
   [/Host key verification failed/, (host) => `accept the host key first: ssh ${host}`],
   [/Could not resolve hostname/, () => 'check the hostname, or add it to ~/.ssh/config'],
   [/sudo:.*(password|tty)/, () => 'enable passwordless sudo on the host, or connect as root'],
+  [/libatomic\.so/, () => 'install libatomic on the host (libatomic1 on Debian and Ubuntu)'],
   [/Connection refused|timed out|No route to host/, (host) => `check that the host is up, and try: ssh ${host} true`],
 ];
 

@@ -3,8 +3,7 @@
  * used, because it drops sparse files and everything after the first of several concatenated archives.
  */
 import { dirname, relative } from 'node:path/posix';
-import { Header, type HeaderData } from 'tar/header';
-import { Pax } from 'tar/pax';
+import { Header, Pax, type HeaderData } from 'tar/core';
 import { MIB } from '../../common/base/byte-units.ts';
 import { ByteReader } from './byte-reader.ts';
 

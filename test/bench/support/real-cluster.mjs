@@ -9,14 +9,11 @@ import { execa } from 'execa';
 import { connectControl } from '../../../dist/harness/cluster/control/index.js';
 import { parseReading } from '../../../dist/harness/cluster/metrics/readings.js';
 import { freePorts } from '../../../dist/harness/cluster/ports.js';
-import { loadTranspiled } from '../../conformance/program-files.mjs';
+import { ControlPlane, deployment, job, node } from '../../fidelity/apply-for-real.ts';
 import { ETCD, scratch } from './etcdmark.mjs';
 
 const kubernetes = process.env.KUBERNETES;
 if (!kubernetes) throw new Error('set KUBERNETES to a folder with the programs of Kubernetes and kwok');
-const { module, remove } = await loadTranspiled('test/fidelity/apply-for-real.ts');
-const { ControlPlane, deployment, job, node } = module;
-process.on('exit', remove);
 
 const REPLICAS = 3;
 /** Pods of real clusters have 5 to 20 kB, and those of a bare manifest 3. */

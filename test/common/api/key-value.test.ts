@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DecodeError, createRevisionOf, keyOf, valueOf, type KeyValue } from '../../../src/common/api/index.ts';
 import {
@@ -26,8 +26,8 @@ const keyValue: fc.Arbitrary<KeyValue> = fc.record({
 });
 
 describe('a stored KeyValue', () => {
-  it('is decoded as it was encoded', () => {
-    fc.assert(
+  it('is decoded as it was encoded', async () => {
+    await fc.assert(
       fc.property(keyValue, (kv) => {
         const bytes = encodeKeyValue(kv);
         expect(bytes.length).toBe(keyValueSize(kv));
@@ -60,8 +60,8 @@ describe('a stored KeyValue', () => {
     expect(() => encodeKeyValue({ key: '\u6f22' })).toThrow(RangeError);
   });
 
-  it('either decodes random bytes or throws DecodeError', () => {
-    fc.assert(
+  it('either decodes random bytes or throws DecodeError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
           decodeKeyValue(bytes);

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FreeList, Slab } from '../../../src/common/base/allocation.ts';
 
 describe('FreeList', () => {
-  it('returns each freed object once, in LIFO order', () => {
-    fc.assert(
+  it('returns each freed object once, in LIFO order', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.boolean()), (gives) => {
         const list = new FreeList<number>();
         const model: number[] = [];
@@ -22,8 +22,8 @@ describe('FreeList', () => {
 const SIZES = { slabBytes: 64, largestPieceBytes: 16 };
 
 describe('Slab', () => {
-  it('returns non-overlapping buffers of the requested lengths, with few allocations', () => {
-    fc.assert(
+  it('returns non-overlapping buffers of the requested lengths, with few allocations', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 24 }), { maxLength: 60 }), (lengths) => {
         const allocated: number[] = [];
         const slab = new Slab(SIZES, (bytes) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseGoDurationMs } from '../../../src/common/base/duration.ts';
 
@@ -24,9 +24,9 @@ describe('parseGoDurationMs', () => {
     },
   );
 
-  it('sums the components of a compound duration', () => {
+  it('sums the components of a compound duration', async () => {
     const part = fc.tuple(fc.nat(1_000), fc.constantFrom(['h', 3.6e6], ['m', 6e4], ['s', 1e3], ['ms', 1] as const));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { minLength: 1, maxLength: 5 }), (parts) => {
         const text = parts.map(([amount, [unit]]) => `${amount}${unit}`).join('');
         const sum = parts.reduce((total, [amount, [, unitMs]]) => total + amount * Number(unitMs), 0);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { OrderedMap } from '../../../src/common/base/ordered-map.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
@@ -51,8 +51,8 @@ const step = fc.oneof(
 );
 
 describe('OrderedMap', () => {
-  it('behaves like a sorted array of key-value pairs', () => {
-    fc.assert(
+  it('behaves like a sorted array of key-value pairs', async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 400, size: 'max' }),
         key,

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SequenceMap } from '../../../src/common/base/sequence-map.ts';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
@@ -18,8 +18,8 @@ const steps = fc.array(
 );
 
 describe('SequenceMap', () => {
-  it('behaves like a Map', () => {
-    fc.assert(
+  it('behaves like a Map', async () => {
+    await fc.assert(
       fc.property(steps, fc.constantFrom(0, 2 ** 31 - 20, 5 * 2 ** 32 - 20), (program, from) => {
         const map = new SequenceMap<string>();
         const model = new Map<number, string>();

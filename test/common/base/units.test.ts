@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseGoDurationMs } from '../../../src/common/base/duration.ts';
 import {
@@ -44,9 +44,9 @@ describe('parsing quantities with units', () => {
     expect(() => parseQuantity(text, dimension, '--x')).toThrow(`--x: '${text}' can mean ${readings}: write one`);
   });
 
-  it('parses a locale-formatted number, or rejects it as ambiguous', () => {
+  it('parses a locale-formatted number, or rejects it as ambiguous', async () => {
     const locale = fc.constantFrom('en-US', 'de-DE', 'fr-FR', 'de-CH');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.nat(999_999), fc.nat()), locale, (count, name) => {
         const read = () => parseQuantity(count.toLocaleString(name), COUNT);
         if (name === 'de-DE' && count >= 1e3 && count < 1e6) expect(read).toThrow(` or ${count}:`);
@@ -57,9 +57,9 @@ describe('parsing quantities with units', () => {
     );
   });
 
-  it('parses durations like Go', () => {
+  it('parses durations like Go', async () => {
     const part = fc.tuple(fc.nat(99_999), fc.constantFrom('ns', 'us', 'µs', 'ms', 's', 'm', 'h'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { minLength: 1, maxLength: 3 }), (parts) => {
         const text = parts.map(([thousandths, unit]) => `${thousandths / 1000}${unit}`).join('');
         expect(parseQuantity(text, DURATION_MS)).toBeCloseTo(parseGoDurationMs(text)!, 5);

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeKeyValue } from '../../../src/common/api/key-value.ts';
 import { bytesFrom, byteStringFrom } from '../../../src/common/base/bytes.ts';
@@ -93,9 +93,9 @@ describe('readBolt', () => {
     expect(() => hashOf(withFreeList)).toThrow(`page ${branch} is damaged: it is used twice`);
   });
 
-  it('throws no error other than BoltDamage for a randomly corrupted file', () => {
+  it('throws no error other than BoltDamage for a randomly corrupted file', async () => {
     const change = fc.tuple(fc.nat(BACKUP.length - 33), fc.nat(255));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), (changes) => {
         const damaged = BACKUP.slice();
         for (const [at, byte] of changes) damaged[at] = byte;

@@ -1,18 +1,18 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesFrom, byteStringFrom } from '../../../src/common/base/bytes.ts';
 import { readBolt } from '../../../src/common/bolt/reader.ts';
 import { writeBolt } from '../../../src/common/bolt/writer.ts';
 
 describe('writeBolt', () => {
-  it('round-trips buckets and values of any size through readBolt', () => {
+  it('round-trips buckets and values of any size through readBolt', async () => {
     const sizes = fc.oneof(fc.nat(20), fc.nat(2000), fc.nat(20_000));
     const bucket = fc.uniqueArray(fc.tuple(fc.string({ minLength: 1, maxLength: 40, unit: 'binary-ascii' }), sizes), {
       selector: ([key]) => key,
       maxLength: 300,
       size: 'max',
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(bucket, { maxLength: 4 }), (buckets) => {
         const contents = buckets.map((entries, i) => ({
           name: `bucket ${i}`,

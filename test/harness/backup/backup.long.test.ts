@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { execa } from 'execa';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'yaml';
 import { afterAll, describe, expect, it } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
@@ -138,7 +138,7 @@ describe('a randomly corrupted backup', () => {
 
   it('fails the check, and the result names the file', async () => {
     const backups = fc.constantFrom(BACKUP, ...STORED.map((path) => readFileSync(path)));
-    const property = fc.asyncProperty(backups, place, fc.boolean(), async (bytes, n, isCut) => {
+    const property = fc.property(backups, place, fc.boolean(), async (bytes, n, isCut) => {
       // An archive has names and dates at its ends, which do not matter.
       const path = file(
         'damaged',
@@ -156,7 +156,7 @@ describe('a randomly corrupted backup', () => {
   });
 
   it('throws only corruption errors (BoltDamage) for a corrupted database without a checksum', async () => {
-    const property = fc.asyncProperty(place, async (n) => {
+    const property = fc.property(place, async (n) => {
       await inspected(changed(DATABASE, n % DATABASE.length), false).catch((error: unknown) =>
         expect(error).toBeInstanceOf(BoltDamage),
       );

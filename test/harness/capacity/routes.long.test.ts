@@ -1,5 +1,5 @@
 /** The same cluster gets the same plan by any route, and a larger one never needs less. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { typicalObjects } from '../../../src/harness/capacity/estimate/cluster.ts';
 import { readValue } from '../../../src/harness/capacity/estimate/estimate.ts';
@@ -57,7 +57,7 @@ function runOf(name: string, command: string): Run {
 
 it('gives matching plans for the same cluster from --nodes, --apiserver and --what-if', async () => {
   await fc.assert(
-    fc.asyncProperty(sizes, async (size) => {
+    fc.property(sizes, async (size) => {
       const direct = await planned(...flagsOf(size));
       const whatIf = `--what-if=nodes=${size.nodes},pods=${size.pods}`;
       expect((await planned('--nodes=3', whatIf)).target!.order).toEqual(direct.order);
@@ -71,7 +71,7 @@ it('gives matching plans for the same cluster from --nodes, --apiserver and --wh
 
 it('gives matching plans from a profile and from a stored run of that profile', async () => {
   await fc.assert(
-    fc.asyncProperty(sizes, async (size) => {
+    fc.property(sizes, async (size) => {
       const direct = await planned('--profile=steady-state', ...flagsOf(size));
       const own = runOf('mine', 'etcdmark run mine.yaml');
       const run = withAdvice(own, capacityFacts(own, deriveObjects(loadProfile('steady-state', size), {})));
@@ -111,7 +111,7 @@ it('never lowers a requirement for more nodes, pods, objects or months', async (
     return [...forLoad, plan.quotaBytes.value, plan.machineMemoryBytes, plan.diskSizeBytes, order.cpus, order.mibPerS];
   };
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       sizes,
       fc.nat(100_000),
       fc.nat(60),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { deriveObjects } from '../../../src/harness/capacity/index.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
@@ -73,7 +73,7 @@ describe('a plan for several workloads', () => {
     const cluster = fc.subarray(['--nodes=150', '--growth=5%', '--etcd-version=3.6', '--database-size=1GB']);
     const disks = fc.constantFrom('--provider=aws', '--disk=gp3', '--disk=io2,nvme');
     await fc.assert(
-      fc.asyncProperty(workloads, cluster, disks, async (names, flags, disk) => {
+      fc.property(workloads, cluster, disks, async (names, flags, disk) => {
         const plan = async (some: string[]) => requirements(await planned(disk, ...flags, ...flagsFor(some)));
         const all = await plan(names);
         for (const fewer of [names.slice(0, 1), names.slice(1)]) {

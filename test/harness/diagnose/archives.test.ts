@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { execa } from 'execa';
-import { create } from 'tar';
+import { createSync } from 'tar';
 import { afterAll, expect, it } from 'vitest';
 import { zipOf as zipOfList } from '../../support/zip.ts';
 import { A, B, offline, zap } from './support.ts';
@@ -33,7 +33,7 @@ function zipOf(files: Files): Buffer {
 function tarOf(files: Files): Buffer {
   const cwd = folderOf(files);
   const file = `${cwd}.tar`;
-  create({ cwd, file, sync: true }, ['.']);
+  createSync({ cwd, file }, ['.']);
   return readFileSync(file);
 }
 

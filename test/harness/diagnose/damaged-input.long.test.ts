@@ -1,6 +1,6 @@
 /** Whatever happened to a file: an error that names it, or an answer that is not a pass. */
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
 import { caseText, fromFiles, zap } from './support.ts';
@@ -40,7 +40,7 @@ describe.each([
     ],
     ['overwritten bytes', fc.tuple(file, fc.nat(), fc.uint8Array({ maxLength: 30 })).map(overwritten)],
   ])('never gives a pass for %s', (_, damaged) =>
-    fc.assert(fc.asyncProperty(damaged, (content) => expectNoPass(flag, content))),
+    fc.assert(fc.property(damaged, (content) => expectNoPass(flag, content))),
   );
 
   it.each(['a', ' 1', '{"level":', '"\\', 'a:'])('never passes or crashes on a huge line of repeated %s', (piece) =>
@@ -60,6 +60,6 @@ it('never passes or crashes on a log warning with arbitrary field types', () => 
     fc.jsonValue(),
   );
   return fc.assert(
-    fc.asyncProperty(message, fields, (msg, more) => expectNoPass('log', zap(0, msg, { level: 'warn', ...more }))),
+    fc.property(message, fields, (msg, more) => expectNoPass('log', zap(0, msg, { level: 'warn', ...more }))),
   );
 });

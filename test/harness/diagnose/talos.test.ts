@@ -1,7 +1,7 @@
 /** Support bundles and kernel logs of Talos, and what a green answer covers. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { zipOf } from '../../support/zip.ts';
 import { casePath, caseText, fromFiles, offline, START_MS, zap } from './support.ts';
@@ -105,7 +105,7 @@ describe('a passing diagnosis', () => {
 
   it('never extends its time range because of a kernel log', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 60, max: 20_000 }),
         fc.array(fc.tuple(fc.constantFrom('cp-1', 'cp-2'), fc.integer({ min: -500_000, max: 500_000 })), {
           maxLength: 2,

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { SeenLines } from '../../../src/harness/diagnose/log/seen-lines.ts';
 import { A, B, casePath, caseText, fromFiles, offline, START_MS, zap } from './support.ts';
@@ -59,7 +59,7 @@ it('gives the same diagnosis with log lines of other programs interleaved', () =
     return { cause, text, evidence };
   };
   const answers = new Map<string, unknown>();
-  const property = fc.asyncProperty(name, others, async (file, added) => {
+  const property = fc.property(name, others, async (file, added) => {
     const lines = caseText(file).split('\n');
     const mixed = [...lines];
     for (const [at, line] of added) mixed.splice(at % mixed.length, 0, line);

@@ -10,8 +10,9 @@ it('times out a host after 60 s without a response, except during the initial up
   const stdout = new PassThrough();
   const requests: string[] = [];
   const stdin = new PassThrough().on('data', (line: Buffer) => requests.push(line.toString()));
-  const kill = (): void => void child.emit('close', null);
-  const child = Object.assign(new EventEmitter(), { stdin, stdout, stderr: new PassThrough(), kill });
+  const nodeChildProcess = new EventEmitter();
+  const kill = (): void => void nodeChildProcess.emit('close', null);
+  const child = { stdin, stdout, stderr: new PassThrough(), kill, nodeChildProcess };
   const agent = connectAgent({ host: 'a', child: child as never, clock, explain: () => 'killed' });
   const wait = (seconds: number): void => {
     for (let second = 0; second < seconds; second++) clock.advance(1000);

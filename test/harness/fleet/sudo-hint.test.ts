@@ -24,7 +24,7 @@ it.each([
   [true, `not writable: ${RUN_AS_OWNER_HINT}`],
 ])('on a permission error with sudo=%s, reports: %s', async (sudo, message) => {
   vi.stubEnv('PATH', dirname(save('ssh', SSH)));
-  const program = { zipped: Buffer.alloc(0), sha256: '', machine: '' };
+  const program = { zipped: Buffer.alloc(0), sha256: '', machine: '', libatomic: Buffer.alloc(0) };
   const agent = await startOverSsh('a', { program, sudo, clock: realClock(), signal: new AbortController().signal });
   await expect(agent.call('probe', {})).rejects.toThrow(message);
   await agent.close();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   formatBytes,
@@ -44,8 +44,8 @@ describe('number formatting', () => {
     expect(actual).toBe(expected);
   });
 
-  it('keeps three significant digits of any positive number below a thousand', () => {
-    fc.assert(
+  it('keeps three significant digits of any positive number below a thousand', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0.1, max: 990, noNaN: true }), (value) => {
         expect(Math.abs(Number(formatNumber(value)) - value) / value).toBeLessThanOrEqual(0.0051);
       }),

@@ -1,5 +1,5 @@
 /** What must hold for the verdicts of every comparison of two sides. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { render, type ResultOf } from '../../../src/harness/report/index.ts';
 import { VERDICTS, type Verdict } from '../../../src/harness/results/run/index.ts';
@@ -27,7 +27,7 @@ export function itKeepsBadEvidence(faults: string[], gaps: string[], commandFor:
 
   it('passes if the baseline and the candidate are equal', () =>
     fc.assert(
-      fc.asyncProperty(cases, async (one) => (await verdictOf({ ...one, faults: [] })) === 'pass'),
+      fc.property(cases, async (one) => (await verdictOf({ ...one, faults: [] })) === 'pass'),
       runs,
     ));
 
@@ -37,7 +37,7 @@ export function itKeepsBadEvidence(faults: string[], gaps: string[], commandFor:
 
   it('never gives a better verdict when a fault is added', () =>
     fc.assert(
-      fc.asyncProperty(cases, fc.constantFrom(...faults), async (one, fault) => {
+      fc.property(cases, fc.constantFrom(...faults), async (one, fault) => {
         expect(await rankOf({ ...one, faults: [...one.faults, fault] })).toBeLessThanOrEqual(await rankOf(one));
       }),
       runs,
@@ -45,7 +45,7 @@ export function itKeepsBadEvidence(faults: string[], gaps: string[], commandFor:
 
   it('never gives a better verdict when healthy members are added', () =>
     fc.assert(
-      fc.asyncProperty(cases, async (one) => {
+      fc.property(cases, async (one) => {
         expect(await rankOf({ ...one, healthyMembers: 8 })).toBeLessThanOrEqual(await rankOf(one));
       }),
       runs,
@@ -53,7 +53,7 @@ export function itKeepsBadEvidence(faults: string[], gaps: string[], commandFor:
 
   it('never passes if a measurement is missing', () =>
     fc.assert(
-      fc.asyncProperty(cases, fc.constantFrom(...gaps), async (one, gap) => {
+      fc.property(cases, fc.constantFrom(...gaps), async (one, gap) => {
         expect(await verdictOf({ ...one, faults: [...one.faults, gap] })).not.toBe('pass');
       }),
       runs,

@@ -1,5 +1,5 @@
 /** The same evidence gives the same verdict and the same advice in every command. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withPeers } from '../../../src/harness/assemble/advice.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
@@ -77,7 +77,7 @@ describe('a WAL fsync histogram', () => {
 
   it('gets the same verdict in every command, except that probe may be inconclusive', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1000, max: 100_000 }), fc.nat(1000), fc.nat(1000), async (...counts) => {
+      fc.property(fc.integer({ min: 1000, max: 100_000 }), fc.nat(1000), fc.nat(1000), async (...counts) => {
         const { run, probe, ...others } = await verdictsOn(...counts);
         expect(others).toEqual({ assess: run, advise: run, diagnose: run, check: run });
         expect([run, 'inconclusive']).toContain(probe);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { deriveObjects } from '../../../src/harness/capacity/index.ts';
@@ -95,7 +95,7 @@ describe('a comparison table of simulated disks and workloads', () => {
     expect(summary(result).replaceAll(/\s+/g, ' ')).toMatch(/^Recommended: gp3[^.]*\. Place the members closer/);
   });
 
-  it('keeps every disk and the recommendation, within 40 lines of 80 columns, despite host noise', () => {
+  it('keeps every disk and the recommendation, within 40 lines of 80 columns, despite host noise', async () => {
     const noise = fc.constantFrom({}, BUSY, SATURATED, SLOW, { partial: true });
     const property = fc.property(fc.array(noise, { minLength: 12, maxLength: 12 }), ([...changes]) => {
       const result = compare(MODELS, (disk, name) => simulated(disk, name, changes.pop()));
@@ -104,7 +104,7 @@ describe('a comparison table of simulated disks and workloads', () => {
       expect(lines.length).toBeLessThanOrEqual(38);
       expect(lines.filter(({ length }) => length > 80)).toEqual([]);
     });
-    fc.assert(property, { numRuns: 6 });
+    await fc.assert(property, { numRuns: 6 });
   });
 
   it.each([

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { probeTimeouts } from '../../../src/harness/assemble/advice.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
@@ -75,8 +75,8 @@ function expectHarmless(flags: string, { target: { settings = {} }, server }: Ru
 }
 
 describe('advice never lowers a timeout or sets too small a quota', () => {
-  it('in run and assess', () => {
-    fc.assert(
+  it('in run and assess', async () => {
+    await fc.assert(
       fc.property(runs, fc.option(rttMs), fc.option(bytes), (run, ms, plannedQuotaBytes) => {
         const facts = { ...(ms !== null && rtt(ms)), ...(plannedQuotaBytes !== null && { plannedQuotaBytes }) };
         const each = [run, { ...run, disk: slowDisk }].map((one) => advise(one, facts).recommendations);
@@ -95,7 +95,7 @@ describe('advice never lowers a timeout or sets too small a quota', () => {
 
   it.each(['advise', 'plan'])('in %s of a stored run', async (command) => {
     await fc.assert(
-      fc.asyncProperty(runs, rttMs, async (run, ms) => {
+      fc.property(runs, rttMs, async (run, ms) => {
         const args = command === 'plan' ? ['--disk', 'gp3', '--run'] : ['--peer-rtt-ms', String(ms)];
         const { stdout, stderr, exitCode } = await runCli([command, ...args, stored(run), '--format', 'flags']);
         expect(exitCode, stderr).toBe(0);
@@ -113,8 +113,8 @@ describe('advice never lowers a timeout or sets too small a quota', () => {
     expect(stdout).not.toMatch(/\s2\sGiB/);
   });
 
-  it('in a plan from kube-apiserver, which does not know the quota', () => {
-    fc.assert(
+  it('in a plan from kube-apiserver, which does not know the quota', async () => {
+    await fc.assert(
       fc.property(bytes, format, (fileBytes, as) => {
         const metrics = parseMetrics(
           `process_start_time_seconds 1\napiserver_storage_objects{resource="pods"} 9\netcd_requests_total 1\napiserver_storage_size_bytes ${fileBytes}\n`,
@@ -128,8 +128,8 @@ describe('advice never lowers a timeout or sets too small a quota', () => {
     );
   });
 
-  it('in probe and fleet, which do not know the timeouts', () => {
-    fc.assert(
+  it('in probe and fleet, which do not know the timeouts', async () => {
+    await fc.assert(
       fc.property(rttMs, format, (ms, as) => {
         const peer = {
           address: '10.0.0.2:2380',
@@ -154,8 +154,8 @@ describe('advice never lowers a timeout or sets too small a quota', () => {
     expect(steps.join()).not.toMatch(/(interval|timeout)=/);
   });
 
-  it('in a runbook that starts a member', () => {
-    fc.assert(
+  it('in a runbook that starts a member', async () => {
+    await fc.assert(
       fc.property(bytes, (databaseBytes) => {
         const status = { version: '3.6.0', isLeader: true, revision: 1, appliedIndex: 1, inUseBytes: 1, alarms: [] };
         const urls = { endpoint: 'http://a:2379', clientUrls: ['http://a:2379'], peerUrls: ['http://a:2380'] };

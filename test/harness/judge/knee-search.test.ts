@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { nextTrial, searchResult } from '../../../src/harness/judge/knee-search.ts';
 
 const FAILED = { limit: 'disk', isLowerBound: false };
 const scale = fc.double({ min: 0.1, max: 10, noNaN: true });
 
-it('finds the limit of the full trials, however wrong the estimate and the short trials are', () => {
-  fc.assert(
+it('finds the limit of the full trials, however wrong the estimate and the short trials are', async () => {
+  await fc.assert(
     fc.property(scale, scale, scale, (firstScale, shortLimit, error) => {
       const [history, limit] = [[], shortLimit * error];
       for (let next; (next = nextTrial(history, { firstScale, step: 1.5, precision: 1.25, fullStep: 1.12 }, true));)

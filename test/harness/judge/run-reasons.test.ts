@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { latencyFromBuckets } from '../../../src/harness/results/run/buckets.ts';
 import { judgeRun } from '../../../src/harness/judge/run/reasons.ts';
@@ -161,10 +161,10 @@ describe('judgeRun', () => {
     expect(judge({ ...full, audit: { ...CLEAN_AUDIT, lostWrites: 1 } }).verdict).toBe('fail');
   });
 
-  it('never changes a pass because of the load generator', () => {
+  it('never changes a pass because of the load generator', async () => {
     const passed = { ...run, profile: threshold(10_000) };
     expect(judge(passed).verdict).toBe('pass');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.boolean(), fc.double({ min: 0, max: 1e6, noNaN: true }), (isSaturated, lateMs) => {
         const generator = {
           ...run.generator,

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { RECIPES } from '../../../src/harness/probe/recipes/index.ts';
@@ -70,7 +70,7 @@ describe.each([
 
   it.each(FAULTS)('fails if one member has %o, whichever faults and healthy members are added', (fault) =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.subarray(FAULTS, { maxLength: 1 }),
         fc.nat(8),
         async (more, healthy) => (await judged([fault, ...more], healthy)) === 'fail',
@@ -95,7 +95,7 @@ describe.each([
 
   it.each(GAPS)('does not pass with --strict-commits if a member lacks a measurement: %o', (gap) =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.subarray(FAULTS),
         fc.nat(4),
         async (faults, healthy) => (await judged([...faults, gap], healthy, false, ['--strict-commits'])) !== 'pass',

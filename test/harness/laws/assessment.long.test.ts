@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
@@ -97,7 +97,7 @@ describe('a disk that slows down after its probe', () => {
   };
 
   it('never gets a better verdict if it is slower', async () => {
-    const property = fc.asyncProperty(faults, noises, async (fault, noise) => {
+    const property = fc.property(faults, noises, async (fault, noise) => {
       const [before, after] = [await verdictOf(fault, noise), await verdictOf({ ...fault, ms: 2 * fault.ms }, noise)];
       expect(VERDICTS.indexOf(after)).toBeLessThanOrEqual(VERDICTS.indexOf(before));
     });
@@ -105,7 +105,7 @@ describe('a disk that slows down after its probe', () => {
   });
 
   it('never passes on a noisy host if it fails on a quiet one', async () => {
-    const property = fc.asyncProperty(faults, noises, async (fault, noise) => {
+    const property = fc.property(faults, noises, async (fault, noise) => {
       fc.pre((await verdictOf(fault)) === 'fail');
       expect(await verdictOf(fault, noise)).not.toBe('pass');
     });
@@ -113,7 +113,7 @@ describe('a disk that slows down after its probe', () => {
   });
 
   it('fails if it is over the limit by more than the host can have added', async () => {
-    const property = fc.asyncProperty(faults, noises, async (fault, noise) => {
+    const property = fc.property(faults, noises, async (fault, noise) => {
       expect(await verdictOf({ ...fault, ms: fault.ms + 83 * noise.share }, noise)).toBe('fail');
     });
     await fc.assert(property, CASES);

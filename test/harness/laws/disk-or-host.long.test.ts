@@ -1,5 +1,5 @@
 /** Laws of the whole probe, with host delays that are independent of the disk's slow periods, coincide with them, or are caused by them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { probeNotes } from '../../../src/harness/report/describe/disk/probe-summary.ts';
@@ -49,7 +49,7 @@ function isUnwarnedPass(probe) {
 
 it('never gives a slower disk an unwarned pass where a faster one does not pass', async () => {
   const hosts = fc.option(noises, { nil: undefined, freq: 3 });
-  const property = fc.asyncProperty(faults, hosts, fc.constantFrom('ms', 'share'), async (fault, noise, field) => {
+  const property = fc.property(faults, hosts, fc.constantFrom('ms', 'share'), async (fault, noise, field) => {
     const slower = { ...fault, [field]: { ms: 2, share: 3 }[field] * fault[field] };
     if (isUnwarnedPass(await probeFor(slower, noise))) expect(await diskVerdict(fault, noise)).toBe('pass');
   });
@@ -72,7 +72,7 @@ it.each([
 
 it('never passes a disk on a noisy host that fails on a quiet one', async () => {
   let failed = 0;
-  const property = fc.asyncProperty(faults, noises, async (fault, noise) => {
+  const property = fc.property(faults, noises, async (fault, noise) => {
     if ((await diskVerdict(fault)) !== 'fail') return;
     failed += 1;
     expect(await diskVerdict(fault, noise)).not.toBe('pass');
@@ -82,7 +82,7 @@ it('never passes a disk on a noisy host that fails on a quiet one', async () => 
 });
 
 it('fails a disk that is over the limit by more than the host can have added', async () => {
-  const property = fc.asyncProperty(fc.constantFrom('always', 'pulls'), noises, async (period, noise) => {
+  const property = fc.property(fc.constantFrom('always', 'pulls'), noises, async (period, noise) => {
     // Each fsync includes at least 15 ms in which the host ran.
     const ms = noise.everyMs * Math.ceil(15 / (noise.everyMs * (1 - noise.frozenShare)));
     const probe = await probeFor({ period, ms, share: 1 }, { ...noise, isBlocking: false });
@@ -93,7 +93,7 @@ it('fails a disk that is over the limit by more than the host can have added', a
 });
 
 it('never fails a healthy disk for its host', async () => {
-  const property = fc.asyncProperty(faults, noises, async (fault, noise) => {
+  const property = fc.property(faults, noises, async (fault, noise) => {
     expect(await diskVerdict({ ...fault, ms: 2 }, { ...noise, isBlocking: false })).not.toBe('fail');
   });
   await fc.assert(property, CASES);

@@ -1,5 +1,5 @@
 /** Disks with one small fault, so that their verdicts lie on both sides of each limit. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { faultOf } from '../judge/disk/formula-disk.ts';
 
 export const DURATION_S = 60;

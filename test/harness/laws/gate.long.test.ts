@@ -1,5 +1,5 @@
 /** What must hold for every gate, whatever it has measured. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { bisectExitCode } from '../../../src/harness/cli/bisect-verdict.ts';
 import { verdictExitCode } from '../../../src/harness/cli/command.ts';
@@ -56,13 +56,15 @@ const gates = fc.constantFrom<Stage>('pairs', 'rounds').chain((stage) =>
 );
 const verdictOf = (stage: Stage, measured: Pair[], rules = RULES) => decide({ [stage]: measured }, rules).verdict;
 
-it('generates test cases with all three verdicts for both measurement stages of the regression gate', () => {
-  const seen = fc.sample(gates, { numRuns: 60 }).map(({ stage, measured }) => stage + verdictOf(stage, measured));
+it('generates test cases with all three verdicts for both measurement stages of the regression gate', async () => {
+  const seen = (await fc.sample(gates, { numRuns: 60 })).map(
+    ({ stage, measured }) => stage + verdictOf(stage, measured),
+  );
   expect(new Set(seen).size).toBe(6);
 });
 
-it('never passes a candidate if one of the two measurement stages did not run', () => {
-  fc.assert(
+it('never passes a candidate if one of the two measurement stages did not run', async () => {
+  await fc.assert(
     fc.property(gates, ({ stage, measured }) => {
       const expected = verdictOf(stage, measured) === 'fail' ? 'fail' : 'inconclusive';
       expect(decide({ pairs: [], rounds: [], [stage]: measured }, RULES).verdict).toBe(expected);
@@ -70,9 +72,9 @@ it('never passes a candidate if one of the two measurement stages did not run', 
   );
 });
 
-it('never gives a larger regression a better verdict, even if only some paired runs show it', () => {
+it('never gives a larger regression a better verdict, even if only some paired runs show it', async () => {
   const factors = fc.array(fc.constantFrom(1, 1.05, 2, 1_000), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(gates, factors, ({ stage, measured, metric }, some) => {
       const worse = measured.map((pair, i) => worsened(pair, metric, some[i % some.length]!));
       expect(VERDICTS.indexOf(verdictOf(stage, worse))).toBeLessThanOrEqual(
@@ -82,12 +84,12 @@ it('never gives a larger regression a better verdict, even if only some paired r
   );
 });
 
-it('does not let a short baseline stall offset a long candidate stall', () => {
+it('does not let a short baseline stall offset a long candidate stall', async () => {
   const round = (before: number, after: number) => ({
     baseline: { stalledMsPerMin: before },
     candidate: { stalledMsPerMin: after },
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       between(10_000, 60_000),
       between(0, 1_000),
@@ -100,8 +102,8 @@ it('does not let a short baseline stall offset a long candidate stall', () => {
   );
 });
 
-it('keeps failing when any number of unchanged metrics is added', () => {
-  fc.assert(
+it('keeps failing when any number of unchanged metrics is added', async () => {
+  await fc.assert(
     fc.property(gates, fc.nat(40), ({ stage, measured }, length) => {
       fc.pre(verdictOf(stage, measured) === 'fail');
       const more = Object.fromEntries(Array.from({ length }, (_, i) => [`metric${i}`, 1]));
@@ -129,7 +131,7 @@ it('names the same metric in its headline, reason and chart, and exits with the 
   } as const;
   const stall = { baseline: { stalledMsPerMin: 0 }, candidate: { stalledMsPerMin: 900 } };
   await fc.assert(
-    fc.asyncProperty(gates, async ({ stage, measured }) => {
+    fc.property(gates, async ({ stage, measured }) => {
       const decision = describeDecision(decide({ [stage]: measured }, RULES), measured.length);
       fc.pre(decision.verdict !== 'pass');
       const gate = withHeadline<GateDocument>({ ...about, environment, startedAt, ...decision, pairs: [] });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { verdictExitCode } from '../../../src/harness/cli/command.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
@@ -20,7 +20,7 @@ function rowVerdicts(result: Result): Verdict[] {
 
 it('keeps the headline, check rows, cause, next step and exit code consistent', async () => {
   const circumstances = fc.constantFrom({}, { waitShare: 0.4 }, { stolenShare: 0.15 });
-  const property = fc.asyncProperty(fault, circumstances, async (one, given) => {
+  const property = fc.property(fault, circumstances, async (one, given) => {
     const results = resultsOn(await traceOf([one]), given);
     for (const [command, result] of Object.entries(results)) {
       const { verdict } = result;

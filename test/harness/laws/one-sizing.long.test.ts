@@ -1,5 +1,5 @@
 /** The headline, tables, charts and snippets of a report name the same quota and volume. Only rendered output is compared. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { withAdvice } from '../../../src/harness/assemble/run.ts';
 import { keptSizing } from '../../../src/harness/judge/plan/chosen.ts';
@@ -73,7 +73,7 @@ it('recommends the same quota and volume size throughout a plan report', async (
     { ...usual, nodes: 9, quota: '256MiB', disk: 'pd-ssd:100GiB' },
     { ...usual, nodes: 300, databaseSize: '6GB', quota: '8GiB', disk: 'gp3:50GiB' },
   ];
-  const law = fc.asyncProperty(plans, async (options) => {
+  const law = fc.property(plans, async (options) => {
     const result = await plan(options);
     // The answer's row has what the user has and needs, and no advice.
     const text = (await textOf(result)).replaceAll(/[✓?!✗] Quota \S+ \S+|for the larger quota \S+ \S+ /g, '');
@@ -121,7 +121,7 @@ const assessments = fc.record({
 });
 
 it('recommends one quota throughout an assessment, and a volume large enough for it', async () => {
-  const law = fc.asyncProperty(assessments, async ({ names, kind, dbSizeBytes, quotaBackendBytes }) => {
+  const law = fc.property(assessments, async ({ names, kind, dbSizeBytes, quotaBackendBytes }) => {
     const { disk: _disk, ...built } = buildRun({ durationS: 1, kind });
     const settings = { quotaBackendBytes: kind === 'endpoints' && dbSizeBytes > 2 * GIB ? quotaBackendBytes : 2 * GIB };
     const run = { ...built, target: { ...built.target, settings }, server: { ...built.server, dbSizeBytes } };

@@ -1,5 +1,5 @@
 /** Takes all of a plan's steps at once, for clusters with CI jobs on their own hardware, and plans again. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { assertWithDefaultCases } from '../../support/property-seed.ts';
 import { planned } from '../capacity/planned.ts';
@@ -63,7 +63,7 @@ async function expectNoChanges(cluster): Promise<void> {
 
 it('asks for no further change after its steps, or after its alternative to larger hosts', async () => {
   const taken = new Set();
-  const property = fc.asyncProperty(clusters, async (cluster) => {
+  const property = fc.property(clusters, async (cluster) => {
     const plan = await planned(...toArguments(cluster));
     const { actions, hostAlternative } = plan.answer;
     const next = takeSteps(cluster, actions, plan);

@@ -1,5 +1,5 @@
 /** Applies a plan's steps on their due date, and plans again. The second plan asks for nothing more, and never for less. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { MONTH_S } from '../../../src/harness/capacity/limits/forecast.ts';
 import { render } from '../../../src/harness/index.ts';
@@ -140,7 +140,7 @@ it('recommends no further changes once a capacity plan’s recommendations are a
     ],
   ];
   let loops = 0;
-  const property = fc.asyncProperty(states, async (state) => {
+  const property = fc.property(states, async (state) => {
     const first = await checkedPlan(state);
     const next = applySteps(first, state);
     if (next === undefined) return;

@@ -1,5 +1,5 @@
 /** Every part of a plan's report presents the same outlook. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { plan, type PlanOptions, type PlanResult, render } from '../../../src/harness/index.ts';
 import { MARKS } from '../../../src/harness/report/blocks.ts';
@@ -46,7 +46,7 @@ function law(name: string, check: (result: PlanResult, options: PlanOptions) => 
       },
     ],
   ];
-  const property = fc.asyncProperty(plans, async (options) => check(await plan(options), options));
+  const property = fc.property(plans, async (options) => check(await plan(options), options));
   it(name, () => fc.assert(property, { numRuns: 25, examples, endOnFailure: true }));
 }
 

@@ -1,5 +1,5 @@
 /** What must hold for the plan of every cluster, through the public functions. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
 import { plan, type PlanOptions } from '../../../src/harness/index.ts';
@@ -32,7 +32,7 @@ const planOf = (cluster: Cluster, more: PlanOptions = {}) =>
 function law(name: string, check: (cluster: Cluster) => Promise<void>): void {
   const examples: [Cluster][] = [[{ nodes: 50, jobs: 200, system: {} }]];
   it(name, () =>
-    fc.assert(fc.asyncProperty(clusters, check), {
+    fc.assert(fc.property(clusters, check), {
       numRuns: Number(process.env['LAW_RUNS'] ?? 3),
       examples,
       endOnFailure: true,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';
 import { traceOf, verdictsOn } from './commands.ts';
@@ -6,7 +6,7 @@ import { CASES, fault } from './disks.ts';
 
 it('never gives conflicting verdicts across commands for the same fsync and commit latencies', async () => {
   const seen = new Set<string>();
-  const property = fc.asyncProperty(fault, async (one) => {
+  const property = fc.property(fault, async (one) => {
     const trace = await traceOf([one]);
     const { probe, fio, ...others } = verdictsOn(trace);
     // A probe speaks of more time than it watched, so it also doubts a figure that is just within its limit.
@@ -28,13 +28,13 @@ it('never gives conflicting verdicts across commands for the same fsync and comm
     }
   });
   // These cases reach every verdict in every command, whatever the seed of the others.
-  const examples = fc.sample(fc.tuple(fault), { seed: 57, numRuns: 60 });
+  const examples = await fc.sample(fc.tuple(fault), { seed: 57, numRuns: 60 });
   await fc.assert(property, { examples, numRuns: 75 });
   expect(seen.size).toBe(5 * VERDICTS.length);
 });
 
 it('gives the same verdict with any number of CPUs', async () => {
-  const property = fc.asyncProperty(fault, fc.integer({ min: 0, max: 90 }), async (one, percent) => {
+  const property = fc.property(fault, fc.integer({ min: 0, max: 90 }), async (one, percent) => {
     const [trace, waitShare] = [await traceOf([one]), percent / 100];
     expect(verdictsOn(trace, { waitShare, cpuCount: 64 })).toEqual(verdictsOn(trace, { waitShare, cpuCount: 2 }));
   });

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { DiskError } from '../../../src/common/base/disk.ts';
 import { serializeModel } from '../../../src/common/disk-models/index.ts';
@@ -68,7 +68,7 @@ const DISKS = fc.record({
 
 it.each(Object.keys(FAULTS))('passes no load that an earlier step failed (fault: %s)', (fault) =>
   fc.assert(
-    fc.asyncProperty(fc.noShrink(DISKS), async ({ fromS, iops, creditsS, jobs }) => {
+    fc.property(fc.noShrink(DISKS), async ({ fromS, iops, creditsS, jobs }) => {
       const [limit, extra] = [limitedTo(iops, creditsS * iops), FAULTS[fault](fromS)];
       const probe = await search((call) => limit(call) + extra(call), jobs);
       const { headroom, points } = probe.knee;

@@ -1,5 +1,5 @@
 /** Following the timeout advice once is enough: the second answer asks for nothing more, and neither asks for less. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Timeouts } from '../../../src/harness/judge/settings.ts';
 import type { Diagnosis } from '../../../src/harness/results/diagnosis/schema.ts';
@@ -89,7 +89,7 @@ it('diagnose recommends no further change once its recommended timeouts are appl
     own: anyTimeouts,
     stalls: fc.array(fc.tuple(fc.constantFrom('fsync', 'pause', 'unseen'), anyLength), { maxLength: 3 }),
   });
-  const law = fc.asyncProperty(anyCluster, async ({ program, origin, own, stalls }) => {
+  const law = fc.property(anyCluster, async ({ program, origin, own, stalls }) => {
     const current = origin === 'assumed' ? DEFAULTS[program] : own;
     const journals = createJournals(program);
     if (origin === 'observed') journals.restart(current);
@@ -116,7 +116,7 @@ it('diagnose recommends no further change once its recommended timeouts are appl
 });
 
 it('advise recommends no further change once its recommended timeouts are applied', async () => {
-  const law = fc.asyncProperty(fc.option(anyTimeouts), fc.option(anyLength), async (known, length) => {
+  const law = fc.property(fc.option(anyTimeouts), fc.option(anyLength), async (known, length) => {
     const current = known ?? DEFAULTS.etcd;
     const silentMs = (length ?? 0) * current.electionMs;
     const run = buildRun({ kind: 'endpoints', durationS: 5, events: [{ t: 3, kind: 'leader-change', text: '' }] });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { fioResults } from '../../../src/harness/assemble/fio.ts';
@@ -154,7 +154,7 @@ it('refuses text that ends before the results of a job', () => {
   expect(() => judged(cut)).toThrow('out.txt is truncated');
 });
 
-it('never passes corrupted output of a bad run, and names the file in parse errors', () => {
+it('never passes corrupted output of a bad run, and names the file in parse errors', async () => {
   const bad = ['two-jobs.json', 'in-memory.json', 'job-failed.json', 'text-msec.txt', 'text-block-only.txt'].map(read);
   const lost = fc.oneof(fc.nat(40), fc.constant(Infinity));
   const added = fc.constantFrom('', '\0', '\n', '"', '{', '}', '-', 'x', '9999', '\uFFFD');
@@ -179,7 +179,7 @@ it('never passes corrupted output of a bad run, and names the file in parse erro
       expect(worstVerdict(probes.map(({ verdict }) => verdict))).not.toBe('pass');
     },
   );
-  fc.assert(property, { numRuns: 3000 });
+  await fc.assert(property, { numRuns: 3000 });
 });
 
 it('keeps the names and values of several etcd-perf results, even identical ones', async () => {

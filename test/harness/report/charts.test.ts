@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { latencyFromDurations, histogramFrom } from '../../../src/harness/results/histogram.ts';
 import { countPerBin, fsyncChart, percentileChart } from '../../../src/harness/report/charts/distribution.ts';
@@ -12,8 +12,8 @@ import { buildRun } from '../../support/run-builder.ts';
 const positive = fc.double({ min: 0.001, max: 3_600_000, noNaN: true });
 
 describe('chart axis scales', () => {
-  it('have round bounds that include every value', () => {
-    fc.assert(
+  it('have round bounds that include every value', async () => {
+    await fc.assert(
       fc.property(fc.array(positive, { minLength: 1, maxLength: 20 }), (values) => {
         const [low, high] = logDomain(values);
         expect(low).toBeLessThanOrEqual(Math.min(...values) * 1.0002);
@@ -24,8 +24,8 @@ describe('chart axis scales', () => {
     );
   });
 
-  it('have few ticks, in order and within the domain', () => {
-    fc.assert(
+  it('have few ticks, in order and within the domain', async () => {
+    await fc.assert(
       fc.property(positive, positive, (a, b) => {
         const domain = logDomain([a, b]);
         const ticks = logTicks(domain);
@@ -45,9 +45,9 @@ describe('chart axis scales', () => {
 });
 
 describe('countPerBin', () => {
-  it('counts every sample once', () => {
+  it('counts every sample once', async () => {
     const whole = fc.array(fc.integer({ min: 1, max: 1000 }), { maxLength: 300 });
-    fc.assert(
+    await fc.assert(
       fc.property(whole, (ms) => {
         const bounds = [0.5, 5.5, 50.5, 200.5, 400.5];
         const expected = [0, 0, 0, 0];

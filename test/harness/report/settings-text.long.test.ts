@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withAdvice } from '../../../src/harness/assemble/run.ts';
 import { pasteText } from '../../../src/harness/report/settings-text.ts';
@@ -12,17 +12,20 @@ const textFor = (format: SettingFormat, rttMs: number, heartbeatIntervalMs = 100
 };
 
 describe('configuration snippets', () => {
-  it.each(MERGED_FORMATS)('in the format %s never lower a default, and have timeouts that etcd accepts', (format) => {
-    fc.assert(
-      fc.property(fc.integer({ min: 1, max: 12_000 }), fc.integer({ min: 10, max: 1000 }), (rttMs, heartbeatMs) => {
-        const values = merged(textFor(format, rttMs, heartbeatMs), format);
-        for (const [name, least] of Object.entries(defaultsOf(format)))
-          expect(Number(values[name])).toBeGreaterThanOrEqual(Number(least));
-        expect(Number(values['election-timeout'])).toBeGreaterThanOrEqual(5 * Number(values['heartbeat-interval']));
-        expect(Number(values['election-timeout'])).toBeLessThanOrEqual(50_000);
-      }),
-    );
-  });
+  it.each(MERGED_FORMATS)(
+    'in the format %s never lower a default, and have timeouts that etcd accepts',
+    async (format) => {
+      await fc.assert(
+        fc.property(fc.integer({ min: 1, max: 12_000 }), fc.integer({ min: 10, max: 1000 }), (rttMs, heartbeatMs) => {
+          const values = merged(textFor(format, rttMs, heartbeatMs), format);
+          for (const [name, least] of Object.entries(defaultsOf(format)))
+            expect(Number(values[name])).toBeGreaterThanOrEqual(Number(least));
+          expect(Number(values['election-timeout'])).toBeGreaterThanOrEqual(5 * Number(values['heartbeat-interval']));
+          expect(Number(values['election-timeout'])).toBeLessThanOrEqual(50_000);
+        }),
+      );
+    },
+  );
 
   it('set both heartbeat and election timeout if one changes, and neither if one is unknown', () => {
     expect(textFor('flags', 170)).toBe('--heartbeat-interval=100\n--election-timeout=1700\n');

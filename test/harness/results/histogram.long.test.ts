@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { build } from 'hdr-histogram-js';
 import { describe, expect, it } from 'vitest';
 import {
@@ -31,8 +31,8 @@ describe('recording and summarizing latencies', () => {
     expect(latencyFrom(newHistogram())).toEqual(emptyLatency());
   });
 
-  it('gives percentiles with three correct digits and the exact maximum', () => {
-    fc.assert(
+  it('gives percentiles with three correct digits and the exact maximum', async () => {
+    await fc.assert(
       fc.property(durationsMs, (samples) => {
         const sorted = samples.map((ms) => Math.round(ms * 1000) / 1000).sort((a, b) => a - b);
         const latency = latencyFromDurations(samples);
@@ -45,8 +45,8 @@ describe('recording and summarizing latencies', () => {
     );
   });
 
-  it('gives the same mean and standard deviation as hdr-histogram-js', () => {
-    fc.assert(
+  it('gives the same mean and standard deviation as hdr-histogram-js', async () => {
+    await fc.assert(
       fc.property(durationsMs, (samples) => {
         const latency = latencyFromDurations(samples);
         const { mean, stdDeviation } = histogramFrom(latency);
@@ -56,8 +56,8 @@ describe('recording and summarizing latencies', () => {
     );
   });
 
-  it('keeps the count and the p99 when the stored histogram is decoded', () => {
-    fc.assert(
+  it('keeps the count and the p99 when the stored histogram is decoded', async () => {
+    await fc.assert(
       fc.property(durationsMs, (samples) => {
         const latency = latencyFromDurations(samples);
         const again = latencyFrom(histogramFrom(latency));
@@ -84,8 +84,8 @@ describe('recording and summarizing latencies', () => {
 });
 
 describe('combineLatencies', () => {
-  it('gives the same result as one histogram of all samples', () => {
-    fc.assert(
+  it('gives the same result as one histogram of all samples', async () => {
+    await fc.assert(
       fc.property(durationsMs, durationsMs, (a, b) => {
         const combined = combineLatencies([latencyFromDurations(a), emptyLatency(), latencyFromDurations(b)]);
         const whole = latencyFromDurations([...a, ...b]);
@@ -110,12 +110,12 @@ describe('histogramFrom', () => {
   });
 });
 
-it('gives the same percentiles and encoding as the histogram of hdr-histogram-js', () => {
+it('gives the same percentiles and encoding as the histogram of hdr-histogram-js', async () => {
   const anyUs = fc.tuple(fc.nat(HIGHEST_TRACKABLE_US), fc.nat(31)).map(([us, shift]) => us >>> shift);
   const law = fc.property(fc.array(anyUs, { minLength: 1 }), (valuesUs) => {
     const histograms = [newHistogram(), build({ bitBucketSize: 32, numberOfSignificantValueDigits: 3 })];
     for (const histogram of histograms) for (const us of valuesUs) histogram.recordValue(us);
     expect(latencyFrom(histograms[0])).toEqual(latencyFrom(histograms[1]));
   });
-  fc.assert(law);
+  await fc.assert(law);
 });

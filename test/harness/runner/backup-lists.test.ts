@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { codecs } from '../../../src/common/wire/messages/index.ts';
 import { withBackupLists } from '../../../src/harness/runner/client/backup-lists.ts';
@@ -18,7 +18,7 @@ function page(sizes: readonly number[]): Uint8Array {
 }
 
 describe('incremental parsing of a Range response', () => {
-  it('gives the same reply for any chunking, and completes only at the last byte', () => {
+  it('gives the same reply for any chunking, and completes only at the last byte', async () => {
     const sizes = fc.array(fc.nat(400), { maxLength: 20 });
     const property = fc.property(sizes, fc.integer({ min: 1, max: 900 }), (objects, step) => {
       const bytes = framed(page(objects));
@@ -30,7 +30,7 @@ describe('incremental parsing of a Range response', () => {
       expect(skimmer.isComplete).toBe(true);
       expect(skimmer.reply).toEqual(decodeReply('range', page(objects)));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it('does not buffer the whole response', () => {
@@ -53,7 +53,7 @@ describe('incremental parsing of a RangeStream response', () => {
   const END = { header: { revision: 70_000 }, more: true, count: 9_000 };
   const UNKNOWN_FIELD = Buffer.of(0x10, 1);
 
-  it('gives the same reply as one Range for any chunking, and completes only at the last byte', () => {
+  it('gives the same reply as one Range for any chunking, and completes only at the last byte', async () => {
     const sizes = fc.array(fc.array(fc.nat(400), { maxLength: 5 }), { minLength: 1, maxLength: 5 });
     const property = fc.property(sizes, fc.integer({ min: 1, max: 900 }), fc.boolean(), (chunks, step, isExtended) => {
       const parts = chunks.map((chunk, i) => kvsOf(10 * i, chunk));
@@ -72,7 +72,7 @@ describe('incremental parsing of a RangeStream response', () => {
       expect([skimmer.isComplete, skimmer.announcedBytes]).toEqual([true, bytes.length]);
       expect(skimmer.reply).toEqual(decodeReply('range', codecs.RangeResponse.encode({ kvs: parts.flat(), ...END })));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it('rejects a message of another type', () => {

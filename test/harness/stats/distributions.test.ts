@@ -1,12 +1,12 @@
 import normalCdf from '@stdlib/stats-base-dists-normal-cdf';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { normalQuantile } from '../../../src/common/base/normal-quantile.ts';
 import { describe, expect, it } from 'vitest';
 import { shareConfidence } from '../../../src/harness/stats/quantile-interval.ts';
 
 describe('distributions', () => {
-  it('the binomial tail equals the sum of its terms', () => {
-    fc.assert(
+  it('the binomial tail equals the sum of its terms', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 60 }),
         fc.double({ min: 0.01, max: 0.99, noNaN: true }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { quantileRanks } from '../../../src/harness/stats/index.ts';
 
@@ -14,8 +14,8 @@ function coverage(n: number, q: number, lower: number, upper: number): number {
 }
 
 describe('ranks of a quantile interval', () => {
-  it('are the tightest ranks with the demanded confidence', () => {
-    fc.assert(
+  it('are the tightest ranks with the demanded confidence', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 200 }),
         fc.constantFrom(0.5, 0.9, 0.95),

@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { interpolatedQuantile, nearestRank } from '../../../src/harness/stats/index.ts';
 import { ascending, robustDeviation } from '../../../src/harness/stats/quantile.ts';
 
 describe('order statistics', () => {
-  it('nearest rank is the smallest sample with at least a fraction q of samples at or below it', () => {
-    fc.assert(
+  it('nearest rank is the smallest sample with at least a fraction q of samples at or below it', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 0, max: 50 }), { minLength: 1, maxLength: 200 }),
         fc.integer({ min: 1, max: 999 }),

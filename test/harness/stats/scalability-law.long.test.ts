@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { fitScalabilityLaw } from '../../../src/harness/stats/index.ts';
@@ -10,8 +10,8 @@ function throughputAt({ lambda, sigma, kappa }: Record<'lambda' | 'sigma' | 'kap
 }
 
 describe('the Universal Scalability Law', () => {
-  it('is recovered from exact points', () => {
-    fc.assert(
+  it('is recovered from exact points', async () => {
+    await fc.assert(
       fc.property(
         fc.double({ min: 10, max: 1e5, noNaN: true }),
         fc.double({ min: 0, max: 0.5, noNaN: true }),

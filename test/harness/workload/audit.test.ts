@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   iterateEntries,
@@ -86,8 +86,8 @@ describe('the check of stored keys against acknowledged writes', () => {
     { minLength: 1, maxLength: 30 },
   );
 
-  it('finds nothing wrong with a correct server, even if writes are not answered', () => {
-    fc.assert(
+  it('finds nothing wrong with a correct server, even if writes are not answered', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const { server, ledger } = play(steps);
         expect(audit(ledger, server.found()).violations).toEqual([]);
@@ -96,8 +96,8 @@ describe('the check of stored keys against acknowledged writes', () => {
     );
   });
 
-  it('accepts write responses that arrive out of order', () => {
-    fc.assert(
+  it('accepts write responses that arrive out of order', async () => {
+    await fc.assert(
       fc.property(certain, fc.array(fc.boolean(), { minLength: 30, maxLength: 30 }), (steps, overtaken) => {
         const server = new Server();
         const answers = steps.flatMap(({ object, wish }): [Write, number][] => {
@@ -133,8 +133,8 @@ describe('the check of stored keys against acknowledged writes', () => {
     expect(audit(ledger, server.found()).violations).toEqual([]);
   });
 
-  it('finds every lost key', () => {
-    fc.assert(
+  it('finds every lost key', async () => {
+    await fc.assert(
       fc.property(certain, (steps) => {
         const { server, ledger } = play(steps);
         const there = server.found();
@@ -144,8 +144,8 @@ describe('the check of stored keys against acknowledged writes', () => {
     );
   });
 
-  it('finds a lost last write, and a write that was applied twice', () => {
-    fc.assert(
+  it('finds a lost last write, and a write that was applied twice', async () => {
+    await fc.assert(
       fc.property(certain, fc.nat(), (steps, pick) => {
         const { server, ledger } = play(steps);
         const found = server.found();

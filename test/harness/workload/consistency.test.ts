@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { WatchChecker, type WatchedEvent } from '../../../src/harness/workload/index.ts';
 
@@ -29,16 +29,16 @@ function check(events: readonly WatchedEvent[]): WatchChecker {
 }
 
 describe('WatchChecker', () => {
-  it('finds nothing wrong with a correct watch', () => {
-    fc.assert(
+  it('finds nothing wrong with a correct watch', async () => {
+    await fc.assert(
       fc.property(history, (events) => {
         expect(check(events)).toMatchObject({ events: events.length, gaps: 0, disorders: 0, violations: [] });
       }),
     );
   });
 
-  it('finds a missing event when the key changes again', () => {
-    fc.assert(
+  it('finds a missing event when the key changes again', async () => {
+    await fc.assert(
       fc.property(history, fc.nat(), (events, pick) => {
         fc.pre(events.length > 0);
         const at = pick % events.length;
@@ -51,8 +51,8 @@ describe('WatchChecker', () => {
     );
   });
 
-  it('finds a repeated or late event', () => {
-    fc.assert(
+  it('finds a repeated or late event', async () => {
+    await fc.assert(
       fc.property(history, fc.nat(), (events, pick) => {
         fc.pre(events.length > 0);
         const event = events[pick % events.length]!;

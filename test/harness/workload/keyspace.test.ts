@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { byteStringOf } from '../../../src/common/base/bytes.ts';
 import { buildKeyspace, type ObjectSpace } from '../../../src/harness/workload/index.ts';
@@ -21,10 +21,10 @@ describe('generated etcd keys', () => {
     ['without namespaces', 0, undefined, (n: number) => `^/p/registry/pods/pod-${n}-[0-9a-z]{7}$`],
     ['with padding', 0, 256, (n: number) => `^/p/registry/pods/pod-${String(n).padStart(235, '0')}$`],
     ['that exceed the padding length', 0, 1, (n: number) => `^/p/registry/pods/pod-${n}$`],
-  ])('%s have equal string and byte forms, and map back to their object', (_, namespaces, keyBytes, form) => {
+  ])('%s have equal string and byte forms, and map back to their object', async (_, namespaces, keyBytes, form) => {
     const space = pods(namespaces, keyBytes);
     const key = space.newKey();
-    fc.assert(
+    await fc.assert(
       fc.property(objects, (object) => {
         const text = space.keyOf(object);
         expect(text).toMatch(new RegExp(form(object)));

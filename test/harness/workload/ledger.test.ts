@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { newLedger } from '../../../src/harness/workload/index.ts';
 import { PAGE_OBJECTS } from '../../../src/harness/workload/ledger.ts';
@@ -10,8 +10,8 @@ const step = fc.record({
 });
 
 describe('the ledger of acknowledged writes', () => {
-  it('returns each object’s write count and last revision after any sequence of puts and deletes', () => {
-    fc.assert(
+  it('returns each object’s write count and last revision after any sequence of puts and deletes', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
         // With this limit no page is dropped.
         const ledger = newLedger([PAGES * PAGE_OBJECTS]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import {
@@ -159,8 +159,8 @@ function loadAt([first, ...rest]: readonly Phase[], ms: number): number {
 }
 
 describe('load curves built from workload phases', () => {
-  it('map a cumulative load back to the time at which it is reached', () => {
-    fc.assert(
+  it('map a cumulative load back to the time at which it is reached', async () => {
+    await fc.assert(
       fc.property(
         fc.array(phase, { minLength: 1, maxLength: 5 }),
         fc.array(fc.double({ min: 0, max: 1, noNaN: true })),
@@ -243,7 +243,7 @@ describe('request arrival times', () => {
     ]);
   });
 
-  it('are ascending, and never later than the end of the last load phase', () => {
+  it('are ascending, and never later than the end of the last load phase', async () => {
     const open: fc.Arbitrary<Arrivals> = fc.oneof(
       fc.record({
         kind: fc.constantFrom('constant' as const, 'poisson' as const),
@@ -255,7 +255,7 @@ describe('request arrival times', () => {
         burst: fc.integer({ min: 1, max: 9 }),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(open, fc.array(phase, { minLength: 1, maxLength: 4 }), fc.integer(), (arrivals, phases, seed) => {
         const levels = buildLevels(0, phases);
         const all = timesOf(arrivals, levels, seed);

@@ -1,5 +1,5 @@
 /** Jobs and rollouts: in a run of any length, in the probe, in the gate and in a plan. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { condenseProfile } from '../../../src/harness/gate/turns.ts';
@@ -147,7 +147,7 @@ describe('a simulated Deployment rollout', () => {
     expect(strayWrites(thrice)).toEqual([]);
   });
 
-  it('replaces all pods for any size, controller rate limit and etcd latency', () => {
+  it('replaces all pods for any size, controller rate limit and etcd latency', async () => {
     const upTo = (max: number): fc.Arbitrary<number> => fc.integer({ min: 1, max });
     const terms = fc.record({
       deployments: upTo(8),
@@ -155,7 +155,7 @@ describe('a simulated Deployment rollout', () => {
       controllerQps: upTo(300),
       podStart: upTo(5_000),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(terms, upTo(500), (some, etcdMs) => {
         const { lives, readyMs } = simulateRollout({ ...some, change: 'image', kubelet: 'real' }, etcdMs);
         const pods = lives.filter(({ resource }) => resource === 'pods');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type OperationPlan, planOperations, selectShard, writingShards } from '../../../src/harness/workload/index.ts';
 import { constant, PODS, profileOf } from './profiles.ts';
@@ -58,8 +58,8 @@ function closed(plan: OperationPlan) {
   return operations;
 }
 
-it('keeps the same number of active clients with any number of generators, also on a ramp', () => {
-  fc.assert(
+it('keeps the same number of active clients with any number of generators, also on a ramp', async () => {
+  await fc.assert(
     fc.property(load, fc.integer({ min: 0, max: 9_999 }), (given, atMs) => {
       const { whole, parts } = divided(given);
       expect(parts.reduce((sum, part) => sum + sending(part, atMs), 0)).toBe(sending(whole, atMs));
@@ -67,8 +67,8 @@ it('keeps the same number of active clients with any number of generators, also 
   );
 });
 
-it.each([open, closed])('sends the same operations with any number of generators: %o', (sent) => {
-  fc.assert(
+it.each([open, closed])('sends the same operations with any number of generators: %o', async (sent) => {
+  await fc.assert(
     fc.property(load, (given) => {
       const { whole, parts } = divided(given);
       expect(parts.flatMap(sent).sort((a, b) => a.sequence - b.sequence)).toEqual(sent(whole));
@@ -76,8 +76,8 @@ it.each([open, closed])('sends the same operations with any number of generators
   );
 });
 
-it('sends all writes of an object from the load generator that initially created it', () => {
-  fc.assert(
+it('sends all writes of an object from the load generator that initially created it', async () => {
+  await fc.assert(
     fc.property(load, (given) => {
       const { parts, writers } = divided(given);
       const writes = parts.map((part) => [...open(part), ...(given.model === 'update' ? closed(part) : [])]);

@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readStamp, type Stamp, type Values } from '../../../src/harness/workload/index.ts';
 import { type ObjectKind, STAMP_BYTES } from '../../../src/harness/workload/schema.ts';
@@ -38,9 +38,9 @@ describe('generated etcd values', () => {
     expect(readStamp(new Uint8Array(STAMP_BYTES - 1))).toBeUndefined();
   });
 
-  it('are reported as damaged if any byte of the body differs', () => {
+  it('are reported as damaged if any byte of the body differs', async () => {
     const values = createValues(KIND, 1);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat({ max: 5_000 }),
         fc.nat({ max: 50 }),

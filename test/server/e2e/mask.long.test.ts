@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mask } from './mask.ts';
 
@@ -12,9 +12,9 @@ const FORMS = [
 ];
 
 describe('masking command output for comparison', () => {
-  it.each(FORMS)('hides a hash of any length (%#)', (form) => {
+  it.each(FORMS)('hides a hash of any length (%#)', async (form) => {
     const masked = mask(form('1234567890'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 10 }), fc.nat(0xffffffff), (digits, hash) => {
         expect(mask(form(String(hash % 10 ** digits)))).toBe(masked);
       }),

@@ -1,5 +1,5 @@
 /** Random programs of requests, dense enough in keys, revisions and leases for everything to meet everything. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bytesFrom } from '../../../src/common/base/bytes.ts';
 import type { InternalRaftRequest } from '../../../src/common/api/types.ts';
 import { compareOf, deleteRequest, opOf, putRequest, raftRequest, rangeRequest, txnRequest } from './requests.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { KeyIntervals } from '../../../src/server/mvcc/check-request.ts';
 import { key } from './arbitraries.ts';
@@ -11,8 +11,8 @@ function setOf(all: readonly (readonly [string, string])[]): KeyIntervals {
   return set;
 }
 
-it('a set of key intervals contains a key if and only if one of the intervals does', () => {
-  fc.assert(
+it('a set of key intervals contains a key if and only if one of the intervals does', async () => {
+  await fc.assert(
     fc.property(intervals, intervals, key, (some, others, wanted) => {
       const isIn = ([start, end]: readonly [string, string]): boolean => start <= wanted && wanted < end;
       const set = setOf(some);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DEFAULT_LESSOR_OPTIONS, Lessor } from '../../../src/server/mvcc/lessor.ts';
 import { MemoryBackend, memoryMedia } from '../../support/memory-backend.ts';
@@ -61,8 +61,8 @@ describe('Lessor', () => {
     expect(lessor.timesOf(2n, 0)).toBeUndefined();
   });
 
-  it('tracks the earliest expiry through any sequence of renewals', () => {
-    fc.assert(
+  it('tracks the earliest expiry through any sequence of renewals', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.bigInt({ min: 1n, max: 20n }), fc.nat(100)), { maxLength: 300 }), (renewals) => {
         const own = new Lessor(new MemoryBackend(memoryMedia()), DEFAULT_LESSOR_OPTIONS);
         own.promote(0, 0);

@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, it } from 'vitest';
 import type * as Api from '../../../src/common/api/index.ts';
 import type * as Mvcc from '../../../src/server/mvcc/index.ts';
@@ -129,16 +129,18 @@ const WATCH_FAULTS: typeof STORE_FAULTS = [
 ];
 
 it.each(STORE_FAULTS)('the store model test detects an injected bug: %s', async (_what, file, right, wrong) => {
-  expect(fc.check(storeProperty(await plant(file, right, wrong)), RUNS).failed).toBe(true);
+  const property = storeProperty(await plant(file, right, wrong));
+  await expect(fc.assert(property, RUNS)).rejects.toThrow('Property failed');
 });
 
 it.each(WATCH_FAULTS)('the watch model test detects an injected bug: %s', async (_what, file, right, wrong) => {
-  expect(fc.check(watchProperty(await plant(file, right, wrong)), RUNS).failed).toBe(true);
+  const property = watchProperty(await plant(file, right, wrong));
+  await expect(fc.assert(property, RUNS)).rejects.toThrow('Property failed');
 });
 
 it('the model tests pass without an injected bug', async () => {
   const copy = await plant('server/mvcc/index.js', 'export { ANONYMOUS', '/* */ export { ANONYMOUS');
   expect(copy.Store).not.toBe(SOURCE.Store);
-  fc.assert(storeProperty(copy), { numRuns: 20 });
-  fc.assert(watchProperty(copy), { numRuns: 20 });
+  await fc.assert(storeProperty(copy), { numRuns: 20 });
+  await fc.assert(watchProperty(copy), { numRuns: 20 });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ApiError } from '../../../src/common/api/index.ts';
 import type { InternalRaftRequest, RangeRequest } from '../../../src/common/api/types.ts';
@@ -45,14 +45,14 @@ function atOnce(request: RangeRequest): unknown {
 }
 
 describe('a range read in chunks', () => {
-  it('returns the same result as a single read, despite concurrent writes and compactions', () => {
+  it('returns the same result as a single read, despite concurrent writes and compactions', async () => {
     const program = fc.array(requestArbitrary, { minLength: 5, maxLength: 40 });
     const wide = fc.oneof(
       rangeArbitrary,
       rangeArbitrary.map((request) => ({ ...request, ...ALL })),
     );
     let pieces = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(program, program, wide, (before, meanwhile, request) => {
         store = new Store(new MemoryBackend(memoryMedia()), { ...DEFAULT_STORE_OPTIONS, quotaBytes: -1 });
         for (const one of before) apply(one);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ApiError, SortOrder, SortTarget } from '../../../src/common/api/index.ts';
 import type { InternalRaftRequest, TxnRequest, TxnResponse } from '../../../src/common/api/types.ts';
@@ -78,12 +78,12 @@ function isPossible(request: TxnRequest): boolean {
 }
 
 describe('a read-only transaction in chunks', () => {
-  it('returns the same result as a single read, despite concurrent writes and compactions', () => {
+  it('returns the same result as a single read, despite concurrent writes and compactions', async () => {
     const program = fc.array(requestArbitrary, { minLength: 10, maxLength: 60 });
     const readings = readingTxnArbitrary.filter(isPossible);
     let stops = 0;
     let refusals = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(program, program, readings, fc.boolean(), (before, meanwhile, request, inOneGo) => {
         store = newStore();
         for (const one of before) apply(one);

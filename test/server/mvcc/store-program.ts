@@ -1,5 +1,5 @@
 /** Random programs on the store beside the model: every answer, event and stored revision is compared. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { InternalRaftRequest } from '../../../src/common/api/types.ts';
 import type { Applied, Store } from '../../../src/server/mvcc/index.ts';
@@ -127,6 +127,6 @@ function expectedRevisions(model: ModelStore): [number, boolean][] {
 }
 
 /** Holds where the store answers as the model does. */
-export function storeProperty(subject: Subject): fc.IProperty<[Step[]]> {
+export function storeProperty(subject: Subject): fc.Property<[Step[]]> {
   return fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => runProgram(subject, steps));
 }

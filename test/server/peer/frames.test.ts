@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeFrame, encodeFrameParts, FrameReader, MAX_FRAME_BYTES } from '../../../src/server/peer/frames.ts';
 
 describe('peer frames', () => {
-  it('arrive complete and in order, however the stream is split', () => {
+  it('arrive complete and in order, however the stream is split', async () => {
     const frame = fc.record({ kind: fc.integer({ min: 1, max: 5 }), payload: fc.uint8Array({ maxLength: 200 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(frame, { maxLength: 20 }), fc.integer({ min: 1, max: 50 }), (frames, cut) => {
         const bytes = Buffer.concat(frames.map(({ kind, payload }) => encodeFrame(kind, payload)));
         const read: { kind: number; payload: Uint8Array }[] = [];

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MAX_FRAME_BYTES } from '../../../src/server/peer/frames.ts';
 import { postSnapshot, receiveSnapshot } from '../../../src/server/peer/snapshot-transfer.ts';
@@ -80,7 +80,7 @@ describe('receiving a snapshot', () => {
   it('reassembles the chunks however the bytes are split', async () => {
     const chunks = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 6 });
     await fc.assert(
-      fc.asyncProperty(chunks, fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 }), async (sent, cuts) => {
+      fc.property(chunks, fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 }), async (sent, cuts) => {
         const body = Buffer.concat([HEAD, ...sent, new Uint8Array(0)].map(framed));
         const pieces: Buffer[] = [];
         for (let at = 0, i = 0; at < body.length; at += cuts[i++ % cuts.length]!) {

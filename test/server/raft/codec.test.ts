@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { OperationError } from '../../../src/common/base/errors.ts';
 import { decodeMessage, encodeMessageParts, type Message } from '../../../src/server/raft/index.ts';
@@ -80,8 +80,8 @@ function u64(value: number): string {
 }
 
 describe('the peer codec', () => {
-  it('round-trips every message type', () => {
-    fc.assert(
+  it('round-trips every message type', async () => {
+    await fc.assert(
       fc.property(message, (sent) => {
         expect(decodeMessage(encodeMessage(sent))).toEqual(sent);
         expect(Buffer.concat(encodeMessageParts(sent))).toEqual(Buffer.from(encodeMessage(sent)));
@@ -107,8 +107,8 @@ describe('the peer codec', () => {
     expect(to3![1]).toBe(to2![1]);
   });
 
-  it('refuses every message with a bit changed', () => {
-    fc.assert(
+  it('refuses every message with a bit changed', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (sent, at) => {
         const bytes = encodeMessage(sent);
         const bit = at % (bytes.length * 8);
@@ -119,8 +119,8 @@ describe('the peer codec', () => {
     );
   });
 
-  it('refuses a message that is truncated or has trailing bytes', () => {
-    fc.assert(
+  it('refuses a message that is truncated or has trailing bytes', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), fc.uint8Array({ minLength: 1, maxLength: 9 }), (sent, at, tail) => {
         const bytes = encodeMessage(sent);
         expect(() => decodeMessage(bytes.subarray(0, at % bytes.length))).toThrow(OperationError);
@@ -129,8 +129,8 @@ describe('the peer codec', () => {
     );
   });
 
-  it('refuses random bytes', () => {
-    fc.assert(
+  it('refuses random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(13), (bytes, type) => {
         if (bytes.length > 1) {
           bytes[0] = 1;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AssertionError } from '../../../src/common/base/errors.ts';
 import { CONF_ADD_VOTER, encodeConfChange } from '../../../src/server/raft/membership.ts';
@@ -27,14 +27,14 @@ function termsOf(log: RaftLog): number[] {
 }
 
 describe('RaftLog', () => {
-  it('matches a plain array model under random appends, conflicts and compactions', () => {
+  it('matches a plain array model under random appends, conflicts and compactions', async () => {
     const act = fc.oneof(
       fc.record({ kind: fc.constant('own' as const), a: fc.nat(3), b: fc.nat(3) }),
       fc.record({ kind: fc.constant('received' as const), a: fc.nat(20), b: fc.nat(4) }),
       fc.record({ kind: fc.constant('commit' as const), a: fc.nat(5), b: fc.constant(0) }),
       fc.record({ kind: fc.constant('compact' as const), a: fc.nat(5), b: fc.constant(0) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { maxLength: 40 }), (acts) => {
         const log = logOf([]);
         // terms[index]. Index 0 is before the first entry.
@@ -78,11 +78,11 @@ describe('RaftLog', () => {
     );
   });
 
-  it('finds the same conflict index by term as a linear backward search', () => {
+  it('finds the same conflict index by term as a linear backward search', async () => {
     const sorted = fc
       .array(fc.integer({ min: 1, max: 6 }), { maxLength: 12 })
       .map((terms) => terms.sort((a, b) => a - b));
-    fc.assert(
+    await fc.assert(
       fc.property(sorted, fc.nat(14), fc.nat(7), (terms, index, term) => {
         let at = Math.min(index, terms.length);
         while (at > 0 && terms[at - 1]! > term) at--;
@@ -141,14 +141,14 @@ describe('PersistedState', () => {
    * both begin with. A token is made anew each time an entry is put into the log, so the same entry put back later is not
    * taken for the one that was written before.
    */
-  it('reports the last log index that is on disk, under random appends, overwrites and write completions', () => {
+  it('reports the last log index that is on disk, under random appends, overwrites and write completions', async () => {
     const act = fc.oneof(
       fc.record({ kind: fc.constant('append' as const), n: fc.integer({ min: 1, max: 4 }) }),
       fc.record({ kind: fc.constant('replace' as const), n: fc.nat(6) }),
       fc.record({ kind: fc.constant('write' as const), n: fc.constant(0) }),
       fc.record({ kind: fc.constant('finish' as const), n: fc.nat(3) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { maxLength: 60 }), (acts) => {
         const persisted = new PersistedState(0, { term: 0, vote: 0n, commit: 0 });
         const memory: symbol[] = [];

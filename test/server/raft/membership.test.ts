@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AssertionError } from '../../../src/common/base/errors.ts';
 import {
@@ -27,8 +27,8 @@ function changeOf(type: ConfChangeType, member: bigint): ConfChange {
 }
 
 describe('the entry data of a membership change', () => {
-  it('is decoded as it was encoded', () => {
-    fc.assert(
+  it('is decoded as it was encoded', async () => {
+    await fc.assert(
       fc.property(change, (made) => {
         expect(decodeConfChange(encodeConfChange(made))).toEqual(made);
       }),
@@ -40,8 +40,8 @@ describe('the entry data of a membership change', () => {
     expect(Buffer.from(data).toString('hex')).toBe('08ac02' + '1003' + '1802' + '220107');
   });
 
-  it('is refused if it is damaged', () => {
-    fc.assert(
+  it('is refused if it is damaged', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 30 }), (data) => {
         try {
           decodeConfChange(data);
@@ -73,10 +73,10 @@ describe('changing and validating a ConfState', () => {
     expect(changedConfState(state, changeOf(CONF_ADD_LEARNER, 1n))).toEqual(state);
   });
 
-  it('keeps every old quorum overlapping with every new one', () => {
+  it('keeps every old quorum overlapping with every new one', async () => {
     const members = fc.uniqueArray(fc.bigInt({ min: 1n, max: 6n }), { minLength: 1, maxLength: 5 });
     const type = fc.constantFrom<ConfChangeType>(CONF_ADD_VOTER, CONF_REMOVE, CONF_ADD_LEARNER);
-    fc.assert(
+    await fc.assert(
       fc.property(members, type, fc.bigInt({ min: 1n, max: 6n }), (voters, kind, member) => {
         const changed = changedConfState({ voters, learners: [] }, changeOf(kind, member)).voters;
         const quorums = (ids: readonly bigint[]): bigint[][] => subsets(ids).filter((s) => s.length * 2 > ids.length);

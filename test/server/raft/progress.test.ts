@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AssertionError } from '../../../src/common/base/errors.ts';
 import { countVotes, Inflights, majorityReached, quorumSize } from '../../../src/server/raft/progress.ts';
 
 describe('majorityReached', () => {
-  it('returns the highest index that a majority of voters has reached', () => {
-    fc.assert(
+  it('returns the highest index that a majority of voters has reached', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 9 }), (reached) => {
         const slow = Math.max(
           0,
@@ -20,8 +20,8 @@ describe('majorityReached', () => {
 });
 
 describe('countVotes', () => {
-  it('decides as soon as the missing votes cannot change the result', () => {
-    fc.assert(
+  it('decides as soon as the missing votes cannot change the result', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.option(fc.boolean(), { nil: undefined }), { minLength: 1, maxLength: 7 }), (votes) => {
         const wins = (open: boolean): boolean => votes.filter((vote) => vote ?? open).length * 2 > votes.length;
         expect(countVotes(votes)).toBe(wins(false) ? 'won' : wins(true) ? 'pending' : 'lost');
@@ -35,13 +35,13 @@ it('two quorums always overlap', () => {
 });
 
 describe('Inflights', () => {
-  it('tracks in-flight appends like a FIFO queue', () => {
+  it('tracks in-flight appends like a FIFO queue', async () => {
     const act = fc.oneof(
       fc.record({ kind: fc.constant('add' as const), by: fc.integer({ min: 1, max: 5 }) }),
       fc.record({ kind: fc.constant('free' as const), by: fc.nat(30) }),
       fc.record({ kind: fc.constant('reset' as const), by: fc.constant(0) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 5 }), fc.array(act), (capacity, acts) => {
         const inflights = new Inflights(capacity);
         let queue: number[] = [];

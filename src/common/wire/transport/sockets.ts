@@ -1,6 +1,6 @@
 /** TCP connections as byte duplexes. */
 import { rmSync, statSync } from 'node:fs';
-import { connect, createServer, type Server, type Socket, type TcpSocketConnectOpts } from 'node:net';
+import { connect, createServer, type OnReadOpts, type Server, type Socket } from 'node:net';
 import { errorMessage } from '../../base/errors.ts';
 import {
   formatAddress,
@@ -73,10 +73,7 @@ export class SocketDuplex implements Duplex {
  * Opens a connection that reads everything into the same buffer, which avoids an allocation per read. `open` must pass `onread`
  * to the new socket.
  */
-export function connectDuplex(
-  open: (onread: NonNullable<TcpSocketConnectOpts['onread']>) => Socket,
-  explain?: (error: Error) => Error,
-): Duplex {
+export function connectDuplex(open: (onread: OnReadOpts) => Socket, explain?: (error: Error) => Error): Duplex {
   let duplex: SocketDuplex | undefined = undefined;
   const socket = open({
     buffer: Buffer.allocUnsafeSlow(READ_BYTES),

@@ -1,7 +1,7 @@
 /** TLS support: loading the certificate files from etcd's flags, opening client connections, and rejecting clients. */
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { isIP, type TcpSocketConnectOpts } from 'node:net';
+import { isIP, type OnReadOpts } from 'node:net';
 import {
   connect,
   createSecureContext,
@@ -169,7 +169,7 @@ export function tlsNetwork(files: ClientTlsFiles): Pick<Network, 'connect'> {
       connectDuplex((onread) => {
         const name = files.serverName ?? host;
         // Node passes `onread` to the socket, but its types do not have it.
-        const options: ConnectionOptions & Pick<TcpSocketConnectOpts, 'onread'> = {
+        const options: ConnectionOptions & { onread: OnReadOpts } = {
           host,
           port,
           secureContext,

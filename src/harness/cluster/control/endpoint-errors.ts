@@ -133,7 +133,7 @@ function probeRawConnection(endpoint: Endpoint, timeoutMs: number, opening: Buff
       if (opening === undefined) done(false);
       else socket.write(opening);
     });
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       bytes = Buffer.concat([bytes, chunk]);
       if (bytes.length >= 9) done(false);
     });

@@ -95,7 +95,7 @@ function startWorker(
         stop();
       }
     });
-    worker.on('error', (error) => (failure ??= error));
+    worker.on('error', (error) => (failure ??= asError(error)));
     worker.on('exit', () => {
       if (!isDatabase) emptyDirectory(disk, shape.directory);
       if (failure === undefined) resolve();

@@ -114,7 +114,7 @@ function quit(): void {
   task?.close();
   // Defer this, because Node cannot disconnect while it is delivering the first message.
   setImmediate(() => {
-    if (process.connected) process.disconnect();
+    if (process.connected) process.disconnect?.();
   });
 }
 

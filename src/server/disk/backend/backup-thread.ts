@@ -1,7 +1,7 @@
 /** Starts the thread that makes a backup (`backup-worker.ts`) and passes on its blocks. */
 import { Worker } from 'node:worker_threads';
 import type { BackendBackup, BackupBlock } from '../../../common/base/backend.ts';
-import { assert, OperationError } from '../../../common/base/errors.ts';
+import { asError, assert, OperationError } from '../../../common/base/errors.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
 import type { BackupData, BackupReply } from './backup-worker.ts';
 
@@ -36,7 +36,7 @@ export class BackupThread implements BackendBackup {
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MB },
     });
     this.#worker.on('message', (reply: BackupReply) => this.#onReply(reply));
-    this.#worker.on('error', (error) => this.#deliver({ error }));
+    this.#worker.on('error', (error) => this.#deliver({ error: asError(error) }));
     this.#worker.on('exit', () => {
       this.#worker = undefined;
       release();

@@ -14,10 +14,11 @@
  * LMDB runs in its plain mode (no overlapping sync, noSync or useWritemap), in which every commit is synced before it
  * is reported. A power cut can lose only commits that were not reported.
  */
-import { chmodSync, existsSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { open, type Database, type RootDatabase, type Transaction } from 'lmdb';
 import { DiskError } from '../../../common/base/disk.ts';
+import { readVolumeSpace } from '../../../common/platform/volume-space.ts';
 
 /** The size of LMDB's memory map, which only reserves address space. It exceeds any quota, so it is never remapped. */
 const MAP_BYTES = 256 * 2 ** 30;
@@ -117,8 +118,8 @@ const LOCK_FILE_BYTES = 8192;
  * returning an error when it creates a file or writes to an unallocated page of the lock file.
  */
 function requireSpace(path: string): void {
-  const { bavail, bsize } = statfsSync(dirname(path));
-  if (!existsSync(path) && bavail * bsize < NEW_FILE_BYTES) throw new DiskError('write', path, 'ENOSPC');
+  const { availableBytes } = readVolumeSpace(dirname(path));
+  if (!existsSync(path) && availableBytes < NEW_FILE_BYTES) throw new DiskError('write', path, 'ENOSPC');
   const lock = `${path}-lock`;
   if (existsSync(lock)) return;
   try {

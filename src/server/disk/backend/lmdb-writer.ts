@@ -2,10 +2,11 @@
  * The thread that writes to LMDB. It writes and syncs each batch as one transaction, so that no request waits for the
  * disk.
  */
-import { statfsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import { errorMessage } from '../../../common/base/errors.ts';
 import { syncPath } from '../../../common/platform/node-disk.ts';
+import { readVolumeSpace } from '../../../common/platform/volume-space.ts';
 import type { BatchMessage } from './lmdb-batch.ts';
 import { allocatedBytes, hasFreeList, openEnvironment, usedBytes, type Environment } from './lmdb-environment.ts';
 import { adoptTemporary, dataFile, removeTemporary, temporaryFile } from './generations.ts';
@@ -80,8 +81,7 @@ function reasonOf(error: unknown): string {
 /** Free space on the volume, or Infinity if it is unknown, for example because the directory is missing. */
 function freeBytes(): number {
   try {
-    const { bavail, bsize } = statfsSync(directory);
-    return bavail * bsize;
+    return readVolumeSpace(directory).availableBytes;
   } catch {
     return Infinity;
   }

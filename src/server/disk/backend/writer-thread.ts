@@ -1,7 +1,7 @@
 /** Starts the thread that writes to LMDB (`lmdb-writer.ts`), sends it requests and passes on its replies. */
 import { compiledEntry } from '../../../common/platform/process.ts';
 import { Worker } from 'node:worker_threads';
-import { OperationError } from '../../../common/base/errors.ts';
+import { asError, OperationError } from '../../../common/base/errors.ts';
 import type { BatchMessage } from './lmdb-batch.ts';
 import type { WriterData, WriterReply, WriterRequest } from './lmdb-writer.ts';
 
@@ -31,7 +31,7 @@ export class WriterThread {
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MB },
     });
     worker.on('message', (reply: WriterReply) => this.onReply(reply));
-    worker.on('error', (error) => this.fail(error));
+    worker.on('error', (error) => this.fail(asError(error)));
     worker.on('exit', () => {
       if (!this.isClosed) this.fail(new OperationError('the backend’s writer thread ended unexpectedly'));
     });

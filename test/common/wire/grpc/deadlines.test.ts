@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Deadlines } from '../../../../src/common/wire/grpc/deadlines.ts';
 import type { DeadlineEntry } from '../../../../src/common/wire/grpc/deadlines.ts';
@@ -38,12 +38,12 @@ class Calls {
 }
 
 describe('deadlines', () => {
-  it('fire once, never early and at most 18 ms late, unless the call has ended', () => {
+  it('fire once, never early and at most 18 ms late, unless the call has ended', async () => {
     const plan = fc.array(
       fc.record({ atMs: fc.nat(3000), inMs: fc.double({ min: -10, max: 20_000, noNaN: true }), ended: fc.boolean() }),
       { maxLength: 60 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(plan, (plan) => {
         const calls = new Calls();
         const { clock } = calls;

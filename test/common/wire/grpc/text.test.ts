@@ -1,5 +1,5 @@
 /** The header fields of gRPC. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Metadata } from '../../../../src/common/wire/index.ts';
 import {
@@ -11,8 +11,8 @@ import {
 import { formatTimeout, parseTimeout } from '../../../../src/common/wire/grpc/deadlines.ts';
 
 describe('grpc-message', () => {
-  it('encodes any text as printable ASCII and decodes it again', () => {
-    fc.assert(
+  it('encodes any text as printable ASCII and decodes it again', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => {
         const wire = encodeStatusMessage(text);
         expect(wire).toMatch(/^[\x20-\x7e]*$/);
@@ -41,8 +41,8 @@ describe('grpc-timeout', () => {
     expect(parseTimeout(text)).toBeUndefined();
   });
 
-  it('never rounds a timeout down when formatting it', () => {
-    fc.assert(
+  it('never rounds a timeout down when formatting it', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0.001, max: 1e9, noNaN: true }), (ms) => parseTimeout(formatTimeout(ms))! >= ms),
     );
   });

@@ -1,5 +1,5 @@
 /** Our client and our server over an in-memory connection. It overwrites every chunk after delivery, so a missing copy fails a test. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ownPart } from '../../../../src/common/wire/http2/output-blocks.ts';
 import { GrpcCode } from '../../../../src/common/api/index.ts';
@@ -10,13 +10,13 @@ const ECHO = new PreparedMethod('/t.T/Echo');
 const OTHER = new PreparedMethod('/t.T/Other');
 
 describe('unary calls', () => {
-  it('deliver messages of any size, however the transport splits the bytes', () => {
+  it('deliver messages of any size, however the transport splits the bytes', async () => {
     const sizes = fc.oneof(
       fc.integer({ min: 0, max: 40 }),
       fc.integer({ min: 16_370, max: 16_390 }),
       fc.integer({ min: 65_520, max: 200_000 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.constantFrom(7, 100, 16_384, 65_536), (size, chunkBytes) => {
         const { clock, pool } = grpcPair({ memory: { chunkBytes } });
         const message = Buffer.alloc(size, size % 251);

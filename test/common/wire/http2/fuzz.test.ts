@@ -1,5 +1,5 @@
 /** Random bytes and random frames, sent to a server and to a client. They may end the connection, but nothing else. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PreparedMethod } from '../../../../src/common/wire/index.ts';
 import { CLIENT_HELLO, frame, headerBlock, message, numberFrame, requestBlock, SETTINGS } from '../support/frames.ts';
@@ -47,8 +47,8 @@ const BROKEN_OFF = [
 const chunkBytes = fc.constantFrom(1, 7, 64, 65_536);
 
 describe('random input', { timeout: 3_600_000 }, () => {
-  it('does not crash the server, or leak calls or connections', () => {
-    fc.assert(
+  it('does not crash the server, or leak calls or connections', async () => {
+    await fc.assert(
       fc.property(conversation, chunkBytes, (parts, chunkBytes) => {
         const { clock, server, peer } = rawServer({}, chunkBytes, CLIENT_HELLO);
         let open = 0;
@@ -70,9 +70,9 @@ describe('random input', { timeout: 3_600_000 }, () => {
     );
   });
 
-  it('does not stop the client from reporting the outcome of every call exactly once', () => {
+  it('does not stop the client from reporting the outcome of every call exactly once', async () => {
     const method = new PreparedMethod('/t.T/Method');
-    fc.assert(
+    await fc.assert(
       fc.property(conversation, (parts) => {
         const { clock, pool, servers } = rawClient({}, SETTINGS);
         const outcomes = [0, 1, 2].map(() => unary(pool, method, Buffer.from('x')));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HpackDecoder } from '../../../../src/common/wire/http2/hpack-decoder.ts';
 import { ConnectionError } from '../../../../src/common/wire/http2/protocol.ts';
@@ -105,11 +105,11 @@ describe('HPACK decoder', () => {
     expect(bytes).toBeLessThanOrEqual(65_536);
   });
 
-  it('returns fields or throws ConnectionError for random bytes', { timeout: 600_000 }, () => {
+  it('returns fields or throws ConnectionError for random bytes', { timeout: 600_000 }, async () => {
     const runs = Number(process.env['ETCDMARK_FUZZ_RUNS'] ?? 5000);
     const decoder = new HpackDecoder(4096, 65_536);
     let decoded = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
           decoder.decode(Buffer.from(bytes), 0, bytes.length, () => decoded++);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HpackDecoder } from '../../../../src/common/wire/http2/hpack-decoder.ts';
 import { type HeaderField, HpackEncoder, PreparedBlock } from '../../../../src/common/wire/http2/hpack-encoder.ts';
@@ -19,12 +19,12 @@ const plain = (fields: readonly HeaderField[]): { name: string; value: string }[
   fields.map(({ name, value }) => ({ name, value }));
 
 describe('HPACK encoder', () => {
-  it('writes blocks that the decoder understands, also after changes of the table size', () => {
+  it('writes blocks that the decoder understands, also after changes of the table size', async () => {
     const step = fc.oneof(
       fc.record({ fields: fc.array(field, { maxLength: 8 }) }),
       fc.record({ limit: fc.constantFrom(0, 64, 200, 4096, 100_000) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const encoder = new HpackEncoder();
         const decoder = new HpackDecoder(4096, 1 << 20);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { byteStringFrom } from '../../../../src/common/base/bytes.ts';
 import {
@@ -42,8 +42,8 @@ describe('Huffman code', () => {
     expect(decode(Buffer.from(hex, 'hex'))).toBe(text);
   });
 
-  it('round-trips arbitrary bytes', () => {
-    fc.assert(
+  it('round-trips arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         const text = byteStringFrom(bytes);
         expect(decode(encode(text))).toBe(text);

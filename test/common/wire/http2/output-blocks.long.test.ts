@@ -1,7 +1,7 @@
 /** Output blocks are used again. Responses that wait to be sent must not change while other responses are written. */
 import { connect } from 'node:net';
 import { once } from 'node:events';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { BLOCK_BYTES, giveBlock, takeBlock } from '../../../../src/common/wire/http2/output-blocks.ts';
 import { BlockWriter } from '../../../../src/common/wire/messages/index.ts';
@@ -49,9 +49,9 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ what: fc.constantFrom('stop', 'read', 'giveUp'), size: fc.constant(0) }) },
 );
 
-it('keeps responses intact in pooled output buffers while clients pause, resume or cancel', () => {
+it('keeps responses intact in pooled output buffers while clients pause, resume or cancel', async () => {
   const clients = fc.array(fc.tuple(fc.nat({ max: 2 }), step), { maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(clients, fc.constantFrom(1000, 65_536), (steps, chunkBytes) => {
       const made = [CLIENT_HELLO, WIDE_HELLO, WIDE_HELLO].map((hello) => ({
         ...rawServer({}, chunkBytes, hello),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ByteSource } from '../../../../src/common/base/bytes.ts';
 import { SCHEMA, type MessageInput, type MessageName } from '../../../../src/common/api/index.ts';
@@ -35,8 +35,8 @@ describe('compared with protobufjs', () => {
       expect(ours.sort()).toEqual(theirs.sort());
     });
 
-    it('is encoded so that protobufjs decodes the same message', () => {
-      fc.assert(
+    it('is encoded so that protobufjs decodes the same message', async () => {
+      await fc.assert(
         fc.property(arbitraryMessage(name), (message) => {
           const bytes = codec(name).encode(message);
           expect(bytes.length).toBe(codec(name).size(message as MessageInput<MessageName>));
@@ -46,8 +46,8 @@ describe('compared with protobufjs', () => {
       );
     });
 
-    it("is decoded correctly from protobufjs's encoding", () => {
-      fc.assert(
+    it("is decoded correctly from protobufjs's encoding", async () => {
+      await fc.assert(
         fc.property(arbitraryMessage(name), fc.boolean(), (message, zeros) => {
           expect(codec(name).decode(toReferenceBytes(name, message, zeros))).toEqual(message);
         }),
@@ -58,12 +58,12 @@ describe('compared with protobufjs', () => {
 });
 
 describe('a hand-written codec', () => {
-  it.each(Object.keys(HAND_WRITTEN) as MessageName[])('for %s matches the generated codec', (name) => {
+  it.each(Object.keys(HAND_WRITTEN) as MessageName[])('for %s matches the generated codec', async (name) => {
     const compiled = codecOf(
       name,
       compileCodec(name, (inner) => compileCodec(inner, never)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryMessage(name, 1), (message) => {
         const bytes = codec(name).encode(message);
         expect(compiled.encode(message as MessageInput<MessageName>)).toEqual(bytes);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DecodeError, SCHEMA, type MessageInput, type MessageName } from '../../../../src/common/api/index.ts';
 import { codecs, readRaftRequest, type Codec } from '../../../../src/common/wire/messages/index.ts';
@@ -24,8 +24,8 @@ describe('64-bit integers', () => {
     expect(codecs.StatusResponse.decode(hex('28 ffffffffffffffffff01')).raftIndex).toBe(2 ** 53);
   });
 
-  it('still compare correctly with any non-negative safe integer after decoding clamps them to ±2^53', () => {
-    fc.assert(
+  it('still compare correctly with any non-negative safe integer after decoding clamps them to ±2^53', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), fc.maxSafeNat(), (theirs, ours) => {
         // Compare.lease is a bigint in a oneof, so its codec writes any 64-bit integer, including 0.
         const varint = codecs.Compare.encode({ lease: theirs }).subarray(1);
@@ -132,8 +132,8 @@ describe('fuzzing', () => {
   };
   const decoder = fc.constantFrom(...names).map((name) => codecs[name] as unknown as Codec<MessageName>);
 
-  it('random bytes are decoded or throw DecodeError', () => {
-    fc.assert(
+  it('random bytes are decoded or throw DecodeError', async () => {
+    await fc.assert(
       fc.property(decoder, fc.uint8Array({ maxLength: 80 }), (codec, bytes) => {
         survives(() => codec.decode(bytes));
         survives(() => readRaftRequest(bytes));
@@ -142,10 +142,10 @@ describe('fuzzing', () => {
     );
   });
 
-  it('damaged messages are decoded or throw DecodeError', () => {
+  it('damaged messages are decoded or throw DecodeError', async () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 });
     const messages = names.map((name) => arbitraryMessage(name, 2).map((message) => [name, message] as const));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(...messages), damage, fc.nat(), ([name, message], changes, cut) => {
         const codec = codecs[name] as unknown as Codec<MessageName>;
         const bytes = codec.encode(message);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BLOCK_BYTES } from '../../../../src/common/wire/http2/output-blocks.ts';
 import {
@@ -24,8 +24,8 @@ function fieldOf(content: Buffer): Buffer {
 }
 
 describe('BlockWriter, which writes a message into fixed-size buffers', () => {
-  it('outputs the expected bytes after any sequence of appends, protobuf field writes and insertions', () => {
-    fc.assert(
+  it('outputs the expected bytes after any sequence of appends, protobuf field writes and insertions', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const writer = new BlockWriter();
         let expected = Buffer.alloc(0);
@@ -114,9 +114,9 @@ function responsesOf({ ops }: Txn, revision: number): object[] {
 }
 
 describe('TxnResponseParts', () => {
-  it('encodes a TxnResponse to the same bytes as the generic protobuf codec', () => {
+  it('encodes a TxnResponse to the same bytes as the generic protobuf codec', async () => {
     const prefix = encodeHeaderPrefix(7n, 8n);
-    fc.assert(
+    await fc.assert(
       fc.property(txn, fc.maxSafeNat(), fc.maxSafeNat(), (whole, revision, term) => {
         const parts = new TxnResponseParts(prefix, revision, term, () => true);
         feed(parts, whole);

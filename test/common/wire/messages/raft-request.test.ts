@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DecodeError, SCHEMA } from '../../../../src/common/api/index.ts';
 import {
@@ -13,9 +13,9 @@ import {
 const kinds = Object.keys(SCHEMA.InternalRaftRequest).filter((f) => f !== 'id' && f !== 'header') as RaftRequestKind[];
 
 describe('a request in a raft entry', () => {
-  it('is encoded to the same bytes as by the generic InternalRaftRequest codec', () => {
+  it('is encoded to the same bytes as by the generic InternalRaftRequest codec', async () => {
     const numbers = fc.tuple(fc.maxSafeNat(), fc.maxSafeNat());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...kinds), numbers, fc.string(), fc.uint8Array(), (kind, [id, rev], user, bytes) => {
         const size = raftRequestSize(id, user, rev, kind, bytes);
         const entry = Buffer.alloc(size + 8, 0xaa);

@@ -1,6 +1,6 @@
 /** protobufjs as a reference implementation with its own schema (`proto/`), conversions to its objects, and random messages. */
 import { readFileSync, readdirSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { ENUMS, SCHEMA, type FieldRow, type MessageName } from '../../../../src/common/api/index.ts';
 import { protoNameOf } from '../../../../src/common/api/protobuf.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { KeyValue } from '../../../../src/common/api/index.ts';
 import {
@@ -32,8 +32,8 @@ function written(size: number, write: (into: Buffer, offset: number) => number):
 }
 
 describe('the specialized response encoders', () => {
-  it('encode a PutResponse like the generic protobuf codec', () => {
-    fc.assert(
+  it('encode a PutResponse like the generic protobuf codec', async () => {
+    await fc.assert(
       fc.property(header, fc.option(kv, { nil: undefined }), (h, prevKv) => {
         const prefix = encodeHeaderPrefix(h.clusterId, h.memberId);
         const bytes = prevKv && codecs.KeyValue.encode(prevKv);
@@ -45,8 +45,8 @@ describe('the specialized response encoders', () => {
     );
   });
 
-  it('encode a RangeResponse like the generic protobuf codec', () => {
-    fc.assert(
+  it('encode a RangeResponse like the generic protobuf codec', async () => {
+    await fc.assert(
       fc.property(header, kvs, fc.boolean(), fc.maxSafeNat(), (h, list, more, count) => {
         const prefix = encodeHeaderPrefix(h.clusterId, h.memberId);
         const size = rangeResponseSize(prefix, h.revision, h.raftTerm, encoded(list), more, count);
@@ -58,8 +58,8 @@ describe('the specialized response encoders', () => {
     );
   });
 
-  it('encode a DeleteRangeResponse like the generic protobuf codec', () => {
-    fc.assert(
+  it('encode a DeleteRangeResponse like the generic protobuf codec', async () => {
+    await fc.assert(
       fc.property(header, kvs, fc.maxSafeNat(), (h, list, deleted) => {
         const prefix = encodeHeaderPrefix(h.clusterId, h.memberId);
         const size = deleteRangeResponseSize(prefix, h.revision, h.raftTerm, deleted, encoded(list));
@@ -71,9 +71,9 @@ describe('the specialized response encoders', () => {
     );
   });
 
-  it('encode a WatchResponse like the generic protobuf codec', () => {
+  it('encode a WatchResponse like the generic protobuf codec', async () => {
     const watchId = fc.bigInt({ min: -1n, max: 2n ** 63n - 1n });
-    fc.assert(
+    await fc.assert(
       fc.property(header, kvs, fc.boolean(), watchId, (h, list, fragment, id) => {
         const prefix = encodeHeaderPrefix(h.clusterId, h.memberId);
         const events = encoded(list).map((one, i) => ({ type: i % 2, kv: one, prevKv: i === 2 ? one : undefined }));
@@ -87,8 +87,8 @@ describe('the specialized response encoders', () => {
     );
   });
 
-  it('encode a ResponseHeader that the generic protobuf codec can decode', () => {
-    fc.assert(
+  it('encode a ResponseHeader that the generic protobuf codec can decode', async () => {
+    await fc.assert(
       fc.property(header, (h) => {
         const bytes = encodeHeader(encodeHeaderPrefix(h.clusterId, h.memberId), h.revision, h.raftTerm);
         expect(codecs.ResponseHeader.decode(bytes)).toEqual(h);

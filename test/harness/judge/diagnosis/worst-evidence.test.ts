@@ -1,5 +1,5 @@
 /** No bad evidence gets lost in a diagnosis, whichever source it comes from. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { MemberSample } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { fromFiles, histogram } from '../../diagnose/support.ts';
@@ -81,7 +81,7 @@ it('blames only the disk for fsyncs of up to 512 ms if the election timeout is u
 
 it('fails one slow metrics file among healthy ones, and does not pass a file without fsyncs', () =>
   fc.assert(
-    fc.asyncProperty(fc.nat(6), async (count) => {
+    fc.property(fc.nat(6), async (count) => {
       const healthy = Array<string>(count).fill(histogram({ 1: 1_000_000 }));
       expect((await fromFiles('metrics', ...healthy, histogram({ 40: 300 }))).verdict).toBe('fail');
       expect((await fromFiles('metrics', ...healthy, 'etcd_server_has_leader 1')).verdict).toBe('inconclusive');

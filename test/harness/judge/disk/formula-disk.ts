@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../../src/common/platform/node-disk.ts';

@@ -1,5 +1,5 @@
 /** What must hold for every disk. The faults are small, so that the verdicts lie on both sides of each limit. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { WINDOW_S, WINDOW_STEP_S } from '../../../../src/harness/judge/disk/windows.ts';
@@ -24,7 +24,7 @@ it('never improves a verdict when samples become slower', async () => {
     factor: fc.double({ min: 1, max: 2.5, noNaN: true }),
     more: fc.array(smallFault, { maxLength: 1 }),
   });
-  const property = fc.asyncProperty(smallFault, slower, fc.boolean(), async (one, { factor, more }, isStrict) => {
+  const property = fc.property(smallFault, slower, fc.boolean(), async (one, { factor, more }, isStrict) => {
     const options = { durationS: 60, isStrict };
     const before = await probeOf(faultyDisk([one], 0, 60_000), options);
     const after = await probeOf(faultyDisk([{ ...one, ms: one.ms * factor }, ...more], 0, 60_000), options);
@@ -39,7 +39,7 @@ it('fails a longer probe that contains five minutes which fail', async () => {
   let failed = 0;
   // Windows advance in steps, so only a fault that is one step shorter always lies within a window.
   const faultMs = 1000 * (WINDOW_S - WINDOW_STEP_S);
-  const property = fc.asyncProperty(smallFault, fc.integer({ min: 0, max: 300 }), async (one, fromS) => {
+  const property = fc.property(smallFault, fc.integer({ min: 0, max: 300 }), async (one, fromS) => {
     if ((await probeOf(faultyDisk([one], 0, faultMs), { durationS: WINDOW_S })).verdict !== 'fail') return;
     failed += 1;
     const long = await probeOf(faultyDisk([one], 1000 * fromS, 1000 * fromS + faultMs), { durationS: 600 });
@@ -61,7 +61,7 @@ it('reports which five-minute window failed', async () => {
 it('suggests the same next step in the brief, summary, Markdown, HTML and JUnit output', async () => {
   const steps = new Set<string>();
   const run = buildRun({ durationS: 1 });
-  const property = fc.asyncProperty(smallFault, fc.constantFrom(3, 30, 300), async (one, durationS) => {
+  const property = fc.property(smallFault, fc.constantFrom(3, 30, 300), async (one, durationS) => {
     const probe = await probeOf(faultyDisk([one]), { durationS });
     const texts = await Promise.all([
       render(probe, 'text', { brief: true }),

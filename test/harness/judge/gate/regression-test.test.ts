@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import {
@@ -77,8 +77,8 @@ describe('a paired comparison of baseline and candidate runs', () => {
 });
 
 describe('several metrics together', () => {
-  it('Holm’s correction never lowers a p-value and keeps their order', () => {
-    fc.assert(
+  it('Holm’s correction never lowers a p-value and keeps their order', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { maxLength: 12 }), (pValues) => {
         const adjusted = holmAdjusted(pValues);
         pValues.forEach((p, i) => {

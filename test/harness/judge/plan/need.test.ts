@@ -1,5 +1,5 @@
 /** What a load needs of a volume. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { growingLoad, typicalCluster } from '../../../../src/harness/capacity/index.ts';
 import { APISERVER_COMPACTION } from '../../../../src/harness/judge/plan/compaction.ts';
@@ -76,8 +76,8 @@ const cases = fc
   }));
 const FIGURES = ['writesPerS', 'walBytesPerS', 'pods', 'databaseBytes'] as const;
 
-it('never requires less for a higher load, and at most 15% more for 5% more load', () => {
-  fc.assert(
+it('never requires less for a higher load, and at most 15% more for 5% more load', async () => {
+  await fc.assert(
     fc.property(cases, fc.subarray([...FIGURES], { minLength: 1 }), ({ load, savedS }, figures) => {
       const more = { ...load, ...Object.fromEntries(figures.map((name) => [name, 1.05 * load[name]])) };
       const [before, after] = [diskNeed(load, savedS), diskNeed(more, savedS)];
@@ -97,8 +97,8 @@ it('never requires less for a higher load, and at most 15% more for 5% more load
 });
 
 // Whatever the model of latencies: each write is in the WAL and in the database, and each commit has two syncs.
-it('sets a minimum that covers the load’s burst throughput and fsyncs', () => {
-  fc.assert(
+it('sets a minimum that covers the load’s burst throughput and fsyncs', async () => {
+  await fc.assert(
     fc.property(cases, ({ load, savedS }) => {
       const { minimum, burstBytesPerS } = diskNeed(load, savedS);
       // A burst lasts for ten seconds.

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DecodeError } from '../../../../src/common/api/index.ts';
 import { decodeReply } from '../../../../src/harness/runner/client/messages.ts';
@@ -21,8 +21,8 @@ const range = fc.record({
 });
 
 describe('decodeReply', () => {
-  it('extracts the same fields from a Range response as full decoding', () => {
-    fc.assert(
+  it('extracts the same fields from a Range response as full decoding', async () => {
+    await fc.assert(
       fc.property(range, (answer) => {
         const decoded = codecs.RangeResponse.decode(codecs.RangeResponse.encode(answer));
         expect(decodeReply('range', codecs.RangeResponse.encode(answer))).toEqual({
@@ -67,9 +67,9 @@ describe('decodeReply', () => {
     );
   });
 
-  it('throws no error other than DecodeError for arbitrary bytes', () => {
+  it('throws no error other than DecodeError for arbitrary bytes', async () => {
     const method = fc.constantFrom('range' as const, 'txn' as const, 'put' as const, 'leaseGrant' as const);
-    fc.assert(
+    await fc.assert(
       fc.property(method, fc.uint8Array({ maxLength: 60 }), (name, bytes) => {
         try {
           decodeReply(name, bytes);

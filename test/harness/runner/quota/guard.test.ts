@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MIB } from '../../../../src/common/base/byte-units.ts';
 import { Allowance } from '../../../../src/harness/runner/quota/allowance.ts';
@@ -83,7 +83,7 @@ describe('the quota guard', () => {
   it('stops below 80% of the quota, however late commits and readings are', async () => {
     const writesPerTick = fc.array(fc.integer({ min: 4, max: 2_000 }), { minLength: 1, maxLength: 8 });
     await fc.assert(
-      fc.asyncProperty(fc.record({ writesPerTick, ...delays }), async (load) => {
+      fc.property(fc.record({ writesPerTick, ...delays }), async (load) => {
         const { writtenBytes, isStopped } = await simulate(load);
         expect(writtenBytes).toBeLessThanOrEqual(0.8 * QUOTA);
         expect(isStopped).toBe(true);
@@ -98,7 +98,7 @@ describe('the quota guard', () => {
       ...delays,
     });
     await fc.assert(
-      fc.asyncProperty(load, async ({ writers, rate, ...rest }) => {
+      fc.property(load, async ({ writers, rate, ...rest }) => {
         const writesPerTick = new Array(writers).fill(rate);
         expect(await simulate({ ...rest, writesPerTick, totalBytes: 40 * MIB })).toEqual({
           writtenBytes: 40 * MIB,

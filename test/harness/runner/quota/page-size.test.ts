@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KIB, MIB } from '../../../../src/common/base/byte-units.ts';
 import { WriteBudget } from '../../../../src/harness/runner/quota/budget.ts';
@@ -89,14 +89,14 @@ function fillInBursts(pageBytes: number, quotaBytes: number, valueBytes: number)
 describe('the overhead of large pages', () => {
   const valueBytes = fc.double({ min: 5, max: 20, noNaN: true }).map((exponent) => Math.round(2 ** exponent));
 
-  it('covers any cycle of value sizes, in commits of any size', () => {
+  it('covers any cycle of value sizes, in commits of any size', async () => {
     const load = fc.record({
       pageBytes: fc.constantFrom(16 * KIB, 64 * KIB),
       cycle: fc.array(valueBytes, { minLength: 1, maxLength: 9 }),
       putsPerCommit: fc.constantFrom(1, 2, 7, 1_000),
     });
     const worstCase = { pageBytes: 64 * KIB, cycle: [65_500, ...new Array(8).fill(32)], putsPerCommit: 1 };
-    fc.assert(
+    await fc.assert(
       fc.property(load, ({ pageBytes, cycle, putsPerCommit }) => {
         const leaves = new Leaves(pageBytes);
         const values = Array.from({ length: 3_000 }, (_, i) => cycle[i % cycle.length]!);

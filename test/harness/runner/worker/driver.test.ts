@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NO_REPLY } from '../../../../src/harness/runner/client/messages.ts';
 import type { Store } from '../../workload/store.ts';
@@ -307,8 +307,8 @@ describe('a closed-loop load generator', () => {
 });
 
 describe('DueHeap', () => {
-  it('returns the item that is due first; items due at the same time keep their order', () => {
-    fc.assert(
+  it('returns the item that is due first; items due at the same time keep their order', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 20 })), (dues) => {
         const heap = new DueHeap<{ due: number; order: number }>();
         dues.forEach((due, order) => heap.push(due, { due, order }));

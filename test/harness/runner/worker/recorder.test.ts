@@ -1,13 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { newHistogram } from '../../../../src/harness/results/histogram.ts';
 import { addCounts, latencyFromCounts } from '../../../../src/harness/runner/collect.ts';
 import { bucketOf, newCounts, sparse } from '../../../../src/harness/runner/worker/recorder.ts';
 
 describe('latency bucket counts', () => {
-  it('equal an HdrHistogram of the same samples', () => {
+  it('equal an HdrHistogram of the same samples', async () => {
     const ms = fc.oneof(fc.double({ min: 0, max: 5, noNaN: true }), fc.double({ min: 0, max: 2_000_000, noNaN: true }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(ms, { minLength: 1, maxLength: 200 }), (samples) => {
         const counts = newCounts();
         const expected = newHistogram();
@@ -24,9 +24,9 @@ describe('latency bucket counts', () => {
     );
   });
 
-  it('of several generators give the percentiles of all samples together', () => {
+  it('of several generators give the percentiles of all samples together', async () => {
     const ms = fc.double({ min: 0, max: 1_000, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(ms, { maxLength: 50 }), { minLength: 8, maxLength: 8 }), (generators) => {
         const countsOf = (samples: readonly number[]) => {
           const counts = newCounts();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SCHEMA, type Message, type MessageName } from '../../../../src/common/api/index.ts';
 import { codecs, type Codec } from '../../../../src/common/wire/messages/index.ts';
@@ -7,9 +7,9 @@ import { messageFromJson, jsonFromMessage } from '../../../../src/server/api/gat
 import { arbitraryMessage } from '../../../common/wire/messages/reference.ts';
 
 describe('messages as JSON', () => {
-  it.each(Object.keys(SCHEMA) as MessageName[])('%s is unchanged by a round trip through JSON', (name) => {
+  it.each(Object.keys(SCHEMA) as MessageName[])('%s is unchanged by a round trip through JSON', async (name) => {
     const codec = codecs[name] as unknown as Codec<MessageName>;
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryMessage(name), (message) => {
         const json = JSON.stringify(jsonFromMessage(name, message as unknown as Message<MessageName>));
         expect(codec.decode(codec.encode(messageFromJson(name, parseJson(json))))).toEqual(message);

@@ -1,15 +1,15 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { JsonError, JsonSplitter, parseJson } from '../../../../src/server/api/gateway/json-text.ts';
 
 describe('JsonSplitter', () => {
-  it('splits concatenated JSON values at any chunk boundaries', () => {
+  it('splits concatenated JSON values at any chunk boundaries', async () => {
     // A number must be followed by white space.
     const values = fc.array(
       fc.json().map((text) => `${text} `),
       { maxLength: 5 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.array(fc.nat(40)), fc.constantFrom('', ' ', '\n\t '), (texts, cuts, space) => {
         const whole = space + texts.join(space);
         const splitter = new JsonSplitter();
@@ -70,8 +70,8 @@ describe('parsing', () => {
     expect(() => parseJson('{"a":'.repeat(depth) + '1' + '}'.repeat(depth))).not.toThrow();
   });
 
-  it('agrees with JSON.parse except for large integers', () => {
-    fc.assert(
+  it('agrees with JSON.parse except for large integers', async () => {
+    await fc.assert(
       fc.property(fc.json(), (text) => {
         const long = (_key: string, value: unknown): unknown =>
           Number.isInteger(value) && /^-?\d{16,}$/.test(String(value)) ? String(value) : value;

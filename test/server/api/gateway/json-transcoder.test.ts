@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { METHODS } from '../../../../src/common/api/index.ts';
 import { codecs } from '../../../../src/common/wire/messages/index.ts';
@@ -8,7 +8,7 @@ import { arbitraryMessage } from '../../../common/wire/messages/reference.ts';
 
 const responses = new Set(Object.values(METHODS).map(({ response }) => response));
 
-it.each([...responses])('converts a protobuf %s to the same JSON however its bytes are chunked', (name) => {
+it.each([...responses])('converts a protobuf %s to the same JSON however its bytes are chunked', async (name) => {
   const law = fc.property(arbitraryMessage(name), fc.integer({ min: 1, max: 100 }), (message, pieceBytes) => {
     const bytes = codecs[name].encode(message);
     const transcoder = new JsonTranscoder(name);
@@ -16,7 +16,7 @@ it.each([...responses])('converts a protobuf %s to the same JSON however its byt
     for (let at = 0; at < bytes.length; at += pieceBytes) text += transcoder.push(bytes.subarray(at, at + pieceBytes));
     expect(text + transcoder.end()).toBe(JSON.stringify(jsonFromEncoded(name, bytes)));
   });
-  fc.assert(law, { numRuns: 25 });
+  await fc.assert(law, { numRuns: 25 });
 });
 
 it('starts converting a large value to JSON before all of it has arrived, and rejects a truncated message', () => {

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bytesFrom } from '../../../../src/common/base/bytes.ts';
 import { OperationError } from '../../../../src/common/base/errors.ts';
@@ -120,7 +120,7 @@ describe('LmdbFile', () => {
     file.close();
   });
 
-  it("detects corruption, except in LMDB's own keys and transaction IDs, which have no checksum", () => {
+  it("detects corruption, except in LMDB's own keys and transaction IDs, which have no checksum", async () => {
     const expected = contents(path);
     let refused = 0;
     const damage = [
@@ -146,7 +146,7 @@ describe('LmdbFile', () => {
       expect(expected.filter((line, i) => line !== found[i] && !hit.includes(keyOf(line)))).toEqual([]);
     });
     const keyStaysInOrder: [number, number, number] = [good.indexOf(keyOf('1773/0')) + 7, 1, 2];
-    fc.assert(property, { numRuns: 121, examples: [keyStaysInOrder] });
+    await fc.assert(property, { numRuns: 121, examples: [keyStaysInOrder] });
     expect(refused).toBeGreaterThan(40);
   });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesFrom } from '../../../../src/common/base/bytes.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
@@ -16,9 +16,9 @@ describe('MemoryBackend', () => {
   describeRewrites(makePlace);
   describeBackups(makePlace);
 
-  it('keeps all flushed batches after a crash, and a prefix of the later committed batches', () => {
+  it('keeps all flushed batches after a crash, and a prefix of the later committed batches', async () => {
     const survived = new Set<number>();
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 5 }),
         fc.integer({ min: 0, max: 5 }),

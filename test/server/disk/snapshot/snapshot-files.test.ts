@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DiskError } from '../../../../src/common/base/disk.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
@@ -24,10 +24,10 @@ describe('snapshot files', () => {
     expect(files.list()).toEqual([snapshot(300, 7), snapshot(200, 6), snapshot(100, 5)]);
   });
 
-  it('round-trip arbitrary metadata', () => {
+  it('round-trip arbitrary metadata', async () => {
     const id = fc.bigInt(1n, 0xffff_ffff_ffff_ffffn);
     const whole = fc.nat(Number.MAX_SAFE_INTEGER);
-    fc.assert(
+    await fc.assert(
       fc.property(whole, whole, fc.array(id), fc.array(id), (index, term, voters, learners) => {
         const any = { index, term, confState: { voters, learners } };
         expect(decodeSnapshotFile(encodeSnapshotFile(any))).toEqual(any);

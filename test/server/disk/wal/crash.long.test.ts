@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { byteStringFrom, equalBytes } from '../../../../src/common/base/bytes.ts';
 import type { Disk } from '../../../../src/common/base/disk.ts';
@@ -85,8 +85,8 @@ describe('a crash', () => {
     expect(cuts).toBeGreaterThan(200);
   });
 
-  it('loses no acknowledged record when a large write is torn at random', () => {
-    fc.assert(
+  it('loses no acknowledged record when a large write is torn at random', async () => {
+    await fc.assert(
       fc.property(
         fc.integer(),
         fc.integer({ min: 1, max: 6 }),
@@ -220,9 +220,9 @@ describe('WAL corruption', () => {
     }
   });
 
-  it('detects any overwritten byte range before the last write', () => {
+  it('detects any overwritten byte range before the last write', async () => {
     const place = fc.integer({ min: 0, max: lastWriteAt - 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(place, place, fc.option(fc.uint8Array({ minLength: 1, maxLength: 64 })), (a, b, pattern) => {
         const [from, to] = [Math.min(a, b), Math.max(a, b) + 1];
         const changed = bytes.map((byte, at) =>

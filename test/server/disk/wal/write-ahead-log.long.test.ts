@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DiskCall } from '../../../support/disks/watched-disk.ts';
 import type { Entry, HardState } from '../../../../src/server/raft/types.ts';
@@ -25,7 +25,7 @@ describe('the write-ahead log', () => {
     expect(hasLog(disk, DIRECTORY)).toBe(true);
   });
 
-  it('reads back arbitrary saved entries and hard states', () => {
+  it('reads back arbitrary saved entries and hard states', async () => {
     const entryData = fc.uint8Array({ maxLength: 700 });
     const save = fc.record({
       data: fc.array(entryData, { maxLength: 5 }),
@@ -35,7 +35,7 @@ describe('the write-ahead log', () => {
       mustSync: fc.boolean(),
       type: fc.constantFrom(0 as const, 1 as const),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(save, { maxLength: 30 }), (saves) => {
         const disk = new SimulatedDisk();
         const log = openLog(disk, { segmentBytes: 4096 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { IntervalSet, type Interval } from '../../../../src/server/mvcc/watch/interval-set.ts';
 
@@ -6,8 +6,8 @@ const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '\0'), maxLength: 3
 const interval = fc.record({ start: key, end: fc.option(key, { nil: undefined }) });
 
 describe('IntervalSet', () => {
-  it('finds exactly the intervals that hold a key', () => {
-    fc.assert(
+  it('finds exactly the intervals that hold a key', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(interval, fc.nat(5), key), { maxLength: 400, size: 'max' }), (steps) => {
         const set = new IntervalSet<Interval>();
         const model: Interval[] = [];

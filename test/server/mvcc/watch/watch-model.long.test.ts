@@ -1,8 +1,8 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { it } from 'vitest';
 import { SOURCE } from '../subject.ts';
 import { watchProperty } from './watch-program.ts';
 
-it('WatchHub delivers all matching events to every watcher, in order and exactly once', () => {
-  fc.assert(watchProperty(SOURCE), { numRuns: 250 });
+it('WatchHub delivers all matching events to every watcher, in order and exactly once', async () => {
+  await fc.assert(watchProperty(SOURCE), { numRuns: 250 });
 });

@@ -1,5 +1,5 @@
 /** Random programs on the watch hub beside the model: every watcher must be told exactly what it wants. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { InternalRaftRequest, WatchCreateRequest } from '../../../../src/common/api/types.ts';
 import type { Store, WatchDelivery, WatchHub, WatchStream } from '../../../../src/server/mvcc/index.ts';
@@ -251,6 +251,6 @@ function applyBoth(
 }
 
 /** Holds where every watcher is told all it wants, in order, once, whatever the others do. */
-export function watchProperty(subject: Subject): fc.IProperty<[Step[]]> {
+export function watchProperty(subject: Subject): fc.Property<[Step[]]> {
   return fc.property(fc.array(step, { maxLength: 70, size: 'max' }), (steps) => runProgram(subject, steps));
 }

@@ -1,0 +1,54 @@
+/** The executable is Node.js, which does not start without libatomic. Many hosts lack that library. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { realClock } from '../../../src/common/platform/clock.ts';
+import { readExecutable, startOverSsh } from '../../../src/harness/fleet/index.ts';
+import { fileSaver } from '../capacity/planned.ts';
+
+const save = fileSaver();
+const hasLibatomic = process.platform === 'linux' && readFileSync('/proc/self/maps', 'utf8').includes('/libatomic.so');
+const canUnshare = spawnSync('unshare', ['--mount', 'true']).status === 0;
+
+/** Runs the remote command here, with an empty file in place of each libatomic. */
+const SSH = `#!/bin/sh
+for command; do :; done
+exec unshare --mount sh -c 'for library in $(ldd "$1" | grep -o "/.*/libatomic[^ ]*") $(/sbin/ldconfig -p | grep -o "/.*/libatomic.*"); do
+  mount --bind /dev/null "$library"
+done
+exec sh -c "$2"' sh '${process.execPath}' "$command"
+`;
+
+describe.skipIf(!hasLibatomic || !canUnshare)('a host without libatomic', () => {
+  let program;
+  beforeAll(async () => {
+    const file = save('etcdmark', '');
+    execFileSync(process.execPath, [join(import.meta.dirname, '../../../deploy/build/executable.mjs'), file]);
+    program = await readExecutable(file);
+  });
+  afterEach(() => void vi.unstubAllEnvs());
+
+  function start(changes) {
+    vi.stubEnv('PATH', `${dirname(save('ssh', SSH))}${delimiter}${process.env['PATH']}`);
+    const signal = new AbortController().signal;
+    return startOverSsh('a', { program: { ...program, ...changes }, sudo: false, clock: realClock(), signal });
+  }
+
+  it('runs the agent with a copy of the library, and removes both', async () => {
+    const agent = await start({});
+    expect(readdirSync(agent.directory)).toContain('libatomic.so.1');
+    await agent.close();
+    expect(existsSync(agent.directory)).toBe(false);
+  });
+
+  it('names the missing package if there is no copy', async () => {
+    await expect(start({ libatomic: Buffer.alloc(0) })).rejects.toThrow('install libatomic on the host');
+  });
+
+  it('sends no copy with an executable for another CPU architecture', async () => {
+    const header = readFileSync(process.execPath).subarray(0, 64);
+    header.writeUInt16LE(process.arch === 'x64' ? 183 : 62, 18);
+    expect((await readExecutable(save('other', header))).libatomic).toHaveLength(0);
+  });
+});
