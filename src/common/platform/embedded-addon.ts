@@ -42,7 +42,7 @@ function unpackAddon(): unknown {
     const link = `/proc/self/fd/${descriptor}`;
     const hasLink = existsSync(link);
     if (hasLink) remove();
-    writeFileSync(descriptor, new Uint8Array(getRawAsset(ADDON) as ArrayBuffer));
+    writeFileSync(descriptor, new Uint8Array(getRawAsset(ADDON)));
     const path = hasLink ? link : file;
     const loaded = openAddon(path);
     setEnvironmentData(ADDON, path);

@@ -195,8 +195,6 @@ export function profileJsonSchema(): Readonly<Record<string, unknown>> {
     // Allow a parameter reference in place of any quantity or enum value.
     override: ({ jsonSchema }) => {
       const { pattern, enum: choices, examples } = jsonSchema;
-      // JSON Schema has no such format, so strict validators reject it. The pattern checks the same.
-      if (jsonSchema.format === 'starts_with') delete jsonSchema.format;
       if (examples !== undefined && pattern !== undefined && !pattern.endsWith(REFERENCE.source)) {
         jsonSchema.pattern = `${pattern}|${REFERENCE.source}`;
       }
