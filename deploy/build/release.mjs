@@ -15,12 +15,17 @@ const { name, version } = JSON.parse(fs.readFileSync(at('package.json'), 'utf8')
 const directory = resolve(process.argv[2] ?? at('dist/release'));
 const run = (file, args) => execFileSync(file, args, { cwd: at(''), stdio: ['ignore', 'ignore', 'inherit'] });
 
-/** The executable contains Node.js, so its license must go with it. */
+/** The executable contains Node.js, so its license must go with it. Some installations of Node.js leave that file out. */
 function findNodeLicense() {
+  if (process.env.NODE_LICENSE) return process.env.NODE_LICENSE;
   const prefix = dirname(dirname(fs.realpathSync(process.execPath)));
   const paths = ['LICENSE', 'share/doc/nodejs/LICENSE'].map((path) => join(prefix, path));
   const found = paths.find((path) => fs.existsSync(path));
-  if (found === undefined) throw new Error(`found no license of Node.js in ${prefix}: use a Node.js from nodejs.org`);
+  if (found === undefined) {
+    throw new Error(
+      `found no license of Node.js in ${prefix}: set NODE_LICENSE to the LICENSE file of Node.js ${process.versions.node}`,
+    );
+  }
   return found;
 }
 

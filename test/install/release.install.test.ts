@@ -12,13 +12,16 @@ import { expectAssessment, ROOT, SHORT_ASSESSMENT, VERDICT_EXIT_CODES } from './
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 const ARCHIVE = `etcdmark-${version}-linux-${process.arch}.tar.gz`;
 const TARBALL = `etcdmark-${version}.tgz`;
+const NODE_LICENSE_TEXT = 'Stands in for the license of Node.js, which not every installation has.';
 const directory = mkdtempSync(join(tmpdir(), 'etcdmark-release-'));
 const release = join(directory, 'release');
 const root = join(directory, 'root');
 const bin = join(root, 'usr/bin');
 
 beforeAll(async () => {
-  await execa({ cwd: ROOT })`npm run build:release -- ${release}`;
+  const nodeLicense = join(directory, 'LICENSE');
+  writeFileSync(nodeLicense, NODE_LICENSE_TEXT);
+  await execa({ cwd: ROOT, env: { NODE_LICENSE: nodeLicense } })`npm run build:release -- ${release}`;
   mkdirSync(bin, { recursive: true });
   await execa`tar -xzf ${join(release, ARCHIVE)} -C ${bin}`;
 });
@@ -37,6 +40,7 @@ describe('the files of a release', () => {
     const licenses = readFileSync(join(bin, 'etcdmark.LICENSES'), 'utf8');
     for (const owner of ['etcdmark', 'Node.js', 'lmdb', 'vega'])
       expect(licenses).toMatch(new RegExp(`^== .*${owner}`, 'm'));
+    expect(licenses).toContain(NODE_LICENSE_TEXT);
   });
 
   it('include the licenses of the C libraries in LMDB’s addon', () => {
