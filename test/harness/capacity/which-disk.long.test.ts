@@ -109,3 +109,9 @@ describe('the report', () => {
     expect(page).not.toContain('2,600 IOPS for this plan');
   });
 });
+
+it('shows no passing latency for a volume that its IOPS throttle', async () => {
+  const details = await summary('--nodes=12 --jobs=100 --disk=gp2:100GiB --details');
+  expect(details).toMatch(/✗ gp2:100GiB +300 +\$30.00 +throttled/);
+  expect(details).toMatch(/✓ gp3:100GiB\S* +3,000 +\$24.00 +5 ms/);
+});

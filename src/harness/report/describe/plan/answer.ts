@@ -156,9 +156,9 @@ export function hostFact(plan: AnsweredPlan): Fact {
 }
 
 function memoryFact(plan: AnsweredPlan): Fact {
-  const more = keepsLongLog(plan) ? ', or more with the snapshot count of etcd 3.6' : '';
+  const more = keepsLongLog(plan) ? ', and more with the snapshot count of etcd 3.6' : '';
   const roomText = (bytes: number): string =>
-    `Today, the host has room for a database of ${formatBytes(bytes)}${more}.`;
+    `In the worst case, the host has room for a database of ${formatBytes(bytes)} today${more}.`;
   return ['Memory', ifKnown(databaseRoomBytes(plan), roomText)];
 }
 

@@ -196,10 +196,19 @@ function speedRating(disk: DiskOption, plan: Plan): string {
   const { recommended = plannedSize(plan).order } = disk;
   // A probe under the plan's workload can pass a disk that has less than the recommended margin.
   if (ownVerdict(disk) === 'pass') return 'sufficient';
-  if (disk.reason === 'below-minimum' && !isTooSmall(disk, plan)) return 'below the minimum';
+  if (isBelowMinimumSpeed(disk, plan)) return 'below the minimum';
   if (iops !== null && iops < recommended.iops) return `< ${formatCount(recommended.iops)} IOPS`;
   if (mibPerS !== null && mibPerS < recommended.mibPerS) return `< ${throughputText(disk.name, recommended.mibPerS)}`;
   return iops === null || mibPerS === null ? 'unknown' : 'sufficient';
+}
+
+function isBelowMinimumSpeed(disk: DiskOption, plan: Plan): boolean {
+  return disk.reason === 'below-minimum' && !isTooSmall(disk, plan);
+}
+
+/** A disk's own latency leaves out the queueing on a volume that cannot keep up. */
+function latencyText(disk: DiskOption, plan: Plan): string {
+  return isBelowMinimumSpeed(disk, plan) && disk.confidence !== 'measured' ? 'throttled' : formatMs(disk.syncP99Ms);
 }
 
 function isTooSmall({ verdict, sizeGiB }: DiskOption, plan: Plan): boolean {
@@ -231,7 +240,7 @@ export function comparisonTable(plan: Plan, disks = shownDisks(plan), isSummary 
       { mark: ownVerdict(disk), text: disk.name },
       disk.iops === null ? '–' : formatCount(disk.iops),
       formatMoney(disk.pricePerMonth, plan),
-      formatMs(disk.syncP99Ms),
+      latencyText(disk, plan),
       LATENCY_SOURCES[disk.confidence],
       ...(isSummary
         ? []
