@@ -13,13 +13,14 @@ if [ ! -d "$root/proc" ]; then
   echo '127.0.0.1 localhost' >"$root/etc/hosts"
   ln -s usr/bin "$root/bin"
   for name in sh cat find grep rm sleep fallocate flock; do cp "$(type -P "$name")" "$root/usr/bin/"; done
-  { ldd "$root"/usr/bin/* 2>/dev/null || true; } | grep -oP '\s\K/[^ ]+' | sort -u | xargs cp --parents -t "$root"
   # Libraries outside the default directories are found only through the cache.
   cp /etc/ld.so.cache "$root/etc/"
   # LMDB's addon links to these old names of parts of glibc.
   libc=$(dirname "$(ldd /bin/sh | grep -oE '/[^ ]+/libc\.so\.6')")
   cp --parents -t "$root" "$libc"/lib{dl.so.2,pthread.so.0,rt.so.1}
 fi
+# A test can add a program between two calls.
+{ ldd "$root"/usr/bin/* 2>/dev/null || true; } | grep -oP '\s\K/[^ ]+' | sort -u | xargs cp --update --parents -t "$root"
 
 # shellcheck disable=SC2016 # The inner shell expands these.
 exec unshare --pid --fork --kill-child --mount --net sh -ec '
