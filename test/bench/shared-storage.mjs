@@ -4,7 +4,7 @@
 // first both agents use one disk, then each has its own. Needs root and cgroup v1.
 //
 //   npm run bench -- shared-storage [--tries 10] [--writes-per-s 60]
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,8 +12,9 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { execa } from 'execa';
 import { realClock } from '../../dist/common/platform/clock.js';
-import { connectAgent } from '../../dist/harness/fleet/channel.js';
+import { CHANNEL_OPTIONS, connectAgent } from '../../dist/harness/fleet/channel.js';
 import { findSharedStorage } from '../../dist/harness/fleet/shared-storage.js';
 
 const { values } = parseArgs({
@@ -50,9 +51,9 @@ function makeDisk(name) {
 
 async function isFound(paths) {
   const agents = paths.map((path, i) => {
-    const child = spawn(process.execPath, [MAIN, 'fleet', 'agent'], { stdio: 'pipe' });
-    children.add(child);
-    child.once('exit', () => children.delete(child));
+    const child = execa(process.execPath, [MAIN, 'fleet', 'agent'], CHANNEL_OPTIONS);
+    children.add(child.nodeChildProcess);
+    child.nodeChildProcess.once('exit', () => children.delete(child.nodeChildProcess));
     writeFileSync(`${GROUP}/cgroup.procs`, String(child.pid));
     const agent = connectAgent({ host: `host-${i + 1}`, child, clock, explain: (stderr) => stderr });
     // Each agent has its own directory.

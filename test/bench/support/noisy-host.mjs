@@ -13,7 +13,7 @@ export const freezing =
   (frozenMs, runningMs, isDue = () => true) =>
   async (child) => {
     const hasEnded = () => Promise.race([child.then(() => true), sleep(runningMs, false, { ref: false })]);
-    const signal = (name) => child.exitCode === null && process.kill(-child.pid, name);
+    const signal = (name) => child.nodeChildProcess.exitCode === null && process.kill(-child.pid, name);
     while (!(await hasEnded())) {
       if (!isDue()) continue;
       signal('SIGSTOP');

@@ -1,12 +1,12 @@
 /** Load generators behind the agents of several hosts. Here the hosts are processes of this machine. */
-import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
-import { connectAgent, type Agent } from '../../../src/harness/fleet/channel.ts';
+import { CHANNEL_OPTIONS, connectAgent, type Agent } from '../../../src/harness/fleet/channel.ts';
 import { placeGenerators } from '../../../src/harness/fleet/index.ts';
 import { loadProfile, type RemoteGenerators } from '../../../src/harness/runner/index.ts';
 import { runProfile } from '../../../src/harness/runner/run-profile.ts';
@@ -16,7 +16,7 @@ import { CLEAN_AUDIT } from '../../support/run-builder.ts';
 const clock = realClock();
 
 function startAgent(host: string): Agent & { crash(): void } {
-  const child = spawn(process.execPath, [fileURLToPath(compiledEntry('main.js')), 'fleet', 'agent'], { stdio: 'pipe' });
+  const child = execa(process.execPath, [fileURLToPath(compiledEntry('main.js')), 'fleet', 'agent'], CHANNEL_OPTIONS);
   return { ...connectAgent({ host, child, clock, explain: (stderr) => stderr }), crash: () => child.kill('SIGKILL') };
 }
 
