@@ -8,7 +8,7 @@ chmod 755 "$root"
 mkdir -p "$root"/{usr/bin,usr/lib,etc,root}
 mkdir -m 1777 "$root/tmp"
 ln -s usr/bin "$root/bin"
-for name in node sh env cat chmod cp grep gzip ldd ln mkdir mv rm sleep tar fallocate flock; do
+for name in node bash sh env cat chmod cp grep gzip ldd ln mkdir mv rm sleep tar fallocate flock; do
   cp "$(type -P "$name")" "$root/usr/bin/"
 done
 # The native packages link to these old names of parts of glibc.

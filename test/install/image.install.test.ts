@@ -46,6 +46,11 @@ describeImage('the container image', () => {
     expect(stdout.split('\n')).toEqual([expect.stringContaining('WAL fsync p99')]);
   });
 
+  it('brings the libatomic that a slim base image lacks', async () => {
+    const check = await run('--entrypoint=sh', 'localhost/etcdmark', '-c', 'test -s /usr/lib/libatomic.so.1');
+    expect(check.exitCode, check.stderr).toBe(0);
+  });
+
   it('assesses the mounted disk', async () => {
     expectAssessment(await run('--workdir=/var/lib/etcd', 'localhost/etcdmark', ...SHORT_ASSESSMENT));
   });
