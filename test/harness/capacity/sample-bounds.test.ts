@@ -149,7 +149,7 @@ it('trusts the sample of a small database whose used size lacks the latest write
   expect([secrets.valueBytes, observed.warnings]).toEqual([expect.closeTo(300), []]);
 });
 
-it('allows for a Raft log of writes that the watch missed, unless the observed memory covers it', async () => {
+it('allows for a Raft log of writes that the watch missed, on top of memory whose cause is unknown', async () => {
   const { observed } = await observe(LIVE_BYTES);
   const kinds = observed.kinds.map((kind) => ({ ...kind, updatesPerS: 1, createsPerS: 0 }));
   const cluster = {
@@ -161,6 +161,6 @@ it('allows for a Raft log of writes that the watch missed, unless the observed m
       .unseenLogBytes;
   expect(cluster.ratesOrigin).toBe('measured');
   expect(logBytesWith(0)).toBeGreaterThan(200 * MIB);
-  expect(logBytesWith(0) - logBytesWith(200 * MIB)).toBeCloseTo(200 * MIB);
-  expect(logBytesWith(logBytesWith(0) + MIB)).toBe(0);
+  // On etcd 3.5, 30,000 idle watch streams took this much while the log was a fifth full.
+  expect(logBytesWith(900 * MIB)).toBe(logBytesWith(0));
 });

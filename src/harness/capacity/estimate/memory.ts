@@ -68,15 +68,14 @@ function largestLists(
 
 /**
  * The memory for a Raft log of writes that no source has sized, if unexplained data is their history. kube-apiserver only counts writes,
- * and a short watch misses rare ones. An observed excess can be that log already.
+ * and a short watch misses rare ones. An observed excess counts on top, because watchers can cause it while the log has yet to fill.
  */
 function unseenLogBytes(logBytes: number, { historyBytes }: Needs, cluster: Cluster): number {
-  const { ratesOrigin, unexplained, unexplainedHeap } = cluster;
+  const { ratesOrigin, unexplained } = cluster;
   if (ratesOrigin === 'given' || unexplained === undefined) return 0;
   const unseenBytes = Math.max(unexplained.unseenBytes, isFromBackup(cluster) ? 0 : unexplained.bytes);
   if (unseenBytes === 0) return 0;
-  const factor = Math.min(MAX_UNSEEN_HISTORY_FACTOR, unseenBytes / historyBytes.value);
-  return Math.max(0, factor * logBytes - (unexplainedHeap?.latestBytes ?? 0));
+  return logBytes * Math.min(MAX_UNSEEN_HISTORY_FACTOR, unseenBytes / historyBytes.value);
 }
 
 /** An unknown version counts as etcd 3.5, which needs the most memory. */
