@@ -363,7 +363,6 @@ function applyDoubts(id: CheckId, subject: Subject, found: RuleResult, threshold
   const isWarning = (verdict === 'pass' && found.isWarning) || undefined;
   const needsRemedy = (verdict !== 'pass' || (isWarning && warns)) && found.doubt !== 'not-measured';
   return {
-    // Node.js 20 takes ten times as long for an object that begins with a spread.
     id,
     ...found,
     verdict,
