@@ -7,7 +7,8 @@ import type * as Harness from './harness/cli/own-process.ts';
 const versionError = nodeVersionError();
 if (versionError !== undefined) {
   console.error(versionError);
-  process.exit(1);
+  const { BISECT, isBisecting } = await import('./harness/cli/bisect.ts');
+  process.exit(isBisecting(process.argv) ? BISECT.abort : 1);
 }
 
 // Only the compiled files have source maps, which give stack traces their source files and lines.

@@ -1,9 +1,9 @@
 /** The public API, documented in docs/reference/api.md. Every export must keep working in later releases. */
 /// <reference types="node" preserve="true" />
+import '../common/platform/require-node.ts';
 import { worstProbe } from './assemble/probe.ts';
 import type { Diagnosis } from './results/diagnosis/schema.ts';
-import { OperationError, UsageError } from '../common/base/errors.ts';
-import { nodeVersionError } from '../common/platform/node-version.ts';
+import { UsageError } from '../common/base/errors.ts';
 import { SETTING_FORMATS, type SettingFormat } from './report/setting-formats.ts';
 import {
   withHeadline,
@@ -47,9 +47,6 @@ import { probeTask } from './tasks/disk/probe.ts';
 import { PROBE_OPTIONS } from './tasks/disk/probe-options.ts';
 import { runTask } from './tasks/run/run.ts';
 import { RUN_OPTIONS } from './tasks/run/options.ts';
-
-const versionError = nodeVersionError();
-if (versionError !== undefined) throw new OperationError(versionError);
 
 export { OperationError, UsageError } from '../common/base/errors.ts';
 export { type RenderOptions, type Format as ReportFormat } from './report/index.ts';

@@ -54,10 +54,12 @@ export async function* tarEntries(source: AsyncIterable<Buffer>): AsyncGenerator
 
     if (METADATA_TYPE.test(type)) {
       if (sizeBytes > MAX_METADATA_BYTES) throw new Error('a header is too large');
-      const text = (await reader.read(sizeBytes)).toString();
+      // Extended attributes and names need not be valid UTF-8, and PAX records have their length in bytes.
+      const bytes = await reader.read(sizeBytes);
+      const text = bytes.toString();
       if (type === 'NextFileHasLongPath') overrides.path = text.split('\0', 1)[0]!;
       else if (type === 'NextFileHasLongLinkpath') overrides.linkpath = text.split('\0', 1)[0]!;
-      else if (type !== 'GlobalExtendedHeader') [overrides, paxText] = [Pax.parse(text, overrides), text];
+      else if (type !== 'GlobalExtendedHeader') [overrides, paxText] = [Pax.parseBytes(bytes, overrides), text];
     } else {
       const name = /^\d+ GNU\.sparse\.name=(.+)/m.exec(paxText)?.[1] ?? overrides.path ?? header.path ?? '';
       const target = overrides.linkpath ?? header.linkpath ?? '';

@@ -6,6 +6,11 @@ import { nodeVersionError, OLDEST_NODE } from '../../../src/common/platform/node
 
 const ROOT = join(import.meta.dirname, '../../..');
 
+function runAs(version: string, ...args: string[]) {
+  const pretend = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '${version}' })`;
+  return spawnSync(process.execPath, ['--import', pretend, ...args], { cwd: ROOT, encoding: 'utf8' });
+}
+
 it('accepts the versions that package.json requires', () => {
   expect(manifest.engines.node).toBe(`>=${OLDEST_NODE}`);
   for (const version of [OLDEST_NODE, '26.15.1', '27.0.0', '100.0.0-pre'])
@@ -19,8 +24,11 @@ it.each([
   ['deploy/build/setup.mjs', '26.0.0'],
   ['deploy/build/setup.mjs', '24.16.0'],
 ])('%s refuses Node.js %s', (file, version) => {
-  const pretend = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '${version}' })`;
-  const { status, stderr } = spawnSync(process.execPath, ['--import', pretend, file], { cwd: ROOT, encoding: 'utf8' });
+  const { status, stderr } = runAs(version, file);
   expect(stderr).toContain(`etcdmark needs Node.js 26.1 or newer, but this is ${version}`);
   expect(status).toBe(1);
+});
+
+it('aborts git bisect on an old Node.js, instead of blaming the commit', () => {
+  expect(runAs('24.16.0', 'dist/main.js', 'gate', '--bisect').status).toBe(128);
 });

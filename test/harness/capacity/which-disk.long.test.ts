@@ -1,6 +1,7 @@
 /** A plan for several named disks. */
 import { describe, expect, it } from 'vitest';
 import { render } from '../../../src/harness/report/index.ts';
+import { plannedSize } from '../../../src/harness/judge/plan/chosen.ts';
 import { runCli } from '../../support/cli.ts';
 import { planned } from './planned.ts';
 
@@ -114,4 +115,10 @@ it('shows no passing latency for a volume that its IOPS throttle', async () => {
   const details = await summary('--nodes=12 --jobs=100 --disk=gp2:100GiB --details');
   expect(details).toMatch(/✗ gp2:100GiB +300 +\$30.00 +throttled/);
   expect(details).toMatch(/✓ gp3:100GiB\S* +3,000 +\$24.00 +5 ms/);
+});
+
+it('shows the measured latency of a probed volume that is below the minimum', async () => {
+  const result = await plan('--nodes=12 --jobs=100 --disk=gp2:100GiB');
+  for (const disk of plannedSize(result).disks) disk.confidence = 'measured';
+  expect(await render(result, 'markdown')).toMatch(/gp2:100GiB *\| *300 *\|[^|]*\| *7.1 ms/);
 });

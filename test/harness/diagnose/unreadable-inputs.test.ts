@@ -185,3 +185,8 @@ it.each([
     expect((await offline({ metrics })).verdict).toBe(verdict);
   },
 );
+
+it.skipIf(!hasGnuTar)('reads a pax archive whose headers have bytes that are not UTF-8', async () => {
+  const script = `cp ../slow m2.log; tar --format=pax --pax-option="SCHILY.xattr.user.sum:=$(printf '\\311\\217\\343')" -cf ../logs.tar .`;
+  expect(await offline({ log: `${prepare(script)}.tar` })).toMatchObject({ cause: 'disk', member: 'm2' });
+});

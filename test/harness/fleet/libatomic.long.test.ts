@@ -20,7 +20,7 @@ done
 exec sh -c "$2"' sh '${process.execPath}' "$command"
 `;
 
-describe.skipIf(!hasLibatomic || !canUnshare)('a host without libatomic', () => {
+describe.skipIf(!hasLibatomic || !canUnshare)('libatomic on a remote host', () => {
   let program;
   beforeAll(async () => {
     const file = save('etcdmark', '');
@@ -29,17 +29,24 @@ describe.skipIf(!hasLibatomic || !canUnshare)('a host without libatomic', () => 
   });
   afterEach(() => void vi.unstubAllEnvs());
 
-  function start(changes) {
-    vi.stubEnv('PATH', `${dirname(save('ssh', SSH))}${delimiter}${process.env['PATH']}`);
+  function start(changes, ssh = SSH) {
+    vi.stubEnv('PATH', `${dirname(save('ssh', ssh))}${delimiter}${process.env['PATH']}`);
     const signal = new AbortController().signal;
     return startOverSsh('a', { program: { ...program, ...changes }, sudo: false, clock: realClock(), signal });
   }
 
-  it('runs the agent with a copy of the library, and removes both', async () => {
+  it('runs the agent with a copy if the host has none, and removes both', async () => {
     const agent = await start({});
     expect(readdirSync(agent.directory)).toContain('libatomic.so.1');
     await agent.close();
     expect(existsSync(agent.directory)).toBe(false);
+  });
+
+  it('prefers the library of a host that has one', async () => {
+    const ssh = '#!/bin/sh\nfor command; do :; done\nexec sh -c "$command"\n';
+    const agent = await start({ libatomic: Buffer.from('unusable on this host') }, ssh);
+    expect(existsSync(agent.directory)).toBe(true);
+    await agent.close();
   });
 
   it('names the missing package if there is no copy', async () => {
