@@ -120,5 +120,5 @@ it('shows no passing latency for a volume that its IOPS throttle', async () => {
 it('shows the measured latency of a probed volume that is below the minimum', async () => {
   const result = await plan('--nodes=12 --jobs=100 --disk=gp2:100GiB');
   for (const disk of plannedSize(result).disks) disk.confidence = 'measured';
-  expect(await render(result, 'markdown')).toMatch(/gp2:100GiB *\| *300 *\|[^|]*\| *7.1 ms/);
+  expect(await render(result, 'markdown')).toMatch(/gp2:100GiB *\| *300 *\|[^|]*\| *7\.1\sms/);
 });
