@@ -523,6 +523,14 @@ describe('a headline that is quoted alone', () => {
     expect((await withMemory('16GiB')).text).not.toContain('room');
   });
 
+  it('suggests no larger quota without saying that the host lacks the memory for it', async () => {
+    const withMemory = (size) => plan(`--nodes 900 --cpus 16 --memory ${size} --etcd-version 3.6`);
+    expect((await withMemory('32GiB')).text).toMatch(
+      /consider a quota of 8.GiB.* room for a database of only 1\.\d+.GiB/,
+    );
+    expect((await withMemory('64GiB')).text).toMatch(/consider a quota of 8.GiB(?!.*room)/);
+  });
+
   it('asks for no probe of a volume that is replaced, even if the database needs a measurement', async () => {
     const result = await plan('--nodes 120 --jobs 200 --set system=tekton --quota 2GiB --disk gp2:20GiB');
     expect([row(result, 'mibPerS').state, action(result, 'probe')]).toEqual(['unknown', undefined]);

@@ -159,13 +159,20 @@ const MIN_ROOM_BYTES = 512 * MIB;
 /** Assumed: a database varies by this factor between compactions, so an alert that is closer to the expected size would be a false alarm. */
 const MIN_ALERT_FACTOR = 1.1;
 
-/** For a host that fits today, but not with today's high estimate or a few operators. The quota's alert would fire too late. */
+/** Today's high estimate or a few operators, up to the quota. If the headline suggests a larger quota, the size that it is meant for. */
+function plausibleDatabaseBytes(plan: Plan): number {
+  const { databaseBytes, order } = plannedSize(plan);
+  const { earliestFullDay, optionalQuota } = plan.answer!;
+  if (earliestFullDay !== undefined && optionalQuota !== undefined) return order.databaseBytes.high;
+  return Math.min(Math.max(MIN_ROOM_BYTES, databaseBytes.high), findRow(plan, 'quotaBytes')!.has!);
+}
+
+/** For a host that fits today, but not with a plausible larger database. The quota's alert would fire too late. */
 export function littleRoomText(plan: Plan): string | undefined {
   const { databaseBytes, order } = plannedSize(plan);
   const bytes = plan.answer?.memoryLimitDatabaseBytes;
-  const minBytes = Math.max(MIN_ROOM_BYTES, databaseBytes.high);
   if (!bytes || !keepsHostsToday(plan) || keepsLongLog(plan)) return undefined;
-  if (bytes >= Math.min(minBytes, findRow(plan, 'quotaBytes')!.has!)) return undefined;
+  if (bytes >= plausibleDatabaseBytes(plan)) return undefined;
   const isMoved = hasAction(plan, 'larger-host');
   const subject = isMoved ? 'until the move, the memory' : 'the memory';
   const expected = isMoved ? databaseBytes : order.databaseBytes;
