@@ -111,6 +111,13 @@ describe('the report', () => {
   });
 });
 
+it('says what longer jobs change about hosts that fit anyway', async () => {
+  const text = (await summary(`${FOUR_DISKS} --details`)).replace(/\s+/g, ' ');
+  expect(text).toMatch(
+    /m7i\.large \(\$\d+\) fit too, with slower maintenance.* m7i\.large are enough for fast maintenance too/,
+  );
+});
+
 it('shows no passing latency for a volume that its IOPS throttle', async () => {
   const details = await summary('--nodes=12 --jobs=100 --disk=gp2:100GiB --details');
   expect(details).toMatch(/✗ gp2:100GiB +300 +\$30.00 +throttled/);

@@ -66,10 +66,14 @@ function purchaseText(
   { host, addedPricePerMonth = 0, orderPricePerMonth }: Guess,
 ): string | undefined {
   const price = orderPricePerMonth === undefined ? '' : ` (${roundedMoney(orderPricePerMonth, plan)} per month)`;
-  if (host && isOrder(plan))
-    return isOrderedHost(plan, host)
-      ? `the hosts stay the same${price}`
-      : `${hostsText(plan, host)} are enough${price}`;
+  if (host && isOrder(plan)) {
+    if (isOrderedHost(plan, host)) return `the hosts stay the same${price}`;
+    const hosts = hostsText(plan, host);
+    const { cheaperHost } = plan.answer;
+    // The headline already says that the cheaper hosts fit, with slower maintenance.
+    const isCheaperHost = cheaperHost !== undefined && hostsText(plan, cheaperHost) === hosts;
+    return `${hosts} are enough${isCheaperHost ? ' for fast maintenance too' : ''}${price}`;
+  }
   if (addedPricePerMonth >= 1) return `the steps add ${roundedMoney(addedPricePerMonth, plan)} per month`;
   return host && `${hostText(host)} is enough`;
 }
