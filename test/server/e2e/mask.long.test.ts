@@ -36,3 +36,7 @@ describe('masking command output for comparison', () => {
     expect(mask('lease 694d7a5f2b3c4d5e granted')).not.toBe(mask('lease 694d7a5f2b3c4d5e revoked'));
   });
 });
+
+it('masks a short decimal member ID like a long one', () => {
+  expect(mask('memberID:1234567890123456 alarm:NOSPACE')).toBe(mask('memberID:12345678901234567890 alarm:NOSPACE'));
+});

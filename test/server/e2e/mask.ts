@@ -12,7 +12,8 @@ export function mask(text: string): string {
       .replace(/"(RaftTerm|RaftIndex|RaftAppliedIndex|DBSize|DBSizeInUse|DBSizeQuota|Revision)" ?: ?\d+/g, '"$1":N')
       .replace(/"version":"[\d.]+"/g, '"version":"V"')
       .replace(/"Version" ?: ?"[\d.]+"/g, '"Version":"V"')
-      // Hashes before IDs, because a hash of ten digits looks like an ID.
+      // Hashes and decimal IDs first, because those of up to 16 digits look like hexadecimal IDs.
+      .replace(/\bmemberID:\d+/g, 'memberID:N')
       .replace(/^((?:\| *)?ENDPOINT(?:,| *\|) *)\d{1,10}(?= *(?:[,|]|$))/gm, '$1N')
       // IDs have no leading zeros, so some are shorter.
       .replace(/ *\b[0-9a-f]{9,16}\b/g, (id) => (id.startsWith(' ') ? ' ID' : 'ID'))
@@ -20,7 +21,6 @@ export function mask(text: string): string {
       // The members are in the order of their IDs.
       .replace(/^ETCD_INITIAL_CLUSTER=.*$/gm, 'ETCD_INITIAL_CLUSTER=C')
       .replace(/"(totalKey|totalSize)":\d+/g, '"$1":N')
-      .replace(/\bmemberID:\d+/g, 'memberID:N')
       .replace(/remaining\(\d+s\)/g, 'remaining(R)')
       .replace(/"ttl":\d+/g, '"ttl":T')
       .replace(/^(ENDPOINT, ).*$/gm, (line) => line.replace(/\b\d[\d.]*( [kMG]?B)?\b/g, 'N'))
