@@ -206,7 +206,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3 --quota 2GiB',
-      /Raise the quota only on volumes of 20 GiB or more\. .* The host was not checked; it needs 3 vCPUs and 13\.5 GiB by \w+ \d{4} \(with the control plane\), or 1\.5 GiB less with a lower Raft snapshot count\.$/,
+      /Raise the quota only on volumes of 20 GiB or more\. .* The host was not checked; it needs 3 vCPUs and 13\.5 GiB by \w+ \d{4} \(with the control plane; reserve 7\.5 GiB for etcd\), or 1\.5 GiB less with a lower Raft snapshot count\.$/,
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB',
@@ -261,7 +261,7 @@ describe('a headline that is quoted alone', () => {
       /Before you buy, plan from the cluster’s own data\. For the hosts, choose 8 vCPUs and 32 GiB\./,
     ],
     ['--nodes 100 --instance m6i.xlarge --growth 0', /The disk was not checked; it needs 1,600 IOPS\.$/],
-    ['--jobs 50 --quota 2GiB', /they need [^;]+ \(for etcd alone\)/],
+    ['--jobs 50 --quota 2GiB', /they need [^;]+ \(for etcd alone; reserve 3\.5 GiB for etcd\)/],
     ['--nodes 35 --disk gp3:120GiB:root', /^(?!.*idle).*Give etcd its own volume, or probe the root volume/],
     ['--nodes 900 --database-size 500MiB --cpus 2 --memory 8GiB', /^(?!.*own data)/],
     ['--nodes 140 --database-size 900MiB', /9\.5 to 21 GiB by [^.]+\. A backup narrows that range\.$/],
@@ -278,7 +278,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 500 --disk gp2:500GiB', /the disk may depend on its burst credits and needs a probe/],
     [
       '--nodes 20 --instance m5.xlarge --disk gp3',
-      /measured\)\. To confirm, [^.]+\. Reserve 1 GiB [^.]+\. Assumes a dedicated volume and no custom resources\.$/,
+      /measured\)\. To confirm, [^.]+\. The disk is modeled, so check it with etcdmark diagnose\. Reserve 1 GiB [^.]+\. Assumes a dedicated volume and no custom resources\.$/,
     ],
     ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*rate limit)/],
     ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*rate limit)/],
@@ -468,13 +468,24 @@ describe('a headline that is quoted alone', () => {
     expect(await summary(await plan(`${options} --disk gp3`))).toMatch(expected);
   });
 
-  it.each([
-    '--nodes 300 --cpus 2 --memory 10GiB --etcd-version 3.6',
-    '--nodes 100 --dedicated-host --cpus 4 --memory 4GiB --growth 10% --etcd-version 3.5',
-  ])('asks for no alert on hosts that are replaced now, or keep a long Raft log: %s', async (options) => {
-    const result = await plan(options);
+  it('asks for no alert on hosts that are replaced now', async () => {
+    const result = await plan('--nodes 300 --cpus 2 --memory 10GiB --etcd-version 3.6');
     expect(action(result, 'larger-host')).toBeDefined();
-    expect(result.text).not.toContain('so alert on');
+    expect(result.text).not.toMatch(/alert on/i);
+  });
+
+  it('asks for an alert on memory use, not on a size, beside a long Raft log', async () => {
+    const host = '--nodes 100 --dedicated-host --cpus 4 --etcd-version 3.5';
+    expect((await plan(`${host} --memory 4GiB`)).text).toContain('Alert on memory use: with this Raft snapshot count');
+    expect((await plan(`${host} --memory 32GiB`)).text).not.toMatch(/alert on/i);
+  });
+
+  it.each([
+    ['--nodes 100 --disk gp3', 'The disk is modeled, so probe it before etcd uses it.'],
+    ['--nodes 100 --disk gp3 --quota 2GiB', 'The disk is modeled, so check it with etcdmark diagnose.'],
+    ['--nodes 100 --disk gp3 --database-size 90MiB', 'The disk is modeled, so check it with etcdmark diagnose.'],
+  ])('says how to check the modeled volume of %s, and probes none that is in use', async (options, expected) => {
+    expect((await plan(options)).text).toContain(expected);
   });
 
   it('names the step to repeat, whose number depends on the other steps', async () => {

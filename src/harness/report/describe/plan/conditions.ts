@@ -6,11 +6,11 @@ import { shownDisk } from '../../../judge/plan/chosen.ts';
 import type { Answer } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { midSentence } from '../phrases.ts';
+import { joined, midSentence } from '../phrases.ts';
 import { findUnchecked, hasAssumption, hasPurchase, isOrder } from './coverage.ts';
 import { growthFactor } from './growth.ts';
 import { isGuessInHeadline } from './guess.ts';
-import { uncheckedNeeds } from './host.ts';
+import { reservedBytes, uncheckedNeeds } from './host.ts';
 
 /** Assumed: a reader who expects the whole database to scale is misled from this share on. */
 const MIN_UNSCALED_SHARE = 0.25;
@@ -103,10 +103,13 @@ export function uncheckedText(plan: AnsweredPlan): string | undefined {
   return `${start} ${host}${when}${scopeText(plan)}${savingText(plan)}${range}`;
 }
 
-/** Without the number of nodes, only etcd's share of a control-plane host is known. */
-function scopeText({ answer, host }: AnsweredPlan): string {
-  if (host?.controlPlane === undefined) return '';
-  return answer.sharedHost ? ' (with the control plane)' : ' (for etcd alone)';
+/** Without the number of nodes, only etcd's share of a control-plane host is known. Unseen objects leave the reservation open. */
+function scopeText(plan: AnsweredPlan): string {
+  const isShared = plan.answer.sharedHost !== undefined;
+  const scope = plan.host?.controlPlane && (isShared ? 'with the control plane' : 'for etcd alone');
+  const bytes = plan.answer.unseenMemoryBytes ? undefined : reservedBytes(plan);
+  const remarks = joined([scope, bytes !== undefined && `reserve ${formatBytes(bytes)} for etcd`], '; ');
+  return remarks && ` (${remarks})`;
 }
 
 function savingText(plan: AnsweredPlan): string {

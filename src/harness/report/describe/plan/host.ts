@@ -171,8 +171,8 @@ function plausibleDatabaseBytes(plan: Plan): number {
 export function littleRoomText(plan: Plan): string | undefined {
   const { databaseBytes, order } = plannedSize(plan);
   const bytes = plan.answer?.memoryLimitDatabaseBytes;
-  if (!bytes || !keepsHostsToday(plan) || keepsLongLog(plan)) return undefined;
-  if (bytes >= plausibleDatabaseBytes(plan)) return undefined;
+  if (!bytes || !keepsHostsToday(plan) || bytes >= plausibleDatabaseBytes(plan)) return undefined;
+  if (keepsLongLog(plan)) return 'alert on memory use: with this Raft snapshot count, large writes could exhaust it';
   const isMoved = hasAction(plan, 'larger-host');
   const subject = isMoved ? 'until the move, the memory' : 'the memory';
   const expected = isMoved ? databaseBytes : order.databaseBytes;

@@ -5,13 +5,29 @@ import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { currentVolume, plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { roundedMoney } from './cost.ts';
-import { findAction, hasAction, isOrder } from './coverage.ts';
+import { estimatesExistingCluster, findAction, hasAction, isOrder } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import { dueDay } from './needs.ts';
 import { volumeOrderText } from './order.ts';
 
 export function listVolumeNotes(plan: AnsweredPlan): (string | undefined)[] {
-  return [volumeOrderText(plan), upgradeText(plan), creditsText(plan), idleVolumeText(plan), cheaperVolumeText(plan)];
+  return [
+    volumeOrderText(plan),
+    upgradeText(plan),
+    creditsText(plan),
+    idleVolumeText(plan),
+    modeledVolumeText(plan),
+    cheaperVolumeText(plan),
+  ];
+}
+
+/** A pass has no step that would lead the reader to the real volume. Only an idle one may be probed. */
+function modeledVolumeText(plan: AnsweredPlan): string | undefined {
+  const confidence = currentVolume(plan)?.confidence;
+  if (confidence === undefined || confidence === 'measured') return undefined;
+  if (isOrder(plan) || plan.answer.rows.some(({ state }) => state !== 'fits')) return undefined;
+  const isInUse = plan.order.sizing.isMeasured || estimatesExistingCluster(plan);
+  return `the disk is modeled, so ${isInUse ? 'check it with etcdmark diagnose' : 'probe it before etcd uses it'}`;
 }
 
 /** A probe of a member's own volume would slow the member down, and use up its burst credits. */
