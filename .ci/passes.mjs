@@ -35,7 +35,7 @@ export const PASSES = {
     packages: [
       ...SSH,
       ...FUSE,
-      ...['fio', 'strace', 'xfsprogs', 'btrfs-progs', 'libnbd-bin', 'nbdkit', 'ceph-mon', 'ceph-osd'],
+      ...['fio', 'strace', 'xfsprogs', 'btrfs-progs', 'libnbd-bin', 'nbdkit', 'ceph-mon', 'ceph-osd', 'busybox'],
       ...['qemu-system-common', 'qemu-utils', 'qemu-block-extra'],
     ],
     peers: [ETCD],

@@ -37,6 +37,8 @@ export interface AgentExecutable {
 const SCRIPT = [
   'umask 077',
   'fail() { echo "etcdmark: $1" >&2; exit 1; }',
+  // BusyBox's head would read ahead, into the next file and the agent's first request.
+  'take() { [ "$1" = 0 ] || dd bs="$1" count=1 iflag=fullblock status=none; }',
   SHELL_FUNCTIONS,
   'trap remove_own EXIT',
   'trap "exit 1" HUP INT TERM PIPE',
@@ -45,9 +47,9 @@ const SCRIPT = [
   // A temporary directory may be mounted noexec.
   'for t in "${TMPDIR:-/tmp}" /var/tmp "$HOME"; do make_own "$t/$5" 2>/dev/null || continue; cp /bin/sh "$own/etcdmark" && "$own/etcdmark" -c : 2>/dev/null && break; remove_own; own=; done',
   '[ -n "$own" ] || fail "cannot install the agent: no permission or space to run it from /tmp, /var/tmp or the home directory"',
-  'head -c "$1" | gzip -dc >"$own/etcdmark" || fail "failed to copy the executable to the host"',
+  'take "$1" | gzip -dc >"$own/etcdmark" || fail "failed to copy the executable to the host"',
   '[ "$(sha256sum <"$own/etcdmark" | cut -c1-64)" = "$2" ] || fail "the copied executable has the wrong checksum"',
-  'head -c "$6" >"$own/libatomic.so.1" || fail "failed to copy libatomic to the host"',
+  'take "$6" >"$own/libatomic.so.1" || fail "failed to copy libatomic to the host"',
   // Prefer the host's own libatomic, which was built for its glibc.
   '[ "$6" = 0 ] || "$own/etcdmark" --version </dev/null >/dev/null 2>&1 || export LD_LIBRARY_PATH="$own"',
   'echo "etcdmark-agent $4"',

@@ -9,6 +9,7 @@ import { fileSaver } from '../capacity/planned.ts';
 
 const save = fileSaver();
 const hasLibatomic = process.platform === 'linux' && readFileSync('/proc/self/maps', 'utf8').includes('/libatomic.so');
+const hasBusyBox = spawnSync('busybox', ['true']).status === 0;
 const canUnshare = spawnSync('unshare', ['--mount', 'true']).status === 0;
 
 /** Runs the remote command here, with an empty file in place of each libatomic. */
@@ -46,6 +47,18 @@ describe.skipIf(!hasLibatomic || !canUnshare)('libatomic on a remote host', () =
     const ssh = '#!/bin/sh\nfor command; do :; done\nexec sh -c "$command"\n';
     const agent = await start({ libatomic: Buffer.from('unusable on this host') }, ssh);
     expect(existsSync(agent.directory)).toBe(true);
+    await agent.close();
+  });
+
+  it.skipIf(!hasBusyBox)('copies both files to a host with BusyBox, whose head reads ahead', async () => {
+    const ssh = `#!/bin/sh
+for command; do :; done
+tools="$(dirname "$0")/busybox-tools"
+mkdir "$tools" && busybox --install -s "$tools"
+PATH="$tools:$PATH" exec sh -c "$command"
+`;
+    const agent = await start({}, ssh);
+    expect(readFileSync(join(agent.directory, 'libatomic.so.1'))).toEqual(program.libatomic);
     await agent.close();
   });
 
