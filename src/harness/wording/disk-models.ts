@@ -59,6 +59,9 @@ function rangeText(valuesMs: readonly number[]): string {
 }
 
 export function publishedLatencyText(measurements: readonly PublishedMeasurement[]): string {
-  const range = latencyRangeText(withoutOverwrites(measurements));
-  return range && `Published fsync latency: ${range}.`;
+  const comparable = withoutOverwrites(measurements);
+  const range = latencyRangeText(comparable);
+  const slowestTypicalMs = Math.max(...comparable.flatMap(({ typicalMs = [] }) => typicalMs));
+  const overlaps = comparable.some(({ p99Ms = Infinity }) => p99Ms < slowestTypicalMs);
+  return range && `Published fsync latency: ${range}${overlaps ? ', on different systems' : ''}.`;
 }

@@ -56,7 +56,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     parameters.length > 0
       ? {
           kind: 'measurement',
-          text: 'Measure your pipelines, and plan again with their figures. The database size depends on them.',
+          text: `Measure your pipelines, ${parameters.includes('keep-finished') ? 'check that finished runs are pruned, ' : ''}and plan again with their figures. The database size depends on them.`,
           command: parameters
             .slice(0, 3)
             .map((name) => `--set ${name}=${PARAMETER_VALUES[name] ?? 'SIZE'}`)
@@ -216,7 +216,10 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     `Clients keep listing ${kind} (up to ${pluralize(cpus, 'vCPU')})`,
     kind === 'events' ? '--event-ttl DURATION' : '--profile FILE',
   ],
-  'unlisted-data': ({ measured }) => [`No unseen data (+${formatBytes(measured)} of memory)`, '--snapshot'],
+  'unlisted-data': ({ measured }) => [
+    `Unseen data is harmless (or adds ${formatBytes(measured)} of memory)`,
+    '--snapshot',
+  ],
   'no-burst-credits': () => ['The volume has no burst credits', '--disk TYPE:SIZE, then probe --plan'],
   'dedicated-volume': ({ isGp3 }) => [
     'etcd has its own volume',

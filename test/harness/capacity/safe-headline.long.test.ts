@@ -176,7 +176,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 300 --disk gp2:100GiB --growth 10%', /^(?!.*Until).*need more IOPS now/],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. Reserve [^,]+, with no container limit\. Assumes pruning of runs after 60 min \(off by default\)\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\.$/,
+      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. Reserve [^,]+, with no container limit\. At any quota, .+ that size\. Assumes pruning of runs after 60 min \(off by default\)\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     [
@@ -222,7 +222,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h --set job-duration=15m',
-      /own data\. Assumes typical object sizes [^.]+ and no other custom resources\. The disk and the host were not checked; they need 1,700 IOPS, 2 vCPUs and 7\.5 GiB by /,
+      /own data\. Assumes typical object sizes [^.]+ and no other custom resources\. The disk and the host were not checked; they need a 20 GiB volume with 1,700 IOPS, 2 vCPUs and 7\.5 GiB by /,
     ],
     ['--object configs=80000:2kB:40/s --provider aws', /and start etcd with auto-compaction\. Reserve/],
     ['--nodes 60 --what-if nodes=240 --disk pd-ssd:100GB', /the disk needs a probe before the change/],
@@ -272,7 +272,7 @@ describe('a headline that is quoted alone', () => {
       '--nodes 30 --jobs 100 --disk pd-ssd,pd-balanced',
       /Probe pd-ssd first\. Start etcd with a quota of 8 GiB and a lower Raft/,
     ],
-    ['--nodes 3 --distribution rke2 --cpus 2 --memory 4GiB --disk gp3', /room for a database of only 110 MiB/],
+    ['--nodes 3 --distribution rke2 --cpus 2 --memory 4GiB --disk gp3', /a database above 110 MiB/],
     ['--nodes 20 --instance m6i.large', /^(?!.*room)/],
     ['--nodes 1100 --database-size 1.5GiB --quota 2GiB', /\. 45\.\d% of the database is unexplained, so find out/],
     ['--nodes 500 --disk gp2:500GiB', /the disk may depend on its burst credits and needs a probe/],
@@ -432,11 +432,35 @@ describe('a headline that is quoted alone', () => {
   });
 
   it.each([
-    ['--nodes 100 --dedicated-host --cpus 2 --memory 1.625GiB --growth 0', 'The memory has little to spare'],
-    ['--nodes 350 --dedicated-host --cpus 2 --memory 4GiB', 'The memory has little to spare'],
-    ['--nodes 120 --instance m6i.large --growth 4%', 'Until the move, the memory has room for a database of only'],
+    ['--nodes 100 --dedicated-host --cpus 2 --memory 1.625GiB --growth 0 --etcd-version 3.6', /alert on memory use\./],
+    ['--nodes 350 --dedicated-host --cpus 2 --memory 4GiB --etcd-version 3.6', /alert on memory use\./],
+    [
+      '--nodes 120 --instance m6i.large --growth 4% --etcd-version 3.6',
+      /Even before the move, a database above \d+ MiB can need more memory, so alert on that size\./,
+    ],
+    [
+      '--nodes 100 --dedicated-host --cpus 4 --memory 4GiB --etcd-version 3.5',
+      /At any quota, a database above \d+ MiB can need more memory or a lower Raft snapshot count, so alert on/,
+    ],
+    ['--nodes 30 --set system=tekton --set jobs=50 --instance t3.large', /consider a quota of 8 GiB.* At any quota, /],
+    ['--nodes 50 --jobs 200 --instance m6i.xlarge --disk gp3 --quota 2GiB', /need a larger quota.* At any quota, /],
   ])('asks for an alert on the hosts of %s', async (options, expected) => {
-    expect((await plan(`${options} --etcd-version 3.6`)).text).toContain(expected);
+    expect((await plan(options)).text).toMatch(expected);
+  });
+
+  it.each([
+    ['--nodes 300 --jobs 400 --instance m6i.4xlarge --disk gp3 --quota 8GiB', /Up to 4\d\d jobs fit .*limited by IOPS/],
+    ['--nodes 300 --disk gp3 --quota 8GiB', /Assumes a dedicated 20 GiB volume/],
+    ['--nodes 300 --quota 8GiB', /they need a 20 GiB volume with 1,700 IOPS/],
+    ['--nodes 200 --cpus 4 --memory 8GiB --dedicated-host --disk ssd', /dedicated volume.* hosts that run only etcd/],
+  ])('names what the pass of %s depends on', async (options, expected) => {
+    expect((await plan(options)).text).toMatch(expected);
+  });
+
+  it('leaves out a distant job limit, and a volume size that a row or the default quota makes needless', async () => {
+    const { text } = await plan('--nodes 300 --jobs 50 --instance m6i.4xlarge --disk gp3 --quota 2GiB');
+    expect(text).not.toMatch(/jobs fit .*limited by|GiB volume/);
+    expect((await plan('--nodes 300 --disk gp3:50GiB --quota 8GiB')).text).not.toContain('GiB volume');
   });
 
   it.each([
@@ -474,10 +498,9 @@ describe('a headline that is quoted alone', () => {
     expect(result.text).not.toMatch(/alert on/i);
   });
 
-  it('asks for an alert on memory use, not on a size, beside a long Raft log', async () => {
-    const host = '--nodes 100 --dedicated-host --cpus 4 --etcd-version 3.5';
-    expect((await plan(`${host} --memory 4GiB`)).text).toContain('Alert on memory use: with this Raft snapshot count');
-    expect((await plan(`${host} --memory 32GiB`)).text).not.toMatch(/alert on/i);
+  it('asks for no alert on hosts that have room for any plausible database', async () => {
+    const { text } = await plan('--nodes 100 --dedicated-host --cpus 4 --memory 32GiB --etcd-version 3.5');
+    expect(text).not.toContain('alert on');
   });
 
   it.each([
@@ -530,15 +553,13 @@ describe('a headline that is quoted alone', () => {
 
   it('names the room of a host that today’s high estimate exceeds', async () => {
     const withMemory = (size) => plan(`--nodes 700 --dedicated-host --cpus 2 --memory ${size} --etcd-version 3.6`);
-    expect((await withMemory('8GiB')).text).toMatch(/room for a database of only 9\d\d.MiB/);
-    expect((await withMemory('16GiB')).text).not.toContain('room');
+    expect((await withMemory('8GiB')).text).toMatch(/a database above 9\d\d.MiB/);
+    expect((await withMemory('16GiB')).text).not.toContain('alert on');
   });
 
   it('suggests no larger quota without saying that the host lacks the memory for it', async () => {
     const withMemory = (size) => plan(`--nodes 900 --cpus 16 --memory ${size} --etcd-version 3.6`);
-    expect((await withMemory('32GiB')).text).toMatch(
-      /consider a quota of 8.GiB.* room for a database of only 1\.\d+.GiB/,
-    );
+    expect((await withMemory('32GiB')).text).toMatch(/consider a quota of 8.GiB.* a database above 1\.\d+.GiB/);
     expect((await withMemory('64GiB')).text).toMatch(/consider a quota of 8.GiB(?!.*room)/);
   });
 
@@ -558,7 +579,7 @@ describe('a headline that is quoted alone', () => {
   it('does not apply the reservation to smaller hosts that cannot hold it', async () => {
     const { text, host, answer } = await plan('--nodes 30 --jobs 620 --provider metal');
     expect(answer.interimHost.memoryBytes).toBeLessThan(host.reserveBytes);
-    expect(text).toContain('of memory for etcd (less on a smaller host)');
+    expect(text).toContain('of memory for etcd (plan again for a smaller host)');
   });
 
   it('advises no defragmentation for live data that only a later step removes', async () => {

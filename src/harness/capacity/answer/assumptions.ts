@@ -170,7 +170,7 @@ function* aboutJobs(parts: PlanParts, actions: readonly Action[]): Generator<Ass
 }
 
 function* aboutVolume(
-  { hardware }: PlanParts,
+  { hardware, isOrder }: PlanParts,
   { disk, rows }: VolumeRows,
   raisesQuota: boolean,
 ): Generator<Assumption> {
@@ -183,9 +183,10 @@ function* aboutVolume(
     yield { id: 'volume-baseline', measured: GIB * offer.sizeGiB, product, isDeciding: rows.some(isLacking) };
   else if (raisesQuota && present?.isSizeKnown === false)
     yield { id: 'volume-size', needed: sizing.volumeBytes, product };
-  if (isDriveClass({ ...offer, reason: offer.ruling.id })) yield { id: 'drive-class', title: offer.title };
+  const isClass = isDriveClass({ ...offer, reason: offer.ruling.id });
+  if (isClass) yield { id: 'drive-class', title: offer.title };
   // A volume to order is named as a dedicated one.
-  const isDeciding = present !== undefined && !rows.some(isLacking);
+  const isDeciding = (present !== undefined || (isClass && !isOrder)) && !rows.some(isLacking);
   if (product !== undefined && product !== 'gp3-busy' && volume.name !== 'gp3-busy')
     yield { id: 'dedicated-volume', isGp3: product === 'gp3', isDeciding };
 }

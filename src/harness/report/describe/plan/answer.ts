@@ -38,7 +38,7 @@ import { coversDisk, isOrder } from './coverage.ts';
 import { planHeadline } from './headline.ts';
 import { briefLeadText, leadText, orderDetailsText } from './lead.ts';
 import { worstState } from '../../../judge/plan/answer.ts';
-import { databaseRoomBytes, keepsLongLog, notCheckedFact } from './host.ts';
+import { databaseRoomBytes, keepsLongLog, littleRoomText, notCheckedFact } from './host.ts';
 import { dueDay } from './needs.ts';
 import { isOrderInHeadline } from './order.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
@@ -155,11 +155,12 @@ export function hostFact(plan: AnsweredPlan): Fact {
   return ['Order', orderDetailsText(plan, isOrderInHeadline(plan)) || undefined];
 }
 
+/** Unless the headline has it. */
 function memoryFact(plan: AnsweredPlan): Fact {
   const more = keepsLongLog(plan) ? ', and more with the snapshot count of etcd 3.6' : '';
   const roomText = (bytes: number): string =>
     `In the worst case, the host has room for a database of ${formatBytes(bytes)} today${more}.`;
-  return ['Memory', ifKnown(databaseRoomBytes(plan), roomText)];
+  return ['Memory', littleRoomText(plan) ? undefined : ifKnown(databaseRoomBytes(plan), roomText)];
 }
 
 /** One screen of a terminal, and room for a table of disks. */

@@ -11,6 +11,7 @@ import { findUnchecked, hasAssumption, hasPurchase, isOrder } from './coverage.t
 import { growthFactor } from './growth.ts';
 import { isGuessInHeadline } from './guess.ts';
 import { reservedBytes, uncheckedNeeds } from './host.ts';
+import { uncheckedVolumeBytes } from './volume.ts';
 
 /** Assumed: a reader who expects the whole database to scale is misled from this share on. */
 const MIN_UNSCALED_SHARE = 0.25;
@@ -34,7 +35,10 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
   compaction: (_, text) => `that ${text} (otherwise the quota can fill within days)`,
   'volume-baseline': (plan) => `${formatBytes(GIB * shownDisk(plan)!.sizeGiB)} volumes`,
-  'dedicated-volume': () => 'a dedicated volume',
+  'dedicated-volume': (plan) => {
+    const bytes = uncheckedVolumeBytes(plan);
+    return bytes ? `a dedicated ${formatBytes(bytes)} volume` : 'a dedicated volume';
+  },
   'shared-host': () => 'kube-apiserver on each host',
   'etcd-version': () => 'etcd 3.5',
   // An order names its hosts, so it needs no word on why they have that size.
@@ -63,9 +67,8 @@ export function phraseFor(
 /** Names the assumptions that decide the answer. Undefined if there is none. */
 export function assumesText(plan: AnsweredPlan): string | undefined {
   const deciding = plan.answer.assumptions.map((assumption) => phraseFor(plan, assumption));
-  const phrases = [...new Set(deciding), ownGrowthText(plan), cpuCreditsText(plan), rateLimitText(plan)].filter(
-    (phrase) => phrase !== undefined,
-  );
+  const others = [dedicatedHostText(plan), ownGrowthText(plan), cpuCreditsText(plan), rateLimitText(plan)];
+  const phrases = [...new Set(deciding), ...others].filter((phrase) => phrase !== undefined);
   // A noun after a clause would read as part of that clause.
   const isClause = (phrase: string): boolean => phrase.startsWith('that ');
   phrases.sort((a, b) => Number(isClause(a)) - Number(isClause(b)));
@@ -86,6 +89,11 @@ function ownGrowthText(plan: AnsweredPlan): string | undefined {
   return isOrder(plan) || hasPurchase(plan) ? 'no growth' : undefined;
 }
 
+/** Nor have they seen --dedicated-host, and most hosts of a Kubernetes cluster's etcd also run the control plane. */
+function dedicatedHostText({ host, order }: AnsweredPlan): string | undefined {
+  return host?.isGiven && !host.isShared && order.sizing.isKubernetes ? 'hosts that run only etcd' : undefined;
+}
+
 function cpuCreditsText({ host }: AnsweredPlan): string | undefined {
   const isBurstable = host?.type !== undefined && findInstanceType(host.type)?.isBurstable;
   return isBurstable ? 'unlimited CPU credits' : undefined;
@@ -93,7 +101,9 @@ function cpuCreditsText({ host }: AnsweredPlan): string | undefined {
 
 /** Undefined if the user described both the disk and the host, or needs neither. */
 export function uncheckedText(plan: AnsweredPlan): string | undefined {
-  const { disk, host } = uncheckedNeeds(plan);
+  const { disk: speed, host } = uncheckedNeeds(plan);
+  const bytes = uncheckedVolumeBytes(plan);
+  const disk = speed && bytes ? `a ${formatBytes(bytes)} volume with ${speed}` : speed;
   const when = growthFactor(plan) > 1 ? ` by ${formatMonth(plan.horizon.until)}` : '';
   if (host === undefined) return disk && `the disk was not checked; it needs ${disk}${when}`;
   const start = disk

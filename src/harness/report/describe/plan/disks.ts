@@ -218,8 +218,8 @@ function isTooSmall({ verdict, sizeGiB }: DiskOption, plan: Plan): boolean {
 /** A short label for the verdict, so that its symbol never stands alone. */
 function verdictText(disk: DiskOption, plan: Plan): string {
   const { verdict, reason, confidence } = disk;
-  if (verdict === 'pass')
-    return disk === recommendedDisk(plan) && disk !== currentVolume(plan) ? 'recommended' : 'sufficient';
+  const isChoice = disk !== currentVolume(plan) && plan.answer?.cheaperVolume === undefined;
+  if (verdict === 'pass') return disk === recommendedDisk(plan) && isChoice ? 'recommended' : 'sufficient';
   if (verdict === 'fail') return isTooSmall(disk, plan) ? 'too small' : 'too slow';
   if (disk.isDurabilityInDoubt) return 'may lose data';
   if (reason === 'beyond-limits') return 'fast enough';

@@ -14,6 +14,7 @@ import { asCompared, asksWhichDisk, type ComparingPlan, diskChoiceText, probeBas
 import { growthFactor, horizonText, presentSizeText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
 import { beforeBuyingText, littleRoomText, reservationText } from './host.ts';
+import { isJobLimitClose, jobLimitText } from './lead.ts';
 import { moveText } from './move.ts';
 import { needsText, shortBeforeChangeText } from './needs.ts';
 import { hostsForDiskText, isOrderInHeadline, listOrderNotes, orderText, startText } from './order.ts';
@@ -37,6 +38,7 @@ type Sentences = (string | undefined)[];
 export function planHeadline(plan: AnsweredPlan): Headline {
   const sentences = [
     ...answerQuestion(plan),
+    isJobLimitClose(plan) ? jobLimitText(plan) : undefined,
     shortBeforeChangeText(plan),
     ...listQuotaNotes(plan),
     ...listHardwareNotes(plan),

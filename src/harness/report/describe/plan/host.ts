@@ -5,7 +5,7 @@ import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
-import type { Plan } from '../../../results/plan.ts';
+import type { Estimate, Plan } from '../../../results/plan.ts';
 import {
   capitalize,
   formatBytes,
@@ -16,7 +16,16 @@ import {
 } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { ifKnown, joined, rangeText } from '../phrases.ts';
-import { findAction, findRow, findUnchecked, hasAction, isOrder, omitsLists, shrinksNow } from './coverage.ts';
+import {
+  findAction,
+  findRow,
+  findUnchecked,
+  hasAction,
+  isOrder,
+  isRaiseInDoubt,
+  omitsLists,
+  shrinksNow,
+} from './coverage.ts';
 import { isDueNow } from './growth.ts';
 
 const MEMORY_CAUSES = 'large lists, slow watchers or, before etcd 3.6, large writes with a high Raft snapshot count';
@@ -76,7 +85,7 @@ export function reservationText(plan: Plan): string | undefined {
   const bytes = reservedBytes(plan);
   if (bytes === undefined || findRow(plan, 'memoryBytes') === undefined) return undefined;
   const others = [plan.answer?.interimHost, plan.answer?.guess?.host];
-  const less = others.some((host) => host && host.memoryBytes <= bytes) ? ' (less on a smaller host)' : '';
+  const less = others.some((host) => host && host.memoryBytes <= bytes) ? ' (plan again for a smaller host)' : '';
   return capitalize(
     `${reserveVerb(plan)} ${leastMemoryText(plan, bytes)} of memory for etcd${less}, with no container limit.`,
   );
@@ -159,30 +168,28 @@ const MIN_ROOM_BYTES = 512 * MIB;
 /** Assumed: a database varies by this factor between compactions, so an alert that is closer to the expected size would be a false alarm. */
 const MIN_ALERT_FACTOR = 1.1;
 
-/** Today's high estimate or a few operators, up to the quota. If the headline suggests a larger quota, the size that it is meant for. */
-function plausibleDatabaseBytes(plan: Plan): number {
-  const { databaseBytes, order } = plannedSize(plan);
-  const { earliestFullDay, optionalQuota } = plan.answer!;
-  if (earliestFullDay !== undefined && optionalQuota !== undefined) return order.databaseBytes.high;
-  return Math.min(Math.max(MIN_ROOM_BYTES, databaseBytes.high), findRow(plan, 'quotaBytes')!.has!);
+/** The high estimate or a few operators, up to the quota that the cluster has or may get. */
+function plausibleDatabaseBytes(plan: Plan, { high }: Estimate): number {
+  const mayRaise = hasAction(plan, 'raise-quota') || isRaiseInDoubt(plan) || plan.answer!.earliestFullDay !== undefined;
+  return Math.min(Math.max(MIN_ROOM_BYTES, high), mayRaise ? Infinity : findRow(plan, 'quotaBytes')!.has!);
 }
 
 /** For a host that fits today, but not with a plausible larger database. The quota's alert would fire too late. */
 export function littleRoomText(plan: Plan): string | undefined {
   const { databaseBytes, order } = plannedSize(plan);
   const bytes = plan.answer?.memoryLimitDatabaseBytes;
-  if (!bytes || !keepsHostsToday(plan) || bytes >= plausibleDatabaseBytes(plan)) return undefined;
-  if (keepsLongLog(plan)) return 'alert on memory use: with this Raft snapshot count, large writes could exhaust it';
   const isMoved = hasAction(plan, 'larger-host');
-  const subject = isMoved ? 'until the move, the memory' : 'the memory';
   const expected = isMoved ? databaseBytes : order.databaseBytes;
-  return bytes < MIN_ALERT_FACTOR * expected.value
-    ? `${subject} has little to spare, so alert on its use`
-    : `${subject} has room for a database of only ${formatBytes(bytes)}, so alert on that size`;
+  if (!bytes || !keepsHostsToday(plan) || bytes >= plausibleDatabaseBytes(plan, expected)) return undefined;
+  const remedy = `more memory${keepsLongLog(plan) ? ' or a lower Raft snapshot count' : ''}`;
+  const finding = `a database above ${formatBytes(bytes)} can need ${remedy}`;
+  const alert = bytes < MIN_ALERT_FACTOR * expected.value ? 'memory use' : 'that size';
+  return `${isMoved ? `even before the move, ${finding}` : `at any quota, ${finding}`}, so alert on ${alert}`;
 }
 
 function keepsHostsToday(plan: Plan): boolean {
   const move = findAction(plan, 'larger-host');
-  const state = findRow(plan, 'memoryBytes')?.state;
-  return move === undefined ? state === 'fits' : state !== 'unknown' && !isDueNow(plan, move.day);
+  const { state, needsOnlySetting } = findRow(plan, 'memoryBytes') ?? {};
+  if (move !== undefined) return state !== 'unknown' && !isDueNow(plan, move.day);
+  return state === 'fits' || needsOnlySetting === true;
 }

@@ -9,7 +9,7 @@ import { joined } from '../phrases.ts';
 import { extrapolationText } from './caveats.ts';
 import { hostsText, hostText, orderPricePerMonth, roundedMoney, totalText } from './cost.ts';
 import { findRow, isOrder, omitsLists } from './coverage.ts';
-import { databaseText, growthFactor } from './growth.ts';
+import { databaseText, growthFactor, horizonText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
 import { nounOf } from './needs.ts';
 import { interimText } from './order.ts';
@@ -24,7 +24,7 @@ export function leadText(plan: AnsweredPlan): string {
   const sentences = [
     briefLeadText(plan),
     databaseText(plan, databaseLabel(plan)),
-    jobLimitText(plan),
+    !isJobLimitClose(plan) && jobLimitText(plan),
     extrapolationText(plan),
   ];
   return joined(sentences, ' ');
@@ -80,12 +80,22 @@ function limitText(plan: AnsweredPlan, resource: AnswerResource): string {
   return resource === 'quotaBytes' ? quotaText(findRow(plan, resource)!) : nounOf(row)!;
 }
 
-function jobLimitText(plan: AnsweredPlan): string | undefined {
+/** Assumed: the number of concurrent jobs varies by this factor from one day to the next. */
+const JOBS_VARIATION_FACTOR = 1.25;
+
+/** Whether the user's hardware passes with few jobs to spare, which its headline then says. */
+export function isJobLimitClose(plan: AnsweredPlan): boolean {
+  const { jobLimit, question, rows } = plan.answer;
+  if (jobLimit === undefined || jobLimit.isLowerBound || isOrder(plan)) return false;
+  return rows.every(({ state }) => state === 'fits') && jobLimit.jobs < JOBS_VARIATION_FACTOR * question.jobs!;
+}
+
+export function jobLimitText(plan: AnsweredPlan): string | undefined {
   const { jobLimit, question } = plan.answer;
   // A probed disk's row has its number of jobs, and so has the table of disks.
   if (jobLimit === undefined || jobLimit.resource === 'diskLoad' || plan.diskComparison) return undefined;
   const { jobs, resource, isLowerBound, afterSteps } = jobLimit;
-  const room = growthFactor(plan) > 1 ? ' today, with room for their growth' : '';
+  const room = growthFactor(plan) > 1 ? ` ${horizonText(plan)} (counted before growth)` : '';
   if (isLowerBound && jobs < question.jobs!)
     return resource === 'quotaBytes'
       ? `At the high estimate, only ${pluralize(jobs, 'job')} would fit${room}.`

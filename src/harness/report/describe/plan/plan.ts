@@ -118,10 +118,11 @@ function aside(title: string, blocks: Blocks): Blocks {
 
 /** The resource types, plus a row for free pages and other space. */
 function fileTable(plan: Plan): DataTable {
-  const { databaseBytes, liveBytes, historyBytes } = plannedSize(plan);
+  const { databaseBytes, liveBytes, historyBytes, order } = plannedSize(plan);
   const { columns, rows } = resourceTypeTable(plan);
   const restBytes = databaseBytes.value - liveBytes.value - historyBytes.value;
-  const rest = restBytes > 0 ? [['unexplained or free', '–', '–', '–', formatBytes(restBytes), '–']] : [];
+  const name = order.sizing.isMeasured ? 'unexplained or free' : 'free pages';
+  const rest = restBytes > 0 ? [[name, '–', '–', '–', formatBytes(restBytes), '–']] : [];
   return { columns, rows: [...rows, ...rest] };
 }
 

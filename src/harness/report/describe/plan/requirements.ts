@@ -45,6 +45,7 @@ export function hostRequirements(plan: Plan): Blocks {
   const basis = `Sized for ${growth}bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full list requests, compaction, defragmentation and a snapshot transfer to a new member.`;
   const rollout =
     order.sizing.isKubernetes &&
+    plan.jobs === undefined &&
     'Most IOPS go to the burst of a single rollout, so a small cluster needs nearly as many as a large one.';
   const guideHost = coversInstance(plan) ? `an entire ${guide.machine} instance` : 'a dedicated host';
   const comparisons = [

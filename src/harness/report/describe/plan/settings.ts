@@ -20,6 +20,7 @@ import type { SettingFormat } from '../../setting-formats.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { slowNetworkText } from './caveats.ts';
 import { findRow, hasAction, isQuotaOptional, isRaiseInDoubt } from './coverage.ts';
+import { databaseRoomBytes } from './host.ts';
 import { earliestFillText } from './quota-notes.ts';
 import {
   compactionRow,
@@ -44,12 +45,17 @@ export function summarySettings(plan: AnsweredPlan): Fact[] {
   const room = isKubernetes && !isMeasured ? 'operators' : 'the high estimate';
   const optional =
     optionalQuota &&
-    `Optional: ${formatBytes(optionalQuota.quotaBytes)}, on a ${formatBytes(optionalQuota.volumeBytes)} volume, leaves room for ${room}.`;
+    `Optional: ${formatBytes(optionalQuota.quotaBytes)}, on a ${formatBytes(optionalQuota.volumeBytes)} volume, leaves room for ${room}${memoryLimitText(plan)}.`;
   const omitted = ['Verify', 'Compaction', ...(hasAction(plan, 'snapshot-count') ? ['Snapshots'] : [])];
   return settingsFacts(plan, true).flatMap(([name, text]): Fact[] => {
     if (name !== 'Quota') return omitted.includes(name) ? [] : [[name, text]];
     return [[name, optional]];
   });
+}
+
+/** A larger quota does not help a database that the host has no room for. */
+function memoryLimitText(plan: Plan): string {
+  return isQuotaOptional(plan) && databaseRoomBytes(plan) !== undefined ? ', but the memory can run out first' : '';
 }
 
 /** Whether a new cluster gets the recommended quota although the default would last. */
@@ -161,7 +167,8 @@ function quotaFact(plan: Plan): Fact {
   const fact = quotaRow(
     quotaBytes,
     currentQuotaBytes,
-    `${reasons[outlook.state]}.`,
+    hasAction(plan, 'set-quota') && 'The default would be too small.',
+    `${reasons[outlook.state]}${memoryLimitText(plan)}.`,
     keep,
     isAheadOfNeed(plan) && 'The estimate alone fits the default quota.',
   );

@@ -4,6 +4,7 @@ import { throughputText } from '../../../../common/disk-models/index.ts';
 import { recommendedDisk, currentVolume, keptSizing, plannedSize } from '../../../judge/plan/chosen.ts';
 import { SAFETY_FACTOR } from '../../../judge/plan/need.ts';
 import { SYNC_MS, UNTHROTTLED_MS } from '../../../judge/plan/predicted-latency.ts';
+import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatMonth, formatMs } from '../../../format/figures.ts';
 import type { Resources } from '../../../results/run/index.ts';
@@ -11,7 +12,7 @@ import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, ta
 import { iopsChart } from '../../charts/iops.ts';
 import { joined, roughly } from '../phrases.ts';
 import { formatMoney } from './cost.ts';
-import { coversDisk, findRow } from './coverage.ts';
+import { coversDisk, findRow, hasAction, isQuotaOptional } from './coverage.ts';
 import { horizonTitle } from './growth.ts';
 import { isEmergency } from './outlook.ts';
 
@@ -32,11 +33,7 @@ export function speedText(plan: Plan, { iops, mibPerS }: Omit<Resources, 'sizeBy
   return `${formatCount(iops)} IOPS and ${formatResource(plan, 'mibPerS', mibPerS)}`;
 }
 
-const ROWS = [
-  ['Volume', 'sizeBytes'],
-  ['IOPS', 'iops'],
-  ['Throughput', 'mibPerS'],
-] as const;
+const ROWS = ['sizeBytes', 'iops', 'mibPerS'] as const;
 
 /** The needs at the horizon. Those that the answer has a row for are that row's. */
 function volumeNeed(plan: Plan): Resources {
@@ -46,6 +43,18 @@ function volumeNeed(plan: Plan): Resources {
     iops: findRow(plan, 'iops')?.atHorizon ?? order.iops,
     mibPerS: findRow(plan, 'mibPerS')?.atHorizon ?? order.mibPerS,
   };
+}
+
+/** The size that a volume of unknown size must have for a quota above etcd's default. Undefined if a step or a row names it. */
+export function uncheckedVolumeBytes(plan: Plan): number | undefined {
+  const { has, basis } = findRow(plan, 'quotaBytes')!;
+  const isNamed = findRow(plan, 'sizeBytes') !== undefined || hasAction(plan, 'raise-quota');
+  const isRaised = basis === 'current' && has! > DEFAULT_THRESHOLDS.quotaDefault.value;
+  return isRaised && !isNamed && !plan.managed ? volumeNeed(plan).sizeBytes : undefined;
+}
+
+function sizeLabel(plan: Plan): string {
+  return isQuotaOptional(plan) && !keptSizing(plan) ? 'Volume for the larger quota' : 'Volume';
 }
 
 /** Without a row for the throughput, the plan only has the amount that includes maintenance. */
@@ -82,7 +91,7 @@ export function volumeTable(plan: Plan): DataTable {
   const isDefault = !isSizeKnown && present?.confidence !== 'measured' && !present?.name.includes(':');
   const isOffered = coversDisk(plan) && (present !== undefined || !isEmergency(plan));
   const provisioned = isOffered && chosen !== present && chosen?.iops !== null ? chosen : undefined;
-  const needed = (resources: Resources): string[] => ROWS.map(([, key]) => formatResource(plan, key, resources[key]));
+  const needed = (resources: Resources): string[] => ROWS.map((key) => formatResource(plan, key, resources[key]));
   const columns = [
     [plan.answer ? horizonTitle(plan) : 'Recommended', ...needed(volumeNeed(plan))],
     order.minimum && [
@@ -92,10 +101,11 @@ export function volumeTable(plan: Plan): DataTable {
     present && [isDefault ? `${present.name} default` : 'Current', ...volumeCells(plan, present, isSizeKnown)],
     provisioned && ['Provision', ...volumeCells(plan, provisioned, true)],
   ].filter((column) => column !== undefined);
+  const labels = { sizeBytes: sizeLabel(plan), iops: 'IOPS', mibPerS: throughputLabel(plan) };
   return {
     columns: ['Per member', ...columns.map(([title]) => title!)],
-    rows: ROWS.flatMap(([name, key], i) => [
-      [key === 'mibPerS' ? throughputLabel(plan) : name, ...columns.map((cells) => cells[i + 1]!)],
+    rows: ROWS.flatMap((key, i) => [
+      [labels[key], ...columns.map((cells) => cells[i + 1]!)],
       ...listLargerNeeds(plan, key).map((cells) => [...cells, ...columns.slice(1).map(() => '')]),
     ]),
   };
