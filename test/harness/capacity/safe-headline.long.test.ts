@@ -278,7 +278,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 500 --disk gp2:500GiB', /the disk may depend on its burst credits and needs a probe/],
     [
       '--nodes 20 --instance m5.xlarge --disk gp3',
-      /measured\)\. To confirm, [^.]+\. The disk is modeled, so check it with etcdmark diagnose\. Reserve 1 GiB [^.]+\. Assumes a dedicated volume and no custom resources\.$/,
+      /measured\)\. To confirm, [^.]+\. The disk is modeled, so check it on a member’s host with etcdmark diagnose\. Reserve 1 GiB [^.]+\. Assumes a dedicated volume and no custom resources\.$/,
     ],
     ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*rate limit)/],
     ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*rate limit)/],
@@ -451,10 +451,17 @@ describe('a headline that is quoted alone', () => {
   it.each([
     ['--nodes 300 --jobs 400 --instance m6i.4xlarge --disk gp3 --quota 8GiB', /Up to 4\d\d jobs fit .*limited by IOPS/],
     ['--nodes 300 --disk gp3 --quota 8GiB', /Assumes a dedicated 20 GiB volume/],
+    ['--nodes 20 --disk gp2 --quota 8GiB', /Assumes 100 GiB volumes, a dedicated volume/],
     ['--nodes 300 --quota 8GiB', /they need a 20 GiB volume with 1,700 IOPS/],
     ['--nodes 200 --cpus 4 --memory 8GiB --dedicated-host --disk ssd', /dedicated volume.* hosts that run only etcd/],
+    ['--jobs 200 --disk gp3,io2', /no Job controller rate limit.* With 6.min jobs, 3 × m7i\.large are enough/],
   ])('names what the pass of %s depends on', async (options, expected) => {
     expect((await plan(options)).text).toMatch(expected);
+  });
+
+  it('does not let the date of a later need read as that of a shortage', async () => {
+    const { text } = await plan('--nodes 400 --instance m6i.xlarge --disk gp2');
+    expect(text).toMatch(/^400 nodes are already short of IOPS, and also need [^.]+ by /);
   });
 
   it('leaves out a distant job limit, and a volume size that a row or the default quota makes needless', async () => {
@@ -505,8 +512,14 @@ describe('a headline that is quoted alone', () => {
 
   it.each([
     ['--nodes 100 --disk gp3', 'The disk is modeled, so probe it before etcd uses it.'],
-    ['--nodes 100 --disk gp3 --quota 2GiB', 'The disk is modeled, so check it with etcdmark diagnose.'],
-    ['--nodes 100 --disk gp3 --database-size 90MiB', 'The disk is modeled, so check it with etcdmark diagnose.'],
+    [
+      '--nodes 100 --disk gp3 --quota 2GiB',
+      'The disk is modeled, so check it on a member’s host with etcdmark diagnose.',
+    ],
+    [
+      '--nodes 100 --disk gp3 --database-size 90MiB',
+      'The disk is modeled, so check it on a member’s host with etcdmark diagnose.',
+    ],
   ])('says how to check the modeled volume of %s, and probes none that is in use', async (options, expected) => {
     expect((await plan(options)).text).toContain(expected);
   });
@@ -518,10 +531,9 @@ describe('a headline that is quoted alone', () => {
     expect(action(result, 'raise-quota').text).toMatch(/Then compact and defragment again\.$/);
   });
 
-  it('names the cheaper hosts of an order once, although longer jobs lead to them too', async () => {
-    const { text, answer } = await plan('--jobs 200 --disk gp3,io2');
-    expect(answer.guess.host.type).toBe(answer.cheaperHost.type);
-    expect(text.split(answer.cheaperHost.type)).toHaveLength(2);
+  it('names a cheaper volume that passes beside one of unknown size that needs a probe', async () => {
+    const { text } = await plan('--nodes 150 --instance m6i.xlarge --disk gp2');
+    expect(text).toMatch(/Alternatively, volumes of gp3:100GiB\S* would be sufficient.* Assumes 100.GiB volumes/);
   });
 
   it('names a cheaper volume beside a later raise of the quota', async () => {
@@ -554,7 +566,7 @@ describe('a headline that is quoted alone', () => {
   it('names the room of a host that today’s high estimate exceeds', async () => {
     const withMemory = (size) => plan(`--nodes 700 --dedicated-host --cpus 2 --memory ${size} --etcd-version 3.6`);
     expect((await withMemory('8GiB')).text).toMatch(/a database above 9\d\d.MiB/);
-    expect((await withMemory('16GiB')).text).not.toContain('alert on');
+    expect((await withMemory('32GiB')).text).not.toContain('alert on');
   });
 
   it('suggests no larger quota without saying that the host lacks the memory for it', async () => {

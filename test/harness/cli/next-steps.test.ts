@@ -158,6 +158,7 @@ it('hard-codes no commands that connect to a cluster in src/harness messages, ex
     // These are about the etcd on the host that runs the command.
     /^wording\/disk-checks\.ts: To check whether this still happens/,
     /^report\/describe\/plan\/requirements\.ts: etcdmark diagnose$/,
+    /^report\/describe\/plan\/volume-notes\.ts: check it on a member’s host/,
     /^fleet\/probe-fleet\.ts: .* cannot monitor the etcd leader/,
   ];
   expect(found.filter((text) => !mentions.some((mention) => mention.test(text)))).toEqual([]);

@@ -180,7 +180,7 @@ function* aboutVolume(
   if (offer.probe?.mayHaveCredits) yield { id: 'no-burst-credits', isDeciding: true };
   const isSpeedPerGiB = product === 'gp2' || parseVolumeName(volume.name).type?.perGiB !== undefined;
   if (product !== undefined && present?.isSizeKnown === false && isSpeedPerGiB)
-    yield { id: 'volume-baseline', measured: GIB * offer.sizeGiB, product, isDeciding: rows.some(isLacking) };
+    yield { id: 'volume-baseline', measured: GIB * offer.sizeGiB, product, isDeciding: true };
   else if (raisesQuota && present?.isSizeKnown === false)
     yield { id: 'volume-size', needed: sizing.volumeBytes, product };
   const isClass = isDriveClass({ ...offer, reason: offer.ruling.id });

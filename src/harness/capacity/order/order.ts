@@ -198,17 +198,17 @@ function judgeVolume(disk: SizedDisk, isCurrent: boolean, axes: Axes): Verdict {
 /** Assumed: the share of the price at which it is worth replacing a volume that passes, and one that needs a probe. */
 const CHEAPER_PRICE_SHARE = { passing: 0.5, unproven: 0.95 };
 
-/** The size must be known, or chosen by the plan. Only provisioned IOPS make a volume much more expensive than another of its size. */
+/** A volume that passes is worth replacing only if its price is known. Only provisioned IOPS make it much more expensive than another of its size. */
 function findCheaperVolume(
   current: SizedDisk,
   isCurrent: boolean,
   demands: readonly Demand[],
   axes: Axes,
 ): Answer['cheaperVolume'] {
-  if (isCurrent && current.given?.sizeGiB === undefined) return undefined;
   const passes = (disk: SizedDisk): boolean => judgeVolume(disk, true, axes) === 'pass';
   const isPassing = passes(current);
-  if (isCurrent && isPassing && current.given!.iops === undefined) return undefined;
+  const { sizeGiB, iops } = current.given ?? {};
+  if (isCurrent && isPassing && (sizeGiB === undefined || iops === undefined)) return undefined;
   const cheaper = listCheaperVolumes(current, demands, CHEAPER_PRICE_SHARE[isPassing ? 'passing' : 'unproven']).find(
     passes,
   );

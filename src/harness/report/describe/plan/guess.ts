@@ -12,14 +12,13 @@ import { joinClauses } from './problems.ts';
 
 /** The headline has the result if it names the hosts to order, if everything fits, or if the reader has time to check the jobs. */
 export function isGuessInHeadline(plan: AnsweredPlan): boolean {
-  const { guess, interimHost, cheaperHost, rows } = plan.answer;
+  const { guess, interimHost, rows } = plan.answer;
   if (guess === undefined) return false;
   const isUrgent = rows.some(({ state }) => state === 'short');
   if (!isOrder(plan)) return guess.open.length === 0 || (guess.input === 'job-duration' && !isUrgent);
   // The end date of an order's smaller hosts says more about the growth, and the same hosts say nothing.
   const isCovered = guess.input === 'growth' && (interimHost !== undefined || isOrderedHost(plan, guess.host!));
-  const isNamed = cheaperHost !== undefined && hostText(cheaperHost) === hostText(guess.host!);
-  return isOrderInHeadline(plan) && !isCovered && !isNamed && guess.open.every(({ state }) => state === 'unknown');
+  return isOrderInHeadline(plan) && !isCovered && guess.open.every(({ state }) => state === 'unknown');
 }
 
 function isOrderedHost(plan: AnsweredPlan, host: NonNullable<Guess['host']>): boolean {

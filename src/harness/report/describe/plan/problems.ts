@@ -33,9 +33,12 @@ export function verb({ isPlural }: Subject, plural: string, singular = `${plural
   return isPlural ? plural : singular;
 }
 
+/** If only later needs follow, their date would read as that of the shortage too. */
 function predicateForToday(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
   const short = rows.filter((row) => isShortToday(plan, row));
-  return short.length > 0 ? [`${verb(subject, 'are', 'is')} short of ${shortagesText(plan, short)}`] : [];
+  const [next] = listDatedNeeds(plan, rows);
+  const already = next && !isDueNow(plan, next.day) && !plan.target ? ' already' : '';
+  return short.length > 0 ? [`${verb(subject, 'are', 'is')}${already} short of ${shortagesText(plan, short)}`] : [];
 }
 
 /** `need more IOPS now, then a larger quota by Jan 2028` */

@@ -19,7 +19,7 @@ import {
 } from '../../blocks.ts';
 import { ifKnown, midSentence, roughly, joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
-import { coversDisk, coversInstance, hasAction, estimatesExistingCluster } from './coverage.ts';
+import { coversDisk, coversInstance, hasAction, estimatesExistingCluster, isOrder } from './coverage.ts';
 import {
   observedMemoryText,
   controlPlaneFact,
@@ -110,6 +110,7 @@ function memoryFact(plan: Plan): Fact {
     reservationText(plan) ?? ifKnown(reservedBytes(plan), (bytes) => shareText(plan, bytes)),
     newerMemoryBytes < machineMemoryBytes &&
       `That is for etcd before 3.6. With a later version, a host for etcd alone needs ${formatBytes(newerMemoryBytes)} instead of ${formatBytes(machineMemoryBytes)}.`,
+    isOrder(plan) && 'The memory covers the estimated database, not a full quota.',
     observedMemoryText(plan),
     ifKnown(
       databaseRoomBytes(plan),

@@ -12,7 +12,7 @@ import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, ta
 import { iopsChart } from '../../charts/iops.ts';
 import { joined, roughly } from '../phrases.ts';
 import { formatMoney } from './cost.ts';
-import { coversDisk, findRow, hasAction, isQuotaOptional } from './coverage.ts';
+import { coversDisk, findRow, hasAction, hasAssumption, isQuotaOptional } from './coverage.ts';
 import { horizonTitle } from './growth.ts';
 import { isEmergency } from './outlook.ts';
 
@@ -45,10 +45,13 @@ function volumeNeed(plan: Plan): Resources {
   };
 }
 
-/** The size that a volume of unknown size must have for a quota above etcd's default. Undefined if a step or a row names it. */
+/** The size that a volume of unknown size must have for a quota above etcd's default. Undefined if the plan names a size already. */
 export function uncheckedVolumeBytes(plan: Plan): number | undefined {
   const { has, basis } = findRow(plan, 'quotaBytes')!;
-  const isNamed = findRow(plan, 'sizeBytes') !== undefined || hasAction(plan, 'raise-quota');
+  const isNamed =
+    findRow(plan, 'sizeBytes') !== undefined ||
+    hasAction(plan, 'raise-quota') ||
+    hasAssumption(plan, 'volume-baseline');
   const isRaised = basis === 'current' && has! > DEFAULT_THRESHOLDS.quotaDefault.value;
   return isRaised && !isNamed && !plan.managed ? volumeNeed(plan).sizeBytes : undefined;
 }
