@@ -71,7 +71,7 @@ describe('the mark and the headline', () => {
     ['--nodes 500 --pods 20000 --growth 10% --months 36', /need more frequent compaction and a smaller database by/],
     [
       '--nodes 150 --distribution openshift --cpus 8 --memory 32GiB',
-      /need hosts with more memory and vCPUs now \(estimated\)\. .* Assumes 2% growth per month and OpenShift’s sizing for a control-plane host\./,
+      /need hosts with more memory and vCPUs now \(estimated\)\. .* Assumes 2% growth per month \(to \d+ nodes\) and OpenShift’s sizing for a control-plane host\./,
     ],
     ['--nodes 50 --database-size 1.8GiB --database-in-use 1.7GiB --quota 2GiB', /and possibly a larger quota/],
     ['--nodes 200 --distribution openshift --instance m6i.2xlarge', /memory needs a measurement/],
@@ -176,7 +176,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 300 --disk gp2:100GiB --growth 10%', /^(?!.*Until).*need more IOPS now/],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. Reserve [^,]+, with no container limit\. At any quota, .+ that size\. Assumes pruning of runs after 60 min \(off by default\)\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\.$/,
+      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. Reserve [^,]+, with no container limit\. At any quota, .+ that size and on memory use\. Assumes pruning of runs after 60 min \(off by default\)\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     [
@@ -436,7 +436,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 350 --dedicated-host --cpus 2 --memory 4GiB --etcd-version 3.6', /alert on memory use\./],
     [
       '--nodes 120 --instance m6i.large --growth 4% --etcd-version 3.6',
-      /Even before the move, a database above \d+ MiB can need more memory, so alert on that size\./,
+      /Even before the move, a database above \d+ MiB can need more memory, so alert on that size and on memory use\./,
     ],
     [
       '--nodes 100 --dedicated-host --cpus 4 --memory 4GiB --etcd-version 3.5',
@@ -591,7 +591,7 @@ describe('a headline that is quoted alone', () => {
   it('does not apply the reservation to smaller hosts that cannot hold it', async () => {
     const { text, host, answer } = await plan('--nodes 30 --jobs 620 --provider metal');
     expect(answer.interimHost.memoryBytes).toBeLessThan(host.reserveBytes);
-    expect(text).toContain('of memory for etcd (plan again for a smaller host)');
+    expect(text).toContain('of memory for etcd (at the full load)');
   });
 
   it('advises no defragmentation for live data that only a later step removes', async () => {
@@ -1062,7 +1062,9 @@ describe('a guess that decides', () => {
     const result = await plan(options);
     expect(action(result, 'larger-host').text).toContain('n2-standard-16');
     expect(result.answer.guess.input).toBe('growth');
-    expect(await summary(result)).toMatch(/Assumes a dedicated volume, 2% growth per month and OpenShift’s sizing/);
+    expect(await summary(result)).toMatch(
+      /Assumes a dedicated volume, 2% growth per month \(to \d+ nodes\) and OpenShift’s sizing/,
+    );
     expect((await plan(`${options} --growth 2%`)).answer.guess).toBeUndefined();
   });
 

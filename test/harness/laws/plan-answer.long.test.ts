@@ -88,6 +88,7 @@ describe.each(INPUTS)('the answer for %j', (options) => {
 
   it('names each deciding assumption in its headline, and what it did not check', () => {
     const words = {
+      'drive-class': /a disk of the kind/,
       'pipeline-sizes': /typical object sizes/,
       'dedicated-volume': /dedicated volume/,
       growth: /Assumes .*growth/,

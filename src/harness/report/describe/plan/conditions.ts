@@ -8,7 +8,7 @@ import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { findUnchecked, hasAssumption, hasPurchase, isOrder } from './coverage.ts';
-import { growthFactor } from './growth.ts';
+import { growthFactor, growthToText } from './growth.ts';
 import { isGuessInHeadline } from './guess.ts';
 import { reservedBytes, uncheckedNeeds } from './host.ts';
 import { uncheckedVolumeBytes } from './volume.ts';
@@ -21,7 +21,7 @@ type Phrase = (plan: AnsweredPlan, text: string) => string | undefined;
 
 /** By the code of the assumption. Any other is quoted as it is listed. */
 const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
-  growth: ({ answer }) => `${formatPercent(answer.guess!.assumed)} growth per month`,
+  growth: growthToText,
   'job-duration': (plan, text) => {
     if (hasAssumption(plan, 'plain-jobs')) return plainJobsText(plan);
     const { guess } = plan.answer;
@@ -39,6 +39,7 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
     const bytes = uncheckedVolumeBytes(plan);
     return bytes ? `a dedicated ${formatBytes(bytes)} volume` : 'a dedicated volume';
   },
+  'drive-class': (_, text) => `a disk of the kind “${text}”`,
   'shared-host': () => 'kube-apiserver on each host',
   'etcd-version': () => 'etcd 3.5',
   // An order names its hosts, so it needs no word on why they have that size.

@@ -96,3 +96,8 @@ export function coversDisk({ answer }: Plan): boolean {
 export function coversInstance(plan: Plan): boolean {
   return coversDisk(plan) && (plan.answer === undefined || findRow(plan, 'memoryBytes') !== undefined);
 }
+
+/** Whether the numbers of objects are typical ones, and not the cluster's own. */
+export function hasAssumedCounts({ leftOut, profile }: Plan): boolean {
+  return leftOut === 'operators' || (profile !== undefined && leftOut !== undefined);
+}

@@ -6,6 +6,7 @@ import { type Blocks, type DataTable, note, paragraph, paste, table } from '../.
 import { hasKnownNodeCount } from './growth.ts';
 import { sum } from '../../../stats/index.ts';
 import { roughTimeText } from '../../../results/run/describe.ts';
+import { hasAssumedCounts } from './coverage.ts';
 
 export function allEstimates(plan: Plan): Blocks {
   const { because } = plannedSize(plan).databaseBytes;
@@ -69,7 +70,6 @@ const MAX_TYPE_ROWS = 6;
 export function resourceTypeTable(plan: Plan): DataTable {
   const all = plannedSize(plan).kinds.filter(({ count, writesPerS }) => count + writesPerS > 0);
   const kinds = all.sort((a, b) => b.liveBytes + b.historyBytes - a.liveBytes - a.historyBytes);
-  const isAssumed = plan.leftOut === 'operators' || (plan.profile !== undefined && plan.leftOut !== undefined);
   const rest = kinds.slice(MAX_TYPE_ROWS);
   const count = sum(rest, (kind) => kind.count);
   const others = {
@@ -82,7 +82,14 @@ export function resourceTypeTable(plan: Plan): DataTable {
   };
   const shown = kinds.length > MAX_TYPE_ROWS + 1 ? [...kinds.slice(0, MAX_TYPE_ROWS), others] : kinds;
   return {
-    columns: ['Resource type', isAssumed ? 'Count (assumed)' : 'Count', 'Avg size', 'Writes', 'Live data', 'History'],
+    columns: [
+      'Resource type',
+      hasAssumedCounts(plan) ? 'Count (assumed)' : 'Count',
+      'Avg size',
+      'Writes',
+      'Live data',
+      'History',
+    ],
     rows: shown.map((kind) => [
       kind.name,
       formatCount(kind.count),

@@ -3,7 +3,7 @@ import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { isLargePart } from '../../../judge/plan/quota.ts';
 import { wholeCount } from '../../../judge/plan/limits.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
+import { pluralize, formatBytes, formatCount, formatMonth, formatPercent } from '../../../format/figures.ts';
 import { growthText } from '../../../wording/sizing.ts';
 import { type Blocks, chart, paragraph } from '../../blocks.ts';
 import { monthsChart } from '../../charts/growth.ts';
@@ -76,6 +76,13 @@ function clusterCounts(plan: Plan): Count[] {
 
 function countsText(counts: readonly Count[], when: 'today' | 'planned' | 'later'): string {
   return listText(counts.map((count) => pluralize(count[when], count.noun)));
+}
+
+/** `2% growth per month (to 640 nodes)` */
+export function growthToText(plan: Plan): string {
+  const grown = clusterCounts(plan).find(({ planned, later }) => later !== planned);
+  const size = grown && `(to ${pluralize(grown.later, grown.noun)})`;
+  return joined([`${formatPercent(plan.growthPerMonth)} growth per month`, size], ' ');
 }
 
 /** `(80 nodes today)`. Undefined unless --what-if changes a count. */

@@ -85,7 +85,7 @@ export function reservationText(plan: Plan): string | undefined {
   const bytes = reservedBytes(plan);
   if (bytes === undefined || findRow(plan, 'memoryBytes') === undefined) return undefined;
   const others = [plan.answer?.interimHost, plan.answer?.guess?.host];
-  const less = others.some((host) => host && host.memoryBytes <= bytes) ? ' (plan again for a smaller host)' : '';
+  const less = others.some((host) => host && host.memoryBytes <= bytes) ? ' (at the full load)' : '';
   return capitalize(
     `${reserveVerb(plan)} ${leastMemoryText(plan, bytes)} of memory for etcd${less}, with no container limit.`,
   );
@@ -183,7 +183,7 @@ export function littleRoomText(plan: Plan): string | undefined {
   if (!bytes || !keepsHostsToday(plan) || bytes >= plausibleDatabaseBytes(plan, expected)) return undefined;
   const remedy = `more memory${keepsLongLog(plan) ? ' or a lower Raft snapshot count' : ''}`;
   const finding = `a database above ${formatBytes(bytes)} can need ${remedy}`;
-  const alert = bytes < MIN_ALERT_FACTOR * expected.value ? 'memory use' : 'that size';
+  const alert = bytes < MIN_ALERT_FACTOR * expected.value ? 'memory use' : 'that size and on memory use';
   return `${isMoved ? `even before the move, ${finding}` : `at any quota, ${finding}`}, so alert on ${alert}`;
 }
 

@@ -9,7 +9,7 @@ import { fillTimeText, growthText, uncompactedText } from '../../../wording/sizi
 import type { Fact } from '../../blocks.ts';
 import { alertText, chartedQuotaBytes } from '../../charts/growth.ts';
 import { joined } from '../phrases.ts';
-import { isQuotaOptional, hasAction } from './coverage.ts';
+import { isQuotaOptional, hasAction, hasAssumedCounts } from './coverage.ts';
 
 /** Formats a forecast date as a month. Undefined if it is too far away. */
 export function forecastMonth({ horizon }: Plan, day: string | null | undefined): string | undefined {
@@ -100,7 +100,8 @@ function effectSentences(plan: Plan): (string | false)[] {
 }
 
 /** What the database file consists of. Undefined unless its size was measured. */
-export function fileFact({ file, order }: Plan): Fact {
+export function fileFact(plan: Plan): Fact {
+  const { file, order } = plan;
   if (file === undefined || !order.sizing.isMeasured) return ['File', undefined];
   const parts = [
     [file.liveBytes, 'live data'],
@@ -111,7 +112,7 @@ export function fileFact({ file, order }: Plan): Fact {
   const named = parts.map(([bytes, name]) => bytes >= 1 && `${formatBytes(bytes)} ${name}`);
   return [
     'File',
-    `${formatBytes(file.fileBytes)}${file.isProjected ? ' at this load' : ''}${file.member ? ` on ${file.member}` : ''}: ${joined(named, ', ')}`,
+    `${formatBytes(file.fileBytes)}${file.isProjected ? ' at this load' : ''}${file.member ? ` on ${file.member}` : ''}: ${hasAssumedCounts(plan) ? 'an estimated ' : ''}${joined(named, ', ')}`,
   ];
 }
 

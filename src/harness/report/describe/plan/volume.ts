@@ -72,7 +72,7 @@ function listLargerNeeds(plan: Plan, key: keyof Resources): [label: string, amou
   const need = volumeNeed(plan)[key];
   const worstCase = findRow(plan, key)?.worstCase?.atHorizon ?? need;
   const candidates = [
-    ['worst case: no bursts', worstCase, worstCase > need],
+    ['if the disk cannot burst', worstCase, worstCase > need],
     ['for fast maintenance', order.mibPerS, key === 'mibPerS' && order.mibPerS > worstCase],
     [
       keptSizing(plan) ? 'for the larger quota' : 'for a new volume',
