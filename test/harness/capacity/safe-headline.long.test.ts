@@ -440,9 +440,9 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 100 --dedicated-host --cpus 4 --memory 4GiB --etcd-version 3.5',
-      /At any quota, a database above \d+ MiB can need more memory or a lower Raft snapshot count, so alert on/,
+      /Frequent large writes could exhaust the memory, so alert on its use\./,
     ],
-    ['--nodes 30 --set system=tekton --set jobs=50 --instance t3.large', /consider a quota of 8 GiB.* At any quota, /],
+    ['--nodes 30 --set system=tekton --set jobs=50 --instance t3.large', /consider a quota of 8 GiB.* so alert on /],
     ['--nodes 50 --jobs 200 --instance m6i.xlarge --disk gp3 --quota 2GiB', /need a larger quota.* At any quota, /],
   ])('asks for an alert on the hosts of %s', async (options, expected) => {
     expect((await plan(options)).text).toMatch(expected);
@@ -457,6 +457,11 @@ describe('a headline that is quoted alone', () => {
     ['--jobs 200 --disk gp3,io2', /no Job controller rate limit.* With 6.min jobs, 3 × m7i\.large are enough/],
   ])('names what the pass of %s depends on', async (options, expected) => {
     expect((await plan(options)).text).toMatch(expected);
+  });
+
+  it('names the smaller hosts to move to if the assumed growth decides between them', async () => {
+    const { text } = await plan('--nodes 100 --what-if nodes=1000 --cpus 16 --memory 16GiB --quota 2GiB');
+    expect(text).toMatch(/choose 16 vCPUs and 64 GiB.*(Without growth, .* 32 GiB is enough|32 GiB lasts until)/);
   });
 
   it('does not let the date of a later need read as that of a shortage', async () => {

@@ -10,15 +10,22 @@ import { nounOf } from './needs.ts';
 import { isOrderInHeadline } from './order.ts';
 import { joinClauses } from './problems.ts';
 
-/** The headline has the result if it names the hosts to order, if everything fits, or if the reader has time to check the jobs. */
+/** The headline has the result if it names the hosts to order or other hosts to move to, if everything fits, or if the reader has time to check the jobs. */
 export function isGuessInHeadline(plan: AnsweredPlan): boolean {
   const { guess, interimHost, rows } = plan.answer;
   if (guess === undefined) return false;
   const isUrgent = rows.some(({ state }) => state === 'short');
-  if (!isOrder(plan)) return guess.open.length === 0 || (guess.input === 'job-duration' && !isUrgent);
+  if (!isOrder(plan))
+    return guess.open.length === 0 || (guess.input === 'job-duration' && !isUrgent) || changesMove(plan, guess);
   // The end date of an order's smaller hosts says more about the growth, and the same hosts say nothing.
   const isCovered = guess.input === 'growth' && (interimHost !== undefined || isOrderedHost(plan, guess.host!));
   return isOrderInHeadline(plan) && !isCovered && guess.open.every(({ state }) => state === 'unknown');
+}
+
+/** The end date of smaller hosts already shows that the move depends on the guess. */
+function changesMove({ host, answer }: AnsweredPlan, guess: Guess): boolean {
+  if (host?.next === undefined || guess.host === undefined || answer.interimHost) return false;
+  return hostText(guess.host) !== hostText(host.next);
 }
 
 function isOrderedHost(plan: AnsweredPlan, host: NonNullable<Guess['host']>): boolean {

@@ -181,6 +181,9 @@ export function littleRoomText(plan: Plan): string | undefined {
   const isMoved = hasAction(plan, 'larger-host');
   const expected = isMoved ? databaseBytes : order.databaseBytes;
   if (!bytes || !keepsHostsToday(plan) || bytes >= plausibleDatabaseBytes(plan, expected)) return undefined;
+  // Such a size is that of a few large objects that are rewritten all the time, and most databases pass it without harm.
+  if (keepsLongLog(plan) && bytes < MIN_ROOM_BYTES)
+    return 'frequent large writes could exhaust the memory, so alert on its use';
   const remedy = `more memory${keepsLongLog(plan) ? ' or a lower Raft snapshot count' : ''}`;
   const finding = `a database above ${formatBytes(bytes)} can need ${remedy}`;
   const alert = bytes < MIN_ALERT_FACTOR * expected.value ? 'memory use' : 'that size and on memory use';
