@@ -451,7 +451,14 @@ describe('a headline that is quoted alone', () => {
   it.each([
     ['--nodes 300 --jobs 400 --instance m6i.4xlarge --disk gp3 --quota 8GiB', /Up to 4\d\d jobs fit .*limited by IOPS/],
     ['--nodes 300 --disk gp3 --quota 8GiB', /Assumes a dedicated 20 GiB volume/],
-    ['--nodes 20 --disk gp2 --quota 8GiB', /Assumes 100 GiB volumes, a dedicated volume/],
+    ['--nodes 20 --disk gp2 --quota 8GiB', /Assumes a dedicated 100 GiB volume/],
+    ['--nodes 20 --disk gp2 --quota 64GiB', /Assumes a dedicated 150 GiB volume/],
+    ['--nodes 60 --database-size 3GB --disk gp3', /Assumes a dedicated \d+ GiB volume/],
+    ['--nodes 120 --disk gp3:root --quota 8GiB', /20 GiB volumes/],
+    ['--nodes 120 --disk ssd,nvme --quota 4GiB --cpus 4 --memory 16GiB', /^(?!.*10 GiB).*dedicated 20 GiB nvme/],
+    ['--nodes 120 --dedicated-host --quota 4GiB', /\(for etcd alone; reserve/],
+    ['--nodes 1000 --what-if nodes=100 --quota 8GiB --disk gp3', /\(with the control plane\)/],
+    ['--nodes 1000 --what-if nodes=100 --quota 8GiB --cpus 16 --memory 64GiB', /After the change, reserve/],
     ['--nodes 300 --quota 8GiB', /they need a 20 GiB volume with 1,700 IOPS/],
     ['--nodes 200 --cpus 4 --memory 8GiB --dedicated-host --disk ssd', /dedicated volume.* hosts that run only etcd/],
     ['--jobs 200 --disk gp3,io2', /no Job controller rate limit.* With 6.min jobs, 3 × m7i\.large are enough/],
@@ -516,7 +523,7 @@ describe('a headline that is quoted alone', () => {
   });
 
   it.each([
-    ['--nodes 100 --disk gp3', 'The disk is modeled, so probe it before etcd uses it.'],
+    ['--nodes 100 --disk gp3', 'The disk is modeled, so probe an idle volume of this type.'],
     [
       '--nodes 100 --disk gp3 --quota 2GiB',
       'The disk is modeled, so check it on a member’s host with etcdmark diagnose.',
@@ -538,7 +545,9 @@ describe('a headline that is quoted alone', () => {
 
   it('names a cheaper volume that passes beside one of unknown size that needs a probe', async () => {
     const { text } = await plan('--nodes 150 --instance m6i.xlarge --disk gp2');
-    expect(text).toMatch(/Alternatively, volumes of gp3:100GiB\S* would be sufficient.* Assumes 100.GiB volumes/);
+    expect(text).toMatch(
+      /Alternatively, volumes of gp3:100GiB\S* would be sufficient.* Assumes a dedicated 100.GiB volume/,
+    );
   });
 
   it('names a cheaper volume beside a later raise of the quota', async () => {

@@ -7,7 +7,7 @@ import type { Answer } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { joined, midSentence } from '../phrases.ts';
-import { findUnchecked, hasAssumption, hasPurchase, isOrder } from './coverage.ts';
+import { findUnchecked, hasAssumption, hasPurchase, isOrder, isShrinking } from './coverage.ts';
 import { growthFactor, growthToText } from './growth.ts';
 import { isGuessInHeadline } from './guess.ts';
 import { reservedBytes, uncheckedNeeds } from './host.ts';
@@ -34,11 +34,8 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   'no-custom-resources': (_, text) => text,
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
   compaction: (_, text) => `that ${text} (otherwise the quota can fill within days)`,
-  'volume-baseline': (plan) => `${formatBytes(GIB * shownDisk(plan)!.sizeGiB)} volumes`,
-  'dedicated-volume': (plan) => {
-    const bytes = uncheckedVolumeBytes(plan);
-    return bytes ? `a dedicated ${formatBytes(bytes)} volume` : 'a dedicated volume';
-  },
+  'volume-baseline': volumeText,
+  'dedicated-volume': volumeText,
   'drive-class': (_, text) => `a disk of the kind “${text}”`,
   'shared-host': () => 'kube-apiserver on each host',
   'etcd-version': () => 'etcd 3.5',
@@ -50,6 +47,16 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
       ? `that ${formatPercent(unscaledShare)} of the database does not grow with the change`
       : undefined,
 };
+
+/** One phrase for all that is assumed of the user's volume. Its size must give the modeled speed, and hold the quota. */
+function volumeText(plan: AnsweredPlan): string | undefined {
+  if (findUnchecked(plan, 'iops')) return undefined;
+  const isDedicated = plan.answer.assumptions.some(({ id, isDeciding }) => id === 'dedicated-volume' && isDeciding);
+  const baselineBytes = hasAssumption(plan, 'volume-baseline') ? GIB * shownDisk(plan)!.sizeGiB : 0;
+  const bytes = Math.max(baselineBytes, uncheckedVolumeBytes(plan) ?? 0);
+  if (!isDedicated) return bytes > 0 ? `${formatBytes(bytes)} volumes` : undefined;
+  return bytes > 0 ? `a dedicated ${formatBytes(bytes)} volume` : 'a dedicated volume';
+}
 
 function plainJobsText(plan: AnsweredPlan): string {
   const durationS = hasAssumption(plan, 'job-duration') ? plan.jobs?.jobS : undefined;
@@ -69,7 +76,7 @@ export function phraseFor(
 export function assumesText(plan: AnsweredPlan): string | undefined {
   const deciding = plan.answer.assumptions.map((assumption) => phraseFor(plan, assumption));
   const others = [dedicatedHostText(plan), ownGrowthText(plan), cpuCreditsText(plan), rateLimitText(plan)];
-  const phrases = [...new Set(deciding), ...others].filter((phrase) => phrase !== undefined);
+  const phrases = [...new Set([...deciding, volumeText(plan)]), ...others].filter((phrase) => phrase !== undefined);
   // A noun after a clause would read as part of that clause.
   const isClause = (phrase: string): boolean => phrase.startsWith('that ');
   phrases.sort((a, b) => Number(isClause(a)) - Number(isClause(b)));
@@ -114,11 +121,11 @@ export function uncheckedText(plan: AnsweredPlan): string | undefined {
   return `${start} ${host}${when}${scopeText(plan)}${savingText(plan)}${range}`;
 }
 
-/** Without the number of nodes, only etcd's share of a control-plane host is known. Unseen objects leave the reservation open. */
+/** Without the number of nodes, only etcd's share of a control-plane host is known. Unseen objects or a cluster that has yet to shrink need a larger reservation. */
 function scopeText(plan: AnsweredPlan): string {
   const isShared = plan.answer.sharedHost !== undefined;
-  const scope = plan.host?.controlPlane && (isShared ? 'with the control plane' : 'for etcd alone');
-  const bytes = plan.answer.unseenMemoryBytes ? undefined : reservedBytes(plan);
+  const scope = plan.order.sizing.isKubernetes && (isShared ? 'with the control plane' : 'for etcd alone');
+  const bytes = plan.answer.unseenMemoryBytes || isShrinking(plan) ? undefined : reservedBytes(plan);
   const remarks = joined([scope, bytes !== undefined && `reserve ${formatBytes(bytes)} for etcd`], '; ');
   return remarks && ` (${remarks})`;
 }

@@ -101,3 +101,9 @@ export function coversInstance(plan: Plan): boolean {
 export function hasAssumedCounts({ leftOut, profile }: Plan): boolean {
   return leftOut === 'operators' || (profile !== undefined && leftOut !== undefined);
 }
+
+/** Whether --what-if makes the cluster smaller, so that it needs more until the change. */
+export function isShrinking({ target, machineMemoryBytes, databaseBytes }: Plan): boolean {
+  if (target === undefined) return false;
+  return target.databaseBytes.value < databaseBytes.value || target.machineMemoryBytes < machineMemoryBytes;
+}

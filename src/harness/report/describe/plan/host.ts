@@ -23,6 +23,7 @@ import {
   hasAction,
   isOrder,
   isRaiseInDoubt,
+  isShrinking,
   omitsLists,
   shrinksNow,
 } from './coverage.ts';
@@ -100,6 +101,7 @@ export function leastMemoryText({ answer }: Plan, bytes: number): string {
 function reserveVerb(plan: Plan): string {
   const isSettingEnough = findRow(plan, 'memoryBytes')!.needsOnlySetting && hasAction(plan, 'snapshot-count');
   const conditions = [
+    isShrinking(plan) && 'after the change',
     shrinksNow(plan) && 'once the database is smaller',
     isSettingEnough && 'with the lower snapshot count',
     !isSettingEnough && lacksMemory(plan) && hasAction(plan, 'larger-host') && 'on the new hosts',

@@ -27,7 +27,7 @@ function modeledVolumeText(plan: AnsweredPlan): string | undefined {
   if (confidence === undefined || confidence === 'measured') return undefined;
   if (isOrder(plan) || plan.answer.rows.some(({ state }) => state !== 'fits')) return undefined;
   const isInUse = plan.order.sizing.isMeasured || estimatesExistingCluster(plan);
-  return `the disk is modeled, so ${isInUse ? 'check it on a member’s host with etcdmark diagnose' : 'probe it before etcd uses it'}`;
+  return `the disk is modeled, so ${isInUse ? 'check it on a member’s host with etcdmark diagnose' : 'probe an idle volume of this type'}`;
 }
 
 /** A probe of a member's own volume would slow the member down, and use up its burst credits. */

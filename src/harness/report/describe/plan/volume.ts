@@ -5,14 +5,14 @@ import { recommendedDisk, currentVolume, keptSizing, plannedSize } from '../../.
 import { SAFETY_FACTOR } from '../../../judge/plan/need.ts';
 import { SYNC_MS, UNTHROTTLED_MS } from '../../../judge/plan/predicted-latency.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import type { DiskOption, Plan } from '../../../results/plan.ts';
+import type { AnsweredPlan, DiskOption, Plan } from '../../../results/plan.ts';
 import { pluralize, formatBytes, formatCount, formatMonth, formatMs } from '../../../format/figures.ts';
 import type { Resources } from '../../../results/run/index.ts';
 import { type Blocks, chart, collapsed, type DataTable, type Item, paragraph, table } from '../../blocks.ts';
 import { iopsChart } from '../../charts/iops.ts';
 import { joined, roughly } from '../phrases.ts';
 import { formatMoney } from './cost.ts';
-import { coversDisk, findRow, hasAction, hasAssumption, isQuotaOptional } from './coverage.ts';
+import { coversDisk, findRow, hasAction, isQuotaOptional, isVolumeRow } from './coverage.ts';
 import { horizonTitle } from './growth.ts';
 import { isEmergency } from './outlook.ts';
 
@@ -45,14 +45,11 @@ function volumeNeed(plan: Plan): Resources {
   };
 }
 
-/** The size that a volume of unknown size must have for a quota above etcd's default. Undefined if the plan names a size already. */
-export function uncheckedVolumeBytes(plan: Plan): number | undefined {
-  const { has, basis } = findRow(plan, 'quotaBytes')!;
-  const isNamed =
-    findRow(plan, 'sizeBytes') !== undefined ||
-    hasAction(plan, 'raise-quota') ||
-    hasAssumption(plan, 'volume-baseline');
-  const isRaised = basis === 'current' && has! > DEFAULT_THRESHOLDS.quotaDefault.value;
+/** The size that a volume of unknown size must have for a quota above etcd's default. Undefined if a step or an order names it. */
+export function uncheckedVolumeBytes(plan: AnsweredPlan): number | undefined {
+  const isChosen = plan.answer.rows.some((row) => isVolumeRow(row) && row.basis === 'recommended');
+  const isNamed = isChosen || findRow(plan, 'sizeBytes') !== undefined || hasAction(plan, 'raise-quota');
+  const isRaised = findRow(plan, 'quotaBytes')!.has! > DEFAULT_THRESHOLDS.quotaDefault.value;
   return isRaised && !isNamed && !plan.managed ? volumeNeed(plan).sizeBytes : undefined;
 }
 
