@@ -459,6 +459,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 120 --dedicated-host --quota 4GiB', /\(for etcd alone; reserve/],
     ['--nodes 1000 --what-if nodes=100 --quota 8GiB --disk gp3', /\(with the control plane\)/],
     ['--nodes 1000 --what-if nodes=100 --quota 8GiB --cpus 16 --memory 64GiB', /After the change, reserve/],
+    ['--nodes 60 --cpus 4 --memory 8GiB --disk nvme', /Assumes a disk of the kind “.*with power-loss protection”/],
     ['--nodes 300 --quota 8GiB', /they need a 20 GiB volume with 1,700 IOPS/],
     ['--nodes 200 --cpus 4 --memory 8GiB --dedicated-host --disk ssd', /dedicated volume.* hosts that run only etcd/],
     ['--jobs 200 --disk gp3,io2', /no Job controller rate limit.* With 6.min jobs, 3 × m7i\.large are enough/],

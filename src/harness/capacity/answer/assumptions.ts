@@ -184,7 +184,7 @@ function* aboutVolume(
   else if (raisesQuota && present?.isSizeKnown === false)
     yield { id: 'volume-size', needed: sizing.volumeBytes, product };
   const isClass = isDriveClass({ ...offer, reason: offer.ruling.id });
-  if (isClass) yield { id: 'drive-class', title: offer.title, isDeciding: true };
+  if (isClass) yield { id: 'drive-class', title: offer.title, isDeciding: !isOrder };
   // A volume to order is named as a dedicated one.
   const isDeciding = (present !== undefined || (isClass && !isOrder)) && !rows.some(isLacking);
   if (product !== undefined && product !== 'gp3-busy' && volume.name !== 'gp3-busy')
