@@ -56,7 +56,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     parameters.length > 0
       ? {
           kind: 'measurement',
-          text: `Measure your pipelines, ${parameters.includes('keep-finished') ? 'check that finished runs are pruned, ' : ''}and plan again with their figures. The database size depends on them.`,
+          text: `Measure your pipelines, and plan again with their figures. The database size depends on them.${parameters.includes('keep-finished') ? ' Check that finished runs are pruned.' : ''}`,
           command: parameters
             .slice(0, 3)
             .map((name) => `--set ${name}=${PARAMETER_VALUES[name] ?? 'SIZE'}`)
@@ -217,7 +217,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     kind === 'events' ? '--event-ttl DURATION' : '--profile FILE',
   ],
   'unlisted-data': ({ measured }) => [
-    `Unseen data is harmless (or adds ${formatBytes(measured)} of memory)`,
+    `Unseen data needs no extra memory (else +${formatBytes(measured)})`,
     '--snapshot',
   ],
   'no-burst-credits': () => ['The volume has no burst credits', '--disk TYPE:SIZE, then probe --plan'],

@@ -86,9 +86,9 @@ export function reservationText(plan: Plan): string | undefined {
   const bytes = reservedBytes(plan);
   if (bytes === undefined || findRow(plan, 'memoryBytes') === undefined) return undefined;
   const others = [plan.answer?.interimHost, plan.answer?.guess?.host];
-  const less = others.some((host) => host && host.memoryBytes <= bytes) ? ' (at the full load)' : '';
+  const load = others.some((host) => host && host.memoryBytes <= bytes) ? ' (at the full load)' : '';
   return capitalize(
-    `${reserveVerb(plan)} ${leastMemoryText(plan, bytes)} of memory for etcd${less}, with no container limit.`,
+    `${reserveVerb(plan)} ${leastMemoryText(plan, bytes)} of memory for etcd${load}, with no container limit.`,
   );
 }
 

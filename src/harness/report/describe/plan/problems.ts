@@ -34,9 +34,13 @@ export function verb({ isPlural }: Subject, plural: string, singular = `${plural
 }
 
 /** If only later needs follow, their date would read as that of the shortage too. */
-function predicateForToday(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string[] {
+function predicateForToday(
+  plan: AnsweredPlan,
+  rows: readonly AnswerRow[],
+  subject: Subject,
+  next?: DatedNeed,
+): string[] {
   const short = rows.filter((row) => isShortToday(plan, row));
-  const [next] = listDatedNeeds(plan, rows);
   const already = next && !isDueNow(plan, next.day) && !plan.target ? ' already' : '';
   return short.length > 0 ? [`${verb(subject, 'are', 'is')}${already} short of ${shortagesText(plan, short)}`] : [];
 }
@@ -183,7 +187,7 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
     rows.filter((row) => row.state === state).flatMap((row) => faultClause(plan, row));
   const unknowns = listUnknownClauses(plan, rows);
   const needs = listDatedNeeds(plan, amounts);
-  const shortages = predicateForToday(plan, amounts, subject);
+  const shortages = predicateForToday(plan, amounts, subject, needs[0]);
   // Without `also`, the needs would read as the remedy for the shortages.
   const also = shortages.length > 0 ? 'also ' : '';
   const predicates = [
