@@ -3,8 +3,10 @@ import { checksOf, worstFirst, worstVerdict, listViolations, volumeFaultCode } f
 import type { Decision, Probe, Reason, Recommendation, Run, Sizing, Verdict } from '../results/run/index.ts';
 import { lacksSamples, likelyVerdict } from './disk/checks.ts';
 import { confidentVerdict } from './disk/percentile.ts';
+import { stallLimitMs } from './disk/stalls.ts';
 import { DISK_METRICS, usesProbedVolume } from './run/disks.ts';
 import { judgeRun } from './run/reasons.ts';
+import { LATENCY_METRIC } from './run/time-spent.ts';
 import { isOpenForLackOfCpu } from './run/workload-probe.ts';
 import { NEVER_LOWERED_DEFAULTS } from './settings.ts';
 import { combineSizings, runSizing } from './sizing.ts';
@@ -78,6 +80,25 @@ export function needsMoreTime(run: Run): boolean {
   const open = workloadReasons(run).filter(({ verdict }) => verdict !== 'pass');
   return run.disk?.verdict !== 'fail' && open.length > 0 && open.every(({ remedy }) => remedy === 'longer-load');
 }
+
+/** True if the disk passed every check, and a workload failed only on latency that was spent inside the bundled server. */
+export function isSlowedByBundledServer(run: Run): boolean {
+  const open = workloadReasons(run).filter(({ verdict }) => verdict !== 'pass');
+  const isInServer = run.target.kind === 'bundled' && run.cause?.code === 'inside-etcd';
+  const isOnlySlow = run.verdict === 'fail' && open.every(({ metric }) => LATENCY_METRIC.test(metric));
+  return run.disk?.verdict === 'pass' && isInServer && isOnlySlow;
+}
+
+/**
+ * True if one short pause of the bundled server may have failed the workload: in 10 s, a pause of 300 ms exceeds a p99 of 150 ms.
+ * A pause that could trigger an election counts, because it may be a blocked write, which the fsync metrics do not include.
+ */
+export function mayBeServerPause(run: Run): boolean {
+  return isSlowedByBundledServer(run) && run.total.responseMs.max! < stallLimitMs(run.target.settings);
+}
+
+/** Warning code on a run that replaces one for which `mayBeServerPause` was true. */
+export const SERVER_PAUSE = 'server-pause';
 
 export function isProbeReason({ metric }: Pick<Reason, 'metric'>): boolean {
   return metric.startsWith('disk.');

@@ -39,7 +39,8 @@ function timeCalls(formula, host, everyMs) {
   return calls;
 }
 
-/** The disk is healthy during the first probe, and follows `wal` afterward. `memberHost` includes the workload's own CPU use. */
+/** The disk is healthy during the first probe, and follows `wal` afterward. `memberHost` includes the workload's own CPU use.
+ * `responseMs` can have one value per run. */
 async function assess(
   { wal = healthy, host = onTime, memberHost = host, lost = {}, kind = 'bundled', responseMs = 20, metrics = {} },
   ...flags
@@ -56,6 +57,8 @@ async function assess(
     };
     return { tree, runner: { ...runner, start }, watchBeforeMs: 0 };
   };
+  const responsesMs = [responseMs].flat();
+  let workloadCount = 0;
   const workload = ({ profile: { name, thresholds }, disk }) => {
     formula = wal;
     const trace = { syncs: timeCalls(wal, memberHost, 5), commits: timeCalls(healthy, memberHost, 100) };
@@ -63,7 +66,7 @@ async function assess(
     const changes = {
       profile: { ...run.profile, name, thresholds },
       target: { ...run.target, kind },
-      total: { ...run.total, responseMs: exactly(responseMs) },
+      total: { ...run.total, responseMs: exactly(responsesMs[workloadCount++] ?? responsesMs.at(-1)) },
       samples: run.samples.map((sample) => ({ ...sample, metrics: { ...sample.metrics, ...metrics } })),
     };
     return Promise.resolve(runResult({ ...run, ...changes }));
@@ -73,7 +76,7 @@ async function assess(
     ['assess', ...profile, '--members=1', '--probe-duration=40s', '--json', ...flags],
     { measurers: { probe, workload } },
   );
-  return { ...JSON.parse(stdout), progress: stderr, loads };
+  return { ...JSON.parse(stdout), progress: stderr, loads, workloadCount };
 }
 
 describe('a disk that slows down after its probe', () => {
@@ -206,5 +209,36 @@ describe('a healthy disk under a workload that is short of CPU', () => {
   it('is not probed again if the workload met its limits', async () => {
     const { verdict, runs } = await assess({ lost: starved.lost });
     expect([verdict, runs[0].workloadProbe]).toEqual(['pass', undefined]);
+  });
+});
+
+describe('a healthy disk under a workload that is slow inside the server', () => {
+  const summaryOf = async (directory) =>
+    renderText(await readResult(directory), { summary: true }).replaceAll(/\s+/g, ' ');
+
+  it('passes with a warning if a longer run is fast', async () => {
+    const { verdict, workloadCount } = await assess({ responseMs: [300, 20] }, '--output=paused');
+    expect([verdict, workloadCount]).toEqual(['pass', 2]);
+    expect(await summaryOf('paused')).toMatch(
+      /! kubectl-apply-storm was slow inside the bundled server, and was rerun for 60 s\. .* 300 ms/,
+    );
+  });
+
+  it('fails if the longer run is slow too, and says that the probe passed', async () => {
+    const { verdict, workloadCount } = await assess({ responseMs: 300 }, '--output=slow');
+    expect([verdict, workloadCount]).toEqual(['fail', 2]);
+    expect(await summaryOf('slow')).toMatch(/^✗ \S+ passed the disk probe, but .* too slow on the bundled server/);
+  });
+
+  it.each([
+    ['the server is a real etcd', { kind: 'etcd' }, []],
+    ['a request took long enough for an election', { responseMs: [950, 20] }, []],
+    ['the fsyncs are slow too', { wal: () => 12 }, []],
+    ['the duration is given', {}, ['--duration=10s']],
+    ['the threshold is the user’s', {}, ['--profile=own.yaml']],
+  ])('fails without a second run if %s', async (_, changes, flags) => {
+    writeFileSync('own.yaml', readFileSync(new URL('../../../profiles/event-flood.yaml', import.meta.url)));
+    const { verdict, workloadCount } = await assess({ responseMs: [300, 20], ...changes }, ...flags);
+    expect([verdict, workloadCount]).toEqual(['fail', 1]);
   });
 });

@@ -2,12 +2,26 @@
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { runResult } from '../../assemble/run.ts';
 import { type TargetSpec, VolumeFaultError } from '../../cluster/index.ts';
-import { needsMoreTime, needsWorkloadProbe, workloadReasons, WORKLOADS_MISSING } from '../../judge/assessment.ts';
+import {
+  mayBeServerPause,
+  needsMoreTime,
+  needsWorkloadProbe,
+  SERVER_PAUSE,
+  workloadReasons,
+  WORKLOADS_MISSING,
+} from '../../judge/assessment.ts';
 import { overloadsSharedDisk } from '../../judge/run/disks.ts';
 import { LONG_WORKLOAD_S } from '../../judge/thresholds.ts';
 import { rerunLine, type ResultOf, workloadLine } from '../../report/index.ts';
 import type { StoredPlan } from '../../results/plan.ts';
-import { type Facts, type Probe, type Run, type Sizing, volumeFaultText } from '../../results/run/index.ts';
+import {
+  type Facts,
+  type Probe,
+  type Run,
+  type Sizing,
+  volumeFaultText,
+  type Warning,
+} from '../../results/run/index.ts';
 import { bundleAssessment } from '../../store/bundles.ts';
 import type { Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
@@ -15,13 +29,13 @@ import { measureWorkload } from '../run/measure-workload.ts';
 import { type LoadArguments } from '../run/load-setup.ts';
 import type { LoadSteps } from '../run/load-steps.ts';
 import { DEFAULT_WORKLOAD_S } from './assess-options.ts';
+import { withShortBaseline } from './short-baseline.ts';
 
 /**
  * The warm-up before a workload of the default duration. A colder member is only slower, so a pass holds, and a rerun gets the full
  * warm-up. Without any warm-up, the bundled server's p99 is up to 2.5 times as high.
  */
 const SHORT_WARM_UP_S = 1;
-import { withShortBaseline } from './short-baseline.ts';
 
 interface Workload {
   readonly profile: Profile;
@@ -39,7 +53,7 @@ interface Workloads {
   readonly disk: Probe | undefined;
   readonly plan: StoredPlan | undefined;
   readonly hasDefaultDuration: boolean;
-  /** Allows a longer rerun of a workload that is close to a limit. */
+  /** Allows a longer rerun of a workload that a short run cannot decide. */
   readonly mayExtend: boolean;
   /** The simulated disk, unless several are compared. A comparison has a plan for all of them. */
   readonly soleModel: string | undefined;
@@ -100,13 +114,12 @@ export async function runWorkloads(
           warnings: [...(singleMemberRun.warnings ?? []), { code: 'one-member', text: note }],
         };
     }
-    if (mayExtend && !signal.aborted && needsMoreTime(run)) {
-      const note = `${profile.name} was inconclusive after ${DEFAULT_WORKLOAD_S} s and was rerun for ${LONG_WORKLOAD_S} s. Result of the first run: ${workloadReasons(run)[0]!.text}`;
-      progress.note(rerunLine(run, LONG_WORKLOAD_S));
+    const rerun = mayExtend && !signal.aborted && findRerun(run, hasBuiltInThresholds);
+    if (rerun) {
+      progress.note(rerun.line);
       const kept = (run.warnings ?? []).filter(({ code }) => code === 'one-member');
       const longer = await measure(LONG_WORKLOAD_S);
-      if (longer)
-        run = { ...longer, warnings: [...(longer.warnings ?? []), ...kept, { code: 'measured-on', text: note }] };
+      if (longer) run = { ...longer, warnings: [...(longer.warnings ?? []), ...kept, rerun.warning] };
     }
     if (soleModel !== undefined) run = withShortBaseline(run, soleModel);
     runs.push(run);
@@ -123,6 +136,21 @@ export async function runWorkloads(
   }
   if (runs.length === 0) signal.throwIfAborted();
   return soFar();
+}
+
+/** The progress line and the warning for a workload that needs a longer run. The user's own thresholds count as measured. */
+function findRerun(run: Run, hasBuiltInThresholds: boolean): { line: string; warning: Warning } | undefined {
+  const { name } = run.profile;
+  const rerun = `was rerun for ${LONG_WORKLOAD_S} s. Result of the first run: ${workloadReasons(run)[0]?.text}`;
+  if (needsMoreTime(run)) {
+    const text = `${name} was inconclusive after ${DEFAULT_WORKLOAD_S} s and ${rerun}`;
+    return { line: rerunLine(run, LONG_WORKLOAD_S), warning: { code: 'measured-on', text } };
+  }
+  if (!hasBuiltInThresholds || !mayBeServerPause(run)) return undefined;
+  return {
+    line: `${name} was slow inside the bundled server. Rerunning it for ${LONG_WORKLOAD_S} s.`,
+    warning: { code: SERVER_PAUSE, text: `${name} was slow inside the bundled server, and ${rerun}` },
+  };
 }
 
 /** Notes the missing workloads on the last run, so that the assessment cannot pass. `fault` prevented the next one. */

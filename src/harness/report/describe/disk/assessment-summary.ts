@@ -1,5 +1,11 @@
 /** The summary of an assessment: headline, disk checks, one row per workload, and next steps. */
-import { isProbeReason, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
+import {
+  isProbeReason,
+  isSlowedByBundledServer,
+  SERVER_PAUSE,
+  workloadReasons,
+  workloadVerdict,
+} from '../../../judge/assessment.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
 import { assessmentDecision } from '../../../assemble/run.ts';
 import { pluralize, formatMs, formatRate } from '../../../format/figures.ts';
@@ -37,6 +43,7 @@ export function assessmentSummary(
     ...workloadNotes(runs, decided),
     ...(decided ? [{ mark: verdict, text: decided }] : []),
     ...waiverNote(runs),
+    ...serverPauseNotes(runs),
     ...undersizedWorkloads(runs),
     ...sizingWarnings(advice),
     ...(probe ? [...probeNotes(probe), ...rowNotes(probe), ...maintenanceNote(probe)] : []),
@@ -52,7 +59,7 @@ export function assessmentSummary(
     text:
       isByProbe || isSettled
         ? probeSentence(probe, verdict)
-        : workloadHeadline(verdict, deciding && workloadName(deciding), probe, decision.doubt),
+        : workloadHeadline(verdict, deciding, probe, decision.doubt),
     groups: checkGroups({
       ...(probe && probeRowsByGroup(probe, isSettled)),
       Workloads: runs.map(workloadRow),
@@ -66,6 +73,11 @@ function serverText(run: Run): string {
   return run.target.kind === 'bundled'
     ? 'The workloads ran on etcdmark’s bundled server, so their latencies are not etcd’s. To measure etcd, add --etcd VERSION.'
     : `The workloads ran on ${targetText(run)}.`;
+}
+
+function serverPauseNotes(runs: readonly Run[]): Item[] {
+  const warnings = runs.flatMap(({ warnings = [] }) => warnings.filter(({ code }) => code === SERVER_PAUSE));
+  return warnings.map(({ text }) => ({ mark: 'warning', text }));
 }
 
 /** Warns about each workload that was smaller or slower than its profile specifies. */
@@ -84,9 +96,12 @@ export function undersizedWorkloads(runs: readonly Run[]): Item[] {
   return texts.map((text) => ({ mark: 'warning', text }));
 }
 
-function workloadHeadline(verdict: Verdict, load: string | undefined, probe: Probe | undefined, doubt = ''): string {
-  if (load === undefined)
+function workloadHeadline(verdict: Verdict, run: Run | undefined, probe: Probe | undefined, doubt = ''): string {
+  if (run === undefined)
     return probe ? 'Inconclusive: not all workloads were measured' : 'Inconclusive: the disk was not measured';
+  const load = workloadName(run);
+  if (probe && isSlowedByBundledServer(run))
+    return `${probe.path} passed the disk probe, but workload ${load} was too slow on the bundled server`;
   if (probe?.verdict === 'pass' && HOST_DOUBTS.includes(doubt))
     return `${probe.path} passed the disk probe, but the host delayed workload ${load}`;
   return `Workload ${load} ${OUTCOMES[verdict]}${probe === undefined ? '' : ` on ${probe.path}`}`;
