@@ -81,12 +81,12 @@ export function needsMoreTime(run: Run): boolean {
   return run.disk?.verdict !== 'fail' && open.length > 0 && open.every(({ remedy }) => remedy === 'longer-load');
 }
 
-/** True if the disk passed every check, and a workload failed only on latency that was spent inside the bundled server. */
+/** True if nothing failed but a workload's latency, which was spent inside the bundled server. */
 export function isSlowedByBundledServer(run: Run): boolean {
   const open = workloadReasons(run).filter(({ verdict }) => verdict !== 'pass');
   const isInServer = run.target.kind === 'bundled' && run.cause?.code === 'inside-etcd';
   const isOnlySlow = run.verdict === 'fail' && open.every(({ metric }) => LATENCY_METRIC.test(metric));
-  return run.disk?.verdict === 'pass' && isInServer && isOnlySlow;
+  return run.disk?.verdict !== 'fail' && isInServer && isOnlySlow;
 }
 
 /**

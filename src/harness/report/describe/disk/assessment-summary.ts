@@ -100,7 +100,7 @@ function workloadHeadline(verdict: Verdict, run: Run | undefined, probe: Probe |
   if (run === undefined)
     return probe ? 'Inconclusive: not all workloads were measured' : 'Inconclusive: the disk was not measured';
   const load = workloadName(run);
-  if (probe && isSlowedByBundledServer(run))
+  if (probe?.verdict === 'pass' && isSlowedByBundledServer(run))
     return `${probe.path} passed the disk probe, but workload ${load} was too slow on the bundled server`;
   if (probe?.verdict === 'pass' && HOST_DOUBTS.includes(doubt))
     return `${probe.path} passed the disk probe, but the host delayed workload ${load}`;
