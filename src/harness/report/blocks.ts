@@ -133,8 +133,8 @@ export interface AnswerBlock {
   readonly badge?: { readonly mark: Mark; readonly word: string };
   /** The headline: one sentence. */
   readonly text: string;
-  /** Sentences without which the headline is not safe to quote. They continue it, in lighter type. */
-  readonly conditions?: string | undefined;
+  /** Sentences without which the headline is not safe to quote, one item per topic. They continue it in lighter type, as a list if there are several. */
+  readonly conditions?: readonly string[];
   /** Sentences that qualify the headline, such as the test conditions. */
   readonly detail?: string | undefined;
   /** Prints the verdict word (such as PASS) before the text. */
@@ -168,13 +168,13 @@ export interface AnswerBlock {
 export type Headline = Pick<AnswerBlock, 'text' | 'conditions' | 'detail'>;
 
 /** Joins the parts of a headline, for lists and JSON. */
-export function headlineText({ text, conditions, detail }: Headline): string {
-  return [text, conditions, detail].filter(Boolean).join(' ');
+export function headlineText({ text, conditions = [], detail }: Headline): string {
+  return [text, ...conditions, detail].filter(Boolean).join(' ');
 }
 
 /** An `AnswerBlock` as the renderers receive it, with omitted lists set to empty. */
 export type Answer = AnswerBlock & Required<Pick<AnswerBlock, keyof typeof EMPTY_LISTS>>;
-const EMPTY_LISTS = { figures: [], checks: [], groups: [], notes: [], next: [], settings: [] };
+const EMPTY_LISTS = { conditions: [], figures: [], checks: [], groups: [], notes: [], next: [], settings: [] };
 
 export interface Section {
   readonly title: string;

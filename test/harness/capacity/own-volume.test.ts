@@ -12,7 +12,7 @@ const RAISED = await planned(...GROWING, OWN);
 it('reports a sufficient volume with the last month of the planning period', async () => {
   const { text, order, disks, horizon } = await planned('--nodes=400', '--disk=gp3');
   expect(text).toBe(
-    `400 nodes fit the 2 GiB default quota and the disk through ${formatMonth(horizon.until)} (estimated, not measured). The disk is modeled, so probe an idle volume of this type. Assumes a dedicated volume and no custom resources. The host was not checked; it needs 5 vCPUs and 15.5 GiB by ${formatMonth(horizon.until)} (with the control plane; reserve 3.5 GiB for etcd).`,
+    `400 nodes fit the 2 GiB default quota and the disk through ${formatMonth(horizon.until)} (estimated, not measured). The disk is modeled, so probe an idle volume of this type. The host was not checked; it needs 5 vCPUs and 15.5 GiB of memory by ${formatMonth(horizon.until)} (with the control plane). Reserve 3.5 GiB for etcd, with no container limit. Assumes a dedicated volume and no custom resources.`,
   );
   expect([order.disk, disks.length, disks[0]!.iops, disks[0]!.mibPerS]).toEqual(['gp3', 1, 3000, 125]);
 });

@@ -7,7 +7,8 @@ import { fileSaver, planned } from './planned.ts';
 const save = fileSaver();
 const GIB = 2 ** 30;
 const plan = (command: string) => planned(...command.split(' '));
-const summary = async (result) => (await render(result, 'text', { summary: true, width: 200 })).replaceAll(/\s+/g, ' ');
+const summary = async (result) =>
+  (await render(result, 'text', { summary: true, width: 200 })).replaceAll(/\s+(• )?/g, ' ');
 const row = ({ answer }, name) => answer.rows.find(({ resource }) => resource === name);
 const action = ({ answer }, name) => answer.actions.find(({ id }) => id === name);
 const deciding = ({ answer }) => answer.assumptions.filter(({ isDeciding }) => isDeciding).map(({ text }) => text);
@@ -61,7 +62,7 @@ describe('the mark and the headline', () => {
   it('name the remedy of a full database, and the service that runs etcd', async () => {
     const full = await plan('--nodes 80 --database-size 1.9GiB --database-in-use 600MiB --quota 2GiB');
     expect(full.text).toMatch(
-      /so etcd needs a compaction and defragmentation now\. 2\d\.\d% of the database is unexplained, so find out what it holds\. Assumes that etcd has raised its NOSPACE alarm and rejects writes\./,
+      /so etcd needs a compaction and defragmentation now\. 2\d\.\d% of the database is unexplained, so find out what it holds\. .* Assumes that etcd has raised its NOSPACE alarm and rejects writes\./,
     );
     expect((await plan('--nodes 80 --provider eks')).text).toMatch(/^80 nodes on EKS fit/);
   });
@@ -71,7 +72,7 @@ describe('the mark and the headline', () => {
     ['--nodes 500 --pods 20000 --growth 10% --months 36', /need more frequent compaction and a smaller database by/],
     [
       '--nodes 150 --distribution openshift --cpus 8 --memory 32GiB',
-      /need hosts with more memory and vCPUs now \(estimated\)\. .* Assumes 2% growth per month \(to \d+ nodes\) and OpenShift’s sizing for a control-plane host\./,
+      /need hosts with more memory and vCPUs now \(estimated\)\. .* Assumes 2% growth per month \(to \d+ nodes\) and OpenShift’s host sizing\./,
     ],
     ['--nodes 50 --database-size 1.8GiB --database-in-use 1.7GiB --quota 2GiB', /and possibly a larger quota/],
     ['--nodes 200 --distribution openshift --instance m6i.2xlarge', /memory needs a measurement/],
@@ -176,7 +177,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 300 --disk gp2:100GiB --growth 10%', /^(?!.*Until).*need more IOPS now/],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. Reserve [^,]+, with no container limit\. At any quota, .+ that size and on memory use\. Assumes pruning of runs after 60 min \(off by default\)\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\.$/,
+      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\. Reserve [^,]+, with no container limit\. Alert on memory use: at worst, a database above .+ Assumes pruning of runs after 60 min \(off by default\)\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     [
@@ -185,7 +186,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 500 --provider aws',
-      /per month\. Probe a volume before you use it, and start etcd with a quota of 8 GiB\. Reserve 4 GiB [^.]+\.$/,
+      /per month\. Probe a volume before you use it, and start etcd with a quota of 8 GiB\. Reserve 4 GiB [^.]+\. Alert on memory use\. Assumes RKE2’s host sizing\.$/,
     ],
     ['--nodes 700 --provider azure --growth 0', /order 3 × Standard_D8s_v6 control-plane hosts/],
     [
@@ -206,11 +207,11 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3 --quota 2GiB',
-      /Raise the quota only on volumes of 20 GiB or more\. .* The host was not checked; it needs 3 vCPUs and 13\.5 GiB by \w+ \d{4} \(with the control plane; reserve 7\.5 GiB for etcd\), or 1\.5 GiB less with a lower Raft snapshot count\.$/,
+      /Raise the quota only on volumes of 20 GiB or more\. The host was not checked; it needs 3 vCPUs and 13\.5 GiB of memory by \w+ \d{4} \(with the control plane\)\. Reserve 7\.5 GiB for etcd, [^.]+\. An optional lower Raft snapshot count saves 1\.5 GiB\./,
     ],
     [
       '--nodes 150 --jobs 200 --disk gp3:50GiB --quota 2GiB',
-      /\(estimated\)\. First check the database’s size, which is estimated at 1\.24 GiB today\. Assumes one-pod jobs of 20 s .* and no Job controller rate limit \(the default one lowers the load\)\./,
+      /\(estimated\)\. First check the database’s size \(estimated at 1\.24 GiB today\)\. The host .* Assumes one-pod jobs of 20 s .* and no Job controller rate limit\./,
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB',
@@ -222,7 +223,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 30 --jobs 40 --set system=argo --quota 8GiB --set keep-finished=1h --set job-duration=15m',
-      /own data\. Assumes typical object sizes [^.]+ and no other custom resources\. The disk and the host were not checked; they need a 20 GiB volume with 1,700 IOPS, 2 vCPUs and 7\.5 GiB by /,
+      /own data\. The disk and the host were not checked; they need a 20 GiB volume with 1,700 IOPS, 2 vCPUs and 7\.5 GiB of memory by .* Assumes typical object sizes [^.]+, no other custom resources and pruning of runs after 60 min/,
     ],
     ['--object configs=80000:2kB:40/s --provider aws', /and start etcd with auto-compaction\. Reserve/],
     ['--nodes 60 --what-if nodes=240 --disk pd-ssd:100GB', /the disk needs a probe before the change/],
@@ -236,7 +237,7 @@ describe('a headline that is quoted alone', () => {
     ],
     [
       '--nodes 220 --jobs 120 --instance m5.large --disk gp3:20GiB --growth 5%',
-      /count \(to save memory\) and hosts with more .* now/,
+      /snapshot count and hosts with more memory .* now/,
     ],
     [
       '--object keys=100000:5kB:1/s --quota 2GiB --growth 8%',
@@ -252,25 +253,31 @@ describe('a headline that is quoted alone', () => {
     ['--jobs 200 --disk nvme,gp3,io2', /gp3 is the cheapest .*\(modeled; nvme would need a probe\)/],
     [
       '--nodes 100 --jobs 150 --disk gp3 --instance m5.large',
-      /^100 nodes with 150 CI jobs need a lower Raft snapshot count \(to save memory\) now, then hosts with more memory by/,
+      /^100 nodes with 150 CI jobs need a lower Raft snapshot count now, then hosts with more memory by/,
     ],
     ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
-    [SHORT, /choose m5\.4xlarge \(\$[\d,]+ more per month\)\. Alternatively, m5\.2xlarge \(\$\d+ more\) lasts until /],
+    [
+      SHORT,
+      /choose m5\.4xlarge \(\$[\d,]+ more per month\): yours have 33% of the needed vCPUs\. Alternatively, m5\.2xlarge \(\$\d+ more\) lasts until /,
+    ],
     [
       '--nodes 900 --cpus 2 --memory 8GiB --growth 0',
-      /Before you buy, plan from the cluster’s own data\. For the hosts, choose 8 vCPUs and 32 GiB\./,
+      /Before you buy, plan from the cluster’s own data\. For the hosts, choose 8 vCPUs and 32 GiB: yours have 28% of the needed vCPUs\./,
     ],
-    ['--nodes 100 --instance m6i.xlarge --growth 0', /The disk was not checked; it needs 1,600 IOPS\.$/],
-    ['--jobs 50 --quota 2GiB', /they need [^;]+ \(for etcd alone; reserve 3\.5 GiB for etcd\)/],
+    ['--nodes 100 --instance m6i.xlarge --growth 0', /The disk was not checked; it needs 1,600 IOPS\. /],
+    ['--jobs 50 --quota 2GiB', /they need [^;]+ \(for etcd alone\)\. Reserve 3\.5 GiB for etcd/],
     ['--nodes 35 --disk gp3:120GiB:root', /^(?!.*idle).*Give etcd its own volume, or probe the root volume/],
     ['--nodes 900 --database-size 500MiB --cpus 2 --memory 8GiB', /^(?!.*own data)/],
-    ['--nodes 140 --database-size 900MiB', /9\.5 to 21 GiB by [^.]+\. A backup narrows that range\.$/],
+    [
+      '--nodes 140 --database-size 900MiB',
+      /9\.5 to 21 GiB of memory by [^.]+\. A plan from a backup narrows that\. Reserve at least 4 GiB/,
+    ],
     ['--nodes 750 --growth 5% --quota 2GiB', /Assumes 5% growth per month/],
     ['--nodes 100 --disk gp2:33GiB', /^(?!.*dedicated volume)/],
     ['--nodes 40 --instance t3.medium --disk gp3', /etcd 3\.5 and unlimited CPU credits\./],
     [
       '--nodes 30 --jobs 100 --disk pd-ssd,pd-balanced',
-      /Probe pd-ssd first\. Start etcd with a quota of 8 GiB and a lower Raft/,
+      /Probe pd-ssd first, because it costs the least\. If it passes, use dedicated 20 GiB volumes, .* \$223 per month\. Start etcd with a quota of 8 GiB and a lower Raft/,
     ],
     ['--nodes 3 --distribution rke2 --cpus 2 --memory 4GiB --disk gp3', /a database above 110 MiB/],
     ['--nodes 20 --instance m6i.large', /^(?!.*room)/],
@@ -278,7 +285,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 500 --disk gp2:500GiB', /the disk may depend on its burst credits and needs a probe/],
     [
       '--nodes 20 --instance m5.xlarge --disk gp3',
-      /measured\)\. To confirm, [^.]+\. The disk is modeled, so check it on a member’s host with etcdmark diagnose\. Reserve 1 GiB [^.]+\. Assumes a dedicated volume and no custom resources\.$/,
+      /measured\)\. To confirm, [^.]+\. The disk is modeled, so check it on a member’s host with etcdmark diagnose\. Reserve 1 GiB [^.]+\. Alert on .+ hosts\. Assumes a dedicated volume and no custom resources\.$/,
     ],
     ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*rate limit)/],
     ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*rate limit)/],
@@ -318,10 +325,11 @@ describe('a headline that is quoted alone', () => {
     expect((await plan(options)).text.replaceAll('\u00a0', ' ')).toMatch(expected);
   });
 
-  it('has the memory to reserve wherever a row depends on it', async () => {
+  it('has the memory to reserve, also for a host that was not checked', async () => {
     const { text, host } = await plan('--nodes 300 --instance m6i.2xlarge --etcd-version 3.6');
-    expect(text.replaceAll('\u00a0', ' ')).toContain(`Reserve ${host.reserveBytes / GIB} GiB of memory for etcd`);
-    expect((await plan('--nodes 300 --disk gp3')).text).not.toContain('Reserve');
+    expect(text.replaceAll('\u00a0', ' ')).toContain(`Reserve ${host.reserveBytes / GIB} GiB for etcd`);
+    expect((await plan('--nodes 300 --disk gp3')).text).toContain('Reserve');
+    expect((await plan('--nodes 300 --provider eks')).text).not.toContain('Reserve');
   });
 
   it('names the volume that it chose for the user’s hosts', async () => {
@@ -432,18 +440,24 @@ describe('a headline that is quoted alone', () => {
   });
 
   it.each([
-    ['--nodes 100 --dedicated-host --cpus 2 --memory 1.625GiB --growth 0 --etcd-version 3.6', /alert on memory use\./],
-    ['--nodes 350 --dedicated-host --cpus 2 --memory 4GiB --etcd-version 3.6', /alert on memory use\./],
+    ['--nodes 100 --dedicated-host --cpus 2 --memory 1.625GiB --growth 0 --etcd-version 3.6', /Alert on memory use/],
+    ['--nodes 350 --dedicated-host --cpus 2 --memory 4GiB --etcd-version 3.6', /Alert on memory use/],
     [
       '--nodes 120 --instance m6i.large --growth 4% --etcd-version 3.6',
-      /Even before the move, a database above \d+ MiB can need more memory, so alert on that size and on memory use\./,
+      /\. Alert on memory use: at worst, a database above \d+ MiB outgrows the current hosts\./,
     ],
     [
       '--nodes 100 --dedicated-host --cpus 4 --memory 4GiB --etcd-version 3.5',
-      /Frequent large writes could exhaust the memory, so alert on its use\./,
+      /Alert on memory use: at worst, a database above 130 MiB outgrows the hosts\./,
     ],
-    ['--nodes 30 --set system=tekton --set jobs=50 --instance t3.large', /consider a quota of 8 GiB.* so alert on /],
-    ['--nodes 50 --jobs 200 --instance m6i.xlarge --disk gp3 --quota 2GiB', /need a larger quota.* At any quota, /],
+    [
+      '--nodes 30 --set system=tekton --set jobs=50 --instance t3.large',
+      /consider a quota of 8 GiB.* Alert on memory use: at worst/,
+    ],
+    [
+      '--nodes 50 --jobs 200 --instance m6i.xlarge --disk gp3 --quota 2GiB',
+      /need a larger quota.* a database above 1\.8 GiB/,
+    ],
   ])('asks for an alert on the hosts of %s', async (options, expected) => {
     expect((await plan(options)).text).toMatch(expected);
   });
@@ -456,7 +470,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 60 --database-size 3GB --disk gp3', /Assumes a dedicated \d+ GiB volume/],
     ['--nodes 120 --disk gp3:root --quota 8GiB', /20 GiB volumes/],
     ['--nodes 120 --disk ssd,nvme --quota 4GiB --cpus 4 --memory 16GiB', /^(?!.*10 GiB).*dedicated 20 GiB nvme/],
-    ['--nodes 120 --dedicated-host --quota 4GiB', /\(for etcd alone; reserve/],
+    ['--nodes 120 --dedicated-host --quota 4GiB', /\(for etcd alone\)\. Reserve/],
     ['--nodes 1000 --what-if nodes=100 --quota 8GiB --disk gp3', /\(with the control plane\)/],
     ['--nodes 1000 --what-if nodes=100 --quota 8GiB --cpus 16 --memory 64GiB', /After the change, reserve/],
     ['--nodes 60 --cpus 4 --memory 8GiB --disk nvme', /Assumes a disk of the kind “.*with power-loss protection”/],
@@ -512,15 +526,15 @@ describe('a headline that is quoted alone', () => {
     expect(await summary(await plan(`${options} --disk gp3`))).toMatch(expected);
   });
 
-  it('asks for no alert on hosts that are replaced now', async () => {
+  it('does not name the room of hosts that are replaced now', async () => {
     const result = await plan('--nodes 300 --cpus 2 --memory 10GiB --etcd-version 3.6');
     expect(action(result, 'larger-host')).toBeDefined();
-    expect(result.text).not.toMatch(/alert on/i);
+    expect(result.text).not.toContain('a database above');
   });
 
-  it('asks for no alert on hosts that have room for any plausible database', async () => {
+  it('does not name the room of hosts that hold a full quota', async () => {
     const { text } = await plan('--nodes 100 --dedicated-host --cpus 4 --memory 32GiB --etcd-version 3.5');
-    expect(text).not.toContain('alert on');
+    expect(text).not.toContain('a database above');
   });
 
   it.each([
@@ -547,7 +561,7 @@ describe('a headline that is quoted alone', () => {
   it('names a cheaper volume that passes beside one of unknown size that needs a probe', async () => {
     const { text } = await plan('--nodes 150 --instance m6i.xlarge --disk gp2');
     expect(text).toMatch(
-      /Alternatively, volumes of gp3:100GiB\S* would be sufficient.* Assumes a dedicated 100.GiB volume/,
+      /Alternatively, 100 GiB gp3 volumes with 3,000 IOPS would be sufficient.* Assumes a dedicated 100.GiB volume/,
     );
   });
 
@@ -581,7 +595,7 @@ describe('a headline that is quoted alone', () => {
   it('names the room of a host that today’s high estimate exceeds', async () => {
     const withMemory = (size) => plan(`--nodes 700 --dedicated-host --cpus 2 --memory ${size} --etcd-version 3.6`);
     expect((await withMemory('8GiB')).text).toMatch(/a database above 9\d\d.MiB/);
-    expect((await withMemory('32GiB')).text).not.toContain('alert on');
+    expect((await withMemory('32GiB')).text).not.toContain('a database above');
   });
 
   it('suggests no larger quota without saying that the host lacks the memory for it', async () => {
@@ -606,7 +620,7 @@ describe('a headline that is quoted alone', () => {
   it('does not apply the reservation to smaller hosts that cannot hold it', async () => {
     const { text, host, answer } = await plan('--nodes 30 --jobs 620 --provider metal');
     expect(answer.interimHost.memoryBytes).toBeLessThan(host.reserveBytes);
-    expect(text).toContain('of memory for etcd (at the full load)');
+    expect(text).toContain('for etcd (less for a smaller load)');
   });
 
   it('advises no defragmentation for live data that only a later step removes', async () => {
@@ -646,7 +660,7 @@ describe('a headline that is quoted alone', () => {
     async (host) => {
       const result = await plan(`--profile event-flood --set events-per-second=2500/s --quota 8GiB ${host}`);
       expect(result.host.reserveBytes).toBeLessThan(result.databaseBytes.value);
-      expect(result.text).toMatch(/Once the database is smaller, (on the new hosts, )?reserve/);
+      expect(result.text).toMatch(/Once the database is smaller, (after the move, )?reserve/);
     },
   );
 
@@ -779,8 +793,11 @@ describe('a headline that is quoted alone', () => {
     expect((await plan('--nodes 400 --jobs 700 --provider eks --growth 200%/year')).text).not.toContain('tier');
   });
 
-  it('sets no conditions if no disk is sufficient', async () => {
-    expect((await plan('--jobs 400 --disk nvme,ssd')).text).not.toContain('hosts');
+  it('names no hosts if no disk is sufficient, and only on condition if one needs a probe', async () => {
+    expect((await plan('--jobs 400 --disk gp2:20GiB,gp2:30GiB')).text).not.toContain('hosts');
+    expect((await plan('--jobs 400 --disk nvme,ssd')).text).toMatch(
+      /Probe nvme first\. If it passes, use .* on hosts of/,
+    );
   });
 });
 
@@ -835,7 +852,7 @@ describe('the lower snapshot count', () => {
   it('comes before the reservation that assumes it', async () => {
     const result = await plan(`${LARGE_VALUES} --quota 8GiB --memory 44GiB`);
     expect(await summary(result)).toContain(
-      `With the lower snapshot count, reserve ${result.host.reserveBytes / GIB} GiB of`,
+      `With the lower snapshot count, reserve ${result.host.reserveBytes / GIB} GiB for etcd`,
     );
   });
 
@@ -844,19 +861,17 @@ describe('the lower snapshot count', () => {
     const result = await plan(`${options} --cpus 4 --memory 16GiB`);
     const { reserveBytes, untunedReserveBytes } = result.host;
     expect(ids(result)).toEqual([]);
-    expect(await summary(result)).toContain(`Reserve ${untunedReserveBytes / GIB} GiB of memory`);
+    expect(await summary(result)).toContain(`Reserve ${untunedReserveBytes / GIB} GiB for etcd`);
     const need = row(result, 'memoryBytes').atHorizon;
     const unchecked = await plan(options);
     const memory = unchecked.answer.notChecked.find(({ resource }) => resource === 'memoryBytes');
     expect(memory.need).toBe(need);
     expect(ids(await plan(`${options} --cpus 4 --memory ${memory.tunedNeed / GIB}GiB`))).toEqual(['snapshot-count']);
     expect((await render(unchecked, 'markdown')).replaceAll('\u00a0', ' ')).toContain(
-      `etcd needs ${untunedReserveBytes / GIB} GiB of the host’s memory with its current snapshot count.`,
+      `Memory: Reserve ${untunedReserveBytes / GIB} GiB for etcd`,
     );
     const tight = await plan(`${options} --cpus 4 --memory 8.5GiB`);
-    expect(await summary(tight)).toContain(
-      `With the lower snapshot count, reserve ${reserveBytes / GIB} GiB of memory`,
-    );
+    expect(await summary(tight)).toContain(`With the lower snapshot count, reserve ${reserveBytes / GIB} GiB for etcd`);
   });
 });
 
@@ -957,17 +972,17 @@ describe('a cheaper volume', () => {
   });
 
   it.each([
-    ['--nodes 100', 'io2:100GiB:3000iops', true],
-    ['--nodes 100', 'gp3:100GiB:12000iops', false],
-    ['--nodes 50 --jobs 900 --quota 8GiB --growth 0', 'io2:100GiB:20000iops', true],
-  ])('passes for %s in place of %s, and saves what the plan says', async (load, disk, isLessDurable) => {
+    ['--nodes 100', 'io2:100GiB:3000iops', true, '100 GiB gp3 volumes with 3,000 IOPS'],
+    ['--nodes 100', 'gp3:100GiB:12000iops', false, 'The same volumes with 3,000 IOPS'],
+    ['--nodes 50 --jobs 900 --quota 8GiB --growth 0', 'io2:100GiB:20000iops', true, 'gp3 volumes with 3,300 IOPS'],
+  ])('passes for %s in place of %s, and saves what the plan says', async (load, disk, isLessDurable, volumes) => {
     const result = await plan(`${load} --disk ${disk}`);
     const { cheaperVolume } = result.answer;
     const tried = await plan(`${load} --disk ${cheaperVolume.name}`);
     expect([tried.verdict, tried.answer.actions, tried.answer.cheaperVolume]).toEqual(['pass', [], undefined]);
     expect(cheaperVolume).toMatchObject({ name: expect.stringMatching(/^gp3:100GiB/), isLessDurable });
     expect(cheaperVolume.savedPricePerMonth).toBeCloseTo(result.disks[0].pricePerMonth - tried.disks[0].pricePerMonth);
-    expect(result.text).toContain(`${cheaperVolume.name} would be sufficient too`);
+    expect(result.text).toContain(`${volumes} would be sufficient too`);
     expect([result.text.includes('less durable'), result.answer.actions]).toEqual([isLessDurable, []]);
   });
 
@@ -1078,7 +1093,7 @@ describe('a guess that decides', () => {
     expect(action(result, 'larger-host').text).toContain('n2-standard-16');
     expect(result.answer.guess.input).toBe('growth');
     expect(await summary(result)).toMatch(
-      /Assumes a dedicated volume, 2% growth per month \(to \d+ nodes\) and OpenShift’s sizing/,
+      /Assumes a dedicated volume, 2% growth per month \(to \d+ nodes\) and OpenShift’s host sizing/,
     );
     expect((await plan(`${options} --growth 2%`)).answer.guess).toBeUndefined();
   });
@@ -1181,7 +1196,7 @@ it('names a cheaper volume that passes, if the user’s needs a probe', async ()
   const { verdict, text, answer } = await plan(`${options} --disk gp2:100GiB`);
   expect(verdict).toBe('inconclusive');
   expect(text).toMatch(
-    /Probe an idle volume, not one in use\. Alternatively, volumes of gp3:100GiB\S* would be sufficient, and save \$6 per month/,
+    /Probe an idle volume, not one in use\. Alternatively, 100 GiB gp3 volumes with 3,000 IOPS would be sufficient, and save \$6 per month/,
   );
   expect((await plan(`${options} --disk ${answer.cheaperVolume.name}`)).verdict).toBe('pass');
 });

@@ -214,13 +214,16 @@ function* aboutUnseenObjects(parts: PlanParts, { host }: Rows): Generator<Assump
 }
 
 function* aboutContents(parts: PlanParts, rows: Rows): Generator<Assumption> {
-  const { managed, arePodsGiven } = parts.options;
+  const { managed, arePodsGiven, objects = [] } = parts.options;
   const { isMeasured } = parts.hardware.needs.order.sizing;
   const cluster = mainCluster(parts);
-  if (cluster.leftOut === 'all-but-load' && !isMeasured) yield { id: 'only-workload' };
-  if (cluster.leftOut !== 'operators') return;
-  // This assumption decides only a pass. A new cluster gets a quota with room for custom resources.
+  // What an estimate leaves out decides only a pass. A new cluster gets a quota with room for it.
   const isDeciding = !parts.isOrder && rows.quota.state === 'fits' && !allRows(rows).some(isLacking);
+  // A list of objects can leave out most of a database.
+  const hasOnlyObjects = objects.length > 0 && cluster.hasKubernetes === false;
+  if ((cluster.leftOut === 'all-but-load' || hasOnlyObjects) && !isMeasured)
+    yield { id: 'only-workload', isDeciding: isDeciding || hasOnlyObjects };
+  if (cluster.leftOut !== 'operators') return;
   const hasOthers = hasPipelines(cluster) || cluster.kinds.some(({ name }) => isCustomResource(name));
   if (!isMeasured) yield { id: 'no-custom-resources', hasOthers, isManaged: managed !== undefined, isDeciding };
   // The pods decide the size of the database and of the control plane.

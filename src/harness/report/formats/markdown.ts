@@ -70,7 +70,7 @@ function answerText(block: Answer): string {
   const rows = figures.map(({ label, value, note }) => [label, { title: value, text: '' }, note]);
   return paragraphs([
     `## ${cellText({ mark: block.badge?.mark ?? verdict, text: verdict && namesVerdict ? `${MARKS[verdict].word}: ${text}` : text })}`,
-    block.conditions && escaped(block.conditions),
+    block.conditions.map((text) => `${block.conditions.length > 1 ? '- ' : ''}${escaped(text)}`).join('\n'),
     block.detail && escaped(block.detail),
     second && cellText(second),
     [escaped(about), startedAt && escaped(formatInstant(startedAt)), partial && '**stopped early**']

@@ -167,7 +167,7 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     settings,
   } = block;
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
-  const headline = [prose(text), conditions && html` <span class="conditions">${prose(conditions)}</span>`];
+  const headline = [prose(text), conditions.map((item) => html` <span class="condition">${prose(item)}</span>`)];
   const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
   const badge = block.badge ?? (verdict && { mark: verdict, word: MARKS[verdict].word });
   const chip = badge && html`<span aria-hidden="true">${MARKS[badge.mark].sign}</span> ${badge.word}`;

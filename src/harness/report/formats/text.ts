@@ -190,13 +190,20 @@ function answerLines(block: Answer, options: Layout): string[] {
   const word = verdict && namesVerdict ? `${MARKS[verdict].word.toUpperCase()}  ` : '';
   const head = verdict ? `${MARKS[block.badge?.mark ?? verdict].sign} ${word}` : '';
   const context = [about, partial && 'stopped early'].filter(Boolean).join(' · ');
-  const headline = hanging(headlineText({ text, conditions: block.conditions }), head.length, options);
+  const isListed = block.conditions.length > 1;
+  const headline = hanging(
+    isListed ? text : headlineText({ text, conditions: block.conditions }),
+    head.length,
+    options,
+  );
   const boldLength = hanging(text, head.length, options).length;
   const lines = [
     paint(block.badge?.mark ?? verdict ?? 'bold', head, options) +
       paint('bold', headline.slice(0, boldLength), options) +
       headline.slice(boldLength),
   ];
+  if (isListed)
+    lines.push(...renderLines({ type: 'list', items: block.conditions.map((text) => ({ text })) }, options));
   if (detail) lines.push(...renderLines({ type: 'paragraph', text: detail }, options));
   if (second) lines.push((sign(second.mark, options) || '  ') + hanging(second.text, 2, options));
   if (context) lines.push(...renderLines({ type: 'note', text: context }, options));

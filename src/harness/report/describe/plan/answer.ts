@@ -1,7 +1,6 @@
 /** Renders a plan's answer as the terminal's summary, and the parts that its report shares. */
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { currentVolume } from '../../../judge/plan/chosen.ts';
-import { formatBytes } from '../../../format/figures.ts';
 import { listText } from '../../../wording/wording.ts';
 import {
   answer,
@@ -19,7 +18,7 @@ import {
   table,
 } from '../../blocks.ts';
 import { toText } from '../../formats/text.ts';
-import { ifKnown, joined, midSentence } from '../phrases.ts';
+import { joined, midSentence } from '../phrases.ts';
 import { phraseFor } from './conditions.ts';
 import { largestFact } from './contents.ts';
 import {
@@ -38,7 +37,7 @@ import { coversDisk, isOrder } from './coverage.ts';
 import { planHeadline } from './headline.ts';
 import { briefLeadText, leadText, orderDetailsText } from './lead.ts';
 import { worstState } from '../../../judge/plan/answer.ts';
-import { databaseRoomBytes, keepsLongLog, littleRoomText, notCheckedFact } from './host.ts';
+import { notCheckedFact } from './host.ts';
 import { dueDay } from './needs.ts';
 import { isOrderInHeadline } from './order.ts';
 import { fileFact, isEmergency, stepsNote } from './outlook.ts';
@@ -139,9 +138,9 @@ export function assumptionsTable(assumptions: Assumptions): Blocks {
 }
 
 /** The disks come directly under the headline, and the rows after them. */
-export function whichDiskAnswer(plan: ComparingPlan<AnsweredPlan>, about: string, lead = leadText(plan)): Blocks {
+export function whichDiskAnswer(plan: ComparingPlan<AnsweredPlan>, head: AnswerBlock, lead = leadText(plan)): Blocks {
   return [
-    answer({ ...headline(plan), about, comparison: namedDisksTable(plan) }),
+    answer({ ...head, comparison: namedDisksTable(plan) }),
     namedDisksChart(plan),
     section('Notes', list(namedDiskNotes(plan))),
     section('Resources', lead !== '' && paragraph(lead), table(rowsTable(plan))),
@@ -155,39 +154,29 @@ export function hostFact(plan: AnsweredPlan): Fact {
   return ['Order', orderDetailsText(plan, isOrderInHeadline(plan)) || undefined];
 }
 
-/** Unless the headline has it. */
-function memoryFact(plan: AnsweredPlan): Fact {
-  const more = keepsLongLog(plan) ? ', and more with the snapshot count of etcd 3.6' : '';
-  const roomText = (bytes: number): string =>
-    `In the worst case, the host has room for a database of ${formatBytes(bytes)} today${more}.`;
-  return ['Memory', littleRoomText(plan) ? undefined : ifKnown(databaseRoomBytes(plan), roomText)];
-}
-
 /** One screen of a terminal, and room for a table of disks. */
 const MAX_SUMMARY_LINES = { plain: 30, withDisks: 40 };
 
-/** If the summary is too long, the least important advice is dropped first. The evidence for the answer is kept. */
-export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
-  const disks = shownDisks(plan);
-  const hasChoice = coversDisk(plan) && !isEmergency(plan) && currentVolume(plan) === undefined && disks.length > 1;
-  const essentials = (lead: string): Blocks => [
+/** The versions of a summary, longest first. The least important advice is dropped first, and the evidence for the answer is kept. */
+function listSummaries(
+  plan: AnsweredPlan,
+  head: AnswerBlock,
+  warnings: Blocks,
+): Record<'complete' | 'terse', Blocks[]> {
+  const hasChoice = offersChoice(plan);
+  const essentials = (lead: string, about = clusterLine(plan)): Blocks => [
     asksWhichDisk(plan)
-      ? whichDiskAnswer(plan, clusterLine(plan), lead)
-      : answer({
-          ...headline(plan),
-          ...(lead !== '' && { second: { text: lead } }),
-          about: clusterLine(plan),
-          comparison: rowsTable(plan),
-        }),
+      ? whichDiskAnswer(plan, { ...head, about }, lead)
+      : answer({ ...head, about, ...(lead !== '' && { second: { text: lead } }), comparison: rowsTable(plan) }),
     actionsSection(plan, toDoTitle(plan), true, true),
-    hasChoice && !asksWhichDisk(plan) && table(comparisonTable(plan, disks, true)),
+    hasChoice && !asksWhichDisk(plan) && table(comparisonTable(plan, shownDisks(plan), true)),
   ];
   const io2: Fact = ['Disk type', hasChoice ? io2Text(plan) : undefined];
   const caveats = [probeFact(plan)];
   const main = [io2, workloadsFact(plan), hostFact(plan), probeFact(plan), largestFact(plan)];
   // The headline has the same needs, without their flags.
   const briefMain = main.filter(([name]) => name !== 'Not checked');
-  const settings = plan.managed ? [] : [...summarySettings(plan), memoryFact(plan)];
+  const settings = plan.managed ? [] : summarySettings(plan);
   const whole = essentials(leadText(plan));
   const { assumptions } = plan.answer;
   const first = (count: number): Assumptions =>
@@ -202,20 +191,40 @@ export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   const more = line('Add --details for all settings and assumptions.');
   const timeouts = settings.filter(([name]) => name === 'Timeouts');
   const brief = essentials(briefLeadText(plan));
-  const candidates = [
-    build([...main, fileFact(plan), ...settings], assumptions, nextStep(plan)),
-    build([...main, ...settings], assumptions, nextStep(plan)),
-    build([...main, ...settings], assumptions, undefined),
-    build([...briefMain, ...settings], first(3), more),
-    build([...briefMain, ...timeouts], first(3), more),
-    build(briefMain, first(3), more),
-    build(caveats, first(2), more),
-    build(caveats, first(0), more),
-    build(caveats, first(0), more, brief),
-  ];
-  const height = (blocks: Blocks): number =>
-    toText(blocksForFormat('text', blocks), { summary: true }).trimEnd().split('\n').length;
-  const maxLines = MAX_SUMMARY_LINES[hasChoice ? 'withDisks' : 'plain'];
   const notInHeadline = first(0).filter((assumption) => phraseFor(plan, assumption) === undefined);
-  return candidates.find((blocks) => height(blocks) <= maxLines) ?? build(caveats, notInHeadline, more, brief);
+  return {
+    complete: [
+      build([...main, fileFact(plan), ...settings], assumptions, nextStep(plan)),
+      build([...main, ...settings], assumptions, nextStep(plan)),
+      build([...main, ...settings], assumptions, undefined),
+      build([...briefMain, ...settings], first(3), more),
+      build([...briefMain, ...settings], first(0), more),
+      build([...briefMain, ...timeouts], first(3), more),
+      build([...briefMain, ...timeouts], first(0), more),
+    ],
+    terse: [
+      build(briefMain, first(3), more),
+      build(caveats, first(2), more),
+      build(caveats, first(0), more),
+      build(caveats, first(0), more, brief),
+      build(caveats, notInHeadline, more, brief),
+      build(caveats, notInHeadline, more, essentials(briefLeadText(plan), nameText(plan))),
+    ],
+  };
+}
+
+function offersChoice(plan: AnsweredPlan): boolean {
+  return coversDisk(plan) && !isEmergency(plan) && currentVolume(plan) === undefined && shownDisks(plan).length > 1;
+}
+
+/** The longest summary that fits a screen. The headline's conditions become one paragraph before the timeouts or a finding are dropped. */
+export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
+  const maxLines = MAX_SUMMARY_LINES[offersChoice(plan) ? 'withDisks' : 'plain'];
+  const fits = (blocks: Blocks): boolean =>
+    toText(blocksForFormat('text', blocks), { summary: true }).trimEnd().split('\n').length <= maxLines;
+  const head = headline(plan);
+  const listed = listSummaries(plan, head, warnings).complete.find(fits);
+  if (listed) return listed;
+  const { complete, terse } = listSummaries(plan, { ...head, conditions: [head.conditions!.join(' ')] }, warnings);
+  return [...complete, ...terse].find(fits) ?? terse.at(-1);
 }

@@ -6,11 +6,11 @@ import { shownDisk } from '../../../judge/plan/chosen.ts';
 import type { Answer } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { joined, midSentence } from '../phrases.ts';
-import { findUnchecked, hasAssumption, hasPurchase, isOrder, isShrinking } from './coverage.ts';
+import { midSentence } from '../phrases.ts';
+import { findUnchecked, hasAssumption, hasPurchase, isOrder } from './coverage.ts';
 import { growthFactor, growthToText } from './growth.ts';
 import { isGuessInHeadline } from './guess.ts';
-import { reservedBytes, uncheckedNeeds } from './host.ts';
+import { uncheckedNeeds } from './host.ts';
 import { uncheckedVolumeBytes } from './volume.ts';
 
 /** Assumed: a reader who expects the whole database to scale is misled from this share on. */
@@ -27,11 +27,11 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
     const { guess } = plan.answer;
     return guess?.input === 'job-duration' ? `jobs of ${formatSeconds(guess.assumed)}` : `that ${text}`;
   },
-  'keep-finished': ({ jobs }) =>
-    jobs?.pipeline && `pruning of runs after ${formatSeconds(jobs.pipeline.keptS)} (off by default)`,
+  'keep-finished': pruningText,
   'pipeline-sizes': () => 'typical object sizes (yours can be several times larger)',
   'plain-jobs': plainJobsText,
   'no-custom-resources': (_, text) => text,
+  'only-workload': () => 'no other data in etcd',
   alarm: () => 'that etcd has raised its NOSPACE alarm and rejects writes',
   compaction: (_, text) => `that ${text} (otherwise the quota can fill within days)`,
   'volume-baseline': volumeText,
@@ -39,9 +39,7 @@ const PHRASES: Readonly<Partial<Record<string, Phrase>>> = {
   'drive-class': (_, text) => `a disk of the kind “${text}”`,
   'shared-host': () => 'kube-apiserver on each host',
   'etcd-version': () => 'etcd 3.5',
-  // An order names its hosts, so it needs no word on why they have that size.
-  'published-sizing': (plan) =>
-    isOrder(plan) ? undefined : `${plan.host!.controlPlane!.published[0]!.name}’s sizing for a control-plane host`,
+  'published-sizing': ({ host }) => `${host!.controlPlane!.published[0]!.name}’s host sizing`,
   'unscaled-kinds': ({ answer: { unscaledShare = 0 } }) =>
     unscaledShare >= MIN_UNSCALED_SHARE
       ? `that ${formatPercent(unscaledShare)} of the database does not grow with the change`
@@ -58,9 +56,16 @@ function volumeText(plan: AnsweredPlan): string | undefined {
   return bytes > 0 ? `a dedicated ${formatBytes(bytes)} volume` : 'a dedicated volume';
 }
 
+/** Also if the user gave the retention, because whoever sets up the cluster must turn it on. */
+function pruningText({ jobs }: AnsweredPlan): string | undefined {
+  if (jobs?.pipeline === undefined) return undefined;
+  const { keptS } = jobs.pipeline;
+  return `pruning of runs ${keptS > 0 ? `after ${formatSeconds(keptS)}` : 'at once'} (off by default)`;
+}
+
 function plainJobsText(plan: AnsweredPlan): string {
   const durationS = hasAssumption(plan, 'job-duration') ? plan.jobs?.jobS : undefined;
-  return `one-pod jobs${durationS ? ` of ${formatSeconds(durationS)}` : ''} (Tekton and Argo need more)`;
+  return `one-pod jobs${durationS ? ` of ${formatSeconds(durationS)}` : ''} (not Tekton or Argo)`;
 }
 
 /** Undefined if the headline leaves the assumption out. */
@@ -76,7 +81,9 @@ export function phraseFor(
 export function assumesText(plan: AnsweredPlan): string | undefined {
   const deciding = plan.answer.assumptions.map((assumption) => phraseFor(plan, assumption));
   const others = [dedicatedHostText(plan), ownGrowthText(plan), cpuCreditsText(plan), rateLimitText(plan)];
-  const phrases = [...new Set([...deciding, volumeText(plan)]), ...others].filter((phrase) => phrase !== undefined);
+  const phrases = [...new Set([...deciding, pruningText(plan), volumeText(plan)]), ...others].filter(
+    (phrase) => phrase !== undefined,
+  );
   // A noun after a clause would read as part of that clause.
   const isClause = (phrase: string): boolean => phrase.startsWith('that ');
   phrases.sort((a, b) => Number(isClause(a)) - Number(isClause(b)));
@@ -87,13 +94,15 @@ export function assumesText(plan: AnsweredPlan): string | undefined {
 function rateLimitText(plan: AnsweredPlan): string | undefined {
   const matters =
     plan.answer.guess?.input === 'job-duration' && isGuessInHeadline(plan) && hasAssumption(plan, 'controller-rate');
-  return matters ? 'no Job controller rate limit (the default one lowers the load)' : undefined;
+  return matters ? 'no Job controller rate limit' : undefined;
 }
 
 /** Whoever gets the headline alone has not seen a growth that was given or measured. */
 function ownGrowthText(plan: AnsweredPlan): string | undefined {
   if (hasAssumption(plan, 'growth')) return undefined;
-  if (growthFactor(plan) > 1) return `${formatPercent(plan.growthPerMonth)} growth per month`;
+  const [rate, period] =
+    plan.growthPerYear === undefined ? [plan.growthPerMonth, 'month'] : [plan.growthPerYear, 'year'];
+  if (growthFactor(plan) > 1) return `${formatPercent(rate)} growth per ${period}`;
   return isOrder(plan) || hasPurchase(plan) ? 'no growth' : undefined;
 }
 
@@ -117,20 +126,12 @@ export function uncheckedText(plan: AnsweredPlan): string | undefined {
   const start = disk
     ? `the disk and the host were not checked; they need ${disk},`
     : 'the host was not checked; it needs';
-  const range = plan.answer.unseenMemoryBytes ? '. A backup narrows that range' : '';
-  return `${start} ${host}${when}${scopeText(plan)}${savingText(plan)}${range}`;
+  const range = plan.answer.unseenMemoryBytes ? '. A plan from a backup narrows that' : '';
+  return `${start} ${host} of memory${when}${scopeText(plan)}${range}`;
 }
 
-/** Without the number of nodes, only etcd's share of a control-plane host is known. Unseen objects or a cluster that has yet to shrink need a larger reservation. */
-function scopeText(plan: AnsweredPlan): string {
-  const isShared = plan.answer.sharedHost !== undefined;
-  const scope = plan.order.sizing.isKubernetes && (isShared ? 'with the control plane' : 'for etcd alone');
-  const bytes = plan.answer.unseenMemoryBytes || isShrinking(plan) ? undefined : reservedBytes(plan);
-  const remarks = joined([scope, bytes !== undefined && `reserve ${formatBytes(bytes)} for etcd`], '; ');
-  return remarks && ` (${remarks})`;
-}
-
-function savingText(plan: AnsweredPlan): string {
-  const { need, tunedNeed } = findUnchecked(plan, 'memoryBytes')!;
-  return tunedNeed ? `, or ${formatBytes(need - tunedNeed)} less with a lower Raft snapshot count` : '';
+/** Without the number of nodes, only etcd's share of a control-plane host is known. */
+function scopeText({ answer, order }: AnsweredPlan): string {
+  if (!order.sizing.isKubernetes) return '';
+  return answer.sharedHost ? ' (with the control plane)' : ' (for etcd alone)';
 }

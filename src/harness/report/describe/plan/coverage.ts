@@ -1,4 +1,5 @@
 /** What a plan's answer covers. The body of its report follows the rows, and offers no hardware that they leave out. */
+import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import type { Answer, AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { Plan } from '../../../results/plan.ts';
@@ -53,6 +54,11 @@ export function isRaiseInDoubt(plan: Plan): boolean {
   return isOpen && row.has! < plannedSize(plan).order.sizing.quotaBytes;
 }
 
+/** Whether the plan raises the quota, or advises that for a database that is larger than estimated. */
+export function mayRaiseQuota(plan: Plan): boolean {
+  return hasAction(plan, 'raise-quota') || isRaiseInDoubt(plan) || plan.answer?.earliestFullDay !== undefined;
+}
+
 export function isDiskResource(resource: AnswerResource): boolean {
   return DISK_RESOURCES.includes(resource);
 }
@@ -64,6 +70,10 @@ export function isVolumeRow({ resource, basis }: AnswerRow): boolean {
 
 export function isHostRow({ resource, basis }: AnswerRow): boolean {
   return resource === 'memoryBytes' || resource === 'cpus' || basis === 'instance';
+}
+
+export function lacksMemory(plan: Plan): boolean {
+  return isAtLeast(findRow(plan, 'memoryBytes')?.state ?? 'fits', 'tight');
 }
 
 /** Whether the plan chooses both the hosts and the volumes. */

@@ -91,7 +91,7 @@ export function reportAnswer(plan: AnsweredPlan): Blocks {
   };
   if (asksWhichDisk(plan))
     return [
-      whichDiskAnswer(plan, head.about),
+      whichDiskAnswer(plan, { ...head, second: undefined }),
       only(['text', 'markdown'], actionsSection(plan, toDoTitle(plan), true)),
       htmlOnly(actionsSection(plan, toDoTitle(plan), false)),
       facts([hostFact(plan)]),

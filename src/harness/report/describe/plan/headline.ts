@@ -1,23 +1,24 @@
-/** A plan's headline, which is safe to quote without the rest: a sentence that answers its question, and a short one for each condition. */
+/** A plan's headline, which is safe to quote without the rest: a sentence that answers its question, and its conditions by topic. */
 import { capitalize, pluralize } from '../../../format/figures.ts';
 import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { shownDisk } from '../../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
-import type { AnsweredPlan } from '../../../results/plan.ts';
+import type { AnsweredPlan, DiskOption } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import type { Headline } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
 import { assumesText, uncheckedText } from './conditions.ts';
 import { coversDisk, findRow, hasAction, isOrder, isVolumeRow } from './coverage.ts';
-import { asCompared, asksWhichDisk, type ComparingPlan, diskChoiceText, probeBasisText } from './disks.ts';
+import { asCompared, asksWhichDisk, type ComparingPlan, diskChoiceText, probeBasisText, shownDisks } from './disks.ts';
 import { growthFactor, horizonText, presentSizeText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
-import { beforeBuyingText, littleRoomText, reservationText } from './host.ts';
+import { beforeBuyingText } from './host.ts';
 import { isJobLimitClose, jobLimitText } from './lead.ts';
-import { moveText } from './move.ts';
+import { memoryAlertText, optionalSettingText, reservationText } from './memory.ts';
+import { moveText, surplusText } from './move.ts';
 import { needsText, shortBeforeChangeText } from './needs.ts';
-import { hostsForDiskText, isOrderInHeadline, listOrderNotes, orderText, startText } from './order.ts';
+import { hostsForDiskText, isOrderInHeadline, listOtherHosts, orderText, setupText, startText } from './order.ts';
 import { emergencyText } from './outlook.ts';
 import {
   joinClauses,
@@ -32,44 +33,50 @@ import { listQuotaNotes } from './quota-notes.ts';
 import { longerTimeoutsText } from './settings.ts';
 import { listVolumeNotes } from './volume-notes.ts';
 
-/** Sentences that may lack their capital and their period. */
-type Sentences = (string | undefined)[];
+/** The sentences about one topic. They may lack their capital and their period. */
+type Topic = readonly (string | undefined)[];
 
 export function planHeadline(plan: AnsweredPlan): Headline {
-  const sentences = [
-    ...answerQuestion(plan),
-    isJobLimitClose(plan) ? jobLimitText(plan) : undefined,
-    shortBeforeChangeText(plan),
-    ...listQuotaNotes(plan),
-    ...listHardwareNotes(plan),
-    longerTimeoutsText(plan),
-    assumesText(plan),
-    isGuessInHeadline(plan) ? guessText(plan) : undefined,
-    uncheckedText(plan),
+  const { answer, topics } = answerQuestion(plan);
+  const all: Topic[] = [
+    ...topics,
+    [isJobLimitClose(plan) ? jobLimitText(plan) : undefined, shortBeforeChangeText(plan)],
+    listQuotaNotes(plan),
+    ...listHardwareTopics(plan),
+    [uncheckedText(plan)],
+    [reservationText(plan), memoryAlertText(plan), optionalSettingText(plan)],
+    [longerTimeoutsText(plan)],
+    [assumesText(plan), isGuessInHeadline(plan) ? guessText(plan) : undefined],
   ];
-  const [text, ...conditions] = sentences.flatMap((sentence) => (sentence ? asSentence(sentence) : []));
-  return { text: text!, conditions: conditions.join(' ') };
+  const conditions = all.map((topic) => topic.flatMap((sentence) => (sentence ? asSentence(sentence) : [])).join(' '));
+  return { text: asSentence(answer), conditions: conditions.filter((text) => text !== '') };
 }
 
-/** Readers take the order of the notes for that of the steps. */
-function listHardwareNotes(plan: AnsweredPlan): Sentences {
+/** Readers take the order of the topics for that of the steps. */
+function listHardwareTopics(plan: AnsweredPlan): Topic[] {
   const volume = listVolumeNotes(plan);
-  const host = [moveText(plan), beforeBuyingText(plan), reservationText(plan), littleRoomText(plan)];
+  const host = [moveText(plan), beforeBuyingText(plan), surplusText(plan)];
   const [first, second] = plan.answer.actions.filter(({ id }) =>
     ['larger-host', 'upgrade-volume', 'probe'].includes(id),
   );
-  return second && first!.id === 'larger-host' ? [...host, ...volume] : [...volume, ...host];
+  return second && first!.id === 'larger-host' ? [host, volume] : [volume, host];
 }
 
-function answerQuestion(plan: AnsweredPlan): Sentences {
+/** The first sentence, and the topics that only its question has. */
+interface Opening {
+  readonly answer: string;
+  readonly topics: readonly Topic[];
+}
+
+function answerQuestion(plan: AnsweredPlan): Opening {
   const { rows } = plan.answer;
   const emergency = findRow(plan, 'quotaBytes')!.state !== 'fits' && emergencyText(plan);
   if (emergency) return emergencyAnswer(plan, withoutStop(emergency));
   if (asksWhichDisk(plan)) return diskAnswer(plan);
   const subject = subjectOf(plan);
   if (rows.some(({ state }) => isAtLeast(state, 'tight')))
-    return [problemsText(plan, rows, subject), isOrder(plan) ? startText(plan) : undefined];
-  return isOrder(plan) ? orderAnswer(plan, subject) : [fitAnswer(plan, subject)];
+    return { answer: problemsText(plan, rows, subject), topics: isOrder(plan) ? [[startText(plan)]] : [] };
+  return isOrder(plan) ? orderAnswer(plan, subject) : { answer: fitAnswer(plan, subject), topics: [] };
 }
 
 /** The name etcd is never capitalized. */
@@ -85,34 +92,39 @@ function problemsText(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: S
   return listProblems(plan, rows, subject).join('; ');
 }
 
-function emergencyAnswer(plan: AnsweredPlan, finding: string): Sentences {
+function emergencyAnswer(plan: AnsweredPlan, finding: string): Opening {
   const quota = findRow(plan, 'quotaBytes')!;
   const others = plan.answer.rows.filter((row) => row !== quota);
   const isCorrupt = plan.current?.alarms.value.includes('CORRUPT');
   const remedy = isCorrupt ? '' : `, so etcd needs ${needsText(plan, quota)} now`;
-  return [`${finding}${remedy}`, problemsText(plan, others, THE_CLUSTER)];
+  return { answer: `${finding}${remedy}`, topics: [[problemsText(plan, others, THE_CLUSTER)]] };
 }
 
-function diskAnswer(plan: ComparingPlan<AnsweredPlan>): Sentences {
+function diskAnswer(plan: ComparingPlan<AnsweredPlan>): Opening {
   const { rows } = plan.answer;
   const others = rows.filter((row) => !isVolumeRow(row));
   const answer = joined([withoutStop(diskChoiceText(plan)), problemsText(plan, others, THE_CLUSTER)], ', but ');
-  if (!isOrderInHeadline(plan)) return [answer, firstProbeText(plan), isOrder(plan) ? startText(plan) : undefined];
-  return [answer, hostsForDiskText(plan), ...listOrderNotes(plan)];
+  const probe = firstProbeText(plan);
+  if (!isOrderInHeadline(plan)) return { answer, topics: [[probe, isOrder(plan) ? startText(plan) : undefined]] };
+  const order = joined([probe && 'if it passes', hostsForDiskText(plan)], ', ');
+  return { answer, topics: [[probe, order, ...listOtherHosts(plan)], [setupText(plan)]] };
 }
 
 /** The rows and the steps are for one of the compared disks. */
-function firstProbeText(plan: AnsweredPlan): string | undefined {
+function firstProbeText(plan: ComparingPlan<AnsweredPlan>): string | undefined {
   const disk = shownDisk(plan);
-  return disk && hasAction(plan, 'probe') ? `probe ${asCompared(plan, disk).name} first` : undefined;
+  if (disk === undefined || !hasAction(plan, 'probe')) return undefined;
+  const costsMore = ({ pricePerMonth }: DiskOption): boolean => (pricePerMonth ?? 0) > (disk.pricePerMonth ?? Infinity);
+  const isCheapest = shownDisks(plan).every((other) => other === disk || costsMore(other));
+  return `probe ${asCompared(plan, disk).name} first${isCheapest ? ', because it costs the least' : ''}`;
 }
 
 /** A measurement can change the order, so it comes first. */
-function orderAnswer(plan: AnsweredPlan, subject: Subject): Sentences {
+function orderAnswer(plan: AnsweredPlan, subject: Subject): Opening {
   const unknowns = listUnknownClauses(plan, plan.answer.rows);
   const load = `for ${subject.text}${growthFactor(plan) > 1 ? ` ${horizonText(plan)}` : ''}`;
   const first = unknowns.length > 0 ? `${joinClauses(unknowns)} first; then ` : '';
-  return [`${load}, ${first}${orderText(plan)}`, ...listOrderNotes(plan)];
+  return { answer: `${load}, ${first}${orderText(plan)}`, topics: [listOtherHosts(plan), [setupText(plan)]] };
 }
 
 /** For a plan in which nothing is known to lack. */

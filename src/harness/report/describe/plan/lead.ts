@@ -95,7 +95,7 @@ export function jobLimitText(plan: AnsweredPlan): string | undefined {
   // A probed disk's row has its number of jobs, and so has the table of disks.
   if (jobLimit === undefined || jobLimit.resource === 'diskLoad' || plan.diskComparison) return undefined;
   const { jobs, resource, isLowerBound, afterSteps } = jobLimit;
-  const room = growthFactor(plan) > 1 ? ` ${horizonText(plan)} (counted before growth)` : '';
+  const room = growthFactor(plan) > 1 ? ` with room to grow ${horizonText(plan)}` : '';
   if (isLowerBound && jobs < question.jobs!)
     return resource === 'quotaBytes'
       ? `At the high estimate, only ${pluralize(jobs, 'job')} would fit${room}.`

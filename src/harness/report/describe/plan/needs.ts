@@ -2,7 +2,7 @@
 import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
-import { findAction, hasAction, isHostRow, shrinksNow } from './coverage.ts';
+import { findAction, findRow, hasAction, isHostRow, lacksMemory, shrinksNow } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 
 /** What a row that has an amount is short of, and what it then needs. */
@@ -66,10 +66,12 @@ const CHANGES: Readonly<Partial<Record<string, string>>> = {
   'fewer-writes': 'less load',
 };
 
-/** The setting does not say by itself which resource it saves. */
+/** The setting does not say by itself which resource it saves. A row that needs more than the setting is named anyway. */
 function snapshotCountNeed(plan: AnsweredPlan): string {
-  const savesMemory = (findAction(plan, 'snapshot-count')?.resource ?? 'memoryBytes') === 'memoryBytes';
-  return `a lower Raft snapshot count (to save ${savesMemory ? 'memory' : 'disk space'})`;
+  const { resource = 'memoryBytes' } = findAction(plan, 'snapshot-count') ?? {};
+  if (resource !== 'memoryBytes') return 'a lower Raft snapshot count (to save disk space)';
+  const isNamed = lacksMemory(plan) && !findRow(plan, resource)!.needsOnlySetting;
+  return isNamed ? 'a lower Raft snapshot count' : 'a lower Raft snapshot count (to save memory)';
 }
 
 const SMALLER_DATABASE = 'a smaller database';
@@ -149,6 +151,12 @@ function distinctText(texts: readonly string[]): string {
 /** The day on which the row loses its margin. */
 export function dueDay({ dueDay, day }: AnswerRow): string {
   return dueDay ?? day!;
+}
+
+/** Whether several changes are due at once, and the action with this code is the first of them. */
+export function precedesOtherChanges(plan: AnsweredPlan, id: string): boolean {
+  const [first, second] = plan.answer.actions.filter(({ kind, day }) => kind !== 'measurement' && isDueNow(plan, day));
+  return second !== undefined && first!.id === id;
 }
 
 export function isShortToday({ horizon }: AnsweredPlan, { state, day }: AnswerRow): boolean {

@@ -15,10 +15,8 @@ import { sizeText } from './host.ts';
 /** Whether the headline names the hosts of an order and their price. */
 export function isOrderInHeadline(plan: AnsweredPlan): boolean {
   const { rows } = plan.answer;
-  if (!isOrder(plan) || omitsLists(plan)) return false;
-  return asksWhichDisk(plan)
-    ? rows.filter(isVolumeRow).every(({ state }) => state === 'fits')
-    : !rows.some(({ state }) => isAtLeast(state, 'tight'));
+  const deciding = asksWhichDisk(plan) ? rows.filter(isVolumeRow) : rows;
+  return isOrder(plan) && !omitsLists(plan) && !deciding.some(({ state }) => isAtLeast(state, 'tight'));
 }
 
 /** `order 3 × m7i.xlarge control-plane hosts, each with a dedicated 20 GiB gp3 volume, for about $446 per month` */
@@ -66,12 +64,16 @@ export function interimText(plan: AnsweredPlan): string | undefined {
   return `Alternatively, ${hostsText(plan, interimHost)}${price} last until ${formatMonth(interimHost.lastsUntil)}`;
 }
 
-/** The sentences that follow the hosts of an order. */
-export function listOrderNotes(plan: AnsweredPlan): (string | undefined)[] {
+/** The smaller and the larger hosts that an order may need instead. */
+export function listOtherHosts(plan: AnsweredPlan): (string | undefined)[] {
+  return [cheaperHostText(plan), interimText(plan), sharedHostText(plan)];
+}
+
+/** What to do between the order and the start of etcd. */
+export function setupText(plan: AnsweredPlan): string {
   // A volume that passes on its model is no step, but the plan's next one.
   const isModeled = shownDisk(plan)!.confidence !== 'measured' && !hasAction(plan, 'probe');
-  const setup = joined([isModeled && 'probe a volume before you use it', startText(plan)], ', and ');
-  return [cheaperHostText(plan), interimText(plan), sharedHostText(plan), setup];
+  return joined([isModeled && 'probe a volume before you use it', startText(plan)], ', and ');
 }
 
 function hostNoun({ answer }: AnsweredPlan): string {

@@ -176,7 +176,17 @@ export function listUnknownClauses(plan: AnsweredPlan, rows: readonly AnswerRow[
     if (isVolumeRow(row)) return measured.some(isDiskResource);
     return row.resource === 'quotaBytes' || row.resource === 'cpus' || measured.includes(row.resource);
   };
-  return [...new Set(rows.filter((row) => isMeasured(row) && hasStep(row)).map((row) => unknownClause(plan, row)))];
+  const open = rows.filter((row) => isMeasured(row) && hasStep(row));
+  return [...new Set(open.map((row) => `${unknownClause(plan, row)}${measurementDateText(plan, row)}`))];
+}
+
+/** Empty if the measurement is due at once. */
+function measurementDateText(plan: AnsweredPlan, row: AnswerRow): string {
+  const step = plan.answer.actions.find(
+    ({ kind, resource }) =>
+      kind === 'measurement' && (isVolumeRow(row) ? isDiskResource(resource) : resource === row.resource),
+  );
+  return step === undefined || isDueNow(plan, step.day) ? '' : ` by ${formatMonth(step.day)}`;
 }
 
 /** One clause per kind of problem, beginning with any that no amount of a resource resolves. Empty if all of `rows` fit. */

@@ -9,6 +9,7 @@ import { fillTimeText } from '../../../wording/sizing.ts';
 import { joined } from '../phrases.ts';
 import { estimatesExistingCluster, findRow, hasAction, hasPurchase, isOrder, isRaiseInDoubt } from './coverage.ts';
 import { isDueNow } from './growth.ts';
+import { precedesOtherChanges } from './needs.ts';
 import { emergencyText } from './outlook.ts';
 
 export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
@@ -18,7 +19,7 @@ export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
     highEstimateText(plan),
     uncompactedText(plan),
     unexplainedText(plan),
-    quotaRoomText(plan),
+    raiseText(plan),
   ];
 }
 
@@ -28,7 +29,7 @@ export function firstCheckText(plan: AnsweredPlan): string | undefined {
   const { state } = findRow(plan, 'quotaBytes')!;
   const { isMeasured, isKubernetes } = plan.order.sizing;
   if (isAtLeast(state, 'tight') && isKubernetes && !isMeasured && !isOrder(plan) && !plan.target)
-    return `first check the database’s size, which is estimated at ${formatBytes(plan.databaseBytes.value)} today`;
+    return `first check the database’s size (estimated at ${formatBytes(plan.databaseBytes.value)} today)`;
   return hasPurchase(plan) && estimatesExistingCluster(plan)
     ? 'before you buy, plan from the cluster’s own data'
     : undefined;
@@ -86,9 +87,12 @@ function unseenObjectsText({ answer: { unseenMemoryBytes } }: AnsweredPlan): str
   return `plan again from a backup: objects or writes that this plan has not seen could take ${amount} memory`;
 }
 
-/** A larger quota is harmful on a volume that cannot hold it, so the volume comes first. */
-function quotaRoomText(plan: AnsweredPlan): string | undefined {
-  const hasRoom = findRow(plan, 'sizeBytes')?.state === 'fits';
-  if (!hasAction(plan, 'raise-quota') || isOrder(plan) || hasRoom) return undefined;
-  return `raise the quota only on volumes of ${formatBytes(plannedSize(plan).order.sizing.volumeBytes)} or more`;
+/** A larger quota is harmful on a volume that cannot hold it, and should not wait for the other changes. */
+function raiseText(plan: AnsweredPlan): string | undefined {
+  if (!hasAction(plan, 'raise-quota') || isOrder(plan)) return undefined;
+  const isFirst = precedesOtherChanges(plan, 'raise-quota');
+  if (findRow(plan, 'sizeBytes')?.state === 'fits')
+    return isFirst ? 'raise the quota before the other changes' : undefined;
+  const volumes = `only on volumes of ${formatBytes(plannedSize(plan).order.sizing.volumeBytes)} or more`;
+  return isFirst ? `raise the quota before the other changes, but ${volumes}` : `raise the quota ${volumes}`;
 }

@@ -20,17 +20,8 @@ import {
 import { ifKnown, midSentence, roughly, joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
 import { coversDisk, coversInstance, hasAction, estimatesExistingCluster, isOrder } from './coverage.ts';
-import {
-  observedMemoryText,
-  controlPlaneFact,
-  givenHostFact,
-  reservationText,
-  reservedBytes,
-  sizeText,
-  withSettingText,
-  databaseRoomBytes,
-  leastMemoryText,
-} from './host.ts';
+import { observedMemoryText, controlPlaneFact, givenHostFact, sizeText, withSettingText } from './host.ts';
+import { databaseRoomBytes, leastMemoryText, reservationText } from './memory.ts';
 import { isMostlyUnexplained } from './outlook.ts';
 import { speedText } from './volume.ts';
 import { evictionText } from '../settings/setting-rows.ts';
@@ -96,18 +87,12 @@ function terabytes(bytes: number): string {
   return `${formatNumber(roughly(bytes / 1e12))} TB`;
 }
 
-/** For a host that was not checked. */
-function shareText(plan: Plan, bytes: number): string {
-  const setting = bytes === plan.host!.untunedReserveBytes ? ' with its current snapshot count' : '';
-  return `etcd needs ${leastMemoryText(plan, bytes)} of the host’s memory${setting}.`;
-}
-
 /** Names the etcd version where it matters: 3.5 keeps far more of its Raft log in memory. */
 function memoryFact(plan: Plan): Fact {
   const { order, machineMemoryBytes, maintenance } = plannedSize(plan);
   const { newerMemoryBytes = Infinity } = order;
   const sentences = [
-    reservationText(plan) ?? ifKnown(reservedBytes(plan), (bytes) => shareText(plan, bytes)),
+    reservationText(plan),
     newerMemoryBytes < machineMemoryBytes &&
       `That is for etcd before 3.6. With a later version, a host for etcd alone needs ${formatBytes(newerMemoryBytes)} instead of ${formatBytes(machineMemoryBytes)}.`,
     isOrder(plan) && 'The memory covers the estimated database, not a full quota.',
@@ -115,7 +100,7 @@ function memoryFact(plan: Plan): Fact {
     ifKnown(
       databaseRoomBytes(plan),
       (bytes) =>
-        `At today’s cluster size, the host has room for a database of ${formatBytes(bytes)}, even if clients list all of it.`,
+        `At today’s cluster size, the host has room for a database of ${formatBytes(bytes)} in the worst case, in which all added data is large objects that clients list or rewrite.`,
     ),
     coversDisk(plan) && evictionText(maintenance),
   ];

@@ -20,7 +20,7 @@ import type { SettingFormat } from '../../setting-formats.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { slowNetworkText } from './caveats.ts';
 import { findRow, hasAction, isQuotaOptional, isRaiseInDoubt } from './coverage.ts';
-import { databaseRoomBytes } from './host.ts';
+import { databaseRoomBytes, optionalSettingText } from './memory.ts';
 import { earliestFillText } from './quota-notes.ts';
 import {
   compactionRow,
@@ -38,7 +38,7 @@ const { electionDefault, quotaMax, heartbeatPerRttMin, rttAcrossZones } = DEFAUL
 
 const APISERVER_COMPACTION_TEXT = 'These settings assume that you first turn on compaction in kube-apiserver.';
 
-/** The settings that no action covers, without their caveats. */
+/** The settings that neither an action nor the headline covers, without their caveats. */
 export function summarySettings(plan: AnsweredPlan): Fact[] {
   const { optionalQuota } = plan.answer;
   const { isKubernetes, isMeasured } = plannedSize(plan).order.sizing;
@@ -46,7 +46,8 @@ export function summarySettings(plan: AnsweredPlan): Fact[] {
   const optional =
     optionalQuota &&
     `Optional: ${formatBytes(optionalQuota.quotaBytes)}, on a ${formatBytes(optionalQuota.volumeBytes)} volume, leaves room for ${room}${memoryLimitText(plan)}.`;
-  const omitted = ['Verify', 'Compaction', ...(hasAction(plan, 'snapshot-count') ? ['Snapshots'] : [])];
+  const isCountNamed = hasAction(plan, 'snapshot-count') || optionalSettingText(plan) !== undefined;
+  const omitted = ['Verify', 'Compaction', ...(isCountNamed ? ['Snapshots'] : [])];
   return settingsFacts(plan, true).flatMap(([name, text]): Fact[] => {
     if (name !== 'Quota') return omitted.includes(name) ? [] : [[name, text]];
     return [[name, optional]];

@@ -1,13 +1,15 @@
 /** What a plan's headline says about the volume of an existing cluster, beyond its rows. */
-import { parseVolumeName } from '../../../../common/disk-models/index.ts';
-import { formatMonth } from '../../../format/figures.ts';
+import { GIB } from '../../../../common/base/byte-units.ts';
+import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
+import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
 import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { currentVolume, plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
+import { joined } from '../phrases.ts';
 import { roundedMoney } from './cost.ts';
 import { estimatesExistingCluster, findAction, hasAction, isOrder } from './coverage.ts';
 import { isDueNow } from './growth.ts';
-import { dueDay } from './needs.ts';
+import { dueDay, precedesOtherChanges } from './needs.ts';
 import { volumeOrderText } from './order.ts';
 
 export function listVolumeNotes(plan: AnsweredPlan): (string | undefined)[] {
@@ -40,12 +42,8 @@ function idleVolumeText(plan: AnsweredPlan): string | undefined {
 
 /** The other steps restart or defragment etcd, so it matters if the volume precedes them. */
 function upgradeText(plan: AnsweredPlan): string | undefined {
-  const [first, ...others] = plan.answer.actions.filter(
-    ({ kind, day }) => kind !== 'measurement' && isDueNow(plan, day),
-  );
-  const comesFirst = first?.id === 'upgrade-volume' && others.length > 0;
   const change = switchText(plan);
-  if (!comesFirst) return change && `for the disk, ${change}`;
+  if (!precedesOtherChanges(plan, 'upgrade-volume')) return change && `for the disk, ${change}`;
   return `before the other changes, ${change ?? 'upgrade the volumes'}`;
 }
 
@@ -78,5 +76,21 @@ function cheaperVolumeText(plan: AnsweredPlan): string | undefined {
   const saving = roundedMoney(cheaperVolume.savedPricePerMonth, plan);
   const durability = cheaperVolume.isLessDurable ? ', but are less durable' : '';
   const start = hasAction(plan, 'probe') ? 'alternatively, ' : '';
-  return `${start}volumes of ${cheaperVolume.name} would be sufficient${start ? '' : ' too'}, and save ${saving} per month${durability}`;
+  return `${start}${otherVolumesText(plan, cheaperVolume.name)} would be sufficient${start ? '' : ' too'}, and save ${saving} per month${durability}`;
+}
+
+/** The speed of a volume can be changed in place, so it matters whether the type and the size stay. */
+function otherVolumesText(plan: AnsweredPlan, name: string): string {
+  const { product, given } = parseVolumeName(name);
+  const own = shownDisk(plan)!;
+  const { sizeGiB = own.sizeGiB } = given;
+  const isSame = product === parseVolumeName(own.name).product && sizeGiB === own.sizeGiB;
+  const speed = joined(
+    [
+      given.iops !== undefined && `${formatCount(given.iops)} IOPS`,
+      given.mibPerS !== undefined && throughputText(product, given.mibPerS),
+    ],
+    ' and ',
+  );
+  return joined([isSame ? 'the same volumes' : `${formatBytes(GIB * sizeGiB)} ${product} volumes`, speed], ' with ');
 }
