@@ -22,7 +22,7 @@ describe('the conditions of a headline', () => {
     expect(heading.match(/class="condition"/g)).toHaveLength(items.length);
   });
 
-  it('become a paragraph only in a summary that would otherwise lose its timeouts', async () => {
+  it('become a paragraph only in a summary that is short of lines', async () => {
     const result = await plan('--nodes 800 --jobs 400 --disk gp2:100GiB --instance m5.xlarge');
     expect(await render(result, 'text', { summary: true })).not.toContain('•');
     expect(await render(result, 'text')).toContain('\n  • Before the other changes, switch to gp3');

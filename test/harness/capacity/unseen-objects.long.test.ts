@@ -29,7 +29,7 @@ it('fits on a host with the upper end of the range', async () => {
   expect(memory(await withMemory(worstCase.atHorizon - GIB / 2)).state).toBe('unknown');
   const result = await withMemory(worstCase.atHorizon);
   expect([result.verdict, steps(result)]).toEqual(['pass', []]);
-  expect(headline(result)).toContain(`Reserve at least ${result.host.reserveBytes / GIB} GiB of memory`);
+  expect(headline(result)).toContain(`Reserve at least ${result.host.reserveBytes / GIB} GiB for etcd`);
 });
 
 it('is unknown if only a lower snapshot count leaves room for that list', async () => {

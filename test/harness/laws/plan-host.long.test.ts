@@ -59,7 +59,7 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
     'names a reservation that fits %s, or the host after it',
     async (type) => {
       const { text, host } = await plan(`${size} ${rest} --disk=gp3 --instance=${type}`);
-      const [, amount, unit] = /reserve (?:at least )?([\d.]+)\s(\w+) of memory/i.exec(text);
+      const [, amount, unit] = /reserve (?:at least )?([\d.]+)\s(\w+) for etcd/i.exec(text);
       expect(amount * (unit === 'GiB' ? GIB : 2 ** 20)).toBeLessThan((host.next ?? host).memoryBytes);
     },
   );

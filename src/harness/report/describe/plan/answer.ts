@@ -155,14 +155,13 @@ export function hostFact(plan: AnsweredPlan): Fact {
 }
 
 /** One screen of a terminal, and room for a table of disks. */
-const MAX_SUMMARY_LINES = { plain: 30, withDisks: 40 };
+const MAX_SUMMARY_LINES = { plain: 30, withDisks: 42 };
 
-/** The versions of a summary, longest first. The least important advice is dropped first, and the evidence for the answer is kept. */
-function listSummaries(
-  plan: AnsweredPlan,
-  head: AnswerBlock,
-  warnings: Blocks,
-): Record<'complete' | 'terse', Blocks[]> {
+/**
+ * The versions of a summary, longest first. The least important advice is dropped first, and the evidence for the answer is kept.
+ * Those in one group differ only in minor advice.
+ */
+function listSummaries(plan: AnsweredPlan, head: AnswerBlock, warnings: Blocks): Blocks[][] {
   const hasChoice = offersChoice(plan);
   const essentials = (lead: string, about = clusterLine(plan)): Blocks => [
     asksWhichDisk(plan)
@@ -192,8 +191,8 @@ function listSummaries(
   const timeouts = settings.filter(([name]) => name === 'Timeouts');
   const brief = essentials(briefLeadText(plan));
   const notInHeadline = first(0).filter((assumption) => phraseFor(plan, assumption) === undefined);
-  return {
-    complete: [
+  return [
+    [
       build([...main, fileFact(plan), ...settings], assumptions, nextStep(plan)),
       build([...main, ...settings], assumptions, nextStep(plan)),
       build([...main, ...settings], assumptions, undefined),
@@ -202,29 +201,28 @@ function listSummaries(
       build([...briefMain, ...timeouts], first(3), more),
       build([...briefMain, ...timeouts], first(0), more),
     ],
-    terse: [
-      build(briefMain, first(3), more),
-      build(caveats, first(2), more),
-      build(caveats, first(0), more),
-      build(caveats, first(0), more, brief),
-      build(caveats, notInHeadline, more, brief),
-      build(caveats, notInHeadline, more, essentials(briefLeadText(plan), nameText(plan))),
-    ],
-  };
+    [build(briefMain, first(3), more), build(briefMain, first(0), more)],
+    [build(caveats, first(2), more), build(caveats, first(0), more)],
+    [build(caveats, first(0), more, brief)],
+    [build(caveats, notInHeadline, more, brief)],
+    [build(caveats, notInHeadline, more, essentials(briefLeadText(plan), nameText(plan)))],
+  ];
 }
 
 function offersChoice(plan: AnsweredPlan): boolean {
   return coversDisk(plan) && !isEmergency(plan) && currentVolume(plan) === undefined && shownDisks(plan).length > 1;
 }
 
-/** The longest summary that fits a screen. The headline's conditions become one paragraph before the timeouts or a finding are dropped. */
+/** The longest summary that fits a screen. The headline's conditions become one paragraph before more than minor advice is dropped. */
 export function summaryAnswer(plan: AnsweredPlan, warnings: Blocks): Blocks {
   const maxLines = MAX_SUMMARY_LINES[offersChoice(plan) ? 'withDisks' : 'plain'];
   const fits = (blocks: Blocks): boolean =>
     toText(blocksForFormat('text', blocks), { summary: true }).trimEnd().split('\n').length <= maxLines;
   const head = headline(plan);
-  const listed = listSummaries(plan, head, warnings).complete.find(fits);
-  if (listed) return listed;
-  const { complete, terse } = listSummaries(plan, { ...head, conditions: [head.conditions!.join(' ')] }, warnings);
-  return [...complete, ...terse].find(fits) ?? terse.at(-1);
+  const listed = listSummaries(plan, head, warnings);
+  const longest = listed[0]!.find(fits);
+  if (longest) return longest;
+  const unlisted = listSummaries(plan, { ...head, conditions: [head.conditions!.join(' ')] }, warnings);
+  const others = unlisted.flatMap((group, i) => [...group, ...(listed[i + 1] ?? [])]);
+  return others.find(fits) ?? others.at(-1);
 }
