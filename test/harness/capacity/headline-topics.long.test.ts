@@ -102,3 +102,21 @@ it.each([
 ])('names what the reader of %s has not seen', async (options, expected) => {
   expect((await textOf(options)).split('Assumes ')[1]).toContain(expected);
 });
+
+it.each([
+  ['--nodes 250 --pods 9000 --disk gp2:100GiB', /^250 nodes may fit today, .* depends on its burst credits/],
+  ['--provider eks --database-size 6.2GiB --growth 5%', /needs a smaller database now.* A larger tier only postpones this, until /],
+  ['--jobs 300 --set system=tekton --quota 8GiB', /At the high estimate, only \d+ jobs would fit\./],
+  ['--object routes=5000:2kB:1/s --quota 2GiB', /Assumes .*that etcd’s own auto-compaction is off/],
+  ['--object routes=5000:2kB:1/s --quota 2GiB --auto-compaction-retention 0', /^(?!.*is off)/],
+])('claims no more than is known about %s', async (options, expected) => {
+  expect(await textOf(options)).toMatch(expected);
+});
+
+it('gives no date for a database to fill if it assumes that etcd rejects writes', async () => {
+  const report = async (size) =>
+    render(await plan(`--nodes 120 --database-size ${size} --database-in-use 1.1GiB --quota 2GiB`), 'text');
+  const forecast = /fills\s+the\s+2\sGiB\s+quota\s+in/;
+  expect(await report('1.5GiB')).toMatch(forecast);
+  expect(await report('1.9GiB')).not.toMatch(forecast);
+});

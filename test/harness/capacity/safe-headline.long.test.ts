@@ -177,7 +177,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 300 --disk gp2:100GiB --growth 10%', /^(?!.*Until).*need more IOPS now/],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\. Reserve [^,]+, with no container limit\. Alert on memory use: at worst, a database above .+ Assumes pruning of runs after 60 min \(off by default\)\.$/,
+      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. At the high estimate, only 37 jobs would fit\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\. Reserve [^,]+, with no container limit\. Alert on memory use: at worst, a database above .+ Assumes pruning of runs after 60 min \(off by default\)\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     [
@@ -790,7 +790,10 @@ describe('a headline that is quoted alone', () => {
   });
 
   it('offers no larger tier that would be outgrown too', async () => {
-    expect((await plan('--nodes 400 --jobs 700 --provider eks --growth 200%/year')).text).not.toContain('tier');
+    const { text } = await plan('--nodes 400 --jobs 700 --provider eks --growth 200%/year');
+    expect(text.split('. ').filter((sentence) => sentence.includes('tier'))).toEqual([
+      expect.stringMatching(/^A larger tier only postpones this/),
+    ]);
   });
 
   it('names no hosts if no disk is sufficient, and only on condition if one needs a probe', async () => {

@@ -18,7 +18,7 @@ it('is unknown on a host that fits only without that list, and buys nothing', as
   expect(steps(result)).toEqual(['measure-contents']);
   expect(worstCase.today - today).toBeCloseTo(result.answer.unseenMemoryBytes, -9);
   expect(headline(result)).toMatch(
-    /but etcd’s memory needs a check\. .* plan again from a backup: .* Reserve at least/,
+    /but etcd’s memory use needs a check\. .* plan again from a backup: .* Reserve at least/,
   );
   expect(result.text).not.toContain('the estimate includes it');
 });
@@ -54,7 +54,7 @@ it.each([
 ])('is settled by a move to large enough hosts only if that %s', async (_, load, expected) => {
   const result = await plan(`${load} --database-size 1GiB --quota 8GiB --instance m6i.xlarge --etcd-version 3.6`);
   expect([memory(result).state, steps(result)]).toEqual(['unknown', expected]);
-  expect(result.text.includes('etcd’s memory needs a check')).toBe(expected.length === 2);
+  expect(result.text.includes('etcd’s memory use needs a check')).toBe(expected.length === 2);
   expect(result.text).not.toContain('; .');
 });
 

@@ -94,11 +94,10 @@ function knowsFlags({ settings }: Cluster): boolean {
   return settings?.autoCompactionMode !== undefined;
 }
 
-/** If no kube-apiserver compacts, etcd may do so itself. */
+/** If no compaction was seen, etcd may still have a retention that has not passed yet. */
 function* aboutAutoCompaction({ cluster }: PlanParts): Generator<Assumption> {
-  const { hasKubernetes, replacedCompaction, compactionOrigin } = cluster;
-  const isStopped = hasKubernetes === true && replacedCompaction?.mode === 'none' && compactionOrigin === 'assumed';
-  if (isStopped && !knowsFlags(cluster)) yield { id: 'no-auto-compaction', isDeciding: true };
+  const isUnseen = cluster.replacedCompaction?.mode === 'none' && cluster.compactionOrigin === 'assumed';
+  if (isUnseen && !knowsFlags(cluster)) yield { id: 'no-auto-compaction', isDeciding: true };
 }
 
 function* aboutChange(parts: PlanParts): Generator<Assumption> {

@@ -58,7 +58,7 @@ export function diskCurvesChart(comparison: DiskComparison, disks: readonly Char
       ),
       limitEntry(`${formatMs(LIMIT_MS)} limit`),
       { label: 'sustained with the margin', mark: 'letter', colorName: 'ink', letter: '●' },
-      { label: 'first failed check', mark: 'letter', colorName: 'ink', letter: '×' },
+      ...(failures ? [{ label: 'first failed check', mark: 'letter', colorName: 'ink', letter: '×' } as const] : []),
     ],
     description: failures || 'No modeled disk fails a check in this range of loads.',
     height: HEIGHT_PX,

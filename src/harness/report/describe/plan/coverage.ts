@@ -68,6 +68,11 @@ export function isVolumeRow({ resource, basis }: AnswerRow): boolean {
   return isDiskResource(resource) && basis !== 'instance';
 }
 
+/** Whether a volume whose baseline will be too low keeps up today only while its burst credits last. */
+export function isOnCredits({ resource, state, today }: AnswerRow): boolean {
+  return (resource === 'iops' || resource === 'mibPerS') && isAtLeast(state, 'tight') && today === null;
+}
+
 export function isHostRow({ resource, basis }: AnswerRow): boolean {
   return resource === 'memoryBytes' || resource === 'cpus' || basis === 'instance';
 }

@@ -14,7 +14,7 @@ import { asCompared, asksWhichDisk, type ComparingPlan, diskChoiceText, probeBas
 import { growthFactor, horizonText, presentSizeText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
 import { beforeBuyingText } from './host.ts';
-import { isJobLimitClose, jobLimitText } from './lead.ts';
+import { isJobLimitInHeadline, jobLimitText } from './lead.ts';
 import { memoryAlertText, optionalSettingText, reservationText } from './memory.ts';
 import { moveText, surplusText } from './move.ts';
 import { needsText, shortBeforeChangeText } from './needs.ts';
@@ -40,8 +40,9 @@ export function planHeadline(plan: AnsweredPlan): Headline {
   const { answer, topics } = answerQuestion(plan);
   const all: Topic[] = [
     ...topics,
-    [isJobLimitClose(plan) ? jobLimitText(plan) : undefined, shortBeforeChangeText(plan)],
+    [shortBeforeChangeText(plan)],
     listQuotaNotes(plan),
+    [isJobLimitInHeadline(plan) ? jobLimitText(plan) : undefined],
     ...listHardwareTopics(plan),
     [uncheckedText(plan)],
     [reservationText(plan), memoryAlertText(plan), optionalSettingText(plan)],

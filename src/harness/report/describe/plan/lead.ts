@@ -24,7 +24,7 @@ export function leadText(plan: AnsweredPlan): string {
   const sentences = [
     briefLeadText(plan),
     databaseText(plan, databaseLabel(plan)),
-    !isJobLimitClose(plan) && jobLimitText(plan),
+    !isJobLimitInHeadline(plan) && jobLimitText(plan),
     extrapolationText(plan),
   ];
   return joined(sentences, ' ');
@@ -83,11 +83,13 @@ function limitText(plan: AnsweredPlan, resource: AnswerResource): string {
 /** Assumed: the number of concurrent jobs varies by this factor from one day to the next. */
 const JOBS_VARIATION_FACTOR = 1.25;
 
-/** Whether the user's hardware passes with few jobs to spare, which its headline then says. */
-export function isJobLimitClose(plan: AnsweredPlan): boolean {
+/** The headline has the limit if the high estimate puts it below the user's jobs, or if their hardware passes with few jobs to spare. */
+export function isJobLimitInHeadline(plan: AnsweredPlan): boolean {
   const { jobLimit, question, rows } = plan.answer;
-  if (jobLimit === undefined || jobLimit.isLowerBound || isOrder(plan)) return false;
-  return rows.every(({ state }) => state === 'fits') && jobLimit.jobs < JOBS_VARIATION_FACTOR * question.jobs!;
+  if (jobLimit === undefined) return false;
+  if (jobLimit.isLowerBound) return jobLimit.jobs < question.jobs!;
+  const isClose = jobLimit.jobs < JOBS_VARIATION_FACTOR * question.jobs!;
+  return isClose && !isOrder(plan) && rows.every(({ state }) => state === 'fits');
 }
 
 export function jobLimitText(plan: AnsweredPlan): string | undefined {
@@ -97,9 +99,7 @@ export function jobLimitText(plan: AnsweredPlan): string | undefined {
   const { jobs, resource, isLowerBound, afterSteps } = jobLimit;
   const room = growthFactor(plan) > 1 ? ` with room to grow ${horizonText(plan)}` : '';
   if (isLowerBound && jobs < question.jobs!)
-    return resource === 'quotaBytes'
-      ? `At the high estimate, only ${pluralize(jobs, 'job')} would fit${room}.`
-      : undefined;
+    return resource === 'quotaBytes' ? `At the high estimate, only ${pluralize(jobs, 'job')} would fit.` : undefined;
   if (isLowerBound && jobs >= 10 * question.jobs!)
     return isOrder(plan) ? undefined : 'Over ten times as many jobs fit.';
   const larger = isOrder(plan) && jobs > question.jobs! ? ', on larger hardware' : '';

@@ -127,7 +127,7 @@ function listShrinkingNeeds(plan: AnsweredPlan): DatedNeed[] {
 }
 
 /** A larger tier replaces the other steps only if it lasts through the horizon. */
-function doesTierLast({ outlook, horizon }: AnsweredPlan): boolean {
+export function doesTierLast({ outlook, horizon }: AnsweredPlan): boolean {
   return outlook.steps.some(
     ({ id, lastsUntil }) => id === 'larger-tier' && (lastsUntil ?? horizon.until) >= horizon.until,
   );

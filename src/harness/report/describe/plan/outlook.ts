@@ -123,7 +123,9 @@ export function forecastText(plan: Plan): string | undefined {
   const { sizing } = plannedSize(plan).order;
   if (sizing.isMeasured && sizing.autoCompaction?.fillsInS) return `${uncompactedText(sizing)}.`;
   if (growthPerMonth === 0) return 'The plan assumes no growth.';
-  if (alert === undefined || full === undefined || full.value === horizon.from) return undefined;
+  // The forecast reuses free pages, which an etcd that rejects writes cannot do.
+  const isFull = full?.value === horizon.from || plan.current?.alarms.value.includes('NOSPACE');
+  if (alert === undefined || full === undefined || isFull) return undefined;
   const rate = growthText(plan);
   const years = Math.floor((horizon.months + MAX_MONTHS_PAST_HORIZON) / 12);
   const [alertMonth, fullMonth, earliest] = [alert.value, full.value, full.low].map((day) => forecastMonth(plan, day));

@@ -9,7 +9,16 @@ import type { State } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
-import { findAction, hasAction, hasAssumption, isDiskResource, isOrder, isVolumeRow, omitsLists } from './coverage.ts';
+import {
+  findAction,
+  hasAction,
+  hasAssumption,
+  isDiskResource,
+  isOnCredits,
+  isOrder,
+  isVolumeRow,
+  omitsLists,
+} from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import {
   awaitsSmallerDatabase,
@@ -136,7 +145,7 @@ function databaseCheckText(plan: AnsweredPlan): string {
 function memoryCheckText(plan: AnsweredPlan): string {
   const clauses = [
     hasAction(plan, 'measure-control-plane') && 'the control plane’s memory needs a measurement',
-    hasAction(plan, 'measure-contents') && 'etcd’s memory needs a check',
+    hasAction(plan, 'measure-contents') && 'etcd’s memory use needs a check',
   ];
   return joined(clauses, ', and ');
 }
@@ -212,7 +221,8 @@ export function listProblems(plan: AnsweredPlan, rows: readonly AnswerRow[], sub
   if (predicates.length === 0) return [...faultsOf('short'), ...lesser];
   const days = [...rows.filter(({ day }) => day !== null).map(dueDay), ...needs.map(({ day }) => day)];
   const fitsToday = subject !== THE_CLUSTER && !rows.some(mayBeFull) && !days.some((day) => isDueNow(plan, day));
-  const start = fitsToday ? `${verb(subject, 'fit')} ${plan.target ? 'at first' : 'today'}, but ` : '';
+  const fit = rows.some(isOnCredits) ? 'may fit' : verb(subject, 'fit');
+  const start = fitsToday ? `${fit} ${plan.target ? 'at first' : 'today'}, but ` : '';
   const basis = amounts.length > 0 && !hasAction(plan, 'measure-database') ? ' (estimated)' : '';
   return [...faultsOf('short'), `${subject.text} ${start}${joinClauses(predicates)}${basis}`, ...lesser];
 }

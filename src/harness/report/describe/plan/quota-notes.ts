@@ -9,7 +9,7 @@ import { fillTimeText } from '../../../wording/sizing.ts';
 import { joined } from '../phrases.ts';
 import { estimatesExistingCluster, findRow, hasAction, hasPurchase, isOrder, isRaiseInDoubt } from './coverage.ts';
 import { isDueNow } from './growth.ts';
-import { precedesOtherChanges } from './needs.ts';
+import { doesTierLast, precedesOtherChanges } from './needs.ts';
 import { emergencyText } from './outlook.ts';
 
 export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
@@ -20,6 +20,7 @@ export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
     uncompactedText(plan),
     unexplainedText(plan),
     raiseText(plan),
+    tierText(plan),
   ];
 }
 
@@ -95,4 +96,11 @@ function raiseText(plan: AnsweredPlan): string | undefined {
     return isFirst ? 'raise the quota before the other changes' : undefined;
   const volumes = `only on volumes of ${formatBytes(plannedSize(plan).order.sizing.volumeBytes)} or more`;
   return isFirst ? `raise the quota before the other changes, but ${volumes}` : `raise the quota ${volumes}`;
+}
+
+/** The first sentence names a larger tier only if it replaces the other steps. */
+function tierText(plan: AnsweredPlan): string | undefined {
+  const { lastsUntil } = plan.outlook.steps.find(({ id }) => id === 'larger-tier') ?? {};
+  const postpones = hasAction(plan, 'larger-tier') && lastsUntil && !doesTierLast(plan);
+  return postpones ? `a larger tier only postpones this, until ${formatMonth(lastsUntil)}` : undefined;
 }

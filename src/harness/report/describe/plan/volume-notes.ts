@@ -2,12 +2,11 @@
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
 import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
-import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { currentVolume, plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { joined } from '../phrases.ts';
 import { roundedMoney } from './cost.ts';
-import { estimatesExistingCluster, findAction, hasAction, isOrder } from './coverage.ts';
+import { estimatesExistingCluster, findAction, hasAction, isOnCredits, isOrder } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import { dueDay, precedesOtherChanges } from './needs.ts';
 import { volumeOrderText } from './order.ts';
@@ -59,13 +58,8 @@ function switchText(plan: AnsweredPlan): string | undefined {
   return `switch to ${product}${addedPricePerMonth < 0 ? ', which costs less' : ''}`;
 }
 
-/** A volume whose baseline will be too low keeps up today only while its credits last. */
 function creditsText(plan: AnsweredPlan): string | undefined {
-  const onCredits = plan.answer.rows.filter(
-    ({ resource, state, today }) =>
-      (resource === 'iops' || resource === 'mibPerS') && isAtLeast(state, 'tight') && today === null,
-  );
-  const [day] = onCredits.map(dueDay).sort();
+  const [day] = plan.answer.rows.filter(isOnCredits).map(dueDay).sort();
   if (day === undefined || isDueNow(plan, day)) return undefined;
   return `until ${formatMonth(day)}, the current volume depends on its burst credits`;
 }
