@@ -5,7 +5,7 @@ import { lacksSamples, likelyVerdict } from './disk/checks.ts';
 import { confidentVerdict } from './disk/percentile.ts';
 import { stallLimitMs } from './disk/stalls.ts';
 import { DISK_METRICS, usesProbedVolume } from './run/disks.ts';
-import { judgeRun } from './run/reasons.ts';
+import { judgeRun, thresholdRulings } from './run/reasons.ts';
 import { LATENCY_METRIC } from './run/time-spent.ts';
 import { isOpenForLackOfCpu } from './run/workload-probe.ts';
 import { NEVER_LOWERED_DEFAULTS } from './settings.ts';
@@ -81,23 +81,30 @@ export function needsMoreTime(run: Run): boolean {
   return run.disk?.verdict !== 'fail' && open.length > 0 && open.every(({ remedy }) => remedy === 'longer-load');
 }
 
-/** True if nothing failed but a workload's latency, which was spent inside the bundled server. */
-export function isSlowedByBundledServer(run: Run): boolean {
+/**
+ * True if one short pause of the bundled server may have failed the workload: in 10 s, a pause of 300 ms exceeds a p99 of 150 ms.
+ * A pause that could trigger an election always counts, because the metrics do not show every wait for the disk.
+ */
+export function mayBeServerPause(run: Run): boolean {
   const open = workloadReasons(run).filter(({ verdict }) => verdict !== 'pass');
   const isInServer = run.target.kind === 'bundled' && run.cause?.code === 'inside-etcd';
   const isOnlySlow = run.verdict === 'fail' && open.every(({ metric }) => LATENCY_METRIC.test(metric));
-  return run.disk?.verdict !== 'fail' && isInServer && isOnlySlow;
+  return (
+    run.disk?.verdict !== 'fail' &&
+    isInServer &&
+    isOnlySlow &&
+    run.total.responseMs.max! < stallLimitMs(run.target.settings)
+  );
 }
 
-/**
- * True if one short pause of the bundled server may have failed the workload: in 10 s, a pause of 300 ms exceeds a p99 of 150 ms.
- * A pause that could trigger an election counts, because it may be a blocked write, which the fsync metrics do not include.
- */
-export function mayBeServerPause(run: Run): boolean {
-  return isSlowedByBundledServer(run) && run.total.responseMs.max! < stallLimitMs(run.target.settings);
+/** True if a longer run hides another pause in its percentiles. The first run then stands. */
+export function hidesPause(longer: Run, first: Run): boolean {
+  const slowestMs = longer.total.responseMs.max ?? Infinity;
+  const missed = mayBeServerPause(first) ? thresholdRulings(first).filter(({ verdict }) => verdict === 'fail') : [];
+  return longer.verdict !== 'fail' && missed.some(({ needed = 0 }) => slowestMs >= needed);
 }
 
-/** Warning code on a run that replaces one for which `mayBeServerPause` was true. */
+/** Warning code on a workload that was rerun because of `mayBeServerPause`. */
 export const SERVER_PAUSE = 'server-pause';
 
 export function isProbeReason({ metric }: Pick<Reason, 'metric'>): boolean {

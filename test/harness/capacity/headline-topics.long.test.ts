@@ -71,6 +71,7 @@ describe('the topic of the hosts', () => {
   });
 
   it.each([
+    ['the number of nodes is unknown', '--jobs 50 --instance m5.8xlarge'],
     ['the vCPUs are close to their need', '--nodes 50 --cpus 4 --memory 64GiB'],
     ['unseen data may need the memory', '--nodes 50 --cpus 16 --memory 128GiB --database-size 900MiB'],
     ['the cluster has yet to shrink', '--nodes 1000 --what-if nodes=50 --cpus 16 --memory 64GiB'],
@@ -105,7 +106,10 @@ it.each([
 
 it.each([
   ['--nodes 250 --pods 9000 --disk gp2:100GiB', /^250 nodes may fit today, .* depends on its burst credits/],
-  ['--provider eks --database-size 6.2GiB --growth 5%', /needs a smaller database now.* A larger tier only postpones this, until /],
+  [
+    '--provider eks --database-size 6.2GiB --growth 5%',
+    /needs a smaller database now.* A larger tier only postpones this, until /,
+  ],
   ['--jobs 300 --set system=tekton --quota 8GiB', /At the high estimate, only \d+ jobs would fit\./],
   ['--object routes=5000:2kB:1/s --quota 2GiB', /Assumes .*that etcd’s own auto-compaction is off/],
   ['--object routes=5000:2kB:1/s --quota 2GiB --auto-compaction-retention 0', /^(?!.*is off)/],
@@ -119,4 +123,16 @@ it('gives no date for a database to fill if it assumes that etcd rejects writes'
   const forecast = /fills\s+the\s+2\sGiB\s+quota\s+in/;
   expect(await report('1.5GiB')).toMatch(forecast);
   expect(await report('1.9GiB')).not.toMatch(forecast);
+});
+
+it('gives a probe one deadline in a plan for a change', async () => {
+  const text = await textOf('--nodes 100 --what-if nodes=20 --disk gp2:100GiB --quota 8GiB --growth 10%');
+  expect(text).toMatch(/needs a probe by \w+ \d{4}\./);
+});
+
+it('names every change that a cheaper volume needs for its saving', async () => {
+  const { text, answer, disks } = await plan('--nodes 50 --disk gp3:100GiB:16000iops:1000MiB/s');
+  expect(text).toContain('The same volumes with 3,000 IOPS and 125 MiB/s would be sufficient');
+  const tried = await plan('--nodes 50 --disk gp3:100GiB:3000iops:125MiB/s');
+  expect(disks[0].pricePerMonth - tried.disks[0].pricePerMonth).toBeCloseTo(answer.cheaperVolume.savedPricePerMonth);
 });

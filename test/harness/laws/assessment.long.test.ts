@@ -39,14 +39,25 @@ function timeCalls(formula, host, everyMs) {
   return calls;
 }
 
-/** The disk is healthy during the first probe, and follows `wal` afterward. `memberHost` includes the workload's own CPU use.
+/** The disk follows `first` during the first probe, and follows `wal` afterward. `memberHost` includes the workload's own CPU use.
  * `responseMs` can have one value per run. */
 async function assess(
-  { wal = healthy, host = onTime, memberHost = host, lost = {}, kind = 'bundled', responseMs = 20, metrics = {} },
+  {
+    wal = healthy,
+    host = onTime,
+    memberHost = host,
+    lost = {},
+    kind = 'bundled',
+    responseMs = 20,
+    metrics = {},
+    first = healthy,
+    total = {},
+    maxMs,
+  },
   ...flags
 ) {
   const loads = [];
-  let formula = healthy;
+  let formula = first;
   const probe = () => {
     const runner = formulaRunner({ wal: formula, host });
     const start = (spec, onBatch) => {
@@ -63,10 +74,11 @@ async function assess(
     formula = wal;
     const trace = { syncs: timeCalls(wal, memberHost, 5), commits: timeCalls(healthy, memberHost, 100) };
     const run = runOn(readingsOf(trace, lost), {}, disk);
+    const latency = exactly(responsesMs[workloadCount++] ?? responsesMs.at(-1));
     const changes = {
       profile: { ...run.profile, name, thresholds },
       target: { ...run.target, kind },
-      total: { ...run.total, responseMs: exactly(responsesMs[workloadCount++] ?? responsesMs.at(-1)) },
+      total: { ...run.total, ...total, responseMs: { ...latency, max: Math.max(latency.max, maxMs ?? 0) } },
       samples: run.samples.map((sample) => ({ ...sample, metrics: { ...sample.metrics, ...metrics } })),
     };
     return Promise.resolve(runResult({ ...run, ...changes }));
@@ -224,16 +236,33 @@ describe('a healthy disk under a workload that is slow inside the server', () =>
     );
   });
 
+  it.each([
+    [149, 'pass'],
+    [150, 'fail'],
+  ])('with a request of %d ms in a longer run that meets its p99, has the verdict %s', async (maxMs, expected) => {
+    const { verdict, runs } = await assess({ responseMs: [300, 20], maxMs });
+    expect(verdict).toBe(expected);
+    expect(runs[0].warnings.some(({ text }) => text.includes('paused again'))).toBe(expected === 'fail');
+  });
+
+  it('names a blocked write as the cause, although every row of the disk passes', async () => {
+    await assess({ responseMs: 300, metrics: { walWriteLongestOverMs: 256 } }, '--output=blocked');
+    expect(await summaryOf('blocked')).toMatch(/^✗ Workload .* Cause: writes waited too long for the disk\./);
+  });
+
   it('fails if the longer run is slow too, and says that the probe passed', async () => {
     const { verdict, workloadCount } = await assess({ responseMs: 300 }, '--output=slow');
     expect([verdict, workloadCount]).toEqual(['fail', 2]);
-    expect(await summaryOf('slow')).toMatch(/^✗ \S+ passed the disk probe, but .* too slow on the bundled server/);
+    expect(await summaryOf('slow')).toMatch(/^✗ \S+ passed the disk probe, but workload \S+ failed on it/);
   });
 
   it.each([
     ['the server is a real etcd', { kind: 'etcd' }, []],
     ['a request took long enough for an election', { responseMs: [950, 20] }, []],
     ['the fsyncs are slow too', { wal: () => 12 }, []],
+    ['a write to the WAL blocked', { metrics: { walWriteLongestOverMs: 256 } }, []],
+    ['requests failed too', { total: { errors: 5, errorShare: 0.05 } }, []],
+    ['the probe failed', { first: () => 12 }, []],
     ['the duration is given', {}, ['--duration=10s']],
     ['the threshold is the user’s', {}, ['--profile=own.yaml']],
   ])('fails without a second run if %s', async (_, changes, flags) => {

@@ -1,7 +1,15 @@
 /** A sample of a member's /metrics, and the difference between two samples. */
 import type { Message } from '../../../common/api/index.ts';
 import { mapDefined } from '../../../common/base/defined.ts';
-import { COUNTERS, GAUGES, HISTOGRAMS, COUNTED_METHODS, type HistogramName, type ValueName } from './names.ts';
+import {
+  COUNTERS,
+  GAUGES,
+  HISTOGRAMS,
+  SAMPLED_HISTOGRAMS,
+  COUNTED_METHODS,
+  type HistogramName,
+  type ValueName,
+} from './names.ts';
 import { bucketsBetween, extractBuckets, byLabel, parseMetrics, sumMetric, type Metrics } from './text.ts';
 import type { KernelCounters } from '../../host/processes.ts';
 import type { Buckets } from '../../results/run/buckets.ts';
@@ -32,7 +40,7 @@ export interface Reading extends Figures {
   readonly answers?: Readonly<Partial<Record<'answerMs' | 'pingMs' | 'readMs' | 'leaderSilentMs' | 'lagMs', number>>>;
 }
 
-const USED_NAMES = [COUNTERS, GAUGES, HISTOGRAMS].flatMap((names) => Object.values<string>(names));
+const USED_NAMES = [COUNTERS, GAUGES, SAMPLED_HISTOGRAMS].flatMap((names) => Object.values<string>(names));
 /** etcd exports well over a thousand series, and parsing them all every second is expensive. */
 const USED_LINES = new RegExp(`^(?:${USED_NAMES.join('|')}).*`, 'gm');
 
@@ -69,7 +77,7 @@ function extractFigures(metrics: Metrics): Figures {
     return calls && sum(calls, ({ value }) => value);
   };
   return {
-    ...mapDefined(HISTOGRAMS, (metric) => extractBuckets(metrics, metric)),
+    ...mapDefined(SAMPLED_HISTOGRAMS, (metric) => extractBuckets(metrics, metric)),
     values: mapDefined({ ...COUNTERS, ...GAUGES }, readValue),
   };
 }
@@ -115,7 +123,7 @@ function increase(before: Figures | undefined, after: Figures): Figures {
     return now === undefined || now < then ? now : now - then;
   });
   return {
-    ...mapDefined(HISTOGRAMS, (_, name) => after[name] && bucketsBetween(before?.[name], after[name])),
+    ...mapDefined(SAMPLED_HISTOGRAMS, (_, name) => after[name] && bucketsBetween(before?.[name], after[name])),
     ...(after.calls && {
       calls: mapDefined(after.calls, (now, method) => bucketsBetween(before?.calls?.[method], now)),
     }),

@@ -40,7 +40,7 @@ export function estimateWaits(run: MeasuredRun, missed: readonly string[]): Time
   const network = run.target.members === 1 ? 0 : confirmMs && 2 * confirmMs;
   // Writes are batched into fsyncs in the same way, on the leader and on a follower.
   const laterSyncs = run.target.members === 1 ? 1 : 3;
-  const wal = syncMs && Math.max(syncMs, longest('walFsync')!) + laterSyncs * syncMs;
+  const wal = syncMs && Math.max(syncMs, longest('walFsync', 'walWrite')!) + laterSyncs * syncMs;
   // A request that waits for the network or a slow disk needs no CPU meanwhile.
   const activeMs = Math.max(
     0,

@@ -61,7 +61,7 @@ export function sampleBetween(before: Reading, after: Reading, t: number, proces
   if (cpu !== undefined && processors !== undefined && after.isRemote !== true && seconds > 0) {
     metrics['cpuPercent'] = 100 * shareOfTime(cpu / processors, seconds);
   }
-  for (const name of ['walFsync', 'backendCommit', 'apply', 'range', 'peerRtt'] as const) {
+  for (const name of ['walFsync', 'walWrite', 'backendCommit', 'apply', 'range', 'peerRtt'] as const) {
     addDurations(metrics, name, change);
   }
   return { t, member: after.member, metrics: { ...metrics, ...cpuContentionMetrics(before, after) } };

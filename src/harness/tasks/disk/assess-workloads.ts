@@ -2,7 +2,9 @@
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { runResult } from '../../assemble/run.ts';
 import { type TargetSpec, VolumeFaultError } from '../../cluster/index.ts';
+import { formatMs } from '../../format/figures.ts';
 import {
+  hidesPause,
   mayBeServerPause,
   needsMoreTime,
   needsWorkloadProbe,
@@ -119,7 +121,8 @@ export async function runWorkloads(
       progress.note(rerun.line);
       const kept = (run.warnings ?? []).filter(({ code }) => code === 'one-member');
       const longer = await measure(LONG_WORKLOAD_S);
-      if (longer) run = { ...longer, warnings: [...(longer.warnings ?? []), ...kept, rerun.warning] };
+      if (longer && hidesPause(longer, run)) run = withRepeatedPause(run, longer);
+      else if (longer) run = { ...longer, warnings: [...(longer.warnings ?? []), ...kept, rerun.warning] };
     }
     if (soleModel !== undefined) run = withShortBaseline(run, soleModel);
     runs.push(run);
@@ -151,6 +154,12 @@ function findRerun(run: Run, hasBuiltInThresholds: boolean): { line: string; war
     line: `${name} was slow inside the bundled server. Rerunning it for ${LONG_WORKLOAD_S} s.`,
     warning: { code: SERVER_PAUSE, text: `${name} was slow inside the bundled server, and ${rerun}` },
   };
+}
+
+function withRepeatedPause(first: Run, longer: Run): Run {
+  const slowest = formatMs(longer.total.responseMs.max ?? 0);
+  const text = `${first.profile.name} paused again in a rerun of ${LONG_WORKLOAD_S} s: a request took ${slowest}.`;
+  return { ...first, warnings: [...(first.warnings ?? []), { code: SERVER_PAUSE, text }] };
 }
 
 /** Notes the missing workloads on the last run, so that the assessment cannot pass. `fault` prevented the next one. */

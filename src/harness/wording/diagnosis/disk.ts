@@ -103,7 +103,7 @@ export const DISK: Wording<DiskCause, CauseText, DiagnosisContext> = {
       return {
         summary: 'Writes waited too long for the disk.',
         because: 'writes waited too long for the disk',
-        detail: `While requests were slow, a write spent up to ${formatMs(measured)} on WAL fsyncs.`,
+        detail: `While requests were slow, a write spent up to ${formatMs(measured)} on writing and syncing the WAL.`,
         evidence,
         steps: ['To meet this SLO, use a faster, dedicated disk.'],
       };

@@ -10,7 +10,7 @@ import type { CauseText } from './phrases.ts';
 export const REDUCE_DISTANCE_STEP = 'Move the members closer together, or accept higher latency.';
 
 const PLACES: Partial<Record<Place, string>> = {
-  wal: 'disk',
+  wal: 'WAL fsyncs',
   network: 'network',
   cpu: 'CPU contention',
   generator: 'load generator',

@@ -80,6 +80,13 @@ describe('a few long fsyncs', () => {
   });
 });
 
+it('attributes a blocked write to the disk, although the fsyncs are fast', () => {
+  expect([256, 2].map((walWriteLongestOverMs) => causeOf(slowRun({ walWriteLongestOverMs })).cause)).toEqual([
+    'disk',
+    'etcd',
+  ]);
+});
+
 describe('attributing latency to etcd itself', () => {
   it('lists the causes that were ruled out, omitting the network for a single member', () => {
     const ruledOut = Object.entries({ wal: 2, cpu: 0, generator: 0 });

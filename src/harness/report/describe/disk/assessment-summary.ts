@@ -1,15 +1,10 @@
 /** The summary of an assessment: headline, disk checks, one row per workload, and next steps. */
-import {
-  isProbeReason,
-  isSlowedByBundledServer,
-  SERVER_PAUSE,
-  workloadReasons,
-  workloadVerdict,
-} from '../../../judge/assessment.ts';
+import { isProbeReason, SERVER_PAUSE, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
 import { assessmentDecision } from '../../../assemble/run.ts';
 import { pluralize, formatMs, formatRate } from '../../../format/figures.ts';
 import { type Probe, type Run, targetText, type Verdict } from '../../../results/run/index.ts';
+import { causeText } from '../../../wording/run/findings.ts';
 import { type AnswerBlock, checkGroups, type Item } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { joined, midSentence } from '../phrases.ts';
@@ -38,10 +33,12 @@ export function assessmentSummary(
   // The row or note of a workload that did not pass already shows the value.
   const explanation = verdict !== 'pass' && decision.row ? decision.note : decision.text;
   const decided = isByProbe || isSettled || !isDecided ? undefined : explanation;
+  const deciding = runs.find(({ profile }) => profile.name === decision.load);
   const notes: Item[] = [
     ...(probe?.knee ? [{ text: kneeTexts(probe, 'The volume').join(' ') }] : []),
     ...workloadNotes(runs, decided),
     ...(decided ? [{ mark: verdict, text: decided }] : []),
+    ...(verdict === 'fail' ? diskWaitNote(deciding) : []),
     ...waiverNote(runs),
     ...serverPauseNotes(runs),
     ...undersizedWorkloads(runs),
@@ -53,7 +50,6 @@ export function assessmentSummary(
     [probe && testedText(probe, 'The disk probe ran'), conditionsText(runs[0]!, isByProbe || isSettled)],
     ' ',
   );
-  const deciding = runs.find(({ profile }) => profile.name === decision.load);
   return {
     verdict,
     text:
@@ -73,6 +69,11 @@ function serverText(run: Run): string {
   return run.target.kind === 'bundled'
     ? 'The workloads ran on etcdmark’s bundled server, so their latencies are not etcd’s. To measure etcd, add --etcd VERSION.'
     : `The workloads ran on ${targetText(run)}.`;
+}
+
+/** No row shows a wait for the disk that fails no check. */
+function diskWaitNote(run: Run | undefined): Item[] {
+  return run?.cause?.code === 'long-syncs' ? [{ text: `${causeText(run.cause)}. ${run.cause.evidence[0]}` }] : [];
 }
 
 function serverPauseNotes(runs: readonly Run[]): Item[] {
@@ -100,8 +101,8 @@ function workloadHeadline(verdict: Verdict, run: Run | undefined, probe: Probe |
   if (run === undefined)
     return probe ? 'Inconclusive: not all workloads were measured' : 'Inconclusive: the disk was not measured';
   const load = workloadName(run);
-  if (probe?.verdict === 'pass' && isSlowedByBundledServer(run))
-    return `${probe.path} passed the disk probe, but workload ${load} was too slow on the bundled server`;
+  if (probe?.verdict === 'pass' && verdict === 'fail' && run.cause?.cause === 'etcd')
+    return `${probe.path} passed the disk probe, but workload ${load} failed on it`;
   if (probe?.verdict === 'pass' && HOST_DOUBTS.includes(doubt))
     return `${probe.path} passed the disk probe, but the host delayed workload ${load}`;
   return `Workload ${load} ${OUTCOMES[verdict]}${probe === undefined ? '' : ` on ${probe.path}`}`;

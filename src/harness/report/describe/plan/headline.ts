@@ -11,7 +11,7 @@ import { joined } from '../phrases.ts';
 import { assumesText, uncheckedText } from './conditions.ts';
 import { coversDisk, findRow, hasAction, isOrder, isVolumeRow } from './coverage.ts';
 import { asCompared, asksWhichDisk, type ComparingPlan, diskChoiceText, probeBasisText, shownDisks } from './disks.ts';
-import { growthFactor, horizonText, presentSizeText } from './growth.ts';
+import { growthFactor, horizonText, isDueNow, presentSizeText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
 import { beforeBuyingText } from './host.ts';
 import { isJobLimitInHeadline, jobLimitText } from './lead.ts';
@@ -134,7 +134,8 @@ function fitAnswer(plan: AnsweredPlan, subject: Subject): string {
   if (unknowns.length === 0) return fitsText(plan, subject);
   const fitting = listFittingParts(plan);
   const fits = fitting.length > 0 ? `${verb(subject, 'fit')} ${listText(fitting)}` : 'may fit';
-  const when = plan.target ? ' before the change' : '';
+  const isDue = plan.answer.actions.every(({ day }) => isDueNow(plan, day));
+  const when = plan.target && isDue ? ' before the change' : '';
   return `${subject.text} ${fits} ${horizonText(plan)}, but ${joinClauses(unknowns)}${when}`;
 }
 

@@ -43,7 +43,9 @@ export function surplusText(plan: AnsweredPlan): string | undefined {
   const rows = listSizeRows(plan);
   const hasSurplus = ({ has, today, atHorizon }: AnswerRow): boolean =>
     has! >= SURPLUS_FACTOR * Math.max(today!, atHorizon!);
-  const isCertain = plan.host?.isGiven && plan.answer.state === 'fits' && !plan.answer.unseenMemoryBytes;
+  // Without the number of nodes, the need of the control plane is unknown.
+  const isSized = plan.host?.isGiven && (!plan.host.isShared || plan.answer.question.nodes !== undefined);
+  const isCertain = isSized && plan.answer.state === 'fits' && !plan.answer.unseenMemoryBytes;
   if (!isCertain || rows.length < 2 || isShrinking(plan) || !rows.every(hasSurplus)) return undefined;
   const [cpus, memoryBytes] = rows.map(({ atHorizon }) => atHorizon!);
   return `The hosts have ${sizeText(plan.host!)}, and this load needs only ${sizeText({ cpus: cpus!, memoryBytes: memoryBytes! })}.`;

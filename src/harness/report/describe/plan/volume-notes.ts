@@ -75,14 +75,17 @@ function cheaperVolumeText(plan: AnsweredPlan): string | undefined {
 
 /** The speed of a volume can be changed in place, so it matters whether the type and the size stay. */
 function otherVolumesText(plan: AnsweredPlan, name: string): string {
-  const { product, given } = parseVolumeName(name);
+  const { product, type, given } = parseVolumeName(name);
   const own = shownDisk(plan)!;
   const { sizeGiB = own.sizeGiB } = given;
   const isSame = product === parseVolumeName(own.name).product && sizeGiB === own.sizeGiB;
+  // Part of the saving can come from a throughput that returns to the default.
+  const hasExtraThroughput = parseVolumeName(own.name).given.mibPerS !== undefined;
+  const { mibPerS = hasExtraThroughput ? type?.base.mibPerS : undefined } = given;
   const speed = joined(
     [
       given.iops !== undefined && `${formatCount(given.iops)} IOPS`,
-      given.mibPerS !== undefined && throughputText(product, given.mibPerS),
+      mibPerS !== undefined && throughputText(product, mibPerS),
     ],
     ' and ',
   );
