@@ -277,7 +277,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 40 --instance t3.medium --disk gp3', /etcd 3\.5 and unlimited CPU credits\./],
     [
       '--nodes 30 --jobs 100 --disk pd-ssd,pd-balanced',
-      /Probe pd-ssd first, because it costs the least\. If it passes, use dedicated 20 GiB volumes, .* \$223 per month\. Start etcd with a quota of 8 GiB and a lower Raft/,
+      /Probe pd-ssd first, because it costs the least\. If it passes, use dedicated 20 GiB volumes, .* \$223 per month\. Before you order, plan again with the probe’s result\. Start etcd with a quota of 8 GiB and a lower Raft/,
     ],
     ['--nodes 3 --distribution rke2 --cpus 2 --memory 4GiB --disk gp3', /a database above 110 MiB/],
     ['--nodes 20 --instance m6i.large', /^(?!.*room)/],
@@ -526,10 +526,10 @@ describe('a headline that is quoted alone', () => {
     expect(await summary(await plan(`${options} --disk gp3`))).toMatch(expected);
   });
 
-  it('does not name the room of hosts that are replaced now', async () => {
+  it('names the room of hosts that are to be replaced now, because a move takes time', async () => {
     const result = await plan('--nodes 300 --cpus 2 --memory 10GiB --etcd-version 3.6');
     expect(action(result, 'larger-host')).toBeDefined();
-    expect(result.text).not.toContain('a database above');
+    expect(result.text).toContain('outgrows the current hosts');
   });
 
   it('does not name the room of hosts that hold a full quota', async () => {

@@ -18,7 +18,7 @@ import { isJobLimitInHeadline, jobLimitText } from './lead.ts';
 import { memoryAlertText, optionalSettingText, reservationText } from './memory.ts';
 import { moveText, surplusText } from './move.ts';
 import { needsText, shortBeforeChangeText } from './needs.ts';
-import { hostsForDiskText, isOrderInHeadline, listOtherHosts, orderText, setupText, startText } from './order.ts';
+import { hostsForDiskText, isOrderInHeadline, listOrderNotes, orderText, setupText, startText } from './order.ts';
 import { emergencyText } from './outlook.ts';
 import {
   joinClauses,
@@ -108,7 +108,7 @@ function diskAnswer(plan: ComparingPlan<AnsweredPlan>): Opening {
   const probe = firstProbeText(plan);
   if (!isOrderInHeadline(plan)) return { answer, topics: [[probe, isOrder(plan) ? startText(plan) : undefined]] };
   const order = joined([probe && 'if it passes', hostsForDiskText(plan)], ', ');
-  return { answer, topics: [[probe, order, ...listOtherHosts(plan)], [setupText(plan)]] };
+  return { answer, topics: [[probe, order, ...listOrderNotes(plan)], [setupText(plan)]] };
 }
 
 /** The rows and the steps are for one of the compared disks. */
@@ -125,7 +125,7 @@ function orderAnswer(plan: AnsweredPlan, subject: Subject): Opening {
   const unknowns = listUnknownClauses(plan, plan.answer.rows);
   const load = `for ${subject.text}${growthFactor(plan) > 1 ? ` ${horizonText(plan)}` : ''}`;
   const first = unknowns.length > 0 ? `${joinClauses(unknowns)} first; then ` : '';
-  return { answer: `${load}, ${first}${orderText(plan)}`, topics: [listOtherHosts(plan), [setupText(plan)]] };
+  return { answer: `${load}, ${first}${orderText(plan)}`, topics: [listOrderNotes(plan), [setupText(plan)]] };
 }
 
 /** For a plan in which nothing is known to lack. */

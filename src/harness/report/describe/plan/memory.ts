@@ -52,13 +52,12 @@ export function memoryAlertText(plan: AnsweredPlan): string | undefined {
   return findRow(plan, 'memoryBytes') && joined(['alert on memory use', littleRoomText(plan)], ': ');
 }
 
-/** Undefined if the quota limits the database first, or if the hosts are replaced at once. */
+/** Undefined if the quota limits the database first. */
 function littleRoomText(plan: AnsweredPlan): string | undefined {
   const bytes = databaseRoomBytes(plan);
   const quotaBytes = mayRaiseQuota(plan) ? Infinity : findRow(plan, 'quotaBytes')!.has!;
-  const move = findAction(plan, 'larger-host');
-  if (bytes === undefined || bytes >= quotaBytes || (move && isDueNow(plan, move.day))) return undefined;
-  return `at worst, a database above ${formatBytes(bytes)} outgrows the ${move ? 'current ' : ''}hosts`;
+  if (bytes === undefined || bytes >= quotaBytes) return undefined;
+  return `at worst, a database above ${formatBytes(bytes)} outgrows the ${hasAction(plan, 'larger-host') ? 'current ' : ''}hosts`;
 }
 
 /** The saving of the lower snapshot count, if no step sets it. */

@@ -64,9 +64,10 @@ export function interimText(plan: AnsweredPlan): string | undefined {
   return `Alternatively, ${hostsText(plan, interimHost)}${price} last until ${formatMonth(interimHost.lastsUntil)}`;
 }
 
-/** The smaller and the larger hosts that an order may need instead. */
-export function listOtherHosts(plan: AnsweredPlan): (string | undefined)[] {
-  return [cheaperHostText(plan), interimText(plan), sharedHostText(plan)];
+/** What can change an order. A volume that needs a probe is sized for the worst case. */
+export function listOrderNotes(plan: AnsweredPlan): (string | undefined)[] {
+  const replan = hasAction(plan, 'probe') ? 'before you order, plan again with the probe’s result' : undefined;
+  return [replan, cheaperHostText(plan), interimText(plan), sharedHostText(plan)];
 }
 
 /** What to do between the order and the start of etcd. */
