@@ -111,6 +111,8 @@ it.each([
     /needs a smaller database now.* A larger tier only postpones this, until /,
   ],
   ['--jobs 300 --set system=tekton --quota 8GiB', /At the high estimate, only \d+ jobs would fit\./],
+  ['--jobs 300 --set system=tekton --disk gp3', /only \d+ jobs would fit, even with a quota of 8 GiB\./],
+  ['--jobs 700 --provider gke --growth 200%/year', /only \d+ jobs would fit\./],
   ['--object routes=5000:2kB:1/s --quota 2GiB', /Assumes .*that etcd’s own auto-compaction is off/],
   ['--object routes=5000:2kB:1/s --quota 2GiB --auto-compaction-retention 0', /^(?!.*is off)/],
 ])('claims no more than is known about %s', async (options, expected) => {

@@ -52,8 +52,10 @@ export const HISTOGRAMS = {
   call: 'grpc_server_handling_seconds',
 } as const;
 
-/** A write call can block while fsyncs stay fast, as on a frozen filesystem. Only runs sample it.
- * The bundled server times each write. etcd times only the copy to its buffer, and not the flush before an fsync. */
+/**
+ * Members that are read live also have the duration of WAL writes, which can block while fsyncs stay fast. The bundled server times
+ * each write. etcd times only the copy to its buffer, and not the flush before an fsync.
+ */
 export const SAMPLED_HISTOGRAMS = { ...HISTOGRAMS, walWrite: 'etcd_disk_wal_write_duration_seconds' } as const;
 
 /** The `server_id` label of this metric is the member ID. */

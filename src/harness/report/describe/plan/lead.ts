@@ -1,7 +1,8 @@
 /** The sentences below a plan's headline: the guess that decides it, its costs, the database's size, and the jobs that fit. */
-import { formatMonth, formatSeconds, pluralize } from '../../../format/figures.ts';
+import { formatBytes, formatMonth, formatSeconds, pluralize } from '../../../format/figures.ts';
 import { recommendedDisk, plannedSize } from '../../../judge/plan/chosen.ts';
 import { wholeCount } from '../../../judge/plan/limits.ts';
+import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { Answer, AnswerResource, HostChoice } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { sum } from '../../../stats/index.ts';
@@ -99,7 +100,7 @@ export function jobLimitText(plan: AnsweredPlan): string | undefined {
   const { jobs, resource, isLowerBound, afterSteps } = jobLimit;
   const room = growthFactor(plan) > 1 ? ` with room to grow ${horizonText(plan)}` : '';
   if (isLowerBound && jobs < question.jobs!)
-    return resource === 'quotaBytes' ? `At the high estimate, only ${pluralize(jobs, 'job')} would fit.` : undefined;
+    return resource === 'quotaBytes' ? highEstimateLimitText(plan, jobs) : undefined;
   if (isLowerBound && jobs >= 10 * question.jobs!)
     return isOrder(plan) ? undefined : 'Over ten times as many jobs fit.';
   const larger = isOrder(plan) && jobs > question.jobs! ? ', on larger hardware' : '';
@@ -107,6 +108,14 @@ export function jobLimitText(plan: AnsweredPlan): string | undefined {
   const upTo = jobs < question.jobs! && afterSteps === undefined ? 'Without the steps, up to' : 'Up to';
   const asItIs = `${upTo} ${pluralize(jobs, 'job')} fit${room}, limited by ${limitText(plan, resource)}${larger}.`;
   return afterSteps ? `${asItIs} ${afterStepsText(afterSteps)}` : asItIs;
+}
+
+/** The high estimate is compared with the maximum quota if the cluster's own is unknown, so the limit does not protect the default one. */
+function highEstimateLimitText(plan: AnsweredPlan, jobs: number): string {
+  const maxBytes = DEFAULT_THRESHOLDS.quotaMax.value;
+  const isRaised = !plan.order.sizing.currentQuotaBytes && findRow(plan, 'quotaBytes')!.has! < maxBytes;
+  const quota = isRaised ? `, even with a quota of ${formatBytes(maxBytes)}` : '';
+  return `At the high estimate, only ${pluralize(jobs, 'job')} would fit${quota}.`;
 }
 
 function afterStepsText({ jobs, isLowerBound }: NonNullable<NonNullable<Answer['jobLimit']>['afterSteps']>): string {
