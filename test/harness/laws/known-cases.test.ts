@@ -54,7 +54,7 @@ it('does not blame etcd for latency if CPU wait time is unknown', () => {
 
 it('lists the causes ruled out before blaming etcd, and suggests profiling', () => {
   const text = renderText(runResult(recorded('pauses'))).replace(/\s+/g, ' ');
-  for (const part of ['disk (', 'CPU contention (', '/debug/pprof/profile']) expect(text).toContain(part);
+  for (const part of ['WAL fsyncs (', 'CPU contention (', '/debug/pprof/profile']) expect(text).toContain(part);
 });
 
 it.each([

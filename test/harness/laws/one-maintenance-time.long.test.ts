@@ -46,11 +46,11 @@ it('gives one set of times and one memory reserve in probe, assess and plan', as
   for (const times of [assessment.disk.maintenance, plan.maintenance, plan.order.maintenance])
     expect(timesOf(times)).toEqual(timesOf(probe.maintenance));
   const shown = await Promise.all(
-    [probe, assessment, plan].map(async (result) =>
-      (await render(result, 'markdown'))
-        .match(/^\| Restart after a reboot.*|\S+\sGiB(?= for etcd| of the host’s memory)/gm)
-        .sort(),
-    ),
+    [probe, assessment, plan].map(async (result) => {
+      const figures = (await render(result, 'markdown')).match(/^\| Restart after a reboot.*|\S+\sGiB(?= for etcd)/gm);
+      // A plan has its reservation in the headline too.
+      return [...new Set(figures)].sort();
+    }),
   );
   expect(shown[0]).toHaveLength(2);
   expect(shown).toEqual([shown[0], shown[0], shown[0]]);

@@ -155,7 +155,7 @@ export function hostFact(plan: AnsweredPlan): Fact {
 }
 
 /** One screen of a terminal, and room for a table of disks. */
-const MAX_SUMMARY_LINES = { plain: 30, withDisks: 42 };
+const MAX_SUMMARY_LINES = { plain: 30, withDisks: 40 };
 
 /**
  * The versions of a summary, longest first. The least important advice is dropped first, and the evidence for the answer is kept.

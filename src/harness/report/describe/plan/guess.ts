@@ -76,9 +76,9 @@ function purchaseText(
     if (isOrderedHost(plan, host)) return `the hosts stay the same${price}`;
     const hosts = hostsText(plan, host);
     const { cheaperHost } = plan.answer;
-    // The headline already says that the cheaper hosts fit, with slower maintenance.
+    // The headline already has the price of the cheaper hosts, and says that they fit with slower maintenance.
     const isCheaperHost = cheaperHost !== undefined && hostsText(plan, cheaperHost) === hosts;
-    return `${hosts} are enough${isCheaperHost ? ' for fast maintenance too' : ''}${price}`;
+    return isCheaperHost ? `${hosts} are enough for fast maintenance too` : `${hosts} are enough${price}`;
   }
   if (addedPricePerMonth >= 1) return `the steps add ${roundedMoney(addedPricePerMonth, plan)} per month`;
   return host && `${hostText(host)} is enough`;
