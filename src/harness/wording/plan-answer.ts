@@ -16,7 +16,8 @@ function managedSourceFlag(isMeasured: boolean): string {
   return isMeasured ? '--apiserver KUBECONFIG' : '--database-size SIZE';
 }
 
-function resourcesText({ sizeBytes, iops, mibPerS }: Partial<Resources>, diskName: string): string {
+/** `20 GiB, 3,000 IOPS and 125 MiB/s`, with only the amounts that are set. */
+export function resourcesText({ sizeBytes, iops, mibPerS }: Partial<Resources>, diskName: string): string {
   const amounts = [
     sizeBytes && formatBytes(sizeBytes),
     iops && `${formatCount(iops)} IOPS`,

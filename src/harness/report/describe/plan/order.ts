@@ -1,10 +1,12 @@
 /** The parts of a headline that say what to order for a new cluster, and how to set it up. */
 import { GIB } from '../../../../common/base/byte-units.ts';
-import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
-import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
+import { definedOf } from '../../../../common/base/defined.ts';
+import { parseVolumeName } from '../../../../common/disk-models/index.ts';
+import { formatBytes, formatMonth, pluralize } from '../../../format/figures.ts';
 import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
+import { resourcesText } from '../../../wording/plan-answer.ts';
 import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
 import { hostsText, monthlyCosts, orderedHost, orderPricePerMonth, roundedMoney, totalText } from './cost.ts';
@@ -109,11 +111,8 @@ function volumeSizeText(plan: AnsweredPlan): string {
 function provisionedText(plan: AnsweredPlan): string {
   if (shownDisk(plan)!.confidence === 'measured') return '';
   const { product, type, given } = orderedVolume(plan);
-  const limits = [
-    given.iops !== undefined && given.iops > (type?.base.iops ?? 0) && `${formatCount(given.iops)} IOPS`,
-    given.mibPerS !== undefined && throughputText(product, given.mibPerS),
-  ];
-  const text = joined(limits, ' and ');
+  const iops = (given.iops ?? 0) > (type?.base.iops ?? 0) ? given.iops : undefined;
+  const text = resourcesText(definedOf({ iops, mibPerS: given.mibPerS }), product);
   return text && ` at ${text}`;
 }
 

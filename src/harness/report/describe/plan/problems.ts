@@ -4,7 +4,7 @@ import { joinList } from '../../../format/lists.ts';
 import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import { isProbablySlow } from '../../../judge/plan/fit.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import type { AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
 import type { State } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { listText } from '../../../wording/wording.ts';
@@ -179,22 +179,24 @@ export function listUnknownClauses(plan: AnsweredPlan, rows: readonly AnswerRow[
     state === 'unknown' ||
     (resource === 'cpus' && omitsLists(plan)) ||
     plan.answer.actions.some((action) => action.id.startsWith('measure-') && action.resource === resource);
-  // A volume or a host that is replaced needs no measurement. One probe covers all rows of the volume.
-  const measured = plan.answer.actions.filter(({ kind }) => kind === 'measurement').map(({ resource }) => resource);
-  const hasStep = (row: AnswerRow): boolean => {
-    if (isVolumeRow(row)) return measured.some(isDiskResource);
-    return row.resource === 'quotaBytes' || row.resource === 'cpus' || measured.includes(row.resource);
-  };
+  // A volume or a host that is replaced needs no measurement.
+  const hasStep = (row: AnswerRow): boolean =>
+    row.resource === 'quotaBytes' || row.resource === 'cpus' || findMeasurement(plan, row) !== undefined;
   const open = rows.filter((row) => isMeasured(row) && hasStep(row));
   return [...new Set(open.map((row) => `${unknownClause(plan, row)}${measurementDateText(plan, row)}`))];
 }
 
-/** Empty if the measurement is due at once. */
-function measurementDateText(plan: AnsweredPlan, row: AnswerRow): string {
-  const step = plan.answer.actions.find(
+/** One probe covers all rows of the volume. */
+function findMeasurement({ answer }: AnsweredPlan, row: AnswerRow): AnswerAction | undefined {
+  return answer.actions.find(
     ({ kind, resource }) =>
       kind === 'measurement' && (isVolumeRow(row) ? isDiskResource(resource) : resource === row.resource),
   );
+}
+
+/** Empty if the measurement is due at once. */
+function measurementDateText(plan: AnsweredPlan, row: AnswerRow): string {
+  const step = findMeasurement(plan, row);
   return step === undefined || isDueNow(plan, step.day) ? '' : ` by ${formatMonth(step.day)}`;
 }
 

@@ -1,9 +1,11 @@
 /** What a plan's headline says about the volume of an existing cluster, beyond its rows. */
 import { GIB } from '../../../../common/base/byte-units.ts';
-import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
-import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
+import { definedOf } from '../../../../common/base/defined.ts';
+import { parseVolumeName } from '../../../../common/disk-models/index.ts';
+import { formatBytes, formatMonth } from '../../../format/figures.ts';
 import { currentVolume, plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
+import { resourcesText } from '../../../wording/plan-answer.ts';
 import { joined } from '../phrases.ts';
 import { roundedMoney } from './cost.ts';
 import { estimatesExistingCluster, findAction, hasAction, isOnCredits, isOrder } from './coverage.ts';
@@ -82,12 +84,6 @@ function otherVolumesText(plan: AnsweredPlan, name: string): string {
   // Part of the saving can come from a throughput that returns to the default.
   const hasExtraThroughput = parseVolumeName(own.name).given.mibPerS !== undefined;
   const { mibPerS = hasExtraThroughput ? type?.base.mibPerS : undefined } = given;
-  const speed = joined(
-    [
-      given.iops !== undefined && `${formatCount(given.iops)} IOPS`,
-      mibPerS !== undefined && throughputText(product, mibPerS),
-    ],
-    ' and ',
-  );
+  const speed = resourcesText(definedOf({ iops: given.iops, mibPerS }), product);
   return joined([isSame ? 'the same volumes' : `${formatBytes(GIB * sizeGiB)} ${product} volumes`, speed], ' with ');
 }
