@@ -81,17 +81,20 @@ export function needsMoreTime(run: Run): boolean {
   return run.disk?.verdict !== 'fail' && open.length > 0 && open.every(({ remedy }) => remedy === 'longer-load');
 }
 
+/** Time inside the server, and waits for the disk that fail no check. */
+const PAUSE_CAUSES = ['inside-etcd', 'long-syncs'];
+
 /**
- * True if one short pause of the bundled server may have failed the workload: in 10 s, a pause of 300 ms exceeds a p99 of 150 ms.
- * A pause that could trigger an election always counts, because the metrics do not show every wait for the disk.
+ * True if one short pause of the bundled server or its disk may have failed the workload. In 10 s, a pause of 300 ms exceeds a p99
+ * of 150 ms, although a probe of a minute tolerates it. A pause that could trigger an election always counts.
  */
-export function mayBeServerPause(run: Run): boolean {
+export function mayBeSinglePause(run: Run): boolean {
   const open = workloadReasons(run).filter(({ verdict }) => verdict !== 'pass');
-  const isInServer = run.target.kind === 'bundled' && run.cause?.code === 'inside-etcd';
+  const isPaused = run.target.kind === 'bundled' && PAUSE_CAUSES.includes(run.cause?.code ?? '');
   const isOnlySlow = run.verdict === 'fail' && open.every(({ metric }) => LATENCY_METRIC.test(metric));
   return (
     run.disk?.verdict !== 'fail' &&
-    isInServer &&
+    isPaused &&
     isOnlySlow &&
     run.total.responseMs.max! < stallLimitMs(run.target.settings)
   );
@@ -100,12 +103,12 @@ export function mayBeServerPause(run: Run): boolean {
 /** True if a longer run hides another pause in its percentiles. The first run then stands. */
 export function hidesPause(longer: Run, first: Run): boolean {
   const slowestMs = longer.total.responseMs.max ?? Infinity;
-  const missed = mayBeServerPause(first) ? thresholdRulings(first).filter(({ verdict }) => verdict === 'fail') : [];
+  const missed = mayBeSinglePause(first) ? thresholdRulings(first).filter(({ verdict }) => verdict === 'fail') : [];
   return longer.verdict !== 'fail' && missed.some(({ needed = 0 }) => slowestMs >= needed);
 }
 
-/** Warning code on a workload that was rerun because of `mayBeServerPause`. */
-export const SERVER_PAUSE = 'server-pause';
+/** Warning code on a workload that was rerun because of `mayBeSinglePause`. */
+export const PAUSED = 'workload-paused';
 
 export function isProbeReason({ metric }: Pick<Reason, 'metric'>): boolean {
   return metric.startsWith('disk.');

@@ -224,7 +224,7 @@ describe('a healthy disk under a workload that is short of CPU', () => {
   });
 });
 
-describe('a healthy disk under a workload that is slow inside the server', () => {
+describe('a healthy disk under a workload that pauses', () => {
   const summaryOf = async (directory) =>
     renderText(await readResult(directory), { summary: true }).replaceAll(/\s+/g, ' ');
 
@@ -232,7 +232,7 @@ describe('a healthy disk under a workload that is slow inside the server', () =>
     const { verdict, workloadCount } = await assess({ responseMs: [300, 20] }, '--output=paused');
     expect([verdict, workloadCount]).toEqual(['pass', 2]);
     expect(await summaryOf('paused')).toMatch(
-      /! kubectl-apply-storm was slow inside the bundled server, and was rerun for 60 s\. .* 300 ms/,
+      /! kubectl-apply-storm paused for up to 300 ms, because .* bundled server\. The result is from a rerun of 60 s\./,
     );
   });
 
@@ -243,6 +243,16 @@ describe('a healthy disk under a workload that is slow inside the server', () =>
     const { verdict, runs } = await assess({ responseMs: [300, 20], maxMs });
     expect(verdict).toBe(expected);
     expect(runs[0].warnings.some(({ text }) => text.includes('paused again'))).toBe(expected === 'fail');
+  });
+
+  it.each([
+    ['once', 149, 'pass'],
+    ['again in the longer run', 400, 'fail'],
+  ])('whose disk blocks a write %s has a request of %d ms there, and the verdict %s', async (_, maxMs, expected) => {
+    const blocked = { responseMs: [300, 20], metrics: { walWriteLongestOverMs: 256 }, maxMs };
+    const { verdict, runs, workloadCount } = await assess(blocked);
+    expect([verdict, workloadCount]).toEqual([expected, 2]);
+    expect(runs[0].warnings.map(({ code }) => code)).toContain('workload-paused');
   });
 
   it('names a blocked write as the cause, although every row of the disk passes', async () => {
@@ -260,7 +270,6 @@ describe('a healthy disk under a workload that is slow inside the server', () =>
     ['the server is a real etcd', { kind: 'etcd' }, []],
     ['a request took long enough for an election', { responseMs: [950, 20] }, []],
     ['the fsyncs are slow too', { wal: () => 12 }, []],
-    ['a write to the WAL blocked', { metrics: { walWriteLongestOverMs: 256 } }, []],
     ['requests failed too', { total: { errors: 5, errorShare: 0.05 } }, []],
     ['the probe failed', { first: () => 12 }, []],
     ['the duration is given', {}, ['--duration=10s']],

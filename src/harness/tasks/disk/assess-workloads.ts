@@ -5,10 +5,10 @@ import { type TargetSpec, VolumeFaultError } from '../../cluster/index.ts';
 import { formatMs } from '../../format/figures.ts';
 import {
   hidesPause,
-  mayBeServerPause,
+  mayBeSinglePause,
   needsMoreTime,
   needsWorkloadProbe,
-  SERVER_PAUSE,
+  PAUSED,
   workloadReasons,
   WORKLOADS_MISSING,
 } from '../../judge/assessment.ts';
@@ -144,22 +144,22 @@ export async function runWorkloads(
 /** The progress line and the warning for a workload that needs a longer run. The user's own thresholds count as measured. */
 function findRerun(run: Run, hasBuiltInThresholds: boolean): { line: string; warning: Warning } | undefined {
   const { name } = run.profile;
-  const rerun = `was rerun for ${LONG_WORKLOAD_S} s. Result of the first run: ${workloadReasons(run)[0]?.text}`;
   if (needsMoreTime(run)) {
-    const text = `${name} was inconclusive after ${DEFAULT_WORKLOAD_S} s and ${rerun}`;
+    const text = `${name} was inconclusive after ${DEFAULT_WORKLOAD_S} s and was rerun for ${LONG_WORKLOAD_S} s. Result of the first run: ${workloadReasons(run)[0]!.text}`;
     return { line: rerunLine(run, LONG_WORKLOAD_S), warning: { code: 'measured-on', text } };
   }
-  if (!hasBuiltInThresholds || !mayBeServerPause(run)) return undefined;
+  if (!hasBuiltInThresholds || !mayBeSinglePause(run)) return undefined;
+  const pause = `${name} paused for up to ${formatMs(run.total.responseMs.max!)}, because ${run.cause!.because}.`;
   return {
-    line: `${name} was slow inside the bundled server. Rerunning it for ${LONG_WORKLOAD_S} s.`,
-    warning: { code: SERVER_PAUSE, text: `${name} was slow inside the bundled server, and ${rerun}` },
+    line: `${pause} Rerunning it for ${LONG_WORKLOAD_S} s.`,
+    warning: { code: PAUSED, text: `${pause} The result is from a rerun of ${LONG_WORKLOAD_S} s.` },
   };
 }
 
 function withRepeatedPause(first: Run, longer: Run): Run {
   const slowest = formatMs(longer.total.responseMs.max ?? 0);
   const text = `${first.profile.name} paused again in a rerun of ${LONG_WORKLOAD_S} s: a request took ${slowest}.`;
-  return { ...first, warnings: [...(first.warnings ?? []), { code: SERVER_PAUSE, text }] };
+  return { ...first, warnings: [...(first.warnings ?? []), { code: PAUSED, text }] };
 }
 
 /** Notes the missing workloads on the last run, so that the assessment cannot pass. `fault` prevented the next one. */

@@ -1,5 +1,5 @@
 /** The summary of an assessment: headline, disk checks, one row per workload, and next steps. */
-import { isProbeReason, SERVER_PAUSE, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
+import { isProbeReason, PAUSED, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
 import { assessmentDecision } from '../../../assemble/run.ts';
 import { pluralize, formatMs, formatRate } from '../../../format/figures.ts';
@@ -40,7 +40,7 @@ export function assessmentSummary(
     ...(decided ? [{ mark: verdict, text: decided }] : []),
     ...(verdict === 'fail' ? diskWaitNote(deciding) : []),
     ...waiverNote(runs),
-    ...serverPauseNotes(runs),
+    ...pauseNotes(runs),
     ...undersizedWorkloads(runs),
     ...sizingWarnings(advice),
     ...(probe ? [...probeNotes(probe), ...rowNotes(probe), ...maintenanceNote(probe)] : []),
@@ -76,8 +76,8 @@ function diskWaitNote(run: Run | undefined): Item[] {
   return run?.cause?.code === 'long-syncs' ? [{ text: `${causeText(run.cause)}. ${run.cause.evidence[0]}` }] : [];
 }
 
-function serverPauseNotes(runs: readonly Run[]): Item[] {
-  const warnings = runs.flatMap(({ warnings = [] }) => warnings.filter(({ code }) => code === SERVER_PAUSE));
+function pauseNotes(runs: readonly Run[]): Item[] {
+  const warnings = runs.flatMap(({ warnings = [] }) => warnings.filter(({ code }) => code === PAUSED));
   return warnings.map(({ text }) => ({ mark: 'warning', text }));
 }
 
