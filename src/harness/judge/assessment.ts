@@ -3,10 +3,8 @@ import { checksOf, worstFirst, worstVerdict, listViolations, volumeFaultCode } f
 import type { Decision, Probe, Reason, Recommendation, Run, Sizing, Verdict } from '../results/run/index.ts';
 import { lacksSamples, likelyVerdict } from './disk/checks.ts';
 import { confidentVerdict } from './disk/percentile.ts';
-import { stallLimitMs } from './disk/stalls.ts';
 import { DISK_METRICS, usesProbedVolume } from './run/disks.ts';
-import { judgeRun, thresholdRulings } from './run/reasons.ts';
-import { LATENCY_METRIC } from './run/time-spent.ts';
+import { judgeRun } from './run/reasons.ts';
 import { isOpenForLackOfCpu } from './run/workload-probe.ts';
 import { NEVER_LOWERED_DEFAULTS } from './settings.ts';
 import { combineSizings, runSizing } from './sizing.ts';
@@ -80,35 +78,6 @@ export function needsMoreTime(run: Run): boolean {
   const open = workloadReasons(run).filter(({ verdict }) => verdict !== 'pass');
   return run.disk?.verdict !== 'fail' && open.length > 0 && open.every(({ remedy }) => remedy === 'longer-load');
 }
-
-/** Time inside the server, and waits for the disk that fail no check. */
-const PAUSE_CAUSES = ['inside-etcd', 'long-syncs'];
-
-/**
- * True if one short pause of the bundled server or its disk may have failed the workload. In 10 s, a pause of 300 ms exceeds a p99
- * of 150 ms, although a probe of a minute tolerates it. A pause that could trigger an election always counts.
- */
-export function mayBeSinglePause(run: Run): boolean {
-  const open = workloadReasons(run).filter(({ verdict }) => verdict !== 'pass');
-  const isPaused = run.target.kind === 'bundled' && PAUSE_CAUSES.includes(run.cause?.code ?? '');
-  const isOnlySlow = run.verdict === 'fail' && open.every(({ metric }) => LATENCY_METRIC.test(metric));
-  return (
-    run.disk?.verdict !== 'fail' &&
-    isPaused &&
-    isOnlySlow &&
-    run.total.responseMs.max! < stallLimitMs(run.target.settings)
-  );
-}
-
-/** True if a longer run hides another pause in its percentiles. The first run then stands. */
-export function hidesPause(longer: Run, first: Run): boolean {
-  const slowestMs = longer.total.responseMs.max ?? Infinity;
-  const missed = mayBeSinglePause(first) ? thresholdRulings(first).filter(({ verdict }) => verdict === 'fail') : [];
-  return longer.verdict !== 'fail' && missed.some(({ needed = 0 }) => slowestMs >= needed);
-}
-
-/** Warning code on a workload that was rerun because of `mayBeSinglePause`. */
-export const PAUSED = 'workload-paused';
 
 export function isProbeReason({ metric }: Pick<Reason, 'metric'>): boolean {
   return metric.startsWith('disk.');

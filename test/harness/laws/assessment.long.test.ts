@@ -53,6 +53,8 @@ async function assess(
     first = healthy,
     total = {},
     maxMs,
+    pausesMs,
+    interruptedRun,
   },
   ...flags
 ) {
@@ -70,6 +72,7 @@ async function assess(
   };
   const responsesMs = [responseMs].flat();
   let workloadCount = 0;
+  const interrupt = new AbortController();
   const workload = ({ profile: { name, thresholds }, disk }) => {
     formula = wal;
     const trace = { syncs: timeCalls(wal, memberHost, 5), commits: timeCalls(healthy, memberHost, 100) };
@@ -79,14 +82,25 @@ async function assess(
       profile: { ...run.profile, name, thresholds },
       target: { ...run.target, kind },
       total: { ...run.total, ...total, responseMs: { ...latency, max: Math.max(latency.max, maxMs ?? 0) } },
+      ...(pausesMs &&
+        workloadCount === 1 && {
+          series: pausesMs.map((ms, i) => ({
+            t: 2 * i,
+            completed: {},
+            errors: 0,
+            skipped: 0,
+            responseMs: exactly(ms),
+          })),
+        }),
       samples: run.samples.map((sample) => ({ ...sample, metrics: { ...sample.metrics, ...metrics } })),
     };
+    if (workloadCount === interruptedRun) interrupt.abort();
     return Promise.resolve(runResult({ ...run, ...changes }));
   };
   const profile = flags.some((flag) => flag.startsWith('--profile')) ? [] : ['--profile=kubectl-apply-storm'];
   const { stdout, stderr } = await runCli(
     ['assess', ...profile, '--members=1', '--probe-duration=40s', '--json', ...flags],
-    { measurers: { probe, workload } },
+    { measurers: { probe, workload }, signal: interrupt.signal },
   );
   return { ...JSON.parse(stdout), progress: stderr, loads, workloadCount };
 }
@@ -232,7 +246,7 @@ describe('a healthy disk under a workload that pauses', () => {
     const { verdict, workloadCount } = await assess({ responseMs: [300, 20] }, '--output=paused');
     expect([verdict, workloadCount]).toEqual(['pass', 2]);
     expect(await summaryOf('paused')).toMatch(
-      /! kubectl-apply-storm paused for up to 300 ms, because .* bundled server\. The result is from a rerun of 60 s\./,
+      /! kubectl-apply-storm paused for up to 300 ms, because .* bundled server\. The result is from a longer rerun\./,
     );
   });
 
@@ -255,6 +269,23 @@ describe('a healthy disk under a workload that pauses', () => {
     expect(runs[0].warnings.map(({ code }) => code)).toContain('workload-paused');
   });
 
+  it.each([{ responseMs: [450, 20] }, { responseMs: [300, 20], pausesMs: [300, 300] }])(
+    'passes with pauses that exceed the limit by 300 ms in total: %j',
+    async (paused) => expect((await assess(paused)).verdict).toBe('pass'),
+  );
+
+  it('keeps the first run if the longer one is interrupted', async () => {
+    const { verdict, runs, workloadCount } = await assess({ responseMs: [300, 20], interruptedRun: 2 });
+    expect([verdict, runs[0].total.responseMs.p99, workloadCount]).toEqual(['fail', 300, 2]);
+    expect(JSON.stringify(runs[0].warnings ?? [])).not.toContain('rerun');
+  });
+
+  it('fails if a second workload pauses too', async () => {
+    const flags = ['--profile=kubectl-apply-storm', '--profile=event-flood'];
+    const { runs, workloadCount } = await assess({ responseMs: [300, 20, 300, 20] }, ...flags);
+    expect([runs.map(({ verdict }) => verdict), workloadCount]).toEqual([['pass', 'fail'], 3]);
+  });
+
   it('names a blocked write as the cause, although every row of the disk passes', async () => {
     await assess({ responseMs: 300, metrics: { walWriteLongestOverMs: 256 } }, '--output=blocked');
     expect(await summaryOf('blocked')).toMatch(/^✗ Workload .* Cause: writes waited too long for the disk\./);
@@ -268,7 +299,9 @@ describe('a healthy disk under a workload that pauses', () => {
 
   it.each([
     ['the server is a real etcd', { kind: 'etcd' }, []],
-    ['a request took long enough for an election', { responseMs: [950, 20] }, []],
+    ['the pause is longer than a probe tolerates with a margin', { responseMs: [451, 20] }, []],
+    ['two short pauses add up to more than that', { pausesMs: [300, 301] }, []],
+    ['the cause is neither the server nor the disk', { metrics: { cpuDeniedPercent: undefined } }, []],
     ['the fsyncs are slow too', { wal: () => 12 }, []],
     ['requests failed too', { total: { errors: 5, errorShare: 0.05 } }, []],
     ['the probe failed', { first: () => 12 }, []],

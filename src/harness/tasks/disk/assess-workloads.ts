@@ -3,15 +3,8 @@ import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { runResult } from '../../assemble/run.ts';
 import { type TargetSpec, VolumeFaultError } from '../../cluster/index.ts';
 import { formatMs } from '../../format/figures.ts';
-import {
-  hidesPause,
-  mayBeSinglePause,
-  needsMoreTime,
-  needsWorkloadProbe,
-  PAUSED,
-  workloadReasons,
-  WORKLOADS_MISSING,
-} from '../../judge/assessment.ts';
+import { needsMoreTime, needsWorkloadProbe, workloadReasons, WORKLOADS_MISSING } from '../../judge/assessment.ts';
+import { hidesPause, mayBeSinglePause, PAUSED } from '../../judge/pause.ts';
 import { overloadsSharedDisk } from '../../judge/run/disks.ts';
 import { LONG_WORKLOAD_S } from '../../judge/thresholds.ts';
 import { rerunLine, type ResultOf, workloadLine } from '../../report/index.ts';
@@ -116,13 +109,17 @@ export async function runWorkloads(
           warnings: [...(singleMemberRun.warnings ?? []), { code: 'one-member', text: note }],
         };
     }
-    const rerun = mayExtend && !signal.aborted && findRerun(run, hasBuiltInThresholds);
-    if (rerun) {
-      progress.note(rerun.line);
-      const kept = (run.warnings ?? []).filter(({ code }) => code === 'one-member');
+    const mayRerun = mayExtend && !signal.aborted;
+    if (mayRerun && needsMoreTime(run)) {
+      const text = `${profile.name} was inconclusive after ${DEFAULT_WORKLOAD_S} s and was rerun for ${LONG_WORKLOAD_S} s. Result of the first run: ${workloadReasons(run)[0]!.text}`;
+      progress.note(rerunLine(run, LONG_WORKLOAD_S));
       const longer = await measure(LONG_WORKLOAD_S);
-      if (longer && hidesPause(longer, run)) run = withRepeatedPause(run, longer);
-      else if (longer) run = { ...longer, warnings: [...(longer.warnings ?? []), ...kept, rerun.warning] };
+      if (longer) run = replaceRun(run, longer, { code: 'measured-on', text });
+    } else if (mayRerun && hasBuiltInThresholds && mayBeSinglePause(run, runs)) {
+      progress.note(`${pauseText(run)} Rerunning it for ${LONG_WORKLOAD_S} s.`);
+      const longer = await measure(LONG_WORKLOAD_S);
+      // A rerun that was interrupted cannot rule out another pause.
+      if (longer && !signal.aborted) run = settlePause(run, longer);
     }
     if (soleModel !== undefined) run = withShortBaseline(run, soleModel);
     runs.push(run);
@@ -141,24 +138,20 @@ export async function runWorkloads(
   return soFar();
 }
 
-/** The progress line and the warning for a workload that needs a longer run. The user's own thresholds count as measured. */
-function findRerun(run: Run, hasBuiltInThresholds: boolean): { line: string; warning: Warning } | undefined {
-  const { name } = run.profile;
-  if (needsMoreTime(run)) {
-    const text = `${name} was inconclusive after ${DEFAULT_WORKLOAD_S} s and was rerun for ${LONG_WORKLOAD_S} s. Result of the first run: ${workloadReasons(run)[0]!.text}`;
-    return { line: rerunLine(run, LONG_WORKLOAD_S), warning: { code: 'measured-on', text } };
-  }
-  if (!hasBuiltInThresholds || !mayBeSinglePause(run)) return undefined;
-  const pause = `${name} paused for up to ${formatMs(run.total.responseMs.max!)}, because ${run.cause!.because}.`;
-  return {
-    line: `${pause} Rerunning it for ${LONG_WORKLOAD_S} s.`,
-    warning: { code: PAUSED, text: `${pause} The result is from a rerun of ${LONG_WORKLOAD_S} s.` },
-  };
+/** Keeps the note on a switch to one member, which applies to the longer run too. */
+function replaceRun(first: Run, longer: Run, warning: Warning): Run {
+  const kept = (first.warnings ?? []).filter(({ code }) => code === 'one-member');
+  return { ...longer, warnings: [...(longer.warnings ?? []), ...kept, warning] };
 }
 
-function withRepeatedPause(first: Run, longer: Run): Run {
-  const slowest = formatMs(longer.total.responseMs.max ?? 0);
-  const text = `${first.profile.name} paused again in a rerun of ${LONG_WORKLOAD_S} s: a request took ${slowest}.`;
+function pauseText({ profile, total, cause }: Run): string {
+  return `${profile.name} paused for up to ${formatMs(total.responseMs.max!)}, because ${cause!.because}.`;
+}
+
+function settlePause(first: Run, longer: Run): Run {
+  if (!hidesPause(longer, first))
+    return replaceRun(first, longer, { code: PAUSED, text: `${pauseText(first)} The result is from a longer rerun.` });
+  const text = `${first.profile.name} paused again in a longer rerun: a request took ${formatMs(longer.total.responseMs.max!)}.`;
   return { ...first, warnings: [...(first.warnings ?? []), { code: PAUSED, text }] };
 }
 

@@ -1,5 +1,6 @@
 /** The summary of an assessment: headline, disk checks, one row per workload, and next steps. */
-import { isProbeReason, PAUSED, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
+import { isProbeReason, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
+import { PAUSED } from '../../../judge/pause.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
 import { assessmentDecision } from '../../../assemble/run.ts';
 import { pluralize, formatMs, formatRate } from '../../../format/figures.ts';
