@@ -1,4 +1,4 @@
-/** Puts three real members into the states that people point etcdmark at. */
+/** Puts real members into the states that people point etcdmark at. */
 import { join } from 'node:path';
 import { vi } from 'vitest';
 import { MIB } from '../../src/common/base/byte-units.ts';
@@ -7,7 +7,7 @@ import { EtcdMembers, type MemberOptions } from './etcd-members.ts';
 export const NEWER_ETCD = join(import.meta.dirname, '../../dist/peers/3.7.3/etcd');
 
 interface State extends MemberOptions {
-  /** Returns the options that reach the cluster. The default lists m1 to m3. */
+  /** Returns the options that reach the cluster. The default lists its founders. */
   readonly enter?: (members: EtcdMembers) => Promise<string[] | void>;
   /** What happens to the cluster once a workload runs. */
   readonly disturb?: (members: EtcdMembers) => Promise<void>;
@@ -37,11 +37,29 @@ async function add(members: EtcdMembers, isLearner: boolean): Promise<void> {
   );
 }
 
+async function loseQuorum(members: EtcdMembers): Promise<void> {
+  await Promise.all(['m2', 'm3'].map((name) => members.stop(name, 'SIGKILL')));
+}
+
 const balance = async (members: EtcdMembers): Promise<string[]> => endpoints(await members.relay('m1', 'm2', 'm3'));
 
 export const STATES = {
   healthy: {},
   down: { enter: (members) => members.stop('m3') },
+  'five-2': {
+    founders: ['m1', 'm2', 'm3', 'm4', 'm5'],
+    async enter(members) {
+      await Promise.all(['m4', 'm5'].map((name) => members.stop(name, 'SIGKILL')));
+    },
+  },
+  'no-quorum': {
+    async enter(members) {
+      await loseQuorum(members);
+      const hasNoLeader = async () => (await members.at('m1', (etcd) => etcd.status({}))).leader === 0n;
+      await vi.waitUntil(hasNoLeader, { timeout: 60_000, interval: 200 });
+    },
+  },
+  'lose-quorum': { disturb: loseQuorum },
   small: SMALL,
   'small-down': { ...SMALL, enter: (members) => members.stop('m3') },
   forwarded: { ...HIDDEN, enter: async (members) => endpoints(await members.relay('m1')) },
@@ -152,18 +170,30 @@ export type StateName = keyof typeof STATES;
 
 export interface ClusterInState {
   readonly members: EtcdMembers;
+  /** What `readUserData` returned before the cluster entered its state. */
+  readonly userData: unknown;
   /** The options that reach the cluster. */
   readonly options: string[];
   readonly disturb: (() => Promise<void>) | undefined;
+}
+
+/** All keys except the one with which some states fill the database, and all leases. */
+export function readUserData(members: EtcdMembers): Promise<unknown> {
+  return members.retry('m1', async (etcd) => {
+    const before = await etcd.range({ key: '\0', rangeEnd: '/app/big' });
+    const after = await etcd.range({ key: '/app/big\0', rangeEnd: '\0' });
+    return { keys: [...before.kvs, ...after.kvs], leases: (await etcd.leaseLeases({})).leases };
+  });
 }
 
 export async function startInState(name: StateName): Promise<ClusterInState> {
   const { enter, disturb, ...options }: State = STATES[name];
   const members = new EtcdMembers(options);
   try {
-    await members.startThree();
-    const given = (await enter?.(members)) ?? endpoints(members.addresses('m1', 'm2', 'm3'));
-    return { members, options: given, disturb: disturb && (() => disturb(members)) };
+    await members.startAll();
+    const userData = await readUserData(members);
+    const given = (await enter?.(members)) ?? endpoints(members.addresses(...members.founders));
+    return { members, userData, options: given, disturb: disturb && (() => disturb(members)) };
   } catch (error) {
     await members.close();
     throw error;

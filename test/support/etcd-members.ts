@@ -20,9 +20,11 @@ export interface MemberOptions {
   readonly isHidden?: boolean;
   /** Clients need a certificate, and metrics are served on a port of their own. */
   readonly hasTls?: boolean;
+  /** The members of the initial cluster. The default is m1 to m3. */
+  readonly founders?: string[];
 }
 
-const NAMES = ['m1', 'm2', 'm3', 'm4'];
+const NAMES = ['m1', 'm2', 'm3', 'm4', 'm5'];
 const PATIENCE = { timeout: 120_000, interval: 100 };
 
 export class EtcdMembers {
@@ -38,17 +40,24 @@ export class EtcdMembers {
     this.options = options;
   }
 
-  /** Starts m1 to m3, and makes m1 the leader. */
-  async startThree(): Promise<void> {
+  get founders(): string[] {
+    return this.options.founders ?? ['m1', 'm2', 'm3'];
+  }
+
+  /** Starts the initial cluster, and makes m1 the leader. */
+  async startAll(): Promise<void> {
     this.ports = await freePorts(4 * NAMES.length);
     if (this.options.hasTls) {
       const { flags, client } = await makeCertificates(this.directory, Date.now());
       this.tlsFlags = flags.filter((flag) => !flag.startsWith('--peer'));
       this.access = { tls: client };
     }
-    await Promise.all(['m1', 'm2', 'm3'].map((name) => this.start(name)));
+    await Promise.all(this.founders.map((name) => this.start(name)));
     await this.moveLeader('m1');
-    await this.at('m1', (etcd) => etcd.put({ key: '/app/key', value: new Uint8Array(100) }));
+    await this.at('m1', async (etcd) => {
+      const { id: lease } = await etcd.leaseGrant({ ttl: 3_600 });
+      await etcd.put({ key: '/app/key', value: new Uint8Array(100), lease });
+    });
   }
 
   address(name: string, port: 'client' | 'peer' | 'metrics' | 'closed' = 'client'): string {
@@ -73,7 +82,7 @@ export class EtcdMembers {
     return members.find(({ peerUrls }) => peerUrls[0]!.endsWith(this.address(name, 'peer')))!.id;
   }
 
-  async start(name: string, peers = ['m1', 'm2', 'm3'], flags: readonly string[] = []): Promise<void> {
+  async start(name: string, peers = this.founders, flags: readonly string[] = []): Promise<void> {
     const { quotasMiB = {}, binaries = {}, isHidden, hasTls } = this.options;
     const scheme = hasTls ? 'https' : 'http';
     this.spawn(name, binaries[name] ?? peerPath('etcd'), [
@@ -100,12 +109,17 @@ export class EtcdMembers {
     if (child.exitCode === null && child.kill(signal)) await once(child, 'exit');
   }
 
+  /** Starts the founders that were stopped. */
+  async heal(): Promise<void> {
+    await Promise.all(this.founders.filter((name) => !this.processes.has(name)).map((name) => this.start(name)));
+  }
+
   async moveLeader(name: string): Promise<void> {
     const targetId = await this.idOf(name);
     const move = async (): Promise<void> => {
       const { leader } = await this.at(name, (etcd) => etcd.status({}));
       if (leader === targetId) return;
-      const ids = await Promise.all(['m1', 'm2', 'm3'].map((one) => this.idOf(one)));
+      const ids = await Promise.all(this.founders.map((one) => this.idOf(one)));
       await this.at(NAMES[ids.indexOf(leader)]!, (etcd) => etcd.moveLeader({ targetId }));
     };
     await vi.waitFor(move, PATIENCE);

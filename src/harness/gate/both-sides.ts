@@ -36,6 +36,7 @@ export interface SideOptions extends Readonly<Record<Side, TargetSpec>> {
   /** Number of load generators per side. */
   readonly generators?: number;
   readonly allowKubernetes: boolean;
+  readonly allowCompaction: boolean;
   readonly clock: Clock;
   readonly signal: AbortSignal;
   /** Called whenever both sides are up, before a workload runs. */
@@ -79,6 +80,8 @@ export class BothSides {
   private readonly options: SideOptions;
   private readonly log: SideLog;
   private readonly running = new Map<Side, SliceTarget>();
+  /** A running cluster gets no new room if its side is opened again. */
+  private readonly membersAtStart: Partial<Record<Side, Target['membersAtStart']>> = {};
   private readonly maintenanceTimes: Partial<Record<Side, MaintenanceTimes>> = {};
 
   constructor(options: SideOptions, log: SideLog, order: readonly Side[] = SIDES) {
@@ -218,7 +221,7 @@ export class BothSides {
 
   private async openSide(side: Side): Promise<void> {
     if (this.running.has(side)) return;
-    const { clock, signal, allowKubernetes } = this.options;
+    const { clock, signal } = this.options;
     signal.throwIfAborted();
     const onResponse = (tookMs: number): void => {
       const fault = findSlowResponse(tookMs);
@@ -229,9 +232,13 @@ export class BothSides {
       target = await this.start(side);
       if (target.snapshot !== undefined) this.log.snapshots[side] = target.snapshot;
       this.log.versions[side] = target.version;
+      const membersAtStart = (this.membersAtStart[side] ??= target.cluster?.members);
       this.running.set(
         side,
-        await SliceTarget.connect(target, `${GATE_PREFIX}/${side}`, allowKubernetes, { clock, onResponse }),
+        await SliceTarget.connect({ ...target, membersAtStart }, `${GATE_PREFIX}/${side}`, this.options, {
+          clock,
+          onResponse,
+        }),
       );
     } catch (error) {
       await target?.stop();

@@ -55,17 +55,9 @@ export function readQuotas(members: readonly MemberState[]): number[] {
     .sort((a, b) => a - b);
 }
 
-/** The one quota that is assumed for every unread member. */
-export function assumedQuotaBytes(members: readonly MemberState[], givenBytes: number | undefined): number {
-  return givenBytes || Math.min(DEFAULT_THRESHOLDS.quotaDefault.value, ...readQuotas(members));
-}
-
-/** The same for a command that writes. Data that already exceeds the default quota proves that the unread members have a larger one. */
-export function writeQuotaBytes(members: readonly MemberState[], givenBytes: number | undefined): number {
-  const assumedBytes = assumedQuotaBytes(members, givenBytes);
-  return !givenBytes && largestInUseBytes(members) > assumedBytes
-    ? (readQuotas(members)[0] ?? assumedBytes)
-    : assumedBytes;
+/** The one quota that a plan assumes for every unread member. */
+export function assumedQuotaBytes(members: readonly MemberState[]): number {
+  return Math.min(DEFAULT_THRESHOLDS.quotaDefault.value, ...readQuotas(members));
 }
 
 export function largestInUseBytes(members: readonly MemberState[]): number {
@@ -155,7 +147,7 @@ export function withGivenQuota<Member extends MemberState>(
 export function withEarlierReading(now: readonly MemberState[], earlier: readonly MemberState[]): MemberState[] {
   // Without IDs, any earlier member may be an unread one. The fullest stands in if it is the worst case, or if none is missing.
   const fullest = fullestMember(earlier.filter(({ id }) => id === undefined));
-  const isSmaller = (fullest?.database.quotaBytes ?? Infinity) < assumedQuotaBytes(now, undefined);
+  const isSmaller = (fullest?.database.quotaBytes ?? Infinity) < assumedQuotaBytes(now);
   const standIn =
     isSmaller || (unreadMembers(earlier).length === 0 && earlier.length >= now.length) ? fullest : undefined;
   const unread = unreadMembers(now);

@@ -42,7 +42,7 @@ export function currentDatabase(members: readonly MemberState[], givenBytes?: nu
         ? undefined
         : {
             names: unread.map(({ name }) => name),
-            assumedBytes: assumedQuotaBytes(members, undefined),
+            assumedBytes: assumedQuotaBytes(members),
             fileBytes: Math.max(...unread.map(({ database }) => database?.fileBytes ?? 0)),
           },
   });

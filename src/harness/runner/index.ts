@@ -47,7 +47,7 @@ export { warmUp } from './warm-up.ts';
 export type { Progress } from './live.ts';
 export { NoRoomError } from './quota/guard.ts';
 export { DEFAULT_PREFIX } from '../workload/index.ts';
-export { assertPreloadFits, type RunProfileOptions } from './run-profile.ts';
+export { measureRoom, type RunProfileOptions } from './run-profile.ts';
 export type { RunParts } from './summarize.ts';
 export { assertWatchesFit, hasLaggingWatches } from './watches.ts';
 export { chooseGeneratorCount } from './generator-count.ts';

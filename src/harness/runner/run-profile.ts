@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os';
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
+import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, errorMessage } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import {
@@ -14,10 +15,11 @@ import {
 import { connectControl, type ControlClient, isTransient, withControl } from '../cluster/control/index.ts';
 import { membersWithMetrics, type Target } from '../cluster/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
+import { describeLostQuorum } from '../cluster/running/quorum.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import { PARTIAL_EVERY_MS } from '../results/merged-series.ts';
-import type { Audit, Warning } from '../results/run/index.ts';
+import type { Audit, HistoryLeft, Warning } from '../results/run/index.ts';
 import {
   DEFAULT_PREFIX,
   type Profile,
@@ -39,13 +41,14 @@ import {
   type Reports,
   START_AFTER_MS,
 } from './generators.ts';
+import { settleHistory } from './left-history.ts';
 import { LiveWindow, type Progress, recentWalFsync } from './live.ts';
 import { type Sampler, startSampler } from './metrics/sampler.ts';
 import { findLeftoverKeys } from './other-runs.ts';
 import { planWrites } from './quota/cost.ts';
-import { NoRoomError } from './quota/guard.ts';
+import { NoRoomError, type Room } from './quota/guard.ts';
 import type { MemberSize } from './quota/member-size.ts';
-import { noRoomWarning, UNGUARDED_WARNING } from './quota/messages.ts';
+import { noRoomWarning } from './quota/messages.ts';
 import { guardQuota } from './quota/read-sizes.ts';
 import { RunSeries } from './run-series.ts';
 import { type Alarm, readAlarm } from './alarms.ts';
@@ -122,15 +125,15 @@ export function runProfile(options: RunProfileOptions, onPartial?: OnPartial): P
   );
 }
 
-/** Throws NoRoomError if a run would stop because its preload does not fit. */
-export async function assertPreloadFits(
-  options: Pick<RunProfileOptions, 'profile' | 'target' | 'prefix' | 'seed' | 'clock'>,
-): Promise<void> {
-  const { profile, target, seed, clock } = options;
+/** The room that a run would have on a running cluster. Throws NoRoomError if its preload does not fit. */
+export function measureRoom(
+  options: Pick<RunProfileOptions, 'profile' | 'target' | 'prefix' | 'seed' | 'clock' | 'allowCompaction'>,
+): Promise<Room> {
+  const { profile, target, seed, clock, allowCompaction: mayCompact = false } = options;
   const prefix = chooseRunPrefix(options.prefix ?? DEFAULT_PREFIX, target);
-  await withControl(target.connection, async (control) => {
-    await guardQuota(target, control, prefix, clock)?.assertRoom(planWrites(profile, prefix, seed));
-  });
+  return withControl(target.connection, (control) =>
+    guardQuota(target, control, prefix, { clock, mayCompact })!.assertRoom(planWrites(profile, prefix, seed)),
+  );
 }
 
 interface ProfileRunOptions extends RunProfileOptions {
@@ -146,9 +149,11 @@ async function runAndCleanUp(options: ProfileRunOptions, onPartial: OnPartial | 
   try {
     const parts = await run.measure();
     const left = await run.close();
-    return left === undefined ? parts : { ...parts, warnings: [...parts.warnings, left] };
+    const historyLeft = await run.settleHistory(left === undefined);
+    return { ...parts, warnings: [...parts.warnings, ...(left ? [left] : [])], ...definedOf({ historyLeft }) };
   } catch (error) {
     const left = await run.close();
+    await run.settleHistory(left === undefined);
     throw left === undefined ? error : new CleanupError(`${errorMessage(error)}; ${left.text}`);
   } finally {
     stopListening();
@@ -209,8 +214,7 @@ class ProfileRun {
     await this.checkAlarms();
     const parts = this.summary({ ...(await this.collect(generators, isDrained)), startMs, elapsedMs: endMs - startMs });
     const lost = this.hasLostGenerator ? [LOST_REQUESTS] : [];
-    const unguarded = generators.hasUnguardedSender ? [UNGUARDED_WARNING] : [];
-    return { ...parts, warnings: [...parts.warnings, ...lost, ...unguarded, ...others] };
+    return { ...parts, warnings: [...parts.warnings, ...lost, ...others] };
   }
 
   /** True if an interrupt or a lost generator explains why a wait failed. */
@@ -299,7 +303,13 @@ class ProfileRun {
     return cleanUp(this.control, this.prefix, this.options.target.connection);
   }
 
-  /** If its quota, elections or stalls keep a running cluster from accepting the preload, resolves with a result that shows them. */
+  /** Compacts a running cluster after the cleanup if that is allowed. Otherwise, says how much history remains. */
+  async settleHistory(isCleanedUp: boolean): Promise<HistoryLeft | undefined> {
+    const { target, allowCompaction = false } = this.options;
+    return this.generators && isCleanedUp ? settleHistory(target, allowCompaction) : undefined;
+  }
+
+  /** If its quota, a lost quorum, elections or stalls keep a running cluster from accepting the preload, resolves with a result that shows them. */
   private async prepareOrExplain(): Promise<Generators | RunParts> {
     const { target, clock } = this.options;
     if (target.kind !== 'endpoints') return this.prepare();
@@ -311,7 +321,9 @@ class ProfileRun {
       const trouble = sampler.log.events().find(({ kind }) => kind === 'leader-change' || kind === 'slow-fsync');
       if (this.options.signal?.aborted) throw error;
       await this.checkAlarms();
-      if (trouble !== undefined && !(error instanceof NoRoomError))
+      const lostQuorum = error instanceof NoRoomError ? undefined : await describeLostQuorum(target.cluster!);
+      if (lostQuorum !== undefined) this.stopReason ??= `the cluster lost quorum: ${lostQuorum}`;
+      else if (trouble !== undefined && !(error instanceof NoRoomError))
         this.stopReason ??= `${errorMessage(error)} (${trouble.member}: ${trouble.text})`;
       else if (this.alarm === undefined) this.stopIfOutOfRoom(error);
       return this.summary({
@@ -341,7 +353,7 @@ class ProfileRun {
         },
       },
     );
-    const guard = guardQuota(target, control, prefix, clock);
+    const guard = guardQuota(target, control, prefix, { clock, mayCompact });
     await this.generators.prepareLoad(
       { connect, profile, seed, prefix, guard, mayCompact, preloadRetryMs, duringPreload, mostInFlight: MAX_IN_FLIGHT },
       signal,

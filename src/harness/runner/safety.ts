@@ -1,19 +1,22 @@
 /** Protects a running cluster from a workload that must not start. */
 import { randomUUID } from 'node:crypto';
-import { ApiError, GrpcCode } from '../../common/api/index.ts';
+import { ApiError } from '../../common/api/index.ts';
 import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import { realClock } from '../../common/platform/clock.ts';
-import { type ControlClient, type ControlOptions, isTransient, withControl } from '../cluster/control/index.ts';
+import { type ControlClient, type ControlOptions, withControl } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import { withoutCache } from '../cluster/non-members.ts';
+import { isLostRequest, namingLostQuorum, wasLeaderless } from '../cluster/running/quorum.ts';
 import type { RunningCluster } from '../cluster/running/read-cluster.ts';
 import { assertNoClone } from '../cluster/running/same-cluster.ts';
 import { connectToCluster } from '../cluster/running/target.ts';
 import { writeWarnings } from '../cluster/running/warnings.ts';
 import { pluralize } from '../format/figures.ts';
+import { listText } from '../format/lists.ts';
+import { unreadMembers } from '../judge/cluster.ts';
 import { listAlarm } from './alarms.ts';
 import { retryWhile } from './retries.ts';
 
@@ -55,7 +58,7 @@ export async function checkRunningCluster(given: ControlOptions, intent: WriteIn
   await retried(cluster, () => assertNoClone(cluster));
   return {
     cluster,
-    warnings: [...writeWarnings(cluster, given.quotaBytes, 'start').map(({ text }) => text), ...doubts],
+    warnings: [...writeWarnings(cluster).map(({ text }) => text), ...doubts],
   };
 }
 
@@ -78,14 +81,33 @@ export async function assertSafe(
     : await retried(cluster, () => assertNoKubernetes(control, cluster.connection.keyPrefix));
   const alarm = await retried(cluster, () => listAlarm(control, cluster));
   if (alarm !== undefined) throw new OperationError(`this cluster has an active alarm: ${alarm.text}`);
+  assertQuotasKnown(cluster);
   return doubts;
 }
 
-/** An election can lose a request. The server then cancels it at its deadline, sometimes before the client notices that. */
-function retried<T>({ connection: { signal } }: RunningCluster, attempt: () => Promise<T>): Promise<T> {
-  const isLost = (error: unknown): boolean =>
-    isTransient(error) || (error instanceof ApiError && error.code === GrpcCode.CANCELLED);
-  return retryWhile(isLost, attempt, { clock: realClock(), signal });
+/** Any member that fills its quota, even a learner, makes the whole cluster read-only. No amount is safe to write to an unknown quota. */
+export function assertQuotasKnown({ members, endpoints, isListComplete, connection }: RunningCluster): void {
+  if (connection.quotaBytes !== undefined) return;
+  const unread = unreadMembers(members);
+  if (unread.length === 0 && isListComplete) return;
+  const names = isListComplete ? listText(unread.map(({ name }) => name)) : 'all members behind the proxy';
+  const hasMetricsRemedy = isListComplete && unread.every(({ route }) => route !== undefined);
+  const isDown = endpoints.some(({ kind }) => kind === 'unreachable');
+  const remedy = hasMetricsRemedy
+    ? 'add --metrics-endpoints'
+    : `${isDown ? 'start the stopped members and ' : ''}list every member in --endpoints`;
+  throw new UsageError(
+    isListComplete && unread.length === 1
+      ? `cannot read the quota of ${names}, so the run could fill it: ${remedy}, or give that quota with --quota`
+      : `cannot read the quotas of ${names}, so the run could fill them: ${remedy}, or give their smallest quota with --quota`,
+  );
+}
+
+/** Outlasts an election. A cluster that had no leader before a failed attempt, and has none after it, gets no second one. */
+function retried<T>(cluster: RunningCluster, attempt: () => Promise<T>): Promise<T> {
+  const once = wasLeaderless(cluster) ? (): Promise<T> => namingLostQuorum(cluster, attempt) : attempt;
+  const options = { clock: realClock(), signal: cluster.connection.signal };
+  return namingLostQuorum(cluster, () => retryWhile(isLostRequest, once, options));
 }
 
 /** Reads and deletes a range that is empty, which changes nothing. */

@@ -27,6 +27,7 @@ import { guardQuota } from './quota/read-sizes.ts';
 import { supportsRangeStream } from './range-stream-support.ts';
 import { assertSafe, chooseRunPrefix } from './safety.ts';
 import { cleanUp } from './clean-up.ts';
+import { settleHistory } from './left-history.ts';
 import { compactHistory } from './compact-history.ts';
 import { loadedMembers } from '../cluster/target.ts';
 import { readAlarm } from './alarms.ts';
@@ -94,6 +95,7 @@ export class SliceTarget {
   private readonly listener: ResponseListener;
   private connection: SliceConnection;
   private readonly prefix: ByteString;
+  private readonly mayCompact: boolean;
   private readonly guard: QuotaGuard | undefined;
   private slices = 0;
   private state: 'new' | 'filled' | 'compacted' = 'new';
@@ -102,22 +104,23 @@ export class SliceTarget {
   private readonly stored = new Map<Profile['objects'], SliceKeys>();
   private readonly audited = new Set<Profile['objects']>();
 
-  private constructor(target: Target, prefix: ByteString, listener: ResponseListener) {
+  private constructor(target: Target, prefix: ByteString, mayCompact: boolean, listener: ResponseListener) {
+    this.mayCompact = mayCompact;
     this.target = target;
     this.prefix = prefix;
     this.listener = listener;
     this.connection = connectTo(target, listener);
-    this.guard = guardQuota(target, this.control, prefix, listener.clock);
+    this.guard = guardQuota(target, this.control, prefix, { clock: listener.clock, mayCompact });
   }
 
   /** Connects to the target. Throws if it must not be put under load, for example because it serves Kubernetes. */
   static async connect(
     target: Target,
     prefix: ByteString,
-    allowKubernetes: boolean,
+    { allowKubernetes = false, allowCompaction = false }: { allowKubernetes?: boolean; allowCompaction?: boolean },
     listener: ResponseListener,
   ): Promise<SliceTarget> {
-    const connected = new SliceTarget(target, chooseRunPrefix(prefix, target), listener);
+    const connected = new SliceTarget(target, chooseRunPrefix(prefix, target), allowCompaction, listener);
     try {
       if (target.cluster) await assertSafe(connected.control, target.cluster, allowKubernetes);
       return connected;
@@ -393,10 +396,11 @@ export class SliceTarget {
   async close(): Promise<string[]> {
     const { cluster, connection } = this.target;
     const left = cluster && (await cleanUp(this.control, this.prefix, connection));
+    const history = left ? undefined : await settleHistory(this.target, this.mayCompact);
     const alarm = cluster && (await readAlarm(this.control.forCleanup, cluster).catch(() => undefined));
     this.control.close();
     await this.target.stop();
-    return [left, alarm].flatMap((warning) => warning?.text ?? []);
+    return [left, history, alarm].flatMap((warning) => warning?.text ?? []);
   }
 }
 

@@ -162,7 +162,7 @@ function collectWarnings({
     ...errors.map((text) => ({ code: 'request-error', text })),
     ...(audit === undefined && loads.length > 0 ? [{ code: 'no-audit', text: noAudit }] : []),
     ...(target.kind === 'endpoints' && unseen.length > 0 ? [{ code: 'no-metrics', text: noMetrics }] : []),
-    ...(target.cluster ? writeWarnings(target.cluster, target.connection.quotaBytes, 'result') : []),
+    ...(target.cluster ? writeWarnings(target.cluster) : []),
     ...(log.omittedEvents > 0 ? [{ code: 'events-omitted', text: omitted }] : []),
   ];
 }

@@ -8,7 +8,7 @@ import type { ProbeEnvironment } from '../probe/index.ts';
 import type { Result } from '../report/index.ts';
 import type { LiveMetrics } from '../report/live-metrics.ts';
 import type { ProgressReporter } from '../progress/progress.ts';
-import type { Probe, Run, SuiteTimes } from '../results/run/index.ts';
+import type { MemberState, Probe, Run, SuiteTimes } from '../results/run/index.ts';
 import type { Profile } from '../workload/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { CommandTarget } from '../results/commands.ts';
@@ -47,6 +47,8 @@ export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version'
   readonly progress: ProgressReporter;
   /** Set only with `--metrics-listen`. */
   readonly liveMetrics?: LiveMetrics;
+  /** A running cluster as the first workload found it. The workloads of a command share the room that it had then. */
+  readonly firstReading?: { members?: readonly MemberState[] };
 }
 
 /** The command line for reports, quoted for a POSIX shell, with passwords and header values redacted. */

@@ -2,13 +2,14 @@
 import * as z from 'zod';
 import type { ByteString } from '../../common/base/bytes.ts';
 import { newCache } from '../../common/base/cache.ts';
+import { definedOf } from '../../common/base/defined.ts';
 import { fitProfile, measuredMs, preloadedObjects } from './compose.ts';
 import { DEFAULT_PREFIX } from './defaults.ts';
 import { buildBlankKeyspace } from './keyspace.ts';
 import { computePace, PaceSchema } from './pace.ts';
 import { planOperations } from './plan.ts';
 import type { Profile } from './profile.ts';
-import { MAX_SAMPLES, scheduleSources } from './scheduled-requests.ts';
+import { MAX_SAMPLES, type ScheduleOptions, scheduleSources } from './scheduled-requests.ts';
 import { type PlannedLoad, profileWarnings } from './warnings.ts';
 
 const number = z.number();
@@ -24,6 +25,8 @@ const SourceSchema = z
     requestsPerS: number,
     writtenBytes: number,
     clients: number,
+    /** Replaces `writtenBytes` for clients with a rate, which send less to a slow etcd. */
+    maxWrittenBytes: number,
     /** Absent if no watch sees the source's writes. Excludes expired leases, and the history that a watch replays. */
     watchEventsPerS: number,
     /** Replaces `watchEventsPerS` for clients without a rate. */
@@ -42,6 +45,8 @@ export const DryRunSchema = z.object({
   preloadedKeys: number,
   /** The size of the keys and their values. */
   preloadedBytes: number,
+  /** The most that the run adds to the database, without compactions. Absent if only etcd's speed limits that. */
+  maxGrowthBytes: number.optional(),
   watches: number,
   /** The request classes, as used in thresholds: `operations.CLASS.responseMs.p99`. */
   classes: z.string().array().default([]),
@@ -58,9 +63,13 @@ interface DryRunOptions extends PlannedLoad {
   readonly seed: number;
   /** The prefix of the run's keys, which counts toward the size of the preload. */
   readonly prefix?: ByteString | undefined;
+  readonly isPreview?: boolean;
 }
 
-type Load = Pick<DryRun, 'durationS' | 'tailS' | 'sources' | 'classes'>;
+interface Load extends Pick<DryRun, 'durationS' | 'tailS' | 'sources' | 'classes'> {
+  /** What the requests add to the database. Infinite if clients without a rate write. */
+  readonly storedBytes: number;
+}
 
 /** One command asks about the same workload several times: for its generators, its disk space and its trials. */
 const cachedLoad = newCache<Load>({ maxEntries: 200 });
@@ -68,13 +77,12 @@ const cachedLoad = newCache<Load>({ maxEntries: 200 });
 export function dryRun(options: DryRunOptions): DryRun {
   const { seed, prefix } = options;
   const profile = fitProfile(options.profile, options);
-  const { sources, classes, ...length } = cachedLoad(JSON.stringify([profile, seed]), () =>
-    estimateLoad(profile, seed),
-  );
+  const { sources, classes, durationS, tailS } = getLoad(profile, options);
   const warnings = profileWarnings(options).map(({ text }) => text);
   return {
     profile: profile.name,
-    ...length,
+    durationS,
+    ...definedOf({ tailS }),
     preloadedKeys: preloadedObjects(profile),
     preloadedBytes: estimatePreloadedBytes(profile, seed, prefix),
     watches: profile.watches.reduce((sum, watch) => sum + watch.count, 0),
@@ -85,6 +93,16 @@ export function dryRun(options: DryRunOptions): DryRun {
     ...(warnings.length > 0 && { warnings }),
     ...computePace(profile),
   };
+}
+
+/** What the requests of a run add to the database, without its preload. Infinite if clients without a rate write. */
+export function estimateStoredBytes(options: DryRunOptions): number {
+  return getLoad(fitProfile(options.profile, options), options).storedBytes;
+}
+
+function getLoad(profile: Profile, { seed, prefix = DEFAULT_PREFIX, isPreview = false }: DryRunOptions): Load {
+  const key = JSON.stringify([profile, seed, prefix.length, isPreview]);
+  return cachedLoad(key, () => estimateLoad(profile, { seed, prefix, isPreview }));
 }
 
 /** Returns the size of the preload's keys and values. */
@@ -118,8 +136,8 @@ export function idleSourcesWarning(options: DryRunOptions): string | undefined {
   return `No requests are sent by ${names.join(', ')} in the ${measuredMs(profile) / 1_000} s measurement period. Raise the rate, or lengthen the phases.`;
 }
 
-function estimateLoad(profile: Profile, seed: number): Load {
-  const { schedules, classes } = scheduleSources(profile, seed);
+function estimateLoad(profile: Profile, options: ScheduleOptions): Load {
+  const { schedules, classes } = scheduleSources(profile, options);
   const phasesEndMs = profile.warmup + measuredMs(profile);
   const operationsEndMs = Math.max(0, ...schedules.map(({ endMs }) => endMs));
   const actionsEndMs = Math.max(0, ...profile.actions.map((action) => profile.warmup + action.at + action.for));
@@ -134,7 +152,8 @@ function estimateLoad(profile: Profile, seed: number): Load {
       return { source: name, operations: Math.round(operations), requests, requestsPerS, writtenBytes, ...events };
     }
     const { clients } = arrivals;
-    if (isPaced) return { source: name, requestsPerS, clients, ...events };
+    if (isPaced)
+      return { source: name, requestsPerS, clients, maxWrittenBytes: Math.round(total.writtenBytes), ...events };
     const watchEventsPerRequest = total.watchEvents / total.requests;
     return { source: name, clients, ...(watchEventsPerRequest > 0 && { watchEventsPerRequest }) };
   });
@@ -146,5 +165,9 @@ function estimateLoad(profile: Profile, seed: number): Load {
     ...(tailS > 0 && { tailS }),
     sources,
     classes,
+    storedBytes: schedules.reduce(
+      (sum, { isPaced, total: { storedBytes } }) => sum + (isPaced || storedBytes === 0 ? storedBytes : Infinity),
+      0,
+    ),
   };
 }

@@ -12,7 +12,7 @@ export { composeProfile, fitProfile, measuredMs, preloadedObjects, scalesBy, tim
 export type { ClusterSize } from './compose.ts';
 export { RevisionChecker, WatchChecker } from './consistency.ts';
 export type { WatchedEvent } from './consistency.ts';
-export { dryRun, DryRunSchema, estimatePreloadedBytes, idleSourcesWarning } from './estimate.ts';
+export { dryRun, DryRunSchema, estimatePreloadedBytes, estimateStoredBytes, idleSourcesWarning } from './estimate.ts';
 export { buildBlankKeyspace, buildKeyspace } from './keyspace.ts';
 export type { Keyspace, ObjectSpace } from './keyspace.ts';
 export { splitGrantedTtl } from './lease-model.ts';

@@ -3,6 +3,7 @@
  * from its scripts. A small workload is simulated completely. In a larger one, a sample of operations shows what an
  * operation sends at each time after its start.
  */
+import type { ByteString } from '../../common/base/bytes.ts';
 import { measuredMs } from './compose.ts';
 import { TAIL_MS } from './defaults.ts';
 import { toPodSource } from './jobs-model.ts';
@@ -13,13 +14,14 @@ import { hasRounds, modelDefinitionOf, type Source } from './models.ts';
 import { type ClosedLoop, expectedStarts, type OperationPlan, planOperations } from './plan.ts';
 import type { Profile } from './profile.ts';
 import { createSimulator, valueBytes } from './simulate.ts';
+import { requestBytes } from './stored-bytes.ts';
 
 /** The sample size of a dry run, in requests, start times or objects. Assumed: this takes a fraction of a second. */
 export const MAX_SAMPLES = 60_000;
 /** The sample size of a closed loop. Assumed: enough to find a request class with a 1% share. */
 const CLOSED_LOOP_OPERATIONS = 500;
-/** With watches, the share of writes matters too. This sample gives a share of 25% a relative standard error of 1%. */
-const WATCHED_LOOP_OPERATIONS = 30_000;
+/** The same if the share of writes matters. This sample gives a share of 25% a relative standard error of 1%. */
+const PRECISE_LOOP_OPERATIONS = 30_000;
 /** Assumed: this many clients represent a closed loop to within 1%. */
 const SAMPLED_CLIENTS = 100;
 /** The precision of a time that is found by bisection. Assumed: a tenth of what a dry run reports. */
@@ -28,6 +30,8 @@ const PRECISION_MS = 0.1;
 interface Sums {
   requests: number;
   writtenBytes: number;
+  /** What the requests add to the database. */
+  storedBytes: number;
   watchEvents: number;
 }
 
@@ -59,19 +63,32 @@ interface Simulation {
   /** When the run abandons the operations that are still waiting. */
   readonly stopMs: number;
   readonly classes: Set<string>;
+  /** The sample size of each closed loop. */
+  readonly loopOperations: number;
 }
 
 /** Returns the number of operations that start before a time. */
 type StartCounter = (untilMs: number) => number;
 
+export interface ScheduleOptions {
+  readonly seed: number;
+  readonly prefix: ByteString;
+  /** Takes longer, and gives the bytes that a closed loop writes precisely enough to show them. */
+  readonly isPreview: boolean;
+}
+
 /** Returns one schedule per source, and the request classes of all sources. */
-export function scheduleSources(profile: Profile, seed: number): { schedules: SourceSchedule[]; classes: string[] } {
+export function scheduleSources(
+  profile: Profile,
+  { seed, prefix, isPreview }: ScheduleOptions,
+): { schedules: SourceSchedule[]; classes: string[] } {
   const simulation: Simulation = {
     profile,
-    keyspace: buildBlankKeyspace(profile, '/dry-run', seed),
+    keyspace: buildBlankKeyspace(profile, prefix, seed),
     seed,
     stopMs: profile.warmup + measuredMs(profile) + TAIL_MS,
     classes: new Set(),
+    loopOperations: isPreview || profile.watches.length > 0 ? PRECISE_LOOP_OPERATIONS : CLOSED_LOOP_OPERATIONS,
   };
   const { samples, isWhole } = simulate(simulation, MAX_SAMPLES);
   const schedules = profile.sources.map((source, i) => {
@@ -101,7 +118,7 @@ function scheduleAlone(simulation: Simulation, source: Source): SourceSchedule {
 
 /** Runs the scripts of the first operations. Returns one sample per source. */
 function simulate(
-  { profile, keyspace, seed, stopMs, classes }: Simulation,
+  { profile, keyspace, seed, stopMs, classes, loopOperations }: Simulation,
   maxRequests: number,
   operationsPerRound = 1,
 ): { samples: Sample[]; isWhole: boolean } {
@@ -118,7 +135,7 @@ function simulate(
       if (step.kind !== 'send') continue;
       const { call } = step;
       const watchEvents = call.write === undefined ? 0 : countWatchers(profile, keyspace, call.write);
-      const sent = { requests: 1, writtenBytes: valueBytes(call), watchEvents };
+      const sent = { requests: 1, writtenBytes: valueBytes(call), storedBytes: requestBytes(call), watchEvents };
       const atMs = operation.atMs + offsetMs;
       requests++;
       classes.add(call.class);
@@ -134,7 +151,6 @@ function simulate(
     sample.endMs = Math.max(sample.endMs, Math.min(stopMs, operation.atMs + offsetMs));
     return requests;
   };
-  const loopOperations = profile.watches.length > 0 ? WATCHED_LOOP_OPERATIONS : CLOSED_LOOP_OPERATIONS;
   for (const loop of plan.closed) {
     for (let i = 0, requests = 0; i < loopOperations && requests < maxRequests; i++)
       requests += run(loop.next((i * plan.durationMs) / loopOperations));
@@ -245,11 +261,12 @@ function newSchedule(): SourceSchedule {
 }
 
 function newSums(): Sums {
-  return { requests: 0, writtenBytes: 0, watchEvents: 0 };
+  return { requests: 0, writtenBytes: 0, storedBytes: 0, watchEvents: 0 };
 }
 
 function add(sums: Sums, part: Sums, factor: number): void {
   sums.requests += factor * part.requests;
   sums.writtenBytes += factor * part.writtenBytes;
+  sums.storedBytes += factor * part.storedBytes;
   sums.watchEvents += factor * part.watchEvents;
 }

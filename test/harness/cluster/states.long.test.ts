@@ -1,14 +1,22 @@
 /** Every command reads a real cluster the same way, in each state that people point etcdmark at. */
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:http2';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { worstVerdict } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
-import { type ClusterInState, NEWER_ETCD, startInState, type StateName, STATES } from '../../support/cluster-states.ts';
+import {
+  type ClusterInState,
+  NEWER_ETCD,
+  readUserData,
+  startInState,
+  type StateName,
+  STATES,
+} from '../../support/cluster-states.ts';
 import { EtcdMembers } from '../../support/etcd-members.ts';
-import { describeWithNewEtcd } from '../../support/peers.ts';
+import { describeWithNewEtcd, peerPath } from '../../support/peers.ts';
 import { startRealEtcd } from '../../support/real-etcd.ts';
 
 const LIGHT = ['--set=keys=20', '--set=rate=30', '--set=clients=3'];
@@ -20,6 +28,8 @@ type Cell = [verdict: string, says?: string];
 
 interface Row {
   readonly members?: number;
+  /** The default is mixed-read-write. */
+  readonly profile?: string;
   /** Options for the runs. */
   readonly load: string[];
   readonly dryRun: Cell;
@@ -29,7 +39,7 @@ interface Row {
   readonly diagnose: Cell;
 }
 
-const NO_ROOM = 'the preload needs about 21.* but m3 has only 12.* of its 16 MiB quota';
+const NO_ROOM = 'the preload needs about 21.* but m3 has only 5.* of its 16 MiB quota';
 const SMALL_M3: Row = {
   load: BIG,
   dryRun: ['stops', NO_ROOM],
@@ -40,6 +50,11 @@ const SMALL_M3: Row = {
 const HEALTHY: Row = { load: LIGHT, dryRun: ['runs'], run: ['pass'], plan: ['pass'], diagnose: [''] };
 const M3_UNREAD = 'Only m1 and m2 are reachable, so the quota of m3 is unknown';
 const PROXY: Cell = ['', 'is an etcd grpc-proxy'];
+const LOST_QUORUM = 'the cluster has lost quorum: m1 has no leader, and m2 and m3 do not respond';
+const refusedFor = (text: string): Pick<Row, 'dryRun' | 'run'> => ({
+  dryRun: ['stops', `cannot read the ${text}.*--quota`],
+  run: ['refused 2', `cannot read the ${text}.*--quota`],
+});
 const saying = (text: string, diagnose: Cell): Row => ({
   load: LIGHT,
   dryRun: ['runs', text],
@@ -52,23 +67,35 @@ const TABLE: Record<StateName, Row> = {
   healthy: HEALTHY,
   down: {
     load: LIGHT,
-    dryRun: ['runs', `refused the connection.*${M3_UNREAD}. The run assumes 64 MiB`],
-    run: ['inconclusive', `${M3_UNREAD}. The run assumes 64 MiB. If it is smaller, stop now and add --quota`],
+    ...refusedFor('quota of m3, so the run could fill it: start the stopped members'),
     plan: ['pass', `${M3_UNREAD}. The plan assumes 64 MiB.*refused the connection`],
     diagnose: ['', 'm3'],
   },
-  small: SMALL_M3,
-  'small-down': {
-    load: [...BIG, '--quota=16MiB'],
-    dryRun: ['stops', 'm3 has only 12.* of the 16 MiB from --quota'],
-    run: ['inconclusive', 'm3 has only 12.* of the 16 MiB from --quota'],
-    plan: ['pass', M3_UNREAD],
-    diagnose: ['', 'm3'],
+  'five-2': {
+    members: 5,
+    load: LIGHT,
+    ...refusedFor('quotas of m4 and m5'),
+    plan: ['pass', 'the quotas of m4 and m5 are unknown'],
+    diagnose: ['', 'm4 and m5'],
   },
+  'no-quorum': {
+    load: LIGHT,
+    dryRun: ['stops', LOST_QUORUM],
+    run: ['refused 1', LOST_QUORUM],
+    plan: ['refused 1', LOST_QUORUM],
+    diagnose: ['', 'quorum'],
+  },
+  'lose-quorum': {
+    ...HEALTHY,
+    profile: 'lease-churn',
+    load: ['--set=leases=60', '--set=ttl=1h'],
+    run: ['fail', 'quorum.*etcdctl del'],
+  },
+  small: SMALL_M3,
+  'small-down': { load: BIG, ...refusedFor('quota of m3'), plan: ['pass', M3_UNREAD], diagnose: ['', 'm3'] },
   forwarded: {
-    load: [...BIG, '--quota=16MiB'],
-    dryRun: ['stops', 'Only m1 is reachable, so the quotas of m2 and m3 are unknown'],
-    run: ['inconclusive', 'Only m1 is reachable.*m2 has only 12.* from --quota'],
+    load: BIG,
+    ...refusedFor('quotas of m2 and m3, so the run could fill them: list every member in --endpoints'),
     plan: ['pass', 'The quota of m2 and m3 is 64 MiB'],
     diagnose: ['', 'm2 and m3'],
   },
@@ -77,13 +104,12 @@ const TABLE: Record<StateName, Row> = {
   'balancer-down': {
     ...SMALL_M3,
     plan: ['pass', 'The smallest, on m3,.*the quota of m2 is unknown. The plan assumes 16 MiB'],
-    dryRun: ['stops', 'm[23] has only 12'],
-    run: ['inconclusive', 'm[23] has only 12'],
+    ...refusedFor('quota of m2'),
   },
   proxy: {
     load: BIG,
-    dryRun: ['stops', 'member M3 has only 12'],
-    run: ['inconclusive', 'member M3 has only 12'],
+    dryRun: ['stops', 'member M3 has only 5'],
+    run: ['inconclusive', 'member M3 has only 5'],
     plan: ['pass', 'The smallest, on member M3,'],
     diagnose: PROXY,
   },
@@ -96,8 +122,8 @@ const TABLE: Record<StateName, Row> = {
   },
   learner: {
     load: BIG,
-    dryRun: ['stops', 'm4 has only 12.*is a learner'],
-    run: ['inconclusive', 'is a learner.*m4 has only 12'],
+    dryRun: ['stops', 'm4 has only 5.*is a learner'],
+    run: ['inconclusive', 'is a learner.*m4 has only 5'],
     plan: ['pass', 'The smallest, on m4,.*is a learner'],
     diagnose: ['equal quotas', 'The quota is 16 MiB on m4'],
   },
@@ -148,7 +174,7 @@ const names = (Object.keys(TABLE) as StateName[]).filter((name) => name !== 'mix
 
 describeWithNewEtcd('a running cluster', () => {
   describe.each(names)('in the state %s', (name) => {
-    const { members: count = 3, ...row } = TABLE[name];
+    const { members: count = 3, profile = 'mixed-read-write', ...row } = TABLE[name];
     let cluster: ClusterInState;
     let m3 = '';
 
@@ -172,9 +198,9 @@ describeWithNewEtcd('a running cluster', () => {
     }
 
     it('gets a plan', async () => {
-      const { result, said } = await ask(['plan']);
-      expectCell(result?.verdict, said, row.plan);
-      expect(result.members).toBe(count);
+      const { exitCode, result, said } = await ask(['plan']);
+      expectCell(result?.verdict ?? `refused ${exitCode}`, said, row.plan);
+      if (result) expect(result.members).toBe(count);
     });
 
     it('gets a diagnosis', async () => {
@@ -184,25 +210,53 @@ describeWithNewEtcd('a running cluster', () => {
       const failed = result.checks.filter(({ name, verdict }) => verdict === 'fail' && CLUSTER_CHECKS.includes(name));
       expectCell(isFull ? 'quota' : failed.map(({ name }) => name).join(), said, row.diagnose);
       expect(result.members.filter(({ isLearner }) => !isLearner)).toHaveLength(row.diagnose === PROXY ? 0 : count);
-      if (/down|forwarded|proxy/.test(name)) expect(result.verdict).not.toBe('pass');
+      if (/down|five|no-quorum|forwarded|proxy/.test(name)) expect(result.verdict).not.toBe('pass');
     });
 
     it('gets a dry run', async () => {
-      const { said } = await ask(['run', 'mixed-read-write', ...row.load, '--dry-run']);
+      const { said } = await ask(['run', profile, ...row.load, '--dry-run']);
       expectCell(said.includes('The run would stop') ? 'stops' : 'runs', said, row.dryRun);
     });
 
-    it('gets a run that leaves no key and no alarm', async () => {
+    if (name === 'five-2' || name === 'forwarded')
+      it('takes a light load with --quota, and says what one more failure would do', async () => {
+        const output = `--output=${join(cluster.members.directory, 'runs')}`;
+        const { result } = await ask(['run', profile, ...LIGHT, '--quota=16MiB', output, '--duration=1s']);
+        expect([result.partial, result.total.errors, result.total.completed > 0]).toEqual([false, 0, true]);
+        expect(result.verdict).not.toBe('pass');
+        expect(result.warnings.find(({ code }) => code === 'quorum-at-risk').text).toBe(
+          name === 'five-2'
+            ? 'm4 and m5 are unreachable. If they are down, one more failure would stop the cluster.'
+            : 'm2 and m3 are unreachable, so it is unknown whether one more failure would stop the cluster.',
+        );
+      });
+
+    if (name === 'small-down' || name === 'forwarded')
+      it('guards an unread member with --quota', async () => {
+        const output = `--output=${join(cluster.members.directory, 'runs')}`;
+        const { said } = await ask(['run', profile, ...BIG, '--quota=16MiB', output]);
+        expect(said).toMatch(/m[23] has only 5.* of the 16 MiB from --quota/);
+      });
+
+    if (name === 'forwarded')
+      it.each([
+        ['assess', '--profile=event-flood'],
+        ['run', profile, '--find-knee'],
+        ['run', profile, '--sweep=clients=1,2'],
+      ])('is not written to by %s %s %s', async (...argv) => {
+        const revision = async () => (await cluster.members.at('m1', (etcd) => etcd.status({}))).header.revision;
+        const before = await revision();
+        const { exitCode, said } = await ask([...argv, `--output=${join(cluster.members.directory, 'runs')}`]);
+        expect([exitCode, said]).toEqual([2, expect.stringContaining('cannot read the quotas of m2 and m3')]);
+        const gate = await runCli(['gate', '--baseline', cluster.options[1], '--candidate', cluster.options[1]]);
+        expect([gate.exitCode, gate.stderr]).toEqual([2, expect.stringContaining('cannot read the quotas')]);
+        expect(await revision()).toBe(before);
+      });
+
+    it('gets a run that leaves no alarm, and only the user’s keys and leases', async () => {
       const { members, disturb } = cluster;
-      const state = () =>
-        members.retry('m1', async (etcd) => ({
-          keys: (await etcd.range({ key: '\0', rangeEnd: '\0', countOnly: true })).count,
-          alarms: (await etcd.alarm({})).alarms,
-          leases: (await etcd.leaseLeases({})).leases,
-        }));
-      const before = await state();
       const output = `--output=${join(members.directory, 'runs')}`;
-      const running = ask(['run', 'mixed-read-write', ...row.load, output, `--duration=${disturb ? 20 : 1}s`]);
+      const running = ask(['run', profile, ...row.load, output, `--duration=${disturb ? 20 : 1}s`]);
       if (disturb) {
         // The preload has 20 writes, so the rest are the workload's.
         const revision = async () => (await members.at('m1', (etcd) => etcd.status({}))).header.revision;
@@ -213,9 +267,17 @@ describeWithNewEtcd('a running cluster', () => {
       const reasons = result?.reasons.filter(({ metric }) => !TIMED_METRICS.test(metric));
       expectCell(result ? worstVerdict(reasons.map(({ verdict }) => verdict)) : `refused ${exitCode}`, said, row.run);
       if (result) expect(result.target.members).toBe(count);
-      if (name === 'small-down') await members.start('m3');
+      if (/small-down|quorum/.test(name)) await members.heal();
+      const cleanup = result?.warnings.find(({ code }) => code === 'keys-left')?.text.match(/etcdctl del.*/)[0];
+      expect(cleanup !== undefined).toBe(name === 'lose-quorum');
+      if (cleanup) {
+        await readUserData(members);
+        execFileSync('sh', ['-c', cleanup], { env: { PATH: `${dirname(peerPath('etcdctl'))}:${process.env.PATH}` } });
+      }
       if (name === 'two-clusters') expect((await members.at('m4', (etcd) => etcd.status({}))).header!.revision).toBe(1);
-      expect(await state()).toEqual(before);
+      expect(await readUserData(members)).toEqual(cluster.userData);
+      const { alarms } = await members.retry('m1', (etcd) => etcd.alarm({}));
+      expect(alarms).toHaveLength(name === 'nospace' ? 1 : 0);
     });
 
     if (name === 'balancer')
@@ -228,18 +290,25 @@ describeWithNewEtcd('a running cluster', () => {
         expect(answers.size).toBe(1);
       });
 
-    if (name === 'forwarded' || name === 'balancer')
+    if (name === 'balancer')
       it('takes a light load without --quota', async () => {
         const output = `--output=${join(cluster.members.directory, 'runs')}`;
         const { result } = await ask(['run', 'mixed-read-write', ...LIGHT, output, '--duration=1s']);
         expect([result.partial, result.total.errors, result.total.completed > 0]).toEqual([false, 0, true]);
-        expect(result.server.unseenMembers).toEqual(name === 'forwarded' ? ['m2', 'm3'] : []);
+        expect(result.server.unseenMembers).toEqual([]);
       });
 
     if (name === 'forwarded')
-      it('names the hidden member that a run has filled, and still cleans up', async () => {
+      it('names the hidden member that a run with too large a --quota has filled, and still cleans up', async () => {
         const output = `--output=${join(cluster.members.directory, 'runs')}`;
-        const { result, said } = await ask(['run', 'mixed-read-write', ...BIG, output, '--duration=5s']);
+        const { result, said } = await ask([
+          'run',
+          'mixed-read-write',
+          ...BIG,
+          '--quota=64MiB',
+          output,
+          '--duration=5s',
+        ]);
         expect(result.verdict).not.toBe('pass');
         expect(result.cause).toMatchObject({ cause: 'quota' });
         expect(said).toMatch(
@@ -346,7 +415,7 @@ describeWithNewEtcd('an advertised address that leads to a different server', ()
         .end();
     }).on('sessionError', () => {});
     try {
-      await members.startThree();
+      await members.startAll();
       const [, , ...login] = await STATES.limited.enter(members);
       stranger.listen(Number(members.address('m2', 'closed').split(':')[1]), '127.0.0.1');
       const options = ['--endpoints', members.address('m1'), ...login];

@@ -1,6 +1,7 @@
 /** What follows from the members of a running cluster. */
 import { describe, expect, it } from 'vitest';
 import { GIB, MIB } from '../../../src/common/base/byte-units.ts';
+import { assertQuotasKnown } from '../../../src/harness/runner/safety.ts';
 import { writeWarnings } from '../../../src/harness/cluster/running/warnings.ts';
 import { countVoters, oldestVersion, withEarlierReading } from '../../../src/harness/judge/cluster.ts';
 import { currentDatabase } from '../../../src/harness/judge/current-database.ts';
@@ -51,21 +52,10 @@ describe('an unread member', () => {
       list,
       list.filter(({ database }) => database),
       givenMiB && givenMiB * MIB,
-    ).map(({ member, quotaBytes, quotaOrigin }) => [member, quotaBytes / MIB, quotaOrigin]);
+    ).map(({ member, quotaBytes, isQuotaGiven }) => [member, quotaBytes / MIB, isQuotaGiven]);
 
-  it.each([
-    ['the smallest that was read', members([1, 1, 64], undefined), undefined, [64, 'assumed']],
-    ['at most etcd’s default', members([1, 1, 8192], undefined), undefined, [2048, 'assumed']],
-    ['the default if it only lacks its quota', members([1, 1, -1], [1, 1]), undefined, [2048, 'assumed']],
-    ['--quota', members([1, 1, 64], undefined), 16, [16, 'given']],
-    [
-      'a read one if the data disproves the default',
-      members([3000, 3000, 8192], undefined),
-      undefined,
-      [8192, 'assumed'],
-    ],
-  ])('is guarded with %s', (_, list, givenMiB, expected) => {
-    expect(guarded(list, givenMiB)[1]).toEqual(['m2', ...expected]);
+  it('is guarded with --quota', () => {
+    expect(guarded(members([1, 1, 64], undefined), 16)[1]).toEqual(['m2', 16, true]);
   });
 
   it('does not change the quota of a member that was read', () => {
@@ -73,11 +63,33 @@ describe('an unread member', () => {
       expect(guarded(members([1, 1, 64], undefined), givenMiB)[0]).toEqual(['m1', 64, undefined]);
   });
 
-  it('is named before the first write', () => {
-    const cluster = { members: members([1, 1, 8192], undefined, undefined), endpoints: [] };
-    expect(writeWarnings(cluster, undefined, 'start').map(({ text }) => text)).toEqual([
-      'Only m1 is reachable, so the quotas of m2 and m3 are unknown. The run assumes 2 GiB. If one is smaller, stop now and add --quota.',
-    ]);
+  const running = (list, more = {}) => ({
+    members: list.map((member) => ({ ...member, route: member.database && {} })),
+    endpoints: [],
+    isListComplete: true,
+    connection: {},
+    ...more,
+  });
+
+  it.each([
+    ['a hidden voter', running(members([1, 1, 64], undefined)), /quota of m2,.*: list every member in --endpoints, or/],
+    ['a voter without metrics before 3.6', running(members([1, 1, 64], [1, 1])), /m2,.*: add --metrics-endpoints, or/],
+    ['a learner', running([...members([1, 1, 64]), { name: 'm2', role: 'learner' }]), /quota of m2/],
+    ['a proxy that may hide members', running(members([1, 1, 64]), { isListComplete: false }), /behind the proxy/],
+  ])('stops a run unless --quota is given: %s', (_, cluster, message) => {
+    expect(() => assertQuotasKnown(cluster)).toThrow(message);
+    expect(() => assertQuotasKnown({ ...cluster, connection: { quotaBytes: MIB } })).not.toThrow();
+  });
+
+  it.each([
+    [5, 1, undefined],
+    [5, 2, 'm4 and m5 are unreachable. If they are down, one more failure would stop the cluster.'],
+    [3, 1, 'm3 is unreachable. If it is down, one more failure would stop the cluster.'],
+    [3, 2, 'm2 and m3 are unreachable, so it is unknown whether one more failure would stop the cluster.'],
+    [1, 0, undefined],
+  ])('is a risk to the quorum only if no other voter is spare: %i voters, %i unread', (voters, unread, text) => {
+    const databases = Array.from({ length: voters }, (_, i) => (i < voters - unread ? [1, 1, 64] : undefined));
+    expect(writeWarnings(running(members(...databases)))[0]?.text).toBe(text);
   });
 
   it('is filled in from an earlier reading of the same member only', () => {

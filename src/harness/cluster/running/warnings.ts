@@ -1,5 +1,5 @@
 /** Says where a running cluster is not what a user would expect: healthy, equal members that are all reachable. */
-import { formatBytes, uncapitalize } from '../../format/figures.ts';
+import { uncapitalize } from '../../format/figures.ts';
 import { listText } from '../../format/lists.ts';
 import {
   type ClusterState,
@@ -10,9 +10,10 @@ import {
   storingMembers,
   takesRequests,
   unreadMembers,
-  writeQuotaBytes,
 } from '../../judge/cluster.ts';
 import type { MemberState, Warning } from '../../results/run/index.ts';
+import type { RunningCluster } from './read-cluster.ts';
+import type { RunningMember } from './read-members.ts';
 
 export function clusterWarnings(cluster: ClusterState): Warning[] {
   return [...endpointWarnings(cluster), ...memberWarnings(cluster.members)];
@@ -73,22 +74,22 @@ export function unreadText(members: readonly MemberState[]): string {
   return `Only ${namesOf(reached)} ${reached.length === 1 ? 'is' : 'are'} reachable, so ${uncapitalize(unknown)}`;
 }
 
-const QUOTA_ADVICE = { preview: 'add --quota', start: 'stop now and add --quota', result: undefined };
-
 /** For a command that writes. */
-export function writeWarnings(
-  cluster: ClusterState,
-  givenBytes: number | undefined,
-  moment: keyof typeof QUOTA_ADVICE,
-): Warning[] {
-  const { members } = cluster;
-  const unread = unreadMembers(members);
-  if (unread.length === 0) return clusterWarnings(cluster);
-  const assumption = `The run assumes ${formatBytes(writeQuotaBytes(members, givenBytes))}${givenBytes ? ', from --quota' : ''}.`;
-  const step = givenBytes ? undefined : QUOTA_ADVICE[moment];
-  const advice = step ? ` If ${unread.length === 1 ? 'it' : 'one'} is smaller, ${step}.` : '';
-  return [
-    ...clusterWarnings(cluster),
-    { code: 'assumed-quota', text: `${unreadText(members)} ${assumption}${advice}` },
-  ];
+export function writeWarnings(cluster: RunningCluster): Warning[] {
+  return [...clusterWarnings(cluster), ...quorumWarnings(cluster.members)];
+}
+
+/** A member that this host cannot reach may be down or only hidden. With fewer than a quorum in reach, some must be hidden. */
+function quorumWarnings(members: readonly RunningMember[]): Warning[] {
+  const voters = members.filter(({ role }) => role === 'voter');
+  const silent = voters.filter(({ route, hasMetrics }) => route === undefined && !hasMetrics);
+  const quorum = quorumOf(members.filter(({ role }) => role !== 'learner').length);
+  const spare = voters.length - silent.length - quorum;
+  if (silent.length === 0 || spare > 0) return [];
+  const unreachable = `${namesOf(silent)} ${silent.length === 1 ? 'is' : 'are'} unreachable`;
+  const text =
+    spare === 0
+      ? `${unreachable}. If ${silent.length === 1 ? 'it is' : 'they are'} down, one more failure would stop the cluster.`
+      : `${unreachable}, so it is unknown whether one more failure would stop the cluster.`;
+  return [{ code: 'quorum-at-risk', text }];
 }

@@ -20,7 +20,7 @@ export function dryRunTable({ sources }: ResultOf<'dry-run'>): CsvTable {
     Source: ({ source }) => source,
     Requests: ({ requests }) => requests,
     'Rate (requests/s)': ({ requestsPerS }) => requestsPerS,
-    'Written (bytes)': ({ writtenBytes }) => writtenBytes,
+    'Written (bytes)': ({ writtenBytes, maxWrittenBytes }) => writtenBytes ?? maxWrittenBytes,
     Clients: ({ clients }) => clients,
   });
 }

@@ -95,3 +95,9 @@ export function throughputText(
 ): string {
   return `${formatBytes(bytesPerS)}/s${mayBeBurst && canBurst(probe) ? ' (may be a burst)' : ''}`;
 }
+
+/** The last run of a command has the history of all of them. */
+export function historyNotes(runs: readonly Run[]): Item[] {
+  const left = runs.findLast(({ historyLeft }) => historyLeft !== undefined)?.historyLeft;
+  return left === undefined ? [] : [{ text: left.text }];
+}

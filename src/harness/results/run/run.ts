@@ -186,6 +186,10 @@ const AuditSchema = storedObject({
 });
 export type Audit = z.infer<typeof AuditSchema>;
 
+/** How much a running cluster's data has grown since the command started, and how to reclaim that. */
+const HistoryLeftSchema = storedObject({ bytes: count, text: z.string() });
+export type HistoryLeft = z.infer<typeof HistoryLeftSchema>;
+
 export const RUN_SCHEMA_VERSION = 1;
 
 const seconds = z.number().nonnegative();
@@ -535,6 +539,7 @@ export const RunSchema = storedObject({
   phases: z.array(PhaseSchema).optional(),
   bottleneck: BottleneckSchema.optional(),
   audit: AuditSchema.optional(),
+  historyLeft: HistoryLeftSchema.optional(),
   knee: KneeSchema.optional(),
   /** The --sweep that this run is a point of. The point's own value is in `cluster.parameters`. */
   sweep: storedObject({ parameter: z.string(), values: z.array(z.string()), startedAt: z.iso.datetime() }).optional(),

@@ -17,16 +17,21 @@ export interface Reserve extends WriteSizes {
  * fragmented file. Source: assumed.
  */
 const MAX_FILE_SHARE = 0.95;
+/** Writes whose history stays in the database use this share of the room. Source: assumed; the cluster's own clients keep as much. */
+const MAX_ROOM_SHARE = 0.5;
 /** Each commit copies the last leaf, so two old copies of about three revisions can be waiting for reuse. Source: bbolt. */
 const LEAF_COPIES = 6;
 
 /** How much a member's database can grow before its size is read again. Can be negative. */
 export function roomBytes(size: MemberSize, { cleanupBytes, largestWriteBytes }: Reserve): number {
-  const { quotaBytes } = size;
+  const { quotaBytes, start } = size;
   if (quotaBytes < 0) return Infinity;
   if (isNearQuota(size.fileBytes, quotaBytes)) return 0;
-  const dataRoomBytes = DEFAULT_THRESHOLDS.quotaFullShare.value * quotaBytes - size.inUseBytes - cleanupBytes;
-  const fileRoomBytes = MAX_FILE_SHARE * quotaBytes - size.fileBytes;
+  const limitBytes = (share: number, startBytes: number | undefined): number =>
+    startBytes === undefined ? share * quotaBytes : startBytes + MAX_ROOM_SHARE * (share * quotaBytes - startBytes);
+  const dataRoomBytes =
+    limitBytes(DEFAULT_THRESHOLDS.quotaFullShare.value, start?.inUseBytes) - size.inUseBytes - cleanupBytes;
+  const fileRoomBytes = limitBytes(MAX_FILE_SHARE, start?.fileBytes) - size.fileBytes;
   return Math.min(dataRoomBytes, fileRoomBytes) - LEAF_COPIES * largestWriteBytes;
 }
 

@@ -5,12 +5,14 @@
 import type { Clock } from '../../../common/base/clock.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
+import { formatBytes } from '../../format/figures.ts';
 import { sum } from '../../stats/index.ts';
+import { tombstoneBytes } from '../../workload/stored-bytes.ts';
 import { UNUSED, type Usage } from './allowance.ts';
 import type { MemberSize } from './member-size.ts';
 import { divideBudget, type PendingWrites, type Reserve, totalRoomBytes, WriteBudget } from './budget.ts';
-import { type PlannedWrites, tombstoneBytes, type WriteSizes } from './cost.ts';
-import { noRoomText, outOfRoomText } from './messages.ts';
+import type { PlannedWrites, WriteSizes } from './cost.ts';
+import { outOfRoomText, roomText } from './messages.ts';
 
 /** Assumed: two of etcd's default commit intervals. */
 const CHECK_EVERY_MS = 200;
@@ -52,6 +54,14 @@ export interface WriteHistory {
   last?: { readonly pending: readonly PendingWrites[]; readonly endedMs: number };
 }
 
+export interface Room {
+  readonly sizes: readonly MemberSize[];
+  readonly reserve: Reserve;
+  readonly fullest: MemberSize;
+  /** How much can be written to the fullest member. Infinite without a quota. */
+  readonly roomBytes: number;
+}
+
 export class QuotaGuard {
   private readonly read: ReadSizes;
   private readonly clock: Clock;
@@ -69,7 +79,7 @@ export class QuotaGuard {
   }
 
   /** Throws NoRoomError if the preload does not fit. */
-  async assertRoom(planned: PlannedWrites): Promise<{ sizes: readonly MemberSize[]; reserve: Reserve }> {
+  async assertRoom(planned: PlannedWrites): Promise<Room> {
     this.longestKeyBytes = Math.max(this.longestKeyBytes, planned.longestKeyBytes);
     const { sizes: current, keys } = await this.read();
     if (current.length > 0) this.lastSizes = current;
@@ -77,8 +87,11 @@ export class QuotaGuard {
     const reserve = this.reserve(keys, planned);
     const [fullest] = sizes.toSorted((a, b) => totalRoomBytes(a, reserve) - totalRoomBytes(b, reserve));
     const room = totalRoomBytes(fullest!, reserve);
-    if (planned.preloadBytes > room) throw new NoRoomError(noRoomText(planned.preloadBytes, room, fullest!), fullest!);
-    return { sizes, reserve };
+    if (planned.preloadBytes > room) {
+      const text = `the preload needs about ${formatBytes(planned.preloadBytes)}, but ${roomText(room, fullest!)}`;
+      throw new NoRoomError(text, fullest!);
+    }
+    return { sizes, reserve, fullest: fullest!, roomBytes: room };
   }
 
   /** Starts to renew the writers' allowances. Throws NoRoomError if the preload does not fit. */

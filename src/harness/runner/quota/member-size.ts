@@ -1,6 +1,6 @@
 /** The sizes that the quota guard works with: one for each member that stores the workload's writes. */
 import type { RereadMember } from '../../cluster/running/reread.ts';
-import { largestInUseBytes, withAssumedQuota, withGivenQuota, writeQuotaBytes } from '../../judge/cluster.ts';
+import { largestInUseBytes, withAssumedQuota, withGivenQuota } from '../../judge/cluster.ts';
 import type { MemberState } from '../../results/run/index.ts';
 
 export interface MemberSize {
@@ -9,14 +9,16 @@ export interface MemberSize {
   readonly inUseBytes: number;
   /** Negative if the member has no quota. */
   readonly quotaBytes: number;
-  /** Set if the member did not report this quota. */
-  readonly quotaOrigin?: 'assumed' | 'given';
+  /** Set if the quota is that of --quota. */
+  readonly isQuotaGiven?: boolean;
+  /** The sizes before the command's first write. Set if the command must leave half of the room that they left. */
+  readonly start?: Pick<MemberSize, 'fileBytes' | 'inUseBytes'>;
   readonly appliedIndex: number;
 }
 
 /**
  * `first` are the members as first read, and `now` those that still answer. Each of the others will store the same data when it catches up,
- * so it counts with their size, and with its own quota or the assumed one.
+ * so it counts with their size, and with its own quota or that of --quota.
  */
 export function memberSizes(
   first: readonly MemberState[],
@@ -33,12 +35,20 @@ export function memberSizes(
       appliedIndex,
     }));
   const members = [...now, ...silent];
-  const complete = givenBytes
-    ? withGivenQuota(members, givenBytes)
-    : withAssumedQuota(members, writeQuotaBytes(first, undefined));
+  const complete = givenBytes ? withGivenQuota(members, givenBytes) : withAssumedQuota(members, undefined);
   return complete.map(({ name, database: { fileBytes, inUseBytes = fileBytes, quotaBytes }, appliedIndex }) => {
     const isRead = members.some((member) => member.name === name && member.database?.quotaBytes === quotaBytes);
-    const origin = !isRead && ({ quotaOrigin: givenBytes ? 'given' : 'assumed' } as const);
+    const origin = !isRead && { isQuotaGiven: true };
     return { member: name, fileBytes, inUseBytes, quotaBytes: quotaBytes!, ...origin, appliedIndex };
+  });
+}
+
+/** Adds each member's sizes from before the command's first write. A member that was unread then had the others' data. */
+export function withStart(sizes: readonly MemberSize[], atStart: readonly MemberState[]): MemberSize[] {
+  const largestBytes = largestInUseBytes(atStart);
+  return sizes.map((size) => {
+    const database = atStart.find(({ name }) => name === size.member)?.database;
+    const { fileBytes = largestBytes, inUseBytes = fileBytes } = database ?? {};
+    return { ...size, start: { fileBytes, inUseBytes } };
   });
 }

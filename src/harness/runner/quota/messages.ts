@@ -9,37 +9,37 @@ import type { MemberSize } from './member-size.ts';
 
 /** `size` is that of the member without room. */
 export function noRoomWarning(size: MemberSize, isPreload: boolean, target: CommandTarget | undefined): Warning {
-  const { member, quotaOrigin } = size;
   if (isFreedByDefragmenting(size)) {
-    const text = `The file of ${member} is mostly free pages. To release them, run ${etcdmarkCommand('runbook defragment', target)}`;
+    const text = `The file of ${size.member} is mostly free pages. To release them, run ${etcdmarkCommand('runbook defragment', target)}`;
     return { code: NO_ROOM, text };
   }
   const less = isPreload ? 'fewer keys or smaller values' : 'smaller values, a lower rate or a shorter --duration';
-  const use = quotaOrigin === 'assumed' ? `If ${member} has a larger quota, add --quota. Otherwise, use` : 'Use';
-  return {
-    code: NO_ROOM,
-    text: `${use} ${less}. To remove old revisions from the database, run ${etcdmarkCommand('runbook recover-space', target)}`,
-  };
+  const compact = size.start === undefined ? '' : ', or add --allow-compaction';
+  const recover = isPreload
+    ? ` To remove old revisions from the database, run ${etcdmarkCommand('runbook recover-space', target)}`
+    : '';
+  return { code: NO_ROOM, text: `Use ${less}${compact}.${recover}` };
 }
 
-export const UNGUARDED_WARNING: Warning = {
-  code: 'unguarded-generator',
-  text: 'A remote load generator is from an earlier release, which can fill the database before the run stops: use this version of etcdmark on every host.',
-};
-
-function markText({ quotaBytes, quotaOrigin }: MemberSize): string {
+function markText({ quotaBytes, isQuotaGiven }: MemberSize): string {
   const share = `${100 * DEFAULT_THRESHOLDS.quotaFullShare.value}%`;
   const quota = formatBytes(quotaBytes);
-  if (quotaOrigin === 'given') return `${share} of the ${quota} from --quota`;
-  return quotaOrigin === 'assumed' ? `${share} of its assumed ${quota} quota` : `${share} of its ${quota} quota`;
+  return isQuotaGiven ? `${share} of the ${quota} from --quota` : `${share} of its ${quota} quota`;
 }
 
-export function noRoomText(neededBytes: number, roomBytes: number, size: MemberSize): string {
-  const room = roomBytes > 0 ? `only ${formatBytes(roomBytes)}` : 'no room';
-  const reserve = roomBytes > 0 ? ', after a reserve for rewritten pages' : '';
-  return `the preload needs about ${formatBytes(neededBytes)}, but ${size.member} has ${room} left below ${markText(size)}${reserve}`;
+/** `m3 has only 6 MiB for this run, half of its room below 80% of its 16 MiB quota` */
+export function roomText(roomBytes: number, size: MemberSize): string {
+  const { member, start } = size;
+  if (roomBytes <= 0 && start === undefined) return `${member} has no room left below ${markText(size)}`;
+  if (roomBytes <= 0)
+    return `${member} has no room left for a run, which uses at most half of the room below ${markText(size)}`;
+  return start === undefined
+    ? `${member} has only ${formatBytes(roomBytes)} left below ${markText(size)}`
+    : `${member} has only ${formatBytes(roomBytes)} for a run, which uses at most half of the room below ${markText(size)}`;
 }
 
 export function outOfRoomText(size: MemberSize): string {
-  return `more writes could take the database of ${size.member} past ${markText(size)}`;
+  return size.start === undefined
+    ? `more writes could take the database of ${size.member} past ${markText(size)}`
+    : `more writes could use over half of the room that ${size.member} had below ${markText(size)}`;
 }

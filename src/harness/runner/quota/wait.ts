@@ -3,7 +3,7 @@ import type { Clock } from '../../../common/base/clock.ts';
 import type { LoadRequest, Reply } from '../../workload/index.ts';
 import type { LoadClient, LoadError } from '../client/index.ts';
 import type { Allowance } from './allowance.ts';
-import { requestBytes } from './cost.ts';
+import { requestBytes } from '../../workload/stored-bytes.ts';
 
 export interface WaitOptions {
   readonly clock: Clock;

@@ -21,7 +21,7 @@ import type {
 import type { LoadCaller, LoadClient, LoadError } from '../client/index.ts';
 import { openAndCloseWatch } from '../client/watch-call.ts';
 import type { Allowance } from '../quota/allowance.ts';
-import { requestBytes } from '../quota/cost.ts';
+import { requestBytes } from '../../workload/stored-bytes.ts';
 import { WAKE_INTERVAL_MS } from './pacer-shared.ts';
 import type { Pacer } from './pacer.ts';
 import type { Recorder } from './recorder.ts';

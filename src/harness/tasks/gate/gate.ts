@@ -249,6 +249,7 @@ async function runGate(
   const { versions, snapshots, explained, decision, coverage, warnings, times, ...measured } = await measureGate({
     ...options,
     allowKubernetes: args.allowKubernetes,
+    allowCompaction: args.allowCompaction,
     isExhaustive: isUpgrade || args.hasRivals,
     onOpen: upgradeAdviser(rules, context),
     mayExplain: args.explain !== false,

@@ -27,7 +27,7 @@ export async function noteRunningSides(
 ): Promise<Record<'start' | 'result', string[]>> {
   const [baseline, candidate] = sides;
   if (baseline && candidate && !isSelfTest) await assertTwoClusters(baseline.cluster, candidate.cluster);
-  const kept = sides.flatMap(({ cluster }) => writeWarnings(cluster, cluster.connection.quotaBytes, 'result'));
+  const kept = sides.flatMap(({ cluster }) => writeWarnings(cluster));
   return {
     start: [...new Set(sides.flatMap(({ warnings }) => warnings))],
     result: [...new Set(kept.map(({ text }) => text))],

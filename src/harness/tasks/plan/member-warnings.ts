@@ -42,6 +42,6 @@ function quotaWarnings(
       unread.length > 0 &&
       // An alarm replaces the assumption, and has a warning of its own.
       membersWithAlarm(unread, 'NOSPACE').length === 0 &&
-      `${unknown} The plan assumes ${formatBytes(assumedQuotaBytes(members, undefined))}. If ${unread.length === 1 ? 'it' : 'one'} is smaller, add --quota.`,
+      `${unknown} The plan assumes ${formatBytes(assumedQuotaBytes(members))}. If ${unread.length === 1 ? 'it' : 'one'} is smaller, add --quota.`,
   ].filter((text) => text !== false);
 }

@@ -15,6 +15,7 @@ import {
 } from '../../capacity/index.ts';
 import { controlOptions, endpointsOf, withControl } from '../../cluster/control/index.ts';
 import type { RunningCluster } from '../../cluster/running/read-cluster.ts';
+import { namingLostQuorum } from '../../cluster/running/quorum.ts';
 import { localSettings, readBusyCluster } from '../../cluster/running/target.ts';
 import { urlOf } from '../../cluster/running/urls.ts';
 import { endpointWarnings } from '../../cluster/running/warnings.ts';
@@ -93,11 +94,13 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
   const heapBytes = Math.max(...members.map((member) => member.heapBytes ?? 0));
   return withControl(connection, async (control) => {
     const reader = proxy === undefined ? control : withoutCache(control);
-    const store = await findStore(reader, connection.keyPrefix).catch((error: unknown) => {
-      if (!alarms?.length || signal.aborted) throw error;
-      const command = etcdmarkCommand('diagnose', connection.commandTarget);
-      throw new OperationError(`${errorMessage(error)}. A ${alarms[0]} alarm is active, so first run: ${command}`);
-    });
+    const store = await namingLostQuorum(cluster, () => findStore(reader, connection.keyPrefix)).catch(
+      (error: unknown) => {
+        if (!alarms?.length || signal.aborted) throw error;
+        const command = etcdmarkCommand('diagnose', connection.commandTarget);
+        throw new OperationError(`${errorMessage(error)}. A ${alarms[0]} alarm is active, so first run: ${command}`);
+      },
+    );
     const file = inUseBytes ? { fileBytes, inUseBytes } : undefined;
     const observed = await observeEtcd(reader, clock, { store, file, compactEveryS: activeCompactionS(args) });
     return {

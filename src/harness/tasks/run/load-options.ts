@@ -34,7 +34,10 @@ export const LOAD_OPTIONS = {
   ),
   generators: GENERATORS_OPTION,
   allowKubernetes: toggle('--allow-kubernetes', 'Allow load on a cluster that holds Kubernetes data'),
-  allowCompaction: toggle('--allow-compaction', 'Allow compaction of a running cluster, as kube-apiserver does'),
+  allowCompaction: toggle(
+    '--allow-compaction',
+    'Allow compacting the history of a running cluster, during and after a run',
+  ),
   output: option('--output', text('DIRECTORY'), 'Directory to store results in', 'reports/runs'),
   label: LABEL_OPTION,
   metricsListen: METRICS_LISTEN_OPTION,

@@ -26,7 +26,7 @@ export function withLoadSetup<Arguments extends LoadArguments, Outcome>(
   task: (args: Arguments, context: TaskContext) => Promise<Outcome>,
 ): Promise<Outcome> {
   return withLiveMetrics(args.metricsListen, context, async (live) =>
-    task({ ...args, ...(await resolveMembers(args, context)) }, live),
+    task({ ...args, ...(await resolveMembers(args, context)) }, { ...live, firstReading: {} }),
   );
 }
 

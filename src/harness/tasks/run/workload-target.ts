@@ -59,7 +59,7 @@ export async function startTargetFor(
   given: TargetSpec,
   maintenanceTimes: MaintenanceTimes | undefined,
   args: LoadArguments,
-  { clock, signal, log, progress, warmUpS }: TaskContext,
+  { clock, signal, log, progress, warmUpS, firstReading = {} }: TaskContext,
 ): Promise<Target> {
   const { databaseBytes: sizeBytes = 0, backup } = args;
   const spec = given.kind === 'endpoints' ? given : specForProfile(profile, given, args);
@@ -71,7 +71,10 @@ export async function startTargetFor(
   const { kind, version, settings } = target;
   const members = target.members.map(({ name, clientUrl, pid, dataDir }) => ({ name, clientUrl, pid, dataDir }));
   log.info('target is ready', { kind, version, members, settings });
-  if (spec.kind === 'endpoints') return { ...target, settings: { ...settings, ...toSettings(givenTimeouts(args)) } };
+  if (spec.kind === 'endpoints') {
+    const membersAtStart = (firstReading.members ??= target.cluster!.members);
+    return { ...target, membersAtStart, settings: { ...settings, ...toSettings(givenTimeouts(args)) } };
+  }
   try {
     // Real etcd needs no warm-up, and a warm-up would consume the backup's free pages.
     if (backup === undefined || kind === 'bundled') {

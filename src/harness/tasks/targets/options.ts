@@ -43,7 +43,7 @@ export const CONNECTION_OPTIONS = {
 export const QUOTA_OPTION = option(
   '--quota',
   bytesSuchAs('2GiB'),
-  'Smallest quota of any member; needed if a member cannot be read and has less than the others or 2 GiB',
+  'Smallest quota of any member; required if a member cannot be read',
 );
 
 /** `CONNECTION_OPTIONS` for commands that default to the local etcd; see `clusterSettings`. */

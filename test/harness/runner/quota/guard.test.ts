@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { MIB } from '../../../../src/common/base/byte-units.ts';
 import { Allowance } from '../../../../src/harness/runner/quota/allowance.ts';
 import { divideBudget, roomBytes, totalRoomBytes, WriteBudget } from '../../../../src/harness/runner/quota/budget.ts';
-import { putBytes, tombstoneBytes } from '../../../../src/harness/runner/quota/cost.ts';
+import { putBytes, tombstoneBytes } from '../../../../src/harness/workload/stored-bytes.ts';
 import { NoRoomError, QuotaGuard } from '../../../../src/harness/runner/quota/guard.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
@@ -187,6 +187,16 @@ describe('the write budget', () => {
   it('does not rely on free pages, which may be too scattered for large values', () => {
     expect(roomBytes(size(5 * MIB, { fileBytes: 75 * MIB }), NOTHING)).toBe(20 * MIB);
     expect(roomBytes(size(5 * MIB, { fileBytes: 80 * MIB }), NOTHING)).toBe(0);
+  });
+
+  it.each([
+    [0, 0, 40],
+    [0, 30, 10],
+    [60, 60, 10],
+    [60, 20, 50],
+  ])('leaves half of the room that was free at the start: %i MiB then, %i MiB now', (startMiB, nowMiB, roomMiB) => {
+    const start = { fileBytes: startMiB * MIB, inUseBytes: startMiB * MIB };
+    expect(roomBytes(size(nowMiB * MIB, { start }), NOTHING)).toBe(roomMiB * MIB);
   });
 
   it('has no limit if the quota is negative', () => {

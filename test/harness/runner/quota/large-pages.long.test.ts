@@ -34,9 +34,9 @@ async function startEtcdWithLargePages(quotaBytes: number) {
 describeWithPeers(['etcd'], 'a running etcd with 64 KiB pages', () => {
   // A value of 33 kB costs almost twice as much as with 4 KiB pages, so 700 keys fit only in the estimate.
   it.each([
-    [32, '33kB', 700, 0.75],
-    [32, '100kB', 4, 0.6],
-    [256, '33kB', 100, 0.7],
+    [64, '33kB', 700, 0.37],
+    [64, '100kB', 4, 0.3],
+    [512, '33kB', 100, 0.35],
   ])('stays writable: %i MiB, %s values, %i keys', async (quotaMiB, size, keys, minShare) => {
     const { control, run } = await startEtcdWithLargePages(quotaMiB * MIB);
     const { warnings } = await run(`--set keys=${keys} --set value-size=${size} --duration 200s`);
@@ -50,6 +50,6 @@ describeWithPeers(['etcd'], 'a running etcd with 64 KiB pages', () => {
     expect([dbSize % PAGE_BYTES, dbSizeInUse % PAGE_BYTES]).toEqual([0, 0]);
     expect(dbSizeInUse / (quotaMiB * MIB)).toBeGreaterThan(minShare);
     // The pages that the last commits copied still count as in use.
-    expect(dbSizeInUse / (quotaMiB * MIB)).toBeLessThan(0.83);
+    expect(dbSizeInUse / (quotaMiB * MIB)).toBeLessThan(0.42);
   });
 });

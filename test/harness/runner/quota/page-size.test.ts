@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KIB, MIB } from '../../../../src/common/base/byte-units.ts';
 import { WriteBudget } from '../../../../src/harness/runner/quota/budget.ts';
-import { putBytes } from '../../../../src/harness/runner/quota/cost.ts';
+import { putBytes } from '../../../../src/harness/workload/stored-bytes.ts';
 import { maxOverhead } from '../../../../src/harness/runner/quota/page-size.ts';
 
 const KEY_BYTES = 50;

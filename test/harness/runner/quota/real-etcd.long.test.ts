@@ -62,18 +62,44 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
     [64, '1MB', 1_000, 2],
   ])('stop in time: %i MiB, %s values, %i clients, %i generators', async (quotaMiB, size, clients, generators) => {
     const etcd = await startEtcd(quotaMiB);
-    const run = await etcd.run(`${puts(size, clients)} --generators ${generators} --duration 200s`);
+    const run = await etcd.run(`${puts(size, clients)} --generators ${generators} --duration 200s --allow-compaction`);
     expect(run.partial).toBe(true);
     expect(run.verdict).not.toBe('pass');
     expect(codes(run)).toContain('no-room');
     expect(run.total.errors).toBe(0);
     expect(run.audit.violations).toEqual([]);
+    expect(run.historyLeft).toBeUndefined();
+    await expect(etcd.control.range({ key: 'a', revision: 2 })).rejects.toThrow(/compacted/);
     await etcd.expectWritable();
     expect((await etcd.control.status({})).dbSize).toBeGreaterThan(0.4 * quotaMiB * MIB);
   });
 
+  it('leave half of the room without --allow-compaction, as the dry run says', async () => {
+    const etcd = await startEtcd(16);
+    const load = `${puts('100kB', 2)} --set rate=100 --duration 30s`;
+    const preview = await etcd.run(`${load} --dry-run`);
+    expect(preview.warnings).toEqual([expect.stringMatching(/would stop early.*about 3\d\d MiB, but .* only 5\./)]);
+    const run = await etcd.run(load);
+    expect(codes(run)).toContain('no-room');
+    const { dbSize, dbSizeInUse } = await etcd.control.status({});
+    expect(dbSize / (16 * MIB)).toSatisfy((share) => share > 0.3 && share < 0.5);
+    expect(run.historyLeft.bytes / dbSizeInUse).toBeCloseTo(1, 0.5);
+    expect(run.historyLeft.bytes / preview.maxGrowthBytes).toBeCloseTo(1, 0.5);
+    expect(run.historyLeft.text).toMatch(/runbook recover-space --endpoints/);
+    await etcd.control.range({ key: 'a', revision: 2 });
+  });
+
+  it('share that half among the points of a sweep', async () => {
+    const etcd = await startEtcd(16);
+    const load = `${puts('100kB', 2)} --sweep rate=8,9,10,11,12,13,14 --duration 1s`;
+    expect((await etcd.run(`${load} --dry-run`)).warnings).toContainEqual(expect.stringContaining('would stop early'));
+    const { runs } = await etcd.run(load);
+    expect([runs.length > 1, codes(runs.at(-1))]).toEqual([true, expect.arrayContaining(['no-room'])]);
+    expect((await etcd.control.status({})).dbSize).toBeLessThan(0.5 * 16 * MIB);
+  });
+
   it('stop in time with values above the default request size', async () => {
-    const etcd = await startEtcd(128, 1, '--max-request-bytes=10485760');
+    const etcd = await startEtcd(256, 1, '--max-request-bytes=10485760');
     const run = await etcd.run(`${puts('5MB', 100)} --duration 200s`);
     expect(codes(run)).toContain('no-room');
     expect([run.total.errors, run.audit.violations]).toEqual([0, []]);
@@ -85,7 +111,9 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
     const revision = (await etcd.control.status({})).header!.revision;
     const { exitCode, stdout } = await etcd.cli('--set value-size=16kB --set rate=10 --duration 3s --json');
     expect(exitCode).toBe(3);
-    expect(JSON.parse(stdout).warnings[0].text).toMatch(/preload needs about 157 MiB, but .* has only 75\.9 MiB left/);
+    expect(JSON.parse(stdout).warnings[0].text).toMatch(
+      /preload needs about 157 MiB, but .* has only 37\.9 MiB for a run/,
+    );
     expect((await etcd.run('--set value-size=16kB --dry-run')).warnings).toEqual([expect.stringContaining('157 MiB')]);
     expect((await etcd.run('--dry-run')).warnings).toBeUndefined();
     expect((await etcd.control.status({})).header!.revision).toBe(revision);
@@ -102,23 +130,27 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
 
   it('leave room to delete a preload of small keys that only just fits', async () => {
     const etcd = await startEtcd(4);
-    const run = await etcd.run('--set reads=100% --set keys=11000 --set value-size=24B --set rate=10 --duration 1s');
+    const run = await etcd.run(
+      '--set reads=100% --set keys=11000 --set value-size=24B --set rate=10 --duration 1s --allow-compaction',
+    );
     expect(codes(run)).not.toContain('cut-short');
     await etcd.expectWritable();
   });
 
-  it('run to their end if they need half of the room', async () => {
-    const etcd = await startEtcd(32, 3);
-    const run = await etcd.run('--set reads=0 --set keys=400 --set value-size=16kB --set rate=100 --duration 2s');
-    expect(codes(run)).not.toContain('cut-short');
-    expect((await etcd.control.status({})).dbSize).toBeGreaterThan(0.3 * 32 * MIB);
+  it('run to their end if they need a third of the room, and stay below the dry run’s bound', async () => {
+    const etcd = await startEtcd(48, 3);
+    const load = '--set reads=0 --set keys=400 --set value-size=16kB --set rate=100 --duration 2s';
+    const { maxGrowthBytes, warnings } = await etcd.run(`${load} --dry-run`);
+    const run = await etcd.run(load);
+    expect([warnings, codes(run)]).toEqual([undefined, expect.not.arrayContaining(['cut-short'])]);
+    expect(run.historyLeft.bytes / maxGrowthBytes).toSatisfy((share) => share > 0.7 && share <= 1);
   });
 
   it('stop a capacity search', async () => {
     const etcd = await startEtcd(16);
     const { exitCode, stderr } = await etcd.cli(`${puts('100kB', 100)} --find-knee --slo p99<1s --duration 200s`);
     expect(exitCode).toBe(1);
-    expect(stderr).toMatch(/search stopped early.*past 80% of its 16 MiB quota.*--allow-compaction/s);
+    expect(stderr).toMatch(/search stopped early.*half of the room.*80% of its 16 MiB quota.*--allow-compaction/s);
     await etcd.expectWritable();
   });
 
@@ -142,7 +174,6 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
     const target = await etcd.connect();
     const run = await runProfile({ profile: largePuts(), target, remote, seed: 1, client: 'lean', clock });
     expect(codes(run)).toContain('no-room');
-    expect(codes(run)).not.toContain('unguarded-generator');
     await etcd.expectWritable();
   });
 
@@ -150,7 +181,12 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
   it.each(['100ms', '1900ms'])('stop the fill and the slices of a gate, with a commit every %s', async (interval) => {
     const etcd = await startEtcd(16, 1, `--backend-batch-interval=${interval}`);
     const { signal } = new AbortController();
-    const side = await SliceTarget.connect(await etcd.connect(), '/gate', false, { clock, onResponse: () => {} });
+    const side = await SliceTarget.connect(
+      await etcd.connect(),
+      '/gate',
+      { allowCompaction: true },
+      { clock, onResponse: () => {} },
+    );
     const loads = new SliceLoads(clock);
     try {
       const fill = (databaseBytes) => side.renew(loads, { databaseBytes, profiles: [] }, signal);

@@ -8,6 +8,7 @@ import { type Probe, type Run, targetText, type Verdict } from '../../../results
 import { causeText } from '../../../wording/run/findings.ts';
 import { type AnswerBlock, checkGroups, type Item } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
+import { historyNotes } from '../parts.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { kneeTexts } from './probe-knee.ts';
 import { nextLines, probeNotes, probeRowsByGroup, probeSentence, rowNotes, testedText } from './probe-summary.ts';
@@ -43,6 +44,7 @@ export function assessmentSummary(
     ...waiverNote(runs),
     ...pauseNotes(runs),
     ...undersizedWorkloads(runs),
+    ...historyNotes(runs),
     ...sizingWarnings(advice),
     ...(probe ? [...probeNotes(probe), ...rowNotes(probe), ...maintenanceNote(probe)] : []),
     ...settled.flatMap((text) => (text ? { text } : [])),

@@ -4,18 +4,21 @@ import { sum } from '../../../stats/index.ts';
 import { answer, type Blocks, facts, list, note, paragraph, section, table } from '../../blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { coverageText, notIncludedText, paceText } from './pace.ts';
-import { joined } from '../phrases.ts';
+import { ifKnown, joined } from '../phrases.ts';
+
+const upTo = (bytes: number): string => `up to ${formatBytes(bytes)}`;
 
 export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
-  const sources = plan.sources.map(({ source, requests, requestsPerS, writtenBytes = 0, clients = 0 }) =>
-    requests === undefined
-      ? [
-          `${source} (${pluralize(clients, 'client')})`,
-          '–',
-          requestsPerS === undefined ? 'unlimited' : `up to ${formatRate(requestsPerS)}`,
-          '–',
-        ]
-      : [source, formatCount(requests), formatRate(requestsPerS ?? 0), formatBytes(writtenBytes)],
+  const sources = plan.sources.map(
+    ({ source, requests, requestsPerS, writtenBytes = 0, maxWrittenBytes, clients = 0 }) =>
+      requests === undefined
+        ? [
+            `${source} (${pluralize(clients, 'client')})`,
+            '–',
+            requestsPerS === undefined ? 'unlimited' : `up to ${formatRate(requestsPerS)}`,
+            ifKnown(maxWrittenBytes, upTo) ?? '–',
+          ]
+        : [source, formatCount(requests), formatRate(requestsPerS ?? 0), formatBytes(writtenBytes)],
   );
   const hasClosedLoop = plan.sources.some(({ requests }) => requests === undefined);
   const actions = plan.actions.map(({ atS, do: action, forS }) => [
@@ -31,6 +34,7 @@ export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
       'Setup',
       facts([
         ['Preload', `${pluralize(plan.preloadedKeys, 'key')} (${formatBytes(plan.preloadedBytes)})`],
+        ['Database growth', ifKnown(plan.maxGrowthBytes, upTo)],
         ['Watches', formatCount(plan.watches)],
         ['Watch events', plan.watches > 0 ? watchEventsText(plan) : undefined],
       ]),

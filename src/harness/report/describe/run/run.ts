@@ -24,7 +24,7 @@ import { latencyBreakdownChart } from '../../charts/time-spent.ts';
 import type { ReportOptions } from '../../options.ts';
 import { findingCard, infoNote } from '../settings/advice.ts';
 import { coverageText, notIncludedText, paceSummary, paceText } from './pace.ts';
-import { hostLabel, reproduceSection, speedText } from '../parts.ts';
+import { historyNotes, hostLabel, reproduceSection, speedText } from '../parts.ts';
 import { ifKnown, joined } from '../phrases.ts';
 import { isExplained, runHeadline, statedReason } from './answer.ts';
 import { runChecks } from './checks.ts';
@@ -73,6 +73,7 @@ export function describeRun(run: Run, options: ReportOptions = {}, subject = run
       ...scheduleNotes(run),
       ...notes.filter(({ text }) => text !== statedReason(run)?.note),
       ...warnings.map(({ text }): Item => ({ mark: 'warning', text })),
+      ...historyNotes([run]),
     ],
   };
   if (options.summary) {

@@ -25,7 +25,7 @@ import {
 } from '../../blocks.ts';
 import { sweepChart } from '../../charts/sweep.ts';
 import type { NamedSweep } from '../../sweeps.ts';
-import { reproduceSection } from '../parts.ts';
+import { historyNotes, reproduceSection } from '../parts.ts';
 import { ifKnown, joined } from '../phrases.ts';
 import { sweepAnswer } from './sweep-answer.ts';
 import { listText } from '../../../wording/wording.ts';
@@ -62,7 +62,12 @@ export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'
       about: aboutText(sweeps),
       startedAt: run.startedAt,
       comparison: pointTable(sweeps),
-      notes: [...unfinishedNotes(sweeps, result), ...pointNotes(sweeps), ...tableNotes(sweeps)],
+      notes: [
+        ...unfinishedNotes(sweeps, result),
+        ...pointNotes(sweeps),
+        ...tableNotes(sweeps),
+        ...historyNotes(result.runs),
+      ],
       next,
     }),
     htmlOnly(
