@@ -13,7 +13,7 @@ export type { ClusterSize } from './compose.ts';
 export { RevisionChecker, WatchChecker } from './consistency.ts';
 export type { WatchedEvent } from './consistency.ts';
 export { dryRun, DryRunSchema, estimatePreloadedBytes, estimateStoredBytes, idleSourcesWarning } from './estimate.ts';
-export { buildBlankKeyspace, buildKeyspace } from './keyspace.ts';
+export { buildBlankKeyspace, buildKeyspace, hashText } from './keyspace.ts';
 export type { Keyspace, ObjectSpace } from './keyspace.ts';
 export { splitGrantedTtl } from './lease-model.ts';
 export { iterateEntries, entryOf, newLedger } from './ledger.ts';

@@ -45,7 +45,7 @@ export function renewalCall(id: bigint): Call {
   return { class: 'keep lease', method: 'leaseKeepAlive', request: { id } };
 }
 
-/** Requests a lease whose id the server chooses. */
+/** Requests a lease. The load client chooses its ID (runner/client/own-leases.ts). */
 export function grantCall(ttlS: number): Call {
   return { class: 'grant lease', method: 'leaseGrant', request: { ttl: ttlS } };
 }

@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
@@ -129,7 +129,7 @@ describeWithPeers(['bash', 'etcd', 'etcdctl'], 'a run on a running etcd', () => 
     expect((await loadRun(join(cwd, 'runs'))).partial).toBe(false);
   });
 
-  it('prints a command that deletes the keys left by a killed run', async () => {
+  it('prints a command that deletes the keys and leases left by a killed run', async () => {
     const child = shell(`exec ${run('1h')}`);
     await vi.waitUntil(keys, PATIENT).finally(() => child.kill('SIGKILL'));
     await child;
@@ -138,8 +138,9 @@ describeWithPeers(['bash', 'etcd', 'etcdctl'], 'a run on a running etcd', () => 
     const found = (await loadRun(join(cwd, 'runs'))).warnings!.filter(({ code }) => code === 'keys-of-other-run');
     for (const { text } of found) {
       expect(text).toContain(' --endpoints=http://127.0.0.1:');
-      await shell(`${peerPath('etcdctl')} ${text.split('etcdctl ')[1]}`);
+      await shell(`PATH=${dirname(peerPath('etcdctl'))}:$PATH; ${text.split(' with: ')[1]}`);
     }
     expect((await keys()).trim()).toBe('/etcdmark/registry/00000000/own');
+    expect(await etcdctl('lease list')).toBe('found 0 leases');
   });
 });

@@ -33,7 +33,7 @@ type ControlCalls = UnaryCalls & ServerStreamCalls & BidiCalls;
 export type ControlClient = ControlCalls & {
   readonly endpoints: readonly Endpoint[];
   /** Calls on the same connections that still work after an interrupt. */
-  readonly forCleanup: ControlCalls;
+  readonly forCleanup: ControlCalls & { at(endpoint: Endpoint): ControlCalls };
   /**
    * Pins calls to one endpoint, for per-member RPCs such as Status and Defragment. A string names one of `endpoints`. Any other
    * endpoint object gets its own connection, which shares the client's login.
@@ -70,7 +70,10 @@ export function connectControl(options: ControlOptions): ControlClient {
   return {
     ...createCalls(new Caller(channels, session, options.signal, options.timeoutMs)),
     endpoints,
-    forCleanup: createCalls(new Caller(channels, session, UNINTERRUPTIBLE, options.timeoutMs)),
+    forCleanup: {
+      ...createCalls(new Caller(channels, session, UNINTERRUPTIBLE, options.timeoutMs)),
+      at: (endpoint) => createCalls(new Caller([channelTo(endpoint)], session, UNINTERRUPTIBLE, options.timeoutMs)),
+    },
     at: (endpoint) => createCalls(new Caller([channelTo(endpoint)], session, options.signal, options.timeoutMs)),
     close() {
       for (const channel of opened.values()) channel.close();

@@ -10,7 +10,8 @@ import { leanLoadClient } from './lean.ts';
 import { withStreamedLists } from './streamed-lists.ts';
 import type { LoadClient, LoadClientOptions } from './types.ts';
 
-export type { ListMethod, LoadCaller, LoadClient, LoadError, LoadWatch } from './types.ts';
+export { withOwnLeases } from './own-leases.ts';
+export type { ChangedTtl, ListMethod, LoadCaller, LoadClient, LoadError, LoadWatch } from './types.ts';
 
 export type ClientKind = 'lean' | 'grpc-js';
 

@@ -47,7 +47,15 @@ export interface LoadWatch {
 
 export type ListMethod = 'RangeStream' | 'Range';
 
+/** A lease that etcd granted with another TTL than was asked for. */
+export interface ChangedTtl {
+  readonly askedS: number;
+  readonly grantedS: number;
+}
+
 export interface LoadClient {
+  /** The grants so far that got another TTL, by the TTL asked for. Set only by `withOwnLeases`. */
+  readonly changedTtls?: ReadonlyMap<number, ChangedTtl>;
   /** The methods that lists have used so far. Set only if the client tries RangeStream. */
   readonly listMethods?: ReadonlySet<ListMethod>;
   /**

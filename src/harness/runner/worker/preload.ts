@@ -81,18 +81,11 @@ export async function preload(
   const writeWithLease = async (subject: TargetObject, connection: number, ttlS: number): Promise<void> => {
     const grant = async (): Promise<bigint> => {
       const sentMs = options.clock.nowMs();
-      const { leaseId } = await send({ method: 'leaseGrant', request: { ttl: ttlS } }, connection);
-      options.keeper.hold(leaseId, ttlS, sentMs);
-      return leaseId;
+      const granted = await send({ method: 'leaseGrant', request: { ttl: ttlS } }, connection);
+      options.keeper.hold(granted.leaseId, granted.ttlS, sentMs);
+      return granted.leaseId;
     };
-    const id = await retryWhile(mayRetry, grant, options);
-    try {
-      await write(subject, connection, id);
-    } catch (error) {
-      // The cleanup cannot find a lease that has no key.
-      await callWhenAllowed(client, { method: 'leaseRevoke', request: { id } }, connection, options);
-      throw error;
-    }
+    await write(subject, connection, await retryWhile(mayRetry, grant, options));
   };
   const largestBytes = Math.max(0, ...keyspace.objects.map(({ kind }) => (kind.preload > 0 ? largestSize(kind) : 0)));
   const workers = Math.min(CONCURRENCY, subjects.length, Math.ceil(MAX_BYTES_IN_FLIGHT / largestBytes));
@@ -105,7 +98,7 @@ export async function preload(
       await (ttlS === undefined ? write(subject, connection) : writeWithLease(subject, connection, ttlS));
     }
   };
-  // After a failure, the other workers still finish their objects, so that no lease is left without its key.
+  // After a failure, the other workers still finish their objects, so that no write arrives after the cleanup.
   await Promise.all(
     Array.from({ length: workers }, (_, i) => worker(i).catch((error: unknown) => failures.push(error))),
   );

@@ -6,9 +6,11 @@ import { MIB } from '../../../../src/common/base/byte-units.ts';
 import { connectControl, type ControlClient } from '../../../../src/harness/cluster/control/index.ts';
 import { prefixRange } from '../../../../src/harness/cluster/key-ranges.ts';
 import { cleanUp } from '../../../../src/harness/runner/clean-up.ts';
+import { buildLeaseId, leaseTagFor } from '../../../../src/harness/runner/lease-ids.ts';
 import { describeWithPeers } from '../../../support/peers.ts';
 import { startRealEtcd } from '../../../support/real-etcd.ts';
 
+const LEASE_ID = buildLeaseId(leaseTagFor('/run'), 1);
 const VALUE = Buffer.alloc(100_000);
 /** The user's keys on both sides of the run's prefix. */
 const USER_KEYS = ['/run', '/run.', '/run0', '/runs/a'];
@@ -48,7 +50,7 @@ async function startRelay(endpoint: string, bytesPerS: number): Promise<string> 
 describeWithPeers(['etcd'], 'cleanUp', () => {
   it('deletes more data than the link carries within one timeout, and revokes its lease', async () => {
     const { endpoint, control, listKeys } = await startEtcd();
-    const { id: lease } = await control.leaseGrant({ ttl: 3_600 });
+    const { id: lease } = await control.leaseGrant({ id: LEASE_ID, ttl: 3_600 });
     for (let i = 0; i < 220; i++) await control.put({ key: `/run/${i}`, value: VALUE, lease: i === 99 ? lease : 0n });
     const relay = await startRelay(endpoint, 3 * MIB);
     expect(await cleanUp(connectTo(relay), '/run', { endpoints: [relay] })).toBeUndefined();
@@ -58,7 +60,7 @@ describeWithPeers(['etcd'], 'cleanUp', () => {
 
   it('deletes the keys and leases during a NOSPACE alarm', async () => {
     const { endpoint, control, listKeys } = await startEtcd([`--quota-backend-bytes=${4 * MIB}`]);
-    const { id: lease } = await control.leaseGrant({ ttl: 3_600 });
+    const { id: lease } = await control.leaseGrant({ id: LEASE_ID, ttl: 3_600 });
     const fill = async () => {
       for (let i = 0; ; i++) await control.put({ key: `/run/${i}`, value: VALUE, lease });
     };

@@ -63,7 +63,7 @@ describe('standing leases', () => {
     expect(Math.min(...endsMs.values())).toBeGreaterThan(time.nowMs() + TTL_MS / 2);
   });
 
-  it('each get their key if the preload is interrupted, so that the cleanup finds them', async () => {
+  it('each get their key if the preload is interrupted', async () => {
     const { endsMs, keyed, abort, done, advanceTo } = startPreload(1_000);
     const outcome = done.catch(() => 'interrupted');
     await advanceTo(500);
