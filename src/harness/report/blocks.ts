@@ -23,6 +23,8 @@ export interface Item {
   readonly text: string;
   /** Shown in small print after the text. */
   readonly aside?: string;
+  /** An overlong summary does not defer this item to --details. */
+  readonly isEssential?: boolean;
   /** A command or setting to copy, shown after the text. It must not contain user input. */
   readonly code?: string | undefined;
   /** In HTML, the link target of the title, or of the text if there is no title. */

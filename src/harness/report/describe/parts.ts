@@ -99,5 +99,5 @@ export function throughputText(
 /** The last run of a command has the history of all of them. */
 export function historyNotes(runs: readonly Run[]): Item[] {
   const left = runs.findLast(({ historyLeft }) => historyLeft !== undefined)?.historyLeft;
-  return left === undefined ? [] : [{ text: left.text }];
+  return left === undefined ? [] : [{ text: left.text, isEssential: true }];
 }

@@ -73,16 +73,17 @@ function deferrableItems(block: Block): readonly Item[] {
 
 function withItems(block: Block, kept: number): Block {
   const all = deferrableItems(block);
-  if (all.length <= kept) return block;
-  const isWarning = all.slice(kept).some(({ mark }) => mark !== undefined);
-  const rest: Item = { mark: isWarning ? 'warning' : undefined, text: `${all.length - kept} more: add --details` };
-  const items = [...all.slice(0, kept), rest];
+  const deferred = all.slice(kept).filter(({ isEssential }) => isEssential !== true);
+  if (deferred.length === 0) return block;
+  const isWarning = deferred.some(({ mark }) => mark !== undefined);
+  const rest: Item = { mark: isWarning ? 'warning' : undefined, text: `${deferred.length} more: add --details` };
+  const items = [...all.filter((item, i) => i < kept || item.isEssential === true), rest];
   return block.type === 'answer' ? { ...block, notes: items } : block.type === 'list' ? { ...block, items } : block;
 }
 
 /** A command after a colon, up to the end of the text. Another sentence cannot follow it, except inside quotes. */
 const FINAL_COMMAND =
-  /(?<=: )(?:etcdmark|etcdctl|etcdutl|talosctl|kubectl|env -u|fio(?= --)) (?:'[^']*'|\\'|(?!\. \p{Lu})[^'\\])*$/u;
+  /(?<=: )(?:etcdmark|etcdctl|etcdutl|talosctl|kubectl|env -u|\(printf|fio(?= --)) (?:'[^']*'|\\'|(?!\. \p{Lu})[^'\\])*$/u;
 /** A command with flags inside a sentence, with the word after each flag. */
 const INLINE_COMMAND = /(?<!\S)(?:etcdmark|etcdctl)(?: (?!with )[\w/][\w/-]*){1,2}(?: --\S+(?: (?!--)\S+)?)+/u;
 const COMMAND = new RegExp(` ?(${FINAL_COMMAND.source}|${INLINE_COMMAND.source}) ?`, 'u');

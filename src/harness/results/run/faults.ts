@@ -15,6 +15,9 @@ export function listViolations(audit: Audit): string[] {
   return counts.flatMap(([number, what]) => (number === 0 ? [] : `${formatCount(number)} ${what}`));
 }
 
+/** The codes of the warnings whose command removes what a run has left in a cluster. */
+export const LEFTOVERS: readonly string[] = ['keys-left', 'leases-left', 'keys-of-other-run', 'leases-of-other-run'];
+
 /** The warning code for a data volume that filled up, which invalidates the run. */
 export const VOLUME_FULL = 'volume-full';
 

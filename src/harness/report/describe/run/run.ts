@@ -1,5 +1,5 @@
 /** The report of one run: verdict, cause, findings, settings and measurements. */
-import { NO_ROOM } from '../../../results/run/faults.ts';
+import { LEFTOVERS, NO_ROOM } from '../../../results/run/faults.ts';
 import { isSecondaryFinding } from '../../../judge/findings.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
 import { causeText } from '../../../wording/run/findings.ts';
@@ -72,7 +72,7 @@ export function describeRun(run: Run, options: ReportOptions = {}, subject = run
       ...leaseNotes(run),
       ...scheduleNotes(run),
       ...notes.filter(({ text }) => text !== statedReason(run)?.note),
-      ...warnings.map(({ text }): Item => ({ mark: 'warning', text })),
+      ...warnings.map(({ code, text }): Item => ({ mark: 'warning', text, isEssential: LEFTOVERS.includes(code) })),
       ...historyNotes([run]),
     ],
   };
