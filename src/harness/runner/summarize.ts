@@ -18,6 +18,7 @@ import type {
 import { shareOfTime, steadyState, sum } from '../stats/index.ts';
 import { measuredMs, type Profile, timedPhases } from '../workload/index.ts';
 import type { Alarm } from './alarms.ts';
+import { warnIfTtlChanged } from './changed-ttls.ts';
 import { isRequestTooLarge, TOO_LARGE_TEXT } from './client/too-large.ts';
 import { collectClasses, latencyFromCounts } from './collect.ts';
 import { CONNECT_DEFAULTS } from './generators.ts';
@@ -112,7 +113,12 @@ export function summarize(measured: RunMeasurements): RunParts {
       : judgeSteadyState(series, profile),
     phases,
     ...(audit === undefined ? {} : { audit }),
-    warnings: [...collectWarnings(measured), ...compactedWatchWarnings(watched), ...warnIfTooShortForJobs(profile)],
+    warnings: [
+      ...collectWarnings(measured),
+      ...compactedWatchWarnings(watched),
+      ...warnIfTooShortForJobs(profile),
+      ...warnIfTtlChanged(loads.flatMap(({ changedTtls = [] }) => changedTtls)),
+    ],
     events: log.events(),
     ...(stalls.length > 0 && { stalls }),
     samples: log.samples(),

@@ -5,7 +5,7 @@ import type { ByteString } from '../../../common/base/bytes.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { ownProgram, programEnv } from '../../host/own-program.ts';
 import type { LedgerReport, Profile } from '../../workload/index.ts';
-import type { ConnectOptions, ListMethod } from '../client/index.ts';
+import type { ChangedTtl, ConnectOptions, ListMethod } from '../client/index.ts';
 import type { Usage } from '../quota/allowance.ts';
 import type { ClassRecord, SecondRecord, SparseCounts } from './recorder.ts';
 
@@ -92,6 +92,7 @@ export interface LoadReport {
   readonly ledger: LedgerReport;
   /** Leases that etcd reported as gone, and standing leases about which it did not answer. Releases up to 1.8.0 do not send this. */
   readonly leases?: { readonly expired: number; readonly unconfirmed: number };
+  readonly changedTtls?: readonly ChangedTtl[];
   readonly regressions: number;
   readonly violations: readonly string[];
   /** User and system time from the start of the workload to this report. */

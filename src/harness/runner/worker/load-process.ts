@@ -2,7 +2,9 @@
  * Entry point of a load generator process. It follows commands from the runner (generator.ts), and exits when the
  * runner disconnects.
  */
+import { randomInt } from 'node:crypto';
 import { errorMessage } from '../../../common/base/errors.ts';
+import { seededRandom } from '../../../common/base/random.ts';
 import { realClock } from '../../../common/platform/clock.ts';
 import {
   type Ledger,
@@ -18,7 +20,7 @@ import {
   selectShard,
   writingShards,
 } from '../../workload/index.ts';
-import { type LoadClient, connectLoadClient } from '../client/index.ts';
+import { type LoadClient, connectLoadClient, withOwnLeases } from '../client/index.ts';
 import { everySecond } from '../every-second.ts';
 import { Allowance } from '../quota/allowance.ts';
 import { Driver } from './driver.ts';
@@ -102,7 +104,8 @@ async function handle(message: ToWorker): Promise<FromWorker | undefined> {
 
 async function newTask(config: LoadTaskConfig | WatchTaskConfig): Promise<LoadTask | WatchTask> {
   const client = await connectLoadClient(config.connect, clock);
-  return config.kind === 'load' ? new LoadTask(config, client) : new WatchTask(config, clock, client);
+  if (config.kind === 'watch') return new WatchTask(config, clock, client);
+  return new LoadTask(config, withOwnLeases(client, config.prefix, clock, seededRandom(randomInt(2 ** 32))));
 }
 
 function send(message: FromWorker): void {
@@ -211,6 +214,7 @@ class LoadTask {
       loopDelay: this.pacer?.loopDelay() ?? new Uint32Array(0),
       ledger: (isInterim ? newLedger() : this.context.ledger).report(),
       leases: { expired: this.context.ledger.countExpired(), unconfirmed: this.keeper.unconfirmed },
+      changedTtls: [...(this.client.changedTtls?.values() ?? [])],
       regressions: this.revisions.regressions,
       violations: this.revisions.violations,
       cpuUs: cpu.user + cpu.system,
@@ -225,7 +229,7 @@ class LoadTask {
     this.driver?.stop();
     this.pacer?.close();
     this.keeper.close();
-    // The cleanup finds leases by their keys, so each lease that was just granted must still get its key.
+    // The preload's last writes must not arrive after the cleanup.
     if (this.preloading === undefined) this.client.close();
     else void this.preloading.catch(() => undefined).then(() => this.client.close());
   }

@@ -263,7 +263,7 @@ export async function runTrial(
     );
   }
   onRun?.(run);
-  const leftover = warnings.find(({ code }) => code === 'keys-left');
+  const leftover = warnings.find(({ code }) => code === 'keys-left' || code === 'leases-left');
   if (leftover && signal?.aborted) throw new CleanupError(leftover.text);
   signal?.throwIfAborted();
   const fault = volumeFaultText(run);
@@ -279,7 +279,7 @@ export async function runTrial(
         !mayCompact && isFull
           ? `${cause}: add --allow-compaction to compact after each trial, and first free space with ${etcdmarkCommand('runbook recover-space', target.connection.commandTarget)}`
           : cause;
-      throw new OperationError(`the capacity search stopped early: ${why}`);
+      throw new OperationError(`the capacity search stopped early: ${why}${leftover ? `; ${leftover.text}` : ''}`);
     }
     // After a NOSPACE alarm, etcd would reject the writes of all later trials. External endpoints are monitored during
     // the trial instead.

@@ -1,4 +1,5 @@
 /** Describes one or more sweeps: a row per point, and latency against throughput. */
+import { LEFTOVERS } from '../../../results/run/faults.ts';
 import {
   failOnlyOnSlo,
   hasLostData,
@@ -201,6 +202,11 @@ function pointNotes(sweeps: readonly NamedSweep[]): Item[] {
     });
     return found
       .filter(({ code }, i) => found.findIndex((other) => other.code === code) === i)
-      .map(({ text }): Item => ({ mark: 'warning', text: text.replace(/\.?$/, '.') }));
+      .map(({ code, text }): Item =>
+        // A period would become part of the command.
+        LEFTOVERS.includes(code)
+          ? { mark: 'warning', text, isEssential: true }
+          : { mark: 'warning', text: text.replace(/\.?$/, '.') },
+      );
   });
 }
