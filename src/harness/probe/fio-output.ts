@@ -8,12 +8,13 @@ import type { FioJob } from '../judge/disk/fio.ts';
 import { percentileMs, type FioTimes } from '../judge/disk/fio-times.ts';
 import { WAL_FIO_COMMAND } from '../judge/disk/fio-workload.ts';
 import { objectEnd } from '../results/run/parse.ts';
-import { countSyncs, parseTextWorkloads } from './fio-text-workload.ts';
+import { splitByHost } from './fio-clients.ts';
+import { ALL_CLIENTS, BEFORE_RESULT, continues, type Progress, withoutInterimText } from './fio-reports.ts';
+import { countSyncs, MS_PER, parseTextWorkloads } from './fio-text-workload.ts';
 import { FIO_MARK, otherToolText } from './other-tools.ts';
 
 type Refuse = (why: string) => never;
 
-const MS_PER: Readonly<Record<string, number>> = { nsec: 1e-6, usec: 1e-3, msec: 1 };
 const FACTORS: Readonly<Record<string, number>> = { '': 1, k: 1e3, M: 1e6, G: 1e9 };
 const TRUNCATED_MESSAGE = 'is truncated or corrupt: provide the complete fio output';
 /** The options that open the file with O_DIRECT, O_SYNC or O_DSYNC. Source: fio(1), "I/O type". */
@@ -51,7 +52,9 @@ function parseJobs(text: string, name: string): FioJob[] {
   const documents = extractJsonDocuments(text, name);
   // Users often truncate the JSON above etcd-perf's summary lines. The summary alone can never pass.
   if (documents === undefined && summaries.length === 0) refuse(TRUNCATED_MESSAGE);
-  const jsonJobs = (documents ?? []).flatMap((document) => parseJsonJobs(document, refuse));
+  const jsonJobs = withoutInterimDocuments((documents ?? []).map((each) => parseDocument(each, refuse))).flatMap(
+    (document) => parseJsonJobs(document, refuse),
+  );
   const textJobs = [...(documents === undefined ? [] : parseTextJobs(text, refuse)), ...summaries];
   assertWithin(INPUT_LIMITS.fioJobs, Math.max(jsonJobs.length, textJobs.length), name);
   // --output-format=normal,json prints each job twice. Only the text says whether fio created the file.
@@ -115,7 +118,13 @@ function isSameJob(a: FioJob, b: FioJob): boolean {
   // The text format rounds to two decimals.
   const areClose = (part: 'syncs' | 'writes'): boolean =>
     Math.abs((a[part]?.meanMs ?? 0) - (b[part]?.meanMs ?? 0)) <= 0.01;
-  return a.name === b.name && a.error === b.error && areClose('syncs') && areClose('writes');
+  // The text has a host's name, and the JSON its address.
+  return (
+    a.name.split(' on ')[0] === b.name.split(' on ')[0] &&
+    a.error === b.error &&
+    areClose('syncs') &&
+    areClose('writes')
+  );
 }
 
 /** Extracts fio's JSON documents from the text. Returns undefined if one is corrupt. */
@@ -154,6 +163,9 @@ const LatencySchema = z.object({
 const JobSchema = z.object({
   jobname: z.string(),
   hostname: z.string().optional(),
+  port: count,
+  /** The seconds since the start of the run. */
+  elapsed: amount.optional(),
   error: z.int().default(0),
   'job options': OptionsSchema,
   iodepth_level: z.object({ 1: amount.optional() }).optional(),
@@ -170,30 +182,82 @@ const JobSchema = z.object({
 });
 const DocumentSchema = z.object({
   'fio version': z.string(),
-  'global options': OptionsSchema,
+  timestamp: amount.optional(),
+  /** Newer versions list the options of each server. */
+  'global options': z.union([OptionsSchema, OptionsSchema.array()]),
   jobs: JobSchema.array().optional(),
   /** Replaces `jobs` when fio runs with --client. */
   client_stats: JobSchema.array().optional(),
   disk_util: z.object({ read_ios: amount, write_ios: amount, read_ticks: amount }).array().catch([]),
 });
 
-function parseJsonJobs(document: unknown, refuse: Refuse): FioJob[] {
+type JsonJob = z.infer<typeof JobSchema> & { readonly options: Readonly<Record<string, unknown>> };
+type JsonDocument = Omit<z.infer<typeof DocumentSchema>, 'jobs'> & { readonly jobs: readonly JsonJob[] };
+
+function parseDocument(document: unknown, refuse: Refuse): JsonDocument {
   const { data, error } = DocumentSchema.safeParse(document);
   if (error !== undefined) refuse(`has no valid '${error.issues[0]!.path.join('.')}': provide the complete fio output`);
-  const jobs = data.jobs ?? data.client_stats?.filter(({ jobname }) => jobname !== 'All clients') ?? [];
+  const globals = [data['global options']].flat();
+  const jobs = (data.jobs ?? data.client_stats?.filter(({ jobname }) => jobname !== ALL_CLIENTS) ?? []).map((job) => {
+    const own = globals.find((each) => each?.['hostname'] === job.hostname && each?.['port'] === job.port);
+    return { ...job, options: { ...(own ?? globals[0]), ...job['job options'] } };
+  });
   // A version of fio writes `sync` for every job or for none.
   if (new Set(jobs.map(({ sync }) => sync === undefined)).size !== 1) refuse(TRUNCATED_MESSAGE);
+  if (data.jobs !== undefined) return { ...data, jobs };
+  const servers = Map.groupBy(jobs, ({ hostname, port }) => `${hostname} ${port}`);
+  return { ...data, jobs: [...servers.values()].flatMap(lastServerReport) };
+}
+
+/** With --client, all reports of a server are in one list. Each report has the same jobs in the same order. */
+function lastServerReport(jobs: readonly JsonJob[]): readonly JsonJob[] {
+  const { numjobs, group_reporting: isGrouped = '0' } = jobs[0]!.options;
+  for (let size = (isGrouped === '0' && Number(numjobs)) || 1; size > 0 && size <= jobs.length / 2; size++) {
+    if (jobs.length % size === 0 && areContinued(jobs.slice(0, -size), jobs.slice(size))) return jobs.slice(-size);
+  }
+  return jobs;
+}
+
+/** fio rounds both the timestamp and the elapsed time to seconds. */
+const START_TOLERANCE_S = 2;
+
+/** A local run prints a whole document for each report. */
+function withoutInterimDocuments(documents: readonly JsonDocument[]): JsonDocument[] {
+  const startS = ({ timestamp = NaN, jobs }: JsonDocument): number => timestamp - (jobs[0]!.elapsed ?? NaN);
+  return documents.filter((document, i) => {
+    const next = documents[i + 1];
+    if (next === undefined || Math.abs(startS(next) - startS(document)) > START_TOLERANCE_S) return true;
+    return !areContinued(document.jobs, next.jobs);
+  });
+}
+
+function areContinued(earlier: readonly JsonJob[], later: readonly JsonJob[]): boolean {
+  const identity = ({ jobname, hostname, options }: JsonJob): string => JSON.stringify([jobname, hostname, options]);
+  const progress = ({ sync, write, options }: JsonJob): Progress => ({
+    syncs: sync?.lat_ns.max ? (sync.lat_ns.N ?? write?.total_ios ?? NaN) : 0,
+    minMs: (sync?.lat_ns.min ?? 0) / 1e6,
+    statistics: JSON.stringify(sync ?? {}),
+    durationMs: write?.runtime ?? NaN,
+    writers: Number(options['numjobs']) || 1,
+  });
+  return (
+    earlier.length === later.length &&
+    earlier.every((job, i) => identity(job) === identity(later[i]!) && continues(progress(job), progress(later[i]!)))
+  );
+}
+
+function parseJsonJobs(data: JsonDocument, refuse: Refuse): FioJob[] {
   const devices = data.disk_util.map((disk) => ({
     reads: disk.read_ios,
     writes: disk.write_ios,
     readMs: disk.read_ticks,
   }));
-  return jobs.map(({ jobname, hostname, error, write, sync, 'job options': own, iodepth_level: depths }): FioJob => {
+  return data.jobs.map(({ jobname, hostname, error, write, sync, options, iodepth_level: depths }): FioJob => {
     const name = hostname === undefined ? jobname : `${jobname} on ${hostname}`;
     const job = { name, version: data['fio version'], error, durationMs: write?.runtime };
     const syncs = parseJsonTimes(sync?.lat_ns, refuse);
     if (syncs === undefined) return job;
-    const option = (key: string): unknown => own?.[key] ?? data['global options']?.[key];
+    const option = (key: string): unknown => options[key];
     const writesPerSync = Number(option('fdatasync')) || Number(option('fsync')) || 1;
     const { total_ios: writes = 0, io_bytes: bytes = 0 } = write ?? {};
     // N came with fio 3.18, and `sync.total_ios` does not count fdatasync.
@@ -245,12 +309,23 @@ function parseTextJobs(text: string, refuse: Refuse): FioJob[] {
   const version = /\bfio-\d+\.[\w.-]+/.exec(text)?.[0] ?? 'fio';
   // The text format lists no options, but users often paste their command line too.
   const isUnbuffered = UNBUFFERED.test(text);
-  const parts = text.split(/^(?=.*\(groupid=)/m);
+  const runs =
+    splitByHost(withoutInterimText(text)) ??
+    refuse('has no results for one of its hosts: provide the complete fio output');
+  return runs.flatMap(({ hosts, text: own }) =>
+    parseHostJobs(own, { version, isUnbuffered }, refuse).map((job) =>
+      hosts.length === 0 ? job : { ...job, name: `${job.name} on ${hosts.join(' or ')}` },
+    ),
+  );
+}
+
+function parseHostJobs(text: string, common: Pick<FioJob, 'version' | 'isUnbuffered'>, refuse: Refuse): FioJob[] {
+  const parts = text.split(BEFORE_RESULT);
   const workloads = parseTextWorkloads(parts);
   const jobs = parts.flatMap((part, partIndex): FioJob[] => {
     const header = /^(.*): \(groupid=\d+, jobs=\d+\): err= *(-?\d+)/.exec(part);
     if (header === null && part.includes('(groupid=')) refuse(TRUNCATED_MESSAGE);
-    const job = { name: header?.[1]!.trim() ?? 'unnamed', version, error: Number(header?.[2] ?? 0), isUnbuffered };
+    const job = { name: header?.[1]!.trim() ?? 'unnamed', error: Number(header?.[2] ?? 0), ...common };
     // An excerpt can begin at the percentiles.
     const blocks = part.split(
       /(?=\bsync \([num]sec\):)|(?=\bsync percentiles \([num]sec\):)(?<!\bsync \([num]sec\):[^|]{0,200})/,

@@ -2,11 +2,13 @@
 import type { FioDevice, FioFile } from '../judge/disk/fio-overwrite.ts';
 import type { FioWorkload } from '../judge/disk/fio-workload.ts';
 
+export const MS_PER: Readonly<Record<string, number>> = { nsec: 1e-6, usec: 1e-3, msec: 1 };
+
 /** The line that fio prints for a job before it starts. With `numjobs`, a line of three dots stands for the copies. */
 const ANNOUNCEMENT = /(\S{1,100}): \(g=(\d+)\): rw=(\w+),(?:.{0,60}?\(W\) ([\d.]+\w+)-)?.*(\n[ \t]*\.\.\.[ \t]*$)?/gm;
 const HEADER = /^.*?(\S{1,100}): \(groupid=(\d+), jobs=(\d+)\)/;
-const START = /\bStarting \d+ (?:process|thread)/;
-const LAYOUT = /(\S{1,100}): Laying out IO file/g;
+export const RUN_START = /\bStarting \d+ (?:process|thread)/;
+export const LAYOUT = /(\S{1,100}): Laying out IO file/g;
 /** Users mark removed lines with dots. */
 const OMISSION = /\.\.\.|…/;
 const DEVICE = /: ios=(\d+)\/(\d+),.{0,100}? ticks=(\d+)\//g;
@@ -36,7 +38,7 @@ export function parseTextWorkloads(parts: readonly string[]): { workload: FioWor
       });
     }
     ownRun.devices = parseDevices(part);
-    if (name === undefined || START.test(part) || ownRun.devices.length > 0) run = parseRunStart(part);
+    if (name === undefined || RUN_START.test(part) || ownRun.devices.length > 0) run = parseRunStart(part);
     return { part, name, ownRun, announced, mergedJobs: Number(merged ?? 1) };
   });
   return jobs.map(({ part, name, ownRun, announced, mergedJobs }) => {
@@ -73,7 +75,7 @@ interface TextRun {
 
 /** `text` ends at the first result of the run. It can include the command line. */
 function parseRunStart(text: string): TextRun {
-  const afterStart = text.split(START).slice(1).at(-1);
+  const afterStart = text.split(RUN_START).slice(1).at(-1);
   return {
     laidOutJobs: new Set([...(afterStart ?? text).matchAll(LAYOUT)].map(([, name]) => name!)),
     hasWholeStart: afterStart !== undefined && !OMISSION.test(afterStart),
