@@ -6,7 +6,8 @@ import type { ConfiguredSpec } from '../cluster/config-file.ts';
 import { parseMemberSettings, type StartedSpec } from '../cluster/index.ts';
 import { ORDER } from '../host/config/argument-lists.ts';
 import { STARTUP_COMMAND } from '../host/config/command.ts';
-import type { Detail } from '../host/config/config.ts';
+import type { Detail, Entry } from '../host/config/config.ts';
+import { withoutEqualGates } from '../host/config/feature-gates.ts';
 import { stableName } from '../host/config/setting-names.ts';
 import { mergeFlags, settingDetails } from '../host/config/settings.ts';
 import type { Difference } from '../results/gate.ts';
@@ -34,7 +35,8 @@ interface Change {
 }
 
 export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredSpec): Difference[] {
-  const tested = findChanges(appliedDetails(baseline), appliedDetails(candidate));
+  const [before, after] = withoutEqualGates(appliedFlags(baseline), appliedFlags(candidate));
+  const tested = findChanges(appliedDetails(baseline, before), appliedDetails(candidate, after));
   const others = [
     ...findChanges(baseline.details, candidate.details),
     ...findChanges(ignoredDetails(baseline.spec), ignoredDetails(candidate.spec)),
@@ -93,11 +95,15 @@ function classify({ name, before, after }: Change): Kind {
   return details.every(({ isOutOfScope }) => isOutOfScope) ? 'outOfScope' : 'untested';
 }
 
-function appliedDetails({ spec, details }: ConfiguredSpec): Detail[] {
-  const { flags, env, dataRoot, walRoot } = admit(spec);
+function appliedFlags({ spec }: ConfiguredSpec): Entry[] {
+  return mergeFlags(admit(spec).flags);
+}
+
+function appliedDetails({ spec, details }: ConfiguredSpec, flags: readonly Entry[]): Detail[] {
+  const { env, dataRoot, walRoot } = admit(spec);
   const values: Record<string, string | number | boolean | undefined> = {
     [PROGRAM]: spec.kind === 'etcd' ? spec.binary : spec.kind,
-    ...Object.fromEntries(mergeFlags(flags).map(([name, value]) => [stableName(name), value])),
+    ...Object.fromEntries(flags.map(([name, value]) => [stableName(name), value])),
     ...env,
     members: spec.members,
     tls: spec.tls,

@@ -197,6 +197,20 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     expect(await gate(etcd, ...pair(name))).toEqual([exitCode, expect.stringMatching(message)]);
   });
 
+  it('measures nothing for a flag that moved to its feature gate, unless etcd lacks the flag', async ({ skip }) => {
+    if (!hasFeatureGates()) skip();
+    const [flag, featureGate] = ['old', 'new'].map((age) => join(EDITS, `38-flag-to-gate.${age}.txt`));
+    const hasFlag =
+      execaSync(etcd, ['--version', '--experimental-initial-corrupt-check'], { reject: false }).exitCode === 0;
+    expect(await gate(etcd, flag, featureGate)).toEqual([
+      0,
+      expect.stringMatching(hasFlag ? UNCHANGED : /not defined/),
+    ]);
+    expect(await gate(etcd, featureGate, flag)).toEqual(
+      hasFlag ? [0, expect.stringMatching(UNCHANGED)] : [99, expect.stringContaining('does not start')],
+    );
+  });
+
   it('finds no difference in a key that this etcd ignores', async ({ skip }) => {
     if (!hasFeatureGates()) skip();
     const [obsolete, without] = pair('17-obsolete-key', EDITS);
