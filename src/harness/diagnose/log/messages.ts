@@ -8,6 +8,7 @@ import type { EventKind, LogEvent, StartFailure } from '../../results/diagnosis/
 import { flagValues } from '../../results/run/member-flags.ts';
 import { asString } from './fields.ts';
 import type { Entry } from './formats.ts';
+import { findDominantStep } from './traces.ts';
 
 type Classifier = EventKind | ((entry: Entry, found: RegExpExecArray) => LogEvent | undefined);
 
@@ -121,7 +122,7 @@ const HARMLESS = [
 /** Returns undefined for an irrelevant line. Any warning that is not known to be harmless is relevant. */
 export function classifyEntry(whole: Entry): LogEvent | undefined {
   const { format, fields, level } = whole;
-  if (isTrace(whole)) return { kind: 'slow-trace', ms: parseDurationMs(fields['duration']) };
+  if (isTrace(whole)) return slowTrace(whole);
   // capnslog puts the duration after the request, which can be long.
   const message =
     whole.message.length > 2_000 ? whole.message.slice(0, 1_000) + whole.message.slice(-1_000) : whole.message;
@@ -175,6 +176,11 @@ function fsyncSetting({ fields }: Entry, [, plainValue]: RegExpExecArray): LogEv
   const setting = flags['--unsafe-no-fsync'] ?? fromVariable ?? plainValue ?? '';
   const isOff = /^(?:1|t|true)$/i.test(setting) && !('--config-file' in flags);
   return isOff ? { kind: 'fsync-off' } : undefined;
+}
+
+function slowTrace({ fields }: Entry): LogEvent {
+  const ms = parseDurationMs(fields['duration']);
+  return { kind: 'slow-trace', ms, step: findDominantStep(fields['steps'], ms) };
 }
 
 /** Up to etcd 3.6, the message starts with the trace ID. etcd 3.7 has a field for it. */

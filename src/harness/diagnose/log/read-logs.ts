@@ -25,6 +25,7 @@ import {
 } from './archive-formats.ts';
 import { buildLedger, type Outcome, type ScannedEntry } from './ledger.ts';
 import { LogSection } from './log-section.ts';
+import { WrappedRecords } from './wrapped-records.ts';
 import { normalizeLogPath, extractPodName } from './writers.ts';
 
 interface LogOptions {
@@ -228,6 +229,7 @@ async function* readLogLines(
   onBytes: (readBytes: number) => void,
 ): AsyncGenerator<string[]> {
   let isJournal = false;
+  const records = new WrappedRecords();
   const accepts = (head: Buffer): boolean => {
     const format = detectArchiveFormat(head);
     if (format !== undefined) file.unread = explainSkippedArchive(format);
@@ -243,7 +245,7 @@ async function* readLogLines(
       }
       const sample = file.first === undefined ? lines.join(' ').trim().slice(0, SAMPLE_LENGTH) : '';
       if (sample !== '') file.contents = classifyContents(sample);
-      yield lines;
+      yield records.join(lines);
     }
   } catch (error) {
     if (!(error instanceof ReadError)) throw error;
@@ -251,6 +253,7 @@ async function* readLogLines(
     if ((file.archive ?? file.path) === file.given && !(error.cause instanceof TrailingDataError)) throw error;
     file.unread = explainReadError(error.cause);
   }
+  yield records.flush();
 }
 
 const SAMPLE_LENGTH = 4_096;

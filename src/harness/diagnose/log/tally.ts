@@ -56,6 +56,7 @@ function put(slots: Slots, counted: EventGroup): void {
     Math.trunc(last.fromMs / widthMs) === slot &&
     last.longest.peer === longest.peer &&
     last.longest.refusal === longest.refusal &&
+    last.longest.step === longest.step &&
     waitKey(last.longest) === waitKey(longest) &&
     cachePageKey(last.longest) === cachePageKey(longest) &&
     last.longest.term === longest.term;
@@ -64,6 +65,7 @@ function put(slots: Slots, counted: EventGroup): void {
       writer,
       slot,
       longest.refusal,
+      longest.step,
       waitKey(longest),
       widthMs <= YEAR_MS && cachePageKey(longest),
       widthMs <= YEAR_MS && longest.peer?.slice(0, 16),

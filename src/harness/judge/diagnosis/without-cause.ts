@@ -20,6 +20,7 @@ import { commitWarning } from './member-disk.ts';
 import { skipsFsyncs } from './skipped-fsyncs.ts';
 import { slowCalls, type SlowCalls } from './slow-calls.ts';
 import { findSlowOperation, type SlowOperation } from './slow-operations.ts';
+import { findSlowStep, type SlowStep } from './slow-steps.ts';
 import { lastStop } from './stops.ts';
 import { successfulStarts } from './waits.ts';
 import type { Gap, MemberSample } from '../../results/diagnosis/timeline.ts';
@@ -30,7 +31,7 @@ export type Counter = (typeof HOURLY_LIMITS)[number][0];
 
 type Unexplained<Id extends string, Figures> = ClusterFinding<
   Id,
-  Figures & { remedies: Remedy[]; operation?: SlowOperation | undefined }
+  Figures & { remedies: Remedy[]; operation?: SlowOperation | undefined; step?: SlowStep | undefined }
 >;
 
 type MissingData =
@@ -224,6 +225,7 @@ export function unexplainedEvents(context: DiagnosisContext): UnexplainedEvents 
     worst: longestEvent(found)!,
     remedies,
     operation,
+    step: slow.length > 0 && [...slow, 'late-heartbeat'].includes(kind) ? findSlowStep(events) : undefined,
   };
 }
 

@@ -1,5 +1,6 @@
 /** Timestamped events: log messages and failed scrapes. */
 import { sum } from '../../stats/index.ts';
+import type { TraceStep } from './trace-steps.ts';
 
 /** The display name of each kind of problem, most significant first. */
 export const PROBLEM_LABELS = {
@@ -132,6 +133,8 @@ export interface LogEvent {
   readonly resource?: string | undefined;
   /** Set for a large read that looks like a page of kube-apiserver's cache check. */
   readonly cachePage?: 'first' | 'later' | undefined;
+  /** The step in which a trace spent most of its time. */
+  readonly step?: TraceStep | undefined;
   /** The ID of the member that the event is about, such as the new leader. */
   readonly peer?: string | undefined;
   readonly term?: number | undefined;

@@ -2,6 +2,7 @@
 import type { DiagnosisContext } from '../../judge/diagnosis/context.ts';
 import type { UnresponsiveMember } from '../../judge/diagnosis/causes/absence.ts';
 import type { SlowOperation } from '../../judge/diagnosis/slow-operations.ts';
+import type { SlowStep } from '../../judge/diagnosis/slow-steps.ts';
 import type { Counter, Healthy, NoCause, Remedy, UnexplainedEvents } from '../../judge/diagnosis/without-cause.ts';
 import { type MemberEvent, filterByKind, PROBLEM_LABELS } from '../../results/diagnosis/events.ts';
 import type { Answer } from '../../results/diagnosis/schema.ts';
@@ -22,6 +23,7 @@ import {
   timesText,
 } from './phrases.ts';
 import { slowOperationWords } from './slow-operations.ts';
+import { slowStepWords } from './slow-steps.ts';
 
 /** The first sentence is the headline. */
 type Words = Pick<Answer, 'evidence' | 'steps'> & { readonly sentences: readonly string[] };
@@ -125,11 +127,11 @@ const NO_CAUSE: Wording<NoCause, Words, DiagnosisContext> = {
       context,
       operation,
     ),
-  'unexplained-events': ({ on, kind, count, worst, remedies, operation }, context) => {
+  'unexplained-events': ({ on, kind, count, worst, remedies, operation, step }, context) => {
     const max = worst.ms ? ` (max ${formatMs(worst.ms)})` : '';
     const text = `Inconclusive: ${namesText(on)} had ${pluralize(count, PROBLEM_LABELS[kind])}${max} in ${spanText(context.timeline)}.`;
     const evidence = nonEmptyTexts([worst.text !== undefined && quoteText(context.timeline, worst)]);
-    return { ...unexplained(text, remedies, context, operation), evidence };
+    return { ...unexplained(text, remedies, context, operation, step), evidence };
   },
   'no-leader': ({ on, remedies }, context) =>
     unexplained(`Inconclusive: ${on} had no leader in its last sample.`, remedies, context),
@@ -185,10 +187,17 @@ function unexplained(
   remedies: readonly Remedy[],
   context: DiagnosisContext,
   operation?: SlowOperation,
+  step?: SlowStep,
 ): Words {
-  const shown = operation ? slowOperationWords(operation) : { sentences: ['The data does not show why.'], steps: [] };
-  const steps = remedies.map((remedy) => remedyText(remedy, context));
-  return { sentences: [finding, ...shown.sentences], evidence: syncTexts(context), steps: [...shown.steps, ...steps] };
+  const leads = [operation && slowOperationWords(operation), step && slowStepWords(step)].flatMap((lead) => lead ?? []);
+  return {
+    sentences: [
+      finding,
+      ...(leads.length > 0 ? leads.flatMap(({ sentences }) => sentences) : ['The data does not show why.']),
+    ],
+    evidence: syncTexts(context),
+    steps: [...(leads[0]?.steps ?? []), ...remedies.map((remedy) => remedyText(remedy, context))],
+  };
 }
 
 function healthy(found: Healthy, context: DiagnosisContext): Words {
