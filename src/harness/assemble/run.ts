@@ -37,10 +37,10 @@ export function runResult(measured: MeasuredRun): Run {
     code: 'not-judged',
     text: `Ignored (--only-thresholds): ${describeReason(ruling, measured).text}`,
   }));
+  // A run that is judged again already has these warnings.
+  const otherWarnings = (measured.warnings ?? []).filter(({ code }) => code !== 'not-judged');
   const withNotes =
-    ignoredWarnings.length === 0
-      ? measured
-      : { ...measured, warnings: [...(measured.warnings ?? []), ...ignoredWarnings] };
+    ignoredWarnings.length === 0 ? measured : { ...measured, warnings: [...otherWarnings, ...ignoredWarnings] };
   const run = withAdvice({ ...withNotes, verdict: reasons[0]!.verdict, reasons, findings: [], recommendations: [] });
   return { ...run, ...definedOf({ phases: run.phases?.map((phase) => withBottleneck(phase, run)) }) };
 }

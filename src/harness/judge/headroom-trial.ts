@@ -3,7 +3,7 @@ import { membersSharingDisk } from '../results/run/describe.ts';
 import type { Reason, Run, Verdict } from '../results/run/index.ts';
 import { isClearFailure, type Miss as SearchMiss, type Outcome, searchResult } from './knee-search.ts';
 import { DISK_METRICS } from './run/disks.ts';
-import { isMiss } from './run/reasons.ts';
+import { DISK_MODEL_METRIC, isMiss } from './run/reasons.ts';
 
 export interface Miss extends SearchMiss {
   readonly reason: Reason;
@@ -13,8 +13,10 @@ const UNMEASURED = ['total.scheduled', 'server.unseenMembers'];
 
 /** Returns why the trial did not meet the SLO, or undefined if it passed. */
 export function whyMissed(run: Run): Miss | undefined {
-  const { reasons = [], cause } = run;
-  // A fault of the volume itself does not depend on the rate, and the run after the search reports it.
+  const { reasons = [], cause, target } = run;
+  const baseline = target.diskModelFault?.isBaselineShort && reasons.find(({ metric }) => metric === DISK_MODEL_METRIC);
+  if (baseline) return { reason: baseline, limit: 'disk', isLowerBound: false };
+  // Any other fault of the volume itself does not depend on the rate, and the run after the search reports it.
   const unmet = reasons.filter(
     (reason) => reason.verdict !== 'pass' && !reason.isWarning && !reason.metric.startsWith('target.'),
   );

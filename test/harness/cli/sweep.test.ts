@@ -243,6 +243,27 @@ describe('run --sweep', () => {
     expect(stdout).not.toContain('missed');
   });
 
+  it.each([
+    ['--slo p99<20s', ['1', '10']],
+    ['--slo p99<20s', ['10']],
+    ['', ['1', '10']],
+  ])('is inconclusive with "%s" if a member is down at the points %j', async (slo, down) => {
+    const server = { ...point('1').server, unseenMembers: ['m5'] };
+    const change = (clients: string) => (down.includes(clients) ? { server } : {});
+    const line = `--sweep clients=1,10 ${slo}`.trim();
+    const { exitCode, json } = await sweep(`${line} --json`, change);
+    expect([exitCode, json().reason, json().points[1].verdict]).toEqual([3, 'server.unseenMembers', 'inconclusive']);
+    expect(json().text).not.toContain('No point met');
+    expect((await sweep(line, change)).stdout).toMatch(/^\?[^]*collected\s+from\s+m5/);
+  });
+
+  it('fails a point for an election, as its run does, and the sweep if that is every point', async () => {
+    const server = { ...point('1').server, leaderChanges: 1 };
+    const { exitCode, json } = await sweep('--sweep clients=1,10 --slo p99<20s --json', () => ({ server }));
+    expect([exitCode, json().reason]).toEqual([99, 'server.leaderChanges']);
+    expect(json().text).toContain('clients=1 failed a check of the members');
+  });
+
   it('takes the profile’s own latency threshold for the SLO', async () => {
     const profile = {
       name: 'mixed-read-write',
@@ -268,13 +289,13 @@ describe('run --sweep', () => {
     expect(stdout.match(/300\s+leases\s+expired/g)).toHaveLength(1);
   });
 
-  it('does not fail without --slo if only some of the points that miss the profile’s limit have errors', async () => {
+  it('fails without --slo if every point misses the profile’s limit', async () => {
     const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 0.1 }];
     const { json } = await sweep('--sweep clients=1,10 --json', (clients) => ({
       profile: { name: 'mixed-read-write', thresholds },
       ...(clients === '10' && { total: { ...point(clients).total, errors: 3 } }),
     }));
-    expect([json().verdict, ...json().points.map(({ verdict }) => verdict)]).toEqual(['pass', 'fail', 'fail']);
+    expect([json().verdict, ...json().points.map(({ verdict }) => verdict)]).toEqual(['fail', 'fail', 'fail']);
   });
 
   it('warns in a dry run if the load ends before the TTL, or etcd may reject the values', async () => {
@@ -508,7 +529,7 @@ describe('reports', () => {
 
   it('explains the marks that the table has', async () => {
     const met = [withLimit('1', 'p99<20ms'), withLimit('10', 'p99<20ms')];
-    const doubtful = { ...withLimit('100', 'p99<20ms'), warnings: [{ code: GENERATOR_LOST, text: 'lost' }] };
+    const doubtful = runResult({ ...withLimit('100', 'p99<20ms'), warnings: [{ code: GENERATOR_LOST, text: 'lost' }] });
     expect(await render(bundle(met), 'text')).not.toMatch(/marks|single run/);
     const text = await render(bundle([...met, doubtful, withLimit('1000', 'p99<20ms')]), 'text');
     expect(text).toMatch(/12,000\/s\s+was\s+inconclusive[^]*\? marks an incomplete.*\n +✗ marks a point that missed/);

@@ -27,6 +27,14 @@ it.each([
 );
 
 it.each([
+  [true, 'disk'],
+  [undefined, undefined],
+])('counts a fault of a disk model only if the load uses up its burst credits (%s)', (isBaselineShort, limit) => {
+  const target = { ...SHARING, diskModelFault: { text: 'too slow', isBaselineShort } };
+  expect(trial(undefined, target, { metric: 'target.diskModelFault', verdict: 'fail' })?.limit).toBe(limit);
+});
+
+it.each([
   ['generator', 'generator'],
   ['cpu', 'machine'],
   ['few-samples', 'inconclusive'],

@@ -21,7 +21,8 @@ import { findInterventions } from './interventions.ts';
 import type { RunRuling } from './rulings.ts';
 import { settleByProbe, WORKLOAD_PROBE_METRIC } from './workload-probe.ts';
 
-const UNSEEN_METRIC = 'server.unseenMembers';
+export const DISK_MODEL_METRIC = 'target.diskModelFault';
+export const UNSEEN_METRIC = 'server.unseenMembers';
 const ELECTIONS_METRIC = 'server.leaderChanges';
 const NOTHING_MEASURED: RunRuling = { id: 'nothing-measured', metric: 'total.scheduled', verdict: 'inconclusive' };
 
@@ -111,7 +112,7 @@ function workloadAndDiskRulings(run: MeasuredRun): RunRuling[] {
 }
 
 /** An expired lease loses its keys, whatever share of errors the thresholds allow, and also outside the measured phases. */
-export function leaseRulings({ leases }: MeasuredRun): RunRuling[] {
+function leaseRulings({ leases }: MeasuredRun): RunRuling[] {
   if (leases === undefined) return [];
   return [
     { id: 'expired-leases', metric: 'leases.expired', verdict: leases.expired > 0 ? 'fail' : 'inconclusive', leases },
@@ -209,7 +210,7 @@ function unseenMembers(run: MeasuredRun): RunRuling[] {
  */
 function diskModelRuling({ target: { diskModelFault: fault }, profile }: MeasuredRun): RunRuling | undefined {
   const verdict = fault?.profile === profile.name ? 'fail' : 'inconclusive';
-  return fault && { id: 'modelled-fault', metric: 'target.diskModelFault', verdict };
+  return fault && { id: 'modelled-fault', metric: DISK_MODEL_METRIC, verdict };
 }
 
 export type JudgedMetric = Pick<Reason, 'metric' | 'verdict' | 'doubt' | 'isWarning'>;

@@ -1,13 +1,12 @@
-/** Finds the sweeps among runs, and judges them. Saturation is what a sweep is for, so it fails no sweep. */
+/** Finds the sweeps among runs, and judges them. A point has the verdict of its run. */
 import { parseAnyQuantity } from '../../../common/base/units.ts';
 import type { SweepPoint } from '../../results/documents.ts';
 import { type Conditions, nameByDifferences, parameterKey, runConditions } from '../../results/run/conditions.ts';
-import { firstResponseLimit, listViolations, volumeFaultCode, worstVerdict } from '../../results/run/index.ts';
-import type { Run, Threshold, Verdict } from '../../results/run/index.ts';
+import { firstResponseLimit, listViolations, volumeFaultCode, worstFirst } from '../../results/run/index.ts';
+import type { Reason, Run, Threshold, Verdict } from '../../results/run/index.ts';
 import { cpuShortage, originOf } from '../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { leaseRulings, thresholdRulings } from './reasons.ts';
-import type { RunRuling } from './rulings.ts';
+import { thresholdRulings, UNSEEN_METRIC } from './reasons.ts';
 import { runWaits } from './timeline.ts';
 
 export interface Point extends SweepPoint {
@@ -73,8 +72,7 @@ export function setsThroughput(parameter: string): boolean {
 }
 
 function toPoint(run: Run, parameter: string, sweep: readonly Run[]): Point {
-  const { total, server, watch, profile } = run;
-  const verdict = judgePoint(run);
+  const { total, server, watch, profile, verdict } = run;
   const hasSlo = givenThresholds(run).length > 0 || firstResponseLimit(profile.thresholds) !== undefined;
   return {
     run,
@@ -107,38 +105,27 @@ export function givenThresholds({ profile }: Run): Threshold[] {
   return (profile.thresholds ?? []).filter(({ source }) => source?.startsWith('--slo '));
 }
 
-/** A point passes if it meets every threshold, including those on errors, and no lease expired. */
-function judgePoint(run: Run): Verdict {
-  if (hasLostData(run)) return 'fail';
-  if (!isValid(run)) return 'inconclusive';
-  return worstVerdict(listPointRulings(run).map(({ verdict }) => verdict));
-}
+export type FailedCheck = 'consistency' | 'slo' | 'leases' | 'errors' | 'completion' | 'threshold' | 'other';
 
-function listPointRulings(run: Run): RunRuling[] {
-  const rulings = thresholdRulings(run);
-  if (run.facts?.onlyThresholds !== true) return [...rulings, ...leaseRulings(run)];
-  return rulings.flatMap((ruling): RunRuling[] => {
-    if (ruling.id !== 'limit' || !run.profile.thresholds?.includes(ruling.threshold)) return [];
-    return [ruling.confounder ? { ...ruling, verdict: 'fail' } : ruling];
-  });
-}
-
-export type FailedCheck = 'consistency' | 'slo' | 'leases' | 'errors' | 'completion' | 'threshold';
-
-/** Why a point failed. The SLO is that of --slo, or else the profile's first latency threshold. */
+/** Which check gave a point its verdict. The SLO is that of --slo, or else the profile's first latency threshold. */
 export function findFailedCheck({ run }: Point): FailedCheck {
   if (hasLostData(run)) return 'consistency';
-  const failed = listPointRulings(run).filter(({ verdict }) => verdict === 'fail');
-  if (failed.some((ruling) => ruling.id === 'limit' && isPartOfSlo(ruling.threshold, run))) return 'slo';
-  if (failed.some(({ id }) => id === 'expired-leases')) return 'leases';
-  const hasFailed = (metric: string): boolean => failed.some((ruling) => ruling.metric === metric);
-  if (hasFailed('total.errors') || hasFailed('total.errorShare')) return 'errors';
-  return hasFailed('total.completedShare') ? 'completion' : 'threshold';
+  const metrics = decidingReasons(run).map(({ metric }) => metric);
+  const missed = (run.profile.thresholds ?? []).filter(({ metric }) => metrics.includes(metric));
+  if (missed.some((threshold) => isPartOfSlo(threshold, run))) return 'slo';
+  if (metrics.includes('leases.expired')) return 'leases';
+  if (metrics.includes('total.errors') || metrics.includes('total.errorShare')) return 'errors';
+  if (metrics.includes('total.completedShare')) return 'completion';
+  return missed.length > 0 ? 'threshold' : 'other';
 }
 
-/** False if a point failed another check, because that point may have met the SLO. */
-export function failOnlyOnSlo(points: readonly Point[]): boolean {
-  return points.every((point) => point.verdict !== 'fail' || findFailedCheck(point) === 'slo');
+function decidingReasons({ reasons = [], verdict }: Run): Reason[] {
+  return reasons.filter((reason) => reason.verdict === verdict);
+}
+
+/** False if another check kept a point from passing, because that point may have met the SLO. */
+export function missOnlySlo(points: readonly Point[]): boolean {
+  return points.every((point) => point.verdict === 'pass' || findFailedCheck(point) === 'slo');
 }
 
 function isPartOfSlo(threshold: Threshold, run: Run): boolean {
@@ -244,22 +231,27 @@ export function isBelow(parameter: string, { best, failed, limitedBy }: Bracket,
 
 export interface SweepRuling {
   readonly verdict: Verdict;
-  readonly reason: 'audit' | 'partial' | 'slo' | 'ok';
+  /** `audit`, `partial`, `slo`, `ok`, or the metric of a check that is not about the requests. */
+  readonly reason: string;
 }
 
-/** The worst ruling of the sweeps. A profile's own latency threshold is reported, but only --slo and errors decide. */
+/** The worst ruling of the sweeps. */
 export function judgeSweeps(sweeps: readonly Sweep[]): SweepRuling {
   if (sweeps.some(({ points }) => points.some(({ run }) => hasLostData(run))))
     return { verdict: 'fail', reason: 'audit' };
   if (sweeps.some(({ points, notMeasured }) => notMeasured.length > 0 || points.some((point) => !point.isComplete)))
     return { verdict: 'inconclusive', reason: 'partial' };
-  const missed = sweeps.filter(
-    ({ points }) =>
-      (givenThresholds(points[0].run).length > 0 ||
-        points.every(({ errors, run }) => errors > 0 || run.leases !== undefined)) &&
-      !points.some(({ verdict }) => verdict === 'pass'),
-  );
-  if (missed.length === 0) return { verdict: 'pass', reason: 'ok' };
-  const isCertain = missed.some(({ points }) => points.every(({ verdict }) => verdict === 'fail'));
-  return { verdict: isCertain ? 'fail' : 'inconclusive', reason: 'slo' };
+  return worstFirst(sweeps.map(judgeCompleteSweep))[0] ?? PASSED;
+}
+
+const PASSED: SweepRuling = { verdict: 'pass', reason: 'ok' };
+
+/** A sweep looks for a limit, so it has the verdict of its best point. A point that lacks a member says nothing about that limit. */
+function judgeCompleteSweep({ points }: Sweep): SweepRuling {
+  const best = worstFirst(points.toReversed()).at(-1)!;
+  const lacksMember = points.some(({ run }) => run.reasons?.some(({ metric }) => metric === UNSEEN_METRIC));
+  if (lacksMember && best.verdict !== 'fail') return { verdict: 'inconclusive', reason: UNSEEN_METRIC };
+  if (best.verdict === 'pass') return PASSED;
+  const reason = findFailedCheck(best) === 'other' ? decidingReasons(best.run)[0]?.metric : undefined;
+  return { verdict: best.verdict, reason: reason ?? 'slo' };
 }

@@ -24,7 +24,6 @@ import { measureWorkload } from '../run/measure-workload.ts';
 import { type LoadArguments } from '../run/load-setup.ts';
 import type { LoadSteps } from '../run/load-steps.ts';
 import { DEFAULT_WORKLOAD_S } from './assess-options.ts';
-import { withShortBaseline } from './short-baseline.ts';
 
 /**
  * The warm-up before a workload of the default duration. A colder member is only slower, so a pass holds, and a rerun gets the full
@@ -50,13 +49,11 @@ interface Workloads {
   readonly hasDefaultDuration: boolean;
   /** Allows a longer rerun of a workload that a short run cannot decide. */
   readonly mayExtend: boolean;
-  /** The simulated disk, unless several are compared. A comparison has a plan for all of them. */
-  readonly soleModel: string | undefined;
   readonly onLoads: ((soFar: ResultOf<'assessment'>) => void) | undefined;
 }
 
 export async function runWorkloads(
-  { loads, spec, sizes, peers, disk, plan, hasDefaultDuration, mayExtend, soleModel, onLoads }: Workloads,
+  { loads, spec, sizes, peers, disk, plan, hasDefaultDuration, mayExtend, onLoads }: Workloads,
   args: LoadArguments,
   context: TaskContext,
 ): Promise<ResultOf<'assessment'>> {
@@ -121,7 +118,6 @@ export async function runWorkloads(
       // A rerun that was interrupted cannot rule out another pause.
       if (longer && !signal.aborted) run = settlePause(run, longer);
     }
-    if (soleModel !== undefined) run = withShortBaseline(run, soleModel);
     runs.push(run);
     onLoads?.(soFar());
     const workloadProbe =

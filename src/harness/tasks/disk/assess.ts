@@ -194,7 +194,6 @@ async function prepare(
     signal.throwIfAborted();
     // Reruns would make a grid of simulated disks take several times as long, and cannot change its recommendation.
     const mayExtend = hasDefaultDuration && !args.skipsProbe;
-    const soleModel = args.name === undefined ? args.diskModel : undefined;
     const workloads = {
       loads,
       spec: specOnDisk,
@@ -204,7 +203,6 @@ async function prepare(
       plan,
       hasDefaultDuration,
       mayExtend,
-      soleModel,
       onLoads,
     };
     return runWorkloads(workloads, args, context);

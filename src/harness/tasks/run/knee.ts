@@ -157,7 +157,7 @@ function fitUsl(points: Knee['points'], seed: number): Pick<Knee, 'usl'> {
   };
 }
 
-interface SearchKneeOptions extends MeasureRunOptions, Pick<KneeOptions, 'fullS' | 'jobLoad'> {
+export interface SearchKneeOptions extends MeasureRunOptions, Pick<KneeOptions, 'fullS' | 'jobLoad'> {
   readonly slo: Slo;
   /** The measured time of a short trial. `durationS` applies to the full run after the search. */
   readonly trialS: number;
@@ -165,6 +165,8 @@ interface SearchKneeOptions extends MeasureRunOptions, Pick<KneeOptions, 'fullS'
   readonly onTrial: (text: string, maxLeftS: number) => void;
   /** Receives what to keep if the command stops early: the first trial, which has the normal rate, with the knee so far. */
   readonly onSoFar: (run: Run) => void;
+  /** Adds the checks that a full run gets after its measurement. */
+  readonly rejudge?: ((run: Run, rateScale: number) => Run) | undefined;
 }
 
 /** Searches for a workload's knee on a target. Rejects with OperationError if a trial cannot be judged. */
@@ -248,10 +250,11 @@ export function runDurationS(profile: Profile, durationS: number | undefined): n
 
 /** Runs one trial. If allowed, compacts afterward, so that the next trial has the same free space. */
 export async function runTrial(
-  options: MeasureRunOptions & { readonly rateScale: number; readonly durationS: number },
+  options: MeasureRunOptions &
+    Pick<SearchKneeOptions, 'rejudge'> & { readonly rateScale: number; readonly durationS: number },
   onRun?: (run: Run) => void,
 ): Promise<Trial> {
-  const { target, rateScale, durationS, signal } = options;
+  const { target, rateScale, durationS, signal, rejudge } = options;
   const run = await measureRun(options);
   const { total, audit, partial, warnings = [] } = run;
   const isStartedHere = target.kind !== 'endpoints';
@@ -291,7 +294,8 @@ export async function runTrial(
     }
     if (mayCompact) await compactHistory(control);
   });
-  return { ratePerS, total, miss: whyMissed(run), walFsyncP99Ms: run.server.walFsyncMs.p99 ?? undefined };
+  const miss = whyMissed(rejudge?.(run, rateScale) ?? run);
+  return { ratePerS, total, miss, walFsyncP99Ms: run.server.walFsyncMs.p99 ?? undefined };
 }
 
 /** Formats a status line: `trial 4: 2,980/s, p99 41 ms, met the SLO; next: 4,200/s`. */

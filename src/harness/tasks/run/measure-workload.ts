@@ -40,9 +40,10 @@ import { statedCluster } from '../options/your-cluster.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { CleanupError } from '../../../common/platform/interrupt.ts';
 import { stoppedRun } from '../conclude.ts';
-import { LostGeneratorError } from './knee.ts';
+import { LostGeneratorError, type SearchKneeOptions } from './knee.ts';
 import { INTERRUPTED } from '../../results/run/faults.ts';
 import { type LoadArguments } from './load-setup.ts';
+import { withShortBaseline } from './short-baseline.ts';
 import { startTargetFor, timeBackupMaintenance, fill } from './workload-target.ts';
 
 /** Adds a workload's requests to the live metrics, and returns the rest for the progress line. */
@@ -55,7 +56,7 @@ export function publishRequests(
   return state;
 }
 
-export type FindKnee = (options: MeasureRunOptions & { readonly onSoFar: (run: Run) => void }) => Promise<Knee>;
+export type FindKnee = (options: MeasureRunOptions & Pick<SearchKneeOptions, 'onSoFar' | 'rejudge'>) => Promise<Knee>;
 
 interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote' | 'duringPreload'> {
   readonly spec: TargetSpec;
@@ -78,7 +79,7 @@ interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote' |
  */
 export async function measureWorkload(load: Load, args: LoadArguments, context: TaskContext): Promise<Run> {
   const { timeCpu = timeCpuSuite, signal, measurers } = context;
-  if (measurers?.workload) return measurers.workload(load, args);
+  if (measurers?.workload) return withBurstCredits(await measurers.workload(load, args), load);
   for (const { text } of profileWarnings({ ...args, profile: load.profile })) context.progress.note(text);
   context.progress.begin(load.steps.start);
   const before = timeCpu();
@@ -106,7 +107,7 @@ async function runOnFreshTarget(load: Load, args: LoadArguments, context: TaskCo
     const run = await searchAndMeasure(load, attempt, options, args, context).catch((error: unknown) =>
       keepSearch(attempt, error, context.signal),
     );
-    return withCapacity(run, load, args);
+    return withBurstCredits(withCapacity(run, load, args), load);
   } catch (error) {
     throw (error instanceof OperationError ? volumeFault(attempt.target) : removalError(attempt.target)) ?? error;
   } finally {
@@ -149,16 +150,23 @@ async function runOptions(
 }
 
 async function searchAndMeasure(
-  { spec, steps, profile, disk, findKnee }: Load,
+  load: Load,
   attempt: Attempt,
   options: RunOptions,
-  { databaseBytes = 0, output }: LoadArguments,
+  args: LoadArguments,
   context: TaskContext,
 ): Promise<Run> {
+  const { spec, steps, profile, disk, findKnee } = load;
+  const { databaseBytes = 0, output } = args;
   const { signal, progress } = context;
   if (steps.fill) progress.begin(steps.fill);
   await fill(attempt.target, databaseBytes, context);
-  const knee = await findKnee?.({ ...options, target: attempt.target, onSoFar: (run) => (attempt.searched = run) });
+  const knee = await findKnee?.({
+    ...options,
+    target: attempt.target,
+    onSoFar: (run) => (attempt.searched = run),
+    rejudge: (run, rateScale) => withBurstCredits(withCapacity(run, load, { ...args, rateScale }), load),
+  });
   // The search compacted the history, so restore or refill the database.
   if (knee !== undefined && !signal.aborted) {
     if (attempt.restart) attempt.target = await attempt.target.stop().then(attempt.restart);
@@ -197,6 +205,10 @@ function withCapacity(run: Run, { spec, profile, described, planned, disk }: Loa
   const sizing = planned && spec.kind !== 'endpoints' ? planned : capacity.sizing;
   const probed = disk && { disk: withSizing(disk, sizing) };
   return withAdvice({ ...run, ...cluster, ...probed, warnings }, { ...capacity, sizing });
+}
+
+function withBurstCredits(run: Run, { spec }: Load): Run {
+  return spec.kind === 'bundled' && spec.diskModel !== undefined ? withShortBaseline(run, spec.diskModel) : run;
 }
 
 /** Returns the trials so far as a partial run if an interrupt, a lost generator or a fault of the volume caused `error`, and otherwise throws it. */

@@ -259,7 +259,9 @@ function cellReason({ run, verdict, note }: DiskResult): string {
   if (verdict === 'inconclusive' && (note !== undefined || reason?.verdict === 'fail'))
     return 'this host is too slow to simulate it';
   if (reason === undefined || reason.metric === 'partial') return `${run.profile.name} stopped early`;
-  if (reason.metric === 'target.diskModelFault') return 'the real disk did not pass its probe';
+  const { diskModelFault: fault } = run.target;
+  if (fault && reason.metric === 'target.diskModelFault')
+    return fault.isBaselineShort ? fault.text : 'the real disk did not pass its probe';
   const label =
     verdict === 'fail'
       ? reason.row && `${reason.name ?? reason.row.name} missed its limit`

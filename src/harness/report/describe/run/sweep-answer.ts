@@ -5,7 +5,6 @@ import { formatRate } from '../../../format/figures.ts';
 import {
   type Bracket,
   type FailedCheck,
-  failOnlyOnSlo,
   findBracket,
   findFailedCheck,
   findPeak,
@@ -13,6 +12,7 @@ import {
   hasLostData,
   isBelow,
   mayPeakHigher,
+  missOnlySlo,
   type Point,
   setsThroughput,
 } from '../../../judge/run/sweep.ts';
@@ -50,6 +50,7 @@ const FAILURE_TEXTS: Readonly<Record<FailedCheck, string>> = {
   errors: 'had too many errors',
   completion: 'completed too few requests',
   threshold: 'failed a threshold of the profile',
+  other: 'failed a check of the members or their disks',
 };
 
 export function sweepAnswer(sweeps: readonly NamedSweep[]): SweepAnswer {
@@ -116,7 +117,7 @@ function limitText({ parameter, points, slo, best, next, failed, failedBelow }: 
     ],
     ', and ',
   );
-  const met = slo === '' ? 'passed' : `${failOnlyOnSlo(points) ? 'met' : 'passed with an SLO of'} ${slo}`;
+  const met = slo === '' ? 'passed' : `${missOnlySlo(points) ? 'met' : 'passed with an SLO of'} ${slo}`;
   if (best === undefined) return `${joined([`No point ${met}`, misses], '; ')}.`;
   const hasLatencyLimit = slo !== '' || best.run.profile.thresholds?.some(({ metric }) => /Ms\b/.test(metric));
   const lead = isThroughput

@@ -1,16 +1,17 @@
 /** Describes one or more sweeps: a row per point, and latency against throughput. */
 import { LEFTOVERS } from '../../../results/run/faults.ts';
 import {
-  failOnlyOnSlo,
   hasLostData,
   isFaultOfMember,
   judgeSweeps,
+  missOnlySlo,
   type Point,
   setsThroughput,
 } from '../../../judge/run/sweep.ts';
+import { UNSEEN_METRIC } from '../../../judge/run/reasons.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { capitalize, formatCount, formatMs, formatRate } from '../../../format/figures.ts';
-import { formatCluster, targetText } from '../../../results/run/index.ts';
+import { formatCluster, targetText, type Verdict } from '../../../results/run/index.ts';
 import {
   answer,
   type Blocks,
@@ -154,12 +155,12 @@ function tableNotes(sweeps: readonly NamedSweep[]): Item[] {
   const limits = new Set(all.flatMap(({ limitedBy }) => (limitedBy ? LIMITS[limitedBy].text : [])));
   const noise = sweeps.length > 1 ? ['Each point is a single run, so a small difference may be noise.'] : [];
   const legend: Item[] = [
-    { mark: 'inconclusive', text: 'marks an incomplete point, or a miss that the test setup could explain.' },
+    { mark: 'inconclusive', text: 'marks an incomplete or inconclusive point.' },
     {
       mark: 'fail',
-      text: failOnlyOnSlo(all)
+      text: missOnlySlo(all.filter(({ verdict }) => verdict === 'fail'))
         ? 'marks a point that missed the SLO.'
-        : 'marks a point that failed a check, such as the one on errors.',
+        : 'marks a point that failed a check.',
     },
   ];
   return [
@@ -180,18 +181,22 @@ function unfinishedNotes(sweeps: readonly NamedSweep[], { error }: ResultOf<'run
   return [...texts, error].flatMap((text) => (text ? { mark: 'inconclusive', text } : []));
 }
 
-/** Warnings, and failed checks that the table does not show, such as an election. Each is listed for its first point. */
+/** Warnings, and unmet checks that the table does not show, such as an election. Each is listed for its first point. */
 function pointNotes(sweeps: readonly NamedSweep[]): Item[] {
   return sweeps.flatMap((sweep) => {
     const found = sweep.points.flatMap((point) => {
       const { reasons = [], warnings = [] } = point.run;
-      const failed = reasons.filter(
-        ({ verdict, metric }) => verdict === 'fail' && !/^total\.(responseMs|errors|errorShare)/.test(metric),
+      // The table shows that a point stopped early, which leaves all its thresholds open.
+      const isShown = (verdict: Verdict): boolean =>
+        verdict === 'fail' || (verdict === 'inconclusive' && point.isComplete);
+      const unmet = reasons.filter(
+        ({ verdict, metric }) => isShown(verdict) && !/^total\.(responseMs|errors|errorShare)/.test(metric),
       );
       const cause = point.verdict === 'fail' && isFaultOfMember(point.run) ? point.run.cause : undefined;
       const all = [
         ...(cause ? [{ code: cause.cause, text: cause.because }] : []),
-        ...failed.map(({ metric, text }) => ({ code: metric, text })),
+        // The warning about missing metrics repeats its reason.
+        ...unmet.map(({ metric, text }) => ({ code: metric === UNSEEN_METRIC ? 'no-metrics' : metric, text })),
         // All checks that --only-thresholds ignores share one code.
         ...warnings.map(({ code, text }) => ({
           code: code === 'not-judged' ? text.replaceAll(/[\d.,]+/g, '') : code,
