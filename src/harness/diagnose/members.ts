@@ -1,6 +1,7 @@
 /** Lists the members that a diagnosis watches, and finds those that run on this host. */
 import { realpathSync } from 'node:fs';
 import { definedOf } from '../../common/base/defined.ts';
+import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { type ControlOptions, type Endpoint, endpointsOf } from '../cluster/control/index.ts';
 import { leaderlessMembers } from '../cluster/leaderless.ts';
 import type { MetricsSource } from '../cluster/metrics/source.ts';
@@ -52,13 +53,23 @@ export async function findMembers(connection: ControlOptions, tree: Tree): Promi
       endpoint: route?.endpoint ?? (mayLogIn(address) ? address : undefined),
     };
   };
-  try {
-    const cluster = await readCluster(connection, tree);
+  const read = async (options: ControlOptions): Promise<FoundMembers> => {
+    const cluster = await readCluster(options, tree);
     assertNoProxy(cluster);
     return { members: cluster.members.flatMap(watch), cluster };
+  };
+  try {
+    return await read(connection);
   } catch (error) {
-    const stored = error instanceof NonMemberError ? undefined : await leaderlessMembers(connection, tree);
+    const stored =
+      error instanceof NonMemberError ? undefined : await leaderlessMembers(connection, tree).catch(noList);
     if (stored === undefined) throw error;
+    // The first attempt may only have timed out. A login needs quorum even if authentication is off.
+    if (stored.length === 0)
+      return read({ ...connection, user: undefined }).catch(() => {
+        connection.signal?.throwIfAborted();
+        throw lostQuorumError(error);
+      });
     const members = stored.map(({ name, endpoint, id, isLearner, metrics }) => ({
       info: withLocal({ name, endpoint, id, isLearner }),
       id,
@@ -67,6 +78,17 @@ export async function findMembers(connection: ControlOptions, tree: Tree): Promi
     }));
     return { members };
   }
+}
+
+function noList(error: unknown): [] {
+  if (error instanceof OperationError) return [];
+  throw error;
+}
+
+function lostQuorumError(cause: unknown): OperationError {
+  return new OperationError(
+    `the cluster has lost quorum, and its members could not be listed (${errorMessage(cause)}): start the stopped members, or rerun as root on the host of a running member`,
+  );
 }
 
 /** Says why an endpoint is not used. That of a learner or of a member that is down is still watched. */

@@ -1,4 +1,4 @@
-/** Runs against three members of etcd 3.6.16 that a leader change stopped. `npm run bench -- timeout-advice` recorded them. */
+/** Runs against three members of etcd 3.6.16 that a leader change stopped. */
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
@@ -27,6 +27,17 @@ it('counts a leader change in a rolling restart as a problem if it delayed reads
   for (const { metrics } of measured.samples) metrics.readMs &&= 900;
   const { reasons } = runResult(measured);
   expect(reasons.map(({ metric }) => metric)).toContain('server.leaderChanges');
+});
+
+it.each([
+  ['paused-leader', 'paused-member', /23791 stalled/],
+  ['paused-leader-on-busy-host', undefined, /the leader was silent/],
+  ['lost-quorum', 'lost-majority', /has lost quorum/],
+  ['regained-quorum', 'earlier-lost-majority', /lost quorum while m2 and m3 did not respond/],
+])('names the cause of %s', (name, code, because) => {
+  const { verdict, cause } = runResult(recorded(name));
+  expect(verdict).not.toBe('pass');
+  expect([cause.code, cause.because]).toEqual([code, expect.stringMatching(because)]);
 });
 
 describe('a stopped run with failed requests', () => {

@@ -100,6 +100,9 @@ const TIMELINES: Record<string, Timeline> = {
   'a short timeout': watch((t) => ({ leaderChanges: Number(t === 6) }), { members: LOCAL }),
   'an absent member': always(GONE),
   'a lost majority': always({}, GONE),
+  'a majority that was lost': watch((t) => ({ hasLeader: t < 4 || t > 8 }), {
+    others: (_, t) => (t > 2 && t <= 8 ? GONE : { hasLeader: true }),
+  }),
   'a restart': once({ isRestarted: true }),
   'a crash': logs(event('crash', 1, { text: 'panic: boom' }), event('unit-restart', 2, { text: 'counter is at 7' })),
   'a stop': logs(event('stopped', 1, { endT: 700 })),

@@ -2,7 +2,14 @@
 import type { Verdict } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
 import { buildDiagnosisContext, type DiagnosisContext, type CauseKind, type Place } from './context.ts';
-import { absentMember, exitedMember, memberWasDown, restartedMember, stoppedMember } from './causes/absence.ts';
+import {
+  absentMember,
+  earlierLostMajority,
+  exitedMember,
+  memberWasDown,
+  restartedMember,
+  stoppedMember,
+} from './causes/absence.ts';
 import { floodingClient, largeReads, slowLogins, slowWatcher } from './causes/clients.ts';
 import { busyHost, remotelyStarvedMembers, throttledMember, shortOfCpu, starvedMember } from './causes/cpu.ts';
 import { corruptData, failingDisk } from './causes/damage.ts';
@@ -52,6 +59,7 @@ const ORDER = [
   { rule: lateGenerator, places: ['generator'] },
   { rule: starvedMember, slowsFsyncs: true },
   { rule: remotelyStarvedMembers, slowsFsyncs: true },
+  { rule: earlierLostMajority },
   { rule: pausedMember, slowsFsyncs: true },
   { rule: defragmentation },
   { rule: addedLinks, places: ['network'] },

@@ -9,7 +9,8 @@ import {
   type Place,
 } from '../diagnosis/context.ts';
 import { type CauseRuling, rankCauses } from '../diagnosis/cause.ts';
-import { runSilences } from '../silences.ts';
+import { runQuorumLoss } from '../quorum-loss.ts';
+import { runSilences, type Silence } from '../silences.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { checksByMember } from './disks.ts';
 import { isMiss, type JudgedMetric } from './reasons.ts';
@@ -23,6 +24,8 @@ export interface RunCauses {
   /** Causes, most likely first. Empty if no measurement explains the miss. */
   readonly causes: readonly CauseRuling[];
   readonly context: DiagnosisContext & { readonly miss: MissedLimit };
+  /** The longest silence of a leader that caused an election. */
+  readonly silence: Silence | undefined;
 }
 
 const COMPONENT_BY_DOUBT: Readonly<Record<string, Place>> = {
@@ -32,11 +35,12 @@ const COMPONENT_BY_DOUBT: Readonly<Record<string, Place>> = {
   shared: 'wal',
 };
 
-/** Returns undefined unless the workload measurably missed a limit, or stopped at the quota or for a silent leader. */
+/** Returns undefined unless the workload measurably missed a limit, or stopped at the quota, for a silent leader or for lost quorum. */
 export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]): RunCauses | undefined {
   const isStopped = reasons.some(({ metric }) => metric === 'partial');
   const isStoppedAtQuota = isStopped && (memberWithoutSpace(run) ?? memberAtQuota(run)) !== undefined;
-  const isStoppedBySilence = isStopped && runSilences(run).length > 0;
+  const silences = runSilences(run);
+  const isStoppedBySilence = isStopped && (silences.length > 0 || runQuorumLoss(run) !== undefined);
   // A restart or a transfer already explains why the run is inconclusive.
   const isStoppedByRestart = isStopped && findInterventions(run).length > 0;
   const missed = reasons.filter((reason) => isMiss(reason) && (reason.verdict === 'fail' || !isStoppedByRestart));
@@ -72,7 +76,7 @@ export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]):
     ...(isStoppedBySilence ? miss.whole() : buildDiagnosisContext(runTimeline(run, spent.samples), limits)),
     miss,
   };
-  return { causes: rankCauses(context), context };
+  return { causes: rankCauses(context), context, silence: silences.toSorted((a, b) => b.ms - a.ms)[0] };
 }
 
 /** The first missed limit on a latency percentile or maximum. */

@@ -28,7 +28,7 @@ export function runTimeline(run: MeasuredRun, selectedSamples: readonly RunSampl
     const disk = disks.find(({ name }) => name === member);
     const taken = selectedSamples
       .filter((sample) => sample.member === member)
-      .map((sample) => memberSample(sample, run));
+      .map((sample) => withSilence(memberSample(sample, run), sample, run));
     const { database } =
       target.memberList?.find(({ sampledAs, name }) => (sampledAs ?? name) === member) ?? fullest ?? {};
     const whole = definedOf({
@@ -56,13 +56,26 @@ export function runTimeline(run: MeasuredRun, selectedSamples: readonly RunSampl
   return { startedAt, durationS, members, samples: samples.sort((a, b) => a.t - b.t), machine: [] };
 }
 
+/** The sampler waits this long for a member's metrics. A shorter gap is a failed scrape, not a stall. */
+const MIN_SILENCE_S = 5;
+
+/** A member that comes back without a restart was stalled since its previous sample, however fast it responds now. */
+function withSilence(sample: MemberSample, { metrics }: RunSample, { events = [] }: MeasuredRun): MemberSample {
+  const silentS = sample.seconds - 1;
+  if (silentS < MIN_SILENCE_S || metrics['restarts']) return sample;
+  const isBack = events.some(
+    ({ kind, member, t }) => kind === 'member-up' && member === sample.member && t === sample.t,
+  );
+  return isBack ? { ...sample, answerMs: Math.max(sample.answerMs!, 1_000 * silentS) } : sample;
+}
+
 /** All samples of a run, with what they show about restarts and the leader. A member that goes down gets an unanswered one. */
 export function runSamples(run: MeasuredRun): MemberSample[] {
   const { samples = [], events = [] } = run;
   const stalls = events.filter(({ kind, call }) => kind === 'slow-fsync' && call === undefined);
   const answered = samples.map((sample) => ({
     ...memberSample(sample, run),
-    hasLeader: sample.metrics['hasLeader'] === 1,
+    ...('hasLeader' in sample.metrics && { hasLeader: sample.metrics['hasLeader'] === 1 }),
     isRestarted: sample.metrics['restarts'] === 1,
     longestSyncMs: stalls.find(({ member, t }) => member === sample.member && t === sample.t)?.durationMs ?? 0,
   }));

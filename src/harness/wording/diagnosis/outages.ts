@@ -33,17 +33,29 @@ export const ABSENCE: Wording<AbsenceCause, CauseText, DiagnosisContext> = {
       `If the member's data is lost, replace it: ${clusterRunbook('replace-member', timeline)}`,
     ],
   }),
-  'lost-majority': ({ silent }, { timeline }) => ({
-    summary: 'The cluster has lost quorum and rejects all writes.',
-    because: 'the cluster has lost quorum and rejects all writes',
-    detail: `${notRespondingText(silent)}.`,
-    omitsChanges: true,
-    evidence: silent.map(endpointError),
-    steps: [
-      checkLogStep(silent),
-      `If a majority of the members is permanently lost: ${clusterRunbook('lost-quorum', timeline)}`,
-    ],
-  }),
+  'lost-majority': (found, context) => {
+    const silent = found.silent.map((one) => ({ ...one, member: memberName(one.member, context) }));
+    return {
+      summary: 'The cluster has lost quorum and rejects all writes.',
+      because: 'the cluster has lost quorum and rejects all writes',
+      detail: `${notRespondingText(silent)}.`,
+      omitsChanges: true,
+      evidence: silent.map(endpointError),
+      steps: [
+        checkLogStep(silent),
+        `If a majority of the members is permanently lost: ${clusterRunbook('lost-quorum', context.timeline)}`,
+      ],
+    };
+  },
+  'earlier-lost-majority': ({ fromS, silent }, context) => {
+    const names = namesText(silent.map((member) => memberName(member, context)));
+    return {
+      summary: `The cluster lost quorum${atText(context.timeline, fromS, 'at')}, and has recovered.`,
+      because: `the cluster lost quorum while ${names} did not respond`,
+      detail: `${names} did not respond, and no other member had a leader.`,
+      steps: [`Check the etcd log and the host of ${names} for a crash, a pause or a network outage.`],
+    };
+  },
   'restarted-member': ({ member, count }, { timeline }) => ({
     summary: `${member} restarted ${timesText(count)} in ${spanText(timeline)}.`,
     because: `${member} restarted`,

@@ -14,7 +14,7 @@ import { expiredLeasesCause } from './leases.ts';
 
 type Words = Pick<RunCause, 'because' | 'evidence' | 'steps'>;
 
-export function describeCause({ causes, context }: RunCauses, largerQuotaBytes: number): RunCause {
+export function describeCause({ causes, context, silence }: RunCauses, largerQuotaBytes: number): RunCause {
   const timeline = { ...context.timeline, target: context.miss.run.target.access };
   const all = causes.map((found) => {
     const { because, detail, evidence, steps } = causeWords(found, { ...context, timeline });
@@ -28,7 +28,7 @@ export function describeCause({ causes, context }: RunCauses, largerQuotaBytes: 
     return { cause: found.cause, code: found.id, ...definedOf({ member }), ...words };
   });
   const { run, isSlow } = context.miss;
-  const [likeliest = unexplained(context.miss), ...others] = all;
+  const [likeliest = unexplained(context.miss, silence), ...others] = all;
   // Expired leases explain failed requests, but not slow ones.
   const first =
     run.leases?.expired && likeliest.cause === 'unknown' && !isSlow ? expiredLeasesCause(run.leases) : likeliest;
@@ -89,7 +89,15 @@ function runSpecificWords(
   };
 }
 
-function unexplained({ run: { server, target }, isSlow, ms }: MissedLimit): RunCause {
+function unexplained({ run: { server, target }, isSlow, ms }: MissedLimit, silence: RunCauses['silence']): RunCause {
+  if (silence !== undefined) {
+    return {
+      cause: 'unknown',
+      because: `the leader was silent${silence.ms > 0 ? ` for ${formatMs(silence.ms)}` : ''}, which triggered an election`,
+      evidence: ['The metrics do not show whether its process, its disk or the network stalled.'],
+      steps: ['Check the members’ logs for the time of the run'],
+    };
+  }
   const steps = nonEmptyTexts([
     server.walFsyncMs.count === 0 &&
       target.kind === 'endpoints' &&

@@ -7,10 +7,12 @@ import {
   countOccurrences,
   type MemberEvent,
 } from '../../../results/diagnosis/events.ts';
+import { findQuorumLoss, type QuorumLoss, runQuorumLoss, runVoters } from '../../quorum-loss.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
 import { sum } from '../../../stats/index.ts';
 import {
   isWatched,
+  names,
   resolveMemberName,
   type DiagnosisContext,
   type MemberFinding,
@@ -34,6 +36,7 @@ export interface UnresponsiveMember {
 
 export type AbsenceCause =
   | MemberFinding<'absent-member' | 'lost-majority', { silent: UnresponsiveMember[] }>
+  | MemberFinding<'earlier-lost-majority', Pick<QuorumLoss, 'fromS' | 'silent'>>
   | MemberFinding<'restarted-member', { count: number }>
   | MemberFinding<'earlier-restarts', { count: number; event: MemberEvent }>
   | MemberFinding<'ended-member', { end: MemberEvent; error: MemberEvent | undefined; restarts: number }>
@@ -47,14 +50,23 @@ export type AbsenceCause =
       { fromS: number; toS: number; members: string[]; isUnscraped: boolean; refused: MemberEvent[] }
     >;
 
-export function absentMember({ members, timeline }: DiagnosisContext): AbsenceCause | undefined {
+export function absentMember(context: DiagnosisContext): AbsenceCause | undefined {
+  const { members, timeline } = context;
+  const loss = quorumLoss(context);
+  if (loss?.isOver === false) {
+    const silent = loss.silent.map((name): UnresponsiveMember => {
+      const member = members.find(({ info }) => info.name === name);
+      return member ? lastError(member) : { member: name, endpoint: name, error: undefined };
+    });
+    return { id: 'lost-majority', cause: 'pause', member: loss.silent[0]!, silent };
+  }
   const absent = members.filter(
     (member) => unresponsiveS(member, timeline) >= ABSENT_S && !hasPeerTraffic(member, members),
   );
   const [first] = absent;
   if (first === undefined) return undefined;
-  const voters = members.filter(({ info }) => isWatched(info) && info.isLearner !== true);
-  const hasMajority = voters.filter((member) => !absent.includes(member)).length > voters.length / 2;
+  const voters = listVoters(context);
+  const hasMajority = voters.filter((name) => !names(absent).includes(name)).length > voters.length / 2;
   // Without metrics, peer traffic is unknown. But a fast linearizable read proves that there is a quorum.
   const isConfirmed = ({ answered }: ObservedMember): boolean => {
     const { metricsError, readMs = Infinity } = answered.at(-1) ?? {};
@@ -63,6 +75,24 @@ export function absentMember({ members, timeline }: DiagnosisContext): AbsenceCa
   if (!hasMajority && members.some((member) => !absent.includes(member) && isConfirmed(member))) return undefined;
   const id = hasMajority ? 'absent-member' : 'lost-majority';
   return { id, cause: 'pause', member: first.info.name, silent: absent.map(lastError) };
+}
+
+/** Ranks below the causes that can silence several members at once, such as a shortage of CPU. */
+export function earlierLostMajority(context: DiagnosisContext): AbsenceCause | undefined {
+  const loss = quorumLoss(context);
+  if (!loss?.isOver) return undefined;
+  const { fromS, silent } = loss;
+  return { id: 'earlier-lost-majority', cause: 'pause', member: silent[0]!, fromS, silent };
+}
+
+function quorumLoss(context: DiagnosisContext): QuorumLoss | undefined {
+  if (context.miss) return runQuorumLoss(context.miss.run);
+  const live = context.timeline.samples.filter(({ source }) => source === undefined);
+  return findQuorumLoss(live, listVoters(context));
+}
+
+function listVoters({ miss, members }: DiagnosisContext): string[] {
+  return miss ? runVoters(miss.run) : names(members.filter(({ info }) => isWatched(info) && info.isLearner !== true));
 }
 
 export function lastError({ info, samples }: ObservedMember): UnresponsiveMember {
