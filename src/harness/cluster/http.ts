@@ -113,6 +113,13 @@ interface GetOptions {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
+/** The last segment of a socket's URL is the HTTP path, as in `unix:///run/etcd.sock/metrics`. */
+const SOCKET_URL = /^unixs?:\/\/(.+)(\/[^/]*)$/;
+
+export function usesTls(url: string): boolean {
+  return /^(https|unixs):/.test(url);
+}
+
 /** Creates a GET request; call `end` to send it. Without an `agent`, the request uses a new connection. */
 export function getRequest(
   url: string,
@@ -121,10 +128,13 @@ export function getRequest(
   { agent = false, headers = {} }: GetOptions = {},
 ): ClientRequest {
   const timeout = AbortSignal.timeout(timeoutMs);
-  const options = { agent, headers, signal: signal === undefined ? timeout : AbortSignal.any([timeout, signal]) };
-  if (!url.startsWith('https:')) return httpRequest(url, options);
+  const [, socketPath, path] = SOCKET_URL.exec(url) ?? [];
+  const target = socketPath === undefined ? url : `${usesTls(url) ? 'https' : 'http'}://localhost${path}`;
+  const abort = signal === undefined ? timeout : AbortSignal.any([timeout, signal]);
+  const options = { agent, headers, socketPath, signal: abort };
+  if (!usesTls(url)) return httpRequest(target, options);
   const { ca, cert, key, insecureSkipVerify } = tls ?? {};
-  return httpsRequest(url, { ...options, ca, cert, key, rejectUnauthorized: insecureSkipVerify !== true });
+  return httpsRequest(target, { ...options, ca, cert, key, rejectUnauthorized: insecureSkipVerify !== true });
 }
 
 /** Sends a GET request. Rejects if there is no complete response within `timeoutMs`. */

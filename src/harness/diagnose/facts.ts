@@ -5,7 +5,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { Interrupt } from '../../common/platform/interrupt.ts';
 import { EndpointError, withControl, type ControlClient, type ControlOptions } from '../cluster/control/index.ts';
-import { getRequest, type HttpAccess } from '../cluster/http.ts';
+import { getRequest, type HttpAccess, usesTls } from '../cluster/http.ts';
 import { areKubernetesPaths, decodeKey } from '../cluster/resources.ts';
 import { countObjectsByType, sampleObjectBytes, type Kind } from '../cluster/resource-counts.ts';
 import { findKubernetesPrefix } from '../cluster/key-prefix.ts';
@@ -36,9 +36,8 @@ async function readEndpointFacts(
   clock: Clock,
 ): Promise<EndpointFacts> {
   const url = endpointToUrl(endpoint, tls !== undefined);
-  const usesTls = url.startsWith('https:');
-  const host = new URL(url).hostname;
-  const known = { member: name, usesTls, isLoopback: /^(localhost|127\..*|\[::1\])$/.test(host) };
+  const isLoopback = /^unixs?:/.test(url) || /^(localhost|127\..*|\[::1\])$/.test(new URL(url).hostname);
+  const known = { member: name, usesTls: usesTls(url), isLoopback };
   const [head, acceptsAnybody] = await Promise.all([
     readCertificateAndClock(`${url}/version`, { tls, signal }, clock).catch(() => undefined),
     acceptsAnonymousClients(url, signal),
@@ -48,7 +47,7 @@ async function readEndpointFacts(
 
 /** Whether etcd accepts a client without a certificate. Undefined if the member does not respond. */
 async function acceptsAnonymousClients(url: string, signal: Interrupt): Promise<boolean | undefined> {
-  const tls = url.startsWith('https:') ? { insecureSkipVerify: true } : undefined;
+  const tls = usesTls(url) ? { insecureSkipVerify: true } : undefined;
   const anonymous = { endpoints: [url], tls, signal, timeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
   try {
     await withControl(anonymous, (control) => control.status({}));

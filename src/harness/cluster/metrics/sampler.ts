@@ -10,6 +10,7 @@ import { pause } from '../../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../../common/platform/interrupt.ts';
 import { type CountedThreads, type KernelCounters, watchKernel } from '../../host/processes.ts';
 import type { ControlClient, Endpoint, TlsOptions } from '../control/index.ts';
+import { usesTls } from '../http.ts';
 import { type Reading, parseReading } from './readings.ts';
 import { fetchMemberMetrics, fetchMetrics, memberScraper, type MetricsSource } from './source.ts';
 import { LeaderWatch } from './leader-watch.ts';
@@ -62,8 +63,7 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
   const kernelAtStart = members.map((member) => kernel.read(member));
   // Reuse one connection per member. A TLS handshake every second would cost the member more than the scrape.
   const agents = members.map(
-    ({ metricsUrl }) =>
-      new (metricsUrl.startsWith('https:') ? HttpsAgent : HttpAgent)({ keepAlive: true, maxSockets: 1 }),
+    ({ metricsUrl }) => new (usesTls(metricsUrl) ? HttpsAgent : HttpAgent)({ keepAlive: true, maxSockets: 1 }),
   );
   const ended = new AbortController();
   const aborted = new AbortController();

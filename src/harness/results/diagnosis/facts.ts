@@ -3,6 +3,7 @@
 export interface EndpointFacts {
   readonly member: string;
   readonly usesTls: boolean;
+  /** Also true for a Unix socket. */
   readonly isLoopback: boolean;
   /** The certificate's expiry as Unix time. Set only with TLS. */
   readonly certificateEndsAtMs?: number;

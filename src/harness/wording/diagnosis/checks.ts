@@ -106,7 +106,7 @@ const RESULTS: Wording<CheckRuling, string, DiagnosisContext> = {
   'closed client port': ({ exposed, isLimited }) => {
     if (exposed.length > 0) return `Anyone who can reach ${namesText(exposed)} can connect without a certificate.`;
     return isLimited
-      ? 'Any user on this host can connect without a certificate.'
+      ? 'Clients on this host can connect without a certificate.'
       : 'All members require a client certificate.';
   },
   clocks: ({ verdict, member, behind, measured }) => {
