@@ -23,6 +23,35 @@ interface LeaderlessMember extends StoredMember {
   readonly metrics: Scrape | undefined;
 }
 
+/** Whether the endpoints' metrics show that no member has a leader. */
+export async function reportsNoLeader(connection: ControlOptions, tree: Tree): Promise<boolean> {
+  return isLeaderless(await scrapeEndpoints(connection, tree));
+}
+
+async function scrape(url: string, connection: ControlOptions, tree: Tree): Promise<Scrape | undefined> {
+  const scrapes = ownMetricsUrls(url, installationAt(tree, url)).map(async (metricsUrl) => ({
+    metricsUrl,
+    text: await fetchMetrics(metricsUrl, TIMEOUT_MS, connection),
+  }));
+  return Promise.any(scrapes).catch(() => undefined);
+}
+
+function listUrls({ endpoints, tls }: ControlOptions): string[] {
+  return endpoints
+    .map((endpoint) => (typeof endpoint === 'string' ? endpoint : endpoint.text))
+    .map((text) => (text.includes('://') ? text : `${tls === undefined ? 'http' : 'https'}://${text}`));
+}
+
+function scrapeEndpoints(connection: ControlOptions, tree: Tree): Promise<(Scrape | undefined)[]> {
+  const urls = [...listUrls(connection), ...(connection.metricsEndpoints ?? [])];
+  return Promise.all(urls.map((url) => scrape(url, connection, tree)));
+}
+
+function isLeaderless(scrapes: readonly (Scrape | undefined)[]): boolean {
+  const answers = scrapes.filter((answer) => answer !== undefined);
+  return answers.length > 0 && answers.every(({ text }) => /^etcd_server_has_leader 0$/m.test(text));
+}
+
 /**
  * Returns undefined unless the endpoints report having no leader. Throws OperationError if they do but no local data is
  * readable.
@@ -32,33 +61,23 @@ export async function leaderlessMembers(
   tree: Tree,
   dataDirectory?: string,
 ): Promise<LeaderlessMember[] | undefined> {
-  const metricsAt = async (url: string): Promise<Scrape | undefined> => {
-    const scrapes = ownMetricsUrls(url, installationAt(tree, url)).map(async (metricsUrl) => ({
-      metricsUrl,
-      text: await fetchMetrics(metricsUrl, TIMEOUT_MS, connection),
-    }));
-    return Promise.any(scrapes).catch(() => undefined);
-  };
-  const urls = connection.endpoints
-    .map((endpoint) => (typeof endpoint === 'string' ? endpoint : endpoint.text))
-    .map((text) => (text.includes('://') ? text : `${connection.tls === undefined ? 'http' : 'https'}://${text}`));
-  const scrapes = await Promise.all([...urls, ...(connection.metricsEndpoints ?? [])].map(metricsAt));
-  const answers = scrapes.filter((scrape) => scrape !== undefined);
-  if (answers.length === 0 || !answers.every(({ text }) => /^etcd_server_has_leader 0$/m.test(text))) return undefined;
+  const urls = listUrls(connection);
+  const scrapes = await scrapeEndpoints(connection, tree);
+  if (!isLeaderless(scrapes)) return undefined;
   const directory = urls.map((url) => installationAt(tree, url)?.dataDirectory).find(Boolean) ?? dataDirectory;
   const stored = directory === undefined ? [] : membersInDirectory(directory);
   if (stored.length === 0) {
     throw new OperationError(
-      'the metrics show that the cluster has no leader, and authentication requires quorum: start the stopped members, or rerun as root on the host of a running member to read the member list from its data directory',
+      'the cluster has lost quorum, and its members could not be listed: start the stopped members, or rerun as root on the host of a running member to read the member list from its data directory',
     );
   }
   return Promise.all(
     stored
       .filter(({ clientUrls }) => clientUrls.length > 0)
       .map(async (member) => {
-        const isOwn = (scrape: Scrape | undefined): boolean => parseMemberId(scrape?.text ?? '') === member.id;
+        const isOwn = (answer: Scrape | undefined): boolean => parseMemberId(answer?.text ?? '') === member.id;
         const endpoint = urls.find((_, i) => isOwn(scrapes[i])) ?? member.clientUrls[0]!;
-        const metrics = answers.find(isOwn) ?? (await metricsAt(endpoint));
+        const metrics = scrapes.find(isOwn) ?? (await scrape(endpoint, connection, tree));
         return { ...member, endpoint, metrics: isOwn(metrics) ? metrics : undefined };
       }),
   );

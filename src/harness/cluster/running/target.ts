@@ -7,7 +7,9 @@ import { oldestVersion, takesRequests } from '../../judge/cluster.ts';
 import type { Settings } from '../../results/run/index.ts';
 import { type ControlOptions, EndpointError } from '../control/index.ts';
 import { fetchVersion } from '../http.ts';
+import { reportsNoLeader } from '../leaderless.ts';
 import type { Target } from '../target.ts';
+import { isLostRequest, LostQuorumError } from './quorum.ts';
 import { readCluster, type RunningCluster, withMemberAccess } from './read-cluster.ts';
 import { endpointUrls } from './urls.ts';
 
@@ -16,7 +18,13 @@ const ENDPOINT_TIMEOUT_MS = 5_000;
 
 /** Like `readCluster`, but with the patience that a member under load needs. */
 export async function readBusyCluster(given: ControlOptions, timeoutMs = ENDPOINT_TIMEOUT_MS): Promise<RunningCluster> {
-  const cluster = await readCluster({ ...given, timeoutMs, dialTimeoutMs: given.dialTimeoutMs ?? timeoutMs });
+  const cluster = await readCluster({ ...given, timeoutMs, dialTimeoutMs: given.dialTimeoutMs ?? timeoutMs }).catch(
+    async (error: unknown) => {
+      // A login needs quorum.
+      const hasNoLeader = given.user && isLostRequest(error) && (await reportsNoLeader(given, hostTree()));
+      throw hasNoLeader ? new LostQuorumError('its metrics show no leader', given) : error;
+    },
+  );
   const { endpoints } = cluster.connection;
   const commandTarget = given.commandTarget && withMemberAccess(given.commandTarget, cluster);
   return { ...cluster, connection: { ...given, endpoints, ...definedOf({ commandTarget }) } };
