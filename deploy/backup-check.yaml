@@ -30,25 +30,35 @@ spec:
               args:
                 - |
                   # The suffix marks the files that this Job owns. No other files are deleted.
+                  newest() { ls -t "$BACKUPS"/etcd-*.etcdmark.db$1 2>/dev/null; }
+                  keep() { newest "$2" | tail -n "+$(($1 + 1))" | xargs -r -d '\n' rm -f --; }
+                  # Each kind has its own limit, so failures never replace a good backup.
+                  prune() { keep "$KEEP" ''; keep "$KEEP_FAILED" .bad; keep "$KEEP_FAILED" .unchecked; keep 0 '*.part'; }
+                  # A Job that is killed does not run its trap, so also prune first.
+                  prune
+                  trap prune EXIT
+                  last=$(newest '' | head -n 1)
                   new="$BACKUPS/etcd-$(date -u +%Y%m%dT%H%M%SZ).etcdmark.db"
-                  last=$(ls -t "$BACKUPS"/etcd-*.etcdmark.db 2>/dev/null | head -n 1)
-                  etcdctl snapshot save "$new"
+                  # A backup gets its final name only after it has passed.
+                  etcdctl snapshot save "$new.unchecked"
                   code=0
-                  etcdmark backup check "$new" ${last:+--previous "$last"} --etcd etcd --data-root "$SCRATCH" || code=$?
+                  etcdmark backup check "$new.unchecked" ${last:+--previous "$last"} --etcd etcd --data-root "$SCRATCH" || code=$?
                   if [ "$code" = 99 ]; then
-                    mv "$new" "$new.bad"
+                    mv "$new.unchecked" "$new.bad"
                     echo "ERROR: the etcd backup is unusable (see above). The last good backup is ${last:-missing}." >&2
                     exit 1
                   elif [ "$code" != 0 ]; then
-                    mv "$new" "$new.unchecked"
                     echo "The backup could not be checked (see above), but may be valid: $new.unchecked" >&2
                     exit 1
                   fi
-                  ls -t "$BACKUPS"/etcd-*.etcdmark.db | tail -n "+$((KEEP + 1))" | xargs -r -d '\n' rm --
+                  mv "$new.unchecked" "$new"
+                  echo "Saved $new"
               env:
                 - { name: BACKUPS, value: /backups }
                 - { name: SCRATCH, value: /scratch }
                 - { name: KEEP, value: '14' }
+                # For .bad and for .unchecked files. A failed Job makes two attempts.
+                - { name: KEEP_FAILED, value: '2' }
                 - { name: ETCDCTL_API, value: '3' }
                 - { name: ETCDCTL_ENDPOINTS, value: 'https://127.0.0.1:2379' }
                 - { name: ETCDCTL_CACERT, value: /etcd-certificates/ca.crt }

@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import * as fc from 'fast-check';
-import { parse } from 'yaml';
 import { afterAll, describe, expect, it } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { BoltDamage } from '../../../src/common/bolt/reader.ts';
@@ -15,6 +14,7 @@ import { compareKeys } from '../../../src/harness/backup/restore.ts';
 import { withUnpacked } from '../../../src/harness/backup/unpack.ts';
 import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { runCli } from '../../support/cli.ts';
+import { CRON_JOB } from '../../support/cron-job.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 import { startRealEtcd } from '../../support/real-etcd.ts';
 
@@ -194,8 +194,6 @@ describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
   });
 
   it('saves, checks and rotates backups with the CronJob script, which fails on a bad backup', async () => {
-    const manifest = parse(readFileSync('deploy/backup-check.yaml', 'utf8')) as CronJob;
-    const [{ command, args }] = manifest.spec.jobTemplate.spec.template.spec.containers;
     const backups = mkdtempSync(join(directory, 'backups-'));
     const programs = mkdtempSync(join(directory, 'programs-'));
     const main = fileURLToPath(compiledEntry('main.js'));
@@ -204,13 +202,14 @@ describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
     });
     const etcd = await startRealEtcd();
     const run = (more = {}) =>
-      execa(command[0]!, [...command.slice(1), ...args], {
+      execa(CRON_JOB.command[0]!, CRON_JOB.command.slice(1), {
         reject: false,
         env: {
           PATH: [programs, dirname(peerPath('etcd')), dirname(peerPath('etcdctl')), process.env['PATH']].join(':'),
           BACKUPS: backups,
           SCRATCH: directory,
           KEEP: '1',
+          KEEP_FAILED: '1',
           ETCDCTL_API: '3',
           ETCDCTL_ENDPOINTS: etcd.endpoint,
           ...more,
@@ -239,15 +238,3 @@ describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
     }
   });
 });
-
-interface CronJob {
-  readonly spec: {
-    readonly jobTemplate: {
-      readonly spec: {
-        readonly template: {
-          readonly spec: { readonly containers: readonly [{ readonly command: string[]; readonly args: string[] }] };
-        };
-      };
-    };
-  };
-}
