@@ -3,9 +3,9 @@
 #   docker run --rm --pid host -v /var/lib/etcd:/var/lib/etcd etcdmark
 # With --pid host, etcdmark detects an etcd that is running on this host, and throttles the probe to protect it.
 
-ARG NODE=node:26-bookworm-slim
+ARG NODE=node:26-trixie-slim
 # Any image with glibc and libstdc++. Started members need sh, and the probe needs fallocate to prepare files as etcd does.
-ARG BASE=debian:bookworm-slim
+ARG BASE=debian:trixie-slim
 
 FROM ${NODE} AS build
 WORKDIR /source

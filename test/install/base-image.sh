@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Writes a tar file with this machine's Node.js, npm and shell tools. It stands in for the Dockerfile's base images, so that the
-# image can be built without a container registry.
+# Usage: base-image.sh NODE.tar SLIM.tar
+#
+# Writes stand-ins for the base images of the Dockerfiles, so that they can be built without a container registry. The first has
+# this machine's Node.js, npm and shell tools. The second lacks Node.js and libatomic, like Debian's slim images.
 set -euo pipefail
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
@@ -8,7 +10,7 @@ chmod 755 "$root"
 mkdir -p "$root"/{usr/bin,usr/lib,etc,root}
 mkdir -m 1777 "$root/tmp"
 ln -s usr/bin "$root/bin"
-for name in node bash sh env cat chmod cp grep gzip ldd ln mkdir mv rm sleep tar fallocate flock; do
+for name in node bash sh env cat chmod cp date grep gzip head ldd ln ls mkdir mv rm sleep tail tar xargs fallocate flock; do
   cp "$(type -P "$name")" "$root/usr/bin/"
 done
 # The native packages link to these old names of parts of glibc.
@@ -23,3 +25,4 @@ echo 'root:x:0:0::/root:/bin/sh' >"$root/etc/passwd"
 # The build mounts the npm cache of this machine, which has every package of the lock file.
 printf 'offline=true\ncache=/npm-cache\nregistry=%s\n' "$(npm config get registry)" >"$root/root/.npmrc"
 tar --create --file "$1" -C "$root" .
+tar --create --file "$2" -C "$root" --exclude=./usr/bin/node --exclude=npm --exclude='libatomic*' .

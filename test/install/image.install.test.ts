@@ -1,18 +1,27 @@
-/** Builds the Dockerfile in a clean clone, and runs the lines of docs/install.md. */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+/** Builds every Dockerfile in a clean clone, and runs the lines of docs/install.md and the backup CronJob's script. */
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { describe, afterAll, beforeAll, expect, it } from 'vitest';
-import { describeWithPeers } from '../support/peers.ts';
+import { CRON_JOB } from '../support/cron-job.ts';
+import { describeWithPeers, peerPath } from '../support/peers.ts';
+import { startRealEtcd } from '../support/real-etcd.ts';
 import { expectAssessment, ROOT, SHORT_ASSESSMENT, VERDICT_EXIT_CODES } from './support.ts';
 
-// Building the image takes minutes, so CI leaves it to .ci/release.
+const IMAGES = { Dockerfile: 'etcdmark', 'deploy/backup.Dockerfile': 'etcdmark-backup' };
+
+it('has an image for every Dockerfile', async () => {
+  const { stdout } = await execa({ cwd: ROOT, lines: true })`git ls-files *Dockerfile*`;
+  expect(stdout).toEqual(Object.keys(IMAGES));
+});
+
+// Building the images takes minutes, so CI leaves them to .ci/release.
 const describeImage = process.env['WITHOUT_IMAGE']
   ? (name, body) => describe.skip(`${name} (skipped: WITHOUT_IMAGE is set)`, body)
-  : (name, body) => describeWithPeers(['podman', 'runc'], name, body);
+  : (name, body) => describeWithPeers(['podman', 'runc', 'etcd', 'etcdctl'], name, body);
 
-describeImage('the container image', () => {
+describeImage('the container images', () => {
   let folder: string;
   let runRoot: string;
   let podman: string[];
@@ -29,11 +38,23 @@ describeImage('the container image', () => {
     podman = ['podman', `--root=${folder}/images`, `--runroot=${runRoot}`, '--storage-driver=vfs'];
     mkdirSync(join(folder, 'disk'));
     await execa`git clone --quiet ${ROOT} ${folder}/clone`;
-    await execa`${ROOT}/test/install/base-image.sh ${folder}/base.tar`;
-    await execa`${podman} import --quiet ${folder}/base.tar localhost/base`;
+    await execa`${ROOT}/test/install/base-image.sh ${folder}/node.tar ${folder}/base.tar`;
+    const tools = join(folder, 'etcd/usr/local/bin');
+    mkdirSync(tools, { recursive: true });
+    for (const tool of ['etcd', 'etcdctl'] as const) copyFileSync(peerPath(tool), join(tools, tool));
+    const etcdutl = join(dirname(peerPath('etcd')), 'etcdutl');
+    if (existsSync(etcdutl)) copyFileSync(etcdutl, join(tools, 'etcdutl'));
+    await execa`tar --create --file ${folder}/etcd.tar -C ${folder}/etcd .`;
+    const bases = ['node', 'base', 'etcd'];
+    for (const name of bases) await execa`${podman} import --quiet ${folder}/${name}.tar localhost/${name}`;
+    const baseArguments = bases.map((name) => `--build-arg=${name.toUpperCase()}=localhost/${name}`);
+    mkdirSync(join(folder, 'clone/dist'));
+    await execa({ cwd: ROOT })`npm run build:executable -- ${folder}/clone/dist/etcdmark`;
     const cache = await execa`npm config get cache`;
-    await execa`${podman} build --isolation=chroot --layers=false --pull=never ${limits} --volume=${cache}:/npm-cache
-      --build-arg=NODE=localhost/base --build-arg=BASE=localhost/base --tag=etcdmark ${folder}/clone`;
+    for (const [file, tag] of Object.entries(IMAGES)) {
+      await execa`${podman} build --isolation=chroot --layers=false --pull=never ${limits} --volume=${cache}:/npm-cache
+        ${baseArguments} --file=${folder}/clone/${file} --tag=${tag} ${folder}/clone`;
+    }
   });
 
   afterAll(() => {
@@ -46,9 +67,31 @@ describeImage('the container image', () => {
     expect(stdout.split('\n')).toEqual([expect.stringContaining('WAL fsync p99')]);
   });
 
-  it('brings the libatomic that a slim base image lacks', async () => {
-    const check = await run('--entrypoint=sh', 'localhost/etcdmark', '-c', 'test -s /usr/lib/libatomic.so.1');
-    expect(check.exitCode, check.stderr).toBe(0);
+  it.each(Object.values(IMAGES))('starts etcdmark in %s, although the base image lacks libatomic', async (tag) => {
+    const { exitCode, stderr } = await run('--entrypoint=/usr/local/bin/etcdmark', `localhost/${tag}`, '--version');
+    expect(exitCode, stderr).toBe(0);
+  });
+
+  it('saves and checks a backup with the script of the CronJob', async () => {
+    const backups = mkdtempSync(join(folder, 'backups-'));
+    const etcd = await startRealEtcd();
+    try {
+      await execa`${peerPath('etcdctl')} --endpoints=${etcd.endpoint} put /registry/pods/default/a 1`;
+      const env = { ...CRON_JOB.env, SCRATCH: '/tmp', ETCDCTL_ENDPOINTS: etcd.endpoint };
+      const variables = Object.entries(env)
+        .filter(([, value]) => !value.startsWith('/etcd-certificates/'))
+        .map(([name, value]) => `--env=${name}=${value}`);
+      const job = await run(
+        `--volume=${backups}:/backups`,
+        ...variables,
+        'localhost/etcdmark-backup',
+        ...CRON_JOB.command,
+      );
+      expect(job.exitCode, job.stdout + job.stderr).toBe(0);
+      expect(readdirSync(backups)).toEqual([expect.stringMatching(/Z\.etcdmark\.db$/)]);
+    } finally {
+      await etcd.stop();
+    }
   });
 
   it('assesses the mounted disk', async () => {
