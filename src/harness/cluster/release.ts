@@ -9,6 +9,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { pause, realClock } from '../../common/platform/clock.ts';
+import { proxyOptions } from '../../common/platform/proxy.ts';
 import { makeTempDirectory, type TempDirectory } from '../host/temp-directory.ts';
 
 export interface ReleaseOptions {
@@ -38,10 +39,6 @@ const PROXY_VARIABLES = ['https_proxy', 'HTTPS_PROXY', 'http_proxy', 'HTTP_PROXY
 
 /** The backoff before each retry of a download. */
 const RETRY_DELAYS_MS = [1_000, 2_000];
-
-/** Error codes of Node.js and undici for network failures that a retry can fix. */
-const TRANSIENT_CODE =
-  /^(ECONNRESET|ECONNREFUSED|EPIPE|ETIMEDOUT|EAI_AGAIN|UND_ERR_(SOCKET|\w+_TIMEOUT|RES_CONTENT_LENGTH_MISMATCH))$/;
 
 class HttpStatusError extends OperationError {
   readonly status: number;
@@ -122,11 +119,11 @@ function proxyStatus(message: string): number | undefined {
   return status === undefined ? undefined : Number(status);
 }
 
-function isTransient(error: unknown): boolean {
+/** Only an HTTP status can make a failure final. Network errors have too many codes to list, and a retry is cheap. */
+function isRefusal(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const status = error instanceof HttpStatusError ? error.status : proxyStatus(error.message);
-  if (status !== undefined) return status >= 500 || status === 408 || status === 429;
-  return ('code' in error && TRANSIENT_CODE.test(String(error.code))) || isTransient(error.cause);
+  return status === undefined ? isRefusal(error.cause) : status < 500 && status !== 408 && status !== 429;
 }
 
 async function downloadWithRetries(url: string, { signal, clock = realClock() }: ReleaseOptions): Promise<Buffer> {
@@ -134,22 +131,16 @@ async function downloadWithRetries(url: string, { signal, clock = realClock() }:
     try {
       return await download(url, signal);
     } catch (error) {
-      if (!isTransient(error)) throw error;
+      if (signal.aborted || isRefusal(error)) throw error;
     }
     await pause(clock, delayMs, signal);
   }
   return download(url, signal);
 }
 
-/** Node's own `fetch` ignores the proxy variables. */
 async function download(url: string, signal: AbortSignal): Promise<Buffer> {
   const { EnvHttpProxyAgent, fetch } = await import('undici');
-  // Many proxies allow tunnels only for HTTPS.
-  const dispatcher = new EnvHttpProxyAgent({
-    httpProxy: proxyFor('http'),
-    httpsProxy: proxyFor('https'),
-    proxyTunnel: false,
-  });
+  const dispatcher = new EnvHttpProxyAgent(proxyOptions());
   try {
     // `fetch` rejects credentials in the URL. It drops the header on a redirect to another host.
     const address = new URL(url);
@@ -162,10 +153,4 @@ async function download(url: string, signal: AbortSignal): Promise<Buffer> {
   } finally {
     await dispatcher.destroy();
   }
-}
-
-/** Reads the proxy variable as curl does, with an optional scheme. Returns an empty string if unset. */
-function proxyFor(scheme: string): string {
-  const proxy = process.env[`${scheme}_proxy`] || process.env[`${scheme.toUpperCase()}_PROXY`] || '';
-  return proxy === '' || proxy.includes('://') ? proxy : `http://${proxy}`;
 }

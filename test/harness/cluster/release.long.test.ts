@@ -2,13 +2,17 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
+import { constants, createSecureServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { releasedEtcd } from '../../../src/harness/cluster/release.ts';
+import { makeCertificates } from '../../common/wire/support/certificates.ts';
 import { runCli } from '../../support/cli.ts';
+import { describeWithPeers } from '../../support/peers.ts';
 
 const NAMES = ['amd64', 'arm64', 'ppc64le', 's390x'].map((processor) => `etcd-v9.9.9-linux-${processor}`);
 const work = mkdtempSync(join(tmpdir(), 'etcdmark-release-'));
@@ -149,6 +153,7 @@ describe('a download from an unreliable mirror', () => {
     (response) =>
       response.writeHead(code).end();
   const reset: Fault = (response) => response.socket?.resetAndDestroy();
+  const garbage: Fault = (response) => response.socket?.end('garbage\r\n\r\n');
   const truncated: Fault = (response) => {
     response.writeHead(200, { 'content-length': 100 }).write('part', () => response.destroy());
   };
@@ -183,6 +188,7 @@ describe('a download from an unreliable mirror', () => {
   it.each([
     ['502 and 429', [status(502), status(429)]],
     ['a reset and a truncated body', [reset, truncated]],
+    ['a response that is not HTTP', [garbage, garbage]],
   ])('succeeds after %s', async (_, faults) => {
     const { outcome, delaysMs } = await downloadAfter(faults);
     expect(outcome).toContain('echo etcd 9.9.9');
@@ -202,5 +208,47 @@ describe('a download from an unreliable mirror', () => {
   it('can be interrupted during the backoff', async () => {
     const interrupt = (abort: AbortController) => abort.abort(new Error('interrupted'));
     expect(await downloadAfter([status(502)], interrupt)).toMatchObject({ outcome: 'Error: interrupted', requests: 1 });
+  });
+});
+
+describeWithPeers(['openssl'], 'a download over HTTP/2', () => {
+  const { NGHTTP2_INTERNAL_ERROR } = constants;
+
+  it('succeeds after a reset stream, before or after the headers, and after a GOAWAY', async () => {
+    const faults: (((stream: ServerHttp2Stream) => void) | undefined)[] = [
+      (stream) => stream.close(NGHTTP2_INTERNAL_ERROR),
+      (stream) => stream.session!.destroy(new Error('fault'), NGHTTP2_INTERNAL_ERROR),
+      undefined,
+      (stream) => {
+        stream.respond({ ':status': 200 });
+        stream.write('part', () => stream.destroy(new Error('fault')));
+      },
+    ];
+    const { directory, caFile, server: pair } = makeCertificates();
+    const mirror = createSecureServer({ cert: readFileSync(pair.certFile), key: readFileSync(pair.keyFile) });
+    mirror.on('stream', (stream, headers) => {
+      stream.on('error', () => {});
+      const fault = faults.shift();
+      if (fault !== undefined) return fault(stream);
+      stream.respond({ ':status': 200 });
+      stream.end(files.get(headers[':path']!));
+    });
+    await new Promise<void>((resolve) => mirror.listen(0, '127.0.0.1', resolve));
+    const trusted = getCACertificates();
+    setDefaultCACertificates([readFileSync(caFile, 'utf8')]);
+    onTestFinished(() => {
+      setDefaultCACertificates(trusted);
+      mirror.close();
+      rmSync(directory, { recursive: true });
+    });
+    const binary = await releasedEtcd('9.9.9', {
+      dir: mkdtempSync(join(work, 'http2-')),
+      url: `https://127.0.0.1:${(mirror.address() as AddressInfo).port}`,
+      signal: new AbortController().signal,
+      onDownload: () => {},
+      clock: { ...realClock(), after: (_, callback) => realClock().after(0, callback) },
+    });
+    expect(readFileSync(binary, 'utf8')).toContain('echo etcd 9.9.9');
+    expect(faults).toEqual([]);
   });
 });
