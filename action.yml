@@ -9,7 +9,7 @@ inputs:
     description: Branch, tag or full commit SHA with the baseline's version of config. For a branch, the merge base is used. Defaults to the base of the pull request
     default: ''
   baseline:
-    description: "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any etcd flags. With config, defaults to the file's image tag"
+    description: "Known-good etcd: a binary, a version such as 3.6.18, 'bundled' or host:port, followed by any etcd flags. With config, defaults to the file's image tag"
     default: ''
   candidate:
     description: The etcd under test, in the same format as the baseline. With config, defaults to the baseline input
@@ -70,7 +70,12 @@ runs:
         package-manager-cache: false
     - name: Build etcdmark
       shell: bash
-      run: npm --prefix "$ETCDMARK" run -s setup
+      run: |
+        if [[ "$(node --version 2>&1)" == *libatomic* ]]; then
+          echo '::error title=etcdmark gate::Node.js 26 needs libatomic, which this runner lacks. Install it before this step: apt-get install libatomic1 on Debian and Ubuntu, or dnf install libatomic on RHEL'
+          exit 1
+        fi
+        npm --prefix "$ETCDMARK" run -s setup
       env:
         ETCDMARK: ${{ github.action_path }}
     - name: Compare the candidate with the baseline

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EnvHttpProxyAgent, fetch, setGlobalDispatcher } from 'undici';
+import { proxyOptions } from '../dist/common/platform/proxy.js';
 
 /** GitHub rejects comments over 65,536 characters. The remainder is for the marker and the link to the run. */
 const MAX_SUMMARY_LENGTH = 64_000;
@@ -33,8 +34,9 @@ class ApiError extends Error {
 }
 
 try {
-  // Node's own `fetch` ignores the proxy variables of self-hosted runners.
-  setGlobalDispatcher(new EnvHttpProxyAgent({ headersTimeout: TIMEOUT_MS, bodyTimeout: TIMEOUT_MS }));
+  setGlobalDispatcher(
+    new EnvHttpProxyAgent({ ...proxyOptions(), headersTimeout: TIMEOUT_MS, bodyTimeout: TIMEOUT_MS }),
+  );
   console.log(await withRetries(syncComment));
 } catch (error) {
   const hint = error.isDenied

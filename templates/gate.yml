@@ -16,7 +16,7 @@ spec:
       description: Branch, tag or full commit SHA with the baseline's version of config. For a branch, the merge base is used. Defaults to the base of the merge request
       default: ''
     baseline:
-      description: "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any etcd flags. With config, defaults to the file's image tag"
+      description: "Known-good etcd: a binary, a version such as 3.6.18, 'bundled' or host:port, followed by any etcd flags. With config, defaults to the file's image tag"
       default: ''
     candidate:
       description: The etcd under test, in the same format as the baseline. With config, defaults to the baseline input

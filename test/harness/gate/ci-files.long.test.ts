@@ -106,7 +106,7 @@ function etcdmarkThatExits(code: number): string {
 
 type Strings = Readonly<Record<string, string>>;
 
-/** Runs the steps after the build as GitHub does. `overrides` replaces values of expressions and GITHUB_ variables. */
+/** Runs the steps after the build as GitHub does. `overrides` replaces values of expressions, and GITHUB_ and proxy variables. */
 async function runAction(
   etcdmark: string,
   inputs: Strings,
@@ -150,7 +150,7 @@ async function runAction(
     const code = condition.slice(3, -2).replace(/\w+\.[\w.-]+/g, (name) => JSON.stringify(valueOf(name)));
     return (status === 0 || code.includes('cancelled()')) && runInNewContext(code, { cancelled: () => false }) === true;
   };
-  const variables = Object.entries(context).filter(([name]) => name.startsWith('GITHUB_'));
+  const variables = Object.entries(context).filter(([name]) => /^GITHUB_|_proxy$/i.test(name));
   for (const step of action.runs.steps.slice(2)) {
     if (!('run' in step) || !shouldRun(step.if)) continue;
     const stepEnv = Object.entries(step.env).map(([name, text]) => [name, expand(text)] as const);
@@ -226,6 +226,24 @@ describe('the GitHub action', () => {
     expect(result.summary).not.toContain('--time-budget');
     expect(result.summary).toContain('--rules gate.yaml');
     expect(result.summary).toContain(`${PROFILE_FLAGS}\n`);
+  });
+
+  it.each([
+    [
+      'node: error while loading shared libraries: libatomic.so.1: cannot open shared object file',
+      127,
+      1,
+      /^::error .*apt-get install libatomic1.*\n$/,
+    ],
+    ['v26.1.0', 0, 0, /^built\n$/],
+  ])('checks for libatomic before the build, if Node.js prints %s', (output, code, expected, log) => {
+    const programs = mkdtempSync(join(folder, 'programs-'));
+    writeFileSync(join(programs, 'node'), `#!/bin/sh\necho '${output}' >&2; exit ${code}`, { mode: 0o755 });
+    writeFileSync(join(programs, 'npm'), '#!/bin/sh\necho built', { mode: 0o755 });
+    const { run } = action.runs.steps[1] as { run: string };
+    const env = { PATH: `${programs}:${process.env['PATH']}` };
+    const { status, stdout } = spawnSync('bash', ['-eo', 'pipefail', '-c', run], { env, encoding: 'utf8' });
+    expect([status, stdout]).toEqual([expected, expect.stringMatching(log)]);
   });
 
   it.each(['true', 'false'])('forwards live-etcd-at-risk: %s to the gate', async (value) => {
@@ -326,6 +344,15 @@ describe('the pull request comment', () => {
     const github = await startMockGitHub();
     const { status } = await runGate(github, FAIL, inputs, overrides);
     expect([status, github.requests]).toEqual([expected, []]);
+  });
+
+  it('is posted through a proxy without a scheme', async () => {
+    // The mock also accepts the absolute URLs that a proxy receives.
+    const github = await startMockGitHub();
+    const { host } = new URL(github.url);
+    await runGate(github, FAIL, { comment: 'always' }, { http_proxy: host, HTTPS_PROXY: host });
+    expect(github.requests).toContain(`POST ${github.url}/repos/acme/etcd/issues/7/comments`);
+    expect(github.comments).toHaveLength(1);
   });
 
   it('is posted for a regression, and updated when a later push fixes it', async () => {
