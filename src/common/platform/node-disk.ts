@@ -154,7 +154,12 @@ function attempt<T>(operation: DiskOperation, path: string, act: () => T): T {
  * missing or the filesystem does not support it. Throws DiskError if there is no space.
  */
 function fallocate(descriptor: number, size: number, path: string): boolean {
-  const { status, stderr } = runTool('fallocate', ['-l', String(size), '/proc/self/fd/3'], descriptor);
+  const { status, stderr } = runTool(
+    'preallocate',
+    path,
+    ['fallocate', '-l', String(size), '/proc/self/fd/3'],
+    descriptor,
+  );
   if (status === 0) return true;
   if (/no space left/i.test(stderr)) throw new DiskError('preallocate', path, 'ENOSPC');
   if (/quota/i.test(stderr)) throw new DiskError('preallocate', path, 'EDQUOT');
@@ -166,23 +171,45 @@ function fallocate(descriptor: number, size: number, path: string): boolean {
  * remains when the child ends and is released when the parent closes the file or ends.
  */
 function lockDescriptor(descriptor: number, path: string): void {
-  const { status, stderr } = runTool('flock', ['-x', '-n', '3'], descriptor);
+  const { status, stderr } = runTool('lock', path, ['flock', '-x', '-n', '3'], descriptor);
   if (status === 0) return;
   if (status === 1 && stderr === '') throw new DiskError('lock', path, 'EBUSY');
   throw new DiskError('lock', path, 'ENOLCK', status === undefined ? 'flock(1) is not installed' : stderr.trim());
 }
 
+const START_FAILURES: Readonly<Record<string, string>> = {
+  EACCES: 'permission denied',
+  EAGAIN: 'too many processes; raise the limit with ulimit -u',
+  EMFILE: 'too many open files; raise the limit with ulimit -n',
+  ENFILE: 'this machine has too many open files',
+  ENOMEM: 'not enough memory',
+};
+
 /**
  * Node does not offer fallocate and flock, but util-linux and BusyBox have a tool for each. The tool gets the open file as
- * descriptor 3, so it cannot open another file by mistake.
+ * descriptor 3, so it cannot open another file by mistake. The status is undefined if the tool is not installed.
  */
-function runTool(tool: string, args: string[], descriptor: number): { status: number | undefined; stderr: string } {
+function runTool(
+  operation: DiskOperation,
+  path: string,
+  [tool, ...args]: readonly [string, ...string[]],
+  descriptor: number,
+): { status: number | undefined; stderr: string } {
   const child = spawnSync(tool, args, {
     stdio: ['ignore', 'ignore', 'pipe', descriptor],
     encoding: 'utf8',
     env: { ...process.env, LC_ALL: 'C' },
   });
-  if (child.error && errorCode(child.error) === 'ENOENT') return { status: undefined, stderr: '' };
+  if (child.error !== undefined) {
+    const code = errorCode(child.error) ?? 'unknown';
+    if (code === 'ENOENT') return { status: undefined, stderr: '' };
+    throw new DiskError(
+      operation,
+      path,
+      code,
+      `cannot run ${tool}(1): ${START_FAILURES[code] ?? 'the operating system refused'}`,
+    );
+  }
   return { status: child.status ?? -1, stderr: child.stderr };
 }
 

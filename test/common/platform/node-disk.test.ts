@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,6 +22,24 @@ describe('the real disk', () => {
     expect(facts.size).toBe(4_000_000);
     expect(facts.blocks * 512).toBeGreaterThanOrEqual(4_000_000);
     expect(facts.mode & 0o777).toBe(0o600);
+  });
+
+  itOnLinux('names the cause if flock or fallocate cannot start', () => {
+    const script = `
+      import { closeSync, openSync } from 'node:fs';
+      import { nodeDisk } from '${compiledEntry('common/platform/node-disk.js').href}';
+      const [disk, path, messages, held] = [nodeDisk(), process.argv[1], [], []];
+      const file = disk.open(path, 'create');
+      try { for (;;) held.push(openSync(path)); } catch {}
+      closeSync(held.pop());
+      for (const act of [() => disk.lock(path), () => file.preallocate(4096)]) {
+        try { act(); } catch (error) { messages.push(error.message); }
+      }
+      held.forEach((descriptor) => closeSync(descriptor));
+      console.log(messages.join('\\n'));`;
+    const node = [process.execPath, '--input-type=module', '-e', script, join(root, 'a')];
+    const { stdout } = spawnSync('sh', ['-c', 'ulimit -n 64; exec "$@"', '-', ...node], { encoding: 'utf8' });
+    expect(stdout).toMatch(/cannot run flock.*ulimit -n \(EMFILE\)\n.*cannot run fallocate.*ulimit -n \(EMFILE\)/);
   });
 
   itOnLinux('throws ENOSPC when preallocating more space than the filesystem has', () => {
