@@ -6,6 +6,7 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
+import { THREAD_LIMITS } from '../../common/platform/limits.ts';
 import { compiledEntry } from '../../common/platform/process.ts';
 
 export interface LinkPlan {
@@ -22,7 +23,11 @@ export interface Links {
 
 /** Resolves when all proxies listen. */
 export async function startLinks(plan: LinkPlan): Promise<Links> {
-  const thread = new Worker(compiledEntry('harness/cluster/link-worker.js'), { workerData: plan, execArgv: [] });
+  const thread = new Worker(compiledEntry('harness/cluster/link-worker.js'), {
+    workerData: plan,
+    execArgv: [],
+    resourceLimits: THREAD_LIMITS,
+  });
   let failure: string | undefined;
   thread.on('error', (error) => (failure = `the peer latency proxy failed: ${errorMessage(error)}`));
   await once(thread, 'message').catch(() => {

@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
+import { THREAD_LIMITS } from '../../common/platform/limits.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { compiledEntry } from '../../common/platform/process.ts';
 import { sum } from '../stats/index.ts';
@@ -38,7 +39,11 @@ export async function startControl(): Promise<Control> {
   const timesMs = new Float64Array(new SharedArrayBuffer(8 * RING_LENGTH));
   const written = new BigInt64Array(new SharedArrayBuffer(8));
   const workerData: ControlData = { sleepMs: SLEEP_MS, timesMs, written };
-  const worker = new Worker(compiledEntry('harness/host/control-worker.js'), { workerData, execArgv: [] });
+  const worker = new Worker(compiledEntry('harness/host/control-worker.js'), {
+    workerData,
+    execArgv: [],
+    resourceLimits: THREAD_LIMITS,
+  });
   await once(worker, 'message');
   const clock = realClock();
   const dueAt = (i: number): number => timesMs[(i - 1) % RING_LENGTH]! + SLEEP_MS;

@@ -5,6 +5,7 @@
 import { createHmac, randomBytes, randomInt } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
 import { apiError, type ApiError } from '../../common/api/index.ts';
+import { THREAD_LIMITS } from '../../common/platform/limits.ts';
 import { compiledEntry } from '../../common/platform/process.ts';
 import type { Call } from '../../common/wire/grpc/call.ts';
 import type { PasswordAnswer, PasswordJob } from './password-worker.ts';
@@ -134,7 +135,7 @@ export class PasswordThread implements Secrets {
   #start(): Worker {
     const worker = new Worker(compiledEntry('server/auth/password-worker.js'), {
       name: 'passwords',
-      resourceLimits: { maxYoungGenerationSizeMb: 2 },
+      resourceLimits: { ...THREAD_LIMITS, maxYoungGenerationSizeMb: 2 },
     });
     worker.on('message', (answer: PasswordAnswer) => this.#finish(undefined, answer));
     // If the worker dies, the next password job starts a new one.

@@ -1,10 +1,11 @@
-/** A full disk and a damaged database: the error says what to do, and no data is lost. */
-import { closeSync, openSync, readdirSync, statSync, writeSync } from 'node:fs';
+/** A full disk or address space, and a damaged database: the error says what to do, and no data is lost. */
+import { closeSync, openSync, readdirSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { openEnvironment } from '../../../src/server/disk/backend/lmdb-environment.ts';
 import { ready, Workbench, type BenchMember } from './clusters/support/workbench.ts';
+import { itOnLinux } from '../../support/linux.ts';
 import { mountRefusal, SmallVolume } from '../../support/small-volume.ts';
 
 const VALUE = Buffer.alloc(65_536, 'v');
@@ -41,6 +42,29 @@ async function keysOf({ endpoint }: BenchMember): Promise<Map<string, number>> {
     client.close();
   }
 }
+
+itOnLinux('stops a member that outgrows ulimit -v, and loses no acknowledged write once it is raised', async () => {
+  const limitFile = join(bench.root, 'limit');
+  writeFileSync(limitFile, 'unlimited');
+  const member = await bench.member({ wrapper: ['sh', '-c', 'ulimit -v "$(cat "$0")"; exec "$@"', limitFile] });
+  const startWith = async (limitKib: number): Promise<void> => {
+    writeFileSync(limitFile, String(limitKib));
+    member.process.start();
+    await ready(member);
+  };
+  // The file now records the size of an unlimited map.
+  await member.process.kill();
+  await startWith(3_300_000);
+  const acknowledged = await fill(member, 3000);
+  expect(acknowledged.length).toBeGreaterThan(500);
+  expect(acknowledged.length).toBeLessThan(3000);
+  expect((await member.process.ended()).code).toBe(1);
+  expect(member.process.log.trim().split('\n').at(-1)).toMatch(/outgrown the 64 MiB .* ulimit -v/);
+  await startWith(4_000_000);
+  const keys = await keysOf(member);
+  expect(acknowledged.filter((key) => keys.get(key) !== VALUE.length)).toEqual([]);
+  expect(await fill(member, 1)).toHaveLength(1);
+});
 
 const refusal = mountRefusal();
 

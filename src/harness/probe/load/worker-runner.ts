@@ -4,6 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { MIB } from '../../../common/base/byte-units.ts';
 import { type Disk, DiskError, type Preallocation } from '../../../common/base/disk.ts';
 import { asError, OperationError } from '../../../common/base/errors.ts';
+import { THREAD_LIMITS } from '../../../common/platform/limits.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
 import { type Control, startControl } from '../../host/control.ts';
 import { attempt } from '../../host/tree.ts';
@@ -76,7 +77,11 @@ function startWorker(
 
   const workerData: LoadWorkerData = { spec, control };
   // Flags of the caller, such as --input-type or --import, are not meant for this thread.
-  const worker = new Worker(compiledEntry('harness/probe/load/load-worker.js'), { workerData, execArgv: [] });
+  const worker = new Worker(compiledEntry('harness/probe/load/load-worker.js'), {
+    workerData,
+    execArgv: [],
+    resourceLimits: THREAD_LIMITS,
+  });
   const stop = (): void => {
     Atomics.store(control, STOP, 1);
     Atomics.notify(control, STOP);

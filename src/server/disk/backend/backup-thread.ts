@@ -2,6 +2,7 @@
 import { Worker } from 'node:worker_threads';
 import type { BackendBackup, BackupBlock } from '../../../common/base/backend.ts';
 import { asError, assert, OperationError } from '../../../common/base/errors.ts';
+import { THREAD_LIMITS } from '../../../common/platform/limits.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
 import type { BackupData, BackupReply } from './backup-worker.ts';
 
@@ -33,7 +34,7 @@ export class BackupThread implements BackendBackup {
     }
     this.#worker = new Worker(compiledEntry('server/disk/backend/backup-worker.js'), {
       workerData: { path, cancelled: this.#cancelled } satisfies BackupData,
-      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MB },
+      resourceLimits: { ...THREAD_LIMITS, maxYoungGenerationSizeMb: YOUNG_MB },
     });
     this.#worker.on('message', (reply: BackupReply) => this.#onReply(reply));
     this.#worker.on('error', (error) => this.#deliver({ error: asError(error) }));

@@ -18,10 +18,26 @@ import { chmodSync, existsSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path';
 import { open, type Database, type RootDatabase, type Transaction } from 'lmdb';
 import { DiskError } from '../../../common/base/disk.ts';
+import { OperationError } from '../../../common/base/errors.ts';
+import { softLimit } from '../../../common/platform/limits.ts';
 import { readVolumeSpace } from '../../../common/platform/volume-space.ts';
 
-/** The size of LMDB's memory map, which only reserves address space. It exceeds any quota, so it is never remapped. */
-const MAP_BYTES = 256 * 2 ** 30;
+/** Exceeds any quota. The map only reserves address space. */
+const FULL_MAP_BYTES = 256 * 2 ** 30;
+/**
+ * The address space of a member apart from its data. Source: with Node.js 26 on x64, VmPeak is 2.25 GiB, and the backup
+ * and password threads add 0.38 GiB each.
+ */
+const RUNTIME_BYTES = 3 * 2 ** 30;
+const MIN_MAP_BYTES = 64 * 2 ** 20;
+/**
+ * The size of LMDB's memory map. Under `ulimit -v`, it gets a third of the space that the runtime leaves: the rest is
+ * for the heap, and for a second file during a defragmentation or while a snapshot arrives.
+ */
+const MAP_BYTES = Math.min(
+  FULL_MAP_BYTES,
+  Math.max(MIN_MAP_BYTES, Math.floor((softLimit('address space') - RUNTIME_BYTES) / 3 / 2 ** 20) * 2 ** 20),
+);
 
 export const REVISIONS = 'revisions';
 export const ENTRIES = 'entries';
@@ -145,6 +161,20 @@ interface Stats {
 export function allocatedBytes(environment: Environment): number {
   const stats = environment.root.getStats() as Stats;
   return (stats.lastPageNumber + 1) * stats.pageSize;
+}
+
+/** The rest of the map is for the pages that a transaction copies. */
+const USABLE_MAP_SHARE = 0.9;
+
+/**
+ * Throws if `bytes` of new records could outgrow a map that `ulimit -v` has limited. LMDB would add a map of twice the
+ * size, and crashes with a signal if that fails. Records can take twice their size, in half-empty pages.
+ */
+export function requireMapSpace(environment: Environment, bytes: number): void {
+  if (MAP_BYTES === FULL_MAP_BYTES || allocatedBytes(environment) + 2 * bytes <= USABLE_MAP_SHARE * MAP_BYTES) return;
+  throw new OperationError(
+    `the database has outgrown the ${MAP_BYTES / 2 ** 20} MiB that the virtual memory limit leaves for it: raise the limit with ulimit -v`,
+  );
 }
 
 /** Whether LMDB's list of free pages has an entry. */

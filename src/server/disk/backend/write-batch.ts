@@ -1,10 +1,12 @@
 import type { BatchMessage } from './lmdb-batch.ts';
-import type { Environment } from './lmdb-environment.ts';
+import { requireMapSpace, type Environment } from './lmdb-environment.ts';
 import { encodeConsistentIndex, RECORD_OVERHEAD_BYTES, writeRevisionRecord } from './lmdb-records.ts';
 
 /** Writes a batch to LMDB. Call it in a transaction. */
-export function writeBatch({ revisions, entries }: Environment, batch: BatchMessage): void {
+export function writeBatch(environment: Environment, batch: BatchMessage): void {
+  const { revisions, entries } = environment;
   const { mains, flaggedSubs, lengths, values, deletions } = batch;
+  requireMapSpace(environment, values.length);
   // One buffer serves all values, because LMDB copies the value before `putSync` returns.
   let record = new Uint8Array(64 * 1024);
   const id = { main: 0, sub: 0 };

@@ -1,4 +1,5 @@
 /** Starts the thread that writes to LMDB (`lmdb-writer.ts`), sends it requests and passes on its replies. */
+import { THREAD_LIMITS } from '../../../common/platform/limits.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
 import { Worker } from 'node:worker_threads';
 import { asError, OperationError } from '../../../common/base/errors.ts';
@@ -28,7 +29,7 @@ export class WriterThread {
   private start(): Worker {
     const worker = new Worker(compiledEntry('server/disk/backend/lmdb-writer.js'), {
       workerData: this.workerData,
-      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MB },
+      resourceLimits: { ...THREAD_LIMITS, maxYoungGenerationSizeMb: YOUNG_MB },
     });
     worker.on('message', (reply: WriterReply) => this.onReply(reply));
     worker.on('error', (error) => this.fail(asError(error)));

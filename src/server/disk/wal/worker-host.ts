@@ -6,6 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { SEGMENT_BYTES } from '../../../common/api/limits.ts';
 import { DiskError } from '../../../common/base/disk.ts';
 import { asError, assert, OperationError } from '../../../common/base/errors.ts';
+import { THREAD_LIMITS } from '../../../common/platform/limits.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { JobSlot, SMALL_JOB_BYTES } from './job-slot.ts';
@@ -56,7 +57,7 @@ class WorkerHost implements LogHost {
     const worker = new Worker(compiledEntry('server/disk/wal/log-worker.js'), {
       workerData: this.workerData,
       name: 'wal',
-      resourceLimits: { maxYoungGenerationSizeMb: WORKER_YOUNG_MB },
+      resourceLimits: { ...THREAD_LIMITS, maxYoungGenerationSizeMb: WORKER_YOUNG_MB },
     });
     worker.on('online', () => (this.isOnline = true));
     worker.on('message', (message: FromLogWorker) => this.receive(message));
