@@ -11,6 +11,7 @@ import { randomBytes } from 'node:crypto';
 import type * as Yaml from 'yaml';
 import { errorCode, errorMessage, OperationError, firstLine } from '../common/base/errors.ts';
 import { seededRandom } from '../common/base/random.ts';
+import { softLimit } from '../common/platform/limits.ts';
 import { backgroundTimers, realClock } from '../common/platform/clock.ts';
 import {
   type CliContext,
@@ -137,12 +138,18 @@ export async function serve(argv: readonly string[], context: CliContext, ownVer
 /** The messages of `DiskError` and LMDB for a full disk. */
 const DISK_IS_FULL = /no space left on (the )?device|disk quota exceeded/i;
 
+function isOutOfAddressSpace(message: string): boolean {
+  return /cannot allocate memory/i.test(message) && softLimit('address space') < Infinity;
+}
+
 /** The process exits without closing the member, because closing could wait for a write that never succeeds. */
 function fatalError(error: Error, log: Logger): OperationError {
   const text = errorMessage(error);
   const advice = DISK_IS_FULL.test(text)
     ? '; free some space and start the member again, no acknowledged write is lost'
-    : '; remove the cause and start the member again';
+    : isOutOfAddressSpace(text)
+      ? '; raise the virtual memory limit with ulimit -v and start the member again'
+      : '; remove the cause and start the member again';
   log.fatal('the member cannot continue', { error: text + advice });
   return new OperationError(text + advice);
 }

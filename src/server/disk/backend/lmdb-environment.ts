@@ -25,8 +25,8 @@ import { readVolumeSpace } from '../../../common/platform/volume-space.ts';
 /** Exceeds any quota. The map only reserves address space. */
 const FULL_MAP_BYTES = 256 * 2 ** 30;
 /**
- * The address space of a member apart from its data. Source: with Node.js 26 on x64, VmPeak is 2.25 GiB, and the backup
- * and password threads add 0.38 GiB each.
+ * The address space of a member apart from its data. Source: with Node.js 26 on x64, an idle member has a VmSize of up to
+ * 2.5 GiB without the map, and a thread for backups or passwords adds 0.4 GiB.
  */
 const RUNTIME_BYTES = 3 * 2 ** 30;
 const MIN_MAP_BYTES = 64 * 2 ** 20;
