@@ -6,6 +6,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import { type Run, listViolations } from '../../../src/harness/results/run/index.ts';
+import { expectAssessment, SHORT_ASSESSMENT } from '../../install/support.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const MAIN = join(ROOT, 'dist/main.js');
@@ -68,11 +69,22 @@ function isNeeded(path: string): boolean {
   return !packages[relative(ROOT, path)]?.dev && !/\/dist\/(peers$|\.?etcdmark)|\.(map|ts)$/.test(path);
 }
 
-it('exits with an error before the probe starts if the open file limit is too low', async () => {
-  const script = 'ulimit -n 64; exec "$@"';
+it.each([24, 64])('exits with an error before the probe starts if the open file limit is %i', async (limit) => {
+  const script = `ulimit -n ${limit}; exec "$@"`;
   const options = { cwd: folder, reject: false };
   const { exitCode, stderr } = await execa(
     options,
   )`sh -c ${script} sh ${process.execPath} ${MAIN} assess --live-etcd-at-risk`;
-  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/^etcdmark: the open file limit is 64,.*ulimit -n/s)]);
+  expect([exitCode, stderr]).toEqual([
+    1,
+    expect.stringMatching(`^etcdmark: the open file limit is ${limit},.*ulimit -n`),
+  ]);
+});
+
+it('assesses a disk with a virtual memory limit of 4 GB', async () => {
+  const script = 'ulimit -v 4000000; exec "$@"';
+  const options = { cwd: folder, reject: false };
+  expectAssessment(
+    await execa(options)`sh -c ${script} sh ${process.execPath} ${MAIN} ${SHORT_ASSESSMENT} --live-etcd-at-risk`,
+  );
 });

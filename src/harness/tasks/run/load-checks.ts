@@ -1,8 +1,8 @@
 /** Preflight checks that run before a workload starts, while the host is still idle. */
-import { execaSync } from 'execa';
 import { KEPT_SEGMENTS, SEGMENT_BYTES } from '../../../common/api/limits.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
+import { softLimit } from '../../../common/platform/limits.ts';
 import {
   checkStartedSpec,
   readFreeBytes,
@@ -124,11 +124,10 @@ const BASE_OPEN_FILES = 100;
  * never responds.
  */
 export function assertOpenFileLimit(generators: number): void {
-  // Node.js has no getrlimit. `unlimited` parses as NaN, which passes the check below.
-  const limit = parseInt(execaSync('/bin/sh', ['-c', 'ulimit -n'], { reject: false }).stdout);
+  const limit = softLimit('open files');
   // One extra process holds the watches.
   const needed = BASE_OPEN_FILES + (generators + 1) * CONNECT_DEFAULTS.connections;
-  if (!(limit < needed)) return;
+  if (limit >= needed) return;
   const fewer = generators > 1 ? ', or use fewer --generators' : '';
   throw new OperationError(
     `the open file limit is ${limit}, but the workload needs about ${needed}: raise it with ulimit -n ${needed}${fewer}`,
