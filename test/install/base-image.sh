@@ -13,12 +13,12 @@ ln -s usr/bin "$root/bin"
 for name in node bash sh env cat chmod cp date grep gzip head ldd ln ls mkdir mv rm sleep tail tar xargs fallocate flock; do
   cp "$(type -P "$name")" "$root/usr/bin/"
 done
-# The native packages link to these old names of parts of glibc.
+# The native packages, and an etcd that was built here, link to these parts of glibc.
 libc=$(dirname "$(ldd /bin/sh | grep -oE '/[^ ]+/libc\.so\.6')")
 { ldd "$root"/usr/bin/* 2>/dev/null || true; } | grep -oP '\s\K/[^ ]+' | sort -u | xargs cp --parents -t "$root"
 # Libraries outside the default directories are found only through the cache.
 cp /etc/ld.so.cache "$root/etc/"
-cp --parents -t "$root" "$libc"/lib{dl.so.2,pthread.so.0,rt.so.1,util.so.1}
+cp --parents -t "$root" "$libc"/lib{dl.so.2,pthread.so.0,resolv.so.2,rt.so.1,util.so.1}
 cp -r "$(dirname "$(readlink -f "$(type -P npm)")")/.." "$root/usr/lib/npm"
 ln -s ../lib/npm/bin/npm-cli.js "$root/usr/bin/npm"
 echo 'root:x:0:0::/root:/bin/sh' >"$root/etc/passwd"
