@@ -11,20 +11,29 @@ import type { Profile } from './profile.ts';
 import { type Arrivals, phaseLevelRange, type Phase } from './schema.ts';
 import { mix } from './value.ts';
 
+/** Returns the next send time that a rate allows, after leaving out `skip` of them. Undefined after the last one. */
+export type SendTimes = (skip?: number) => number | undefined;
+
 /** A closed loop: each client starts its next operation when the previous one is done. */
 export interface ClosedLoop {
   readonly source: number;
   readonly clients: number;
   /** The send times that the rate limit allows. Undefined if there is no limit. */
-  readonly limit: ArrivalStream | undefined;
-  /** Returns the phase level above which this client is active. Applies only without a rate limit. */
-  idleUpTo(client: number): number;
+  readonly limit: SendTimes | undefined;
+  /** Returns how many of the send times of `limit` are before `ms`. */
+  countDue(ms: number): number;
+  /**
+   * Returns the first time from `ms` on at which the phases' level includes this client, or the end of the profile.
+   * Applies only without a rate limit.
+   */
+  activeFrom(client: number, ms: number): number;
   next(atMs: number): Operation;
 }
 
 export interface OperationPlan {
+  readonly warmupMs: number;
+  /** Includes the warm-up. */
   readonly durationMs: number;
-  readonly levels: Levels;
   /** The next open-loop operation in order of time; undefined at the end. */
   next(): Operation | undefined;
   readonly closed: readonly ClosedLoop[];
@@ -45,13 +54,20 @@ export function planOperations(profile: Profile, seed: number): OperationPlan {
         : scheduledArrivals(starts, profile.warmup, durationMs);
     const draw = createOperationFactory(profile, source, index, random);
     if (source.arrivals.kind === 'closed') {
-      const { clients } = source.arrivals;
-      closed.push({ source: index, clients, limit: arrivals, idleUpTo: (client) => client / clients, next: draw });
+      const { clients, rate = 0 } = source.arrivals;
+      closed.push({
+        source: index,
+        clients,
+        limit: arrivals,
+        countDue: (ms) => Math.max(0, Math.ceil((levels.loadUntil(ms) * rate) / 1_000 - EVEN_GAPS.first)),
+        activeFrom: (client, ms) => levels.nextAbove(client / clients, ms),
+        next: draw,
+      });
     } else if (arrivals !== undefined) {
       open.push({ arrivals, draw, atMs: arrivals() });
     }
   });
-  return { durationMs, levels: buildLevels(profile.warmup, profile.phases), next: () => takeEarliest(open), closed };
+  return { warmupMs: profile.warmup, durationMs, next: () => takeEarliest(open), closed };
 }
 
 /**
@@ -205,11 +221,12 @@ function exponentialGaps(random: Random): Gaps {
 }
 
 /** Arrivals at `ratePerS` times the level of the phases. */
-function pacedArrivals(levels: Levels, ratePerS: number, gaps: Gaps): ArrivalStream {
+function pacedArrivals(levels: Levels, ratePerS: number, gaps: Gaps): SendTimes {
   if (ratePerS === 0) return () => undefined;
   const loadPerArrival = 1_000 / ratePerS;
   let arrivals = gaps.first;
-  return () => {
+  return (skip = 0) => {
+    arrivals += skip;
     const at = levels.timeOf(arrivals * loadPerArrival);
     arrivals += gaps.next();
     return at;
@@ -267,8 +284,8 @@ export interface Levels {
   /** Returns the cumulative load up to `ms`. */
   loadUntil(ms: number): number;
   levelAt(ms: number): number;
-  /** Returns when the level at `ms` next changes. During a ramp, that is `ms` itself. */
-  steadyUntil(ms: number): number;
+  /** Returns the first time from `ms` on after which the level is above `level`, or the end if there is none. */
+  nextAbove(level: number, ms: number): number;
   /**
    * Returns when the cumulative load reaches `load`, or undefined if it never does. `load` must not decrease between
    * calls.
@@ -326,9 +343,15 @@ function levelsFrom(spans: readonly { durationMs: number; from: number; to: numb
       if (segment.from === segment.to) return segment.from;
       return segment.from + ((segment.to - segment.from) * (ms - segment.startMs)) / segment.durationMs;
     },
-    steadyUntil: (ms) => {
-      const segment = at(ms);
-      return segment === undefined || segment.from !== segment.to ? ms : segment.startMs + segment.durationMs;
+    nextAbove: (level, ms) => {
+      const current = at(ms);
+      // Active clients ask before every operation, and a profile can have thousands of phases.
+      if (current !== undefined && Math.min(current.from, current.to) > level) return ms;
+      for (const segment of segments) {
+        const aboveMs = timeAbove(segment, level, ms);
+        if (aboveMs !== undefined) return aboveMs;
+      }
+      return startMs;
     },
     timeOf: (wanted) => {
       for (; cursor < segments.length; cursor++) {
@@ -339,6 +362,14 @@ function levelsFrom(spans: readonly { durationMs: number; from: number; to: numb
       return undefined;
     },
   };
+}
+
+/** Returns the first time from `ms` on after which a segment's level is above `level`. */
+function timeAbove({ startMs, durationMs, from, to }: Segment, level: number, ms: number): number | undefined {
+  if (from <= level && to <= level) return undefined;
+  const crossingMs = startMs + (durationMs * (level - from)) / (to - from);
+  const fromMs = Math.max(ms, from > level ? startMs : crossingMs);
+  return fromMs < (to > level ? startMs + durationMs : crossingMs) ? fromMs : undefined;
 }
 
 /** Returns when the cumulative load within a segment reaches `load`: the smaller root of slope/2·t² + from·t = load. */

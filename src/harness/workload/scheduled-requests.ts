@@ -171,9 +171,10 @@ function extrapolate(simulation: Simulation, source: Source, sample: Sample): So
   const started = countStarts(simulation, source, operationMs);
   if (started === undefined) return { ...sample, lastRequestMs: 0, endMs: stopMs - TAIL_MS, isPaced: false };
   const clients = source.arrivals.kind === 'closed' ? source.arrivals.clients : Infinity;
-  // The operation of a closed loop also waits for a free client.
+  const phasesEndMs = stopMs - TAIL_MS;
+  // The operation of a closed loop also needs a client that is free before the phases end.
   const reached = (offsetMs: number, untilMs: number): number =>
-    Math.min(started(untilMs - offsetMs), started(untilMs - operationMs) + clients);
+    Math.min(started(untilMs - offsetMs), started(Math.min(untilMs, phasesEndMs) - operationMs) + clients);
   const schedule = { ...newSchedule(), operations: reached(0, stopMs) };
   for (const [offsetMs, sums] of sample.byOffset) {
     const operations = reached(offsetMs, stopMs);
@@ -183,7 +184,10 @@ function extrapolate(simulation: Simulation, source: Source, sample: Sample): So
   if (schedule.operations === 0) return schedule;
   const offsetsMs = [...sample.byOffset.keys()];
   const sent = (untilMs: number): number => offsetsMs.reduce((sum, offsetMs) => sum + reached(offsetMs, untilMs), 0);
-  const endMs = Math.min(stopMs, findLastIncreaseMs(started, stopMs) + operationMs);
+  const lastStartMs = findLastIncreaseMs((ms) => Math.min(started(ms), schedule.operations), stopMs);
+  // Clients without a rate also wait through a final pause.
+  const minEndMs = source.arrivals.kind === 'closed' && source.arrivals.rate === undefined ? phasesEndMs : 0;
+  const endMs = Math.min(stopMs, Math.max(minEndMs, lastStartMs + operationMs));
   return { ...schedule, lastRequestMs: findLastIncreaseMs(sent, stopMs), endMs };
 }
 
@@ -203,18 +207,15 @@ function countStarts({ profile, seed }: Simulation, source: Source, operationMs:
 }
 
 /** Without a rate, each active client starts its next operation when the waits of the previous one are over. */
-function countLoopStarts({ durationMs, levels }: OperationPlan, loop: ClosedLoop, operationMs: number): StartCounter {
+function countLoopStarts({ durationMs }: OperationPlan, loop: ClosedLoop, operationMs: number): StartCounter {
   const clients = Math.min(loop.clients, SAMPLED_CLIENTS);
   const minStepMs = (durationMs * clients) / MAX_SAMPLES;
   const stepMs = Math.max(operationMs, minStepMs);
   const startsMs: number[] = [];
   for (let i = 0; i < clients; i++) {
-    const idleLevel = loop.idleUpTo(Math.floor((i * loop.clients) / clients));
-    for (let atMs = 0; atMs < durationMs;) {
-      const isActive = idleLevel < levels.levelAt(atMs);
-      if (isActive) startsMs.push(atMs);
-      atMs += isActive ? stepMs : minStepMs;
-    }
+    const client = Math.floor((i * loop.clients) / clients);
+    for (let atMs = loop.activeFrom(client, 0); atMs < durationMs; atMs = loop.activeFrom(client, atMs + stepMs))
+      startsMs.push(atMs);
   }
   startsMs.sort((a, b) => a - b);
   const operationsPerStart = (loop.clients / clients) * (stepMs / operationMs);

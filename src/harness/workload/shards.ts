@@ -1,7 +1,7 @@
 /** Divides a plan among generators, so that any number of them sends the same workload. */
 import { NO_OBJECT, type Operation } from './model.ts';
 import { modelDefinitionOf, type Source } from './models.ts';
-import type { ArrivalStream, OperationPlan } from './plan.ts';
+import type { OperationPlan, SendTimes } from './plan.ts';
 import type { Profile } from './profile.ts';
 import { phaseLevelRange } from './schema.ts';
 
@@ -33,7 +33,8 @@ export function selectShard(plan: OperationPlan, profile: Profile, shard: number
         ...loop,
         clients: Math.ceil((loop.clients - shard) / step),
         limit: loop.limit === undefined ? undefined : everyNth(loop.limit, shard, step),
-        idleUpTo: (client: number): number => loop.idleUpTo(shard + client * step),
+        countDue: (ms: number): number => Math.max(0, Math.ceil((loop.countDue(ms) - shard) / step)),
+        activeFrom: (client: number, ms: number): number => loop.activeFrom(shard + client * step, ms),
         next: (atMs: number): Operation => {
           let operation = loop.next(atMs);
           while (!isMine(operation)) operation = loop.next(atMs);
@@ -75,11 +76,11 @@ function ownedObjects({ objects }: Profile, source: Source): number | undefined 
   return picker.isAmongCount ? objects[source.object]!.count : Infinity;
 }
 
-function everyNth(stream: ArrivalStream, shard: number, shards: number): ArrivalStream {
-  let skip = shard;
-  return () => {
-    for (; skip > 0; skip--) stream();
-    skip = shards - 1;
-    return stream();
+function everyNth(times: SendTimes, shard: number, shards: number): SendTimes {
+  let others = shard;
+  return (skip = 0) => {
+    const atMs = times(others + skip * shards);
+    others = shards - 1;
+    return atMs;
   };
 }

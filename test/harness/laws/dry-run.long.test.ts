@@ -89,14 +89,15 @@ function agreeableServer(time: HeapTime, serviceMs: number): LoadClient {
   };
 }
 
-async function assertTruthful(profile: Profile): Promise<void> {
+/** With `slowMs`, each response takes that long, and the rate that counts is the planned one. */
+async function assertTruthful(profile: Profile, slowMs?: number): Promise<void> {
   const plan = dryRun({ profile, seed: 1 });
   const isUnpaced = plan.sources.some(({ requestsPerS }) => requestsPerS === undefined);
   const time = new HeapTime();
   const run = drive(
     profile,
     time,
-    agreeableServer(time, isUnpaced ? measuredMs(profile) / UNPACED_REQUESTS_PER_CLIENT : SERVICE_MS),
+    agreeableServer(time, slowMs ?? (isUnpaced ? measuredMs(profile) / UNPACED_REQUESTS_PER_CLIENT : SERVICE_MS)),
   );
   time.after(profile.warmup + measuredMs(profile) + TAIL_MS, () => run.driver.stop());
   await time.runUntil(run.isDone);
@@ -105,7 +106,10 @@ async function assertTruthful(profile: Profile): Promise<void> {
   expect(Math.abs(lengthS / plan.durationS - 1), `${lengthS} s, not ${plan.durationS} s`).toBeLessThan(TOLERANCE);
   if (isUnpaced) return;
   const measuredS = Math.max(measuredMs(profile), run.recorder.plannedEndMs - profile.warmup) / 1_000;
-  const ratePerS = run.figures().total.completed / measuredS;
+  const { completed, scheduled, skipped } = run.figures().total;
+  expect(skipped > 0, `${skipped} requests were not sent`).toBe(slowMs !== undefined);
+  if (slowMs !== undefined) expect(completed).toBeGreaterThan(measuredMs(profile) / slowMs);
+  const ratePerS = (slowMs === undefined ? completed : scheduled) / measuredS;
   const plannedPerS = sum(plan.sources, ({ requestsPerS = 0 }) => requestsPerS);
   expect(Math.abs(ratePerS - plannedPerS), `${ratePerS}/s, not ${plannedPerS}/s`).toBeLessThanOrEqual(
     TOLERANCE * plannedPerS,
@@ -187,6 +191,34 @@ describe('a run has the length and the rate of its dry run', () => {
         { phases: [{ name: 'ramp', kind: 'ramp', duration: '10s', from: 1, to: 0 }] },
       ),
     ));
+
+  const ramp = (from: number, to: number) => ({ name: `from-${from * 10}`, kind: 'ramp', duration: '20s', from, to });
+  const RAMPS = {
+    up: [ramp(0.1, 1)],
+    'up from 0': [ramp(0, 1)],
+    'down to 0': [ramp(1, 0)],
+    'up and down': [ramp(0, 1), ramp(1, 0.2)],
+  };
+  const beforePause = [ramp(0, 1), { name: 'idle', kind: 'pause', duration: '20s' }];
+  const get = { model: 'get', object: 'pod' };
+
+  it.each(Object.entries({ ...RAMPS, 'before a pause': beforePause }))(
+    'with clients on a ramp %s',
+    async (_, phases) => {
+      for (const fields of [get, { ...lease, keepAlives: 2, keepAliveEvery: '1s' }])
+        for (const arrivals of [{ clients: 100 }, { clients: 100, rate: '30/s' }])
+          await assertTruthful(runOf({ ...fields, arrivals: { kind: 'closed', ...arrivals } }, { phases }));
+    },
+  );
+
+  it.each(Object.entries({ ...RAMPS, none: phases }))(
+    'with a rate that the server cannot reach, and the ramp %s',
+    async (_, phases) => {
+      for (const fields of [get, { ...get, model: 'mixed', reads: 0.5 }, { ...get, model: 'apply', unchanged: 0.3 }])
+        for (const rate of ['500/s', '1000000/s'])
+          await assertTruthful(runOf({ ...fields, arrivals: { kind: 'closed', clients: 2, rate } }, { phases }), 50);
+    },
+  );
 
   it('with a last phase that sends nothing', () =>
     assertTruthful(

@@ -37,9 +37,9 @@ function divided({
   return { whole: planOperations(profile, 1), parts, writers: writingShards(profile, shards) };
 }
 
-function sending({ closed: [loop], levels }: OperationPlan, atMs: number): number {
+function sending({ closed: [loop] }: OperationPlan, atMs: number): number {
   const clients = Array.from({ length: loop?.clients ?? 0 }, (_, client) => client);
-  return clients.filter((client) => loop!.idleUpTo(client) < levels.levelAt(atMs)).length;
+  return clients.filter((client) => loop!.activeFrom(client, atMs) === atMs).length;
 }
 
 function open(plan: OperationPlan) {

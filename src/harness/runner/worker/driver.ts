@@ -1,7 +1,7 @@
 /**
  * Runs operations: starts each at its intended time, sends its script's requests, and passes the responses back to the
  * script. The schedule never waits for a response. If too many operations are in flight, new ones are skipped and
- * counted.
+ * counted. So are the operations that a closed loop's rate allows and its clients have not started by the end.
  */
 import type { Clock } from '../../../common/base/clock.ts';
 import { FreeList } from '../../../common/base/allocation.ts';
@@ -22,6 +22,7 @@ import type { LoadCaller, LoadClient, LoadError } from '../client/index.ts';
 import { openAndCloseWatch } from '../client/watch-call.ts';
 import type { Allowance } from '../quota/allowance.ts';
 import { requestBytes } from '../../workload/stored-bytes.ts';
+import { Backlog } from './backlog.ts';
 import { WAKE_INTERVAL_MS } from './pacer-shared.ts';
 import type { Pacer } from './pacer.ts';
 import type { Recorder } from './recorder.ts';
@@ -36,7 +37,7 @@ interface DriverOptions {
   /** One model per source. */
   readonly models: readonly Model[];
   readonly sourceNames: readonly string[];
-  /** This process's shard of the plan. Its level is the fraction of a closed loop's clients that are active. */
+  /** This process's shard of the plan. */
   readonly plan: OperationPlan;
   /** When the profile starts (CLOCK_MONOTONIC). */
   readonly startMs: number;
@@ -49,8 +50,8 @@ interface DriverOptions {
   readonly allowance?: Allowance | undefined;
 }
 
-/** How often an idle closed-loop client checks, during a ramp, whether it should become active. */
-const IDLE_CLIENT_MS = 20;
+/** An idle client wakes this much after its time, so that rounding cannot put its request into the previous phase. */
+const ROUNDING_MS = 0.001;
 
 /** etcd answers the renewal of an expired lease with a TTL of 0, and not with an error. */
 const LEASE_EXPIRED: LoadError = {
@@ -66,6 +67,7 @@ export class Driver {
   private readonly firstClass: (string | undefined)[] = [];
   /** Finished operations, reused to reduce garbage collection. */
   private readonly idle = new FreeList<ActiveOperation>();
+  private readonly backlogs: Backlog[] = [];
   private upcoming: Operation | undefined;
   private inFlight = 0;
   /** Number of in-flight operations that are sleeping until their next step, such as an hour-long job. */
@@ -86,8 +88,10 @@ export class Driver {
     this.options = options;
     this.upcoming = options.plan.next();
     for (const loop of options.plan.closed) {
+      const backlog = loop.limit && new Backlog(loop, options.plan, options.startMs);
+      if (backlog !== undefined) this.backlogs.push(backlog);
       for (let number = 0; number < loop.clients; number++) {
-        const client: LoopClient = { loop, number, intendedMs: 0 };
+        const client: LoopClient = { loop, backlog, number, intendedMs: 0 };
         if (this.plan(client, options.startMs)) this.waiting.push(client.intendedMs, client);
       }
     }
@@ -106,6 +110,7 @@ export class Driver {
   stop(): void {
     this.stopped = true;
     this.sleeping = 0;
+    for (const backlog of this.backlogs) backlog.stop(this.options.clock.nowMs());
     for (let item = this.waiting.pop(); item !== undefined; item = this.waiting.pop()) {
       if (item instanceof ActiveOperation) this.finish(item);
     }
@@ -145,6 +150,7 @@ export class Driver {
   private resolveIfIdle(): void {
     if (this.inFlight > 0) return;
     if (!this.stopped && (this.upcoming !== undefined || this.waiting.size > 0)) return;
+    for (const backlog of this.backlogs.splice(0)) backlog.record(this.options.recorder, this.options.clock.nowMs());
     this.onIdle?.();
     this.onIdle = undefined;
   }
@@ -182,17 +188,10 @@ export class Driver {
   }
 
   private startClient(client: LoopClient, dueMs: number): void {
-    const { loop, number, intendedMs } = client;
+    const { loop, intendedMs } = client;
     const { startMs, plan } = this.options;
     const atMs = intendedMs - startMs;
-    if (loop.limit !== undefined || loop.idleUpTo(number) < plan.levels.levelAt(atMs)) {
-      this.start(loop.next(atMs), intendedMs, dueMs, client);
-    } else if (atMs < plan.durationMs) {
-      // Add a microsecond, because rounding could otherwise wake the client just before the level changes.
-      const changeMs = startMs + plan.levels.steadyUntil(atMs) + 0.001;
-      client.intendedMs = changeMs > dueMs ? changeMs : dueMs + IDLE_CLIENT_MS;
-      this.waiting.push(client.intendedMs, client);
-    }
+    if (atMs < plan.durationMs) this.start(loop.next(atMs), intendedMs, dueMs, client);
   }
 
   /**
@@ -235,6 +234,7 @@ export class Driver {
       return this.abandon(active);
     }
     this.firstClass[active.source] ??= call.class;
+    active.client?.backlog?.sent(call.class, active.requests === 0);
     const sentMs = this.sendTimeMs();
     recorder.sent(readyMs, sentMs);
     recorder.planned(active.plannedMs, active.client === undefined);
@@ -330,6 +330,7 @@ export class Driver {
     const { client } = active;
     this.inFlight--;
     this.idle.give(active);
+    client?.backlog?.finished(active.plannedMs - active.startMs);
     if (client !== undefined && this.plan(client, nowMs)) {
       if (client.intendedMs > nowMs) this.waiting.push(client.intendedMs, client);
       else this.startClient(client, nowMs);
@@ -337,13 +338,19 @@ export class Driver {
     if (this.inFlight === 0) this.resolveIfIdle();
   }
 
-  /** Sets when a closed loop's client sends next. Returns false if the rate limit or the end of the profile forbids it. */
+  /** Sets when a closed loop's client sends next. Returns false if the client is done. */
   private plan(client: LoopClient, nowMs: number): boolean {
     const { startMs, plan } = this.options;
-    const limit = client.loop.limit;
-    const atMs = limit === undefined ? nowMs - startMs : limit();
-    if (atMs === undefined || atMs >= plan.durationMs || this.stopped) return false;
-    client.intendedMs = startMs + atMs;
+    const { loop, backlog, number } = client;
+    if (backlog !== undefined) {
+      const dueMs = backlog.take(nowMs);
+      if (dueMs !== undefined) client.intendedMs = dueMs;
+      return dueMs !== undefined;
+    }
+    const atMs = nowMs - startMs;
+    if (this.stopped || atMs >= plan.durationMs) return false;
+    const activeMs = loop.activeFrom(number, atMs);
+    client.intendedMs = activeMs > atMs ? startMs + activeMs + ROUNDING_MS : nowMs;
     return true;
   }
 }
@@ -357,6 +364,8 @@ function findExpiredLease(call: Call, error: LoadError): bigint | undefined {
 /** One client of a closed loop. */
 interface LoopClient {
   readonly loop: ClosedLoop;
+  /** Shared by the loop's clients. Undefined without a rate. */
+  readonly backlog: Backlog | undefined;
   readonly number: number;
   /** When the client's next operation should start. This can be in the past if responses are slower than the rate limit. */
   intendedMs: number;
@@ -385,6 +394,8 @@ class ActiveOperation implements LoadCaller {
   highestAtSend = 0;
   /** What the latest request took from the allowance. */
   writeBytes = 0;
+  /** How many requests the operation has sent. */
+  requests = 0;
   private call: Call | undefined = undefined;
 
   constructor(driver: Driver, script: Script) {
@@ -399,10 +410,12 @@ class ActiveOperation implements LoadCaller {
     this.plannedMs = startMs;
     this.connection = connection;
     this.client = client;
+    this.requests = 0;
   }
 
   sent(call: Call, intendedMs: number, sentMs: number, highestAtSend: number): void {
     this.call = call;
+    this.requests++;
     this.intendedMs = intendedMs;
     this.sentMs = sentMs;
     this.highestAtSend = highestAtSend;

@@ -28,8 +28,8 @@ export interface SecondRecord {
   completed: Record<string, number>;
   errors: number;
   skipped: number;
-  /** Open-loop requests that were sent or skipped. Generators up to 1.2.0 do not report this. */
-  due?: number;
+  /** Open-loop requests that were sent or skipped. */
+  due: number;
   /** `response` without the warm-up requests. Set only if this second had any. */
   measuredResponse?: SparseCounts;
   response: SparseCounts;
@@ -119,14 +119,24 @@ export class Recorder {
     this.secondTouched = true;
   }
 
-  /** Counts a request that was due and is never sent. */
-  skipped(name: string, intendedMs: number, nowMs: number): void {
+  /** Counts requests that were due and are never sent. */
+  skipped(name: string, intendedMs: number, nowMs: number, count = 1): void {
     const slot = this.getPhaseCounts(this.getClassCounts(name), intendedMs);
-    slot.scheduled++;
-    slot.skipped++;
+    slot.scheduled += count;
+    slot.skipped += count;
     this.advanceTo(nowMs);
-    this.secondSkipped++;
+    this.secondSkipped += count;
     this.secondTouched = true;
+  }
+
+  /**
+   * Records how long unsent requests waited for a client, which is a lower bound of their latency. Otherwise a stall at the end
+   * would count only once per client.
+   */
+  waited(name: string, intendedMs: number, untilMs: number, count: number): void {
+    const slot = this.getPhaseCounts(this.getClassCounts(name), intendedMs);
+    const bucket = bucketOf(untilMs - intendedMs);
+    slot.responseCounts[bucket] = slot.responseCounts[bucket]! + count;
   }
 
   /** Records how late the generator sent a request that was ready at `readyMs`. */
@@ -135,18 +145,18 @@ export class Recorder {
   }
 
   /**
-   * Counts a planned request. Only open loops count toward the current second, because a closed loop that is behind has
+   * Counts planned requests. Only open loops count toward the current second, because a closed loop that is behind has
    * not sent its due requests yet.
    */
-  planned(plannedMs: number, isOpenLoop: boolean): void {
+  planned(plannedMs: number, isOpenLoop: boolean, count = 1): void {
     if (isOpenLoop) {
-      this.secondDue++;
+      this.secondDue += count;
       this.secondTouched = true;
     }
     const atMs = Math.max(0, plannedMs - this.startMs);
     const second = Math.floor(atMs / 1_000);
     while (this.plannedBySecond.length <= second) this.plannedBySecond.push(0);
-    this.plannedBySecond[second]!++;
+    this.plannedBySecond[second] = this.plannedBySecond[second]! + count;
     if (atMs > this.plannedEndMs) this.plannedEndMs = atMs;
   }
 

@@ -55,12 +55,18 @@ export function server(time: ManualTime, options: ServerOptions, store = new Sto
   return { ...client, sent, connections };
 }
 
-export function drive(profile: Profile, time: ManualTime, client: LoadClient, maxInFlight = 1e9, wakes = true) {
+export function drive(
+  profile: Profile,
+  time: ManualTime,
+  client: LoadClient,
+  maxInFlight = 1e9,
+  wakes = true,
+  plan = planOperations(profile, 1),
+) {
   const ledger = newLedger();
   const context = { keyspace: buildKeyspace(profile, '/p', 1), ledger, mayCompact: true };
   const seconds: SecondRecord[] = [];
   const recorder = new Recorder(0, phaseEndsMs(profile), (second) => seconds.push(second));
-  const plan = planOperations(profile, 1);
   const revisions = new RevisionChecker();
   const driver = new Driver({
     clock: time,

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { NO_REPLY } from '../../../../src/harness/runner/client/messages.ts';
 import type { Store } from '../../workload/store.ts';
 import { DueHeap } from '../../../../src/harness/workload/control-loop.ts';
-import { iterateEntries } from '../../../../src/harness/workload/index.ts';
+import { iterateEntries, planOperations, selectShard } from '../../../../src/harness/workload/index.ts';
 import { constant, PODS, profileOf } from '../../workload/profiles.ts';
 import { ManualTime, drive, getsAt, server } from './driven.ts';
 
@@ -253,11 +253,115 @@ describe('a closed-loop load generator', () => {
     // Two clients with 200 ms per request reach 10/s, and the limit is 20/s.
     const { figures, lag } = drive(limited, time, server(time, { serviceMs: 200 }));
     await time.to(25_000);
-    const { completed, responseMs, serviceMs } = figures().total;
-    expect(completed).toBe(200);
+    const { responseMs, serviceMs } = figures().total;
     expect(serviceMs.max).toBeLessThan(201);
-    expect(responseMs.max).toBeGreaterThan(9_000);
+    expect(responseMs.max).toBeGreaterThan(5_000);
     expect(lag().max).toBeLessThan(1);
+  });
+
+  it('stops at the end if it is behind its rate, and counts the requests that it never sent', async () => {
+    const time = new ManualTime();
+    const limited = getsAt({ kind: 'closed', clients: 1, rate: '5000/s' });
+    const { figures, isDone, recorder } = drive(limited, time, server(time, { serviceMs: 200 }));
+    await time.to(10_200);
+    expect(isDone()).toBe(true);
+    expect(figures().total).toMatchObject({ scheduled: 50_000, completed: 50, skipped: 49_950 });
+    expect(recorder.plannedBySecond).toEqual(Array(10).fill(5_000));
+  });
+
+  it.each([1, 3])('leaves the backlog of the warm-up out of the measured time, on %d generators', async (shards) => {
+    const profile = { ...getsAt({ kind: 'closed', clients: 3, rate: '5000/s' }), warmup: 3_000 };
+    const totals = { completed: 0, scheduled: 0, inWarmup: 0 };
+    for (let shard = 0; shard < shards; shard++) {
+      const time = new ManualTime();
+      const plan = selectShard(planOperations(profile, 1), profile, shard, shards);
+      const { figures } = drive(profile, time, server(time, { serviceMs: 200 }), 1e9, true, plan);
+      await time.to(14_000);
+      const { total, warmup } = figures();
+      totals.completed += total.completed;
+      totals.scheduled += total.scheduled;
+      totals.inWarmup += warmup!.total.scheduled;
+    }
+    expect(totals).toEqual({ completed: 150, scheduled: 50_000, inWarmup: 15_000 });
+  });
+
+  it('counts unsent requests in their own phases, and divides them among the classes', async () => {
+    const time = new ManualTime();
+    const arrivals = { kind: 'closed', clients: 5, rate: '1000/s' };
+    const profile = profileOf({
+      phases: [0.5, 1].map((level, i) => ({ name: `step-${i}`, kind: 'hold', duration: '5s', level })),
+      objects: { pod: { ...PODS, preload: PODS.count } },
+      sources: [{ name: 'mix', model: 'mixed', object: 'pod', reads: 0.5, arrivals }],
+    });
+    const { figures } = drive(profile, time, server(time, { serviceMs: 100 }));
+    await time.to(11_000);
+    const { phases, operations } = figures();
+    expect(phases.map(({ ratePerS }) => Math.round(ratePerS!))).toEqual([500, 1_000]);
+    expect(Object.values(operations).map(({ skipped }) => Math.round(skipped / 3_500))).toEqual([1, 1]);
+  });
+
+  it('counts only the requests that were due before a stop', async () => {
+    const time = new ManualTime();
+    const limited = getsAt({ kind: 'closed', clients: 1, rate: '100/s' });
+    const { figures, driver } = drive(limited, time, server(time, { serviceMs: 100 }));
+    await time.to(2_000);
+    driver.stop();
+    await time.to(3_000);
+    expect(figures().total).toMatchObject({ scheduled: 200, completed: 20, skipped: 180 });
+  });
+
+  it('sends every request if the last response is only a little late', async () => {
+    const time = new ManualTime();
+    const stall = { fromMs: 9_950, toMs: 10_020 };
+    const limited = getsAt({ kind: 'closed', clients: 1, rate: '100/s' });
+    const { figures } = drive(limited, time, server(time, { serviceMs: 1, stall }));
+    await time.to(11_000);
+    expect(figures().total).toMatchObject({ completed: 1_000, skipped: 0 });
+  });
+
+  it('shows a stall at the end in the latency of the requests that it never sent', async () => {
+    const time = new ManualTime();
+    const stall = { fromMs: 9_500, toMs: 10_500 };
+    const limited = getsAt({ kind: 'closed', clients: 1, rate: '100/s' });
+    const { figures } = drive(limited, time, server(time, { serviceMs: 1, stall }));
+    await time.to(11_000);
+    const { skipped, responseMs } = figures().total;
+    expect(skipped).toBe(49);
+    expect(responseMs.p99).toBeGreaterThan(850);
+  });
+
+  it.each([
+    [0.1, 1],
+    [0, 1],
+    [1, 0],
+  ])('wakes each of 1,000 clients at most once on a ramp from %d to %d', async (from, to) => {
+    const time = new ManualTime();
+    const profile = profileOf({
+      phases: [{ name: 'ramp', kind: 'ramp', duration: '1h', from, to }],
+      objects: { pod: PODS },
+      sources: [{ name: 'get', model: 'get', object: 'pod', arrivals: { kind: 'closed', clients: 1_000 } }],
+    });
+    let sent = 0;
+    const silent = { ...server(time, { serviceMs: 1 }), call: () => void sent++ };
+    const ticks = vi.spyOn(drive(profile, time, silent).driver, 'tick');
+    await time.to(1_800_000 - 1);
+    expect(sent).toBe(Math.round(1_000 * Math.max(from, (from + to) / 2)));
+    expect(ticks.mock.calls.length).toBeLessThanOrEqual(sent);
+  });
+
+  it.each([
+    [undefined, [550, 550]],
+    ['steady', [1_000, 1_000]],
+  ])('sends on a ramp up and down with the pace %s', async (pace, expected) => {
+    const time = new ManualTime();
+    const profile = profileOf({
+      phases: [0, 1].map((from) => ({ name: `from-${from}`, kind: 'ramp', duration: '10s', from, to: 1 - from })),
+      objects: { pod: PODS },
+      sources: [{ name: 'get', model: 'get', object: 'pod', pace, arrivals: { kind: 'closed', clients: 10 } }],
+    });
+    const { figures } = drive(profile, time, server(time, { serviceMs: 100 }));
+    await time.to(21_000);
+    expect(figures().phases.map(({ total }) => total?.completed)).toEqual(expected);
   });
 
   it('shows a stall in response time but not service time, as each client sends one request during the stall', async () => {
