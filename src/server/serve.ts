@@ -18,7 +18,7 @@ import {
   EXIT,
   hardExit,
   processContext,
-  projectText,
+  projectVersion,
   reportError,
 } from '../common/platform/process.ts';
 import { nodeDisk } from '../common/platform/node-disk.ts';
@@ -41,7 +41,7 @@ const HEAP_GROWTH_PERCENT = 100;
 
 /** Runs `etcdmark serve` with the arguments of this process. Returns the exit code. */
 export async function main(): Promise<number> {
-  const { version } = JSON.parse(projectText('package.json')) as { version: string };
+  const version = projectVersion();
   const context = processContext(version);
   const [, ...argv] = context.argv;
   try {

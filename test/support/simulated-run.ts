@@ -55,6 +55,7 @@ export function simulatedRun({
     for (let i = 0; i < requestsPerS; i++) {
       const sentMs = t * 1_000 - (t === troubleAtS && i === 0 ? 2_000 : 0.2 * 400 ** (random.float() * random.float()));
       recorder.completed(classes[i % classes.length]!, sentMs, sentMs, t * 1_000, false);
+      recorder.planned(t * 1_000, true);
     }
     for (const member of seen)
       log.addReading(readingAt(member, t + 1, member.name === 'c' && t >= troubleAtS ? troubleAtS : 0));
@@ -64,6 +65,9 @@ export function simulatedRun({
   const unmeasured = {
     errorTexts: {},
     scheduleLag: [],
+    planned: { bySecond: recorder.plannedBySecond, endMs: 0 },
+    leases: { expired: 0, unconfirmed: 0 },
+    listMethods: [],
     loopDelay: new Uint32Array(0),
     regressions: 0,
     violations: [],

@@ -84,6 +84,10 @@ export function projectText(path: string): string {
   return sea.isSea() ? sea.getAsset(path, 'utf8') : readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 }
 
+export function projectVersion(): string {
+  return (JSON.parse(projectText('package.json')) as { version: string }).version;
+}
+
 /** The names of the files in a folder that comes with the program. */
 export function projectFiles(folder: string): string[] {
   if (!sea.isSea()) return readdirSync(new URL(`../../../${folder}`, import.meta.url));

@@ -6,14 +6,14 @@ import type { Socket } from 'node:net';
 import { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import { asError, errorCode } from '../../common/base/errors.ts';
-import { EXIT, processContext, projectText } from '../../common/platform/process.ts';
+import { EXIT, processContext, projectVersion } from '../../common/platform/process.ts';
 import { describeFileError } from '../store/new-file.ts';
 import { runProgram } from './program.ts';
 import { hostTree, attempt } from '../host/tree.ts';
 
 /** Runs the program and sets the exit code. Call it only once, because it installs signal handlers. */
 export async function runAsProcess(): Promise<void> {
-  const { version } = JSON.parse(projectText('package.json')) as { version: string };
+  const version = projectVersion();
   const context = processContext(version);
   const hangUp = new AbortController();
   // SIGHUP never counts as a second Ctrl-C, because both the kernel and the shell send it when a terminal closes.

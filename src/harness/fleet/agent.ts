@@ -5,6 +5,9 @@
  *
  * The agent removes its files and exits when its input closes or stays idle too long, which means that the coordinator
  * is gone.
+ *
+ * Every request and response has its sender's version, and each side refuses another one. The messages and a load generator's
+ * tasks can therefore change freely, except for `id`, `version`, `error` and the `ping` call.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
@@ -14,6 +17,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { errorCode, errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
+import { projectVersion } from '../../common/platform/process.ts';
 import { etcdDirectory } from '../host/installation.ts';
 import { listenersAt, readListeners } from '../host/listeners.ts';
 import type { MeasuredProbe } from '../judge/disk/probe.ts';
@@ -21,6 +25,7 @@ import {
   hostTree,
   liveEtcdAt,
   memberHealth,
+  NotOwnerError,
   probePeer,
   takeTurns,
   type LiveEtcd,
@@ -94,14 +99,22 @@ export interface MemberState {
 
 export interface AgentRequest {
   readonly id: number;
+  readonly version: string;
   readonly call: keyof AgentCalls;
   readonly request: object;
 }
 
 export type AgentMessage =
   | { readonly id: number; readonly answer: unknown }
-  | { readonly id: number; readonly error: string; readonly isUsage: boolean }
+  | { readonly id: number; readonly error: string; readonly code?: 'usage' | 'not-owner' }
   | { readonly id: number; readonly progress: unknown };
+
+/** Explains a mismatch. Releases before the version check send no version. */
+export function versionMismatchText(agent: string | undefined, coordinator: string | undefined): string {
+  const name = (version: string | undefined): string =>
+    version === undefined ? 'an earlier release' : `version ${version}`;
+  return `the host runs ${name(agent)} of etcdmark, but the command runs ${name(coordinator)}: pass an --executable or --image of the same version`;
+}
 
 interface AgentProgress {
   readonly elapsedS: number;
@@ -116,7 +129,6 @@ export interface AgentOptions {
   readonly environment: Environment;
   /** Aborted by Ctrl-C or SIGTERM. */
   readonly signal: AbortSignal;
-  /** The coordinator may be a different release, so it receives a judged probe, whose format is stable. */
   readonly probeResult: (measured: MeasuredProbe) => Probe;
   /** The agent runs in a container and cannot see the host's processes. */
   readonly isContainer: boolean;
@@ -134,12 +146,19 @@ export async function serveAgent(options: AgentOptions): Promise<void> {
   signal.addEventListener('abort', close);
   const calls = agentCalls(options, end.signal);
   const running = new Set<Promise<void>>();
-  const send = (message: AgentMessage): void => void output.write(`${JSON.stringify(message)}\n`);
+  const version = projectVersion();
+  const send = (message: AgentMessage): void => void output.write(`${JSON.stringify({ ...message, version })}\n`);
   let idleTimer = clock.after(IDLE_TIMEOUT_MS, close);
   lines.on('line', (line) => {
+    const request = JSON.parse(line) as AgentRequest;
+    if (request.version !== version) {
+      send({ id: request.id, error: versionMismatchText(version, request.version) });
+      close();
+      return;
+    }
     idleTimer.cancel();
     idleTimer = clock.after(IDLE_TIMEOUT_MS, close);
-    const answered = handleRequest(line, calls, send).finally(() => running.delete(answered));
+    const answered = handleRequest(request, calls, send).finally(() => running.delete(answered));
     running.add(answered);
   });
   // An output error means that the connection is gone.
@@ -166,15 +185,18 @@ function listeningEtcd(tree: Tree): LiveEtcd | undefined {
   return { evidence: `a process is listening on etcd port ${port}`, metricsUrls };
 }
 
-async function handleRequest(line: string, calls: AgentCalls, send: (message: AgentMessage) => void): Promise<void> {
-  const { id, call, request } = JSON.parse(line) as AgentRequest;
+async function handleRequest(
+  { id, call, request }: AgentRequest,
+  calls: AgentCalls,
+  send: (message: AgentMessage) => void,
+): Promise<void> {
   const onProgress = (progress: unknown): void => send({ id, progress });
   try {
-    // The caller is the same version of this program.
     const called = calls[call] as (request: object, onProgress: (progress: unknown) => void) => Promise<unknown>;
     send({ id, answer: await called(request, onProgress) });
   } catch (error) {
-    send({ id, error: errorMessage(error), isUsage: error instanceof UsageError });
+    if (error instanceof NotOwnerError) send({ id, error: error.problem, code: 'not-owner' });
+    else send({ id, error: errorMessage(error), ...(error instanceof UsageError && { code: 'usage' }) });
   }
 }
 

@@ -3,9 +3,11 @@ import { createInterface } from 'node:readline';
 import type { Subprocess } from 'execa';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
+import { projectVersion } from '../../common/platform/process.ts';
+import { NotOwnerError } from '../probe/index.ts';
 import type { ProgressReporter } from '../progress/progress.ts';
 import type { Probe } from '../results/run/index.ts';
-import type { AgentCalls, AgentMessage, AgentRequest } from './agent.ts';
+import { type AgentCalls, type AgentMessage, type AgentRequest, versionMismatchText } from './agent.ts';
 import { attempt } from '../host/tree.ts';
 
 export type Request<Name extends keyof AgentCalls> = Parameters<AgentCalls[Name]>[0];
@@ -66,6 +68,8 @@ const RESPONSE_TIMEOUT_MS = 60_000;
 const CLOSE_MS = 20_000;
 const STDERR_CHARACTERS = 4_096;
 
+const ERROR_TYPES = { usage: UsageError, 'not-owner': NotOwnerError, other: OperationError };
+
 interface PendingCall {
   readonly resolve: (answer: never) => void;
   readonly reject: (error: Error) => void;
@@ -74,6 +78,7 @@ interface PendingCall {
 
 export function connectAgent({ host, child, clock, explain, onText }: AgentConnection): Agent {
   const waiting = new Map<number, PendingCall>();
+  const version = projectVersion();
   let nextId = 1;
   let stderr = '';
   let failure: OperationError | undefined;
@@ -97,18 +102,26 @@ export function connectAgent({ host, child, clock, explain, onText }: AgentConne
   });
   createInterface({ input: child.stdout }).on('line', (line) => {
     // The host's shell may also write to standard output.
-    const message = line.startsWith('{"id":') ? attempt(() => JSON.parse(line) as AgentMessage) : undefined;
+    const message = line.startsWith('{"id":')
+      ? attempt(() => JSON.parse(line) as AgentMessage & { version?: string })
+      : undefined;
     const one = message && waiting.get(message.id);
     if (message === undefined) onText?.(line);
     else lastResponseMs = clock.nowMs();
     if (message === undefined || one === undefined) return;
+    if (message.version !== version) {
+      fail(versionMismatchText(message.version, version));
+      // The agent exits when its input ends.
+      child.stdin.end();
+      return;
+    }
     if ('progress' in message) {
       one.onProgress?.(message.progress as never);
       return;
     }
     waiting.delete(message.id);
     if ('error' in message) {
-      one.reject(message.isUsage ? new UsageError(message.error) : new OperationError(message.error));
+      one.reject(new ERROR_TYPES[message.code ?? 'other'](message.error));
     } else one.resolve(message.answer as never);
   });
   const agent: Agent = {
@@ -119,7 +132,7 @@ export function connectAgent({ host, child, clock, explain, onText }: AgentConne
         if (failure !== undefined) throw failure;
         const id = nextId++;
         waiting.set(id, { resolve, reject, onProgress });
-        child.stdin.write(`${JSON.stringify({ id, call, request } satisfies AgentRequest)}\n`);
+        child.stdin.write(`${JSON.stringify({ id, version, call, request } satisfies AgentRequest)}\n`);
       }),
     async close() {
       child.stdin.end();

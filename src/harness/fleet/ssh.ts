@@ -15,7 +15,7 @@ import { errorMessage, OperationError, UsageError } from '../../common/base/erro
 import { CHANNEL_OPTIONS, connectAgent, type Agent } from './channel.ts';
 import { tempDirectoryName, SHELL_FUNCTIONS } from '../host/temp-directory.ts';
 import { attempt } from '../host/tree.ts';
-import { RUN_AS_OWNER_HINT } from '../probe/index.ts';
+import { NotOwnerError } from '../probe/index.ts';
 
 /** The compressed executable that is sent to the hosts. */
 export interface AgentExecutable {
@@ -141,8 +141,7 @@ export async function startOverSsh(host: string, options: SshOptions): Promise<A
   const call: Agent['call'] = (...args) =>
     agent.call(...args).catch((error: unknown) => {
       // The agent does not know how it was started.
-      if (!sudo && error instanceof Error) error.message = error.message.replace(RUN_AS_OWNER_HINT, 'add --sudo');
-      throw error;
+      throw !sudo && error instanceof NotOwnerError ? new OperationError(`${error.problem}: add --sudo`) : error;
     });
   return { ...agent, call, address, directory };
 }
@@ -152,7 +151,10 @@ const HINTS: readonly (readonly [RegExp, (host: string) => string])[] = [
   [/Permission denied/, (host) => `load your key with ssh-add, or install it with: ssh-copy-id ${host}`],
   [/Host key verification failed/, (host) => `accept the host key first: ssh ${host}`],
   [/Could not resolve hostname/, () => 'check the hostname, or add it to ~/.ssh/config'],
-  [/sudo:.*(password|tty)/, () => 'enable passwordless sudo on the host, or connect as root'],
+  [
+    /sudo(-rs)?:.*(password|tty|interactive authentication)/,
+    () => 'enable passwordless sudo on the host, or connect as root',
+  ],
   [/libatomic\.so/, () => 'install libatomic on the host (libatomic1 on Debian and Ubuntu)'],
   [/Connection refused|timed out|No route to host/, (host) => `check that the host is up, and try: ssh ${host} true`],
 ];

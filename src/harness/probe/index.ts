@@ -22,6 +22,6 @@ export { measureProbe, expectedProbeS } from './run-probe.ts';
 export { LIVE_RATE_PER_S, MIN_COMPLETE_PROBE_S } from './recipes/member.ts';
 export { DEFAULT_PROFILE } from '../profiles/names.ts';
 export { liveEtcdAt, type ProbeEnvironment, type ProbeOptions, type ProbeProgress } from './setup.ts';
-export { RUN_AS_OWNER_HINT, probedDirectory } from './scratch.ts';
+export { NotOwnerError, probedDirectory } from './scratch.ts';
 export { describeVolume } from './probe-document.ts';
 export { lightSyncs, takeTurns, type Turns } from './turns.ts';

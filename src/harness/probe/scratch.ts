@@ -12,7 +12,15 @@ export interface Scratch extends TempDirectory {
   nextDirectory(): string;
 }
 
-export const RUN_AS_OWNER_HINT = 'run as its owner';
+/** The user may not use the directory. `problem` is the message without its remedy. */
+export class NotOwnerError extends OperationError {
+  readonly problem: string;
+
+  constructor(problem: string) {
+    super(`${problem}: run as its owner`);
+    this.problem = problem;
+  }
+}
 
 /**
  * The real path of the directory to probe. If `path` does not exist yet, as etcd's data directory before the installation, this is
@@ -30,7 +38,7 @@ export function probedDirectory(path: string): string {
     const linked = attempt(() => resolve(dirname(path), readlinkSync(path)));
     if (code === 'ENOENT') return probedDirectory(linked ?? dirname(resolve(path)));
     if (code === 'ENOTDIR') throw new UsageError(`${path} has a file as a parent: specify etcd’s data directory`);
-    if (code === 'EACCES') throw new OperationError(`${path} is not accessible: ${RUN_AS_OWNER_HINT}`);
+    if (code === 'EACCES') throw new NotOwnerError(`${path} is not accessible`);
     throw error;
   }
 }
@@ -69,9 +77,7 @@ function makeError(path: string, code: string | undefined): Error {
   if (code === 'EROFS')
     return new OperationError(`${path} is read-only: specify a writable directory on etcd’s data volume`);
   if (code === 'EACCES' || code === 'EPERM') {
-    return new OperationError(
-      `${path} is not writable by this user: ${RUN_AS_OWNER_HINT} (etcd's data directory is 0700)`,
-    );
+    return new NotOwnerError(`${path} is not writable by this user (etcd's data directory is 0700)`);
   }
   if (code === 'ENOSPC' || code === 'EDQUOT') {
     return new OperationError(`${path} has no space for a new directory (${code})`);

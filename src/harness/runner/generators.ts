@@ -69,8 +69,6 @@ export class Generators {
   private readonly watchers: Generator[] = [];
   private prepared: (Omit<Load, 'guard'> & { keyspace: Keyspace; watchers: Generator[] }) | undefined;
   private writes: GuardedWrites | undefined;
-  /** A remote generator of an earlier release ignored its allowance. */
-  hasUnguardedSender = false;
 
   constructor(clock: Clock, { workers = 1, remote }: GeneratorPlacement = {}, listeners: GeneratorListeners = {}) {
     this.listeners = listeners;
@@ -141,7 +139,6 @@ export class Generators {
     for (const watcher of this.prepared!.watchers) watcher.start(startMs);
     const usages = await Promise.all(this.senders.map((sender) => sender.run(startMs)));
     if (this.writes === undefined) return;
-    this.hasUnguardedSender = usages.includes(undefined);
     this.writes.end(usages.filter((usage) => usage !== undefined));
     this.writes.signal.throwIfAborted();
   }
@@ -191,6 +188,9 @@ function emptyLoadReport(): LoadReport {
     classes: [],
     errorTexts: {},
     scheduleLag: [],
+    planned: { bySecond: [], endMs: 0 },
+    leases: { expired: 0, unconfirmed: 0 },
+    listMethods: [],
     loopDelay: new Uint32Array(0),
     ledger: newLedger().report(),
     regressions: 0,

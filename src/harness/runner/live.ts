@@ -64,7 +64,7 @@ export class LiveWindow {
     const closedLoopCount = closedLoopRequests(this.profile, this.reportedS, untilS);
     this.reportedS = untilS;
     return {
-      planned: closedLoopCount === undefined ? undefined : closedLoopCount + sum(records, ({ due = 0 }) => due),
+      planned: closedLoopCount === undefined ? undefined : closedLoopCount + sum(records, ({ due }) => due),
       completed: sum(records.flatMap(({ completed }) => Object.values(completed))),
       errors: sum(records, ({ errors }) => errors),
       latencies: records.map(({ measuredResponse, response }) => measuredResponse ?? response),

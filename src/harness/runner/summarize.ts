@@ -127,8 +127,8 @@ export function summarize(measured: RunMeasurements): RunParts {
 }
 
 function countExpiredLeases(loads: readonly LoadReport[]): Pick<RunParts, 'leases'> {
-  const expired = sum(loads, ({ leases }) => leases?.expired ?? 0);
-  const unconfirmed = sum(loads, ({ leases }) => leases?.unconfirmed ?? 0);
+  const expired = sum(loads, ({ leases }) => leases.expired);
+  const unconfirmed = sum(loads, ({ leases }) => leases.unconfirmed);
   return expired + unconfirmed === 0 ? {} : { leases: { expired, ...(unconfirmed > 0 && { unconfirmed }) } };
 }
 
@@ -187,7 +187,7 @@ function generatorStats(measured: RunMeasurements, elapsedS: number, total: Run[
   const because = saturation(lag, loopDelay, cpuShare, total.responseMs);
   const requests = sum(loads, (load) => load.requests);
   const cpuUs = sum(loads, (load) => load.cpuUs);
-  const listMethods = [...new Set(loads.flatMap((load) => load.listMethods ?? []))].sort();
+  const listMethods = [...new Set(loads.flatMap((load) => load.listMethods))].sort();
   return {
     ceilingPerS: cpuUs === 0 ? null : (loads.length * requests) / (cpuUs / 1e6),
     cpuUsPerOp: requests === 0 ? null : cpuUs / requests,
@@ -327,12 +327,12 @@ interface PlannedLoad {
 
 /**
  * Computes the planned load: the requests that the generators would have sent with zero latency. Returns undefined if any closed
- * loop has no rate limit, or if a generator runs an earlier release.
+ * loop has no rate limit.
  */
 function plannedLoad(loads: readonly LoadReport[], profile: Profile): PlannedLoad | undefined {
-  const plans = loads.flatMap(({ planned }) => planned ?? []);
+  const plans = loads.map(({ planned }) => planned);
   const isUnpaced = profile.sources.some(({ arrivals }) => arrivals.kind === 'closed' && arrivals.rate === undefined);
-  if (isUnpaced || plans.length < loads.length) return undefined;
+  if (isUnpaced) return undefined;
   const lastMs = Math.max(...plans.map(({ endMs }) => endMs - profile.warmup));
   return {
     durationS: Math.max(measuredMs(profile), lastMs) / 1_000,

@@ -51,8 +51,7 @@ export function upgradeResult(result: Result): Result {
   }
 }
 
-/** Also used for new probes, because a remote host's image or executable can be from another release. */
-export function upgradeHost<Host extends MeasuredHost>(host: Host): Host {
+function upgradeHost<Host extends MeasuredHost>(host: Host): Host {
   return host.probe === undefined ? host : { ...host, probe: upgradedProbe(host.probe) };
 }
 

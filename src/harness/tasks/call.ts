@@ -5,7 +5,7 @@
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { silentLogger } from '../../common/platform/log.ts';
-import { projectText } from '../../common/platform/process.ts';
+import { projectVersion } from '../../common/platform/process.ts';
 import type { Result } from '../report/index.ts';
 import { trackSteps } from '../progress/progress.ts';
 import type { TaskOptions, TaskProgress } from './options/api-options.ts';
@@ -44,7 +44,7 @@ export async function callTask<Table extends OptionTable, Outcome>(
     ...steps,
     note: (note) => emitProgress({ ...position().progress, note }),
   };
-  const { version } = JSON.parse(projectText('package.json')) as { version: string };
+  const version = projectVersion();
   callerSignal.throwIfAborted();
   emitProgress(position().progress);
   try {

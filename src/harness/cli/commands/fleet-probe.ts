@@ -19,7 +19,6 @@ import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import type { ProbeOptions } from '../../probe/index.ts';
 import type { Fleet } from '../../results/fleet.ts';
 import type { Plan } from '../../results/plan.ts';
-import { upgradeHost } from '../../store/upgrade.ts';
 import { formatCommandLine } from '../../tasks/context.ts';
 import type { Values } from '../../tasks/options/options.ts';
 import { readPlan } from '../../tasks/disk/plan-file.ts';
@@ -64,7 +63,7 @@ export const fleetProbeCommand = defineCommand({
       return await measureAndPrint(args, context, startedAt, async (environment, limits) => {
         const plan = { probe, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
         const measurement = await probeFleet(agents, plan, environment);
-        return buildFleetResult({ ...measurement, hosts: [...measurement.hosts.map(upgradeHost), ...failed] }, limits);
+        return buildFleetResult({ ...measurement, hosts: [...measurement.hosts, ...failed] }, limits);
       });
     } finally {
       await close();
@@ -103,7 +102,7 @@ async function qualifyClasses(args: FleetArguments, context: CommandContext): Pr
   const startedAt = new Date(context.clock.wallMs()).toISOString();
   return measureAndPrint(args, context, startedAt, async (environment, limits) => {
     const classes = await probeClasses(claims, probe, environment);
-    return buildStorageClassResult(classes.map(upgradeHost), claims.volumeBytes, limits);
+    return buildStorageClassResult(classes, claims.volumeBytes, limits);
   });
 }
 

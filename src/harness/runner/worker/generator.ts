@@ -26,7 +26,7 @@ export interface LoadTaskConfig {
   readonly shard: number;
   readonly shards: number;
   readonly mayCompact?: boolean;
-  /** The in-flight limit. Do not rename this field: a remote generator can be from another release. */
+  /** The in-flight limit. */
   readonly mostInFlight?: number;
   /** The first allowance for writes to a running cluster. */
   readonly allowedBytes?: number | undefined;
@@ -65,7 +65,7 @@ export type ToWorker =
   | { readonly kind: 'start'; readonly startMs: number }
   /** Start no new operations and finish those in flight. */
   | { readonly kind: 'stop' }
-  /** Sets the allowance for writes. Releases up to 1.7.0 ignore this, and report no usage. */
+  /** Sets the allowance for writes. */
   | { readonly kind: 'allow'; readonly allowedBytes: number }
   /** An interim report has an empty ledger, because copying the real one would stall the workload. */
   | { readonly kind: 'report'; readonly isInterim?: boolean }
@@ -86,20 +86,20 @@ export interface LoadReport {
   readonly errorTexts: Readonly<Record<string, string>>;
   /** Schedule lag per phase. The warm-up, if any, is the first phase. */
   readonly scheduleLag: readonly SparseCounts[];
-  /** Requests due per second with zero latency, and the due time of the last one. Releases up to 1.1.0 do not send this. */
-  readonly planned?: { readonly bySecond: readonly number[]; readonly endMs: number };
+  /** Requests due per second with zero latency, and the due time of the last one. */
+  readonly planned: { readonly bySecond: readonly number[]; readonly endMs: number };
   readonly loopDelay: SparseCounts;
   readonly ledger: LedgerReport;
-  /** Leases that etcd reported as gone, and standing leases about which it did not answer. Releases up to 1.8.0 do not send this. */
-  readonly leases?: { readonly expired: number; readonly unconfirmed: number };
   readonly changedTtls?: readonly ChangedTtl[];
+  /** Leases that etcd reported as gone, and standing leases about which it did not answer. */
+  readonly leases: { readonly expired: number; readonly unconfirmed: number };
   readonly regressions: number;
   readonly violations: readonly string[];
   /** User and system time from the start of the workload to this report. */
   readonly cpuUs: number;
   readonly requests: number;
-  /** The gRPC methods that lists used. Empty without `streamsLists`. Generators of earlier releases do not send it. */
-  readonly listMethods?: readonly ListMethod[];
+  /** The gRPC methods that lists used. Empty without `streamsLists`. */
+  readonly listMethods: readonly ListMethod[];
 }
 
 export interface WatchReport {
