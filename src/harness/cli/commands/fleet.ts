@@ -46,6 +46,8 @@ const agentCommand = defineCommand({
       // The memory limit of an agent's pod is not that of etcd.
       probeResult: (measured) => withMemoryWarning(probeResult(measured), { memoryBytes: totalmem() }),
     });
+    // A coordinator that was refused can keep the input open, which would keep this process alive.
+    process.stdin.destroy();
     return EXIT.done;
   },
 });
