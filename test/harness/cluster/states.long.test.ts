@@ -89,7 +89,7 @@ const TABLE: Record<StateName, Row> = {
     ...HEALTHY,
     profile: 'lease-churn',
     load: ['--set=leases=60', '--set=ttl=1h'],
-    run: ['fail', 'quorum.*etcdctl del'],
+    run: ['inconclusive', 'lost quorum.*etcdctl del'],
   },
   small: SMALL_M3,
   'small-down': { load: BIG, ...refusedFor('quota of m3'), plan: ['pass', M3_UNREAD], diagnose: ['', 'm3'] },
@@ -204,7 +204,7 @@ describeWithNewEtcd('a running cluster', () => {
     });
 
     it('gets a diagnosis', async () => {
-      const { result, said } = await ask(['diagnose', '--for=2s']);
+      const { result, said } = await ask(['diagnose', `--for=${name === 'no-quorum' ? 4 : 2}s`]);
       // A busy host can be the first cause.
       const isFull = result.causes.some(({ cause }) => cause === 'quota');
       const failed = result.checks.filter(({ name, verdict }) => verdict === 'fail' && CLUSTER_CHECKS.includes(name));

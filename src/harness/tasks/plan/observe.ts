@@ -13,7 +13,7 @@ import {
   type Observed,
   type Trend,
 } from '../../capacity/index.ts';
-import { controlOptions, endpointsOf, withControl } from '../../cluster/control/index.ts';
+import { type ControlClient, controlOptions, endpointsOf, withControl } from '../../cluster/control/index.ts';
 import type { RunningCluster } from '../../cluster/running/read-cluster.ts';
 import { namingLostQuorum } from '../../cluster/running/quorum.ts';
 import { localSettings, readBusyCluster } from '../../cluster/running/target.ts';
@@ -92,15 +92,13 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
   const present = currentDatabase(members, args.quota);
   const { fileBytes = 0, inUseBytes, alarms } = present;
   const heapBytes = Math.max(...members.map((member) => member.heapBytes ?? 0));
-  return withControl(connection, async (control) => {
+  const observe = async (control: ControlClient): Promise<ObservedEtcd> => {
     const reader = proxy === undefined ? control : withoutCache(control);
-    const store = await namingLostQuorum(cluster, () => findStore(reader, connection.keyPrefix)).catch(
-      (error: unknown) => {
-        if (!alarms?.length || signal.aborted) throw error;
-        const command = etcdmarkCommand('diagnose', connection.commandTarget);
-        throw new OperationError(`${errorMessage(error)}. A ${alarms[0]} alarm is active, so first run: ${command}`);
-      },
-    );
+    const store = await findStore(reader, connection.keyPrefix).catch((error: unknown) => {
+      if (!alarms?.length || signal.aborted) throw error;
+      const command = etcdmarkCommand('diagnose', connection.commandTarget);
+      throw new OperationError(`${errorMessage(error)}. A ${alarms[0]} alarm is active, so first run: ${command}`);
+    });
     const file = inUseBytes ? { fileBytes, inUseBytes } : undefined;
     const observed = await observeEtcd(reader, clock, { store, file, compactEveryS: activeCompactionS(args) });
     return {
@@ -112,7 +110,8 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
       mayLackMembers: !isListComplete,
       commandTarget: connection.commandTarget,
     };
-  });
+  };
+  return namingLostQuorum(cluster, () => withControl(connection, observe));
 }
 
 function givenUrls({ connection }: RunningCluster): string[] {
