@@ -6,7 +6,6 @@ import { shellWord } from '../base/shell.ts';
 import { mistakeText } from '../base/schema-mistakes.ts';
 import { findDiskModel } from './catalogue.ts';
 import type { DiskModel } from './model.ts';
-import { withProbeFacts } from './probe-facts.ts';
 import { upgradeModel } from './upgrade-model.ts';
 import { isModelFile } from './volume-names.ts';
 
@@ -22,10 +21,10 @@ const writes = z.strictObject({
   burstRevocationsPerS: amount,
 });
 
-const DISK_MODEL_VERSION = 1;
+const DISK_MODEL_VERSION = 2;
 
-const ModelFileSchema = z.strictObject({
-  schemaVersion: z.literal(DISK_MODEL_VERSION),
+const Version1Schema = z.strictObject({
+  schemaVersion: z.literal(1),
   kind: z.literal('disk-model'),
   name: z.string().min(1).max(100),
   title: z.string(),
@@ -110,7 +109,15 @@ const ModelFileSchema = z.strictObject({
     .optional(),
 });
 
-export function serializeModel({ savedS: _savedS, probe: _probe, ...model }: DiskModel): string {
+const ModelFileSchema = Version1Schema.extend({
+  schemaVersion: z.literal(DISK_MODEL_VERSION),
+  probe: z.strictObject({ isProvisional: z.boolean(), mayHaveCredits: z.boolean() }).optional(),
+}).refine(({ confidence, probe }) => confidence !== 'measured' || probe !== undefined, {
+  path: ['probe'],
+  error: 'is required in a measured model',
+});
+
+export function serializeModel({ savedS: _savedS, ...model }: DiskModel): string {
   return JSON.stringify({ schemaVersion: DISK_MODEL_VERSION, kind: 'disk-model', ...model }, null, 1) + '\n';
 }
 
@@ -125,16 +132,22 @@ export function parseModel(text: string, name: string): DiskModel {
       `${name} is not a disk model, because it is not valid JSON: use a file written by probe --save-model`,
     );
   }
-  const result = ModelFileSchema.safeParse(value, { error: mistakeText });
+  const { kind, schemaVersion } = Object(value) as { kind?: unknown; schemaVersion?: unknown };
+  if (kind === 'disk-model' && Number.isInteger(schemaVersion) && Number(schemaVersion) > DISK_MODEL_VERSION) {
+    throw new UsageError(
+      `${name} is a disk model of version ${Number(schemaVersion)}, but this etcdmark reads only up to version ${DISK_MODEL_VERSION}: use a newer etcdmark`,
+    );
+  }
+  const result = (schemaVersion === 1 ? Version1Schema : ModelFileSchema).safeParse(value, { error: mistakeText });
   if (!result.success) {
     const [issue] = result.error.issues;
     const where = issue?.path.length ? `${issue.path.map(String).join('.')}: ` : '';
-    throw new UsageError(
-      `${name} is not a disk model of version ${DISK_MODEL_VERSION}: ${where}${issue?.message ?? 'invalid'}`,
-    );
+    throw new UsageError(`${name} is not a disk model: ${where}${issue?.message ?? 'invalid'}`);
   }
-  const { schemaVersion: _version, kind: _kind, note, episodes, stalls, objection, volume, ...model } = result.data;
-  return withProbeFacts(upgradeModel({ ...model, ...definedOf({ note, episodes, stalls, objection, volume }) }));
+  const { schemaVersion: version, kind: _kind, note, episodes, stalls, objection, volume, ...rest } = result.data;
+  const { probe, ...required } = { probe: undefined, ...rest };
+  const model = { ...required, ...definedOf({ note, episodes, stalls, objection, volume, probe }) };
+  return version === 1 ? upgradeModel(model) : model;
 }
 
 /** Loads a model by name or file path. Throws UsageError. */

@@ -8,6 +8,7 @@
 export interface DiskModel {
   /** The value of `--disk-model`. */
   readonly name: string;
+  /** Only for display, like `sources` and `note`. */
   readonly title: string;
   /** The date of the published limits, which providers change over time. */
   readonly asOf: string;
@@ -51,7 +52,7 @@ export interface DiskModel {
      */
     readonly unthrottledSyncMs?: number | undefined;
     readonly passedLoad?: PassedLoad | undefined;
-    /** The minimum that the probe's --plan required. It stands for `passedLoad` in models from releases up to 1.7.0. */
+    /** The minimum that the probe's --plan required. Without `passedLoad`, the probe covers the loads that need no more. */
     readonly probedFor?: { readonly iops: number; readonly mibPerS: number } | undefined;
     readonly limit?: MeasuredLimit | undefined;
     readonly failedAt?: FailedLoad | undefined;
@@ -63,7 +64,7 @@ export interface DiskModel {
     /** The read or write throughput may be that of a burst. */
     readonly mayBeBurst?: true | undefined;
   };
-  /** Set for a probed model. Derived from its other fields, so model files omit it. */
+  /** Set for a probed model. */
   readonly probe?: ProbeFacts;
   /** I/O from another process that competes for the volume's rate limits. Set per run, so model files omit it. */
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };
@@ -102,7 +103,7 @@ export interface MeasuredLimit {
   readonly isStrict: boolean;
   /** What the volume needs more of, if the probe found out. */
   readonly resource?: 'iops' | 'mibPerS' | undefined;
-  /** Release 1.6.0 did not store these. */
+  /** Absent if the probe did not record them. */
   readonly conditions?: LimitConditions | undefined;
 }
 

@@ -1,9 +1,13 @@
-/** Adds the fields that models up to 1.6.0 lack. Those kept their findings only as text. */
+/** Migrates a model of version 1, which has some facts only in its title, source, note and objection. Nothing else reads those texts. */
 import { GIB } from '../base/byte-units.ts';
 import { definedOf } from '../base/defined.ts';
 import type { DiskModel, MeasuredLimit } from './model.ts';
 import { modelQuantileMs } from './modelled-volume.ts';
-import { probedDurationS } from './probe-facts.ts';
+import { isShortProbe, type ProbeExtent, probeFacts } from './probe-facts.ts';
+
+const PROVISIONAL_NOTE = 'The probe was short, so this model is provisional.';
+/** The recipes whose source does not give the duration of the whole probe. */
+const STEPPED_RECIPES = ['ladder', 'together'];
 
 const DURABILITY_DOUBT = /filesystem$|cache flushes|does not reach the disk|cache acknowledges/;
 /** A latency failure took the place of the doubt about these volume classes. */
@@ -24,7 +28,35 @@ const UNKNOWN_END = {
   text: 'this model from etcdmark 1.6.0 does not show whether a stall ended its search, so repeat probe --find-knee',
 } as const;
 
-export function upgradeModel(model: DiskModel): DiskModel {
+export function upgradeModel(stored: DiskModel): DiskModel {
+  const model = withFindings(stored);
+  return model.confidence === 'measured' ? { ...model, probe: probeFacts(model, parseExtent(model)) } : model;
+}
+
+function parseExtent(model: DiskModel): ProbeExtent {
+  const { recipe, samples } = parseSource(model);
+  return {
+    isShort: isShortProbe(probedDurationS(model) ?? Infinity) || model.note?.includes(PROVISIONAL_NOTE) === true,
+    // The title starts with the volume's name if the user gave one, and otherwise with its class.
+    volumeClass: model.title.split(' ')[0],
+    sustainedSyncs: recipe === 'sustained' ? samples : 0,
+  };
+}
+
+/** Undefined if the model does not tell. */
+function probedDurationS(model: DiskModel): number | undefined {
+  const { recipe, samples } = parseSource(model);
+  if (recipe === undefined || STEPPED_RECIPES.includes(recipe) || model.latency.kind !== 'measured') return undefined;
+  return samples / model.latency.tables[0]!.ratePerS;
+}
+
+function parseSource({ sources: [source = ''] }: DiskModel): { recipe: string | undefined; samples: number } {
+  const [, recipe, samples = 0] = /--recipe (\S+): (\d+) samples$/.exec(source) ?? [];
+  return { recipe, samples: Number(samples) };
+}
+
+/** Adds the fields that models up to 1.6.0 lack. */
+function withFindings(model: DiskModel): DiskModel {
   const { objection, volume } = model;
   const isDoubted = objection?.verdict === 'inconclusive' && DURABILITY_DOUBT.test(objection.text);
   const known: DiskModel = isDoubted ? { ...model, objection: { ...objection, kind: 'durability' } } : model;

@@ -9,12 +9,7 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { type DiskModel, flatLimit, type LimitModel, type QuantilePoint } from '../../common/disk-models/index.ts';
-import {
-  MIN_FULL_PROBE_S,
-  probedTitle,
-  PROVISIONAL_NOTE,
-  withProbeFacts,
-} from '../../common/disk-models/probe-facts.ts';
+import { isShortProbe, probeFacts } from '../../common/disk-models/probe-facts.ts';
 import { slowWakeUpMs } from '../judge/disk/cause.ts';
 import { mayBeBurst } from '../judge/disk/credits.ts';
 import { isOnlyOverloaded } from '../judge/disk/load-dependence.ts';
@@ -63,9 +58,9 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
   const objection = modelObjection(probe);
   const passedLoad = objection ? undefined : findPassedLoad(probe);
   const speed = probedSpeed(probe);
-  return withProbeFacts({
+  const model: DiskModel = {
     name,
-    title: probedTitle(probe.namedVolume?.name ?? probe.volume.class ?? 'volume', probe.path) + beside,
+    title: `${probe.namedVolume?.name ?? probe.volume.class ?? 'volume'} at ${probe.path}, measured${beside}`,
     asOf: probe.startedAt?.slice(0, 10) ?? 'unknown',
     sources: [`etcdmark probe ${probe.path} --recipe ${probe.recipe ?? 'wal'}: ${probe.walFsyncMs.count} samples`],
     confidence: 'measured',
@@ -74,7 +69,6 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     // The latencies already include the size of the probe's records.
     bytesPerS: INSTANT_BYTES_PER_S,
     latency: { kind: 'measured', tables },
-    // Earlier releases read only the first limit of each unit.
     limits: [
       ...(probe.namedVolume?.creditLimits ?? []),
       ...burstLimit(probe, writesPerSync),
@@ -96,14 +90,23 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       passedLoad,
       probedFor: passedLoad && probe.plan && minSpeed(probe.plan, { savedS: MAX_BURST_BUCKET_S }),
     }),
+  };
+  const facts = probeFacts(model, {
+    isShort: isShort(probe),
+    volumeClass: probe.namedVolume ? undefined : (probe.volume.class ?? undefined),
+    sustainedSyncs: probe.recipe === 'sustained' ? probe.walFsyncMs.count : 0,
   });
+  return { ...model, probe: facts };
+}
+
+/** With several steps, `durationS` is that of one step, and a stall in any of them counts. */
+function isShort({ ladder, phases, durationS = 0 }: Probe): boolean {
+  return isShortProbe(durationS * ((ladder ?? phases)?.length ?? 1));
 }
 
 function modelNote(probe: Probe): string | undefined {
-  const { knee, warnings, ladder, phases, durationS = 0 } = probe;
-  // With several steps, `durationS` is that of one step, and a stall in any of them counts.
-  const totalS = durationS * ((ladder ?? phases)?.length ?? 1);
-  const short = Math.round(totalS) < MIN_FULL_PROBE_S && PROVISIONAL_NOTE;
+  const { knee, warnings } = probe;
+  const short = isShort(probe) && 'The probe was short, so this model is provisional.';
   const stall = knee && warnings.find(({ code }) => code === 'stall')?.text;
   return [short, stall, burstNote(probe)].filter(Boolean).join(' ') || undefined;
 }

@@ -198,7 +198,11 @@ describe('a model file', () => {
   it.each([
     ['no json', /is not valid JSON: use a file written by probe --save-model/],
     ['{}', /not a disk model/],
-    [serializeModel(DISK_MODELS[0]!).replace('"schemaVersion": 1', '"schemaVersion": 2'), /version 1: schemaVersion/],
+    [serializeModel(DISK_MODELS[0]!).replace('"schemaVersion": 2', '"schemaVersion": 0'), /model: schemaVersion/],
+    ['{"schemaVersion": 3, "kind": "disk-model"}', /version 3, but .* up to version 2: use a newer etcdmark/],
+    ['{"schemaVersion": 3, "kind": "plan"}', /not a disk model/],
+    ['null', /not a disk model/],
+    [serializeModel({ ...DISK_MODELS[0]!, confidence: 'measured' }), /probe: is required in a measured model/],
     [serializeModel(DISK_MODELS[0]!).replace('"writesPerSync": 2.13', '"writesPerSync": -1'), /writesPerSync/],
     [serializeModel(DISK_MODELS[0]!).replace('"title"', '"extra": 1, "title"'), /extra/],
   ])('rejects invalid JSON and schema violations', (text, message) => {

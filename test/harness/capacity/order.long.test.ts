@@ -61,6 +61,7 @@ it.each([
     serializeModel({
       ...findDiskModel('gp3'),
       confidence: 'measured',
+      probe: { isProvisional: false, mayHaveCredits: false },
       limits: [],
       volume: { sizeBytes: 1e11, iops: 1e5 },
       ...fault,

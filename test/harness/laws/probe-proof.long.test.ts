@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
-import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
+import { serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { deriveObjects } from '../../../src/harness/capacity/index.ts';
@@ -181,11 +181,6 @@ describe('a short probe', () => {
     const probe = await probeOn(3000, { ...nodes(100), durationS: 15 });
     expect((await planWith({ ...probe, traits: { ...probe.traits, iops: 200 } }, '--nodes=100')).verdict).toBe('fail');
   });
-
-  it('is recognized in a model without the note, as earlier releases saved it', async () => {
-    const { note: _note, ...model } = modelFromProbe(await probeOn(3000, { durationS: 15 }), 'disk.json');
-    expect(parseModel(serializeModel(model), 'disk.json').probe.isProvisional).toBe(true);
-  });
 });
 
 describe('a plan on a probed disk', () => {
@@ -212,8 +207,20 @@ describe('a plan on a probed disk', () => {
     expect(modelFromProbe(probe, 'disk.json').objection.text).toMatch(/\) with the plan’s workload$/);
   });
 
-  it('saves no field that release 1.8.0 rejects', async () => {
-    expect(JSON.parse(readFileSync(fileOf(await goodProbe()), 'utf8'))).not.toHaveProperty('probe');
+  it.each([
+    ['aws-ebs', 60, { title: 'Our disk', sources: [], note: 'The probe was short, so this model is provisional.' }],
+    ['aws-ebs', 60, { sources: ['etcdmark probe /data --recipe sustained: 9000000 samples'] }],
+    ['gcp-pd', 60, { title: 'aws-ebs at /data, measured', sources: ['etcdmark probe /data --recipe wal: 9 samples'] }],
+    ['gcp-pd', 15, { sources: ['Ticket 12'], note: 'Checked by hand.' }],
+  ])('ignores the texts of a model (%s, %i s): %j', async (volumeClass, durationS, edits) => {
+    const file = fileOf(onClass({ ...(await goodProbe()), durationS }, volumeClass));
+    const decided = async () => {
+      const { verdict, answer, order, disks } = await planned('--nodes=100', `--disk=${file}`);
+      return { verdict, answer, order, disk: { ...disks[0], title: '', sources: [], note: '' } };
+    };
+    const before = await decided();
+    save('disk.json', JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...edits }));
+    expect(await decided()).toEqual(before);
   });
 });
 

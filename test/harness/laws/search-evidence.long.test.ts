@@ -218,6 +218,8 @@ describe('a model that 1.6.0 saved', async () => {
   const { volume, ...model } = save(await search(limitedTo(900)));
   const saved = (objection, limit, title = model.title) => ({
     ...model,
+    schemaVersion: 1,
+    probe: undefined,
     title,
     objection,
     volume: {

@@ -97,7 +97,7 @@ function readProbedRows(parts: PlanParts, { volume, gauges }: PlannedDisk): Row[
   const count = parts.question.jobs ?? parts.question.nodes;
   const loadAt = (factor: number): number => (count === undefined ? factor : wholeCount(factor * count));
   const amounts = { today: loadAt(1), atHorizon: loadAt(axes.horizon) };
-  // An older model does not say which load its probe ran, only that it covers this one.
+  // With only `probedFor`, a model says that it covers this load, but not which load its probe ran.
   if (fits && !isSearched && volume.volume?.passedLoad === undefined)
     return [{ ...row, ...amounts, has: amounts.atHorizon }];
   const { size: factor } = findGrowth(axes, (use) => (fits ? !isCovered(use) : state(use) !== 'fits'));

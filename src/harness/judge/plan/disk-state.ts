@@ -103,7 +103,7 @@ export function wasProbedFor(model: DiskModel, load: Load, growth = 1): boolean 
   const { isStrict, databaseBytes = 0 } = load;
   if (restsOnCredits(model, load)) return false;
   if (passedLoad === undefined) {
-    // An older model knows its load only by the minimum for it.
+    // Such a model knows its load at most by the minimum for it.
     const isEnough = (key: 'iops' | 'mibPerS'): boolean =>
       passesDiskChecks(key, probedFor![key], writeRatesWithBursts(load), { savedS: MAX_BURST_BUCKET_S, isStrict });
     return probedFor !== undefined && isEnough('iops') && isEnough('mibPerS');

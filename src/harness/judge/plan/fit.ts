@@ -79,7 +79,7 @@ export interface DiskJudgement {
 /** `sizeBytes` applies to a product. A probed volume has its measured size. */
 function knownResources(model: DiskModel, { iops, mibPerS }: Speed, sizeBytes: number): Partial<Resources> {
   if (model.confidence !== 'measured') return { sizeBytes, iops, mibPerS };
-  // Earlier releases saved neither size nor IOPS.
+  // A short or rate-limited probe measures neither IOPS nor throughput.
   const known = (value: number): number | undefined => (Number.isFinite(value) ? value : undefined);
   return definedOf({ sizeBytes: model.volume?.sizeBytes, iops: known(iops), mibPerS: known(mibPerS) });
 }

@@ -70,7 +70,7 @@ export function findFault(model: DiskModel, load: DiskLoad): FitRuling | undefin
   return worstFirst(rulings).find(({ verdict }) => verdict !== 'pass');
 }
 
-/** Earlier releases saved a model without its size or IOPS. */
+/** A probed model can lack its size, IOPS or throughput. */
 function findMissingFigure(model: DiskModel, load: DiskLoad): FitRuling[] {
   const figures = [model.volume?.sizeBytes, ...Object.values<number>({ ...diskSpeed(model) })];
   if (model.confidence !== 'measured' || figures.every(Number.isFinite)) return [];
