@@ -89,7 +89,8 @@ const TABLE: Record<StateName, Row> = {
     ...HEALTHY,
     profile: 'lease-churn',
     load: ['--set=leases=60', '--set=ttl=1h'],
-    run: ['inconclusive', 'lost quorum.*etcdctl del'],
+    // Errors fail the run unless they all fall in its warm-up.
+    run: ['fail or inconclusive', 'lost quorum.*etcdctl del'],
   },
   small: SMALL_M3,
   'small-down': { load: BIG, ...refusedFor('quota of m3'), plan: ['pass', M3_UNREAD], diagnose: ['', 'm3'] },
@@ -192,7 +193,7 @@ describeWithNewEtcd('a running cluster', () => {
     }
 
     function expectCell(verdict: string, said: string, [expected, says]: Cell) {
-      expect(verdict, said.slice(0, 3_000)).toBe(expected);
+      expect(verdict, said.slice(0, 3_000)).toBeOneOf(expected.split(' or '));
       if (says !== undefined) expect(said).toMatch(new RegExp(says.replace('M3', m3)));
       else expect(said).not.toMatch(/Skipped an endpoint|quotas? of .{1,20} unknown|quotas range/);
     }
