@@ -24,6 +24,7 @@ export class ClusterMonitor {
   private previous: readonly Reading[] | undefined;
   private firstStatus: Message<'StatusResponse'> | undefined;
   private lastResponseMs = -Infinity;
+  private newestReadingMs = -Infinity;
   private isPolling = false;
 
   constructor(control: StatusSource, cluster: RunningCluster, onStopReason: (reason: string) => void) {
@@ -36,7 +37,9 @@ export class ClusterMonitor {
   /** Takes the latest reading of every member. */
   onRound(latest: readonly Reading[], nowMs: number): void {
     if (this.previous === undefined && latest.length === 0) this.lastResponseMs = nowMs;
-    this.lastResponseMs = Math.max(this.lastResponseMs, ...latest.map(({ atMs }) => atMs));
+    // A round waits for its slowest member, so the others' readings can be old by its end.
+    const newestMs = Math.max(...latest.map(({ atMs }) => atMs));
+    if (newestMs > this.newestReadingMs) [this.newestReadingMs, this.lastResponseMs] = [newestMs, nowMs];
     const named = latest.map((reading) => ({
       ...reading,
       member: this.nameOf(this.ids.get(reading.member)) ?? reading.member,

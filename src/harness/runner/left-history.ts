@@ -1,4 +1,5 @@
 /** Deals with the history that deleted keys leave in a running cluster. */
+import { errorMessage } from '../../common/base/errors.ts';
 import { UNINTERRUPTIBLE } from '../../common/platform/interrupt.ts';
 import { withControl } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
@@ -20,12 +21,14 @@ export async function settleHistory(
   if (cluster === undefined) return undefined;
   const forCleanup = { ...connection, signal: UNINTERRUPTIBLE };
   return withControl(forCleanup, async (control) => {
-    if (mayCompact && (await compactHistory(control).then(Boolean, () => false))) return undefined;
+    const failure = mayCompact ? await compactHistory(control).then(() => undefined, errorMessage) : undefined;
+    if (mayCompact && failure === undefined) return undefined;
     const now = await rereadMembers({ ...cluster, connection: forCleanup }, control);
     const bytes = largestInUseBytes(now) - largestInUseBytes(membersAtStart ?? cluster.members);
     if (bytes <= 0) return undefined;
     const command = etcdmarkCommand('runbook recover-space', connection.commandTarget);
-    const text = `The database grew by ${formatBytes(bytes)}, and keeps that history until a compaction. To compact and defragment it, run: ${command}`;
+    const failed = failure === undefined ? '' : `The compaction failed (${failure}). `;
+    const text = `${failed}The database grew by ${formatBytes(bytes)}, and keeps that history until a compaction. To compact and defragment it, run: ${command}`;
     return { bytes, text };
   });
 }

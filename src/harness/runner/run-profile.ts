@@ -149,11 +149,11 @@ async function runAndCleanUp(options: ProfileRunOptions, onPartial: OnPartial | 
   try {
     const parts = await run.measure();
     const left = await run.close();
-    const historyLeft = await run.settleHistory(left === undefined);
+    const historyLeft = await run.settleHistory();
     return { ...parts, warnings: [...parts.warnings, ...(left ? [left] : [])], ...definedOf({ historyLeft }) };
   } catch (error) {
     const left = await run.close();
-    await run.settleHistory(left === undefined);
+    await run.settleHistory();
     throw left === undefined ? error : new CleanupError(`${errorMessage(error)}; ${left.text}`);
   } finally {
     stopListening();
@@ -304,9 +304,9 @@ class ProfileRun {
   }
 
   /** Compacts a running cluster after the cleanup if that is allowed. Otherwise, says how much history remains. */
-  async settleHistory(isCleanedUp: boolean): Promise<HistoryLeft | undefined> {
+  async settleHistory(): Promise<HistoryLeft | undefined> {
     const { target, allowCompaction = false } = this.options;
-    return this.generators && isCleanedUp ? settleHistory(target, allowCompaction) : undefined;
+    return this.generators && settleHistory(target, allowCompaction);
   }
 
   /** If its quota, a lost quorum, elections or stalls keep a running cluster from accepting the preload, resolves with a result that shows them. */

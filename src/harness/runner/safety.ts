@@ -33,6 +33,7 @@ export function chooseRunPrefix(
 
 export interface WriteIntent {
   readonly allowKubernetes: boolean;
+  readonly allowCompaction: boolean;
   readonly prefix: ByteString;
   /** Whether the command has --prefix. */
   readonly canSetPrefix: boolean;
@@ -110,25 +111,33 @@ function retried<T>(cluster: RunningCluster, attempt: () => Promise<T>): Promise
   return namingLostQuorum(cluster, () => retryWhile(isLostRequest, once, options));
 }
 
-/** Reads and deletes a range that is empty, which changes nothing. */
+/** Reads and deletes a range that is empty, and compacts to a revision that does not exist. That changes nothing. */
 async function assertPermitted(
   control: ControlClient,
   { user, tls }: ControlOptions,
-  { prefix, canSetPrefix }: WriteIntent,
+  { prefix, canSetPrefix, allowCompaction }: WriteIntent,
 ): Promise<void> {
   if (user === undefined && tls?.cert === undefined) return;
+  const who = user === undefined ? 'the user of the client certificate' : `the user ${user.name}`;
   const key = `${prefix}/${randomUUID()}/`;
   try {
     await control.range({ key, rangeEnd: prefixEnd(key), countOnly: true });
     await control.deleteRange({ key, rangeEnd: prefixEnd(key) });
   } catch (error) {
     if (!(error instanceof ApiError && error.name === 'permissionDenied')) throw error;
-    const who = user === undefined ? 'the user of the client certificate' : `the user ${user.name}`;
     const choose = canSetPrefix ? 'add --prefix with a prefix that this user may use, or ' : '';
     throw new OperationError(
       `permission denied: ${who} may not read and write under ${prefix}/: ${choose}grant access with etcdctl role grant-permission ROLE --prefix readwrite ${shellWord(`${prefix}/`)}`,
     );
   }
+  if (!allowCompaction) return;
+  await control.compact({ revision: Number.MAX_SAFE_INTEGER }).catch((error: unknown) => {
+    if (error instanceof ApiError && error.name === 'futureRevision') return;
+    if (!(error instanceof ApiError && error.name === 'permissionDenied')) throw error;
+    throw new OperationError(
+      `permission denied: ${who} may not compact: remove --allow-compaction, or connect as a user with the root role`,
+    );
+  });
 }
 
 /** Returns what could not be ruled out. */

@@ -396,7 +396,7 @@ export class SliceTarget {
   async close(): Promise<string[]> {
     const { cluster, connection } = this.target;
     const left = cluster && (await cleanUp(this.control, this.prefix, connection));
-    const history = left ? undefined : await settleHistory(this.target, this.mayCompact);
+    const history = await settleHistory(this.target, this.mayCompact);
     const alarm = cluster && (await readAlarm(this.control.forCleanup, cluster).catch(() => undefined));
     this.control.close();
     await this.target.stop();

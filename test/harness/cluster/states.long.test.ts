@@ -90,7 +90,7 @@ const TABLE: Record<StateName, Row> = {
     profile: 'lease-churn',
     load: ['--set=leases=60', '--set=ttl=1h'],
     // Errors fail the run unless they all fall in its warm-up.
-    run: ['fail or inconclusive', 'lost quorum.*etcdctl del'],
+    run: ['fail or inconclusive', 'lost quorum'],
   },
   small: SMALL_M3,
   'small-down': { load: BIG, ...refusedFor('quota of m3'), plan: ['pass', M3_UNREAD], diagnose: ['', 'm3'] },
@@ -272,6 +272,7 @@ describeWithNewEtcd('a running cluster', () => {
       const cleanup = result?.warnings.find(({ code }) => code === 'keys-left')?.text.match(/etcdctl del.*/)[0];
       expect(cleanup !== undefined).toBe(name === 'lose-quorum');
       if (cleanup) {
+        expect(result.historyLeft.bytes).toBeGreaterThan(0);
         await readUserData(members);
         execFileSync('sh', ['-c', cleanup], { env: { PATH: `${dirname(peerPath('etcdctl'))}:${process.env.PATH}` } });
       }
@@ -317,6 +318,12 @@ describeWithNewEtcd('a running cluster', () => {
         );
         const range = { key: '/etcdmark/', rangeEnd: '/etcdmark0', countOnly: true };
         expect((await cluster.members.at('m1', (etcd) => etcd.range(range))).count).toBe(0);
+      });
+
+    if (name === 'limited')
+      it('gets no more room for a compaction that this user may not do', async () => {
+        const { exitCode, said } = await ask(['run', profile, ...row.load, '--allow-compaction']);
+        expect([exitCode, said]).toEqual([1, expect.stringContaining('the user app may not compact')]);
       });
 
     if (name === 'limited')

@@ -61,3 +61,15 @@ describe('monitoring a cluster without metrics', () => {
     },
   );
 });
+
+it.each([
+  ['one member still responds', 1_000, []],
+  ['no member responds', 0, ['no member has responded for 10 s']],
+])('takes a slow round of samples for silence only if it has no new reading: %s', (_, atMs, expected) => {
+  const reasons = [];
+  const cluster = { members: [], endpoints: [], connection: {} };
+  const monitor = new ClusterMonitor({ status: () => new Promise(() => {}) }, cluster, (text) => reasons.push(text));
+  monitor.onRound([{ member: 'm1', atMs: 0, values: {} }], 0);
+  monitor.onRound([{ member: 'm1', atMs, values: {} }], 10_000);
+  expect(reasons).toEqual(expected);
+});

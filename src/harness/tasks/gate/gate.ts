@@ -169,7 +169,7 @@ async function prepareGate(
   const running: CheckedCluster[] = [];
   const ready = async (loaded: LoadedSide): Promise<TargetSpec> => {
     const side = withFlags(await resolveSide(loaded, args, context), plan);
-    if (side.kind === 'endpoints') running.push(await checkRunningSide(side.connection, args.allowKubernetes));
+    if (side.kind === 'endpoints') running.push(await checkRunningSide(side.connection, args));
     else await assertStartable(side, args, 'members=3 on both sides');
     // The trial start covers a real etcd.
     if (side.kind === 'bundled' && loaded.file) await assertFlagsAccepted({ ...side, members: 1 }, context);

@@ -16,8 +16,16 @@ export function withGivenQuota(side: RunningSpec, quotaBytes: number | undefined
   return { ...side, connection: { ...side.connection, quotaBytes: quotaBytes || undefined } };
 }
 
-export function checkRunningSide(connection: ControlOptions, allowKubernetes: boolean): Promise<CheckedCluster> {
-  return checkRunningCluster(connection, { allowKubernetes, prefix: GATE_PREFIX, canSetPrefix: false });
+export function checkRunningSide(
+  connection: ControlOptions,
+  { allowKubernetes, allowCompaction }: Record<'allowKubernetes' | 'allowCompaction', boolean>,
+): Promise<CheckedCluster> {
+  return checkRunningCluster(connection, {
+    allowKubernetes,
+    allowCompaction,
+    prefix: GATE_PREFIX,
+    canSetPrefix: false,
+  });
 }
 
 /** Returns what to say before the first write, and in the result. Throws if the sides are different members of one cluster. */

@@ -57,8 +57,8 @@ export async function runPreflightChecks(
   const neighbourBytes = checkNeighbour(spec, load);
   if (load.output !== undefined) await prepareRunRoot(load.output);
   if (spec.kind === 'endpoints') {
-    const { allowKubernetes, prefix = DEFAULT_PREFIX } = load;
-    const intent = { allowKubernetes, prefix, canSetPrefix: 'prefix' in load };
+    const { allowKubernetes, allowCompaction, prefix = DEFAULT_PREFIX } = load;
+    const intent = { allowKubernetes, allowCompaction, prefix, canSetPrefix: 'prefix' in load };
     return (await checkRunningCluster(spec.connection, intent)).warnings;
   }
   await checkStartedSpec(spec);

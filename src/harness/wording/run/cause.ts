@@ -89,7 +89,7 @@ function runSpecificWords(
   };
 }
 
-function unexplained({ run: { server, target }, isSlow, ms }: MissedLimit, silence: RunCauses['silence']): RunCause {
+function unexplained({ run: { server }, isSlow, ms }: MissedLimit, silence: RunCauses['silence']): RunCause {
   if (silence !== undefined) {
     return {
       cause: 'unknown',
@@ -99,8 +99,7 @@ function unexplained({ run: { server, target }, isSlow, ms }: MissedLimit, silen
     };
   }
   const steps = nonEmptyTexts([
-    server.walFsyncMs.count === 0 &&
-      target.kind === 'endpoints' &&
+    Boolean(server.unseenMembers?.length) &&
       'Set --metrics-endpoints to the addresses where the members serve /metrics',
     isSlow
       ? 'The target may be overloaded. To find its max throughput, use etcdmark run with --find-knee'

@@ -199,6 +199,11 @@ describe('the write budget', () => {
     expect(roomBytes(size(nowMiB * MIB, { start }), NOTHING)).toBe(roomMiB * MIB);
   });
 
+  it('lets a fragmented file grow by half of its room', () => {
+    const start = { fileBytes: 75 * MIB, inUseBytes: 5 * MIB };
+    expect(roomBytes(size(5 * MIB, { ...start, start }), NOTHING)).toBe(10 * MIB);
+  });
+
   it('has no limit if the quota is negative', () => {
     expect(roomBytes(size(0, { quotaBytes: -1 }), NOTHING)).toBe(Infinity);
   });
