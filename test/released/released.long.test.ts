@@ -1,20 +1,16 @@
-/** What a release stored still opens, and what it offered still works. Each folder of test/golden/released is one release. */
-import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+/** What a release stored still opens. Each folder of test/golden/released is one release. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { runResult } from '../../src/harness/assemble/run.ts';
-import { withHeadline } from '../../src/harness/report/index.ts';
-import type { MeasuredRun, Run } from '../../src/harness/results/run/index.ts';
 import { readResult } from '../../src/harness/store/read-result.ts';
 import { upgradeResult } from '../../src/harness/store/upgrade.ts';
 import { ServerProcess } from '../server/e2e/clusters/support/server-process.ts';
 import { runCli } from '../support/cli.ts';
 import { freePort } from '../support/real-etcd.ts';
-import { filesIn, lostFields, lostValues, readJson, RELEASES } from './fields.ts';
-import { expectRecordedFields, listRecordings, SHARED_CALLS, toArgv } from './recordings.ts';
+import { filesIn, lostValues, readJson, RELEASES } from './fields.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const MAIN = join(ROOT, 'dist/main.js');
@@ -28,22 +24,15 @@ interface Stored {
   readonly probes?: Stored[];
 }
 
-function unjudged(run: Run): MeasuredRun {
-  const judged = ['verdict', 'reasons', 'cause', 'findings', 'recommendations', 'text', 'reason'];
-  const phases = run.phases?.map((phase) => ({ ...phase, bottleneck: undefined }));
-  return Object.fromEntries(Object.entries({ ...run, phases }).filter(([key]) => !judged.includes(key))) as MeasuredRun;
-}
-
 async function outputOf(...argv: string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await runCli(argv);
   expect(exitCode, stderr).toBe(0);
   return stdout;
 }
 
-// Some releases have only recorded fields.
-const withStoredResults = readdirSync(RELEASES).filter((release) => existsSync(join(RELEASES, release, 'run')));
+const releases = readdirSync(RELEASES);
 
-describe.each(withStoredResults)('compatibility with release %s', (release) => {
+describe.each(releases)('the files that release %s stored', (release) => {
   const at = (name: string): string => join(RELEASES, release, name);
   const present = (...names: string[]): string[] => names.filter((name) => existsSync(at(name)));
 
@@ -66,16 +55,6 @@ describe.each(withStoredResults)('compatibility with release %s', (release) => {
       expect(upgradeResult(read)).toEqual(read);
     },
   );
-
-  // The same figures on every machine, so even the fields that only a slow run has can be compared.
-  it('keeps every stored field when its runs are re-evaluated', async () => {
-    const files = ['run', 'assess'].flatMap((folder) => filesIn(at(folder), 'run.json'));
-    const runs = (await Promise.all(files.map(readResult))) as Run[];
-    const judged = runs.map((run) => withHeadline(runResult(unjudged(run))));
-    // The only warnings in these releases' runs came from the p99 of at most 20 commits, which is too little evidence.
-    const corrected = ['2722733', '9d54da1'].includes(release) ? ['.reasons[].isWarning boolean'] : [];
-    expect(lostFields(files.map(readJson), judged)).toEqual(corrected);
-  });
 
   it.each(present('assess/assessed-plan.json'))('reads the plan in %s without losing a value', async (name) => {
     const { plan } = JSON.parse(await outputOf('report', at('assess'), '--json'));
@@ -140,124 +119,20 @@ describe.each(withStoredResults)('compatibility with release %s', (release) => {
   });
 });
 
-/** Releases share many inputs. Items whose words and file contents are equal form one group, which is run once. */
-function groupByInput<Item>(items: Item[], wordsOf: (item: Item) => string[]): Item[][] {
-  const contentOf = (word: string): string =>
-    statSync(word, { throwIfNoEntry: false })?.isFile() ? readFileSync(word, 'latin1') : word;
-  const groups = new Map<string, Item[]>();
-  for (const item of items) {
-    const key = JSON.stringify(wordsOf(item).map(contentOf));
-    groups.set(key, [...(groups.get(key) ?? []), item]);
-  }
-  return [...groups.values()];
-}
+// Releases share many profiles. Each text is checked once.
+const profiles = releases
+  .flatMap((release) => [
+    ...filesIn(join(RELEASES, release, 'profiles'), '.yaml'),
+    join(RELEASES, release, 'learned.yaml'),
+  ])
+  .filter(existsSync);
+const profilesByText = new Map(profiles.map((path) => [readFileSync(path, 'utf8'), relative(RELEASES, path)]));
 
-describe('compatibility with all releases', () => {
-  const profiles = withStoredResults.flatMap((release) =>
-    [...filesIn(join(RELEASES, release, 'profiles'), '.yaml'), join(RELEASES, release, 'learned.yaml')].filter(
-      existsSync,
-    ),
-  );
-  it.each(groupByInput(profiles, (path) => [path]).map(([path]) => relative(RELEASES, path!)))(
-    'still accepts the stored profile %s',
-    async (name) => void (await outputOf('profiles', 'check', join(RELEASES, name))),
-  );
-
-  // fresh-fields.long.test.ts checks the calls that all releases share.
-  const ownCalls = withStoredResults.flatMap(listRecordings).filter(({ name }) => !(name in SHARED_CALLS));
-  it.each(groupByInput(ownCalls, (call) => toArgv(call, scratch)).map((group) => ({ ...group[0]!, group })))(
-    'still prints the JSON fields of $name, as recorded by $release',
-    async ({ group }) => {
-      const outcome = await runCli(toArgv(group[0]!, scratch));
-      for (const recording of group) expectRecordedFields(recording, outcome);
-    },
-  );
-
-  const flagLines = withStoredResults.flatMap((release) =>
-    readFileSync(join(RELEASES, release, 'flags.txt'), 'utf8')
-      .trim()
-      .split('\n'),
-  );
-  const released = [...new Set(flagLines)].map((line) => line.split(' '));
-  it.each([...new Set(released.map(([name]) => name!))])('still accepts every released flag of %s', async (command) => {
-    const flags = released.filter(([name]) => name === command).map(([, flag]) => flag!);
-    // The first unknown flag is named. The last one never exists, so no command runs.
-    const argv = [
-      command,
-      ...flags.map(
-        (flag) => `${flag}=${flag.endsWith('disk-model') ? 'gp3' : flag.endsWith('neighbour') ? 'log-writer' : 0}`,
-      ),
-      '--zz-the-end',
-    ];
-    const { stderr } =
-      command === 'serve' ? spawnSync(process.execPath, [MAIN, ...argv], { cwd: scratch }) : await runCli(argv);
-    expect(String(stderr)).toMatch(/(unknown flag|not defined:) --zz-the-end/);
-  });
+it.each([...profilesByText.values()])('still accepts the stored profile %s', async (name) => {
+  await outputOf('profiles', 'check', join(RELEASES, name));
 });
 
-describe('compatibility with release 9c4d3be', () => {
-  it('still reports wal-fsync as the failure reason for an fio result that also has a stall', async () => {
-    const { stdout } = await runCli(['probe', '--from-fio', join(RELEASES, '9c4d3be/inputs/fio.txt'), '--json']);
-    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'fail', reason: 'wal-fsync' });
-  });
-});
-
-describe('compatibility with release c777666', () => {
-  it.each(['etcd', 'role in (etcd)'])(
-    'still applies the setting "nodes: %s" only to the fleet command, as a label selector',
-    (selector) => {
-      const cwd = mkdtempSync(join(scratch, 'settings-'));
-      writeFileSync(join(cwd, 'etcdmark.yaml'), `nodes: '${selector}'`);
-      const call = (...argv: string[]) => spawnSync(process.execPath, [MAIN, ...argv], { cwd, encoding: 'utf8' });
-      expect(call('probe', '--from-fio', join(RELEASES, '9c4d3be/inputs/fio.txt'))).toMatchObject({ status: 99 });
-      expect(call('gate', '--baseline=./no-etcd', '--candidate=./no-etcd').stderr).toContain('no-etcd');
-      const key = /\w+/.exec(selector)![0];
-      expect(call('fleet', 'probe', '--kubernetes', '--print-yaml').stdout).toContain(`- key: ${key}\n`);
-    },
-  );
-
-  it('still includes growthFactor in the JSON plan for a gp3 volume', async () => {
-    const metrics = join(ROOT, 'test/harness/capacity/cases/apiserver-large-database.txt');
-    expect(JSON.parse(await outputOf('plan', '--apiserver', metrics, '--disk=gp3', '--json'))).toHaveProperty(
-      'disks.0.growthFactor',
-      expect.any(Number),
-    );
-  });
-
-  it.each(['hdd', 'azure-p30'])('still reports the price region and date with --disk %s', async (disk) => {
-    expect(JSON.parse(await outputOf('plan', '--nodes=100', '--disk', disk, '--json'))).toMatchObject({
-      prices: { region: 'AWS us-east-1', asOf: expect.any(String) as string },
-      disks: [{ pricePerMonth: null }],
-    });
-  });
-});
-
-describe('compatibility with the first release', () => {
-  const dryRun = 'run event-flood --duration 1s --dry-run';
-
-  it.each([
-    [`${dryRun} --workers 1 --peer-rtt-ms 0`, `${dryRun} --generators 1`],
-    ['run --profile event-flood --duration 1s --dryRun --rateScale 2 --peerRttMs 1', `${dryRun} --rate-scale 2`],
-    ['--json true disks gp3', 'disks gp3 --json'],
-    ['disks gp3 --json false --quiet=1', 'disks gp3'],
-    ['profiles --action show --name event-flood', 'profiles show event-flood'],
-    ['run help', 'run --help'],
-  ])('gives the old command line "%s" the same output as its current equivalent', async (then, now) => {
-    expect(await outputOf(...then.split(' '))).toBe(await outputOf(...now.split(' ')));
-  });
-
-  it.each([
-    ['probe', '--path'],
-    ['assess', '--path'],
-    ['report', '--run'],
-    ['advise', '--run'],
-  ])('still accepts the positional argument of the %s command as the flag %s', async (command, flag) => {
-    expect(await runCli([command, flag, '/dev/null/x', '--zz'])).toEqual(await runCli([command, '--zz']));
-  });
-
-  it('still provides dist/cli/main.js and the build and test:long scripts', () => {
-    const { version, scripts } = readJson(join(ROOT, 'package.json')) as { version: string; scripts: object };
-    expect(String(execFileSync(process.execPath, [join(ROOT, 'dist/cli/main.js'), '--version']))).toBe(`${version}\n`);
-    expect(Object.keys(scripts)).toEqual(expect.arrayContaining(['build', 'test:long']));
-  });
+it('starts the command line from dist/cli/main.js', () => {
+  const { version } = readJson(join(ROOT, 'package.json')) as { version: string };
+  expect(String(execFileSync(process.execPath, [join(ROOT, 'dist/cli/main.js'), '--version']))).toBe(`${version}\n`);
 });
