@@ -1,3 +1,3 @@
 #!/usr/bin/env node
-/** Scripts that were written for the first release start the program as dist/cli/main.js. */
+/** The second documented path of the command line: see docs/reference/api.md. */
 import '../main.ts';

@@ -1,4 +1,4 @@
-/** The public API, documented in docs/reference/api.md. Every export must keep working in later releases. */
+/** The public API, documented in docs/reference/api.md. test/golden/interface/exports.txt lists its names. */
 /// <reference types="node" preserve="true" />
 import '../common/platform/require-node.ts';
 import { worstProbe } from './assemble/probe.ts';
@@ -19,7 +19,6 @@ import {
 import type { Probe, Run } from './results/run/index.ts';
 import { combineResults } from './store/bundles.ts';
 import { writeAssessmentDirectory, writeRunDirectory } from './store/run-directory.ts';
-import type { PlanInput } from './store/upgrade-plan.ts';
 import { upgradeResult } from './store/upgrade.ts';
 import type {
   AssessOptions,
@@ -63,9 +62,6 @@ export type PlanResult = ResultOf<'plan'>;
 export type DiagnoseResult = Diagnosis;
 export type EtcdmarkResult = Result;
 
-/** A result from any release. */
-type ResultInput = Result | PlanInput | (Omit<ResultOf<'disk-comparison'>, 'plan'> & { plan?: PlanInput | undefined });
-
 /** Tests whether the disk that holds a directory is fast enough for etcd. */
 export function probe(options: ProbeOptions = {}): Promise<ProbeResult> {
   const path = { ...PROBE_OPTIONS.path, isList: false, help: 'One directory; call probe once for each disk' };
@@ -74,15 +70,8 @@ export function probe(options: ProbeOptions = {}): Promise<ProbeResult> {
   );
 }
 
-/** `RunOptions.slo` keeps its released type, a string. */
-type SeveralSlos = Partial<Omit<RunOptions, 'slo'>> & {
-  /** A string or an array of strings. */
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- Programs that use `Parameters<typeof run>` assign arrays and read strings.
-  readonly slo: any;
-};
-
 /** Runs one workload against a temporary cluster, or against `endpoints`. */
-export function run(options: RunOptions | Omit<RunOptions, 'profile'> | SeveralSlos): Promise<RunResult> {
+export function run(options: RunOptions): Promise<RunResult> {
   return callTask('run', RUN_OPTIONS, options, async (args, context) => {
     const { output } = options;
     const result = await runTask({ ...args, output }, context);
@@ -122,7 +111,7 @@ export function diagnose(options: DiagnoseOptions = {}): Promise<DiagnoseResult>
 
 /** Renders a result, or a comparison of several probes or runs. For a plan, `format` can also select a configuration snippet. */
 export async function render(
-  result: ResultInput | readonly ResultInput[],
+  result: Result | readonly Result[],
   format: Format | SettingFormat | 'junit' | 'csv',
   options?: RenderOptions,
 ): Promise<string> {

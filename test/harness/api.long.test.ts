@@ -1,4 +1,14 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -62,7 +72,8 @@ describe('docs/reference/api.md', () => {
       return `export const ${name}: Record<keyof import('etcdmark').${type}, 1> = { ${fields.join(', ')} };\n`;
     });
     const names = join(project, 'names.mts');
-    writeFileSync(names, (await Promise.all(lines)).join(''));
+    const runs = `export const runs: import('etcdmark').RunOptions[] = [{ nodes: 9, slo: 'p99<9ms' }, { slo: ['p99<9ms'] }];`;
+    writeFileSync(names, [...(await Promise.all(lines)), runs].join(''));
     expect(await typeErrors([names, ...examples.map(({ file }) => file)])).toBe('');
   });
 });
@@ -82,8 +93,15 @@ it('the library prints nothing, stores nothing, and changes no signal handlers o
 });
 
 it('loads the package and its subpaths with require()', async () => {
-  const code = `[require('etcdmark').probe, require('etcdmark/package.json'), require('etcdmark/dist/common/base/errors.js').nearest].map(({ name }) => name).join()`;
-  expect((await node(['-p', code])).stdout).toBe('probe,etcdmark,nearest');
+  const code = `[require('etcdmark').probe, require('etcdmark/package.json'), require('etcdmark/dist/harness/index.js').plan].map(({ name }) => name).join()`;
+  expect((await node(['-p', code])).stdout).toBe('probe,etcdmark,plan');
+});
+
+it('exports the documented paths, and no others', () => {
+  const { resolve } = createRequire(join(project, 'program.js'));
+  const documented = ['dist/harness/index.d.ts', 'dist/main.js', 'dist/cli/main.js', 'profiles/gate/one-writer.yaml'];
+  for (const path of documented) expect(resolve(`etcdmark/${path}`)).toBe(realpathSync(join(ROOT, path)));
+  expect(() => resolve('etcdmark/dist/common/base/errors.js')).toThrow('not defined by "exports"');
 });
 
 it('plan() returns the same capacity plan as the CLI command recorded in its result', async () => {

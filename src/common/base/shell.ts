@@ -15,7 +15,7 @@ export function splitShellWords(command: string): string[] {
 /** Maps each flag to its new value. `true` adds the flag without a value, and `false` removes the flag. */
 export type OptionChanges = Readonly<Record<`--${string}`, string | boolean>>;
 
-/** Flags without a value, which may still be followed by `true` or `false`. */
+/** Flags without a value. */
 const TOGGLES = ['details', 'force', 'json', 'quiet'];
 
 /** Returns `command` with options added, replaced or removed. Its arguments must have been quoted by `shellWord`. */
@@ -24,21 +24,17 @@ export function withOptions(command: string, changes: OptionChanges): string {
   const end = words.includes('--') ? words.indexOf('--') : words.length;
   const changed = Object.keys(changes).map(nameOf);
   const isChanged = (word = ''): boolean => changed.includes(nameOf(word));
-  const isValueOf = (flag: string, word: string): boolean =>
-    !flag.includes('=') && (!TOGGLES.includes(nameOf(flag)!) || ['true', 'false'].includes(word));
+  const isBeforeValue = (flag: string): boolean => !flag.includes('=') && !TOGGLES.includes(nameOf(flag)!);
   const kept = words
     .slice(0, end)
-    .filter((word, i) => !isChanged(word) && !(isChanged(words[i - 1]) && isValueOf(words[i - 1]!, word)));
+    .filter((word, i) => !isChanged(word) && !(isChanged(words[i - 1]) && isBeforeValue(words[i - 1]!)));
   const added = Object.entries(changes).flatMap(([flag, value]) =>
     value === false ? [] : value === true ? [flag] : [flag, shellWord(value)],
   );
   return [...kept, ...added, ...words.slice(end)].join(' ');
 }
 
-/**
- * Returns a normalized flag name, which is the same for `--data-root`, `--dataRoot=x` and `--no-data-root`. Returns
- * undefined if the argument is not a flag.
- */
+/** The name of a flag, which is the same for `--data-root`, `--data-root=x` and `--no-data-root`. Undefined for other arguments. */
 function nameOf(word: string): string | undefined {
-  return /^'?--(?:no-)?([\w-]+)/.exec(word)?.[1]!.replaceAll('-', '').toLowerCase();
+  return /^'?--(?:no-)?([\w-]+)/.exec(word)?.[1];
 }

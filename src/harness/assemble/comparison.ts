@@ -55,7 +55,7 @@ function combinedLatency(runs: readonly Run[]): Latency {
 
 function testedChange(reason: AnyReason): Pick<Reason, 'change'> {
   if (reason.id !== 'ratio' && reason.id !== 'spread') return {};
-  const name = reason.metric.jsonName ?? reason.metric.name;
+  const { name } = reason.metric;
   if (reason.id === 'ratio') return { change: { name, ratio: reason.ratio } };
   return reason.doubt === undefined ? { change: { name, ratio: reason.measured / median(reason.metric.earlier) } } : {};
 }

@@ -16,5 +16,5 @@ export function bisectErrorExitCode(error: unknown, exitCode: number): number {
 export function isBisecting(words: readonly string[]): boolean {
   const flags = words.map(splitFlag);
   const at = flags.findLastIndex(({ flag }) => flag === '--bisect');
-  return at !== -1 && flags[at]!.isNegated === /^(false|0)$/i.test(flags[at]!.value ?? words[at + 1] ?? '');
+  return at !== -1 && flags[at]!.isNegated === /^(false|0)$/i.test(flags[at]!.value ?? '');
 }

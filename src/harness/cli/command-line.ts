@@ -1,6 +1,6 @@
 /** Parses a command line with yargs, driven by the option tables. */
 import yargs, { type Argv } from 'yargs';
-import { nearest, UsageError } from '../../common/base/errors.ts';
+import { UsageError } from '../../common/base/errors.ts';
 import {
   expandShorthands,
   isPositional,
@@ -8,7 +8,7 @@ import {
   type OptionTable,
   type Values,
 } from '../tasks/options/options.ts';
-import { FLAG_ALIASES, splitFlag } from './flag-word.ts';
+import { splitFlag, suggestOption } from './flag-word.ts';
 
 export const ADDRESS = /^(?!-)(https?:\/\/)?[^/\s]+:\d+\/?,?$/;
 
@@ -25,8 +25,8 @@ export class UnknownFlagError extends UsageError {
 export class StrayArgumentError extends UsageError {
   readonly argument: string;
 
-  constructor(argument: string, command: string) {
-    super(`unexpected argument '${argument}': see etcdmark ${command} --help`);
+  constructor(argument: string, hint: string) {
+    super(`unexpected argument '${argument}': ${hint}`);
     this.argument = argument;
   }
 }
@@ -74,7 +74,7 @@ export function parseRawValues(table: OptionTable, argv: readonly string[], comm
       );
     }
     const hint = [...texts].find(([option, typed]) => option.strayHint && typed.length === 0)?.[0].strayHint;
-    if (hint === undefined) throw new StrayArgumentError(positionals[0]!, command);
+    if (hint === undefined) throw new StrayArgumentError(positionals[0]!, `see etcdmark ${command} --help`);
     throw new UsageError(`unexpected argument '${positionals[0]}': ${hint}`);
   }
   return expandShorthands(texts);
@@ -89,9 +89,11 @@ export function parseArgv(
   argv: readonly string[],
   command: string,
 ): { texts: Map<Option, string[]>; positionals: string[] } {
-  // A positional argument can also be passed as a flag, using its key in the table: `probe --path .`.
+  const options = Object.values(table);
+  // A setting passes a positional argument as a flag: `run --profile=NAME`.
+  const flagOf = (option: Option): string => (option.isSettable ? `--${option.flag}` : option.flag);
   const flags = new Map(
-    Object.entries(table).map(([name, option]) => [isPositional(option) ? `--${name}` : option.flag, option]),
+    options.filter((option) => option.isSettable ?? !isPositional(option)).map((option) => [flagOf(option), option]),
   );
   const parser = newYargs()
     .strictOptions()
@@ -100,15 +102,12 @@ export function parseArgv(
         `${message.replace(/^Unknown arguments?: /, 'unknown flag --')}: see etcdmark ${command} --help`,
       );
     });
-  for (const [flag, { placeholder }] of flags) {
-    const alias = Object.keys(FLAG_ALIASES).flatMap((former) => (FLAG_ALIASES[former] === flag ? former.slice(2) : []));
-    parser.option(
-      flag.slice(2),
-      placeholder === undefined ? { alias, type: 'boolean' } : { alias, type: 'string', nargs: 1 },
-    );
-  }
+  for (const [flag, { placeholder }] of flags)
+    parser.option(flag.slice(2), placeholder === undefined ? { type: 'boolean' } : { type: 'string', nargs: 1 });
   const parsed = parser.parseSync(sanitizeArgv(joinEndpoints(argv), flags, command));
-  const texts = new Map([...flags].map(([flag, option]) => [option, [parsed[flag.slice(2)] ?? []].flat().map(String)]));
+  const valuesOf = (flag: string): string[] =>
+    flags.has(flag) ? [parsed[flag.slice(2)] ?? []].flat().map(String) : [];
+  const texts = new Map(options.map((option) => [option, valuesOf(flagOf(option))]));
   return { texts, positionals: parsed._.map(String) };
 }
 
@@ -124,8 +123,13 @@ function sanitizeArgv(argv: readonly string[], flags: ReadonlyMap<string, Option
     const option = flags.get(flag);
     if (option === undefined || (isNegated && option.placeholder !== undefined))
       throw unknownFlagError(word, flags, command);
-    if (option.placeholder === undefined)
-      return value === undefined ? word : `${flag}=${option.read([value]) !== isNegated}`;
+    if (option.placeholder === undefined) {
+      if (value !== undefined) return `${flag}=${option.read([value]) !== isNegated}`;
+      const next = argv[i + 1] ?? '';
+      // As an argument, `false` would leave the switch on.
+      if (/^(true|false)$/i.test(next)) throw new StrayArgumentError(next, `write ${word}=${next}`);
+      return word;
+    }
     if (value !== undefined) return word;
     valueAt = i + 1;
     if (argv[valueAt]?.startsWith('--') === false) return word;
@@ -149,7 +153,8 @@ function unknownFlagError(word: string, flags: ReadonlyMap<string, Option>, comm
   if (/^--(zones?|regions?|rtt(-ms)?)$/.test(typed) && flags.has('--peer-rtt-ms')) {
     return new UsageError(`unknown flag ${typed}: set the peer RTT instead, for example --peer-rtt-ms 2`);
   }
-  const suggestion = nearest(typed, [...flags.keys()]);
+  const negated = [...flags].flatMap(([flag, { isOnByDefault }]) => (isOnByDefault ? `--no-${flag.slice(2)}` : []));
+  const suggestion = suggestOption(typed, [...flags.keys(), ...negated]);
   const hint = suggestion === undefined ? `see etcdmark ${command} --help` : `did you mean ${suggestion}?`;
   return new UnknownFlagError(typed, hint);
 }

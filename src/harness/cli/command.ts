@@ -11,7 +11,7 @@ import { type Progress, showProgress } from '../report/progress.ts';
 import type { Verdict } from '../results/run/index.ts';
 import { writeNewFile } from '../store/new-file.ts';
 import { formatCommandLine, type Substitutes, type TaskContext } from '../tasks/context.ts';
-import { isPositional, type OptionTable, type Values, type Option } from '../tasks/options/options.ts';
+import type { OptionTable, Values } from '../tasks/options/options.ts';
 import { parseRawValues, parseValues } from './command-line.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import { assertNotAnInput, collectInputs, type Input } from './inputs.ts';
@@ -22,15 +22,8 @@ import { type Presets, repeatedNameWarnings, unusedOptionWarnings } from '../tas
 
 /** An `etcdmark` command. Register it in summaries.ts, load-command.ts and program-help.ts. */
 export interface Command extends Usage {
-  /**
-   * Resolves to the exit code. `argv` excludes the command name. `siblingOptions` holds the options of sibling subcommands,
-   * which only cause a warning.
-   */
-  readonly run: (
-    argv: readonly string[],
-    context: CliContext & Presets,
-    siblingOptions?: OptionTable,
-  ) => Promise<number>;
+  /** Resolves to the exit code. `argv` excludes the command name. */
+  readonly run: (argv: readonly string[], context: CliContext & Presets) => Promise<number>;
 }
 
 /** An output stream that clears the progress bar before each write. */
@@ -67,14 +60,10 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
   const { name, options, run } = definition;
   return {
     ...definition,
-    run: async (argv, context, siblingOptions = {}) => {
+    run: async (argv, context) => {
       const table = { ...options, ...GLOBAL_OPTIONS };
-      const typed = parseRawValues({ ...siblingOptions, ...table }, argv, name);
-      const args = parseValues(table, typed);
-      const own: Option[] = Object.values(table);
-      const texts = new Map([...typed].filter(([option]) => own.includes(option)));
-      const foreign = [...typed.keys()].filter((option) => !own.includes(option) && !isPositional(option));
-      if (definition.ignoresJson) foreign.push(GLOBAL_OPTIONS.json);
+      const texts = parseRawValues(table, argv, name);
+      const args = parseValues(table, texts);
       const inputs = [{ path: SETTINGS_FILE }, ...collectInputs(texts, context.env)];
       await prepareOutputs(options, args, inputs);
       // Some inputs are discovered only when they are read, such as a key file referenced by a kubeconfig.
@@ -86,7 +75,9 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
         command: formatCommandLine(context.argv),
         version: context.version,
       });
-      let unused = [...unusedOptionWarnings(name, typed, context, foreign), ...repeatedNameWarnings(texts)];
+      let unused = [...unusedOptionWarnings(texts, context), ...repeatedNameWarnings(texts)];
+      if (definition.ignoresJson && args.json && !context.presetFlags?.includes('--json'))
+        unused.push(`--json is not used by ${name}`);
       const onOverridden = (flag: string, owner: string): void => {
         const source = context.ownSettings?.get(flag);
         const text = `${flag} (set in ${source}) is not used with ${owner}`;

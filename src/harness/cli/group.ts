@@ -6,22 +6,16 @@ import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import type { GroupUsage, Usage } from './usage.ts';
 
-/**
- * Defines a command with subcommands. For compatibility, options may precede the subcommand, and a sibling's option causes a warning
- * rather than an error. `bare` runs if the argument is optional and omitted.
- */
+/** Defines a command with subcommands. `bare` runs if the argument is optional and omitted. */
 export function defineGroup(usage: GroupUsage, subcommands: readonly Command[], bare?: Command): Command {
-  const { argument, options } = usage;
-  const selector = Object.values(argument)[0]!;
-  const flags = Object.entries(options).filter(([, option]) => !isPositional(option));
-  const siblingOptions = { ...argument, ...Object.fromEntries(flags) };
+  const selector = Object.values(usage.argument)[0]!;
   return {
     ...usage,
     run: async (argv, context) => {
-      const texts = parseRawValues({ ...options, ...GLOBAL_OPTIONS }, argv, resolveSubcommand(usage, argv).name);
+      const texts = parseRawValues({ ...usage.options, ...GLOBAL_OPTIONS }, argv, resolveSubcommand(usage, argv).name);
       const word = selector.read(texts.get(selector)!);
-      const command = subcommands.find((subcommand) => subcommandName(subcommand) === word) ?? bare!;
-      return command.run(argv, context, siblingOptions);
+      const command = subcommands.find((subcommand) => subcommandName(subcommand) === word);
+      return command ? command.run(argv.toSpliced(subcommandIndex(usage, argv), 1), context) : bare!.run(argv, context);
     },
   };
 }
@@ -36,6 +30,15 @@ export function subcommandName({ name }: Usage): string {
  * completion.
  */
 export function resolveSubcommand(command: Usage, words: readonly string[]): Usage {
+  return findSubcommand(command, words[subcommandIndex(command, words)]) ?? command;
+}
+
+function findSubcommand({ subcommands }: Usage, word: string | undefined): Usage | undefined {
+  return subcommands?.find((subcommand) => subcommandName(subcommand) === word?.toLowerCase());
+}
+
+/** The index of the subcommand's name, or -1. Options may precede it, as the settings do. */
+function subcommandIndex(command: Usage, words: readonly string[]): number {
   const valueOptions = Object.values(command.options).filter(
     (option) => option.placeholder !== undefined && !isPositional(option),
   );
@@ -43,10 +46,5 @@ export function resolveSubcommand(command: Usage, words: readonly string[]): Usa
     const { flag, value } = splitFlag(words.slice(0, i).findLast((word) => word !== '=') ?? '');
     return value === undefined && valueOptions.some((option) => option.flag === flag);
   };
-  const named = words.flatMap((word, i) =>
-    isValue(i)
-      ? []
-      : (command.subcommands ?? []).filter((subcommand) => subcommandName(subcommand) === word.toLowerCase()),
-  );
-  return named[0] ?? command;
+  return words.findIndex((word, i) => findSubcommand(command, word) !== undefined && !isValue(i));
 }

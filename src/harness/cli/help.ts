@@ -1,12 +1,11 @@
 /** The help of a command, which yargs lays out. */
 import type { Argv } from 'yargs';
 import { isPositional, formatChoices, type Option, type OptionTable } from '../tasks/options/options.ts';
-import { newYargs, usage, parseArgv } from './command-line.ts';
+import { newYargs, usage } from './command-line.ts';
 import type { Usage } from './usage.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import { resolveSubcommand, subcommandName } from './group.ts';
 import { type HelpSize, SHORT_HELP_EXAMPLES, moreHelp, displayFlag } from './program-help.ts';
-import { existsSync } from 'node:fs';
 
 const WIDTH = 100;
 /** A longer list of choices moves into the option's description. */
@@ -67,10 +66,4 @@ function buildHelp(call: string, summary: string, options: readonly Option[]): A
     help.option(name, { describe, group: isPositional(option) ? 'Arguments:' : `${option.group ?? 'Options'}:` });
   }
   return help;
-}
-
-/** True for `etcdmark run help`, unless a file named `help` exists. */
-export function endsWithHelp({ name, options }: Usage, argv: readonly string[]): boolean {
-  if (!argv.includes('help') || argv.includes('--') || existsSync('help')) return false;
-  return parseArgv({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.at(-1) === 'help';
 }

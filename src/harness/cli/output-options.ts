@@ -24,10 +24,7 @@ export const REPORT_OPTION = writes(
   listOption('--report', text('FILE'), 'Write an HTML report, or the main table to FILE.csv (repeatable)'),
 );
 
-/**
- * --report for commands that gained it in a later release. These ignore a shared setting, so that they do not write to
- * a file meant for another command.
- */
+/** A --report that ignores a shared setting, so that it does not write to a file meant for another command. */
 export const UNSHARED_REPORT_OPTION = { ...REPORT_OPTION, isUnshared: true };
 
 /** Report options for commands that have a verdict. */
@@ -36,10 +33,7 @@ export const CI_OPTIONS = {
   markdown: outputFile('--markdown', 'Write a Markdown summary to a file, for a pull request or CI job'),
 };
 
-/**
- * `CI_OPTIONS` for commands other than `gate`. Earlier releases had them only for `gate`, so a shared setting still
- * applies only to it.
- */
+/** `CI_OPTIONS` for commands other than `gate`, which is the only one that a shared setting applies to. */
 export const UNSHARED_CI_OPTIONS = {
   junit: { ...CI_OPTIONS.junit, isUnshared: true },
   markdown: { ...CI_OPTIONS.markdown, isUnshared: true },

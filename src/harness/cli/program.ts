@@ -55,8 +55,8 @@ async function dispatch(
   }
   const command = await findCommand(name === 'help' ? rest[0]! : name, commands);
   // Everything from here on needs yargs.
-  const { commandHelp, endsWithHelp } = await import('./help.ts');
-  if (isHelp || name === 'help' || endsWithHelp(command, rest)) return print(await commandHelp(command, rest, size));
+  const { commandHelp } = await import('./help.ts');
+  if (isHelp || name === 'help') return print(await commandHelp(command, rest, size));
   const { runWithSettings } = await import('./run-with-settings.ts');
   try {
     return await runWithSettings(command, rest, context, words);
@@ -67,7 +67,7 @@ async function dispatch(
   }
 }
 
-/** The index of the command name, or -1. Flags and their values may precede it: `--json true profiles`. */
+/** The index of the command name, or -1. Flags and their values may precede it, as with etcdctl: `--endpoints a:2379 diagnose`. */
 function commandIndex(argv: readonly string[], commands: CommandLoaders): number {
   const names = ['help', 'version', ...Object.keys(commands)];
   const mayBeValue = (i: number): boolean => /^--[^=]+$/.test(argv[i - 1] ?? '');

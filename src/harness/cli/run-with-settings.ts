@@ -6,6 +6,7 @@ import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
 import type { CliContext } from '../../common/platform/process.ts';
 import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
+import { resolveSubcommand } from './group.ts';
 import { loadCommands } from './load-command.ts';
 import { SETTINGS_FILE, misnamedFileWarnings } from './settings-file.ts';
 import { parseArgv, StrayArgumentError, UnknownFlagError } from './command-line.ts';
@@ -28,7 +29,10 @@ export async function runWithSettings(
   const { describeSettingError, dropOverridden, resolveSettings } = await import('./settings.ts');
   // A setting may belong to any command.
   const commands = await loadCommands();
-  const input = { env: context.env, fileText, command, commands, globalOptions: GLOBAL_OPTIONS, onWarning };
+  // A subcommand reads its own options from the section of its group. The group alone has none.
+  const own = resolveSubcommand(command, argv);
+  const target = { name: command.name, options: own.subcommands ? {} : own.options };
+  const input = { env: context.env, fileText, command: target, commands, globalOptions: GLOBAL_OPTIONS, onWarning };
   const { settings, presetFlags } = dropOverridden(
     resolveSettings(input),
     [...explicitPositionalFlags(command, argv), ...argv],

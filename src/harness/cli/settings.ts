@@ -2,11 +2,11 @@
  * Options from `etcdmark.yaml` in the current directory and from ETCDMARK_* variables. They are converted to
  * command-line arguments, so they get the same validation and appear in a report's command line.
  */
-import { nearest, UsageError } from '../../common/base/errors.ts';
+import { UsageError } from '../../common/base/errors.ts';
 import { mayBeThousands } from '../../common/base/units.ts';
 import { parseYamlAsText } from '../../common/platform/user-yaml.ts';
 import { isPositional, notBooleanText, type Option, type OptionTable } from '../tasks/options/options.ts';
-import { splitFlag } from './flag-word.ts';
+import { splitFlag, suggestOption } from './flag-word.ts';
 import { isRecord } from '../../common/base/defined.ts';
 import { SETTINGS_FILE } from './settings-file.ts';
 
@@ -34,7 +34,7 @@ interface SettingsInput {
   /** All commands, to recognize options that belong to another one. */
   readonly commands: readonly CommandOptions[];
   readonly globalOptions: OptionTable;
-  /** Called for each value that is ignored. This is not an error, because earlier releases allowed it. */
+  /** Called for each value that is ignored. */
   readonly onWarning?: (text: string) => void;
 }
 
@@ -67,10 +67,7 @@ export function resolveSettings(input: SettingsInput): readonly Setting[] {
   /** The option's value in each source, by precedence. */
   const readSources = (option: Option): readonly unknown[] => {
     const name = option.flag.slice(2);
-    const ifShared = <T>(value: T): T | undefined =>
-      option.isUnshared || (typeof value === 'string' && Number.isNaN(Number(value)) && option.isForOthers?.(value))
-        ? undefined
-        : value;
+    const ifShared = <T>(value: T): T | undefined => (option.isUnshared ? undefined : value);
     const text = ifShared(env[envVariableName(name)]);
     if (text === '') return [];
     const topLevel = findSection(name, file[name]) ? undefined : ifShared(file[name]);
@@ -211,7 +208,7 @@ function assertVariables(env: SettingsInput['env'], known: readonly string[]): v
   const optionNames = known.map((name) => name.slice('ETCDMARK_'.length));
   for (const name of Object.keys(env)) {
     if (!name.startsWith('ETCDMARK_') || known.includes(name)) continue;
-    const suggestion = nearest(name.slice('ETCDMARK_'.length), optionNames);
+    const suggestion = suggestOption(name.slice('ETCDMARK_'.length), optionNames);
     if (suggestion !== undefined)
       throw new UsageError(`unknown variable ${name}: did you mean ETCDMARK_${suggestion}?`);
   }
@@ -242,7 +239,7 @@ function parseFile(text: string): Readonly<Record<string, unknown>> {
 
 function assertKnown(name: string, known: readonly string[], where: string): void {
   if (known.includes(name)) return;
-  const suggestion = nearest(name, known);
+  const suggestion = suggestOption(name, known);
   const hint = suggestion === undefined ? 'use a flag name without the leading dashes' : `did you mean ${suggestion}?`;
   throw new UsageError(`${SETTINGS_FILE}: ${where}unknown option '${name}': ${hint}`);
 }

@@ -29,7 +29,7 @@ export interface GroupUsage extends Usage {
   readonly subcommands: readonly Usage[];
 }
 
-/** Earlier releases had one option table for all subcommands, so a group has all of their options. */
+/** A group has the options of all its subcommands, because they share its section of `etcdmark.yaml`. */
 export function defineGroupUsage(group: Omit<GroupUsage, 'options'>): GroupUsage {
   const own = group.subcommands.flatMap(({ options }) => Object.entries(options));
   return { ...group, options: { ...group.argument, ...Object.fromEntries(own) } };

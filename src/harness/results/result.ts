@@ -53,12 +53,6 @@ export type Result =
   | z.infer<(typeof RESULT_SCHEMAS)[keyof typeof RESULT_SCHEMAS]>
   // One line of a gate's history file.
   | (Omit<GateDocument, 'pairs'> & { readonly pairCount: number })
-  | (PrintedProfile & { readonly kind: 'profile' });
-
-/** A profile as `profiles show --json` prints it. */
-export type PrintedProfile = Profile & {
-  /** The name of `baseObjects` up to release 1.2. */
-  readonly usualObjects?: Profile['baseObjects'];
-};
+  | (Profile & { readonly kind: 'profile' });
 
 export type ResultOf<Kind extends Result['kind']> = Extract<Result, { kind: Kind }>;

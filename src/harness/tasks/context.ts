@@ -54,9 +54,8 @@ export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version'
 /** The command line for reports, quoted for a POSIX shell, with passwords and header values redacted. */
 export function formatCommandLine(argv: readonly string[]): string {
   const words = argv.map((word, i) => {
-    const [, flag = '', header] = /^(--prometheus-?header=)(.*)/is.exec(word) ?? [];
-    if (header !== undefined || /^--prometheus-?header$/i.test(argv[i - 1] ?? ''))
-      return flag + redactHeader(header ?? word);
+    const [, flag = '', header] = /^(--prometheus-header=)(.*)/s.exec(word) ?? [];
+    if (header !== undefined || argv[i - 1] === '--prometheus-header') return flag + redactHeader(header ?? word);
     // The value of an etcd flag can be in the next --etcd-flag.
     if (/^--etcd-?flag$/i.test(argv[i - 1] ?? '') && endsWithSecretFlag(argv[i - 2])) return 'PASSWORD';
     if (endsWithSecretFlag(argv[i - 1])) return word.replace(/=.*/s, '=PASSWORD');

@@ -145,6 +145,13 @@ it.each([
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
 });
 
-it.each(['role=etcd', '3scale.net/etcd', '3d'])('reads fleet --nodes %s as a label selector', async (label) => {
-  expect((await runCli(['fleet', 'probe', '--kubernetes', '--print-yaml', `--nodes=${label}`])).exitCode).toBe(0);
-});
+it.each(['role=etcd', 'etcd', 'role in (etcd)', '!worker', 'node-role.kubernetes.io/etcd', '3scale.net/etcd'])(
+  'names --node-selector if the label selector %s is given as the number of nodes',
+  async (label) => {
+    const fleet = ['fleet', 'probe', '--kubernetes', '--print-yaml'];
+    const refused = { exitCode: 2, stderr: expect.stringContaining('use --node-selector') };
+    expect(await runCli([...fleet, `--nodes=${label}`])).toMatchObject(refused);
+    for (const argv of [fleet, ['plan']])
+      expect(await runCli(argv, { env: { ETCDMARK_NODES: label } })).toMatchObject(refused);
+  },
+);

@@ -85,19 +85,23 @@ describe('a subcommand', () => {
 
   it.each([
     ['fleet --kubernetes --print-yaml probe /data', {}],
-    ['--kubernetes true fleet PROBE --print-yaml /data', {}],
-    ['fleet --path /data --action probe --kubernetes --print-yaml', {}],
+    ['--kubernetes fleet PROBE --print-yaml /data', {}],
     ['fleet probe /data', { ETCDMARK_KUBERNETES: 'true', ETCDMARK_PRINT_YAML: 'true', ETCDMARK_PORT: '1' }],
   ])('gives the same output for the equivalent command line %s', async (line, env) => {
     const { stdout } = await cli('fleet probe /data --kubernetes --print-yaml');
     expect(await cli(line, env)).toEqual({ exitCode: 0, stdout, stderr: '' });
   });
 
-  it('warns that an option of another subcommand is unused', async () => {
-    expect(await cli('fleet probe --kubernetes --print-yaml --port=1')).toMatchObject({
-      exitCode: 0,
-      stderr: 'etcdmark: --port is not used by fleet probe\n',
-    });
+  it.each([
+    ['fleet probe --kubernetes --print-yaml --port=1', '--port'],
+    ['runbook defragment --member=a', '--member'],
+    ['runbook --run', '--run'],
+  ])('rejects the option of another subcommand in %s', async (line, flag) => {
+    expect(await cli(line)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(`unknown flag ${flag}:`) });
+  });
+
+  it('skips the settings of the subcommands if none is named', async () => {
+    expect(await cli('runbook', { ETCDMARK_ENDPOINTS: 'a:1', ETCDMARK_MEMBER: 'a' })).toEqual(await cli('runbook'));
   });
 
   it('rejects an argument of another subcommand', async () => {

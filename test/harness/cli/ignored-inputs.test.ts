@@ -33,7 +33,7 @@ it.each(COMMANDS)('passes on or names a value of each YAML type for each option 
   const dropped: string[] = [];
   for (const option of Object.values(table).filter(({ flag, isSettable }) => isSettable ?? flag.startsWith('--'))) {
     const name = option.flag.replace(/^--/, '');
-    const isTopLevel = !option.isUnshared && !option.isForOthers && COMMANDS.every((other) => other.name !== name);
+    const isTopLevel = !option.isUnshared && COMMANDS.every((other) => other.name !== name);
     const options = Object.entries(table).filter(([, { flag }]) => [option.flag, option.shortFor].includes(flag));
     const alone = { name: command.name, options: Object.fromEntries(options) };
     const lines = YAML_VALUES.map((value) => `${name}: ${value}`);

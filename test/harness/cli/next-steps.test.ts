@@ -25,10 +25,10 @@ describe('a suggested command that reruns the workload', () => {
   const typed = [
     'run event-flood',
     'run event-flood --disk-model gp3 --duration=5s --slo p99<50ms',
-    'run event-flood --endpoints a:2379 --workers 2 --json true',
+    'run event-flood --endpoints a:2379 --generators 2 --json',
     'run event-flood --endpoints a:2379 --kubernetes',
     'run event-flood --endpoints a:2379 --hosts=a,b',
-    'assess --details --diskModel=gp3 --duration 5s',
+    'assess --details --disk-model=gp3 --duration 5s',
     'assess --endpoints a:2379',
   ];
 
@@ -53,7 +53,7 @@ describe('a suggested command that reruns the workload', () => {
 });
 
 it.each([
-  ['--details true --json false --nodes 3', '--nodes 3 --json'],
+  ['--details=true --json=false --nodes 3', '--nodes 3 --json'],
   [`'--output=a b.html' --details --nodes 3`, '--nodes 3 --json'],
   [
     `--output 'it'\\''s --details.html' --no-details --profile 'a --output b.yaml'`,
@@ -66,7 +66,7 @@ it.each([
 });
 
 it('prints valid commands for verifying the volume of a plan', async () => {
-  const { stdout } = await runCli(['plan', '--nodes', '3', '--details', 'true', '--json', 'false']);
+  const { stdout } = await runCli(['plan', '--nodes', '3', '--details=true', '--json=false']);
   const lines = stdout.split('\n').filter((line) => line.startsWith('etcdmark '));
   expect(lines).toContain('etcdmark plan --nodes 3 --json > plan.json');
   lines.forEach(parsed);

@@ -56,13 +56,11 @@ describe('parseOptions', () => {
   });
 
   it.each([
-    ['--dryRun', { dryRun: true }],
     ['--dry-run=1', { dryRun: true }],
     ['--dry-run=TRUE', { dryRun: true }],
-    ['--dry-run true', { dryRun: true, more: [] }],
-    ['--dry-run --dry-run false', { dryRun: false, more: [] }],
+    ['--dry-run --dry-run=false', { dryRun: false, more: [] }],
     ['--color=0', { color: false }],
-    ['--more a - help 007 -- 1e3', { more: ['a', '-', 'help', '007', '1e3'] }],
+    ['a - help 007 -- 1e3', { more: ['a', '-', 'help', '007', '1e3'] }],
     ['--peer=--a=1 --peer=-- --peer= --peer "b" --peer 01', { peer: ['--a=1', '--', '', '"b"', '01'] }],
   ])('parses the flags %s', (line, values) => {
     expect(parse('storm', ...line.split(' '))).toMatchObject(values);
@@ -86,7 +84,9 @@ describe('parseOptions', () => {
     [['storm', '-user', 'a:secret'], /^unknown flag -user: did you mean --user\?$/],
     [['storm', '--User=a:secret'], /^unknown flag --User: did you mean --user\?$/],
     [['storm', '--user a:secret'], /^(?!.*secret)unknown flag/],
-    [['storm', '--noColor'], 'unknown flag --noColor: see etcdmark run --help'],
+    [['storm', '--noColor'], 'unknown flag --noColor: did you mean --no-color?'],
+    [['storm', '--dry-run', 'false'], "unexpected argument 'false': write --dry-run=false"],
+    [['storm', '--more', 'a'], 'unknown flag --more'],
     [['storm', '--no-user'], 'unknown flag --no-user: did you mean --user?'],
     [['storm', '--dry-run=maybe'], "--dry-run takes no value: remove '=maybe'"],
     [['--dry-run'], 'missing argument: etcdmark run <profile> [more...]'],

@@ -72,20 +72,14 @@ run:
     expect(words('plan', { fileText, env: { ETCDMARK_SET: '' } })).toEqual([]);
   });
 
-  it('lets a flag override the file, even as an alias or in camelCase', () => {
-    const argv = ['--workers', '1', '--rateScale=2'];
+  it('lets a flag override the file', () => {
+    const argv = ['--generators', '1', '--rate-scale=2'];
     expect(words('run', { fileText: 'generators: 2\nrate-scale: 3', argv })).toEqual([]);
   });
 
   it('joins a list of endpoints with commas, and keeps the ambiguous pod count 20.000 as written', () => {
     const fileText = 'endpoints: [a:1, b:2]\npods: 20.000';
     expect(words('plan', { fileText })).toEqual(['--pods=20.000', '--endpoints=a:1,b:2']);
-  });
-
-  it.each(['role=etcd', 'node-role.kubernetes.io/etcd'])('passes the selector nodes: %s only to fleet', (label) => {
-    for (const given of [{ fileText: `nodes: ${label}` }, { env: { ETCDMARK_NODES: label } }]) {
-      expect([words('fleet', given), words('probe', given)]).toEqual([[`--nodes=${label}`], []]);
-    }
   });
 
   it.each(['three hundred', '3OO', '1.5M'])('passes nodes: %s to the option parser unchanged', (typed) => {
@@ -106,6 +100,8 @@ run:
 
   it.each([
     [{ fileText: 'durtion: 30s' }, "etcdmark.yaml: unknown option 'durtion': did you mean duration?"],
+    [{ fileText: 'workers: 2' }, "etcdmark.yaml: unknown option 'workers': did you mean generators?"],
+    [{ env: { ETCDMARK_WORKERS: '2' } }, 'unknown variable ETCDMARK_WORKERS: did you mean ETCDMARK_GENERATORS?'],
     [{ fileText: 'run:\n  slow: 1' }, "etcdmark.yaml: run: unknown option 'slow': did you mean slo?"],
     [
       { fileText: 'diagnose: 30s' },

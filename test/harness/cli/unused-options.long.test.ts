@@ -188,7 +188,7 @@ async function faultsOf(call: Call, commands = COMMANDS): Promise<string[]> {
   const argv = wordsOf(call.line);
   const command = commands.find((one) => one.name === argv[0])!;
   const { name, options } = command;
-  const own = command.subcommands && resolveSubcommand(command, argv.slice(1));
+  const own = resolveSubcommand(command, argv.slice(1));
   const usual = await outcomeOf(argv, call, commands);
   expect(usual.isRefused, usual.seen).toBe(false);
   // Otherwise every option would seem to have an effect.
@@ -198,10 +198,16 @@ async function faultsOf(call: Call, commands = COMMANDS): Promise<string[]> {
   const all = Object.values<Option>(table).filter(
     (one) => !isPositional(one) && !GENERAL.test(one.flag) && !left.includes(one.flag),
   );
-  const listed = all.filter((one) =>
-    unusedOptionWarnings(own?.name ?? name, parseRawValues(table, [...argv.slice(1), wordOf(name, one)], name)).some(
-      (text) => flagsIn(text).includes(one.flag),
-    ),
+  // The options of other subcommands are refused, so each needs a call of its own.
+  const ownFlags = Object.values<Option>({ ...(!own.subcommands && own.options), ...GLOBAL_OPTIONS }).map(
+    ({ flag }) => flag,
+  );
+  const listed = all.filter(
+    (one) =>
+      ownFlags.includes(one.flag) &&
+      unusedOptionWarnings(parseRawValues(table, [...argv.slice(1), wordOf(name, one)], name)).some((text) =>
+        flagsIn(text).includes(one.flag),
+      ),
   );
   const later = all.filter(({ flag }) => wordsOf(call.later ?? '').includes(flag));
   const faults = later.filter((one) => listed.includes(one)).map(({ flag }) => `${flag} is named, but used later`);

@@ -42,7 +42,7 @@ it.each([
 it.each([
   ['--prometheus-header', 'X-Key: Bearer hunter2'],
   ['--prometheus-header=X-Key=hunter2:x'],
-  ['--prometheusHeader', 'X-Key:hunter2=='],
+  ['--prometheus-header', 'X-Key:hunter2=='],
 ])('redacts the header value in the stored command: %s %s', (...words) => {
   expect(formatCommandLine(['plan', ...words])).toMatch(/[hH]eader[= ]X-Key=HIDDEN$/);
 });

@@ -23,8 +23,8 @@ it('reports the change in each metric, and the false positive and false negative
   const { responseMs } = RUN.total;
   const slower = inPairs(same, total({ responseMs: { ...responseMs, p99: 1.5 * responseMs.p99! } }));
   expect(texts(slower)).toContain('Latency p99 regressed by more than 10%: +50% (confidence interval +50% to +50%).');
-  expect(slower.reasons.find(({ verdict }) => verdict === 'fail')?.change?.name).toBe('Response time p99');
-  expect(slower.figures.map(({ name }) => name)).toContain('Requests per second');
+  expect(slower.reasons.find(({ verdict }) => verdict === 'fail')?.change?.name).toBe('Latency p99');
+  expect(slower.figures.map(({ name }) => name)).toContain('Throughput');
   expect(texts(slower)).toContain('6 pairs, the latency and throughput tests have a false alarm rate of at most 4.69%');
   expect(slower.errorRates).toEqual({ falseAlarms: 3 / 64, missed: 0.05 });
   expect(slower).not.toHaveProperty('notes');

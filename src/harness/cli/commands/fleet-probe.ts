@@ -23,7 +23,6 @@ import { formatCommandLine } from '../../tasks/context.ts';
 import type { Values } from '../../tasks/options/options.ts';
 import { readPlan } from '../../tasks/disk/plan-file.ts';
 import { describedLoad } from '../../tasks/disk/probed-load.ts';
-import type { ClusterArguments } from '../../tasks/options/your-cluster.ts';
 import { kubernetesOptions, probeFlags, startOnHosts, defaultVolumeBytes } from '../../tasks/targets/remote-hosts.ts';
 import { defineCommand, verdictExitCode, type CommandContext } from '../command.ts';
 import type { GLOBAL_OPTIONS } from '../global-options.ts';
@@ -34,19 +33,13 @@ import { conclude } from '../../tasks/conclude.ts';
 import { resolveConflicts } from '../../tasks/options/conflicts.ts';
 import { OPTIONS, FLEET_PROBE_USAGE } from '../usage/fleet-probe.ts';
 
-type FleetArguments = Omit<Values<typeof OPTIONS>, 'nodes'> & ClusterArguments & Values<typeof GLOBAL_OPTIONS>;
+type FleetArguments = Values<typeof OPTIONS> & Values<typeof GLOBAL_OPTIONS>;
 
 export const fleetProbeCommand = defineCommand({
   ...FLEET_PROBE_USAGE,
-  run: async ({ nodes, ...given }, context) => {
-    const selection = typeof nodes === 'string' ? { nodes: undefined, nodeSelector: nodes } : { nodes };
-    const args = resolveConflicts(OPTIONS, { ...given, ...selection }, context);
+  run: async (given, context) => {
+    const args = resolveConflicts(OPTIONS, given, context);
     const { clock, stdout } = context;
-    if (typeof nodes === 'string' && !args.kubernetes && !context.presetFlags?.includes('--nodes')) {
-      context.stderr.write(
-        `etcdmark: --nodes ${nodes} is not used without --kubernetes: to set the cluster size, pass a number\n`,
-      );
-    }
     if (args.storageClasses.length > 0) return qualifyClasses(args, context);
     if (args.printYaml) {
       stdout.write(renderJobManifest(args));

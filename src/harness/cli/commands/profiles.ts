@@ -2,7 +2,6 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import type { ResultOf } from '../../report/index.ts';
-import type { PrintedProfile } from '../../results/result.ts';
 import {
   gateProfileNames,
   loadProfile,
@@ -33,8 +32,7 @@ export const profilesCommand = defineCommand({
     else if (name === undefined) throw new UsageError(`profiles ${action} requires a profile name or file`);
     else if (action === 'show') {
       const profile = loadProfile(name);
-      const printed: PrintedProfile = { ...profile, usualObjects: profile.baseObjects };
-      stdout.write(json ? jsonText(printed) : profileText(name));
+      stdout.write(json ? jsonText(profile) : profileText(name));
     } else {
       const check = checkProfile(name);
       if (check.valid || json) await print(check, { json }, context);

@@ -12,7 +12,7 @@ import {
 } from '../../tasks/options/value-kinds.ts';
 import { ACCEPTANCE_OPTIONS, PROBED_CLUSTER } from '../../tasks/disk/probe-options.ts';
 import { STRICT_HOST_OPTION, STRICT_OPTION } from '../../tasks/diagnosis/limit-option.ts';
-import { CLUSTER_FLAGS, isCount } from '../../tasks/options/your-cluster.ts';
+import { CLUSTER_FLAGS } from '../../tasks/options/your-cluster.ts';
 import {
   CLASS_OPTIONS,
   EXECUTABLE_OPTION,
@@ -45,12 +45,6 @@ export const OPTIONS = {
   ),
   ...ACCEPTANCE_OPTIONS,
   ...PROBED_CLUSTER,
-  // For backward compatibility, --nodes also accepts a node selector.
-  nodes: {
-    ...PROBED_CLUSTER.nodes,
-    isForOthers: () => false,
-    read: (texts: readonly string[]) => (isCount(texts[0] ?? '0') ? PROBED_CLUSTER.nodes.read(texts) : texts[0]),
-  },
   budget: option(
     '--budget',
     { placeholder: 'BUDGET', parse: parseBudget },

@@ -17,15 +17,13 @@ import {
   type PairedMetric,
 } from './regression-test.ts';
 
-type ComparedMetric = PairedMetric & Pick<RunMetric, 'jsonName'>;
-
 export type PairReason = { readonly verdict: Verdict } & (
   | RunFault
   | Difference
   | Ruling<'one-pair'>
   | Ruling<'saturated-runs' | 'partial-runs', { count: number; runs: number }>
-  | Ruling<'few-pairs', { metric: ComparedMetric; measured: number; needed: number }>
-  | Ruling<'ratio', { metric: ComparedMetric } & Partial<Excesses> & ReturnType<typeof ratioOf>>
+  | Ruling<'few-pairs', { metric: PairedMetric; measured: number; needed: number }>
+  | Ruling<'ratio', { metric: PairedMetric } & Partial<Excesses> & ReturnType<typeof ratioOf>>
   | Ruling<'error-rates', { pairs: number } & ErrorRates>
 );
 
@@ -85,7 +83,7 @@ function judgePairs(baselines: readonly Run[], candidates: readonly Run[], error
   const details = [CPU, MEMORY, ...listSecondaryMetrics(baselines)].filter((metric) =>
     isWorthTesting(metric, baselines, candidates),
   );
-  const paired = ({ step, path, ...figure }: RunMetric): ComparedMetric => ({
+  const paired = ({ step, path, ...figure }: RunMetric): PairedMetric => ({
     ...figure,
     smallestEffect: step,
     margin: step,
@@ -100,7 +98,7 @@ function judgePairs(baselines: readonly Run[], candidates: readonly Run[], error
   ];
 }
 
-function judgeMetrics(metrics: readonly ComparedMetric[], errorRates: ErrorRates): PairReason[] {
+function judgeMetrics(metrics: readonly PairedMetric[], errorRates: ErrorRates): PairReason[] {
   // Apply the Bonferroni correction to fails. A pass needs no correction, because every metric must pass.
   const alpha = { fail: errorRates.falseAlarms / metrics.length, pass: errorRates.missed };
   return metrics.map((metric) => {

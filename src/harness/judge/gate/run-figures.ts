@@ -8,8 +8,6 @@ import { METRICS, type Unit } from './metrics.ts';
 import type { PairedMetric } from './regression-test.ts';
 
 export interface RunMetric extends Pick<PairedMetric, 'name' | 'better' | 'limitMs'> {
-  /** The name in a comparison's JSON, if it differs from the displayed `name`. Programs may match on it, so it must not change. */
-  readonly jsonName?: string;
   readonly path: string;
   /**
    * The smallest relevant change between runs, where 0.2 is 20%. Assumed, and larger than in a gate, where alternating cancels
@@ -23,11 +21,10 @@ function figure(name: string, path: string, step: number, unit: Unit = 'ms'): Ru
   return { name, path, step, unit, better: 'lower' };
 }
 
-export const P50: RunMetric = { ...figure('Latency p50', 'total.responseMs.p50', 0.5), jsonName: 'Response time p50' };
-export const P99: RunMetric = { ...figure('Latency p99', 'total.responseMs.p99', 2), jsonName: 'Response time p99' };
+export const P50 = figure('Latency p50', 'total.responseMs.p50', 0.5);
+export const P99 = figure('Latency p99', 'total.responseMs.p99', 2);
 export const RATE: RunMetric = {
   ...figure('Throughput', 'total.ratePerS', 0.2, 'perS'),
-  jsonName: 'Requests per second',
   better: 'higher',
 };
 export const CPU = figure('CPU time per request', 'server.cpuUsPerOp', 0.2, 'us');
@@ -38,13 +35,13 @@ export const RUN_METRICS: readonly RunMetric[] = [
   P50,
   P99,
   RATE,
-  { ...figure('Error rate', 'total.errorShare', 0.2, 'share'), jsonName: 'Requests that failed' },
+  figure('Error rate', 'total.errorShare', 0.2, 'share'),
   figure('WAL fsync p99', 'server.walFsyncMs.p99', 0.2),
   figure('WAL fsyncs', 'server.walFsyncs', 0.2, 'count'),
   CPU,
   MEMORY,
-  { ...figure('Database size', 'server.dbSizeBytes', 0.2, 'bytes'), jsonName: 'Database' },
-  { ...figure('Host CPU benchmark', 'cpuSuite.p50Ms', 0.2), jsonName: 'CPU suite of the machine' },
+  figure('Database size', 'server.dbSizeBytes', 0.2, 'bytes'),
+  figure('Host CPU benchmark', 'cpuSuite.p50Ms', 0.2),
 ];
 
 const actionPath = (action: string): string => `actions.${action}.longestMs`;
@@ -78,11 +75,8 @@ export function listSecondaryMetrics(baselines: readonly Run[]): RunMetric[] {
   const { walFsyncP99Ms: wal, backendCommitP99Ms: commit } = METRICS;
   const kinds = Object.keys(baselines.at(-1)!.operations);
   return [
-    ...kinds.map((kind) => ({
-      ...figure(`Latency p50 (${kind})`, `operations.${kind}.responseMs.p50`, P50.step),
-      jsonName: `Response time p50 of ${kind}`,
-    })),
-    { ...figure('Watch latency p50', 'watch.deliveryMs.p50', P50.step), jsonName: 'Delivery of a watch event, p50' },
+    ...kinds.map((kind) => figure(`Latency p50 (${kind})`, `operations.${kind}.responseMs.p50`, P50.step)),
+    figure('Watch latency p50', 'watch.deliveryMs.p50', P50.step),
     { ...wal, path: 'server.walFsyncMs.p99', step: wal.smallestEffect },
     { ...commit, path: 'server.backendCommitMs.p99', step: commit.smallestEffect },
   ].filter(
@@ -102,14 +96,12 @@ export function isWorthTesting(figure: RunMetric, baselines: readonly Run[], can
 }
 
 export function comparedFigures(baselines: readonly Run[], candidates: readonly Run[]): Comparison['figures'] {
-  return COMPARED_METRICS.flatMap(({ name, jsonName = name, path }) => {
+  return COMPARED_METRICS.flatMap(({ name, path }) => {
     const [before, after] = [valuesAt(baselines, path), valuesAt(candidates, path)];
     if (before.length === 0 || after.length === 0) return [];
     const [baseline, candidate] = [median(before), median(after)];
     const ratio = baseline > 0 ? candidate / baseline : undefined;
-    return [
-      { name: jsonName, path, baseline, candidate, ...definedOf({ ratio, limit: runLimit(candidates[0]!, path) }) },
-    ];
+    return [{ name, path, baseline, candidate, ...definedOf({ ratio, limit: runLimit(candidates[0]!, path) }) }];
   });
 }
 

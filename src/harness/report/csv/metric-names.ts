@@ -1,5 +1,5 @@
 /**
- * The names of metrics in CSV headers. Programs select columns by name, so these never change, whatever a report calls the metric.
+ * The names of metrics in CSV headers. Programs select columns by name, so these do not follow the wording of a report.
  */
 import type { METRICS } from '../../judge/gate/metrics.ts';
 
@@ -99,15 +99,9 @@ const PROFILE_METRICS = new Map([
 
 const NAMES = new Map(Object.entries({ ...GATE_METRICS, ...RUN_METRICS }));
 
-/** These columns were released under two names, so a table has both. */
-const SECOND_NAMES = new Map([
-  ['walFsyncP99Ms', 'WAL fsync p99, slowest member'],
-  ['backendCommitP99Ms', 'Backend commit p99, slowest member'],
-]);
-
-/** The names of a metric's columns, without the unit. A metric from a later release is named by its key. */
-export function metricColumnNames(key: string): string[] {
-  return [NAMES.get(key) ?? profileMetricName(key) ?? key, SECOND_NAMES.get(key) ?? []].flat();
+/** The name of a metric's column, without the unit. An unknown metric is named by its key. */
+export function metricColumnName(key: string): string {
+  return NAMES.get(key) ?? profileMetricName(key) ?? key;
 }
 
 function profileMetricName(key: string): string | undefined {

@@ -6,7 +6,7 @@ import { summaryWithDifferences } from '../describe/gate/differences.ts';
 import { absoluteThreshold, shownInterval, showsDifference } from '../describe/gate/metric.ts';
 import { formatLabels } from '../describe/parts.ts';
 import { shownMetric } from '../metric.ts';
-import { metricColumnNames } from './metric-names.ts';
+import { metricColumnName } from './metric-names.ts';
 import { type CsvTable, tabulate, toPercent } from './table.ts';
 
 const UNIT_NAMES: Readonly<Record<Unit, string>> = {
@@ -76,10 +76,10 @@ export function historyTable({ series }: ResultOf<'history'>): CsvTable {
     entries.map((entry, index) => ({ name, entry, trends, index })),
   );
   const metrics = new Set(series.flatMap(({ trends }) => trends.map(({ metric }) => metric)));
-  const metricColumns = [...metrics].flatMap((key) => {
+  const metricColumns = [...metrics].map((key) => {
     const read = ({ trends, index }: (typeof rows)[number]): number | null | undefined =>
       trends.find(({ metric }) => metric === key)?.values[index];
-    return metricColumnNames(key).map((name) => [`${name} (${unitName(key)})`, read] as const);
+    return [`${metricColumnName(key)} (${unitName(key)})`, read] as const;
   });
   return tabulate(rows, {
     Series: ({ name }) => name,

@@ -39,14 +39,12 @@ const PROBE_COLUMNS: Columns<Probe> = {
   'Write latency p99 (ms)': (probe) => checkedValue(probe, 'write-wait') ?? probe.writeWaitMs?.p99,
   IOPS: ({ traits }) => traits?.iops,
   'Throughput (MiB/s)': ({ traits }) => traits && traits.bytesPerS / MIB,
+  'Throughput may be a burst': ({ traits }) => traits?.mayBeBurst,
   'Free (bytes)': ({ volume }) => volume.freeBytes,
   Filesystem: ({ volume }) => volume.filesystem,
   Device: ({ volume }) => volume.device,
   ...columnsOfPart(HEADROOM_COLUMNS, ({ knee }: Probe) => knee?.headroom),
 };
-
-/** Comes last, so that released columns keep their positions. */
-const BURST_COLUMN: Columns<Probe> = { 'Throughput may be a burst': ({ traits }) => traits?.mayBeBurst };
 
 export function probesTable(probes: readonly Probe[]): CsvTable {
   return tabulate(probes, {
@@ -54,7 +52,6 @@ export function probesTable(probes: readonly Probe[]): CsvTable {
     Host: ({ environment }) => environment?.hostName,
     Verdict: ({ verdict }) => verdict,
     ...PROBE_COLUMNS,
-    ...BURST_COLUMN,
   });
 }
 
@@ -64,6 +61,5 @@ export function fleetTable({ hosts, storageClasses }: ResultOf<'fleet'>): CsvTab
     Verdict: ({ verdict }) => verdict,
     ...columnsOfPart(PROBE_COLUMNS, ({ probe }: (typeof hosts)[number]) => probe),
     Error: ({ error }) => error,
-    ...columnsOfPart(BURST_COLUMN, ({ probe }: (typeof hosts)[number]) => probe),
   });
 }

@@ -2,8 +2,8 @@
  * Option types of the public API. Each option is a flag in camelCase; see `etcdmark COMMAND --help` for its meaning and
  * default.
  */
-import type { PlanInput } from '../../store/upgrade-plan.ts';
 import type { JobProgress } from '../../progress/progress.ts';
+import type { ResultOf } from '../../results/result.ts';
 import type { Probe } from '../../results/run/index.ts';
 import type { ASSESS_OPTIONS } from '../disk/assess-options.ts';
 import type { LOCAL_CLUSTER_OPTIONS } from '../targets/options.ts';
@@ -54,7 +54,7 @@ type ApiTypes = Record<
 > &
   Record<'endurance' | 'churn' | 'eventTtl' | 'growth' | 'compactionInterval' | 'databaseInUse' | 'memory', Quantity> &
   Record<'endpoints' | 'metricsEndpoints' | 'peer' | 'hosts' | 'recordSizes', OneOrMore> & {
-    plan: string | PlanInput;
+    plan: string | ResultOf<'plan'>;
     disk: string | Probe | readonly (string | Probe)[];
   } & Record<'label' | 'set' | 'object' | 'limit' | 'prometheusHeader', Named> & {
     whatIf: string | Optional<{ nodes: number; pods: number; jobs: number }>;
@@ -82,9 +82,7 @@ type ApiOptions<Table extends OptionTable, Own = unknown, Special = ApiTypes & O
 
 export type ProbeOptions = ApiOptions<typeof PROBE_OPTIONS, { path: string; recipe: string; profile: string }>;
 /** Options for `run`. The result and its reports are stored only if `output` names a directory. */
-export type RunOptions = ApiOptions<typeof RUN_OPTIONS, { neighbour: string; profile: string; slo: string }> & {
-  readonly profile: string;
-};
+export type RunOptions = ApiOptions<typeof RUN_OPTIONS, { neighbour: string; profile: string }>;
 export type AssessOptions = ApiOptions<typeof ASSESS_OPTIONS, { neighbour: string }>;
 export type GateOptions = ApiOptions<typeof GATE_OPTIONS> & { readonly baseline: string; readonly candidate: string };
 export type PlanOptions = ApiOptions<typeof PLAN_OPTIONS, { peerRttMs: Quantity; profile: string }>;

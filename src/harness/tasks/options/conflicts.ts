@@ -61,23 +61,14 @@ export function resolveConflicts<Arguments extends object>(
   return resolved as Arguments;
 }
 
-/**
- * One warning for each reason why options have no effect, except for settings that other commands share. The command never
- * uses the `foreign` options. These are not errors, because earlier releases accepted them.
- */
-export function unusedOptionWarnings(
-  command: string,
-  texts: RawValues,
-  { presetFlags = [], ownSettings }: Presets = {},
-  foreign: readonly Option[] = [],
-): string[] {
+/** One warning for each reason why options have no effect, except for settings that other commands share. */
+export function unusedOptionWarnings(texts: RawValues, { presetFlags = [], ownSettings }: Presets = {}): string[] {
   const enabled = [...texts].filter(
     ([{ placeholder, read }, typed]) => typed.length > 0 && (placeholder !== undefined || read(typed) !== false),
   );
   const given = new Map(enabled.map(([{ flag }, typed]) => [flag, typed[0]]));
-  const rules = declaredRules([...texts.keys()].filter((option) => !foreign.includes(option)));
+  const rules = declaredRules([...texts.keys()]);
   const findReason = (option: Option): string | undefined => {
-    if (foreign.includes(option)) return command.includes(' ') ? `by ${command}` : 'without a subcommand';
     const broken = rules.filter((rule) =>
       offendingFlags(rule.owner, rule, given).includes(option.shortFor ?? option.flag),
     );
@@ -92,7 +83,7 @@ export function unusedOptionWarnings(
     const isOnlyShorthand = enabled.filter(([{ shortFor }]) => shortFor === option.flag).length === typed.length;
     const reason = isOnlyShorthand ? undefined : findReason(option);
     const isPreset = presetFlags.includes(option.flag);
-    const source = isPreset && !foreign.includes(option) ? ownSettings?.get(option.flag) : undefined;
+    const source = isPreset ? ownSettings?.get(option.flag) : undefined;
     if (reason === undefined || (isPreset && source === undefined) || OUTPUT_FLAGS.includes(option.flag)) continue;
     const name = isPositional(option) ? typed.join(' ') : option.flag;
     unused.set(reason, [...(unused.get(reason) ?? []), source === undefined ? name : `${name} (set in ${source})`]);

@@ -71,11 +71,6 @@ export interface Option<T = unknown> extends ValueTraits {
   readonly isSecret?: boolean;
   /** The advice for an unexpected argument while this option is missing. */
   readonly strayHint?: string;
-  /**
-   * True if a value from the variable or the top level of `etcdmark.yaml` is meant for another command's option of the
-   * same name.
-   */
-  readonly isForOthers?: (text: string) => boolean;
   /** If true, `--help` shows the negated flag: `--no-color` instead of `--color`. */
   readonly isOnByDefault?: boolean;
   /** Hides the option from `--help` and shell completion. */

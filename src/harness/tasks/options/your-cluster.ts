@@ -1,7 +1,8 @@
 /** The options that describe the user's cluster, shared by all commands. */
+import { UsageError } from '../../../common/base/errors.ts';
 import { PODS_PER_NODE } from '../../capacity/index.ts';
 import { pairs } from './label-option.ts';
-import { grouped, listOption, option, shorthand, type Values } from './options.ts';
+import { grouped, listOption, option, shorthand, type ValueKind, type Values } from './options.ts';
 import { bytes, wholeNumber, profileName } from './value-kinds.ts';
 import { PEER_OPTIONS } from '../targets/options.ts';
 import type { StatedCluster } from '../../results/run/index.ts';
@@ -10,15 +11,21 @@ import type { Profile } from '../../workload/index.ts';
 export const objectCount = wholeNumber(1, 10_000_000);
 const parameter = { ...pairs('jobs=500'), pairsOf: 'quantities' } as const;
 
-/** Whether the value looks like a number. `fleet --nodes` treats other values as label selectors. */
-export const isCount = (value: string): boolean => /^\s*[\d.,_' ]+k?\s*$/i.test(value);
+/** A word, or an expression such as `role=etcd`, `role in (etcd)` or `example.com/etcd`. */
+const LABEL_SELECTOR = /^!?[a-z][\w.-]*$|[=(/]/i;
+
+const nodeCount: ValueKind<number> = {
+  ...objectCount,
+  parse: (value, flag) => {
+    if (!LABEL_SELECTOR.test(value)) return objectCount.parse(value, flag);
+    throw new UsageError(
+      `${flag}: '${value}' is not a number of nodes: write a number, or use --node-selector to select the nodes of fleet probe by label`,
+    );
+  },
+};
 
 export const YOUR_CLUSTER = grouped('Your cluster', {
-  nodes: {
-    ...option('--nodes', objectCount, `Number of nodes, each with ${PODS_PER_NODE} pods unless you add --pods`),
-    // `fleet` also accepts a label selector here. Typos such as `3OO` and `three hundred` must still be reported as errors.
-    isForOthers: (value: string) => !isCount(value) && !/^(\d[\w.]*|\w+( \w+)+)?$/.test(value),
-  },
+  nodes: option('--nodes', nodeCount, `Number of nodes, each with ${PODS_PER_NODE} pods unless you add --pods`),
   pods: option('--pods', objectCount, `Number of pods (default: ${PODS_PER_NODE} per node)`),
   databaseBytes: option(
     '--database-size',
