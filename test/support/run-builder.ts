@@ -74,6 +74,7 @@ function drawRun(shape: Omit<RunShape, 'changes'>): Run {
     durationS,
     partial: false,
     verdict: 'pass',
+    reasons: [],
     command: `etcdmark run ${shape.name ?? 'kubectl-apply-storm'} --seed ${shape.seed ?? 42}`,
     seed: shape.seed ?? 42,
     environment: {

@@ -18,7 +18,7 @@ import { diskFsyncMs, findBlockingCheck } from '../judge/disk/stored.ts';
 import { UNCONFIRMED_MISS } from '../judge/knee-search.ts';
 import { minSpeed, MAX_BURST_BUCKET_S } from '../judge/plan/need.ts';
 import type { Writes } from '../judge/plan/predicted-latency.ts';
-import { checksOf, isMeasured, type Latency, type Probe, type ProbeKnee } from '../results/run/index.ts';
+import { isMeasured, type Latency, type Probe, type ProbeKnee } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
 import {
   type FailedLoad,
@@ -166,7 +166,7 @@ function measuredLimit({ knee, budgetMs, isStrict, volume }: Probe): MeasuredLim
 }
 
 /** A failure with a looser --budget is one with etcd's too. */
-function failedLoad({ knee, budgetMs = ETCD_BUDGET_MS, isStrict }: Probe): FailedLoad | undefined {
+function failedLoad({ knee, budgetMs, isStrict }: Probe): FailedLoad | undefined {
   if (knee?.failedWrites === undefined || budgetMs < ETCD_BUDGET_MS) return undefined;
   const { writesPerS, walBytesPerS } = knee.failedWrites;
   const text = `less than ${loadText(knee.headroom.failedFactor!, knee.size)}`;
@@ -241,7 +241,7 @@ function extractQuantiles(latency: Latency, share = 1): QuantilePoint[] {
 }
 
 function objectionKind(probe: Probe): NonNullable<DiskModel['objection']>['kind'] {
-  if (checksOf(probe).some(({ id, verdict }) => id === 'safety' && verdict !== 'pass')) return 'durability';
+  if (probe.checks.some(({ id, verdict }) => id === 'safety' && verdict !== 'pass')) return 'durability';
   return measuredLimit(probe) && isOnlyOverloaded(probe) ? 'load' : undefined;
 }
 

@@ -5,7 +5,7 @@ import { diskFsyncMs, judgedLatency } from '../judge/disk/stored.ts';
 import { hostVerdict, judgeFleet, storageClassVerdict } from '../judge/fleet.ts';
 import type { MemberRtt, FleetHost, Fleet, RoundTrip, FleetMeasurement, MeasuredHost } from '../results/fleet.ts';
 import { formatMs } from '../format/figures.ts';
-import { checksOf, isMeasured, type Probe, VERDICTS } from '../results/run/index.ts';
+import { isMeasured, type Probe, VERDICTS } from '../results/run/index.ts';
 import { writeWaits } from '../judge/fleet-write-latency.ts';
 import { sum } from '../stats/index.ts';
 import { peerTimeouts } from './advice.ts';
@@ -84,7 +84,7 @@ function rankHosts(
 function latencyWarning(probe: Probe, warnAboveMs: number): string | undefined {
   const latency = judgedLatency(probe);
   if (!isMeasured(latency)) return undefined;
-  const host = checksOf(probe).find((check) => isHostCheck(check) && (check.isWarning ?? check.verdict !== 'pass'));
+  const host = probe.checks.find((check) => isHostCheck(check) && (check.isWarning ?? check.verdict !== 'pass'));
   if (host) return `the disk passes, but the host delays etcd. ${host.text}`;
   return latency.p99 > warnAboveMs
     ? `WAL fsync p99 is ${formatMs(latency.p99)} (warning limit ${formatMs(warnAboveMs)})`

@@ -126,7 +126,7 @@ function findRemedy({ probe, miss }: DiskTrial, hasPassed: boolean): string | un
   const { check } = miss!;
   if (check.causeCode) return check.remedy;
   if (!hasPassed) return undefined;
-  return diskCause({ ...probe, budgetMs: probe.budgetMs! }, { ...check, id: check.id as CheckId })?.remedy;
+  return diskCause(probe, { ...check, id: check.id as CheckId })?.remedy;
 }
 
 function toPoint({ scale, isFull, miss, probe }: DiskTrial): ProbeKnee['points'][number] {

@@ -5,7 +5,7 @@ import { isHostCheck } from '../judge/disk/host.ts';
 import { judgeProbe, type MeasuredProbe, type ProbeCheck, volumeFigures } from '../judge/disk/probe.ts';
 import type { CheckId, DoubtCode } from '../judge/disk/types.ts';
 import { findDurabilityProblem } from '../judge/disk/warnings.ts';
-import { type Check, checksOf, type Probe, type Sizing, worstFirst } from '../results/run/index.ts';
+import { type Check, type Probe, type Sizing, worstFirst } from '../results/run/index.ts';
 import { checkText, doubtText, remedyText, toStoredCheck } from '../wording/disk-checks.ts';
 import { causeText, causeRemedyText } from '../wording/probe-causes.ts';
 import { nextAfterMiss, nextAfterPass, notMeasuredText, toStoredWarnings } from '../wording/probe.ts';
@@ -71,7 +71,7 @@ export function markInterrupted(probe: Probe, notMeasured: readonly string[]): P
   const warning = { code: 'not-measured', text: notMeasuredText(notMeasured) };
   if (probe.verdict !== 'pass') return { ...probe, partial: true, warnings: [...probe.warnings, warning] };
   return {
-    ...withChecks(probe, withDoubt(checksOf(probe), 'wal-fsync', 'interrupted')),
+    ...withChecks(probe, withDoubt(probe.checks, 'wal-fsync', 'interrupted')),
     partial: true,
     warnings: [...probe.warnings, { ...warning, rulesOutVerdict: true }],
   };
@@ -91,7 +91,7 @@ export function withChecks(probe: Probe, all: readonly Check[]): Probe {
   const checks = worstFirst(all);
   const { id, verdict, cause, causeCode } = checks[0]!;
   const updated = { ...probe, ...partVerdicts(checks), checks };
-  if (verdict === 'pass' || checks[0] === checksOf(probe)[0]) return updated;
+  if (verdict === 'pass' || checks[0] === probe.checks[0]!) return updated;
   return {
     ...updated,
     verdict,
@@ -108,7 +108,7 @@ export function withChecks(probe: Probe, all: readonly Check[]): Probe {
 
 /** Rechecks free space against the sizing of the workloads that follow the probe. This can only add or remove a warning. */
 export function withSizing(probe: Probe, sizing: Sizing | undefined): Probe {
-  const { database, checks = [] } = probe;
+  const { database, checks } = probe;
   const before = checks.find(({ id }) => id === 'size');
   if (sizing === undefined || probe.sizing === undefined || database === undefined || before === undefined)
     return probe;

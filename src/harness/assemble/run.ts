@@ -8,7 +8,6 @@ import { diskLatency } from '../judge/evidence.ts';
 import { BOTTLENECKS, judgeFindings } from '../judge/findings.ts';
 import { explainMiss } from '../judge/run/cause.ts';
 import { judgeByThresholds, isMiss, judgeRun } from '../judge/run/reasons.ts';
-import { NEVER_LOWERED_DEFAULTS } from '../judge/settings.ts';
 import { formatMs } from '../format/figures.ts';
 import {
   volumeFaultText,
@@ -18,7 +17,6 @@ import {
   type Facts,
   type MeasuredRun,
   type Phase,
-  type Recommendation,
   type Run,
   type RunCause,
 } from '../results/run/index.ts';
@@ -51,7 +49,7 @@ export function withAdvice({ cause: _stored, ...stored }: Run, facts?: Facts): R
   const sizing = runSizing(given);
   const run = sizing === undefined ? given : { ...given, facts: { ...given.facts, sizing } };
   const context = { run, facts: run.facts ?? {} };
-  const explained = explainMiss(run, run.reasons ?? []);
+  const explained = explainMiss(run, run.reasons);
   const cause = explained && describeCause(explained, quotaForRetry(context));
   const syncs = diskLatency(context)?.evidence;
   const about = {
@@ -87,15 +85,6 @@ function bottleneckEvidence({ responseMs: { p99: value } }: Run['total'], cause:
       ? []
       : [{ text: `Latency p99 ${formatMs(value)}`, metric: 'total.responseMs.p99', value, unit: 'ms' }];
   return [...texts.map((text) => ({ text })), ...p99];
-}
-
-/** Returns the stored recommendations, or recomputes them if an earlier release stored a harmful value. */
-export function safeRecommendations(run: Run): Recommendation[] {
-  const isHarmful = run.recommendations.some(({ setting, unit, current, recommended }) => {
-    const minValue = Math.max(Number(current), unit === 'bytes' ? (run.server.dbSizeBytes ?? 0) : 0);
-    return setting in NEVER_LOWERED_DEFAULTS && recommended !== null && Number(recommended) < minValue;
-  });
-  return isHarmful ? withAdvice(run).recommendations : run.recommendations;
 }
 
 export function assessmentDecision(runs: readonly Run[]): Decision {

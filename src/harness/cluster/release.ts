@@ -16,7 +16,7 @@ export interface ReleaseOptions {
   /** Cache directory for downloads. */
   readonly dir: string;
   readonly url: string;
-  /** Download again if the cached version lacks the restore tools, which earlier etcdmark releases did not keep. */
+  /** Download again if the cached version lacks the restore tools. */
   readonly needsTools?: boolean;
   readonly signal: AbortSignal;
   readonly onDownload: (url: string) => void;

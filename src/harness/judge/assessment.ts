@@ -1,5 +1,5 @@
 /** Combines the verdicts and recommendations of several runs. */
-import { checksOf, worstFirst, worstVerdict, listViolations, volumeFaultCode } from '../results/run/index.ts';
+import { worstFirst, worstVerdict, listViolations, volumeFaultCode } from '../results/run/index.ts';
 import type { Decision, Probe, Reason, Recommendation, Run, Sizing, Verdict } from '../results/run/index.ts';
 import { lacksSamples, likelyVerdict } from './disk/checks.ts';
 import { confidentVerdict } from './disk/percentile.ts';
@@ -27,7 +27,7 @@ export function decidingReason(runs: readonly Run[]): Decision | undefined {
       );
       return counted.map((reason) => ({ ...reason, load: run.profile.name }));
     });
-  const fromProbe = probed && !isResolvedByWorkloads(probed.disk!, runs) ? probed.reasons!.filter(isProbeReason) : [];
+  const fromProbe = probed && !isResolvedByWorkloads(probed.disk!, runs) ? probed.reasons.filter(isProbeReason) : [];
   // A full or failed volume matters more than any other reason to be inconclusive.
   const faulted = runs.find((run) => volumeFaultCode(run) !== undefined);
   const fromFault = faulted
@@ -64,7 +64,7 @@ export function missingWorkloadReasons(runs: readonly Run[]): Reason[] {
 function isResolvedByWorkloads(probe: Probe, runs: readonly Run[]): boolean {
   // A search has then put the disk's limit below this load.
   if (probe.verdict !== 'inconclusive' || probe.partial || probe.knee) return false;
-  const isWithin = checksOf(probe).every(
+  const isWithin = probe.checks.every(
     (check) => check.verdict === 'pass' || (lacksSamples(check) && likelyVerdict(check) === 'pass'),
   );
   const areHealthy = runs.every((run) => usesProbedVolume(run) && workloadVerdict(run) === 'pass');
@@ -84,7 +84,7 @@ export function isProbeReason({ metric }: Pick<Reason, 'metric'>): boolean {
 }
 
 /** Returns a run's reasons without those of its disk probe, worst first. */
-export function workloadReasons({ reasons = [] }: Run): Reason[] {
+export function workloadReasons({ reasons }: Run): Reason[] {
   return reasons.filter((reason) => !isProbeReason(reason));
 }
 

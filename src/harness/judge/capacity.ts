@@ -39,7 +39,7 @@ export function adviseCapacity(context: AdviceInput): CapacityAdvice[] {
   return [adviseQuota(context, sizing), adviseRetention(context, sizing), snapshotCount(context, sizing)];
 }
 
-/** Sizes a run whose objects are unknown: a partial run, or one from an early release, which had only Kubernetes workloads. */
+/** Sizes a run whose objects are unknown, such as a partial run. Assumes Kubernetes. */
 export function sizingWithoutWorkload({ run, facts }: AdviceInput): Sizing {
   const { target, cluster } = run;
   const { plannedQuotaBytes = 0, expectedDbBytes = 0, horizon } = facts;

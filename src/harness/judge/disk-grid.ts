@@ -60,7 +60,7 @@ export function buildGrid(input: GridInput): DiskGrid {
     const probe = target?.diskModel === undefined ? disk : undefined;
     const isComplete = runs.length >= workloads.length && missingWorkloadReasons(runs).length === 0;
     const verdicts = probe ? [decidingReason(runs)?.verdict ?? 'inconclusive'] : cells.map(({ verdict }) => verdict);
-    // Earlier releases planned only for the disks that had not failed.
+    // A plan that leaves out some disks is matched by name.
     const offer = offers.length === names.length ? offers[i] : offers.find((other) => other.name === target?.diskModel);
     // A simulation has no backend commits and uses up no burst credits, so it can pass a disk that the plan fails.
     if (offer?.verdict === 'fail') verdicts.push('fail');

@@ -1,6 +1,5 @@
 /** Derives findings about a run's disk, workload and cluster. Finding codes are a stable interface. */
 import {
-  checksOf,
   type Check,
   type Finding,
   volumeFaultCode,
@@ -118,7 +117,7 @@ function diskFindings(run: MeasuredRun, cause: Cause): MaybeFinding[] {
 /** Picks the worst disk check. Member checks count if they fail, or if there is neither a probe nor a disk model. */
 function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause): FindingRuling | undefined {
   const probe = decidingProbe(run);
-  const probed = probe && checksOf(probe).find((check) => !isHostCheck(check));
+  const probed = probe && probe.checks.find((check) => !isHostCheck(check));
   const members = checks.filter(
     ({ verdict }) => verdict === 'fail' || (run.disk ?? run.target.diskModel) === undefined,
   );
@@ -146,7 +145,7 @@ function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause
 }
 
 function findMetByProbe(run: MeasuredRun, missed: Check | DiskCheck): Check | undefined {
-  const probed = usesProbedVolume(run) ? checksOf(run.disk!) : [];
+  const probed = usesProbedVolume(run) ? run.disk!.checks : [];
   return probed.find(
     ({ id, verdict, measured = Infinity, needed = 0 }) => id === missed.id && verdict === 'pass' && measured < needed,
   );

@@ -101,7 +101,7 @@ export function keepTestedQuota(sizing: Sizing, testedBytes: number | null | und
   return quotaBytes > sizing.quotaBytes ? withVolumeSizes({ ...sizing, quotaBytes }) : sizing;
 }
 
-/** The sizing to base a run's advice on. The stored one ignores the tested quota if it came from a plan or an earlier release. */
+/** The sizing to base a run's advice on. The stored one ignores the tested quota if it came from a plan. */
 export function runSizing(run: Run): Sizing | undefined {
   return run.facts?.sizing && keepTestedQuota(run.facts.sizing, highestTestedQuota([run]));
 }

@@ -2,7 +2,6 @@
 import { decidingResult } from '../judge/gate/ranking.ts';
 import { buildGrid } from '../judge/disk-grid.ts';
 import { workloadReasons } from '../judge/assessment.ts';
-import { assessmentDecision } from '../assemble/run.ts';
 import { planReason } from '../judge/plan/reason.ts';
 import { findSweeps, judgeSweeps } from '../judge/run/sweep.ts';
 import { type Probe, type Run, worstFirst } from '../results/run/index.ts';
@@ -45,7 +44,7 @@ function decidingReasonCode(result: Result): string {
       return probe?.verdict === result.verdict ? probeReason(probe) : runReason(worstFirst(cells)[0]!.run);
     }
     case 'assessment': {
-      const { metric } = result.decision ?? assessmentDecision(result.runs);
+      const { metric } = result.decision;
       return metric.startsWith('disk.') ? probeReason(result.runs[0]!.disk!) : metric;
     }
     case 'gate':

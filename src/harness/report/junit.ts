@@ -24,7 +24,7 @@ export function renderJUnit(result: Result): string {
 function buildSuites(result: Result): string[] {
   switch (result.kind) {
     case 'run':
-      return [runSuite(result, result.reasons ?? [])];
+      return [runSuite(result, result.reasons)];
     case 'runs':
       // A saturated point is no failure of a sweep.
       return result.verdict === undefined
@@ -50,7 +50,7 @@ function buildSuites(result: Result): string[] {
         ),
       ];
     case 'probe': {
-      const cases = (result.checks ?? []).map((check) => ({ ...check, metric: check.id }));
+      const cases = result.checks.map((check) => ({ ...check, metric: check.id }));
       return [suite(`etcdmark ${result.path}`, 'etcdmark.probe', [verdictCase(result), ...cases], durationOf(result))];
     }
     case 'probes':
@@ -76,7 +76,7 @@ function verdictCase(result: Result): TestCase {
 
 /** Returns one suite for the disk and one per workload. */
 function assessmentSuites(runs: readonly Run[]): string[] {
-  const disk = runs[0]?.reasons?.filter(isProbeReason) ?? [];
+  const disk = runs[0]?.reasons.filter(isProbeReason) ?? [];
   const loads = runs.map((run) => runSuite(run, [...workloadReasons(run), ...missingWorkloadReasons([run])]));
   if (disk.length === 0) return loads;
   return [suite('etcdmark disk', 'etcdmark.disk', disk, durationOf(runs[0]?.disk)), ...loads];

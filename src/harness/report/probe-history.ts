@@ -30,8 +30,7 @@ export function volumeHistory(probes: readonly Probe[]): HistoryRow[] {
     const move = moves.find((move) => move.index === index);
     return {
       startedAt: at,
-      // Releases up to 1.2.0 stored an interrupted probe as a pass.
-      verdict: probe.partial && probe.verdict === 'pass' ? 'inconclusive' : probe.verdict,
+      verdict: probe.verdict,
       p50Ms: latency.p50,
       p99Ms: latency.p99,
       samples: latency.count,

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { SizingSchema } from './run/sizing.ts';
 import { FindingSchema, RecommendationSchema } from './run/advice.ts';
 import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
-import { DecisionSchema } from './run/check.ts';
+import { DecisionSchema, SupersededSchema } from './run/check.ts';
 import { ProbeSchema } from './run/probe.ts';
 import { RunSchema } from './run/run.ts';
 
@@ -36,7 +36,7 @@ export const RunsSchema = documentSchema('runs', {
 });
 export const AssessmentSchema = documentSchema('assessment', {
   verdict,
-  decision: DecisionSchema.optional(),
+  decision: DecisionSchema,
   disk: ProbeSchema.optional(),
   runs,
 });
@@ -46,6 +46,7 @@ export const ProbesSchema = documentSchema('probes', {
   probes: listOf(ProbeSchema, 1),
   /** All stored probes of the same disks, including the new ones. */
   history: listOf(ProbeSchema).optional(),
+  superseded: SupersededSchema.optional(),
 });
 
 /** One workload on one disk. `model` is the disk's name or path. `note` says that the real disk was slower than the simulated one. */

@@ -1,6 +1,7 @@
 /** The result of `fleet probe`. */
 import * as z from 'zod';
 import { RecommendationSchema } from './run/advice.ts';
+import { SupersededSchema } from './run/check.ts';
 import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
 import { ProbeSchema, type Probe } from './run/probe.ts';
 
@@ -32,6 +33,7 @@ export type FleetHost = z.infer<typeof HostSchema>;
 
 export const FleetSchema = documentSchema('fleet', {
   verdict,
+  superseded: SupersededSchema.optional(),
   /** The user accepted a failed disk with --accept. */
   accepted: z.literal(true).optional(),
   /** Sorted best first, with unmeasured hosts last. */

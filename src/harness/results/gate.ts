@@ -28,7 +28,7 @@ const MetricResultSchema = object({
   text,
   /** The number of pairs, or the number of rounds for a cluster metric. */
   pairs: number,
-  /** The geometric mean of each side, or the medians if one is below the metric's noise floor. Up to release 1.3, always medians. */
+  /** The geometric mean of each side, or the medians if one is below the metric's noise floor. See also the gate's `statistic`. */
   ...fields(number.optional(), ...SIDES),
   /** The mean candidate / baseline ratio per pair, with its 95% confidence interval. */
   ratio: number.optional(),
@@ -162,7 +162,10 @@ export const GateSchema = documentSchema('gate', {
   disk: object({ verdict, text, moved: number.optional() }),
   ...fields(SideSchema, ...SIDES),
   ...MEASUREMENT,
-  budgetS: number.optional(),
+  /** The time budget, or the duration if the gate was skipped or its budget is unknown. */
+  budgetS: number,
+  /** Set if `baseline` and `candidate` are medians in all `results`. */
+  statistic: z.literal('median').optional(),
   /** Set if the gate ran out of time: the `--profile` values that would fit its budget, and the profiles that they omit. */
   narrower: object({ profiles: texts, leftOut: texts }).optional(),
   /** Coverage, warnings and manual cleanup steps. */

@@ -4,7 +4,7 @@ import type { SchemaKind } from '../results/kinds.ts';
 import { PlanWithoutOrderSchema } from '../results/plan.ts';
 import { RESULT_SCHEMAS } from '../results/result.ts';
 
-/** The schema allows unknown fields, because later releases may add some. */
+/** The schema allows unknown fields, so that a new field breaks no validation. */
 export function resultJsonSchema(kind: SchemaKind): object {
   const schema =
     kind === 'plan'

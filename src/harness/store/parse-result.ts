@@ -1,6 +1,7 @@
 /** Detects a result's kind and validates the fields that its report needs. Other fields are preserved. */
 import type { z } from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
+import { CauseChangeSchema, DiagnosisSchema } from '../results/diagnosis/schema.ts';
 import { PlanWithoutOrderSchema } from '../results/plan.ts';
 import type { Result } from '../report/index.ts';
 import { RESULT_SCHEMAS } from '../results/result.ts';
@@ -8,7 +9,7 @@ import { parseProbe, parseRun, type Probe } from '../results/run/index.ts';
 import { parseDocument } from '../results/run/parse.ts';
 import { object, text } from '../results/run/fields.ts';
 import { ParametersSchema } from '../workload/index.ts';
-import { upgradeResult } from './upgrade.ts';
+import { isFilledIn, upgradeResult } from './upgrade.ts';
 
 const SCHEMAS: Readonly<Record<Result['kind'], z.ZodType>> = {
   ...RESULT_SCHEMAS,
@@ -27,7 +28,7 @@ export function parseResult(json: string, name: string): Result {
 
 /** Like `parseResult`, but accepts only a probe. */
 export function parseStoredProbe(json: string, name: string): Probe {
-  return upgradeResult(parseProbe(json, name));
+  return upgradeResult(parseProbe(json, name, isFilledIn));
 }
 
 function parseWithoutUpgrade(json: string, name: string): Result {
@@ -35,23 +36,29 @@ function parseWithoutUpgrade(json: string, name: string): Result {
     throw new UsageError(`${name} has one result on each line: save one of the lines to a file, and use that`);
   }
   // A stored run can be hundreds of MB, so avoid parsing it twice.
-  if (/^\{\s*"schemaVersion": ?\d+,\s*"kind": ?"run"/.test(json)) return parseRun(json, name);
+  if (/^\{\s*"schemaVersion": ?\d+,\s*"kind": ?"run"/.test(json)) return parseRun(json, name, isFilledIn);
   const fields = peekFields(json);
   const kind = fields['kind'] ?? 'run';
   // A profile is printed in its file format, which has no `kind`.
   if (!('kind' in fields) && 'description' in fields && 'phases' in fields) {
     return parseWithoutUpgrade(JSON.stringify({ ...fields, kind: 'profile' }), name);
   }
-  if (kind === 'run') return parseRun(json, name);
-  if (kind === 'probe') return parseProbe(json, name);
+  if (kind === 'run') return parseRun(json, name, isFilledIn);
+  if (kind === 'probe') return parseProbe(json, name, isFilledIn);
   const known = Object.entries(SCHEMAS).find(([one]) => one === kind);
   if (known === undefined) {
     throw new UsageError(
       `${name} has the unknown kind ${JSON.stringify(kind).slice(0, 60)}: if etcdmark wrote it, use a newer etcdmark`,
     );
   }
-  const schema = kind === 'plan' && !('order' in fields) ? PlanWithoutOrderSchema : known[1];
-  return parseDocument(json, name, { kind: known[0], version: 1, schema }) as Result;
+  const schema = schemaFor(known[0], fields) ?? known[1];
+  return parseDocument(json, name, { kind: known[0], version: 1, schema }, isFilledIn) as Result;
+}
+
+/** Chooses among the shapes of one kind, so that an error names a field. */
+function schemaFor(kind: string, fields: object): z.ZodType | undefined {
+  if (kind === 'diagnosis') return 'at' in fields ? CauseChangeSchema : DiagnosisSchema;
+  return kind === 'plan' && !('order' in fields) ? PlanWithoutOrderSchema : undefined;
 }
 
 function peekFields(json: string): { readonly kind?: unknown } {

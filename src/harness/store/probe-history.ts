@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../common/base/errors.ts';
 import { historyKey } from '../report/probe-history.ts';
-import { parseProbe, serializeProbe, type Probe } from '../results/run/index.ts';
+import { serializeProbe, type Probe } from '../results/run/index.ts';
 import { writeNewFile } from './new-file.ts';
 import { parseStoredProbe } from './parse-result.ts';
 import { partialWriter } from './partial.ts';
@@ -38,7 +38,7 @@ export async function addToHistory(directory: string, probes: readonly Probe[]):
     const number = probes.slice(0, i + 1).filter(({ startedAt }) => startedAt === probe.startedAt).length;
     const file = historyFilePath(directory, probe, number);
     const held = await readResultText(file).then(
-      (text) => parseProbe(text, file),
+      (text) => parseStoredProbe(text, file),
       () => undefined,
     );
     await writeNewFile('--history', file, serializeProbe(probe), held?.partial === true);

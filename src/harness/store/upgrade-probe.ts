@@ -1,5 +1,6 @@
-/** Adds the current checks to a probe from a release before 1.0. Those releases stored either no p99 check, or no doubt and next step. */
+/** Upgrades a probe from an earlier release. */
 import { definedOf } from '../../common/base/defined.ts';
+import { withChecks, withDoubt } from '../assemble/probe.ts';
 import { CHECKS, judgeDisk, thresholdsFor } from '../judge/disk/checks.ts';
 import type { CheckId, DoubtCode } from '../judge/disk/types.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
@@ -7,20 +8,44 @@ import { isStall } from '../judge/disk/stalls.ts';
 import { judgedRung } from '../judge/disk/steps.ts';
 import { WINDOW_S } from '../judge/disk/windows.ts';
 import { doubtText, NO_HEADROOM, remedyText, toStoredCheck } from '../wording/disk-checks.ts';
+import { notMeasuredText } from '../wording/probe.ts';
+import { CheckSchema } from '../results/run/check.ts';
 import { type Check, isMeasured, type Probe } from '../results/run/index.ts';
+import { type Lacking, supersede } from './superseded.ts';
 
-export function upgradedProbe(probe: Probe): Probe {
-  const { verdict, next, checks = [] } = probe;
-  const isCurrent = checks[0]?.verdict === verdict && checks.some(({ id }) => id === 'wal-fsync');
+export function upgradedProbe(stored: Lacking<Probe, 'checks' | 'budgetMs'>): Probe {
+  const { checks = [], budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value } = stored;
+  return withoutInterruptedPass(withCurrentChecks({ ...stored, checks, budgetMs }));
+}
+
+/** Releases up to 1.2.0 stored an interrupted probe as a pass. */
+function withoutInterruptedPass(probe: Probe): Probe {
+  if (!probe.partial || probe.verdict !== 'pass') return probe;
+  const corrected = supersede(probe, withChecks(probe, withDoubt(probe.checks, 'wal-fsync', 'interrupted')));
+  const warning = { code: 'interrupted', text: notMeasuredText([]), rulesOutVerdict: true } as const;
+  return { ...corrected, warnings: [...probe.warnings, warning] };
+}
+
+/** Releases before 1.0 stored no p99 check, or no doubt and next step. Their checks could also fail in an inconclusive probe. */
+function withCurrentChecks(probe: Probe): Probe {
+  const { verdict, next, superseded = {} } = probe;
+  // The JSON of an upgraded probe has a next step, but still the stored checks. Releases up to 1.9.0 added `upgradedChecks` to it.
+  const wasUpgraded = 'upgradedChecks' in probe || ('checks' in superseded && !('verdict' in superseded));
+  const hasChecks = probe.checks[0]?.verdict === verdict && probe.checks.some(({ id }) => id === 'wal-fsync');
   // In any release, a pass may have no next step.
-  if (isCurrent && (next !== undefined || verdict === 'pass')) return probe;
-  const upgradedChecks = rebuildChecks(probe);
-  return { ...probe, upgradedChecks, ...definedOf({ next: next ?? upgradedChecks[0]!.next }) };
+  if (hasChecks && !wasUpgraded && (next !== undefined || verdict === 'pass')) return probe;
+  const checks = rebuildChecks(probe);
+  const rebuilt = { ...probe, checks, ...definedOf({ next: next ?? checks[0]!.next }) };
+  if (probe.checks.length === 0) return rebuilt;
+  // Rules and reports get the rebuilt checks. JSON must return every stored value at its path, so it gets the stored ones.
+  const stored = CheckSchema.array().safeParse(superseded['checks']).data ?? probe.checks;
+  Object.defineProperty(checks, 'toJSON', { value: () => stored });
+  return { ...rebuilt, superseded: { ...superseded, checks: stored } };
 }
 
 /** Rebuilds the checks. The deciding check comes first and keeps the stored verdict. */
 function rebuildChecks(probe: Probe): Check[] {
-  const { checks = [], verdict, decidedBy = 'wal-fsync' } = probe;
+  const { checks, verdict, decidedBy = 'wal-fsync' } = probe;
   const p99 = p99Check(probe);
   const all = checks.some(({ id }) => id === 'wal-fsync') ? checks : [...checks, p99];
   const deciding = all.find(({ id }) => id === decidedBy) ?? p99;
@@ -34,7 +59,7 @@ function rebuildChecks(probe: Probe): Check[] {
 }
 
 function p99Check(probe: Probe): Check {
-  const { walFsyncMs, budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value, band } = probe;
+  const { walFsyncMs, budgetMs, band } = probe;
   // A ladder was judged by its response times, and a probe without a WAL by its commits.
   const recipeLatency = isMeasured(walFsyncMs) ? judgedRung(probe.ladder ?? [])?.responseMs : probe.backendCommitMs;
   const [check] = judgeDisk([{ walFsyncMs: recipeLatency ?? walFsyncMs }], {

@@ -1,15 +1,58 @@
-/** Adds the reasons, cause and recommendations that a run from an earlier release lacks. Its verdict never changes. */
+/** Upgrades a run from an earlier release. Its verdict never changes. */
 import { definedOf } from '../../common/base/defined.ts';
+import { splitShellWords } from '../../common/base/shell.ts';
+import { isKubernetesResource } from '../capacity/sources/from-profile.ts';
 import { judgeRun } from '../judge/run/reasons.ts';
+import { NEVER_LOWERED_DEFAULTS } from '../judge/settings.ts';
 import { describeReason } from '../wording/run/reasons.ts';
 import { withAdvice } from '../assemble/run.ts';
-import type { Reason, Run } from '../results/run/index.ts';
+import type { LoadObjects, Reason, Run } from '../results/run/index.ts';
+import { flagValues } from '../results/run/member-flags.ts';
+import { type Lacking, supersede } from './superseded.ts';
+import { upgradedProbe } from './upgrade-probe.ts';
 
-/** The caller must upgrade the run's probe first. */
-export function upgradeRun(stored: Run): Run {
-  if (stored.reasons?.every(({ row, note }) => row ?? note)) return stored;
+export function upgradeRun(stored: Lacking<Run, 'reasons'>): Run {
+  const { reasons = [], disk, workloadProbe, facts } = stored;
+  const run = {
+    ...stored,
+    reasons,
+    ...(disk && { disk: upgradedProbe(disk) }),
+    ...(workloadProbe && { workloadProbe: upgradedProbe(workloadProbe) }),
+    ...(facts?.objects && { facts: { ...facts, objects: withKubernetesFlag(facts.objects) } }),
+  };
+  return withSafeRecommendations(withHeadroom(withReasons(withFlags(run))));
+}
+
+/** Releases up to 1.2.0 stored only the names of the resources. */
+function withKubernetesFlag(objects: Lacking<LoadObjects, 'isKubernetes'>): LoadObjects {
+  const { kinds, isKubernetes = kinds.some(({ name }) => isKubernetesResource(name)) } = objects;
+  return { ...objects, isKubernetes };
+}
+
+/** Releases up to 1.3.0 stored the members' flags only as part of the command line. */
+function withFlags(run: Run): Run {
+  if (run.target.flags) return run;
+  const given = splitShellWords(run.command).flatMap((word, i, words) =>
+    words[i - 1] === '--etcd-flag' ? word : (/^--etcd-flag=(.*)/s.exec(word)?.[1] ?? []),
+  );
+  return given.length === 0 ? run : { ...run, target: { ...run.target, flags: flagValues(given) } };
+}
+
+/** Early releases could recommend a lower quota or timeout, or a quota below the database's size. */
+function withSafeRecommendations(run: Run): Run {
+  const isHarmful = run.recommendations.some(({ setting, unit, current, recommended }) => {
+    const minValue = Math.max(Number(current), unit === 'bytes' ? (run.server.dbSizeBytes ?? 0) : 0);
+    return setting in NEVER_LOWERED_DEFAULTS && recommended !== null && Number(recommended) < minValue;
+  });
+  return isHarmful ? supersede(run, { recommendations: withAdvice(run).recommendations }) : run;
+}
+
+/** Adds the reasons, cause and recommendations that the first releases did not store. */
+function withReasons(stored: Run): Run {
+  const hasReasons = stored.reasons.length > 0;
+  if (hasReasons && stored.reasons.every(({ row, note }) => row ?? note)) return stored;
   const currentReasons = judgeRun(stored).map((ruling) => describeReason(ruling, stored));
-  const reasons = stored.reasons?.map((reason) => splitLegacyReason(reason, currentReasons)) ?? currentReasons;
+  const reasons = hasReasons ? stored.reasons.map((reason) => splitLegacyReason(reason, currentReasons)) : currentReasons;
   const run = { ...stored, reasons };
   const { cause, findings, recommendations } = withAdvice(run);
   const hasAdvice = stored.findings.length + stored.recommendations.length > 0;
@@ -30,7 +73,7 @@ function splitLegacyReason(reason: Reason, currentReasons: readonly Reason[]): R
 }
 
 /** Derives `headroom` for releases up to 1.1.0, which stored only the trial rates and a text for each miss. */
-export function withHeadroom(run: Run): Run {
+function withHeadroom(run: Run): Run {
   const { knee, total, durationS } = run;
   const loadPerS = total.scheduled / Math.max(1, durationS);
   if (knee === undefined || knee.headroom !== undefined || loadPerS === 0) return run;

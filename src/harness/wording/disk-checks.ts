@@ -70,7 +70,7 @@ const NAMES: Readonly<Record<CheckId | HostCheckId, CheckNames>> = {
   },
 };
 
-/** Also accepts the id of a check from another release. */
+/** Also accepts an unknown id, which a stored result may contain. */
 export function checkNames(id: string): CheckNames {
   return Object.hasOwn(NAMES, id) ? NAMES[id as CheckId] : { ...NAMES['wal-fsync'], name: id.replaceAll('-', ' ') };
 }
@@ -155,7 +155,7 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   probe: ['the disk probe was inconclusive'],
 };
 
-/** Also accepts unknown codes, which results from other releases may contain. */
+/** Also accepts unknown codes, which a stored result may contain. */
 export function doubtText(code: string): string {
   return DOUBTS[code as DoubtCode]?.[0] ?? 'the result has a warning';
 }

@@ -1,6 +1,6 @@
 /** Messages about the largest load that a disk carries. */
 import { formatCount, formatMs, formatNumber, formatSeconds, pluralize } from '../format/figures.ts';
-import { type Check, checksOf, type Probe, type ProbeKnee } from '../results/run/index.ts';
+import { type Check, type Probe, type ProbeKnee } from '../results/run/index.ts';
 import { checkNames } from './disk-checks.ts';
 import { roundDown } from './load.ts';
 
@@ -12,7 +12,7 @@ export function loadText(factor: number, size: ProbeKnee['size']): string {
 }
 
 export function trialText(trial: string, probe: Probe, missed: Check | undefined): string {
-  const { id, measured } = missed ?? checksOf(probe).find((check) => check.id === 'wal-fsync')!;
+  const { id, measured } = missed ?? probe.checks.find((check) => check.id === 'wal-fsync')!;
   return `${trial}: ${missed?.verdict ?? 'pass'}${measured ? `, ${checkNames(id).name} ${formatMs(measured)}` : ''}`;
 }
 

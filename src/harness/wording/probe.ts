@@ -4,7 +4,7 @@ import { type JudgedProbe, type MeasuredProbe, LONG_PROBE_S } from '../judge/dis
 import type { DurabilityProblem } from '../judge/disk/types.ts';
 import type { Observations, ProbeWarning } from '../judge/disk/warnings.ts';
 import { pluralize, formatBytes, formatMs, formatNumber, formatPercent } from '../format/figures.ts';
-import { type Check, type Probe, type Warning, checksOf } from '../results/run/index.ts';
+import { type Check, type Probe, type Warning } from '../results/run/index.ts';
 import { joinSentences } from './sentences.ts';
 import { checkNames, flushesText, describeDurabilityProblem, remedyText } from './disk-checks.ts';
 
@@ -39,9 +39,9 @@ export function nextAfterMiss(checks: readonly Check[]): string | undefined {
 
 /** Returns one sentence per cause. If the failed timing checks have different causes, each sentence names its checks. */
 export function listCauses(probe: Probe): string[] {
-  const failed = checksOf(probe).filter(({ verdict, unit }) => verdict === 'fail' && unit === 'ms');
+  const failed = probe.checks.filter(({ verdict, unit }) => verdict === 'fail' && unit === 'ms');
   const causes = [...new Set(failed.map(({ cause }) => cause))];
-  // Earlier releases stored only the probe's own `cause`.
+  // An inconclusive probe can have a cause, but no failed check.
   if (causes.every((cause) => cause === undefined || (causes.length === 1 && cause === probe.cause))) {
     if (probe.cause !== undefined) return [`Cause: ${probe.cause}.`];
     return failed.length > 0 && probe.traits ? ['Cause: not identified.'] : [];

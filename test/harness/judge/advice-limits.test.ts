@@ -1,6 +1,6 @@
 /** Heartbeat interval and election timeout on both sides of each limit, and what becomes of stored advice. */
 import { describe, expect, it } from 'vitest';
-import { safeRecommendations, runResult } from '../../../src/harness/assemble/run.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { plannedTimeouts, timeouts, timeoutsForPeers } from '../../../src/harness/judge/timeouts.ts';
 import type { Probe, Recommendation, Settings } from '../../../src/harness/results/run/index.ts';
@@ -55,7 +55,7 @@ describe('a saved run result', () => {
     'keeps stored advice only if it is safe: %s (%s) from %i to %s, kept: %s',
     (name, unit, current, recommended, isKept) => {
       const stored: Recommendation = { ...run.recommendations[0]!, setting: name, unit, current, recommended };
-      const recommendations = safeRecommendations({ ...run, findings: [], recommendations: [stored] });
+      const { recommendations } = upgradeResult({ ...run, findings: [], recommendations: [stored] });
       expect(recommendations.includes(stored)).toBe(isKept);
     },
   );

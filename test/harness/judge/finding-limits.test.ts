@@ -38,7 +38,7 @@ const slowing = (meanMs: number, appliesPerS = 100, walFsyncP99Ms = 20): Changes
   })),
 });
 const failedCheck = (verdict: Verdict, id = 'write-wait'): Changes => ({
-  disk: { ...disk, verdict, upgradedChecks: [{ id, verdict, text: id, source: 'etcd' }] },
+  disk: { ...disk, verdict, checks: [{ id, verdict, text: id, source: 'etcd' }] },
 });
 
 it.each<[string, Changes, Changes]>([

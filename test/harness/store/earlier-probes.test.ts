@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { render } from '../../../src/harness/report/index.ts';
-import { parseProbe } from '../../../src/harness/results/run/index.ts';
-import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
+import { parseStoredProbe } from '../../../src/harness/store/parse-result.ts';
 
 const probes = ['earlier-probes', '../../golden/released'].flatMap((folder) => {
   const names = readdirSync(join(import.meta.dirname, folder), { recursive: true, encoding: 'utf8' });
@@ -15,7 +14,7 @@ const probes = ['earlier-probes', '../../golden/released'].flatMap((folder) => {
       const bytes = readFileSync(join(import.meta.dirname, folder, name));
       return {
         name,
-        probe: upgradeResult(parseProbe((name.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString(), name)),
+        probe: parseStoredProbe((name.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString(), name),
       };
     });
 });

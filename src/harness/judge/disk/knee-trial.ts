@@ -1,5 +1,5 @@
 /** Judges the trials of a probe's search. Free space and the host's own checks do not depend on their load. */
-import { type Check, checksOf, type Probe, type ProbeKnee, VERDICTS } from '../../results/run/index.ts';
+import { type Check, type Probe, type ProbeKnee, VERDICTS } from '../../results/run/index.ts';
 import { isClearFailure, type Miss, type Outcome, searchResult, type SearchResult } from '../knee-search.ts';
 import { lacksSamples, likelyVerdict } from './checks.ts';
 import { HOST_DOUBTS, isHostCheck } from './host.ts';
@@ -20,12 +20,12 @@ export interface DiskTrial extends Omit<Outcome, 'fault'>, LoadFindings {
 const UNMEASURED = { limit: 'inconclusive', isLowerBound: true, isUnmeasured: true };
 
 export function timingChecks(probe: Probe): Check[] {
-  return checksOf(probe).filter((check) => check.unit === 'ms' && !isHostCheck(check));
+  return probe.checks.filter((check) => check.unit === 'ms' && !isHostCheck(check));
 }
 
 /** A short trial has too few samples for confidence, so its measured values decide. */
 export function findDiskMiss(probe: Probe, isFull: boolean): DiskMiss | undefined {
-  const unsafe = checksOf(probe).find(({ id, verdict }) => id === 'safety' && verdict !== 'pass');
+  const unsafe = probe.checks.find(({ id, verdict }) => id === 'safety' && verdict !== 'pass');
   if (unsafe) return { check: unsafe, ...UNMEASURED };
   // If an etcd starts on the disk, the probe protects it by not sending the load.
   if (probe.liveEtcd?.pacedToPerS) return { check: timingChecks(probe)[0]!, ...UNMEASURED };
@@ -66,7 +66,7 @@ export function combineChecks(history: readonly DiskTrial[]): Check[] {
     const isWithinGiven = scale <= 1 && (isFull || (limitScale < scale && isClearFailure(trial)));
     const isUnderAnyLoad = ({ id, verdict }: Check): boolean =>
       id === 'host-pause' ? verdict === 'fail' : id === 'stall' && verdict === 'pass' && isLongestCallStall(probe);
-    return checksOf(probe)
+    return probe.checks
       .filter(
         (check) =>
           (check === fault?.check && (fault.id !== 'sleep' || scale <= 1)) ||
@@ -76,7 +76,7 @@ export function combineChecks(history: readonly DiskTrial[]): Check[] {
       .map((check): Check => ({ ...check, trialFactor: scale }));
   });
   const rank = ({ verdict }: Check): number => VERDICTS.indexOf(verdict);
-  const worst = new Map(checksOf(history[0]!.probe).map((check) => [check.id, check]));
+  const worst = new Map(history[0]!.probe.checks.map((check) => [check.id, check]));
   for (const check of later) {
     const known = worst.get(check.id);
     const isLonger = check.id === 'stall' && check.verdict === known?.verdict && check.measured! > known.measured!;

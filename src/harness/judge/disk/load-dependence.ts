@@ -1,5 +1,5 @@
 /** Decides whether a probe's finding depends on its load. Only then can a lighter load pass on the same disk. */
-import { type Check, checksOf, type Probe, type ProbeKnee } from '../../results/run/index.ts';
+import { type Check, type Probe, type ProbeKnee } from '../../results/run/index.ts';
 import type { SlowStep } from '../../results/run/knee.ts';
 import { sum } from '../../stats/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
@@ -32,7 +32,7 @@ export interface LoadFindings {
 
 /** `isDecisive` means that the probe's percentiles apply to the user's load. Those of a shorter or heavier trial do not. */
 export function judgeLoadDependence(probe: Probe, isDecisive: boolean): LoadFindings {
-  const checks = checksOf(probe).filter((check) => !isHostCheck(check));
+  const checks = probe.checks.filter((check) => !isHostCheck(check));
   const missed = checks.filter(({ verdict }) => verdict !== 'pass');
   const unsafe = missed.find(({ id }) => id === 'safety');
   if (unsafe) return { fault: { id: 'durability', check: unsafe } };
@@ -45,7 +45,7 @@ export function judgeLoadDependence(probe: Probe, isDecisive: boolean): LoadFind
       isCausedByStalls(probe, check, MIN_STALL_RATIO),
   );
   if (certain) return { fault: { id: 'stall', check: certain } };
-  if (slowWakeUpMs(probe.traits, probe.budgetMs!) !== undefined)
+  if (slowWakeUpMs(probe.traits, probe.budgetMs) !== undefined)
     return { fault: { id: 'sleep', check: checks.find(({ id }) => id === 'wal-fsync')! } };
   if (stalled.length > 0) return { unclearStallMs: longestBeyond(listSlowSteps(probe), MAX_QUEUE_RATIO) };
   // Writes at full speed can stall a drive that etcd never would.

@@ -1,5 +1,5 @@
 /** Derives values from a stored probe, without changing its verdict. */
-import { type Check, checksOf, type Probe, worstFirst, type Latency, emptyLatency } from '../../results/run/index.ts';
+import { type Check, type Probe, worstFirst, type Latency, emptyLatency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { CHECKS, judgeDisk, MEASUREMENT_DOUBTS } from './checks.ts';
 import type { CheckId, DiskCheck } from './types.ts';
@@ -12,7 +12,7 @@ export { MIN_FULL_PROBE_S } from '../../../common/disk-models/probe-facts.ts';
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
 /** Returns the longest operation in any step, except for host pauses. A stall that hit a commit or another step could hit the WAL next time. */
-export function longestProbedMs(probe: Omit<Probe, 'verdict' | 'band'>): number {
+export function longestProbedMs(probe: Pick<Probe, 'walFsyncMs'> & Partial<Probe>): number {
   if (probe.hostDelays) return probe.hostDelays.longestCallMs;
   const { stalls, longestSync, compaction, phases = [] } = probe;
   const parts = [probe, ...phases, ...(compaction ? [compaction] : [])];
@@ -27,8 +27,8 @@ export function longestProbedMs(probe: Omit<Probe, 'verdict' | 'band'>): number 
  * plan has other requirements.
  */
 export function findBlockingCheck(probe: Probe): Check | DiskCheck | undefined {
-  const checks = checksOf(probe).filter((check) => !isStoredAsValue(check) && !isHostCheck(check));
-  const isEtcdBudget = (probe.budgetMs ?? ETCD_BUDGET_MS) === ETCD_BUDGET_MS;
+  const checks = probe.checks.filter((check) => !isStoredAsValue(check) && !isHostCheck(check));
+  const isEtcdBudget = probe.budgetMs === ETCD_BUDGET_MS;
   const own = isEtcdBudget ? checks : checks.filter(({ id }) => CHECKS[id as CheckId]?.unit !== 'ms');
   // The fio recipes have no stall check.
   const isComplete = isEtcdBudget && own.some(({ id }) => id === 'stall');
@@ -62,7 +62,7 @@ export function judgedLatency(probe: Probe): Latency {
 }
 
 /** Returns the WAL fsyncs that describe the disk: `all` of them, or the representative ones if the host slowed the others down. */
-export function diskFsyncMs({ checks = [], hostDelays, walFsyncMs }: Probe, all = walFsyncMs): Latency {
+export function diskFsyncMs({ checks, hostDelays, walFsyncMs }: Probe, all = walFsyncMs): Latency {
   const isQuietOnly = checks.some(({ id, quietShare }) => id === 'wal-fsync' && quietShare !== undefined);
   return (isQuietOnly && (hostDelays?.split.representative ?? hostDelays?.split.quiet)?.walFsyncMs) || all;
 }

@@ -128,4 +128,4 @@ export type DiskCheck = Ruling<CheckId, RuleResult> & {
 export type HostCheck = Omit<DiskCheck, 'id'> & { readonly id: HostCheckId };
 
 /** A probe before its verdict. */
-export type UnjudgedProbe = Omit<Probe, 'verdict' | 'band'> & { readonly budgetMs: number };
+export type UnjudgedProbe = Omit<Probe, 'verdict' | 'band' | 'checks'>;

@@ -1,7 +1,6 @@
 /** Finds the settings that differ between the sides of a comparison. Listing them does not affect the verdict. */
 import type { Comparison } from '../../results/gate.ts';
 import type { Run } from '../../results/run/index.ts';
-import { memberFlags } from '../../results/run/member-flags.ts';
 import { formatProfileValues } from '../../results/run/profile-values.ts';
 
 type SettingValues = Readonly<Record<string, string | number | undefined>>;
@@ -17,7 +16,7 @@ function readSettings(run: Run): SettingValues {
     '--auto-compaction-mode': settings.autoCompactionMode,
     '--auto-compaction-retention': settings.autoCompactionRetention,
     '--snapshot-count': settings.snapshotCount,
-    ...memberFlags(run),
+    ...run.target.flags,
     '--neighbour': neighbour,
     '--database-size': databaseBytes,
     ...Object.fromEntries(Object.entries(parameters).map(([name, value]) => [`--set ${name}`, value])),

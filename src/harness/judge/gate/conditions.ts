@@ -10,7 +10,7 @@ export type Conditions = Readonly<Record<string, (run: Run) => unknown>>;
 /** A condition in which the runs differ. `values` has no duplicates. */
 export type Difference = Ruling<'differs', { verdict: 'inconclusive'; condition: string; values: unknown[] }>;
 
-/** A placeholder that matches any value. Earlier releases stored no volume, and histories must survive an upgrade. */
+/** A placeholder that matches any value. A run whose volume is unknown stays comparable. */
 const NOT_STORED = '';
 
 function volumeCondition(read: (volume: Volume) => unknown): Conditions[string] {
@@ -75,7 +75,7 @@ function exceedsTolerance(a: number, b: number): boolean {
   return Math.abs(a - b) > WORKLOAD_TOLERANCE * Math.abs(b);
 }
 
-/** The first edited value. Another release can spell the same profile differently, and histories must survive an upgrade. */
+/** The first edited value. Only runs of one version are compared, because the spelling of a profile can change. */
 function editedProfileCondition(a: Run, b: Run): Conditions {
   const [before, after] = [a, b].map(comparedProfileValues);
   if (!before || !after || a.environment.etcdmark !== b.environment.etcdmark) return {};

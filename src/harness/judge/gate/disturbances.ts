@@ -25,7 +25,7 @@ export function disturbanceNotes(baseline: readonly Run[], candidate: readonly R
 /** CPU waits that the test itself caused count only if they made one of the run's checks inconclusive. */
 function findDisturbance(run: Run): Disturbance | undefined {
   if (run.partial) return { id: 'partial' };
-  const doubts = new Set(run.reasons?.map(({ doubt }) => doubt));
+  const doubts = new Set(run.reasons.map(({ doubt }) => doubt));
   const shortage = cpuShortage(runWaits(run));
   if (shortage && (originOf(shortage) === 'host' || doubts.has('cpu') || doubts.has('cpu-stall')))
     return { id: 'short-of-cpu', shortage };

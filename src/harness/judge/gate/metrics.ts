@@ -155,7 +155,7 @@ export function knownMetric(key: MetricName): Metric | undefined {
   return metric && { ...metric, name: `${metric.name} (${profile})` };
 }
 
-/** Looks up a metric. An unknown metric, stored by a later release, is shown by its key. */
+/** Looks up a metric. An unknown metric in a stored result is shown by its key. */
 export function metricOf(key: MetricName): Metric {
   return knownMetric(key) ?? cost(key, 0.25, { unit: 'count' });
 }

@@ -9,7 +9,7 @@ import { needsUpgradeRules, UPGRADE_PRESET, type UpgradeEvidence } from './upgra
 const MAX_SUGGESTED_BUDGET_S = 2 * 3_600;
 
 type Gate = UpgradeEvidence &
-  Pick<GateDocument, 'verdict' | 'durationS' | 'budgetS' | 'partial' | 'results' | 'narrower' | 'command'>;
+  Pick<GateDocument, 'verdict' | 'budgetS' | 'partial' | 'results' | 'narrower' | 'command'>;
 type Remedy = 'run-again' | 'look' | 'bisect' | 'generator' | 'one-sided' | 'quieter';
 
 /** `rules` is the preset that the next gate should add. */
@@ -52,9 +52,9 @@ function remedyFor({ metric, verdict, action, obstacle, configuration }: MetricR
   return obstacle;
 }
 
-/** Suggests twice the time budget, and at least the default. Earlier releases stored only the duration. */
+/** Suggests twice the time budget, and at least the default. */
 function moreTime(
-  { durationS, budgetS = durationS }: Gate,
+  { budgetS }: Gate,
   undecided: readonly MetricResult[],
   rerun: Rerun,
 ): NextStep {

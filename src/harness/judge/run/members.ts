@@ -8,7 +8,7 @@ import { isNearQuota } from '../sizing.ts';
 export const ALL_MEMBERS = 'the cluster';
 
 /**
- * Members that etcdmark started are equal, and earlier releases stored only the largest size and the range of the quotas. Such a run gets
+ * A run without `memberList`, such as one of members that etcdmark started, has only the largest size and the range of the quotas. It gets
  * one entry for each end of that range, and one for each member without metrics.
  */
 export function runMembers({ target, server }: Pick<Run, 'target' | 'server'>): readonly MemberState[] {

@@ -1,6 +1,5 @@
 /** Computes the verdict of a run, with one ruling per limit. */
 import {
-  checksOf,
   metricAt,
   volumeFaultCode,
   isMeasured,
@@ -41,7 +40,7 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
       id: 'workload-probe',
       metric: WORKLOAD_PROBE_METRIC,
       verdict: workloadProbe.verdict,
-      doubt: checksOf(workloadProbe)[0].doubt,
+      doubt: workloadProbe.checks[0]!.doubt,
     },
     unsafe && { id: 'unsafe-volume', metric: 'target.volume', verdict: 'fail', unsafe },
     !fault &&
@@ -87,7 +86,7 @@ export function judgeByThresholds(run: MeasuredRun): Record<'deciding' | 'notes'
 }
 
 function probeRuling(probe: Probe): RunRuling {
-  const [{ id, doubt }] = checksOf(probe);
+  const { id, doubt } = probe.checks[0]!;
   const metric = probe.verdict === 'pass' || id === 'wal-fsync' ? 'disk.walFsyncMs.p99' : 'disk.checks';
   return { id: 'probe', metric, verdict: probe.verdict, doubt };
 }

@@ -119,7 +119,7 @@ export function findFailedCheck({ run }: Point): FailedCheck {
   return missed.length > 0 ? 'threshold' : 'other';
 }
 
-function decidingReasons({ reasons = [], verdict }: Run): Reason[] {
+function decidingReasons({ reasons, verdict }: Run): Reason[] {
   return reasons.filter((reason) => reason.verdict === verdict);
 }
 
@@ -249,7 +249,7 @@ const PASSED: SweepRuling = { verdict: 'pass', reason: 'ok' };
 /** A sweep looks for a limit, so it has the verdict of its best point. A point that lacks a member says nothing about that limit. */
 function judgeCompleteSweep({ points }: Sweep): SweepRuling {
   const best = worstFirst(points.toReversed()).at(-1)!;
-  const lacksMember = points.some(({ run }) => run.reasons?.some(({ metric }) => metric === UNSEEN_METRIC));
+  const lacksMember = points.some(({ run }) => run.reasons.some(({ metric }) => metric === UNSEEN_METRIC));
   if (lacksMember && best.verdict !== 'fail') return { verdict: 'inconclusive', reason: UNSEEN_METRIC };
   if (best.verdict === 'pass') return PASSED;
   const reason = findFailedCheck(best) === 'other' ? decidingReasons(best.run)[0]?.metric : undefined;

@@ -2,7 +2,7 @@ import { judgedLatency } from '../../judge/disk/stored.ts';
 import { BURST } from '../../judge/disk/writes.ts';
 import { mergeFsyncStats } from '../../results/merged-series.ts';
 import { formatCount, formatMs, formatRate, formatSeconds } from '../../format/figures.ts';
-import { checksOf, type Probe } from '../../results/run/index.ts';
+import { type Probe } from '../../results/run/index.ts';
 import { largest } from '../../stats/index.ts';
 import { horizontalLine, latencyLines, linesLegend, rateArea, timeX } from './axes.ts';
 import { type Chart, COLOR } from './draw.ts';
@@ -39,7 +39,7 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
   if (seconds.length < 2) return undefined;
   const spanS = spanOf(seconds);
   const isCrossed = seconds.some(({ max }) => max >= budgetMs);
-  const isPassed = checksOf(probe).some(
+  const isPassed = probe.checks.some(
     ({ id, verdict, quietShare }) => id === 'wal-fsync' && verdict === 'pass' && quietShare === undefined,
   );
   const allowed =

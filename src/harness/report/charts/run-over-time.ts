@@ -64,7 +64,7 @@ export function createSlicer(run: Run): Slices {
   };
 }
 
-/** Early releases stored every second. Merging them once avoids decoding their histograms for each chart. */
+/** Merges a long series once, to avoid decoding its histograms for each chart. */
 function downsampleSeries(series: readonly SeriesPoint[]): readonly SeriesPoint[] {
   if (series.length <= 2 * MAX_SERIES_POINTS) return series;
   const stepS = 2 ** Math.ceil(Math.log2(spanOf(series) / MAX_SERIES_POINTS));

@@ -2,13 +2,13 @@
 import { MIB } from '../../../common/base/byte-units.ts';
 import { diskFsyncMs } from '../../judge/disk/stored.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { checksOf, type Probe } from '../../results/run/index.ts';
+import { type Probe } from '../../results/run/index.ts';
 import type { Headroom } from '../../results/run/knee.ts';
 import { type Columns, columnsOfPart, type CsvTable, tabulate } from './table.ts';
 
 /** The value that a check judged, which can be that of the worst period, or leave out the host's delays. */
 function checkedValue(probe: Probe, checkId: string): number | undefined {
-  return checksOf(probe).find(({ id }) => id === checkId)?.measured;
+  return probe.checks.find(({ id }) => id === checkId)?.measured;
 }
 
 export function probedFsyncP99Ms(probe: Probe): number | null {

@@ -35,14 +35,14 @@ const CAUSE = { cause, member: text.optional(), text };
 
 const AnswerSchema = object({
   ...CAUSE,
-  /** The first sentence of `text`, and the rest. Releases up to 1.3.0 stored neither. */
-  headline: text.optional(),
-  detail: text.optional(),
+  /** The first sentence of `text`, and the rest. */
+  headline: text,
+  detail: text,
   evidence: texts,
   /** Next steps, in order. */
   steps: texts,
-  /** All causes found, primary cause first. Absent in results of early releases. */
-  causes: listOf(object(CAUSE)).optional(),
+  /** All causes found, primary cause first. */
+  causes: listOf(object(CAUSE)),
 });
 export type Answer = z.infer<typeof AnswerSchema>;
 
@@ -132,7 +132,7 @@ export type LogSummary = z.infer<typeof LogSummarySchema>;
 const timeouts = object(fields(number, 'heartbeatMs', 'electionMs'));
 const origin = z.enum(['observed', 'given', 'assumed']);
 const TimeoutsSchema = object({
-  /** What the recommendation starts from. Releases up to 1.4.0 stored neither this nor `timeoutsInForceMs`. */
+  /** What the recommendation starts from. If it is absent, only `current` is known. */
   state: object({
     ...fields(object({ value: number, origin }), 'heartbeatMs', 'electionMs'),
     distribution: object({ value: text, origin }),
@@ -157,7 +157,7 @@ export const DiagnosisSchema = documentSchema('diagnosis', {
   ...AnswerSchema.shape,
   checks: listOf(CheckSchema),
   members: listOf(MemberInfoSchema),
-  /** `timeouts`, `memberFigures` and `series` are absent in results of older releases. */
+  /** `timeouts`, `memberFigures` and `series` are absent if they were not recorded. */
   timeouts: TimeoutsSchema.optional(),
   memberFigures: listOf(MemberFiguresSchema).optional(),
   series: SeriesSchema.optional(),

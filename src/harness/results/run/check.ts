@@ -8,7 +8,7 @@ const quantity = z.number().nonnegative();
 export const VerdictSchema = z.enum(['pass', 'fail', 'inconclusive']);
 export type Verdict = z.infer<typeof VerdictSchema>;
 
-/** Fields common to checks and reasons. Early releases stored only `verdict` and `text`. */
+/** Fields common to checks and reasons. Only `verdict` and `text` apply to all of them. */
 const VERDICT_FIELDS = {
   verdict: VerdictSchema,
   text: z.string(),
@@ -48,6 +48,9 @@ export const CheckSchema = storedObject({
   trialFactor: quantity.optional(),
 });
 export type Check = z.infer<typeof CheckSchema>;
+
+/** The stored values that the reader has replaced, because they were wrong or harmful, by field name. Absent if it replaced none. */
+export const SupersededSchema = z.record(z.string(), z.unknown());
 
 /** The verdict on one metric of a Run, identified by its path. */
 export const ReasonSchema = storedObject({

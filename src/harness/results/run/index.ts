@@ -11,7 +11,7 @@ export { formatCheck } from './describe.ts';
 export { VERDICTS, worstFirst, worstVerdict } from './verdicts.ts';
 export type { Check, Decision, Reason, Verdict } from './check.ts';
 export { PROBE_SCHEMA_VERSION } from './probe.ts';
-export { checksOf, diskVerdictOf } from './verdicts.ts';
+export { diskVerdictOf } from './verdicts.ts';
 export type { Band, Environment, Probe, Volume, Warning } from './probe.ts';
 export type { StatedCluster } from './cluster.ts';
 export { clusterField, formatCluster, formatClusterAssumptions } from './stated-cluster.ts';

@@ -86,9 +86,9 @@ export type ProbeKnee = z.infer<typeof ProbeKneeSchema>;
 export const KneeSchema = storedObject({
   slo: z.string(),
   limitMs: quantity.optional(),
-  /** The headroom over the run's request rate. Absent in releases up to 1.1.0. */
+  /** The headroom over the run's request rate. Absent if the run scheduled no requests. */
   headroom: HeadroomSchema.optional(),
-  /** Why no trial with a five-minute compaction confirmed the limit, or null if one did. Absent in releases up to 1.5.0. */
+  /** Why no trial with a five-minute compaction confirmed the limit, or null if one did. Absent if that is unknown. */
   unconfirmed: z.enum(['duration', 'no-compaction', 'unpaced', 'space', 'time']).nullable().optional(),
   /** The check that a higher rate missed, with its value. */
   miss: z.string().optional(),

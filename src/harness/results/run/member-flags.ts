@@ -1,7 +1,5 @@
 /** The flags that --etcd-flag passed to a run's members. */
 import { endsWithSecretFlag, withoutSecrets } from '../../../common/base/secrets.ts';
-import { splitShellWords } from '../../../common/base/shell.ts';
-import type { Run } from './run.ts';
 
 /** Maps each flag to its last value, with secrets hidden. Like etcd, accepts one or two dashes, and a value in the next word. */
 export function flagValues(words: readonly string[]): Record<string, string> {
@@ -13,13 +11,4 @@ export function flagValues(words: readonly string[]): Record<string, string> {
     return [[`--${name}`, endsWithSecretFlag(`--${name}`) ? 'HIDDEN' : withoutSecrets(value)]];
   });
   return Object.fromEntries(entries);
-}
-
-/** Releases up to 1.3.0 stored the flags only as part of the command line. */
-export function memberFlags({ target, command }: Run): Record<string, string> {
-  if (target.flags) return target.flags;
-  const given = splitShellWords(command).flatMap((word, i, words) =>
-    words[i - 1] === '--etcd-flag' ? word : (/^--etcd-flag=(.*)/s.exec(word)?.[1] ?? []),
-  );
-  return flagValues(given);
 }

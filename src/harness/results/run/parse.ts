@@ -12,6 +12,9 @@ interface Format<T> {
   readonly schema: z.ZodType<T>;
 }
 
+/** Whether the caller fills in this field, so that the document may lack it. `holder` is the `kind` of its object, or else that object's key. */
+type IsFilledIn = (holder: string, field: string) => boolean;
+
 const RUN: Format<Run> = { kind: 'run', version: RUN_SCHEMA_VERSION, schema: RunSchema };
 const PROBE: Format<Probe> = { kind: 'probe', version: PROBE_SCHEMA_VERSION, schema: ProbeSchema };
 
@@ -19,13 +22,13 @@ const PROBE: Format<Probe> = { kind: 'probe', version: PROBE_SCHEMA_VERSION, sch
  * Parses a Run. `name`, such as the file path, identifies it in errors. Throws OperationError for a truncated Run, and
  * UsageError for anything else that is not a valid Run of a known version.
  */
-export function parseRun(text: string, name: string): Run {
-  return parseDocument(text, name, RUN);
+export function parseRun(text: string, name: string, isFilledIn?: IsFilledIn): Run {
+  return parseDocument(text, name, RUN, isFilledIn);
 }
 
 /** Parses a Probe. Throws the same errors as `parseRun`. */
-export function parseProbe(text: string, name: string): Probe {
-  return parseDocument(text, name, PROBE);
+export function parseProbe(text: string, name: string, isFilledIn?: IsFilledIn): Probe {
+  return parseDocument(text, name, PROBE, isFilledIn);
 }
 
 /**
@@ -49,7 +52,7 @@ export function schemaWarning(document: Run | Probe): Warning | undefined {
   return { code: 'document-fault', text };
 }
 
-export function parseDocument<T>(text: string, name: string, format: Format<T>): T {
+export function parseDocument<T>(text: string, name: string, format: Format<T>, isFilledIn?: IsFilledIn): T {
   const document = parseJson(text, name, format);
   if (document['kind'] !== format.kind) {
     const kind = typeof document['kind'] === 'string' ? `a ${document['kind']} document` : 'other JSON';
@@ -65,9 +68,17 @@ export function parseDocument<T>(text: string, name: string, format: Format<T>):
     );
   }
   const result = format.schema.safeParse(document, { error: mistakeText });
-  if (!result.success)
-    throw new UsageError(`${name} is not a valid ${format.kind} document: ${formatSchemaError(result.error)}`);
-  return result.data;
+  if (result.success) return result.data;
+  const issues = result.error.issues.filter(({ path }) => !isFilledIn || !isLeftOut(document, path, isFilledIn));
+  if (issues.length === 0) return document as T;
+  throw new UsageError(`${name} is not a valid ${format.kind} document: ${formatSchemaError({ issues })}`);
+}
+
+function isLeftOut(document: JsonObject, path: readonly PropertyKey[], isFilledIn: IsFilledIn): boolean {
+  const keys = path.map(String);
+  const field = keys.pop() ?? '';
+  const holder = keys.reduce((parent, key) => (parent[key] ?? {}) as JsonObject, document);
+  return holder[field] === undefined && isFilledIn(String(holder['kind'] ?? keys.at(-1)), field);
 }
 
 function parseJson<T>(text: string, name: string, format: Format<T>): JsonObject {
@@ -103,7 +114,7 @@ export function objectEnd(text: string, start: number): number | undefined {
 }
 
 /** The first error in one line, and how many more there are. */
-function formatSchemaError(error: z.ZodError): string {
+function formatSchemaError(error: Pick<z.ZodError, 'issues'>): string {
   const [first] = error.issues;
   if (first === undefined) return 'invalid';
   const path = first.path.map(String).join('.');

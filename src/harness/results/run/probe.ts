@@ -5,7 +5,7 @@ import { LatencySchema } from './latency.ts';
 import { SizingSchema } from './sizing.ts';
 import { storedObject } from './stored-object.ts';
 import { RecommendationSchema } from './advice.ts';
-import { CheckSchema, VerdictSchema } from './check.ts';
+import { CheckSchema, SupersededSchema, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
 import { MaintenanceSchema, PlannedDatabaseSchema } from './maintenance.ts';
 
@@ -153,7 +153,7 @@ const FioFiguresSchema = storedObject({
 const StallsSchema = storedObject({
   count: z.int().nonnegative(),
   totalMs: quantity,
-  /** Stalls that follow each other closely count as one episode. Releases up to 1.4.0 did not store it. */
+  /** Stalls that follow each other closely count as one episode. If it is absent, each stall counts as one. */
   episodes: z.int().nonnegative().optional(),
   /** The mean interval between episodes; null if there were fewer than two. */
   everyS: quantity.nullable(),
@@ -184,9 +184,9 @@ const ProbeLoadSchema = storedObject({
   peakWritesPerS: quantity.optional(),
   peakBytesPerS: quantity.optional(),
   peakRevocationsPerS: quantity.optional(),
-  /** The workload repeats at this interval. Releases up to 1.3.0 did not store it. */
+  /** The workload repeats at this interval. Absent if it is unknown. */
   cycleS: z.number().positive().optional(),
-  /** The rates that the schedule was generated from. Absent for a replayed profile, and in releases up to 1.7.0. */
+  /** The rates that the schedule was generated from. Absent if they are unknown, as for a replayed profile. */
   planned: PlannedWritesSchema.optional(),
   jobLoad: JobLoadSchema.optional(),
   /** The user did not select a workload. */
@@ -202,7 +202,7 @@ const TraitsSchema = storedObject({
   /** Small fsyncs, each after a pause of `idleMs`. */
   idleSyncMs: LatencySchema,
   idleMs: quantity,
-  /** The throughput of large synced writes, after a short burst allowance is used up. Up to 1.6.0, it could include that allowance. */
+  /** The throughput of large synced writes, after a short burst allowance is used up. */
   bytesPerS: quantity,
   /** `bytesPerS` was still falling, or the transfer was too short to use up an allowance. */
   mayBeBurst: z.boolean().optional(),
@@ -224,7 +224,7 @@ const CompactionSchema = storedObject({
   count: quantity,
   /** The duration of one complete compaction. */
   durationS: quantity,
-  /** When each compaction ran. Omitted if there were too many to chart, and by releases up to 1.3.0. */
+  /** When each compaction ran. Absent if the times were not kept, as when there are too many to chart. */
   periods: z.array(storedObject({ fromS: quantity, toS: quantity })).optional(),
   /** The fraction of the five-minute interval spent compacting. */
   share: quantity,
@@ -276,7 +276,7 @@ const ProbedDatabaseSchema = storedObject({
   advisedQuotaBytes: quantity.optional(),
 });
 
-/** The summary fields of every result. Early releases did not store them. */
+/** The summary fields of every result. Absent in a result that is part of another, and in a partial one. */
 export const ANSWER = {
   text: z.string().describe('The headline of the result.').optional(),
   reason: z.string().describe('ok, or a code for the reason behind the verdict.').optional(),
@@ -352,7 +352,7 @@ export const ProbeSchema = storedObject({
   p99IntervalMs: z.tuple([quantity, quantity]).nullable(),
   confidence: z.number().min(0).max(1),
   /** The p99 limit. */
-  budgetMs: z.number().positive().optional(),
+  budgetMs: z.number().positive(),
   budget: BudgetSchema.optional(),
   /** Backend commits fail at the limit that would otherwise only warn. */
   isStrict: z.literal(true).optional(),
@@ -374,7 +374,7 @@ export const ProbeSchema = storedObject({
   ladder: z.array(RungSchema).optional(),
   sustained: SustainedSchema.optional(),
   peers: z.array(ProbedPeerSchema).optional(),
-  /** The advice that follows from `peers`. Early releases did not store it. */
+  /** The advice that follows from `peers`. Absent if none was given. */
   timeouts: z.array(RecommendationSchema).optional(),
   fio: FioFiguresSchema.optional(),
   /** The number of jobs with fsyncs in the imported fio output, including skipped jobs. */
@@ -394,14 +394,14 @@ export const ProbeSchema = storedObject({
   compaction: CompactionSchema.optional(),
   /** The commits that took a heartbeat interval or longer, and those that reached their limit. */
   hiccups: storedObject({ count: z.int().nonnegative(), slowedCommits: z.int().nonnegative() }).optional(),
-  /** The worst of those commits. Releases up to 1.6.0 did not store them. */
+  /** The worst of those commits. Absent if none was recorded. */
   slowCommits: z.array(SlowStepSchema).optional(),
   /** The same for the writes that use up burst credits before a trial of --find-knee. */
   slowDrainSteps: z.array(SlowStepSchema).optional(),
   database: ProbedDatabaseSchema.optional(),
-  /** The sizing that free space is checked against. Releases up to 1.2.0 did not store it. */
+  /** The sizing that free space is checked against. Absent if the recipe sizes no database. */
   sizing: SizingSchema.optional(),
-  /** The times for `database` on this disk. Releases up to 1.6.0 did not store them. */
+  /** The times for `database` on this disk. Absent if they were not estimated. */
   maintenance: MaintenanceSchema.optional(),
   /** The bytes that a member writes under this workload, excluding write amplification. */
   wear: storedObject({ bytesPerYear: quantity, enduranceBytes: quantity.optional() }).optional(),
@@ -409,10 +409,9 @@ export const ProbeSchema = storedObject({
   isProlonged: z.boolean().optional(),
   /** Write latency with queueing: the time until a randomly arriving write is durable. */
   writeWaitMs: LatencySchema.optional(),
-  /** The checks, sorted worst first. */
-  checks: z.array(CheckSchema).optional(),
-  /** Added when a probe of a release before 1.0 is read: its checks in today's shape. */
-  upgradedChecks: z.array(CheckSchema).optional(),
+  /** The checks, with the deciding one first. They include `wal-fsync`. */
+  checks: z.array(CheckSchema),
+  superseded: SupersededSchema.optional(),
   /** The id of the check that decided against a pass. If it is absent, the p99 decided. */
   decidedBy: z.string().optional(),
   /** The recommended next step. */

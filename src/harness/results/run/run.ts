@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { ReasonSchema, VerdictSchema } from './check.ts';
+import { ReasonSchema, SupersededSchema, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
 import { KneeSchema } from './knee.ts';
 import { LatencySchema } from './latency.ts';
@@ -127,7 +127,7 @@ const TargetSchema = storedObject({
   }).optional(),
   snapshot: SnapshotSchema.optional(),
   settings: SettingsSchema.optional(),
-  /** The value of each flag from --etcd-flag, with secrets hidden. */
+  /** The value of each flag from --etcd-flag, with secrets hidden. Absent if there was none. */
   flags: z.record(z.string(), z.string()).optional(),
   /** The total CPU count of all members, if known. */
   cpuCount: z.number().positive().optional(),
@@ -206,7 +206,7 @@ const ProfileInfoSchema = storedObject({
   scale: z.record(z.string(), z.number()).optional(),
   /** The profile's thresholds, each of which is checked. */
   thresholds: z.array(storedObject(ThresholdSchema.shape)).optional(),
-  /** The values that shape the load by their path, in milliseconds, bytes and 1/s. Absent up to release 1.6.0. */
+  /** The values that shape the load by their path, in milliseconds, bytes and 1/s. Absent if they are unknown. */
   values: z.record(z.string(), z.union([z.string(), z.number()])).optional(),
 });
 export type Threshold = z.infer<typeof ThresholdSchema>;
@@ -309,8 +309,8 @@ export type ServerStats = z.infer<typeof ServerStatsSchema>;
 
 const GeneratorStatsSchema = storedObject({
   /**
-   * A lower bound on the generators' max throughput, derived from their CPU time per request. Releases up to 1.2.0
-   * measured it with puts to a no-op server. Null if unknown.
+   * A lower bound on the generators' max throughput, derived from their CPU time per request.
+   * Null if unknown.
    */
   ceilingPerS: z.number().nonnegative().nullable(),
   cpuUsPerOp: z.number().nonnegative().nullable(),
@@ -389,29 +389,29 @@ const LoadKindSchema = storedObject({
 /** The objects that the workload keeps in etcd at steady state. */
 const LoadObjectsSchema = storedObject({
   kinds: z.array(LoadKindSchema),
-  /** Whether the workload models Kubernetes. Releases up to 1.2.0 stored neither this nor `compactEveryS`. */
-  isKubernetes: z.boolean().optional(),
+  /** Whether the workload models Kubernetes. */
+  isKubernetes: z.boolean(),
   /** The interval of the workload's own compactor, if it has one. */
   compactEveryS: z.number().positive().optional(),
   /** The TTL of the workload's events, if it writes any. */
   eventTtlS: z.number().nonnegative().optional(),
-  /** False if some write rates are those that the run reached. Releases up to 1.4.0 did not store this. */
+  /** False if some write rates are those that the run reached. Absent if that is unknown. */
   hasFixedRates: z.boolean().optional(),
   /** For a learned profile: how long the cluster was watched, and its compaction interval if that was measured. */
   learned: storedObject({ durationS: seconds, compactEveryS: z.number().positive().optional() }).optional(),
-  /** The size of the base cluster underneath the workload. Releases up to 1.1.0 stored neither this nor `parts`. */
+  /** The size of the base cluster underneath the workload. Absent if there is none, or if `parts` is absent. */
   usualCluster: storedObject({ nodes: count, pods: count }).optional(),
-  /** Objects in addition to the base cluster's. Those without `growsWith` are part of the cluster. For `most`, see `jobs`. */
+  /** Objects in addition to the base cluster's. Those without `growsWith` are part of the cluster. For `most`, see `jobs`. Absent if only `kinds` is known. */
   parts: z
     .array(
       LoadKindSchema.extend({
         count: z.number().nonnegative(),
         growsWith: z.enum(['jobs', 'load']).optional(),
-        /** The rates on average, and in the busiest phase. Releases up to 1.8.0 did not store them. */
+        /** The rates on average, and in the busiest phase. Absent if they are unknown. */
         requests: storedObject({
           mean: RequestRatesSchema.loose(),
           peak: RequestRatesSchema.loose(),
-          /** The keys that a list or a count of these objects covers, and the smallest page. Releases up to 1.9.0 did not store them. */
+          /** The keys that a list or a count of these objects covers, and the smallest page. Absent without such requests, or if unknown. */
           rangeKeys: z.number().nonnegative().optional(),
           pageKeys: count.optional(),
         }).optional(),
@@ -456,7 +456,7 @@ const FactsSchema = storedObject({
   plannedQuotaBytes: z.number().positive().optional(),
   expectedDbBytes: z.number().nonnegative().optional(),
   objects: LoadObjectsSchema.optional(),
-  /** Absent from partial runs, and from releases up to 1.2.0. */
+  /** Absent if the run was not sized, as in a partial run. `advise` then computes it. */
   sizing: SizingSchema.optional(),
   /** Whether the endpoints hold Kubernetes data. Absent for members that were started for the run. */
   hasKubernetesData: z.boolean().optional(),
@@ -488,9 +488,9 @@ export const RunSchema = storedObject({
   isInterrupted: z.boolean().optional(),
   verdict: VerdictSchema,
   ...ANSWER,
-  /** The reasons for the verdict, with the deciding ones first. Absent in early releases. */
-  reasons: z.array(ReasonSchema).optional(),
-  /** Why the workload missed its SLO. Absent if it met the SLO, and in early releases. */
+  /** The reasons for the verdict, with the deciding ones first. */
+  reasons: z.array(ReasonSchema),
+  /** Why the workload missed its SLO. Absent if it met the SLO. */
   cause: RunCauseSchema.optional(),
   /** The command line, quoted for a POSIX shell. */
   command: z.string(),
@@ -546,6 +546,7 @@ export const RunSchema = storedObject({
   facts: FactsSchema.optional(),
   findings: z.array(FindingSchema),
   recommendations: z.array(RecommendationSchema),
+  superseded: SupersededSchema.optional(),
   warnings: z.array(WarningSchema).optional(),
   events: z.array(RunEventSchema).optional(),
   /** The highest latencies, each with the second in which it completed. They are preserved when the series is downsampled. */

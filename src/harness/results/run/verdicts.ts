@@ -1,5 +1,5 @@
 /** Orders verdicts, and reads those of a probe. */
-import type { Verdict, Check } from './check.ts';
+import type { Verdict } from './check.ts';
 import type { Probe } from './probe.ts';
 
 /** All verdicts, worst first. */
@@ -13,11 +13,6 @@ export function worstVerdict(verdicts: readonly Verdict[]): Verdict {
 /** Sorts by verdict, worst first. The sort is stable. */
 export function worstFirst<Judged extends { readonly verdict: Verdict }>(all: readonly Judged[]): Judged[] {
   return all.toSorted((a, b) => VERDICTS.indexOf(a.verdict) - VERDICTS.indexOf(b.verdict));
-}
-
-/** Returns the checks, with the deciding one first. They always include the p99 check. */
-export function checksOf({ checks, upgradedChecks = checks }: Probe): [Check, ...Check[]] {
-  return upgradedChecks as [Check, ...Check[]];
 }
 
 /** Returns the verdict on the disk, whatever that on its host. */

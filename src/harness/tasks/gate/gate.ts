@@ -224,6 +224,7 @@ function skipGate(
     isSkipped: true,
     startedAt: new Date(context.clock.wallMs()).toISOString(),
     durationS: 0,
+    budgetS: 0,
     partial: false,
     pairs: [],
     command: formatCommandLine(context.argv),

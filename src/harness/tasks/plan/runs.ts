@@ -2,17 +2,15 @@
 import {
   type Candidate,
   DEFAULT_HORIZON,
-  hasKnownRates,
   observedLoad,
   clusterFromRun,
   type StatedCompaction,
 } from '../../capacity/index.ts';
 import { compareDisks } from '../../capacity/compare-disks.ts';
 import { highestTestedQuota } from '../../judge/sizing.ts';
-import { loadProfile, profileNames } from '../../profiles/load.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import type { Run } from '../../results/run/index.ts';
-import { storedObjects } from '../../store/capacity-inputs.ts';
+import { hasFixedRates, storedObjects } from '../../store/upgrade-objects.ts';
 import { loadRun } from '../../store/read-result.ts';
 import { makePlan } from './make-plan.ts';
 import { clusterFromLoad, profilesSource, type ClusterDescription, withGivenSize } from './cluster-models.ts';
@@ -59,11 +57,6 @@ export function planForRuns(
 /** A test often starts fewer members than the cluster will have. */
 function plannedMembers(runs: readonly Run[]): number {
   return Math.max(DEFAULT_MEMBERS, ...runs.map(({ target }) => target.members));
-}
-
-/** Releases up to 1.4.0 did not store the answer, so it is known only for their shipped profiles. */
-function hasFixedRates({ facts, profile: { name } }: Run): boolean {
-  return facts?.objects?.hasFixedRates ?? (!profileNames().includes(name) || hasKnownRates(loadProfile(name)));
 }
 
 /** Builds the cluster model from a stored run, including its probed disk and its headroom. */

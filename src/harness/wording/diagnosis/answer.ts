@@ -45,7 +45,7 @@ export function causeWords(found: CauseRuling, context: DiagnosisContext): Cause
 }
 
 /** `disksPassed` says that the metrics rule out the disk of every member. */
-export function explain(found: Explanation, whole: DiagnosisContext, disksPassed = false): Answer {
+export function explain(found: Explanation, whole: DiagnosisContext, disksPassed = false): Omit<Answer, 'causes'> {
   // Only a run can blame a load generator or etcd itself.
   const { member, episode } = found;
   const cause = found.cause as Answer['cause'];
@@ -63,7 +63,7 @@ export function explain(found: Explanation, whole: DiagnosisContext, disksPassed
     cause,
     member,
     text: all.join(' '),
-    headline: all[0],
+    headline: all[0]!,
     detail: all.slice(1).join(' '),
     evidence: nonEmptyTexts([limit, ...evidence]),
     steps: [...steps, ...(remainder?.steps ?? [])],
@@ -74,7 +74,7 @@ export function explain(found: Explanation, whole: DiagnosisContext, disksPassed
 export function withFailedChecks(answer: Answer, checks: Diagnosis['checks']): Answer {
   const failed = checks.filter(({ verdict }) => verdict === 'fail').length;
   if (answer.cause !== 'none' || failed === 0) return answer;
-  const headline = answer.headline!.replace(/\.$/, `, apart from ${pluralize(failed, 'failed check')}.`);
+  const headline = answer.headline.replace(/\.$/, `, apart from ${pluralize(failed, 'failed check')}.`);
   return { ...answer, headline, text: nonEmptyTexts([headline, answer.detail]).join(' ') };
 }
 

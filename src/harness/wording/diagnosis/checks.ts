@@ -44,7 +44,7 @@ const LABELS: Readonly<Record<CheckRuling['id'], string>> = {
   'I/O scheduler': 'I/O scheduler',
 };
 
-/** A result from another release can have a check that is unknown here. */
+/** A stored result can have a check that is unknown here. */
 export function checkLabel(name: string): string {
   return Object.hasOwn(LABELS, name) ? LABELS[name as CheckRuling['id']] : name;
 }

@@ -15,7 +15,6 @@ import {
   capitalize,
 } from '../../format/figures.ts';
 import {
-  checksOf,
   volumeFaultText,
   type Check,
   type MeasuredRun,
@@ -74,7 +73,7 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   }),
   probe: (_, { disk }) => probeWords(disk!),
   'workload-probe': ({ verdict }, { workloadProbe, target }) => {
-    const [check] = checksOf(workloadProbe!).filter(({ id }) => verdict !== 'pass' || id === 'wal-fsync') as [Check];
+    const [check] = workloadProbe!.checks.filter(({ id }) => verdict !== 'pass' || id === 'wal-fsync') as [Check];
     const outcome = { pass: 'passed', fail: 'failed', inconclusive: `was inconclusive, because ${check.because}` }[
       verdict
     ];
@@ -181,8 +180,8 @@ function settledWords({ text: _text, remedy, next, ...figures }: Words, { verdic
 }
 
 function probeWords(probe: Probe): Words {
-  const checks = checksOf(probe);
-  const check = probe.verdict === 'pass' ? checks.find(({ id }) => id === 'wal-fsync')! : checks[0];
+  const { checks } = probe;
+  const check = probe.verdict === 'pass' ? checks.find(({ id }) => id === 'wal-fsync')! : checks[0]!;
   const opening = {
     pass: `The disk at ${probe.path} passed its probe`,
     fail: `The disk at ${probe.path} ${checkNames(check.id).fault}`,

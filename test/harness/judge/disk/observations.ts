@@ -48,7 +48,7 @@ export const traitsOf = (busyMs: number, idleMs = busyMs, bytesPerS = 1e8, iops 
   },
 });
 
-const { upgradedChecks: _checks, ...FAST } = buildProbe({ samples: 1000 });
+const { checks: _checks, ...FAST } = buildProbe({ samples: 1000 });
 
 /** What the control records on a host that is late for these shares of the time, for up to 210 ms at once. No call is split. */
 export function lateHost(document, { cpuWaitShare, stolenShare }) {

@@ -2,7 +2,6 @@
 import { isProbeReason, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
 import { PAUSED } from '../../../judge/pause.ts';
 import { fellBehind } from '../../../judge/run/schedule.ts';
-import { assessmentDecision } from '../../../assemble/run.ts';
 import { pluralize, formatMs, formatRate } from '../../../format/figures.ts';
 import { type Probe, type Run, targetText, type Verdict } from '../../../results/run/index.ts';
 import { causeText } from '../../../wording/run/findings.ts';
@@ -18,13 +17,11 @@ import { waiverNote, workloadNotes, workloadRow } from './workload-rows.ts';
 import { maintenanceNote } from '../maintenance.ts';
 
 export function assessmentSummary(
-  { verdict, runs, disk, decision = assessmentDecision(runs) }: ResultOf<'assessment'>,
+  { verdict, runs, disk, decision }: ResultOf<'assessment'>,
   advice: Advice,
 ): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'groups' | 'notes' | 'next'>> {
   const probe = disk ?? runs.find((run) => run.disk !== undefined)?.disk;
-  // Earlier releases stored no decision, and their verdict may differ from the recomputed one.
-  const isDecided = decision.verdict === verdict;
-  const isByProbe = probe?.verdict === verdict && (isProbeReason(decision) || !isDecided);
+  const isByProbe = probe?.verdict === verdict && isProbeReason(decision);
   const isSettled = verdict === 'pass' && probe?.verdict === 'inconclusive';
   const undecided = verdict === 'pass' ? runs.filter((run) => workloadVerdict(run) !== 'pass') : [];
   const settled = [
@@ -34,7 +31,7 @@ export function assessmentSummary(
   ];
   // The row or note of a workload that did not pass already shows the value.
   const explanation = verdict !== 'pass' && decision.row ? decision.note : decision.text;
-  const decided = isByProbe || isSettled || !isDecided ? undefined : explanation;
+  const decided = isByProbe || isSettled ? undefined : explanation;
   const deciding = runs.find(({ profile }) => profile.name === decision.load);
   const notes: Item[] = [
     ...(probe?.knee ? [{ text: kneeTexts(probe, 'The volume').join(' ') }] : []),
@@ -64,7 +61,7 @@ export function assessmentSummary(
       Workloads: runs.map(workloadRow),
     }),
     notes,
-    next: [serverText(runs.at(-1)!), ...nextLines(verdict, tested, isDecided ? decision.next : undefined)],
+    next: [serverText(runs.at(-1)!), ...nextLines(verdict, tested, decision.next)],
   };
 }
 

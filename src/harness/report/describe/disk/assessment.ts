@@ -44,7 +44,7 @@ import { appendixSection, orderSection, runAnchor } from './handover.ts';
 import { paceSummary, paceText } from '../run/pace.ts';
 import { byPercentile, hostLabel, orDash, reproduceSection, nextStepsSection } from '../parts.ts';
 import { ifKnown, joined, reasonList } from '../phrases.ts';
-import { budgetOf, checkMark } from './probe-answer.ts';
+import { checkMark } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { kneeSection } from './probe-knee.ts';
@@ -89,7 +89,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
       ],
       next: [
         ...head.next,
-        ...(head.verdict === 'pass' || result.decision?.next
+        ...(head.verdict === 'pass' || result.decision.next
           ? []
           : actions.slice(0, 1).map(({ title, text }) => joined([title, text], ' '))),
       ],
@@ -189,10 +189,10 @@ function diskSection(probe: Probe): Blocks {
     'Disk probe',
     capacityFacts(probe),
     failureChart(probe),
-    chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
+    chart('disk-series', () => probeLatencyChart(probe, probe.budgetMs)),
     chart('disk-host', () => hostDelayChart(probe)),
     chart('disk-fsync', () =>
-      fsyncChart(probe.walFsyncMs, budgetOf(probe), { whileCompacting: probe.compaction?.walFsyncMs }),
+      fsyncChart(probe.walFsyncMs, probe.budgetMs, { whileCompacting: probe.compaction?.walFsyncMs }),
     ),
     collapsed('Disk details', withoutCharts(probeEvidence(probe), ['series', 'host', 'fsync'])),
   );

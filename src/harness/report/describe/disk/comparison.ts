@@ -285,7 +285,7 @@ function costSection(rows: readonly DiskRow[], plan: StoredPlan): Blocks {
   );
 }
 
-/** Releases up to 1.8.0 stored no comparison in the plan. */
+/** For a plan that does not compare the disks itself. */
 function earlierCostTable(rows: readonly DiskRow[], plan: StoredPlan): DataTable {
   const planned = rows.filter(({ offer }) => offer !== undefined);
   const costs = comparisonTable(

@@ -3,7 +3,7 @@ import { GIB } from '../../../../common/base/byte-units.ts';
 import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
 import type { StoredPlan } from '../../../results/plan.ts';
 import { formatBytes, formatMs } from '../../../format/figures.ts';
-import { checksOf, formatCheck, type Probe, type Run } from '../../../results/run/index.ts';
+import { formatCheck, type Probe, type Run } from '../../../results/run/index.ts';
 import { type Blocks, type Cell, collapsed, htmlOnly, paragraph, section, table } from '../../blocks.ts';
 import { ifKnown, joined } from '../phrases.ts';
 import { withTestedQuota } from '../plan/settings.ts';
@@ -17,7 +17,7 @@ export function orderSection(plan: StoredPlan, probe: Probe, host: Run['environm
   const disk = recommendedDisk(plan) ?? currentVolume(plan);
   const { volume } = probe;
   const checked = (label: string, id: string, ordered: string | undefined): Cell[] => {
-    const check = checksOf(probe).find((other) => other.id === id);
+    const check = probe.checks.find((other) => other.id === id);
     const format = (value: number): string => formatCheck(value, check?.unit ?? 'ms');
     const required = ifKnown(
       check?.needed,

@@ -1,19 +1,12 @@
 /** Describes the reasons for a probe's verdict. */
 import { judgedLatency } from '../../../judge/disk/stored.ts';
 import { capitalize, pluralize, formatMs, formatPercent, formatSeconds } from '../../../format/figures.ts';
-import { checksOf, type Check, type Probe, type Reason } from '../../../results/run/index.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { type Check, type Probe, type Reason } from '../../../results/run/index.ts';
 import { warningRole } from '../../../judge/disk/warnings.ts';
-import { checkRow, rowText } from '../../../wording/disk-checks.ts';
 import type { Item, Mark } from '../../blocks.ts';
 import { orDash } from '../parts.ts';
 import { joined } from '../phrases.ts';
 import { judgedName, recipeView } from './probe-recipes.ts';
-
-/** Returns the probe's p99 limit. Probes that did not store one used etcd's. */
-export function budgetOf({ budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value }: Probe): number {
-  return budgetMs;
-}
 
 export function samplesText(probe: Probe): string {
   const { count, isCountUnknown } = judgedLatency(probe);
@@ -52,11 +45,9 @@ export function p99Name(probe: Probe): string {
   return `${capitalize(judgedName(probe))} p99`;
 }
 
-/** Relabels the stored text, which says "WAL fsync p99" for every recipe. Text that an early release worded differently is kept. */
-function p99CheckText(check: Check, name: string): string {
-  const figures = { ...check, id: 'wal-fsync' } as const;
-  const hasCurrentText = check.text === rowText(checkRow(figures));
-  return hasCurrentText ? rowText(checkRow(figures, name)) : check.text;
+/** Relabels the stored text, which says "WAL fsync p99" for every recipe. */
+function p99CheckText({ text }: Check, name: string): string {
+  return text.replace(/^WAL fsync p99/, name);
 }
 
 /** A time above its target is not shown as fine, even if there is too little evidence for a warning. */
@@ -68,7 +59,7 @@ export function checkMark({ verdict, isWarning, unit, measured = 0, needed = Inf
 /** Lists each check with its source, starting with the deciding one, followed by the warnings. */
 export function probeReasons(probe: Probe): Item[] {
   const interval = `; ${intervalText(probe)}, ${samplesText(probe)}`;
-  const checks = checksOf(probe).map((check): Item => ({
+  const checks = probe.checks.map((check): Item => ({
     mark: checkMark(check),
     text:
       check.id === 'wal-fsync' && (check.quietShare ?? check.trialFactor) === undefined

@@ -18,12 +18,12 @@ import { neighbourChart } from '../../charts/neighbours.ts';
 import { probeLatencyChart, probeRateChart } from '../../charts/probe-over-time.ts';
 import { byPercentile, percentiles, throughputText } from '../parts.ts';
 import { ifKnown, joined } from '../phrases.ts';
-import { budgetOf, intervalText, p99Name } from './probe-answer.ts';
+import { intervalText, p99Name } from './probe-answer.ts';
 import { hostFacts } from './probe-host.ts';
 import { judgedName, recipeView, fioText } from './probe-recipes.ts';
 
 export function probeEvidence(probe: Probe): Blocks {
-  const budgetMs = budgetOf(probe);
+  const budgetMs = probe.budgetMs;
   const { table: recipeTable } = recipeView(probe);
   const [name, draw] = probe.ladder ? (['ladder', ladderChart] as const) : (['neighbours', neighbourChart] as const);
   const latencies = Object.entries({
@@ -141,6 +141,6 @@ function diskFacts(probe: Probe): Blocks {
 
 /** The p99 limit of the probes, or undefined if their limits differ. */
 export function commonBudgetMs(probes: readonly Probe[]): number | undefined {
-  const [first, other] = new Set(probes.map(budgetOf));
+  const [first, other] = new Set(probes.map(({ budgetMs }) => budgetMs));
   return other === undefined ? first : undefined;
 }

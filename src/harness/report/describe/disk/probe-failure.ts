@@ -1,5 +1,5 @@
 /** The chart that shows why a disk failed. */
-import { type Check, checksOf, isMeasured, type Latency, type Probe } from '../../../results/run/index.ts';
+import { type Check, isMeasured, type Latency, type Probe } from '../../../results/run/index.ts';
 import { type Blocks, chart } from '../../blocks.ts';
 import { fsyncChart } from '../../charts/distribution.ts';
 import type { Chart } from '../../charts/draw.ts';
@@ -9,7 +9,7 @@ import { periodText } from './probe-answer.ts';
 
 /** Draws the first latency check that failed. WAL fsync needs no chart here, because its own charts follow. */
 export function failureChart(probe: Probe): Blocks {
-  const failed = checksOf(probe).find(({ verdict, unit }) => verdict === 'fail' && unit === 'ms');
+  const failed = probe.checks.find(({ verdict, unit }) => verdict === 'fail' && unit === 'ms');
   return failed && chart('failure', () => checkChart(probe, failed));
 }
 

@@ -4,7 +4,7 @@ import { isHostCheck } from '../../../judge/disk/host.ts';
 import { isStall } from '../../../judge/disk/stalls.ts';
 import { judgedLatency } from '../../../judge/disk/stored.ts';
 import { formatMs, formatPercent } from '../../../format/figures.ts';
-import { checksOf, type Probe, type Verdict } from '../../../results/run/index.ts';
+import { type Probe, type Verdict } from '../../../results/run/index.ts';
 import { checkNames } from '../../../wording/disk-checks.ts';
 import type { Fact, Item } from '../../blocks.ts';
 import { ifKnown, midSentence } from '../phrases.ts';
@@ -12,7 +12,7 @@ import { judgedName } from './probe-recipes.ts';
 
 /** The host's part of the headline. Among warnings, only jitter is important enough. */
 export function hostProblem(probe: Probe, verdict: Verdict): string | undefined {
-  for (const { id, verdict: own, isWarning, measured = 0 } of checksOf(probe).filter(isHostCheck)) {
+  for (const { id, verdict: own, isWarning, measured = 0 } of probe.checks.filter(isHostCheck)) {
     const [raised] = Object.entries(CHECKS).find(([, { jitter }]) => jitter?.id === id) ?? [];
     const isMissed = own !== 'pass' && verdict !== 'pass';
     if (raised && (isMissed || isWarning))
@@ -23,10 +23,10 @@ export function hostProblem(probe: Probe, verdict: Verdict): string | undefined 
 }
 
 export function quietCallsNote(probe: Probe): Item[] {
-  const { quietShare } = checksOf(probe).find((check) => check.quietShare !== undefined) ?? {};
+  const { quietShare } = probe.checks.find((check) => check.quietShare !== undefined) ?? {};
   if (quietShare !== undefined)
     return [{ text: `The disk’s verdict excludes the ${formatPercent(1 - quietShare)} of samples near a host delay.` }];
-  const isInDoubt = checksOf(probe).some(({ id, causeCode }) => id === 'wal-fsync' && causeCode?.startsWith('host-'));
+  const isInDoubt = probe.checks.some(({ id, causeCode }) => id === 'wal-fsync' && causeCode?.startsWith('host-'));
   const quiet = isInDoubt ? probe.hostDelays?.split.quiet.walFsyncMs : undefined;
   if (!quiet?.p99) return [];
   const all = judgedLatency(probe);
@@ -44,7 +44,7 @@ const DIFFERENT_FACTOR = 1.05;
 
 /** Explains a longest stall that differs from the longest fsync, which the progress line shows, if either can delay a heartbeat. */
 export function longestFsyncNote(probe: Probe): Item[] {
-  const stallMs = checksOf(probe).find(({ id }) => id === 'stall')?.measured;
+  const stallMs = probe.checks.find(({ id }) => id === 'stall')?.measured;
   const latencies = [judgedLatency(probe), ...(probe.phases ?? []).map(({ walFsyncMs }) => walFsyncMs)];
   const maxMs = Math.max(...latencies.map(({ max }) => max ?? 0));
   // The latencies of a ladder include queueing.

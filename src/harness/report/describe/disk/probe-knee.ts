@@ -6,13 +6,12 @@ import { stallLimitMs } from '../../../judge/disk/stalls.ts';
 import type { CheckId } from '../../../judge/disk/types.ts';
 import { UNCONFIRMED_MISS } from '../../../judge/knee-search.ts';
 import { formatSeconds } from '../../../format/figures.ts';
-import { checksOf, type Probe } from '../../../results/run/index.ts';
+import { type Probe } from '../../../results/run/index.ts';
 import { checkNames } from '../../../wording/disk-checks.ts';
 import { carriedText, jobDurationSuffix, kneeSentences, loadText } from '../../../wording/probe-knee.ts';
 import { type Blocks, chart, type DataTable, type Item, section } from '../../blocks.ts';
 import { latencyBySizeChart } from '../../charts/latency-by-size.ts';
 import { SERIES } from '../../charts/draw.ts';
-import { budgetOf } from './probe-answer.ts';
 
 const OTHER_CHECKS: readonly CheckId[] = ['stall', 'backend-commit', 'write-wait'];
 
@@ -30,12 +29,12 @@ export function kneeTexts({ knee, load }: Probe, subject: string): string[] {
 export function isExplainedByLimit(probe: Probe): boolean {
   const { factor = 0, limit } = probe.knee?.headroom ?? {};
   if (probe.verdict === 'pass') return factor >= 1;
-  return factor > 0 && factor < 1 && limit !== UNCONFIRMED_MISS && timingChecks(probe).includes(checksOf(probe)[0]);
+  return factor > 0 && factor < 1 && limit !== UNCONFIRMED_MISS && timingChecks(probe).includes(probe.checks[0]!);
 }
 
 /** Names the rows that are not from the first probe. */
 export function trialNotes(probe: Probe): Item[] {
-  return checksOf(probe).flatMap(({ id, trialFactor }) =>
+  return probe.checks.flatMap(({ id, trialFactor }) =>
     trialFactor === undefined
       ? []
       : { text: `${checkNames(id).name} is from a later trial with ${loadText(trialFactor, probe.knee?.size)}.` },
@@ -84,7 +83,7 @@ export function kneeSection(disks: readonly NamedProbe[]): Blocks {
   const lines = all.filter(({ knee }) => knee.size?.unit === all[0]!.knee.size?.unit).slice(0, SERIES.length);
   if (lines.length === 0) return undefined;
   const { probe } = lines[0]!;
-  const limitsMs = timingLimitsMs(buildProbeLimits({ ...probe, budgetMs: budgetOf(probe) }));
+  const limitsMs = timingLimitsMs(buildProbeLimits(probe));
   const others = OTHER_CHECKS.filter((id) => lines.some(({ knee }) => knee.check === id));
   return section(
     'Capacity',

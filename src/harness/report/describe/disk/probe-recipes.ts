@@ -1,6 +1,5 @@
 /** The recipe-specific parts of a probe report. */
 import { harmfulNeighbours } from '../../../judge/disk/stored.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import { judgedRung } from '../../../judge/disk/steps.ts';
 import { formatMs, formatRate, formatSeconds, formatNumber } from '../../../format/figures.ts';
 import { type Verdict, type Probe, isMeasured } from '../../../results/run/index.ts';
@@ -66,7 +65,7 @@ export function judgedName(probe: Probe): string {
   return recipeView(probe).judgedName ?? 'WAL fsync';
 }
 
-function ladderView({ ladder: rungs = [], budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value }: Probe): RecipeView {
+function ladderView({ ladder: rungs = [], budgetMs }: Probe): RecipeView {
   const judged = judgedRung(rungs);
   if (judged === undefined) return {};
   return {

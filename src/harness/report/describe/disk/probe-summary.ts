@@ -4,7 +4,6 @@ import { MIN_FULL_PROBE_S } from '../../../judge/disk/stored.ts';
 import { liveEtcdTexts } from '../../../results/run/describe.ts';
 import { capitalize, formatNearLimit, formatMs, formatNumber, formatSeconds } from '../../../format/figures.ts';
 import {
-  checksOf,
   diskVerdictOf,
   type Check,
   formatCluster,
@@ -20,7 +19,7 @@ import { jobLoadText } from '../../../wording/load.ts';
 import { listCauses } from '../../../wording/probe.ts';
 import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../../blocks.ts';
 import { joined, usedShare } from '../phrases.ts';
-import { budgetOf, checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
+import { checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from './probe-answer.ts';
 import { hostProblem, longestFsyncNote, quietCallsNote } from './probe-host.ts';
 import { creditsNote, isExplainedByLimit, kneeTexts, trialNotes } from './probe-knee.ts';
 import { recipeView } from './probe-recipes.ts';
@@ -67,7 +66,7 @@ export function probeOutcome(probe: Probe, verdict: Verdict = probe.verdict): st
 
 function diskOutcome(probe: Probe, verdict: Verdict): string {
   const { load } = probe;
-  const { id, unit, because } = checksOf(probe).find((check) => !isHostCheck(check))!;
+  const { id, unit, because } = probe.checks.find((check) => !isHostCheck(check))!;
   const dependsOnDefault = verdict !== 'pass' && load?.isDefault === true && unit === 'ms' && id !== 'stall';
   const conditions = joined(
     [formatCluster(probe.cluster), dependsOnDefault && DEFAULT_WORKLOAD, verdict === 'pass' && shortProbeText(probe)],
@@ -110,7 +109,7 @@ const ROW_ORDER = ['wal-fsync', 'backend-commit', 'write-wait', 'stall', ...Obje
 
 /** Returns the checks that have a row, starting with the deciding one. After a pass, that is the p99 check. */
 function rowChecks(probe: Probe): Check[] {
-  const [deciding, ...others] = checksOf(probe);
+  const [deciding, ...others] = probe.checks as [Check, ...Check[]];
   const rank = ({ id }: Check): number => (ROW_ORDER.includes(id) ? ROW_ORDER.indexOf(id) : ROW_ORDER.length);
   const inOrder = (checks: Check[]): Check[] => checks.sort((a, b) => rank(a) - rank(b));
   const checks = probe.verdict === 'pass' ? inOrder([deciding, ...others]) : [deciding, ...inOrder(others)];
@@ -151,7 +150,7 @@ function countEpisodes({ stalls }: Probe, { id }: Check): number | undefined {
 /** The limit of commits that pass although they miss their target. */
 function limitAboveTarget(probe: Probe, { id, verdict, measured = 0, needed = 0 }: Check): string | undefined {
   if (id !== 'backend-commit' || verdict !== 'pass' || probe.isStrict || measured < needed) return undefined;
-  return formatCheck(commitLimitMs({ thresholds: thresholdsFor(budgetOf(probe)) }), 'ms');
+  return formatCheck(commitLimitMs({ thresholds: thresholdsFor(probe.budgetMs) }), 'ms');
 }
 
 function markText(probe: Probe, check: Check): string | undefined {
@@ -178,7 +177,7 @@ export function probeRows(probe: Probe): CheckRow[] {
   });
 }
 
-/** Checks from early releases have only a sentence, which is shown as a note instead of a row. */
+/** A row needs a limit. Without one, the check is only listed among the reasons. */
 function hasRow({ id, needed }: Check): boolean {
   return needed !== undefined || id === 'safety';
 }
@@ -187,7 +186,7 @@ function hasRow({ id, needed }: Check): boolean {
 export function decidingText(probe: Probe): string {
   const [{ name, value, limit }] = probeRows(probe) as [CheckRow];
   const isDoubted = probe.warnings.some(({ rulesOutVerdict }) => rulesOutVerdict);
-  const doubt = isDoubted ? checksOf(probe)[0].because : undefined;
+  const doubt = isDoubted ? probe.checks[0]!.because : undefined;
   return `${name} ${value}, ${doubt === undefined ? limit : `but ${doubt}`}`;
 }
 
@@ -255,7 +254,7 @@ export function probeNotes(probe: Probe): Item[] {
   const noted = warnings.filter(isNoted);
   const codes = [probe.causeCode, ...noted.map(({ code }) => code)];
   const repeated = BUSY_CPU_CODES.filter((code) => codes.includes(code)).slice(1);
-  const checks = checksOf(probe);
+  const checks = probe.checks;
   const checksWithoutRow = checks.filter((check) => check.verdict !== 'pass' && !hasRow(check));
   // The headline already gives the reason for the disk's first check.
   const [first, ...others] = checks.filter((check) => !isHostCheck(check));

@@ -24,7 +24,7 @@ import type { ReportOptions } from '../../options.ts';
 import { historyKey, volumeHistory } from '../../probe-history.ts';
 import { hostLabel, reproduceSection } from '../parts.ts';
 import { ifKnown, joined } from '../phrases.ts';
-import { budgetOf, probeReasons, probeRemarks } from './probe-answer.ts';
+import { probeReasons, probeRemarks } from './probe-answer.ts';
 import { probeVerdictLine } from './probe-line.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
@@ -72,7 +72,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
     section('Failed check', failureChart(probe)),
     section(
       'Timeline',
-      chart('series', () => probeLatencyChart(probe, budgetOf(probe))),
+      chart('series', () => probeLatencyChart(probe, probe.budgetMs)),
       chart('host', () => hostDelayChart(probe)),
       chart('rate', () => probeRateChart(probe)),
     ),
@@ -90,7 +90,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
     inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'host', 'rate']))),
     reproduceSection(probe.command, environment, [
       ['Duration', ifKnown(probe.durationS, formatSeconds)],
-      ['p99 limit', joined([probe.budget?.name, formatMs(budgetOf(probe))], ', ')],
+      ['p99 limit', joined([probe.budget?.name, formatMs(probe.budgetMs)], ', ')],
     ]),
   ];
 }
@@ -110,6 +110,6 @@ export function historySection(probe: Probe, stored: readonly Probe[]): Blocks {
       row.moved === undefined ? '–' : `p99 from ${formatMs(row.moved.fromMs)} to ${formatMs(row.moved.toMs)}`,
     ]),
   };
-  const overTime = chart('history', () => historyChart(rows, budgetOf(probe), probe.path, data), table(data));
+  const overTime = chart('history', () => historyChart(rows, probe.budgetMs, probe.path, data), table(data));
   return section(`History of ${probe.path} (${pluralize(rows.length, 'probe')})`, overTime);
 }

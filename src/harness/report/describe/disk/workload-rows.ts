@@ -3,7 +3,7 @@ import { waivedReasons, workloadReasons } from '../../../judge/assessment.ts';
 import { DISK_METRICS } from '../../../judge/run/disks.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import { formatMs, formatNearLimit } from '../../../format/figures.ts';
-import { checksOf, type Reason, type Run } from '../../../results/run/index.ts';
+import { type Reason, type Run } from '../../../results/run/index.ts';
 import { rowText } from '../../../wording/disk-checks.ts';
 import type { CheckRow, Item } from '../../blocks.ts';
 import { fractionOf, joined, midSentence } from '../phrases.ts';
@@ -48,7 +48,7 @@ export function waiverNote(runs: readonly Run[]): Item[] {
   const waived = runs.filter((run) => waivedReasons(run).length > 0);
   if (waived.length === 0) return [];
   const names = listText(new Set(waived.map(({ profile }) => profile.name)));
-  const checks = waived.flatMap(({ workloadProbe }) => checksOf(workloadProbe!));
+  const checks = waived.flatMap(({ workloadProbe }) => workloadProbe!.checks);
   const p99Ms = Math.max(...checks.map(({ id, measured = 0 }) => (id === 'wal-fsync' ? measured : 0)));
   const text = `The bundled server was short of CPU during ${names}, so those latencies only warn. The disk passed a probe of the same writes, with a WAL fsync p99 of ${waived.length > 1 ? 'up to ' : ''}${formatMs(p99Ms)}.`;
   return [{ mark: 'warning', text }];

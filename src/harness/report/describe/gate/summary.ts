@@ -94,7 +94,8 @@ export function gateSummary(
       gate.disk.verdict !== 'pass' && gate.disk.text,
       formatClusterAssumptions(gate.cluster),
       warnOnlyText([...rows], hidden(warnings)),
-      [...rows].some(mediansDiffer) &&
+      gate.statistic === 'median' &&
+        [...rows].some(({ ratio }) => ratio !== undefined) &&
         'Change is computed per pair, so it can differ from the ratio of the two medians.',
       // The coverage list is long, so it only appears in the details.
       ...gate.notes.filter((_, i) => i !== gate.coverageNoteIndex),
@@ -227,13 +228,6 @@ function noiseText(result: MetricResult): string | undefined {
   if (noise === undefined || margin === undefined || hasOutliers(result) || explainInterval(result)) return undefined;
   const measured = pluralize(pairs, isClusterMetric(metric) ? 'round' : 'pair');
   return `${metricLabel(result)} varied by ${formatPercent(noise)} over ${measured}. To pass, it must be shown to be within ${effectText(metric, margin)}.`;
-}
-
-/** Gates up to release 1.3 stored medians. Assumed: a reader who divides the two medians would notice a 5% discrepancy. */
-function mediansDiffer({ metric, baseline = 0, candidate = 0, ratio }: MetricResult): boolean {
-  return (
-    ratio !== undefined && metricOf(metric).floor === undefined && Math.abs(candidate / baseline / ratio - 1) > 0.05
-  );
 }
 
 /** Explains the results that look like regressions but cannot fail the gate. `unlisted` are the warnings below the table. */

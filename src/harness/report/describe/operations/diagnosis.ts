@@ -41,7 +41,7 @@ import { verifyResultRow } from '../settings/verify-row.ts';
 import { timeoutValues } from '../../../judge/settings.ts';
 
 export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: ReportOptions): Blocks {
-  const { verdict, text, headline = text, detail, steps, evidence } = diagnosis;
+  const { verdict, text, headline, detail, steps, evidence } = diagnosis;
   const head = { subject: 'Diagnosis', verdict, text: headline, detail };
   const toDo = nextStepsSection(steps);
   // `--watch` prints one such result whenever the cause changes.

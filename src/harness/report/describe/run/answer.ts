@@ -98,7 +98,7 @@ export function runHeadline(run: Run): Headline {
 }
 
 function outcomeText(run: Run): string {
-  const { verdict, reasons = [], cause, total, isInterrupted } = run;
+  const { verdict, reasons, cause, total, isInterrupted } = run;
   if (isInterrupted && verdict !== 'fail') return 'The results are partial.';
   if (reasons[0]?.verdict !== verdict) return `The recorded verdict is ${verdict}.`;
   if (verdict === 'pass' && total.scheduled === 0) return 'The disk is fast enough for etcd.';
@@ -107,7 +107,7 @@ function outcomeText(run: Run): string {
 }
 
 /** The deciding reason, if the headline states it because no cause explains it. */
-export function statedReason({ verdict, reasons = [], cause, isInterrupted }: Run): Reason | undefined {
+export function statedReason({ verdict, reasons, cause, isInterrupted }: Run): Reason | undefined {
   const needsReason = verdict === 'fail' || (verdict === 'inconclusive' && !isInterrupted);
   return needsReason && reasons[0]?.verdict === verdict && !isExplained(reasons, cause) ? reasons[0] : undefined;
 }

@@ -20,7 +20,7 @@ interface RunChecks {
 }
 
 export function runChecks(run: Run, isSummary = false): RunChecks {
-  const reasons = (run.reasons ?? []).map((reason): MarkedReason => ({
+  const reasons = run.reasons.map((reason): MarkedReason => ({
     ...reason,
     mark: checkMark(reason),
   }));
@@ -80,7 +80,7 @@ function passedRow(passed: readonly MarkedReason[], all: readonly MarkedReason[]
 }
 
 /** If the headline blames CPU contention, the note gives the cause's measurement of it rather than a second one. */
-function withCauseEvidence(reason: MarkedReason, { reasons = [], cause }: Run): MarkedReason {
+function withCauseEvidence(reason: MarkedReason, { reasons, cause }: Run): MarkedReason {
   const isCause = reason.row && reason.doubt === 'cpu' && isExplained(reasons, cause) && cause.cause === 'cpu';
   return isCause ? { ...reason, note: cause.evidence[0] ?? reason.note } : reason;
 }
@@ -97,7 +97,7 @@ function distinctNotes(reasons: readonly MarkedReason[]): Item[] {
 }
 
 /** Error count, error rate and completion rate are redundant, unless some requests were never sent. */
-function isRedundant({ metric, verdict }: Reason, { reasons = [], total }: Run): boolean {
+function isRedundant({ metric, verdict }: Reason, { reasons, total }: Run): boolean {
   // Reasons are sorted worst first.
   const errors = reasons.find((reason) => reason.row !== undefined && ERROR_METRICS.includes(reason.metric));
   if (errors === undefined) return false;

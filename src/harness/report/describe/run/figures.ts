@@ -14,7 +14,6 @@ import {
 import { sum } from '../../../stats/index.ts';
 import type { Figure } from '../../blocks.ts';
 import { ifKnown, joined } from '../phrases.ts';
-import { budgetOf } from '../disk/probe-answer.ts';
 
 export const PERCENTILES = ['p50', 'p95', 'p99', 'max'];
 
@@ -59,7 +58,7 @@ export function runFigures(run: Run): Figure[] {
       isMeasured(disk.walFsyncMs) && {
         label: 'Probe fsync p99',
         value: formatMs(disk.walFsyncMs.p99),
-        note: `limit ${formatMs(budgetOf(disk))}`,
+        note: `limit ${formatMs(disk.budgetMs)}`,
         verdict: disk.verdict,
       },
   ];
@@ -119,7 +118,7 @@ export function latencyCells(run: Run): string[] {
 
 /** A value that was checked keeps the digits of its check, which has more of them near the limit. */
 function formatMetric(run: Run, path: string, format: (value: number) => string): string {
-  const checked = run.reasons?.find(({ metric }) => metric === path)?.row?.value;
+  const checked = run.reasons.find(({ metric }) => metric === path)?.row?.value;
   return ifKnown(metricAt(run, path), (value) => checked ?? format(value)) ?? '–';
 }
 

@@ -41,7 +41,7 @@ import {
 import { verifyResultRow } from '../settings/verify-row.ts';
 
 export function describeRun(run: Run, options: ReportOptions = {}, subject = run.profile.name): Blocks {
-  const { verdict, reasons = [], cause, findings } = run;
+  const { verdict, reasons, cause, findings } = run;
   const fullAdvice = { ...combineAdvice([run]), verify: verifyResultRow(options) };
   const advice = options.summary ? withoutTrialSizing(fullAdvice) : fullAdvice;
   // These warnings already appear as reasons.
@@ -117,7 +117,7 @@ function latencyHint({ profile: { thresholds = [] }, total, knee }: Run): string
 
 /** Says how many leases expired, unless a reason or the headline does. */
 function leaseNotes(run: Run): Item[] {
-  if (run.leases === undefined || run.reasons?.some(({ metric }) => metric === 'leases.expired')) return [];
+  if (run.leases === undefined || run.reasons.some(({ metric }) => metric === 'leases.expired')) return [];
   const text = expiredLeasesText(run.leases);
   const isStated = [runHeadline(run), ...(run.warnings ?? [])].some((other) => other.text.includes(text));
   return isStated ? [] : [{ mark: 'warning', text: `${text}.` }];

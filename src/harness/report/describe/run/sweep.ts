@@ -185,7 +185,7 @@ function unfinishedNotes(sweeps: readonly NamedSweep[], { error }: ResultOf<'run
 function pointNotes(sweeps: readonly NamedSweep[]): Item[] {
   return sweeps.flatMap((sweep) => {
     const found = sweep.points.flatMap((point) => {
-      const { reasons = [], warnings = [] } = point.run;
+      const { reasons, warnings = [] } = point.run;
       // The table shows that a point stopped early, which leaves all its thresholds open.
       const isShown = (verdict: Verdict): boolean =>
         verdict === 'fail' || (verdict === 'inconclusive' && point.isComplete);

@@ -1,5 +1,4 @@
 /** The etcd settings that a run, an assessment or a probe recommends. */
-import { safeRecommendations } from '../../../assemble/run.ts';
 import { configuredQuota, isNearQuota } from '../../../judge/sizing.ts';
 import { strictestRecommendations, combineRunSizings } from '../../../judge/assessment.ts';
 import { isGenericBenchmark } from '../../../judge/run/benchmark.ts';
@@ -43,7 +42,7 @@ export interface Advice {
 export function combineAdvice(runs: readonly Run[]): Advice {
   if (runs.some((run) => volumeFaultCode(run) !== undefined)) return { recommendations: [], runs };
   const advice = {
-    recommendations: strictestRecommendations(runs.map(safeRecommendations)),
+    recommendations: strictestRecommendations(runs.map((run) => run.recommendations)),
     sizing: combineRunSizings(runs),
     runs,
     roomBytes: runs[0]?.disk?.database?.roomBytes,
