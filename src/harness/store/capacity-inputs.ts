@@ -34,10 +34,6 @@ export function missingSizing(run: Run): Facts {
   if (facts.sizing !== undefined) return {};
   const stored = sizingWithoutWorkload({ run, facts });
   if (facts.objects === undefined) return { sizing: stored };
-  const { sizing } = capacityFacts(
-    run,
-    facts.objects,
-    facts.plannedQuotaBytes === undefined ? undefined : stored,
-  );
+  const { sizing } = capacityFacts(run, facts.objects, facts.plannedQuotaBytes === undefined ? undefined : stored);
   return { sizing };
 }

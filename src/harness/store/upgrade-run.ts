@@ -52,7 +52,9 @@ function withReasons(stored: Run): Run {
   const hasReasons = stored.reasons.length > 0;
   if (hasReasons && stored.reasons.every(({ row, note }) => row ?? note)) return stored;
   const currentReasons = judgeRun(stored).map((ruling) => describeReason(ruling, stored));
-  const reasons = hasReasons ? stored.reasons.map((reason) => splitLegacyReason(reason, currentReasons)) : currentReasons;
+  const reasons = hasReasons
+    ? stored.reasons.map((reason) => splitLegacyReason(reason, currentReasons))
+    : currentReasons;
   const run = { ...stored, reasons };
   const { cause, findings, recommendations } = withAdvice(run);
   const hasAdvice = stored.findings.length + stored.recommendations.length > 0;

@@ -126,6 +126,7 @@ it('names the same metric in its headline, reason and chart, and exits with the 
     baseline: side,
     candidate: side,
     durationS: 60,
+    budgetS: 60,
     partial: false,
     command: '',
   } as const;

@@ -34,6 +34,7 @@ function documentOf(pairs: readonly Pair[], changes: Partial<GateDocument> = {})
     candidate: { target: './new', version: '3.6.16' },
     startedAt: '2026-12-17T10:00:00.000Z',
     durationS: 240,
+    budgetS: 240,
     partial: false,
     command: 'etcdmark gate',
     environment: buildRun({ durationS: 1 }).environment,

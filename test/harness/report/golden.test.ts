@@ -51,7 +51,7 @@ describe('benchmark reports', () => {
 
   it('match the golden files for the assess command', async () => {
     const runs = [healthy, slow];
-    const assessment = { schemaVersion: 1, kind: 'assessment', verdict: 'fail', runs } as const;
+    const assessment = upgradeResult({ schemaVersion: 1, kind: 'assessment', verdict: 'fail', runs } as never);
     expectGolden('report/assessment.md', await render(assessment, 'markdown', STORED));
     expectGolden('report/assessment.xml', renderJUnit(assessment));
     expectGolden('report/assessment.txt', await render(assessment, 'text', STORED));

@@ -6,6 +6,7 @@ import { findBlockingCheck } from '../../../src/harness/judge/disk/stored.ts';
 import { withHeadline, render, renderJUnit, renderText } from '../../../src/harness/report/index.ts';
 import { volumeHistory } from '../../../src/harness/report/probe-history.ts';
 import { bundleProbes } from '../../../src/harness/store/bundles.ts';
+import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { diskComparison } from '../../../src/harness/tasks/disk/grid.ts';
 import { buildRun } from '../../support/run-builder.ts';
 import { judged, observed } from '../judge/disk/observations.ts';
@@ -51,7 +52,7 @@ describe('interrupting a disk test', () => {
 
   it('is inconclusive in the history, even if an earlier release stored a pass', () => {
     const stored = { ...judged(), startedAt: '2026-01-01T00:00:00Z', partial: true };
-    expect(volumeHistory([stored]).map(({ verdict }) => verdict)).toEqual(['inconclusive']);
+    expect(volumeHistory([upgradeResult(stored)]).map(({ verdict }) => verdict)).toEqual(['inconclusive']);
   });
 
   it('between two simulated disks makes their comparison inconclusive', () => {

@@ -130,6 +130,7 @@ describe('the result of a performance regression gate', () => {
     kind: 'gate',
     verdict: 'fail',
     durationS: 95.5,
+    budgetS: 95.5,
     results: [
       { metric: 'total.responseMs.p99', verdict: 'fail', text: 'worse by more than 10% <b>' },
       { metric: 'total.ratePerS', verdict: 'inconclusive', text: 'too few pairs' },

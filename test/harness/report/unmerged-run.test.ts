@@ -4,14 +4,15 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { linearTop, logDomain } from '../../../src/harness/report/charts/axes.ts';
 import { createSlicer } from '../../../src/harness/report/charts/run-over-time.ts';
-import { emptyLatency, parseRun } from '../../../src/harness/results/run/index.ts';
+import { emptyLatency, type Run } from '../../../src/harness/results/run/index.ts';
 import { sum } from '../../../src/harness/stats/index.ts';
+import { parseResult } from '../../../src/harness/store/parse-result.ts';
 
 const SECONDS = 20 * 3_600;
-const run = parseRun(
+const run = parseResult(
   readFileSync(join(import.meta.dirname, '../../golden/released/087bb78/run/run.json'), 'utf8'),
   'f',
-);
+) as Run;
 
 it('computes axis ranges for a week of per-second values', () => {
   const values = Array.from({ length: 7 * 86_400 }, (_, i) => 1 + (i % 90));

@@ -18,7 +18,8 @@ const stored = names
     (name.endsWith('l') ? read(name).trim().split('\n') : [read(name)]).map((json) => ({ name, json })),
   );
 
-const HEADLINES = { pass: /^(✓|PASS)/, fail: /^(✗|FAIL)/, inconclusive: /^(\?|INCONCLUSIVE)/ };
+/** `!` marks a pass with a warning. */
+const HEADLINES = { pass: /^(✓|!|PASS)/, fail: /^(✗|FAIL)/, inconclusive: /^(\?|INCONCLUSIVE)/ };
 
 /** The verdicts of a whole result in its CSV. Empty if the rows are about its parts. */
 function csvVerdicts(csv: string, { kind }: Result): string[] {

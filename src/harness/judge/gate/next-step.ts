@@ -53,11 +53,7 @@ function remedyFor({ metric, verdict, action, obstacle, configuration }: MetricR
 }
 
 /** Suggests twice the time budget, and at least the default. */
-function moreTime(
-  { budgetS }: Gate,
-  undecided: readonly MetricResult[],
-  rerun: Rerun,
-): NextStep {
+function moreTime({ budgetS }: Gate, undecided: readonly MetricResult[], rerun: Rerun): NextStep {
   const neededS = Math.max(DEFAULT_BUDGET_S, 2 * budgetS);
   return neededS > MAX_SUGGESTED_BUDGET_S
     ? { id: 'quieter', metrics: undecided.map(({ metric }) => metric), profile: undefined }

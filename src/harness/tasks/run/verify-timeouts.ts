@@ -87,9 +87,7 @@ function observedInProbes(probes: readonly Probe[]): Observation {
 
 function observedInDiagnosis({ timeouts }: Pick<Diagnosis, 'timeouts'>): Observation {
   if (timeouts === undefined)
-    throw new UsageError(
-      'this diagnosis has no timeouts to replay: create a new one with etcdmark diagnose --json',
-    );
+    throw new UsageError('this diagnosis has no timeouts to replay: create a new one with etcdmark diagnose --json');
   const { state, current, peerRttMs, longestFsyncMs, silencesMs, timeoutsInForceMs = [] } = timeouts;
   const settings = state ? chosenSettings(state) : toSettings(current);
   return {

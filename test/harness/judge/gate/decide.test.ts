@@ -270,7 +270,7 @@ it.each<[Partial<MetricResult>, object[]]>([
     smallestEffect: 0.1,
     ...changes,
   };
-  const after = (verdict: 'fail' | 'inconclusive') => nextSteps({ verdict, durationS: 300, results: [result] });
+  const after = (verdict: 'fail' | 'inconclusive') => nextSteps({ verdict, budgetS: 300, results: [result] });
   const isRegression = result.verdict === 'fail' && result.action === 'fail';
   expect(after(isRegression ? 'fail' : 'inconclusive')).toMatchObject(step);
   expect(after('fail')).toMatchObject(isRegression ? step : []);

@@ -46,7 +46,9 @@ describeWithPeers(['chromium'], 'the assess report', () => {
       const runs = WORKLOADS.map((name) =>
         upgradeResult(buildRun({ durationS: 2, name, fsyncMedianMs, changes: { disk, verdict } })),
       );
-      await page.setContent(await render({ schemaVersion: 1, kind: 'assessment', verdict, runs }, 'html'));
+      await page.setContent(
+        await render(upgradeResult({ schemaVersion: 1, kind: 'assessment', verdict, runs } as never), 'html'),
+      );
     });
 
     it('has each chart once, including those in collapsed sections', async () => {

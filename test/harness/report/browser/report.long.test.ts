@@ -80,7 +80,9 @@ describeWithPeers(['chromium'], 'the HTML report in a browser', () => {
     const assessment = join(folder, 'assessment.html');
     writeFileSync(
       assessment,
-      await render({ schemaVersion: 1, kind: 'assessment', verdict: 'pass', runs }, 'html', { links }),
+      await render(upgradeResult({ schemaVersion: 1, kind: 'assessment', verdict: 'pass', runs } as never), 'html', {
+        links,
+      }),
     );
     pages.set('assessment', pathToFileURL(assessment).href);
     const gate = await readResult(join(import.meta.dirname, '../../../golden/released/087bb78/gate.json'));
