@@ -109,10 +109,10 @@ export type AgentMessage =
   | { readonly id: number; readonly error: string; readonly code?: 'usage' | 'not-owner' }
   | { readonly id: number; readonly progress: unknown };
 
-/** Explains a mismatch. Releases before the version check send no version. */
+/** Explains a mismatch. */
 export function versionMismatchText(agent: string | undefined, coordinator: string | undefined): string {
   const name = (version: string | undefined): string =>
-    version === undefined ? 'an earlier release' : `version ${version}`;
+    version === undefined ? 'an unknown version' : `version ${version}`;
   return `the host runs ${name(agent)} of etcdmark, but the command runs ${name(coordinator)}: pass an --executable or --image of the same version`;
 }
 

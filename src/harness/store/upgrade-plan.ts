@@ -7,11 +7,7 @@ import { defaultSnapshotCount } from '../judge/wal.ts';
 import type { StoredNeeds, Outlook, StoredPlan } from '../results/plan.ts';
 import { formatBytes } from '../format/figures.ts';
 import type { Sizing } from '../results/run/index.ts';
-import type { ResultOf } from '../results/result.ts';
 import { toStoredRemedy } from '../wording/remedies.ts';
-
-/** A plan from any release. Up to 1.3.0, plans had no `outlook`. */
-export type PlanInput = ResultOf<'plan'> | Omit<ResultOf<'plan'>, 'outlook'>;
 
 export function upgradePlan(stored: StoredPlan): StoredPlan {
   const plan = withSizings(stored);

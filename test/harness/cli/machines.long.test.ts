@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import { type Run, listViolations } from '../../../src/harness/results/run/index.ts';
-import { expectAssessment, SHORT_ASSESSMENT } from '../../install/support.ts';
+import { expectAssessment, SHORT_ASSESSMENT as THREE_MEMBERS } from '../../install/support.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const MAIN = join(ROOT, 'dist/main.js');
@@ -85,6 +85,6 @@ it('assesses a disk with a virtual memory limit of 4 GB', async () => {
   const script = 'ulimit -v 4000000; exec "$@"';
   const options = { cwd: folder, reject: false };
   expectAssessment(
-    await execa(options)`sh -c ${script} sh ${process.execPath} ${MAIN} ${SHORT_ASSESSMENT} --live-etcd-at-risk`,
+    await execa(options)`sh -c ${script} sh ${process.execPath} ${MAIN} ${THREE_MEMBERS} --live-etcd-at-risk`,
   );
 });

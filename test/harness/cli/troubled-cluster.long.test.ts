@@ -49,7 +49,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'an unhealthy cluster', () => {
         outputOf('runbook replace-member'),
         outputOf('plan --json'),
         outputOf('learn --for 2s --output', join(root, 'learned.yaml')),
-        outputOf('run event-flood --duration 1s --rate-scale 0.05 --json --output', root),
+        outputOf('run event-flood --quota 2GiB --duration 1s --rate-scale 0.05 --json --output', root),
       ]).finally(() => target.faults!.resume(name));
       expect.soft(diagnosis).toContain(`${name} is not responding`);
       expect.soft(runbook).toContain(`Remove ${name}`);

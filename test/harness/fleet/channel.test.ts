@@ -40,7 +40,7 @@ it('times out a host after 60 s without a response, except during the initial up
 
 const OTHER_VERSIONS = [
   ['0.1.0', 'version 0.1.0'],
-  [undefined, 'an earlier release'],
+  [undefined, 'an unknown version'],
 ];
 
 it.each(OTHER_VERSIONS)('refuses an agent with the version %s, and lets it exit', async (version, name) => {

@@ -257,7 +257,7 @@ async function* readLogLines(
 }
 
 const SAMPLE_LENGTH = 4_096;
-/** Assumed: text in a legacy encoding has fewer invalid characters. Compressed or encrypted data has about 40%. */
+/** Assumed: text in an 8-bit encoding has fewer invalid characters. Compressed or encrypted data has about 40%. */
 const MAX_GARBLED_SHARE = 0.2;
 
 function classifyContents(sample: string): ScannedEntry['contents'] {
