@@ -7,6 +7,7 @@ import { render } from '../../../../src/harness/index.ts';
 import { flagValues } from '../../../../src/harness/results/run/member-flags.ts';
 import { loadProfile } from '../../../../src/harness/runner/index.ts';
 import { profileValues } from '../../../../src/harness/runner/profile-values.ts';
+import { upgradeResult } from '../../../../src/harness/store/upgrade.ts';
 import { formatCommandLine } from '../../../../src/harness/tasks/context.ts';
 import { type Changes, crowded, exactly, loaded } from '../loaded.ts';
 
@@ -37,7 +38,7 @@ it.each<[string, string, Changes]>([
   ['--unsafe-no-fsync', 'true', { command: 'etcdmark run a --etcd-flag=--unsafe-no-fsync --members 1' }],
   ['--set reads', '0%', { cluster: { parameters: { reads: '0%' } } }],
 ])('names the changed setting %s', (name, value, changes) => {
-  expect(changedSettings([loaded()], [loaded(changes)])).toMatchObject([{ name, candidate: [value] }]);
+  expect(changedSettings([loaded()], [upgradeResult(loaded(changes))])).toMatchObject([{ name, candidate: [value] }]);
 });
 
 it('hides secrets in flags', () => {
