@@ -104,7 +104,7 @@ export function parseArgv(
     });
   for (const [flag, { placeholder }] of flags)
     parser.option(flag.slice(2), placeholder === undefined ? { type: 'boolean' } : { type: 'string', nargs: 1 });
-  const parsed = parser.parseSync(sanitizeArgv(joinEndpoints(argv), flags, command));
+  const parsed = parser.parseSync(sanitizeArgv(joinEndpoints(argv), flags, table, command));
   const valuesOf = (flag: string): string[] =>
     flags.has(flag) ? [parsed[flag.slice(2)] ?? []].flat().map(String) : [];
   const texts = new Map(options.map((option) => [option, valuesOf(flagOf(option))]));
@@ -115,12 +115,19 @@ export function parseArgv(
  * Rejects or rewrites input that yargs would misparse: `--no-user`, `--user --dry-run`, and `--dry-run=1`, which it
  * reads as false. The last two would send real load.
  */
-function sanitizeArgv(argv: readonly string[], flags: ReadonlyMap<string, Option>, command: string): string[] {
+function sanitizeArgv(
+  argv: readonly string[],
+  flags: ReadonlyMap<string, Option>,
+  table: OptionTable,
+  command: string,
+): string[] {
   let valueAt = -1;
   return argv.map((word, i) => {
     if (i === valueAt || !/^-./.test(word) || argv.lastIndexOf('--', i) !== -1) return word;
     const { flag, isNegated, value } = splitFlag(word);
     const option = flags.get(flag);
+    if (option === undefined && Object.entries(table).some(([key, one]) => `--${key}` === flag && isPositional(one)))
+      throw new UnknownFlagError(flag, `pass its value as an argument, as in etcdmark ${usage(command, table)}`);
     if (option === undefined || (isNegated && option.placeholder !== undefined))
       throw unknownFlagError(word, flags, command);
     if (option.placeholder === undefined) {

@@ -28,6 +28,7 @@ const HostSchema = object({
   /** The provisioned volume, as far as it was readable. `capacity` is a Kubernetes quantity, such as `8Gi`. */
   claim: object(fields(text.optional(), 'node', 'volume', 'capacity')).optional(),
   leftover: LeftoverSchema.optional(),
+  superseded: SupersededSchema.optional(),
 });
 export type FleetHost = z.infer<typeof HostSchema>;
 

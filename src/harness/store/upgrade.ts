@@ -8,7 +8,7 @@ import { assessmentDecision } from '../assemble/run.ts';
 import { isProbeReason, workloadReasons } from '../judge/assessment.ts';
 import type { Result, ResultOf } from '../report/index.ts';
 import type { Answer } from '../results/diagnosis/schema.ts';
-import type { MeasuredHost } from '../results/fleet.ts';
+import type { FleetHost } from '../results/fleet.ts';
 import type { GateDocument } from '../results/gate.ts';
 import type { Decision, Probe, Verdict } from '../results/run/index.ts';
 import { type Lacking, supersede } from './superseded.ts';
@@ -78,10 +78,12 @@ export function upgradeResult(result: Result): Result {
   }
 }
 
-function upgradeHost<Host extends MeasuredHost>(host: Host): Host {
+function upgradeHost(host: FleetHost): FleetHost {
   if (host.probe === undefined) return host;
   const probe = upgradedProbe(host.probe);
-  return probe.verdict === host.probe.verdict ? { ...host, probe } : { ...host, probe, verdict: probe.verdict };
+  return probe.verdict === host.probe.verdict
+    ? { ...host, probe }
+    : supersede({ ...host, probe }, { verdict: probe.verdict });
 }
 
 /** A result no longer passes if the upgrade has taken the pass from one of its probes. */

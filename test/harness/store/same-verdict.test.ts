@@ -63,3 +63,32 @@ it('an interrupted probe that 1.2.0 stored as a pass is inconclusive in every fo
   expect(await agreedVerdict(combineResults([probe, probe]))).toBe('inconclusive');
   expect(parseResult(JSON.stringify(probe), 'probe.json')).toEqual(probe);
 });
+
+const storedAs = (name: string) => JSON.parse(stored.find((one) => one.name.startsWith(name))!.json);
+
+it('a fleet or a list that passed with such a probe is inconclusive, and keeps the stored verdicts', () => {
+  const probe = { ...storedAs('c5cdba9/history/'), partial: true };
+  const fleet = storedAs('25d3ced/fleet.json');
+  const hosts = [{ ...fleet.hosts[0], verdict: 'pass', probe }];
+  const corrected = { verdict: 'inconclusive', superseded: { verdict: 'pass' } };
+  const upgraded = parseResult(JSON.stringify({ ...fleet, verdict: 'pass', hosts }), 'fleet.json');
+  expect(upgraded).toMatchObject({ ...corrected, hosts: [corrected] });
+  const list = {
+    ...combineResults([parseResult(JSON.stringify(probe), 'a'), parseResult(JSON.stringify(probe), 'b')]),
+  };
+  const passed = JSON.stringify({ ...list, verdict: 'pass', probes: [probe, probe] });
+  expect(parseResult(passed, 'probes.json')).toMatchObject(corrected);
+});
+
+it('an assessment without a decision gets a reason that has its stored verdict', async () => {
+  const assessment = JSON.parse(JSON.stringify(await readResult(join(RELEASES, 'c5cdba9/assess'))));
+  for (const verdict of ['pass', 'fail', 'inconclusive']) {
+    const json = JSON.stringify({ ...assessment, verdict, decision: undefined });
+    expect(parseResult(json, 'assessment.json').decision.verdict).toBe(verdict);
+  }
+});
+
+it('a gate up to 1.3.0 is known to have stored medians', () => {
+  const statistic = (name: string) => parseResult(read(name), name).statistic;
+  expect([statistic('25d3ced/gate.json'), statistic('876e679/gate.json')]).toEqual(['median', undefined]);
+});

@@ -409,7 +409,7 @@ export const ProbeSchema = storedObject({
   isProlonged: z.boolean().optional(),
   /** Write latency with queueing: the time until a randomly arriving write is durable. */
   writeWaitMs: LatencySchema.optional(),
-  /** The checks, with the deciding one first. They include `wal-fsync`. */
+  /** The checks, with the deciding one first. They include `wal-fsync`, unless the JSON has them as they are in `superseded`. */
   checks: z.array(CheckSchema),
   superseded: SupersededSchema.optional(),
   /** The id of the check that decided against a pass. If it is absent, the p99 decided. */
