@@ -37,7 +37,11 @@ export class SliceLoads extends Generators {
   ): Promise<void> {
     const { signal } = target.connection;
     const connect = { ...(await buildConnectOptions(target, control)), streamsLists };
-    await this.prepareLoad({ connect, profile, seed: KEY_SEED, planSeed, prefix, guard }, signal, preloaded);
+    await this.prepareLoad(
+      { connect, profile, seed: KEY_SEED, planSeed, prefix, guard, sendsAll: true },
+      signal,
+      preloaded,
+    );
     await this.openWatches(control, target.version, signal);
   }
 }

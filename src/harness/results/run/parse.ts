@@ -78,7 +78,8 @@ function isLeftOut(document: JsonObject, path: readonly PropertyKey[], isFilledI
   const keys = path.map(String);
   const field = keys.pop() ?? '';
   const holder = keys.reduce((parent, key) => (parent[key] ?? {}) as JsonObject, document);
-  return holder[field] === undefined && isFilledIn(String(holder['kind'] ?? keys.at(-1)), field);
+  const kind = typeof holder['kind'] === 'string' ? holder['kind'] : (keys.at(-1) ?? '');
+  return holder[field] === undefined && isFilledIn(kind, field);
 }
 
 function parseJson<T>(text: string, name: string, format: Format<T>): JsonObject {

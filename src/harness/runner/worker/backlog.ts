@@ -31,6 +31,7 @@ export class Backlog {
   private readonly loop: ClosedLoop;
   private readonly startMs: number;
   private readonly warmupMs: number;
+  private readonly maxOverdueMs: number;
   private endMs: number;
   private isStopped = false;
   /** The number of send times that were handed out or dropped. */
@@ -45,7 +46,8 @@ export class Backlog {
   private waitsMs = 0;
   private readonly classes = new Map<string, ClassCounts>();
 
-  constructor(loop: ClosedLoop, { warmupMs, durationMs }: OperationPlan, startMs: number) {
+  constructor(loop: ClosedLoop, { warmupMs, durationMs }: OperationPlan, startMs: number, sendsAll = false) {
+    this.maxOverdueMs = sendsAll ? Infinity : MAX_OVERDUE_MS;
     this.loop = loop;
     this.startMs = startMs;
     this.warmupMs = warmupMs;
@@ -59,7 +61,7 @@ export class Backlog {
     let dueMs = this.loop.limit!();
     if (dueMs !== undefined && this.isLeftFromWarmup(dueMs, freeMs)) dueMs = this.dropWarmup(dueMs, freeMs);
     if (dueMs === undefined || dueMs >= this.endMs) return undefined;
-    if (this.isStopped || (freeMs >= this.endMs && freeMs - dueMs >= MAX_OVERDUE_MS)) {
+    if (this.isStopped || (freeMs >= this.endMs && freeMs - dueMs >= this.maxOverdueMs)) {
       this.lastGap = { before: this.taken, fromMs: dueMs, freeMs };
       return undefined;
     }
@@ -70,7 +72,7 @@ export class Backlog {
   private isLeftFromWarmup(dueMs: number, freeMs: number): boolean {
     const { warmupMs, endMs, waitsMs } = this;
     const isOver = freeMs >= warmupMs && endMs > warmupMs;
-    return isOver && dueMs + waitsMs < warmupMs && freeMs - dueMs - waitsMs >= MAX_OVERDUE_MS;
+    return isOver && dueMs + waitsMs < warmupMs && freeMs - dueMs - waitsMs >= this.maxOverdueMs;
   }
 
   /** Returns the first send time after the dropped ones. */

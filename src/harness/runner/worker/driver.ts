@@ -48,6 +48,7 @@ interface DriverOptions {
   readonly maxInFlight: number;
   /** The workload stops at the first write that this does not cover. */
   readonly allowance?: Allowance | undefined;
+  readonly sendsAll?: boolean | undefined;
 }
 
 /** An idle client wakes this much after its time, so that rounding cannot put its request into the previous phase. */
@@ -88,7 +89,7 @@ export class Driver {
     this.options = options;
     this.upcoming = options.plan.next();
     for (const loop of options.plan.closed) {
-      const backlog = loop.limit && new Backlog(loop, options.plan, options.startMs);
+      const backlog = loop.limit && new Backlog(loop, options.plan, options.startMs, options.sendsAll);
       if (backlog !== undefined) this.backlogs.push(backlog);
       for (let number = 0; number < loop.clients; number++) {
         const client: LoopClient = { loop, backlog, number, intendedMs: 0 };

@@ -26,6 +26,8 @@ export interface LoadTaskConfig {
   readonly shard: number;
   readonly shards: number;
   readonly mayCompact?: boolean;
+  /** Clients with a rate send every request, however late. The sides of a gate must do the same work. */
+  readonly sendsAll?: boolean;
   /** The in-flight limit. */
   readonly mostInFlight?: number;
   /** The first allowance for writes to a running cluster. */

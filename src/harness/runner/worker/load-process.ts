@@ -168,7 +168,7 @@ class LoadTask {
 
   /** Resolves when all operations are done. */
   async run(startMs: number, onSecond: (record: SecondRecord) => void): Promise<void> {
-    const { profile, mostInFlight: maxInFlight = Infinity } = this.config;
+    const { profile, mostInFlight: maxInFlight = Infinity, sendsAll } = this.config;
     const onRecord = (record: SecondRecord): void => {
       this.context.ledger.forgetExpired(clock.nowMs());
       onSecond(record);
@@ -187,6 +187,7 @@ class LoadTask {
       plan: this.plan!,
       startMs,
       maxInFlight,
+      sendsAll,
       allowance: this.allowance,
     });
     // Responses also advance the current second, but a stalled target sends none.
