@@ -57,14 +57,17 @@ export function splitAtGroups(
   { key, rangeEnd }: KeyRange,
   groups: readonly ByteString[],
 ): (KeyRange & { readonly group: ByteString })[] {
-  const ends = groups.map((group, i) => {
-    const end = prefixEnd(group);
-    return i > 0 && isBefore(end, rangeEnd) ? end : rangeEnd;
-  });
+  const ends = groups.map((group, i) => (i > 0 ? groupEnd(group, { rangeEnd }) : rangeEnd));
   return groups
     .map((group, i) => ({ group, key: ends[i + 1] ?? key, rangeEnd: ends[i]! }))
     .filter((part) => isBefore(part.key, part.rangeEnd))
     .reverse();
+}
+
+/** Where the keys with the prefix `group` end within a range. */
+export function groupEnd(group: ByteString, { rangeEnd }: Pick<KeyRange, 'rangeEnd'>): ByteString {
+  const end = prefixEnd(group);
+  return isBefore(end, rangeEnd) ? end : rangeEnd;
 }
 
 function isBefore(a: ByteString, b: ByteString): boolean {

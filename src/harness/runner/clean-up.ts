@@ -11,8 +11,8 @@ import { endpointToUrl } from '../cluster/running/urls.ts';
 import { type CommandTarget, etcdctlCommand } from '../results/commands.ts';
 import type { Warning } from '../results/run/index.ts';
 import { leaseTagFor, leaseTagOf } from './lease-ids.ts';
-import { readPages } from './pages.ts';
-import { retryWhile } from './retries.ts';
+import { readPages } from '../cluster/pages.ts';
+import { retryWhile } from '../cluster/retries.ts';
 
 /** Deleting a hundred thousand keys at once would hold a server's write lock for seconds. */
 const DELETE_BATCH_KEYS = 1_000;
@@ -127,8 +127,10 @@ async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteStri
   // The pages have values, because etcd 3.7 omits the leases from a keys-only response.
   for await (const kvs of readPages(control, range, { clock, signal: UNINTERRUPTIBLE, maxKeys: DELETE_BATCH_KEYS })) {
     for (const { lease } of kvs) leases.add(lease);
-    await retried(() => control.deleteRange({ key: range.key, rangeEnd: `${kvs.at(-1)!.key}\0` }));
+    await retried(() => control.deleteRange({ key: kvs[0]!.key, rangeEnd: `${kvs.at(-1)!.key}\0` }));
   }
+  // A write may have arrived behind the pages. Only one request covers them all, because etcd visits deleted keys too.
+  await retried(() => control.deleteRange(range));
   return [...leases];
 }
 

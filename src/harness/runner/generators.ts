@@ -17,7 +17,7 @@ import {
   type WatchReport,
   type GeneratorListeners,
 } from './worker/generator.ts';
-import { retryWhile } from './retries.ts';
+import { retryWhile } from '../cluster/retries.ts';
 
 /** Time from the start command to the start of the profile, so that every generator has received the command by then. */
 export const START_AFTER_MS = 200;

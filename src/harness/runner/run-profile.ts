@@ -57,7 +57,7 @@ import { assertSafe, chooseRunPrefix } from './safety.ts';
 import { cleanUp } from './clean-up.ts';
 import { type RunParts, summarize, type RunMeasurements } from './summarize.ts';
 import type { SecondRecord } from './worker/recorder.ts';
-import { retryWhile } from './retries.ts';
+import { retryWhile } from '../cluster/retries.ts';
 import { ALARM, GENERATOR_LOST, INTERRUPTED } from '../results/run/faults.ts';
 
 /** Open-loop arrivals are skipped beyond this many in flight. Source: assumed; at 10,000/s the server has then stalled for 4 s. */

@@ -18,7 +18,7 @@ import { pluralize } from '../format/figures.ts';
 import { listText } from '../format/lists.ts';
 import { unreadMembers } from '../judge/cluster.ts';
 import { listAlarm } from './alarms.ts';
-import { retryWhile } from './retries.ts';
+import { retryWhile } from '../cluster/retries.ts';
 
 /**
  * Returns the key prefix of a run. The prefix is unique on an external cluster or a backup, so that the cleanup and the

@@ -7,7 +7,7 @@ import { type StartedSpec, startTarget, type Target } from '../cluster/index.ts'
 import type { Timeouts } from '../judge/settings.ts';
 import type { TriedTimeouts } from '../results/documents.ts';
 import { median } from '../stats/index.ts';
-import { retryWhile } from './retries.ts';
+import { retryWhile } from '../cluster/retries.ts';
 import { formatMs } from '../format/figures.ts';
 
 export interface TrialConditions {

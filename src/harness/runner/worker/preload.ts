@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../../common/api/index.ts';
 import { OperationError } from '../../../common/base/errors.ts';
-import { retryWhile, type RetryOptions } from '../retries.ts';
+import { retryWhile, type RetryOptions } from '../../cluster/retries.ts';
 import {
   createObject,
   createTargetObject,

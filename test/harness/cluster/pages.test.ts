@@ -3,10 +3,10 @@ import { MIB } from '../../../src/common/base/byte-units.ts';
 import { UNINTERRUPTIBLE } from '../../../src/common/platform/interrupt.ts';
 import { EndpointError } from '../../../src/harness/cluster/control/index.ts';
 import { keyValueBytes, prefixRange, type Ranges } from '../../../src/harness/cluster/key-ranges.ts';
-import { readPages } from '../../../src/harness/runner/pages.ts';
+import { readPages } from '../../../src/harness/cluster/pages.ts';
 import { sum } from '../../../src/harness/stats/index.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
-import { meteredEtcd, numbered } from '../../support/metered-etcd.ts';
+import { KEY_LAYOUTS, meteredEtcd, numbered } from '../../support/metered-etcd.ts';
 
 const TIMEOUT_MS = 5_000;
 const SMALL = numbered(5_000, (i) => `/p/a-${i}`);
@@ -46,4 +46,34 @@ it('reads small values in a few pages', async () => {
 
 it('fails if a single key does not arrive', async () => {
   await expect(readOver(1, LARGE)).rejects.toThrow('did not respond');
+});
+
+it.each(
+  Object.entries({
+    ...KEY_LAYOUTS,
+    'padded numbers': (i: number) => `/ns-${i % 5}/${String(i).padStart(300, '0')}`,
+    'the highest bytes': (i: number) =>
+      String.fromCharCode(255 - (i % 4), 255, 255 - ((i >> 2) % 16), i >> 14, (i >> 6) % 256),
+  }),
+)('reads 500 pages of keys with %s without visiting the rest for each page', async (_, keyOf) => {
+  const keys = numbered(50_000, keyOf);
+  const { control, cost } = meteredEtcd(keys);
+  const options = { clock: new ManualClock(), signal: UNINTERRUPTIBLE, maxKeys: 100 };
+  const pages = await Array.fromAsync(readPages(control, prefixRange(''), options));
+  expect(
+    pages
+      .flat()
+      .map(({ key }) => key)
+      .join(),
+  ).toBe(keys.toSorted().join());
+  // Pages to the end of the range would visit each key 250 times.
+  expect(cost.visitedKeys / keys.length).toBeLessThan(25);
+  expect(cost.requests).toBeLessThan(700);
+});
+
+it('stays within the range', async () => {
+  const { control } = meteredEtcd(numbered(3_000, (i) => `/${i % 3}/${i}`));
+  const options = { clock: new ManualClock(), signal: UNINTERRUPTIBLE, maxKeys: 10 };
+  const read = (await Array.fromAsync(readPages(control, prefixRange('/1/'), options))).flat();
+  expect(read.map(({ key }) => key)).toEqual(numbered(1_000, (i) => `/1/${3 * i + 1}`).sort());
 });
