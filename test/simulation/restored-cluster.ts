@@ -180,7 +180,7 @@ export class RestoredDisk {
     const file = disk.open(`${directory}/${this.#databases.push(media) - 1}`, 'create');
     return {
       put: (bucket, key, value) => backend.put(bucket, key, value),
-      putRevision: (main, sub, tombstone, kv) => backend.putRevision(main, sub, tombstone, kv),
+      putRevision: (main, sub, tombstone, kv) => backend.putRevision(main, sub, tombstone, kv.slice()),
       get isFull() {
         return backend.pendingOperations >= BATCH_OPERATIONS;
       },

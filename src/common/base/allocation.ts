@@ -54,4 +54,10 @@ export class Slab<Bytes extends Uint8Array> {
     // The cast is safe: a subarray of a Buffer is a Buffer.
     return this.slab.subarray(this.used, (this.used += length)) as Bytes;
   }
+
+  copy(bytes: Uint8Array): Bytes {
+    const copy = this.take(bytes.length);
+    copy.set(bytes);
+    return copy;
+  }
 }

@@ -117,7 +117,7 @@ async function copyContent(bolt: BoltReader, target: ImportTarget, state: StateI
     for (const { key, value } of entries) {
       if (name === REVISION_BUCKET) {
         const { main, sub, isTombstone, kv } = storedRevision(key, value);
-        target.putRevision(main, sub, isTombstone, kv.slice());
+        target.putRevision(main, sub, isTombstone, kv);
       } else if (bucket !== undefined) {
         const text = byteStringFrom(key);
         const isAboutFile = FILE_ENTRIES[bucket]?.includes(text) === true;

@@ -1,12 +1,15 @@
 /** A new backend directory that takes the content of another database. */
 import { rmSync } from 'node:fs';
+import { Slab } from '../../../common/base/allocation.ts';
 import type { Backend } from '../../../common/base/backend.ts';
 import { dataFile, settleDirectory } from './generations.ts';
 import { BatchBuilder } from './lmdb-batch.ts';
 import { openEnvironment } from './lmdb-environment.ts';
 import { encodeEntry } from './lmdb-records.ts';
+import { VALUE_SLABS } from './lmdb-view.ts';
 import { writeBatch } from './write-batch.ts';
 
+/** `putRevision` copies its value. */
 export interface ImportTarget extends Pick<Backend, 'put' | 'putRevision'> {
   /** Whether the batch is large enough that `flush` should be called. */
   readonly isFull: boolean;
@@ -24,6 +27,7 @@ export function openImport(directory: string): ImportTarget {
   rmSync(directory, { recursive: true, force: true });
   const environment = openEnvironment(dataFile(directory, settleDirectory(directory)));
   const batch = new BatchBuilder();
+  const copies = new Slab(VALUE_SLABS, (length) => new Uint8Array(length));
   let bytes = 0;
   return {
     put: (bucket, key, value) => {
@@ -31,7 +35,7 @@ export function openImport(directory: string): ImportTarget {
       bytes += value.length;
     },
     putRevision: (main, sub, tombstone, kv) => {
-      batch.putRevision(main, sub, tombstone, kv);
+      batch.putRevision(main, sub, tombstone, copies.copy(kv));
       bytes += kv.length;
     },
     get isFull() {

@@ -18,6 +18,7 @@
  *               page size), main tree, u64 last page, u64 transaction; the page with the higher transaction is valid
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { Slab, type SlabSizes } from '../../../common/base/allocation.ts';
 import { byteStringFrom, compareBytes } from '../../../common/base/bytes.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { DAMAGE_REMEDY } from './lmdb-records.ts';
@@ -38,6 +39,8 @@ const DATA_VERSION = 2;
 const EMPTY_ROOT = 0xffffffffffffffffn;
 /** Pages are read this many at a time, because leaves that were written together are next to each other. */
 const WINDOW_PAGES = 256;
+/** The copies of pages and values are dropped in the order of the walk. */
+const COPY_SLABS: SlabSizes = { slabBytes: 256 * 1024, largestPieceBytes: 32 * 1024 };
 /** Deeper than any tree that fits into 2^48 bytes. */
 const MAX_DEPTH = 32;
 
@@ -64,6 +67,7 @@ export class LmdbFile {
   private readonly lastTransaction: bigint;
   private readonly freeTree: Tree;
   private readonly mainTree: Tree;
+  private readonly copies = new Slab(COPY_SLABS, (bytes) => new Uint8Array(bytes));
   private window: Uint8Array;
   private windowStart = -1;
   private windowPages = 0;
@@ -181,8 +185,8 @@ export class LmdbFile {
     visit: (key: Uint8Array, data: Uint8Array, flags: number) => boolean | void,
   ): boolean {
     // Copy the page, because reading other pages overwrites the read buffer while this page is still in use.
-    const page = this.page(number, 1).slice();
-    const view = new DataView(page.buffer);
+    const page = this.copies.copy(this.page(number, 1));
+    const view = new DataView(page.buffer, page.byteOffset, page.length);
     const expected = depth === 1 ? LEAF : BRANCH;
     this.checkHeader(view, number, expected);
     const lower = view.getUint16(20, true);
@@ -231,7 +235,7 @@ export class LmdbFile {
       throw this.damagedPage(number, 'a value has too few pages');
     const bytes = this.page(first, pages);
     this.checkHeader(new DataView(bytes.buffer, bytes.byteOffset), first, OVERFLOW);
-    return bytes.slice(PAGE_HEADER, PAGE_HEADER + size);
+    return this.copies.copy(bytes.subarray(PAGE_HEADER, PAGE_HEADER + size));
   }
 
   private checkHeader(view: DataView, number: number, flags: number): void {

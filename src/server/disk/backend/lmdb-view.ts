@@ -71,8 +71,7 @@ export class LmdbView {
   private readRevision(main: number, sub: number, name: number | string): Uint8Array | undefined {
     const stored = this.peekInFile(main, sub);
     if (stored === undefined) return undefined;
-    const kv = this.copies.take(stored.length);
-    kv.set(stored);
+    const kv = this.copies.copy(stored);
     this.reads.set(name, kv);
     return kv;
   }
