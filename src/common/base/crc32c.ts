@@ -6,7 +6,7 @@
  * software-based CRC generators" (2005).
  */
 
-const POLYNOMIAL = 0x82f63b78;
+export const POLYNOMIAL = 0x82f63b78;
 const TABLE = buildTables();
 
 /** The checksum of `bytes[start, end)`. Pass the checksum of the bytes before them as `crc` to continue it. */

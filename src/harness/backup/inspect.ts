@@ -3,6 +3,7 @@ import { decodeKeyValue } from '../../common/api/key-value.ts';
 import { readRevisionKey } from '../../common/api/revision-key.ts';
 import { bytesFrom, byteStringFrom, type ByteString } from '../../common/base/bytes.ts';
 import { crc32c } from '../../common/base/crc32c.ts';
+import { joinCrc32c } from '../../common/base/crc32c-join.ts';
 import type { DiskFile } from '../../common/base/disk.ts';
 import { checksumMatches } from '../../common/platform/snapshot-checksum.ts';
 import { BoltDamage, readBolt } from '../../common/bolt/reader.ts';
@@ -10,6 +11,7 @@ import { REVISION_BUCKET, storedRevision } from '../../common/bolt/revisions.ts'
 import { inferKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import { areKubernetesPaths, decodeKey } from '../cluster/resources.ts';
 import { resourceTypePrefix } from '../cluster/resource-counts.ts';
+import { Contents, type Write } from './contents.ts';
 
 export interface Scan {
   /** The file size without its checksum. */
@@ -24,8 +26,7 @@ export interface Scan {
 }
 
 export interface Inspection extends Scan {
-  /** The CRC-32C of the encoded KeyValue of each key that has a value. */
-  readonly keys: ReadonlyMap<ByteString, number>;
+  readonly keys: Contents;
   /** Kubernetes object counts by resource type, largest first. */
   readonly kinds: readonly { readonly name: string; readonly count: number }[];
 }
@@ -40,13 +41,13 @@ const ENTRIES_PER_YIELD = 20_000;
  * directory.
  */
 export async function inspectBackup(file: File, needsChecksum: boolean, signal: AbortSignal): Promise<Inspection> {
-  const keys = new Map<ByteString, number>();
+  const keys = new Contents();
   const scan = await scanBackup(file, {
     signal,
     withoutChecksum: needsChecksum
       ? `${SNAPSHOT_SAVE_HINT}, or pass --skip-hash-check to check a copied database`
       : undefined,
-    onWrite: (key, encoded) => void (encoded === undefined ? keys.delete(key) : keys.set(key, crc32c(encoded))),
+    onWrite: (write) => keys.add(write),
   });
   return { ...scan, keys, kinds: countResourceTypes([...keys.keys()]) };
 }
@@ -57,8 +58,7 @@ interface ScanOptions {
   readonly signal: AbortSignal;
   /** The hint to show if the file has no checksum. If undefined, such a file is accepted. */
   readonly withoutChecksum: string | undefined;
-  /** Called for each revision. `encoded` is the KeyValue, or undefined for a deletion. */
-  readonly onWrite?: (key: ByteString, encoded: Uint8Array | undefined) => void;
+  readonly onWrite?: (write: Write) => void;
 }
 
 /** Verifies a backup without collecting its keys, so memory use stays low for any file size. */
@@ -86,13 +86,16 @@ export async function scanBackup(file: File, { signal, withoutChecksum, onWrite 
   for (const { name, entries } of bolt.all()) {
     hash = crc32c(bytesFrom(name), hash);
     for (const { key, value } of entries) {
-      hash = crc32c(value, crc32c(key, hash));
+      const valueCrc = crc32c(value);
+      const entryCrc = joinCrc32c(crc32c(key), valueCrc, value.length);
+      const entryBytes = key.length + value.length;
+      hash = joinCrc32c(hash, entryCrc, entryBytes);
       if (name === REVISION_BUCKET) {
         const { main, isTombstone } = storedRevision(key, value);
         revision = main;
         // An empty value only marks the revision. etcdutl writes it with --bump-revision.
         const written = isTombstone || value.length > 0 ? storedKey(value, main) : undefined;
-        if (written !== undefined) onWrite?.(written, isTombstone ? undefined : value);
+        onWrite?.({ key: written, isTombstone, revision, valueCrc, entryCrc, entryBytes });
       } else if (name === 'meta' && byteStringFrom(key).endsWith('CompactRev')) {
         compactedRevision = Math.max(compactedRevision, readRevisionKey(value)?.main ?? 0);
       } else if (name === 'auth') {

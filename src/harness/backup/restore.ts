@@ -1,12 +1,11 @@
 /** Restores a backup into a temporary member, and compares every key with the backup. */
-import { GIB, MIB } from '../../common/base/byte-units.ts';
-import { encodeKeyValue } from '../../common/api/key-value.ts';
+import { GIB } from '../../common/base/byte-units.ts';
 import type { Clock } from '../../common/base/clock.ts';
-import { crc32c } from '../../common/base/crc32c.ts';
 import { type ControlOptions, withControl } from '../cluster/control/index.ts';
 import type { Restored } from '../judge/backup.ts';
+import { compareKeys } from './compare.ts';
 import type { Inspection } from './inspect.ts';
-import { startFromBackup } from './start.ts';
+import { slowPassMs, startFromBackup } from './start.ts';
 
 export type RestorePhase = 'restoring' | 'comparing';
 
@@ -41,39 +40,10 @@ export async function restoreBackup(path: string, backup: Inspection, options: R
     if (backup.hasAuth && options.user === undefined) return { restoreS, difference: undefined, isLocked: true };
     onPhase('comparing');
     const user = options.user === undefined || !backup.hasAuth ? {} : { user: options.user };
-    const difference = await compareKeys(backup, { ...target.connection, ...user }, signal);
+    const connection = { ...target.connection, ...user, timeoutMs: slowPassMs(backup.bytes) };
+    const difference = await withControl(connection, (control) => compareKeys(backup, control, options));
     return { restoreS, difference, isLocked: false };
   } finally {
     await target.stop();
   }
-}
-
-/** Target response size, regardless of value size. */
-const PAGE_BYTES = 4 * MIB;
-const MAX_PAGE_KEYS = 1000;
-
-/** Reads at the backup's revision, because the member deletes keys as their leases expire. */
-export async function compareKeys(
-  { keys, bytes, revision: lastRevision, compactedRevision }: Inspection,
-  connection: ControlOptions,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  const limit = Math.max(1, Math.min(MAX_PAGE_KEYS, Math.floor((PAGE_BYTES * keys.size) / Math.max(1, bytes))));
-  return withControl(connection, async (control) => {
-    const { header } = await control.range({ key: '\0', countOnly: true });
-    const revision = Math.min(header?.revision ?? Infinity, Math.max(lastRevision, compactedRevision));
-    let found = 0;
-    for (let from: string | undefined = '\0'; from !== undefined;) {
-      signal.throwIfAborted();
-      const { kvs, more } = await control.range({ key: from, rangeEnd: '\0', limit, revision });
-      for (const kv of kvs) {
-        const expected = keys.get(kv.key);
-        if (expected === undefined) return 'the restored member has a key that is not in the backup';
-        if (crc32c(encodeKeyValue(kv)) !== expected) return 'a restored key has a different value';
-      }
-      found += kvs.length;
-      from = more ? `${kvs.at(-1)!.key}\0` : undefined;
-    }
-    return found === keys.size ? undefined : `the restored member has ${found} of ${keys.size} keys`;
-  });
 }

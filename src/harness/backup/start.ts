@@ -26,8 +26,13 @@ interface StartOptions {
   readonly onRestored?: () => void;
 }
 
-/** Scales the startup timeout beyond 30 s for slow disks. Source: assumed; network disks write at least this fast. */
+/** Source: assumed; network disks are at least this fast. */
 const MIN_DISK_BYTES_PER_S = 5_000_000;
+
+/** The timeout for a step in which a member reads or writes its whole database. */
+export function slowPassMs(bytes: number): number {
+  return 30_000 + Math.ceil((1000 * bytes) / MIN_DISK_BYTES_PER_S);
+}
 
 /** `path` must be an uncompressed, validated database. The file is not modified. */
 export async function startFromBackup(
@@ -53,7 +58,7 @@ export async function startFromBackup(
     else await runRestore(tool, resolve(path), member, signal);
     onRestored?.();
   };
-  const readyTimeoutMs = 30_000 + Math.ceil((1000 * bytes) / MIN_DISK_BYTES_PER_S);
+  const readyTimeoutMs = slowPassMs(bytes);
   try {
     return await startTarget(spec, { clock, signal, readyTimeoutMs, prepare, holdsSecrets: true, allowsNoSpace });
   } finally {

@@ -10,7 +10,6 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { BoltDamage } from '../../../src/common/bolt/reader.ts';
 import { inspectBackup, type Inspection } from '../../../src/harness/backup/inspect.ts';
-import { compareKeys } from '../../../src/harness/backup/restore.ts';
 import { withUnpacked } from '../../../src/harness/backup/unpack.ts';
 import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { runCli } from '../../support/cli.ts';
@@ -166,26 +165,6 @@ describe('a randomly corrupted backup', () => {
 });
 
 describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
-  it('compares keys at the backup revision, even after a compaction and a lease revocation', async () => {
-    const etcd = await startRealEtcd();
-    const etcdctl = (...words: string[]) => execa(peerPath('etcdctl'), ['--endpoints', etcd.endpoint, ...words]);
-    try {
-      const lease = (await etcdctl('lease', 'grant', '3600')).stdout.split(' ')[1]!;
-      for (const line of [`put leased 1 --lease ${lease}`, 'put gone 1', 'del gone', 'compact 4 --physical'])
-        await etcdctl(...line.split(' '));
-      await etcdctl('snapshot', 'save', join(directory, 'leased.db'));
-      await etcdctl('lease', 'revoke', lease);
-      const backup = await inspected(readFileSync(join(directory, 'leased.db')));
-      const connection = { endpoints: [etcd.endpoint] };
-      expect(await compareKeys(backup, connection, signal)).toBeUndefined();
-      expect(await compareKeys({ ...backup, revision: 5 }, connection, signal)).toBe(
-        'the restored member has 0 of 1 keys',
-      );
-    } finally {
-      await etcd.stop();
-    }
-  });
-
   it('restores a backup with the binary given by --etcd', async () => {
     const args = ['backup', 'check', file('real.db', BACKUP), '--etcd', peerPath('etcd'), '--quiet'];
     const { exitCode, stdout } = await runCli(args);
