@@ -1,6 +1,5 @@
 /** Finds where each member of a running cluster serves its metrics. */
-import type { Tree } from '../../host/index.ts';
-import { installationAt } from '../../host/installation.ts';
+import type { FindInstallation } from '../../host/installation.ts';
 import type { ControlOptions } from '../control/index.ts';
 import {
   fetchMetrics,
@@ -32,14 +31,14 @@ export async function findMetrics(
   members: readonly MetricsCandidate[],
   sharedUrls: readonly string[],
   { metricsEndpoints = [], tls, signal }: ControlOptions,
-  tree: Tree,
+  findInstallation: FindInstallation,
 ): Promise<Map<string, FoundMetrics>> {
   const fetch = (url: string): Promise<string> => fetchMetrics(url, METRICS_TIMEOUT_MS, { tls, signal });
   const owners = new Map<string, string | undefined>(metricsEndpoints.map((url) => [url, undefined]));
   for (const { id, clientUrls, isConfirmed } of members) {
     for (const [i, clientUrl] of clientUrls.entries()) {
       const owner = isConfirmed && i === 0 ? id : undefined;
-      for (const url of ownMetricsUrls(clientUrl, installationAt(tree, clientUrl))) owners.set(url, owner);
+      for (const url of ownMetricsUrls(clientUrl, findInstallation(clientUrl))) owners.set(url, owner);
     }
   }
   // If the endpoint is a load balancer, a given metrics URL may be one too.

@@ -2,7 +2,7 @@
 import type { Message } from '../../../common/api/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Tree } from '../../host/index.ts';
-import { installationAt } from '../../host/installation.ts';
+import { installationFinder } from '../../host/installation.ts';
 import type { MemberState } from '../../results/run/index.ts';
 import {
   type ControlClient,
@@ -71,7 +71,8 @@ export async function readMembers(
     clientUrls: one.clientUrls.filter((url) => !silentUrls.includes(url)),
   }));
   const shared = answers.filter(({ kind }) => kind === 'balancer' || kind === 'proxy');
-  const finding = findMetrics(reachable, toUrls(shared.map(({ endpoint }) => endpoint)), connection, tree);
+  const findInstallation = installationFinder(tree);
+  const finding = findMetrics(reachable, toUrls(shared.map(({ endpoint }) => endpoint)), connection, findInstallation);
   const advertised = await Promise.all(
     reachable.map(async ({ id, clientUrls, isConfirmed }) => {
       // Only a login needs to wait for the metrics.
@@ -93,7 +94,7 @@ export async function readMembers(
     .map((member) => {
       const { id } = member;
       const [clientUrl] = candidates.find((candidate) => candidate.id === id)?.clientUrls ?? [];
-      const ownUrl = clientUrl && ownMetricsUrls(clientUrl, installationAt(tree, clientUrl))[0];
+      const ownUrl = clientUrl && ownMetricsUrls(clientUrl, findInstallation(clientUrl))[0];
       const state = describeMember(member, routes.get(id), metrics.get(id), ownUrl);
       return { ...state, ...definedOf({ alarms: errors && alarmsOf(id, ids, errors) }) };
     })

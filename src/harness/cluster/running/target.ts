@@ -2,7 +2,7 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { hostTree } from '../../host/index.ts';
-import { installationAt } from '../../host/installation.ts';
+import { installationFinder } from '../../host/installation.ts';
 import { oldestVersion, takesRequests } from '../../judge/cluster.ts';
 import type { Settings } from '../../results/run/index.ts';
 import { type ControlOptions, EndpointError } from '../control/index.ts';
@@ -85,7 +85,8 @@ export class TwoClustersError extends UsageError {
 
 /** Settings of the members on this host. If they differ, the highest value is used, so that no recommendation lowers one. */
 export function localSettings(urls: readonly string[]): Settings {
-  const installations = urls.flatMap((url) => installationAt(hostTree(), url) ?? []);
+  const findInstallation = installationFinder(hostTree());
+  const installations = urls.flatMap((url) => findInstallation(url) ?? []);
   const highest = (name: string): number | undefined =>
     Math.max(0, ...installations.map(({ settings }) => Number(settings.get(name) ?? 0))) || undefined;
   const { settings } = installations[0] ?? {};
