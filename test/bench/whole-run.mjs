@@ -7,7 +7,6 @@
 // check and reports. A round takes a minute.
 //
 // Needs `npm run peers -- 3.6.16 load-tool`, and an idle host.
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import process from 'node:process';
 import { execa } from 'execa';
@@ -16,13 +15,13 @@ import { startTarget } from '../../dist/harness/cluster/index.js';
 import { CONNECT_DEFAULTS } from '../../dist/harness/runner/index.js';
 import { LOAD_TOOL } from '../peers/peers.mjs';
 import { ETCD, scratch } from './support/etcdmark.mjs';
-import { clock, median } from './support/load.mjs';
+import { clock } from './support/load.mjs';
+import { childrenCpuS, printMedian } from './support/timed.mjs';
 
 const ROUNDS = Number(process.argv[2] ?? 7);
 const MAIN = resolve(process.argv[3] ?? `${import.meta.dirname}/../../dist/main.js`);
 const RATE_PER_S = 10_000;
 const DURATION_S = 15;
-const TICKS_PER_S = 100;
 
 async function etcdmark(endpoint) {
   const workload = ['mixed-read-write', `--set=rate=${RATE_PER_S}/s`, '--set=reads=0%', `--duration=${DURATION_S}s`];
@@ -43,12 +42,6 @@ async function benchmark(endpoint, connections, clients) {
   await execa(LOAD_TOOL, [...target, 'put', ...puts]);
 }
 
-/** The CPU time of all descendants that have exited. Source: proc(5), cutime and cstime. */
-function childrenCpuS() {
-  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ').slice(13);
-  return (Number(user) + Number(system)) / TICKS_PER_S;
-}
-
 /** Runs a tool against a new etcd, whose revision counts the puts. */
 async function measure(tool, ...settings) {
   const target = await startTarget({ kind: 'etcd', binary: ETCD, members: 1, flags: ['--unsafe-no-fsync'] }, { clock });
@@ -65,11 +58,6 @@ async function measure(tool, ...settings) {
   }
 }
 
-function printMedian(title, ratios) {
-  const each = ratios.map((ratio) => ratio.toFixed(2)).join(', ');
-  console.log(`${title}, etcdmark / benchmark: ${median(ratios).toFixed(2)} (rounds ${each})`);
-}
-
 const sameClients = [];
 const moreClients = [];
 for (let round = 0; round < ROUNDS; round++) {
@@ -78,5 +66,5 @@ for (let round = 0; round < ROUNDS; round++) {
   sameClients.push(ownS / beforeS);
   moreClients.push(ownS / (await measure(benchmark, 10, 200)));
 }
-printMedian('CPU time with 100 clients', sameClients);
-printMedian('CPU time with 200 clients', moreClients);
+printMedian('CPU time with 100 clients, etcdmark / benchmark', sameClients);
+printMedian('CPU time with 200 clients, etcdmark / benchmark', moreClients);

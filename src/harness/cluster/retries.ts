@@ -4,7 +4,7 @@ import { pause } from '../../common/platform/clock.ts';
 import type { Interrupt } from '../../common/platform/interrupt.ts';
 
 /** Assumed: long enough for two writes that each hang for etcd's request timeout of 7 s, and a third attempt. */
-const RETRY_FOR_MS = 20_000;
+export const RETRY_FOR_MS = 20_000;
 /** Assumed: one default heartbeat interval. */
 const RETRY_AFTER_MS = 100;
 

@@ -17,7 +17,7 @@ import { membersWithMetrics, type Target } from '../cluster/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 import { describeLostQuorum } from '../cluster/running/quorum.ts';
 import { hostTree } from '../host/index.ts';
-import { installationAt } from '../host/installation.ts';
+import { installationFinder } from '../host/installation.ts';
 import { PARTIAL_EVERY_MS } from '../results/merged-series.ts';
 import type { Audit, HistoryLeft, Warning } from '../results/run/index.ts';
 import {
@@ -354,8 +354,10 @@ class ProfileRun {
       },
     );
     const guard = guardQuota(target, control, prefix, { clock, mayCompact });
+    // The preload is part of the warm-up of members that etcdmark started.
+    const preload = { preloadRetryMs, duringPreload, batchesPreload: target.kind === 'endpoints' };
     await this.generators.prepareLoad(
-      { connect, profile, seed, prefix, guard, mayCompact, preloadRetryMs, duringPreload, mostInFlight: MAX_IN_FLIGHT },
+      { connect, profile, seed, prefix, guard, mayCompact, ...preload, mostInFlight: MAX_IN_FLIGHT },
       signal,
     );
     await this.generators.openWatches(control, target.version, signal);
@@ -378,12 +380,13 @@ class ProfileRun {
   private startSampler(startMs: number, onRound: OnRound): Promise<Sampler> {
     const { target, clock } = this.options;
     const members = membersWithMetrics(target);
+    const findInstallation = installationFinder(hostTree());
     return startSampler({
       members:
         target.kind === 'endpoints'
           ? members.map((member) => ({
               ...member,
-              pid: member.isShared ? undefined : installationAt(hostTree(), member.clientUrl)?.pid,
+              pid: member.isShared ? undefined : findInstallation(member.clientUrl)?.pid,
             }))
           : members,
       endpoints: members.map(({ endpoint }) => endpoint),

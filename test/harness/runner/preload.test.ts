@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
-import { loadProfile } from '../../../src/harness/profiles/load.ts';
+import { loadProfile, loadProfiles } from '../../../src/harness/profiles/load.ts';
 import type { LoadClient } from '../../../src/harness/runner/client/index.ts';
+import { Allowance } from '../../../src/harness/runner/quota/allowance.ts';
 import { preload } from '../../../src/harness/runner/worker/preload.ts';
-import { buildKeyspace, newLedger, type ModelContext } from '../../../src/harness/workload/index.ts';
+import { buildKeyspace, newLedger, type ModelContext, type Profile } from '../../../src/harness/workload/index.ts';
 
 const TIMED_OUT = { code: 'UNAVAILABLE', message: 'etcdserver: request timed out' };
 
@@ -41,4 +42,64 @@ it.each([
   [{ code: 'RESOURCE_EXHAUSTED', message: 'etcdserver: mvcc: database space exceeded' }],
 ])('fails the preload without retrying after the response %j', async (answer) => {
   await expect(preloadWith(answer)).rejects.toThrow('preload failed');
+});
+
+const SMALL_KEYS = loadProfiles(['mixed-read-write'], { parameters: { keys: '40' } })[0]!;
+
+interface Scenario {
+  readonly profile?: Profile;
+  readonly allowance?: Allowance;
+  /** What happens to a transaction with several objects. */
+  readonly batch?: { readonly error: object; readonly isApplied: boolean };
+}
+
+/** Checks that the ledger has each object's revision, and resolves with the number of objects of each transaction. */
+async function preloadInBatches({ profile = SMALL_KEYS, allowance, batch }: Scenario): Promise<number[]> {
+  const keyspace = buildKeyspace(profile, '/test', 1);
+  const [stored, recorded] = [new Map<string, number>(), new Map<string, number>()];
+  const ledger = newLedger();
+  ledger.preloaded = ({ object }, revision) => void recorded.set(keyspace.objects[0]!.keyOf(object), revision);
+  const sizes: number[] = [];
+  const call = ({ method, request }, _connection, _atMs, caller): void => {
+    if (method === 'range') return caller.answered(undefined, { modRevision: stored.get(request.key) });
+    const keys: string[] = request.success.map(({ requestPut }) => requestPut.key);
+    expect(request.compare.map(({ key }) => key)).toEqual(keys);
+    const revision = sizes.push(keys.length);
+    const fault = keys.length > 1 ? batch : undefined;
+    const succeeded = !keys.some((key) => stored.has(key));
+    if (succeeded && fault?.isApplied !== false) for (const key of keys) stored.set(key, revision);
+    caller.answered(fault?.error, { succeeded, revision });
+  };
+  const options = { clock: realClock(), profile, allowance, mayBatch: true, signal: new AbortController().signal };
+  await preload({ call } as LoadClient, { keyspace, ledger } as ModelContext, () => true, options);
+  expect([recorded.size, recorded]).toEqual([40, stored]);
+  return sizes;
+}
+
+it('writes small objects in batches, and counts each as a write of its own size', async () => {
+  const allowance = new Allowance(Infinity);
+  expect(await preloadInBatches({ allowance })).toEqual([16, 16, 8]);
+  const { sentBytes, answeredBytes, inFlight, largestWriteBytes } = allowance.usage();
+  expect([answeredBytes, inFlight]).toEqual([sentBytes, 0]);
+  expect(sentBytes / largestWriteBytes).toBeCloseTo(40, 0);
+});
+
+it.each([
+  { error: { code: 'INVALID_ARGUMENT', message: 'etcdserver: too many operations in txn request' }, isApplied: false },
+  { error: { ...TIMED_OUT, mayHaveHappened: true }, isApplied: false },
+  { error: { ...TIMED_OUT, mayHaveHappened: true }, isApplied: true },
+])('writes the objects one by one after a batch ends with %j', async (batch) => {
+  expect(await preloadInBatches({ batch })).toHaveLength(3 + 40);
+});
+
+it('sends no batch that exceeds the allowance', async () => {
+  const allowance = new Allowance(0);
+  const preloading = preloadInBatches({ allowance });
+  expect(allowance.renew(Infinity).sentBytes).toBe(0);
+  expect(await preloading).toHaveLength(40);
+});
+
+it('keeps a revision per object for a watch that starts behind', async () => {
+  const profile = { ...SMALL_KEYS, watches: [{ name: 'late', object: 'key', count: 1, behind: 20 }] };
+  expect(await preloadInBatches({ profile })).toHaveLength(40);
 });

@@ -1,3 +1,5 @@
+import type * as Vega from 'vega';
+import type * as VegaLite from 'vega-lite';
 import type { Config, TopLevelSpec } from 'vega-lite';
 import { printable } from '../formats/characters.ts';
 import { escapeText } from '../html.ts';
@@ -127,9 +129,13 @@ async function cachedPlot(spec: TopLevelSpec): Promise<Plot> {
   return plot;
 }
 
+/** Vega doubles a command's startup time, so it is loaded for the first chart, or earlier while a command waits. */
+export function loadChartLibrary(): Promise<[typeof Vega, typeof VegaLite]> {
+  return Promise.all([import('vega'), import('vega-lite')]);
+}
+
 async function renderPlot(spec: TopLevelSpec): Promise<Plot> {
-  // Import lazily: Vega doubles a command's startup time.
-  const [vega, { compile }] = await Promise.all([import('vega'), import('vega-lite')]);
+  const [vega, { compile }] = await loadChartLibrary();
   const compiled = compile(spec, { config: CONFIG }).spec;
   const view = new vega.View(vega.parse(compiled), { renderer: 'none', logLevel: vega.Error });
   try {

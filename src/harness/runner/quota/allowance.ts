@@ -69,11 +69,12 @@ export class Allowance {
     return { sentBytes, answeredBytes, inFlight, largestWriteBytes, state };
   }
 
-  private spend(bytes: number): boolean {
+  /** Counts a request if it fits now. A transaction can have several writes, of which `largestBytes` is the largest. */
+  spend(bytes: number, largestBytes = bytes): boolean {
     if (this.sentBytes + bytes > this.allowedBytes) return false;
     this.sentBytes += bytes;
     this.inFlight++;
-    if (bytes > this.largestWriteBytes) this.largestWriteBytes = bytes;
+    if (largestBytes > this.largestWriteBytes) this.largestWriteBytes = largestBytes;
     return true;
   }
 }

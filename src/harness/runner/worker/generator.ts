@@ -20,6 +20,8 @@ export interface LoadTaskConfig {
   readonly planSeed?: number;
   /** How long to repeat a failed write of the preload. */
   readonly preloadRetryMs?: number | undefined;
+  /** Lets the preload write several small objects per request. */
+  readonly batchesPreload?: boolean;
   /** The ledgers of the earlier tasks that wrote the preload. */
   readonly preloaded?: readonly LedgerReport[] | undefined;
   readonly prefix: ByteString;

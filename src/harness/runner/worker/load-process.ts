@@ -149,12 +149,20 @@ class LoadTask {
   }
 
   async prepare(): Promise<void> {
-    const { profile, seed, shard, shards, preloaded, preloadRetryMs: retryForMs } = this.config;
+    const {
+      profile,
+      seed,
+      shard,
+      shards,
+      preloaded,
+      preloadRetryMs: retryForMs,
+      batchesPreload: mayBatch,
+    } = this.config;
     const writers = writingShards(profile, shards);
     const isMine = (object: number): boolean => object % writers === shard;
     const { allowance, keeper } = this;
     if (preloaded === undefined) {
-      const options = { clock, signal: this.closing.signal, retryForMs, allowance, profile, keeper };
+      const options = { clock, signal: this.closing.signal, retryForMs, allowance, profile, keeper, mayBatch };
       this.preloading = preload(this.client, this.context, isMine, options);
       await this.preloading.finally(() => (this.preloading = undefined));
     } else for (const report of preloaded) adoptPreload(report, this.context.ledger, isMine);

@@ -4,6 +4,7 @@ import { jobLoadOf } from '../../capacity/index.ts';
 import type { TargetSpec } from '../../cluster/index.ts';
 import { placeGenerators, startGeneratorPods, type StartedAgents } from '../../fleet/index.ts';
 import type { Step } from '../../progress/progress.ts';
+import { loadChartLibrary } from '../../report/charts/draw.ts';
 import type { Facts, Run, Sizing } from '../../results/run/index.ts';
 import { assertActionsAllowed, findLatencySlo, type RunProfileOptions, withSlo } from '../../runner/index.ts';
 import { fitProfile, type Profile } from '../../workload/index.ts';
@@ -72,7 +73,11 @@ async function runWorkload(
   context.progress.plan(orderSteps(steps, search?.step));
   return withGenerators(isRemote, args, context, async (place) => {
     const load = { profile, spec, steps, ...described, remote: await place() };
-    return measureWorkload({ ...load, findKnee: search?.find }, args, context);
+    // A stored run has charts. If the library is missing, the report says so after the measurement.
+    const duringPreload = async (): Promise<void> => {
+      if (args.output !== undefined) await loadChartLibrary().catch(() => undefined);
+    };
+    return measureWorkload({ ...load, duringPreload, findKnee: search?.find }, args, context);
   });
 }
 
