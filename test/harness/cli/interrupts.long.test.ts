@@ -270,7 +270,7 @@ it('stops preloading the database when interrupted, and deletes the keys written
   await expect.poll(async () => (await countKeys()).count).toBeGreaterThan(0);
   interrupt.abort('SIGINT');
   expect(await outcome).toMatchObject({ exitCode: 130, stdout: '' });
-  // A revision of the preload has 16 keys.
+  // Most revisions of the preload have 16 keys.
   expect((await countKeys()).header!.revision - before).toBeLessThan(keys / 16);
   await expectNothingLeft();
 });

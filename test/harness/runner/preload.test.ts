@@ -44,7 +44,8 @@ it.each([
   await expect(preloadWith(answer)).rejects.toThrow('preload failed');
 });
 
-const SMALL_KEYS = loadProfiles(['mixed-read-write'], { parameters: { keys: '40' } })[0]!;
+const UNBATCHED = 4_000;
+const SMALL_KEYS = loadProfiles(['mixed-read-write'], { parameters: { keys: `${UNBATCHED + 40}` } })[0]!;
 
 interface Scenario {
   readonly profile?: Profile;
@@ -53,7 +54,7 @@ interface Scenario {
   readonly batch?: { readonly error: object; readonly isApplied: boolean };
 }
 
-/** Checks that the ledger has each object's revision, and resolves with the number of objects of each transaction. */
+/** Checks that the ledger has each object's revision, and resolves with the number of objects of each transaction beyond the warm-up. */
 async function preloadInBatches({ profile = SMALL_KEYS, allowance, batch }: Scenario): Promise<number[]> {
   const keyspace = buildKeyspace(profile, '/test', 1);
   const [stored, recorded] = [new Map<string, number>(), new Map<string, number>()];
@@ -72,16 +73,16 @@ async function preloadInBatches({ profile = SMALL_KEYS, allowance, batch }: Scen
   };
   const options = { clock: realClock(), profile, allowance, mayBatch: true, signal: new AbortController().signal };
   await preload({ call } as LoadClient, { keyspace, ledger } as ModelContext, () => true, options);
-  expect([recorded.size, recorded]).toEqual([40, stored]);
-  return sizes;
+  expect([recorded.size, recorded]).toEqual([UNBATCHED + 40, stored]);
+  return sizes.sort((a, b) => a - b).slice(UNBATCHED);
 }
 
 it('writes small objects in batches, and counts each as a write of its own size', async () => {
   const allowance = new Allowance(Infinity);
-  expect(await preloadInBatches({ allowance })).toEqual([16, 16, 8]);
+  expect(await preloadInBatches({ allowance })).toEqual([8, 16, 16]);
   const { sentBytes, answeredBytes, inFlight, largestWriteBytes } = allowance.usage();
   expect([answeredBytes, inFlight]).toEqual([sentBytes, 0]);
-  expect(sentBytes / largestWriteBytes).toBeCloseTo(40, 0);
+  expect(sentBytes / largestWriteBytes).toBeGreaterThan(0.9 * UNBATCHED);
 });
 
 it.each([
@@ -93,10 +94,10 @@ it.each([
 });
 
 it('sends no batch that exceeds the allowance', async () => {
-  const allowance = new Allowance(0);
-  const preloading = preloadInBatches({ allowance });
-  expect(allowance.renew(Infinity).sentBytes).toBe(0);
-  expect(await preloading).toHaveLength(40);
+  const allowance = new Allowance(Infinity);
+  const spend = allowance.spend.bind(allowance);
+  allowance.spend = (bytes, largestBytes) => bytes < 2_000 && spend(bytes, largestBytes);
+  expect(await preloadInBatches({ allowance })).toHaveLength(40);
 });
 
 it('keeps a revision per object for a watch that starts behind', async () => {

@@ -32,6 +32,11 @@ const MAX_BYTES_IN_FLIGHT = CONCURRENCY * DEFAULT_MAX_REQUEST_BYTES;
  * delay other clients.
  */
 const MAX_BATCH = { objects: 16, bytes: 16 * KIB };
+/**
+ * The first requests have one object each, so that V8 optimizes the client before the load starts. Source: V8's
+ * --invocation-count-for-turbofan of 3,000, plus an assumed margin.
+ */
+const WARM_UP_REQUESTS = 4_000;
 
 type CreateCall = Extract<Call, { method: 'txn' }>;
 
@@ -60,15 +65,15 @@ export async function preload(
 ): Promise<void> {
   const { keyspace, ledger } = context;
   const operation = { atMs: 0, source: 0, sequence: 0, chance: 0 };
-  const batches = keyspace.objects.flatMap((space) => {
+  const batches: TargetObject[][] = [];
+  for (const space of keyspace.objects) {
     const subjects = Array.from({ length: space.kind.preload }, (_, object) => object)
       .filter(isMine)
       .map((object) => createTargetObject(context, space, { ...operation, object }, object));
     const size = objectsPerRequest(space, options);
-    return Array.from({ length: Math.ceil(subjects.length / size) }, (_, i) =>
-      subjects.slice(i * size, (i + 1) * size),
-    );
-  });
+    for (let i = 0; i < subjects.length;)
+      batches.push(subjects.slice(i, (i += batches.length < WARM_UP_REQUESTS ? 1 : size)));
+  }
   setMaxListeners(CONCURRENCY, options.signal);
   const mayRetry = (error: unknown): boolean => error instanceof PreloadError && error.isTransient;
   const ttlsS = new Map(keyspace.objects.map((space) => [space, standingTtlS(options.profile, space.name)]));
