@@ -19,6 +19,7 @@ import {
 import type { Probe, Run } from './results/run/index.ts';
 import { combineResults } from './store/bundles.ts';
 import { writeAssessmentDirectory, writeRunDirectory } from './store/run-directory.ts';
+import type { Version2Plan } from './results/plan.ts';
 import { upgradeResult } from './store/upgrade.ts';
 import type {
   AssessOptions,
@@ -58,7 +59,7 @@ export type ProbeResult = Probe;
 export type RunResult = Run;
 export type AssessResult = ResultOf<'assessment'>;
 export type GateResult = ResultOf<'gate'>;
-export type PlanResult = ResultOf<'plan'>;
+export type PlanResult = Version2Plan;
 export type DiagnoseResult = Diagnosis;
 export type EtcdmarkResult = Result;
 
@@ -101,7 +102,7 @@ export function gate(options: GateOptions): Promise<GateResult> {
 
 /** Estimates the database size, memory and disk that etcd needs for a Kubernetes cluster. */
 export function plan(options: PlanOptions): Promise<PlanResult> {
-  return callTask('plan', PLAN_OPTIONS, options, planTask).then(({ plan, complete }) => withHeadline(complete(plan)));
+  return callTask('plan', PLAN_OPTIONS, options, planTask).then(withHeadline);
 }
 
 /** Finds the cause of slow requests or leader elections in a running etcd. Read-only. */

@@ -153,7 +153,10 @@ for (const [source, { contents }] of Object.entries({ backup: stored, 'running e
   const [{ name, namespace, writer }] = contents.kinds;
   const split = [contents.liveBytes, contents.historyBytes, contents.freeBytes].map(formatBytes).join(' / ');
   console.log(`${source}: objects / history / free ${split}; first ${name} in ${namespace?.name} by ${writer}`);
-  isRight &&= name === planned.largest.name && namespace?.name === NAMESPACE && writer === CONTROLLER;
+  isRight &&=
+    name === planned.kinds.toSorted((a, b) => b.liveBytes + b.historyBytes - a.liveBytes - a.historyBytes)[0].name &&
+    namespace?.name === NAMESPACE &&
+    writer === CONTROLLER;
 }
 // Jobs that were under way would wait for their deletion.
 process.exit(isRight ? 0 : 1);

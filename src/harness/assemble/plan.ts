@@ -2,12 +2,12 @@
 import type { ComputedPlan, JudgedDiskOption } from '../judge/plan/computed.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
 import type { CommandTarget } from '../results/commands.ts';
-import type { AnsweredPlan, DiskOption, StoredPlan } from '../results/plan.ts';
+import { type DiskOption, PLAN_SCHEMA_VERSION, type Version2Plan } from '../results/plan.ts';
 import { fitText } from '../wording/disk-models.ts';
 import { toStoredAction, toStoredAssumption } from '../wording/plan-answer.ts';
 import { toStoredRemedy } from '../wording/remedies.ts';
 
-export function planResult({ target, ...plan }: ComputedPlan, commandTarget?: CommandTarget): AnsweredPlan {
+export function planResult({ target, ...plan }: ComputedPlan, commandTarget?: CommandTarget): Version2Plan {
   const { answer, outlook, managed, members } = plan;
   const { autoCompaction } = (target ?? plan).order.sizing;
   const forCluster = (remedy: Remedy): Remedy => ({
@@ -20,6 +20,7 @@ export function planResult({ target, ...plan }: ComputedPlan, commandTarget?: Co
     action.id === 'free-space' ? { ...action, remedy: forCluster(action.remedy) } : action,
   );
   return {
+    schemaVersion: PLAN_SCHEMA_VERSION,
     ...plan,
     answer: {
       ...answer,
@@ -34,10 +35,4 @@ export function planResult({ target, ...plan }: ComputedPlan, commandTarget?: Co
 
 function addDiskMessages({ ruling, ...offer }: JudgedDiskOption): DiskOption {
   return { ...offer, reason: ruling.id, text: fitText(ruling) };
-}
-
-/** The entries of the replaced field `remedies` have their command in their text. */
-export function toReleasedRemedy(computed: Remedy): StoredPlan['remedies'][number] {
-  const { command, ...remedy } = toStoredRemedy(computed);
-  return { ...remedy, text: command === undefined ? remedy.text : `${remedy.text} Use: ${command}` };
 }

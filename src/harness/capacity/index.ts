@@ -18,7 +18,6 @@ export type { Input } from './estimate/estimate.ts';
 export type { GivenObjects } from './sources/given-objects.ts';
 export { DEFAULT_HORIZON, LONG_JOB_S } from './defaults.ts';
 export { computePlan } from './plan.ts';
-export { withReleasedFields } from './released.ts';
 export { defaultSizing, type PlanOptions } from './workload-plan.ts';
 export { growingLoad, type GrowingLoad, jobLoadOf } from './limits/growing-load.ts';
 export { addToTypicalCluster } from './sources/loads.ts';

@@ -3,17 +3,15 @@ import { UsageError } from '../../common/base/errors.ts';
 import { findProvider, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { Sharing } from '../judge/plan/host.ts';
-import { instanceMemoryBytes } from '../judge/plan/instance.ts';
 import { isFull, needsAtMostRaise } from '../judge/plan/quota.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { isBefore36 } from '../judge/wal.ts';
 import type { Answer } from '../results/plan-answer.ts';
 import { DEFAULT_HORIZON } from './defaults.ts';
 import { type Cluster, isWorkloadOnly, scaleAll } from './estimate/cluster.ts';
-import { PRUNED_AFTER_S, RUN_RETENTIONS_S } from './estimate/job-objects.ts';
 import type { Forecast } from './limits/forecast.ts';
 import { type Hardware, volumeBytes } from './limits/hardware.ts';
-import { neededHost, type PlannedHost, resolveHost, savesHostSize } from './limits/host.ts';
+import { type PlannedHost, resolveHost, savesHostSize } from './limits/host.ts';
 import { maxBy } from './order/covering.ts';
 import { recommendResources } from './order/order.ts';
 import { fitsOwnQuota, ownQuotaBytes } from './order/sizing.ts';
@@ -43,31 +41,6 @@ export interface PlanParts {
   readonly judgesDisk: boolean;
 }
 
-/** A step that deletes finished runs keeps them as long as that takes no more hardware than the shortest retention. */
-export function computeParts(options: PlanOptions): PlanParts {
-  const parts = sizeWithSettings(options);
-  const keptS = prunedAfterS(parts) ?? PRUNED_AFTER_S;
-  if (keptS === PRUNED_AFTER_S) return parts;
-  const keeping = (maxKeptS: number): PlanParts => sizeWithSettings(withClusterFields(options, { maxKeptS }));
-  const shortest = keeping(PRUNED_AFTER_S);
-  for (const maxKeptS of RUN_RETENTIONS_S.filter((seconds) => seconds > PRUNED_AFTER_S && seconds <= keptS)) {
-    const longer = maxKeptS === keptS ? parts : keeping(maxKeptS);
-    if (!buysMore(longer, shortest)) return longer;
-  }
-  return shortest;
-}
-
-function buysMore(one: PlanParts, other: PlanParts): boolean {
-  return memoryToBuyBytes(one) > memoryToBuyBytes(other) || (hasSmallVolume(one) && !hasSmallVolume(other));
-}
-
-/** Zero unless the plan orders or replaces the hosts. */
-function memoryToBuyBytes(parts: PlanParts): number {
-  const { axes } = parts.hardware;
-  if (!parts.isOrder && !needsMoreMemory(parts)) return 0;
-  return instanceMemoryBytes(neededHost(axes.growth(axes.horizon), boughtSharing(parts)));
-}
-
 /** What shares a host that the plan names. Without the number of nodes, an order is for etcd alone. */
 function boughtSharing({ isOrder, host, question }: PlanParts): Sharing | undefined {
   return isOrder && question.nodes === undefined ? undefined : host.controlPlane;
@@ -78,18 +51,13 @@ function hasSmallVolume({ hardware }: PlanParts): boolean {
   return hardware.volumes.some((volume) => volumeBytes(volume, present !== undefined) < sizing.volumeBytes);
 }
 
-/** The retention that a step sets for finished runs. */
-function prunedAfterS({ fullest }: PlanParts): number | undefined {
-  return fullest.quota.recovery?.steps.find(({ id }) => id.startsWith('prune-'))?.needed;
-}
-
 function withClusterFields(options: PlanOptions, fields: Partial<Cluster>): PlanOptions {
   const otherWorkloads = (options.otherWorkloads ?? []).map((cluster) => ({ ...cluster, ...fields }));
   return { ...options, cluster: { ...options.cluster, ...fields }, otherWorkloads };
 }
 
 /** Settings are free, so a lower snapshot count comes before more memory, and the user's own quota before a larger volume. */
-function sizeWithSettings(options: PlanOptions): PlanParts {
+export function computeParts(options: PlanOptions): PlanParts {
   const parts = sizeParts(options);
   const lacks = { lacksMemory: lacksMemory(parts), lacksSpace: lacksSpace(parts) };
   if (!lacks.lacksMemory && !lacks.lacksSpace) return parts;

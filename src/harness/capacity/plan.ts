@@ -1,7 +1,7 @@
 /** Computes a plan in steps: the needs, a row per resource, the actions for those rows, and then the fields of the stored plan. */
 import { definedOf } from '../../common/base/defined.ts';
 import { answerState, STATE_VERDICTS } from '../judge/plan/answer.ts';
-import type { ComputedPlan } from '../judge/plan/computed.ts';
+import type { ComputedNeeds, ComputedPlan } from '../judge/plan/computed.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { buildAnswer } from './answer/answer.ts';
 import { findExceededLimit, readNetworkLatency } from './answer/other-rows.ts';
@@ -11,6 +11,7 @@ import type { Cluster } from './estimate/cluster.ts';
 import { assumedQuotaWarnings, currentState } from './estimate/current-state.ts';
 import type { Input } from './estimate/estimate.ts';
 import { splitFile } from './estimate/file-parts.ts';
+import type { Hardware } from './limits/hardware.ts';
 import { findMeasuredLimit } from './limits/measured-limit.ts';
 import { forecastQuota } from './limits/quota-outlook.ts';
 import { recommendSettings } from './order/settings.ts';
@@ -24,7 +25,7 @@ export function computePlan(options: PlanOptions): { plan: ComputedPlan; parts: 
   const parts = computeParts(options);
   const rows = readRows(parts);
   const host = rows.host && describeHost(parts, rows.host);
-  const answer = buildAnswer(parts, rows, host);
+  const answer = buildAnswer(parts, rows);
   const { fullest } = parts;
   const plan = {
     verdict: STATE_VERDICTS[answer.state],
@@ -46,16 +47,16 @@ function describeParts(parts: PlanParts): Omit<ComputedPlan, 'answer' | 'outlook
   const { source, growthPerMonth, target, managed, peerRttMs = rttAcrossZones.value } = options;
   const { planned, assumptions } = workloads[0]!;
   const { needs, axes } = hardware;
+  const now = withIopsSteps(hardwareNow);
   const { currency, region, asOf, sources } = hardware.prices;
   return {
-    schemaVersion: 1,
     kind: 'plan',
     current: currentState(cluster),
     file: { ...splitFile(cluster, hardwareNow.needs), ...definedOf({ member: fileMember(cluster) }) },
     source,
     members: cluster.members,
     mainAssumption: assumptions[0],
-    ...hardwareNow.needs,
+    ...now,
     horizon: { from: forecast.today, until: forecast.horizonDay, months: forecast.horizon.months },
     byMonth: forecast.byMonth(planned.cluster),
     settings: managed ? [] : recommendSettings(cluster, needs, peerRttMs),
@@ -72,9 +73,13 @@ function describeParts(parts: PlanParts): Omit<ComputedPlan, 'answer' | 'outlook
       measuredLimit: findMeasuredLimit(options, axes, forecast),
       leftOut: cluster.leftOut,
       contents: cluster.contents,
-      target: target && needs,
+      target: target && withIopsSteps(hardware),
     }),
   };
+}
+
+function withIopsSteps({ needs, iopsSteps }: Hardware): ComputedNeeds {
+  return { ...needs, order: { ...needs.order, ...iopsSteps() } };
 }
 
 /** A size from --database-size, or one that is projected from a run, is no member's. */

@@ -3,14 +3,12 @@ import { definedOf } from '../../common/base/defined.ts';
 import { answerState, STATE_VERDICTS } from '../judge/plan/answer.ts';
 import { lacksEvidence } from '../judge/plan/host.ts';
 import { publishedSizing } from '../judge/plan/published-sizings.ts';
-import { MAX_DATABASE_BYTES } from '../judge/sizing.ts';
 import type { Host } from '../results/plan-limits.ts';
 import { fitsDefragmented } from './answer/host-actions.ts';
 import { beforeShrinking, type HostRows } from './answer/host-rows.ts';
 import { earliestDueDay, isLacking, type Row } from './answer/row.ts';
 import { largerHost } from './limits/host-choice.ts';
 import { neededHost, needsLowerSnapshotCount, reservedBytes } from './limits/host.ts';
-import { findMemoryLimit } from './limits/memory-limit.ts';
 import type { PlanParts } from './parts.ts';
 
 export function describeHost(parts: PlanParts, hostRows: HostRows): Host {
@@ -26,8 +24,6 @@ export function describeHost(parts: PlanParts, hostRows: HostRows): Host {
   const reserveBytes = reservedBytes(parts, 'tuned');
   const untunedReserveBytes = reservedBytes(parts, 'cluster');
   const coveredSizes = workloads.map(({ memory }) => memory.maxDatabaseBytesWith(reserveBytes));
-  const memoryLimitBytes = findMemoryLimit(workloads, axes, host.gauges.memory);
-  const largestBytes = Math.max(hardware.needs.order.sizing.quotaBytes, MAX_DATABASE_BYTES);
   return {
     cpus,
     memoryBytes,
@@ -36,7 +32,6 @@ export function describeHost(parts: PlanParts, hostRows: HostRows): Host {
     verdict: STATE_VERDICTS[answerState(shown)],
     reserveBytes,
     reserveCoversBytes: Math.max(0, Math.min(...coveredSizes)),
-    hostCoversBytes: Number.isFinite(memoryLimitBytes) ? memoryLimitBytes : largestBytes,
     needsSnapshotCount: needsLowerSnapshotCount(parts),
     shortfalls: listShortfalls(shown.filter(isLacking)),
     ...definedOf({
@@ -51,7 +46,7 @@ export function describeHost(parts: PlanParts, hostRows: HostRows): Host {
 }
 
 /** Earliest first. */
-function listShortfalls(lacking: readonly Row[]): Host['shortfalls'] {
+function listShortfalls(lacking: readonly Row[]): NonNullable<Host['shortfalls']> {
   const groups = [
     { resource: 'memory', rows: lacking.filter(({ resource }) => resource === 'memoryBytes') },
     { resource: 'cpu', rows: lacking.filter(({ resource }) => resource === 'cpus') },

@@ -7,13 +7,12 @@ import { isNearQuota } from '../judge/sizing.ts';
 import { formatBytes, formatMs, formatNumber, formatSeconds, pluralize } from '../format/figures.ts';
 import type { Headroom, Sizing } from '../results/run/index.ts';
 import { assertPlannable } from './estimate/bounds.ts';
-import { scaleAll, resizeCluster, type Cluster, isWorkloadOnly, type Size } from './estimate/cluster.ts';
+import { scaleAll, resizeCluster, type Cluster, type Size } from './estimate/cluster.ts';
 import type { Candidate } from './order/disks.ts';
 import { estimate, type Figure, type Input } from './estimate/estimate.ts';
 import { withObjects, type GivenObjects } from './sources/given-objects.ts';
-import { withJobsMix, withOwnPages } from './sources/loads.ts';
 import { sizeAt } from './limits/scaling.ts';
-import { hasAssumedSizes, withRunsKeptFor } from './estimate/job-objects.ts';
+import { hasAssumedSizes } from './estimate/job-objects.ts';
 import { modelDatabaseSize, databaseSize, type Overhead, computeOverhead } from './estimate/needs.ts';
 import { nearestSizeLimit } from './order/order.ts';
 import { listAssumedRequests } from './estimate/burst-requests.ts';
@@ -23,7 +22,7 @@ import type { ManagedProvider } from '../results/plan.ts';
 import { currentState } from './estimate/current-state.ts';
 import { collectQuotaEvidence, describeOutlook } from './limits/quota-outlook.ts';
 import type { QuotaEvidence } from '../judge/plan/quota.ts';
-import { withMeasuredFile, withoutSlack } from './estimate/file-parts.ts';
+import { withMeasuredFile } from './estimate/file-parts.ts';
 import { withSlowLists } from './estimate/lists.ts';
 import { withPagedKinds, withUnexplainedHeap } from './estimate/memory.ts';
 import { MONTH_S, Forecast } from './limits/forecast.ts';
@@ -62,8 +61,6 @@ export interface PlanOptions {
   readonly withLongJobs?: (() => PlanOptions) | undefined;
   /** The same options with `--set jobs`. Set only if that switches a profile to another workload. */
   readonly withJobsSet?: (() => PlanOptions) | undefined;
-  /** Plans as if finished runs were kept only this long, and the file were defragmented. */
-  readonly keptS?: number;
   /** The result of a run's knee search for this cluster. */
   readonly headroom?: Headroom | undefined;
 }
@@ -87,13 +84,11 @@ export interface WorkloadPlan {
 /** Returns undefined for a workload that stores nothing. */
 export function planWorkload(options: PlanOptions, months: number, growth: number): WorkloadPlan | undefined {
   assertPlannable(options);
-  const { growthPerMonth, nowMs, target, keptS, objects = [] } = options;
+  const { growthPerMonth, nowMs, target, objects = [] } = options;
   const compacted = withRetention(options.cluster, growth);
-  const givenOverhead = computeOverhead(compacted);
-  const calibrated = withUnexplainedHeap(calibrateCluster(compacted, objects, givenOverhead), givenOverhead);
-  const kept = keptS === undefined ? calibrated : afterPruning(calibrated, keptS, givenOverhead);
-  const overheadNow = kept === calibrated ? givenOverhead : computeOverhead(kept);
-  const cluster = withPagedKinds(kept, overheadNow);
+  const overheadNow = computeOverhead(compacted);
+  const calibrated = withUnexplainedHeap(calibrateCluster(compacted, objects, overheadNow), overheadNow);
+  const cluster = withPagedKinds(calibrated, overheadNow);
   if (cluster.kinds.length === 0 || !(databaseSize(cluster, overheadNow).value > 0)) return undefined;
 
   const size = (given: Cluster, overhead = computeOverhead(given)): SizedWorkload =>
@@ -113,13 +108,6 @@ export function planWorkload(options: PlanOptions, months: number, growth: numbe
   const outlook = describeOutlook(subject, forecast, quota, assumptions.slice(0, 2).join(' and the ') || 'write rate');
   const inputs = listInputs({ ...options, cluster: compacted });
   return { now, planned, forecast, subject, quota, outlook, assumptions, inputs };
-}
-
-/** The measured file no longer exists then, but the estimate stays calibrated to it. The pages are those of a plan with that retention. */
-function afterPruning(cluster: Cluster, keptS: number, overhead: Overhead): Cluster {
-  if (keptS >= (cluster.jobs?.keptS ?? 0)) return cluster;
-  const pruned = { ...withoutSlack(withRunsKeptFor(cluster, keptS)), measured: undefined };
-  return isWorkloadOnly(cluster) ? withJobsMix(pruned) : withOwnPages(pruned, overhead);
 }
 
 export function hasFullQuota(workload: SizedWorkload): boolean {

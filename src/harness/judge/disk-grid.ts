@@ -1,6 +1,6 @@
 /** Arranges runs as a grid of disks and workloads, and chooses the disk to recommend. */
 import type { DiskResult } from '../results/documents.ts';
-import type { StoredDiskOption } from '../results/plan.ts';
+import type { DiskOption } from '../results/plan.ts';
 import type { ResultOf } from '../results/result.ts';
 import { diskVerdictOf, type Latency, type Probe, type Run, type Verdict, worstVerdict } from '../results/run/index.ts';
 import { decidingReason, missingWorkloadReasons } from './assessment.ts';
@@ -14,7 +14,7 @@ export interface DiskRow {
   readonly runs: readonly Run[];
   readonly probe: Probe | undefined;
   /** The plan's evaluation of a simulated disk. */
-  readonly offer: StoredDiskOption | undefined;
+  readonly offer: DiskOption | undefined;
   /** The error that ended this disk's measurement. */
   readonly error: string | undefined;
   readonly isComplete: boolean;

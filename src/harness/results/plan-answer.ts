@@ -110,40 +110,9 @@ export const AnswerSchema = object({
   )
     .optional()
     .describe('What an existing cluster needs at the horizon of a disk or host that the user did not describe.'),
-  earliestFullDay: text
-    .optional()
-    .describe(
-      'The day on which the database would fill the quota at its high estimate. Set if the quota’s row fits and that day is within the horizon, or if it makes a raise due before a --what-if change.',
-    ),
   optionalQuota: object({ quotaBytes: number, volumeBytes: number })
     .optional()
     .describe('A larger quota that is advisable but not needed, and the volume that holds it.'),
-  cheaperVolume: object({
-    name: text.describe('In the syntax of --disk.'),
-    savedPricePerMonth: number.describe('For all members.'),
-    isLessDurable: flag,
-  })
-    .optional()
-    .describe(
-      'A volume that passes at half the price or less if the user’s volume fits, or at a lower price if that one needs a probe.',
-    ),
-  cheaperHost: HostChoiceSchema.optional().describe(
-    'A host that costs less than the one to order and fits too, but lacks the disk throughput for fast maintenance.',
-  ),
-  interimHost: HostChoiceSchema.extend({
-    lastsUntil: text,
-    addedPricePerMonth: number.optional().describe('Compared with the user’s host, for all members.'),
-  })
-    .optional()
-    .describe('A host of at most half the price or size of the one to order or to move to, if it lasts over a year.'),
-  hostAlternative: object({
-    id: z.enum(['prune-runs', 'free-unexplained']),
-    keptS: number.optional().describe('For prune-runs: delete finished runs after this many seconds.'),
-  })
-    .optional()
-    .describe(
-      'How to avoid the action larger-host. prune-runs: delete finished runs sooner. free-unexplained: compact, defragment and plan again, which may be enough.',
-    ),
   sharedHost: HostChoiceSchema.optional().describe(
     'The host to order for etcd and the rest of the control plane. `host` has the one for etcd alone.',
   ),
@@ -151,9 +120,6 @@ export const AnswerSchema = object({
     jobs: number,
     resource: resource.describe('The row that sets the limit.'),
     isLowerBound: flag.describe('More jobs may fit. The search ends at ten times the question’s jobs.'),
-    afterSteps: object({ jobs: number, resource, isLowerBound: flag })
-      .optional()
-      .describe('The same after the actions. Set only if those change settings alone, and allow more jobs.'),
   })
     .optional()
     .describe(
@@ -169,8 +135,5 @@ export const AnswerSchema = object({
     .describe(
       'The most memory that a member was seen to use, with today’s database. Set only if that raises the need.',
     ),
-  memoryLimitDatabaseBytes: number
-    .optional()
-    .describe('The database size above which the user’s host can lose its margin of memory, at today’s cluster size.'),
 });
 export type Answer = z.infer<typeof AnswerSchema>;

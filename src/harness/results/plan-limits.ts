@@ -70,16 +70,18 @@ export const HostSchema = object({
   type: text.optional(),
   ...fields(flag, 'isGiven', 'isShared'),
   verdict,
-  /** The memory to reserve for etcd at the horizon, and the database sizes that the reservation and the host cover. */
-  ...fields(number, 'reserveBytes', 'reserveCoversBytes', 'hostCoversBytes'),
+  /** The memory to reserve for etcd at the horizon. */
+  reserveBytes: number,
+  /** The database size that the reservation covers. */
+  reserveCoversBytes: number.optional(),
   /** The memory to reserve with the current snapshot count. Absent unless that is more. */
   untunedReserveBytes: number.optional(),
   /** The reservation is too small with the current snapshot count, and so is a given host. */
-  needsSnapshotCount: flag,
+  needsSnapshotCount: flag.optional(),
   /** What a given host runs out of within the horizon, earliest first. Only release 1.7.0 set `isForCopy`. */
   shortfalls: listOf(
     object({ resource: z.enum(['memory', 'cpu', 'disk']), day: text, verdict, isForCopy: flag.optional() }),
-  ),
+  ).optional(),
   /** The host is shared, and neither a measurement nor a published sizing covers a cluster of this size. */
   isUnverified: flag.optional(),
   /** The host would pass without the free space in the database file. */

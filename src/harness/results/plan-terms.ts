@@ -1,5 +1,4 @@
 /** The states, resources and limits of a plan, for code that needs no schema. */
-import type { Reach } from './plan-limits.ts';
 
 /** From best to worst. */
 export const STATES = ['fits', 'unknown', 'tight', 'short'] as const;
@@ -23,11 +22,6 @@ export const RESOURCES = [
   'runLoad',
   'networkMs',
 ] as const;
-
-/** Whether the evidence does not even cover today's cluster. Such a resource has no date. */
-export function isUnknownToday({ isLowerBound, growthFactor }: Reach): boolean {
-  return isLowerBound && (growthFactor ?? Infinity) < 1;
-}
 
 /** A forecast beyond this many months after the horizon means little, so reports give it no date. */
 export const MAX_MONTHS_PAST_HORIZON = 36;

@@ -15,6 +15,8 @@ import { PaceSchema } from '../workload/index.ts';
 import { EstimateSchema as estimate, MaintenanceSchema } from './run/maintenance.ts';
 import { MANAGED_PROVIDERS } from './kinds.ts';
 
+export const PLAN_SCHEMA_VERSION = 2;
+
 export type RemedyId = (typeof REMEDY_IDS)[number];
 export type ManagedProvider = (typeof MANAGED_PROVIDERS)[number];
 
@@ -78,7 +80,6 @@ const DiskOptionSchema = object({
   ...fields(number.optional(), 'durabilityPercent', 'syncP50Ms', 'savedS'),
 });
 export type DiskOption = z.infer<typeof DiskOptionSchema>;
-export type StoredDiskOption = DiskOption & replaced.ReplacedDiskFields;
 
 const ComparedDiskSchema = object({
   label: text.describe('The name that the user typed.'),
@@ -165,7 +166,7 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
      * times as large; null means no limit.
      */
     present: object({
-      growthFactor: number.nullable(),
+      growthFactor: number.nullish(),
       /** If false, the volume is priced at the recommended size. */
       isSizeKnown: flag,
       /** `isAssumed` marks a shortfall that exists only if the volume has no burst allowance, which is unknown. */
@@ -217,15 +218,12 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
 });
 export type ClusterNeeds = z.infer<typeof ClusterNeedsSchema>;
 
-const StoredNeedsSchema = ClusterNeedsSchema.extend({
+const Version1NeedsSchema = ClusterNeedsSchema.extend({
   ...replaced.REPLACED_IN_NEEDS,
   disks: listOf(DiskOptionSchema.extend(replaced.REPLACED_IN_DISK)),
   order: ClusterNeedsSchema.shape.order.extend(replaced.REPLACED_IN_ORDER),
 });
-export interface StoredNeeds extends ClusterNeeds, replaced.ReplacedNeedsFields {
-  disks: readonly StoredDiskOption[];
-  order: ClusterNeeds['order'] & replaced.ReplacedOrderFields;
-}
+export type Version1Needs = z.infer<typeof Version1NeedsSchema>;
 
 /** Sizes include keys and values. History is the data that a compaction would remove. */
 const USAGE = { name: text, ...fields(number, 'count', 'liveBytes', 'historyBytes') };
@@ -284,7 +282,7 @@ const OutlookSchema = object({
   /** In order. `leavesBytes` is the file size after a defragmentation. Empty if the database has room through the horizon. */
   steps: listOf(
     object({
-      id: z.enum(REMEDY_IDS).optional(),
+      id: text.optional(),
       text,
       command: text.optional(),
       savesBytes: number,
@@ -319,7 +317,7 @@ export const PlanWithoutOrderSchema = documentSchema('plan', {
   target: EarliestNeedsSchema.optional(),
 });
 
-const CurrentPlanSchema = documentSchema('plan', {
+const SharedPlanSchema = documentSchema('plan', {
   answer: AnswerSchema.optional().describe('Whether the cluster fits, and what to do. Absent up to release 1.7.0.'),
   ...IN_EVERY_PLAN,
   ...ClusterNeedsSchema.shape,
@@ -386,19 +384,29 @@ const CurrentPlanSchema = documentSchema('plan', {
   warnings: texts,
   target: ClusterNeedsSchema.optional(),
 });
-/** A plan without the replaced fields. The core and the plan's reports use only this. */
-export type Plan = z.infer<typeof CurrentPlanSchema>;
+/** What both versions have. The rules and the reports use only this. */
+export type Plan = Omit<z.infer<typeof SharedPlanSchema>, 'schemaVersion'>;
 
-/** A plan of this release. */
+/** A plan of release 1.8.0 or later. */
 export type AnsweredPlan = Plan & { readonly answer: Answer };
 
-/** A plan as the JSON has it. */
-export interface StoredPlan extends Omit<Plan, keyof ClusterNeeds>, StoredNeeds, replaced.ReplacedPlanFields {
-  target?: StoredNeeds | undefined;
-}
-
-export const PlanSchema: z.ZodType<StoredPlan> = CurrentPlanSchema.extend({
-  ...StoredNeedsSchema.shape,
+const Version1PlanSchema = SharedPlanSchema.extend({
+  ...Version1NeedsSchema.shape,
   ...replaced.REPLACED_IN_PLAN,
-  target: StoredNeedsSchema.optional(),
+  target: Version1NeedsSchema.optional(),
 });
+export interface Version1Plan extends z.infer<typeof Version1PlanSchema> {}
+
+const Version2PlanSchema = SharedPlanSchema.extend({
+  schemaVersion: z.literal(PLAN_SCHEMA_VERSION),
+  answer: AnswerSchema.describe('Whether the cluster fits, and what to do.'),
+});
+export interface Version2Plan extends z.infer<typeof Version2PlanSchema> {}
+
+/** A plan as the JSON has it. */
+export type StoredPlan = Version1Plan | Version2Plan;
+
+export const PlanSchema: z.ZodType<StoredPlan> = z.discriminatedUnion('schemaVersion', [
+  Version2PlanSchema,
+  Version1PlanSchema,
+]);

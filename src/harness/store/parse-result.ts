@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
 import { CauseChangeSchema, DiagnosisSchema } from '../results/diagnosis/schema.ts';
-import { PlanWithoutOrderSchema } from '../results/plan.ts';
+import { PLAN_SCHEMA_VERSION, PlanWithoutOrderSchema } from '../results/plan.ts';
 import type { Result } from '../report/index.ts';
 import { RESULT_SCHEMAS } from '../results/result.ts';
 import { parseProbe, parseRun, type Probe } from '../results/run/index.ts';
@@ -52,16 +52,17 @@ function parseWithoutUpgrade(json: string, name: string): Result {
     );
   }
   const schema = schemaFor(known[0], fields) ?? known[1];
-  return parseDocument(json, name, { kind: known[0], version: 1, schema }, isFilledIn) as Result;
+  const version = kind === 'plan' ? PLAN_SCHEMA_VERSION : 1;
+  return parseDocument(json, name, { kind: known[0], version, schema }, isFilledIn) as Result;
 }
 
 /** Chooses among the shapes of one kind, so that an error names a field. */
-function schemaFor(kind: string, fields: object): z.ZodType | undefined {
+function schemaFor(kind: string, fields: { readonly schemaVersion?: unknown }): z.ZodType | undefined {
   if (kind === 'diagnosis') return 'at' in fields ? CauseChangeSchema : DiagnosisSchema;
-  return kind === 'plan' && !('order' in fields) ? PlanWithoutOrderSchema : undefined;
+  return kind === 'plan' && fields.schemaVersion === 1 && !('order' in fields) ? PlanWithoutOrderSchema : undefined;
 }
 
-function peekFields(json: string): { readonly kind?: unknown } {
+function peekFields(json: string): { readonly kind?: unknown; readonly schemaVersion?: unknown } {
   try {
     return { ...(JSON.parse(json) as object) };
   } catch {

@@ -1,21 +1,21 @@
-/** Upgrades a plan from an earlier release to the current schema, without changing its figures. */
+/** Adds what a report shows to a plan of version 1. It keeps all its fields, and is not judged again. */
 import { definedOf } from '../../common/base/defined.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
 import { largerQuota } from '../judge/plan/remedies.ts';
 import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, minVolumeFor, withVolumeSizes } from '../judge/sizing.ts';
 import { defaultSnapshotCount } from '../judge/wal.ts';
-import type { StoredNeeds, Outlook, StoredPlan } from '../results/plan.ts';
+import type { Version1Needs, Outlook, Version1Plan } from '../results/plan.ts';
 import { formatBytes } from '../format/figures.ts';
 import type { Sizing } from '../results/run/index.ts';
 import { toStoredRemedy } from '../wording/remedies.ts';
 
-export function upgradePlan(stored: StoredPlan): StoredPlan {
+export function upgradePlan(stored: Version1Plan): Version1Plan {
   const plan = withSizings(stored);
   return Object.hasOwn(plan, 'outlook') ? plan : { ...plan, outlook: reconstructOutlook(plan) };
 }
 
 /** Releases up to 1.3.0 stored the facts of the outlook in separate fields, and listed remedies without an order. */
-function reconstructOutlook(plan: StoredPlan): Outlook {
+function reconstructOutlook(plan: Version1Plan): Outlook {
   const { isQuotaFull, beyond, horizon, presentQuotaLasts, forecast, mainAssumption } = plan;
   const { sizing, restsOnSizes } = plannedSize(plan).order;
   const alertDay = isQuotaFull ? horizon.from : presentQuotaLasts?.value;
@@ -34,10 +34,10 @@ function reconstructOutlook(plan: StoredPlan): Outlook {
   };
 }
 
-function withSizings(stored: StoredPlan): StoredPlan {
+function withSizings(stored: Version1Plan): Version1Plan {
   const plan = { ...stored, inputs: stored.inputs.map(withInputId) };
   if (Object.hasOwn(plan.order, 'sizing')) return plan;
-  const withSizing = <Needs extends StoredNeeds>(needs: Needs): Needs => ({
+  const withSizing = <Needs extends Version1Needs>(needs: Needs): Needs => ({
     ...needs,
     order: { ...needs.order, sizing: reconstructSizing(needs, plan) },
   });
@@ -54,12 +54,12 @@ function withSizings(stored: StoredPlan): StoredPlan {
 }
 
 /** Earlier releases stored an input's name without its id. */
-function withInputId(input: StoredPlan['inputs'][number]): StoredPlan['inputs'][number] {
+function withInputId(input: Version1Plan['inputs'][number]): Version1Plan['inputs'][number] {
   return input.name.startsWith('a round trip') ? { ...input, id: input.id ?? 'round-trip' } : input;
 }
 
 /** Releases up to 1.2.0 assumed Kubernetes, and a WAL of fixed size. */
-function reconstructSizing({ order, quotaBytes: minQuota, diskSizeBytes }: StoredNeeds, plan: StoredPlan): Sizing {
+function reconstructSizing({ order, quotaBytes: minQuota, diskSizeBytes }: Version1Needs, plan: Version1Plan): Sizing {
   const { id, recommendedBytes: quotaBytes = minQuota.value } = order.quota ?? {};
   const sizing = withVolumeSizes({
     databaseBytes: order.databaseBytes.value,

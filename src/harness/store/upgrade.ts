@@ -65,7 +65,7 @@ export function upgradeResult(result: Result): Result {
     }
     case 'plan':
       // The earliest plans have neither an order nor inputs.
-      return Object.hasOwn(result, 'order') ? upgradePlan(result) : result;
+      return result.schemaVersion === 1 && Object.hasOwn(result, 'order') ? upgradePlan(result) : result;
     case 'diagnosis':
       return { ...result, ...upgradedAnswer(result) };
     case 'gate':

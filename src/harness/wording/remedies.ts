@@ -146,12 +146,6 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
       ? `No single resource type is large enough to help. Remove unused CRDs, or ${share(remedy)} of the objects across all types, to free ${saving(remedy)}.`
       : `Reduce the number or size of ${remedy.kind} by ${share(remedy)} to free ${saving(remedy)}.`,
   ],
-  'smaller-objects': (remedy) => [
-    `Reduce the size of ${remedy.kind} by ${share(remedy)} to free ${saving(remedy)}: look for large annotations and for data that belongs elsewhere.`,
-  ],
-  'free-unexplained': (remedy) => [
-    `${remedy.managed ? 'Ask your provider to compact' : 'Compact'} and defragment to free ${saving(remedy)}, if the unaccounted space is history or free pages.`,
-  ],
   'find-objects': (remedy) =>
     remedy.managed
       ? [

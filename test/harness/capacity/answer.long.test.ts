@@ -190,7 +190,7 @@ it('shows the default quota as what the user has, and names the assumptions with
   const result = await plan(`${CI} --disk gp3`);
   expect(row(result, 'quotaBytes')).toMatchObject({ has: 2 * GIB, basis: 'default' });
   expect(result.text).toMatch(
-    /^150 nodes with 200 CI jobs \(60 jobs today\) fit through \w+ \d+ \(estimated, not measured\)\. To confirm, plan from the cluster’s own data\. The disk is modeled, [^.]+\. Reserve [^,]+, with no container limit\. Alert on .+ hosts\. Assumes one-pod jobs \(not Tekton or Argo\), a dedicated volume and no custom resources\.$/,
+    /^150 nodes with 200 CI jobs \(60 jobs today\) fit through \w+ \d+ \(estimated, not measured\)\. To confirm, plan from the cluster’s own data\. The disk is modeled, [^.]+\. Reserve [^,]+, with no container limit\. Alert on memory use\. Assumes one-pod jobs \(not Tekton or Argo\), a dedicated volume and no custom resources\.$/,
   );
   expect(await summaryOf(result)).toMatch(/^(?!.*(k3s|\$))(?=.*--disk gp3:root)(?=.*--set system=tekton)/);
 });

@@ -30,7 +30,7 @@ afterEach(() => void vi.unstubAllEnvs());
 it('reads 20 MB of metrics, and uses the reported database size even if object counts do not explain it', async () => {
   const plan = await planned('--apiserver', `http://127.0.0.1:${port}/large`);
   expect(plan.databaseBytes.value).toBeCloseTo(5e9);
-  expect(plan.quotaBytes.value).toBeGreaterThan(5e9 * 1.02 ** 24);
+  expect(plan.order.sizing.quotaBytes).toBeGreaterThan(5e9 * 1.02 ** 24);
   expect(plan.memoryBytes.value).toBeGreaterThan(4e9);
   expect(plan.warnings[0]).toMatch(/^96\.\d% of the 4\.66 GiB database is unexplained/);
   expect(plan.inputs).toContainEqual({ name: 'sizes of objects', origin: 'assumed' });

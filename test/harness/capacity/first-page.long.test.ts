@@ -69,7 +69,7 @@ describe('the cost', () => {
 
 it('shows the current quota in the growth chart, and the month by which it must be raised', async () => {
   const plan = await planned('--nodes=400', '--disk=gp3', '--quota=512MiB');
-  const month = formatMonth(plan.presentQuotaLasts!.value!);
+  const month = formatMonth(plan.outlook.forecast!.alert.value!);
   expect(words(await summaryOf(plan))).toMatch(
     new RegExp(`need a larger quota by ${month}.* By ${month}: raise the quota to 8 GiB`),
   );

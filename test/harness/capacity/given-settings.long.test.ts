@@ -22,7 +22,6 @@ describe('a quota above 8 GiB', () => {
     expect(row(result, 'quotaBytes')).toMatchObject({ state: 'fits', has: 16 * GIB, basis: 'current' });
     expect(result.answer!.actions).toEqual([]);
     expect(result.beyond).toBeUndefined();
-    expect(result.host!.hostCoversBytes).toBeGreaterThan(8.57 * GIB);
     expect(quotaWarnings(result)).toEqual([expect.stringMatching(/16 GiB.*defragmentation/)]);
   });
 

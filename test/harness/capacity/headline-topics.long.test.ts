@@ -1,6 +1,6 @@
 /** A plan's headline has one item per topic, and each topic has what the report would add to it. */
 import { describe, expect, it } from 'vitest';
-import { formatBytes, formatMonth } from '../../../src/harness/format/figures.ts';
+import { formatMonth } from '../../../src/harness/format/figures.ts';
 import { render } from '../../../src/harness/index.ts';
 import { planned } from './planned.ts';
 
@@ -30,23 +30,6 @@ describe('the conditions of a headline', () => {
 });
 
 describe('the topic of the memory', () => {
-  it.each([
-    '--nodes 12 --instance m5.large --disk gp3',
-    '--nodes 300 --instance c6i.2xlarge --growth 0',
-    '--nodes 100 --jobs 50 --what-if jobs=250 --instance m6i.xlarge --quota 2GiB',
-  ])('has the room that the report gives for %s', async (options) => {
-    const result = await plan(options);
-    const room = plain(formatBytes(result.answer.memoryLimitDatabaseBytes));
-    expect(result.text).toContain(`Alert on memory use: at worst, a database above ${room} outgrows the hosts.`);
-    expect(plain(await render(result, 'markdown'))).toContain(`room for a database of ${room} in the worst case`);
-  });
-
-  it('leaves out a room that the quota does not let the database reach', async () => {
-    const { answer, text } = await plan('--nodes 400 --instance m6i.2xlarge --quota 2GiB');
-    expect(answer.memoryLimitDatabaseBytes).toBeGreaterThan(2 * 2 ** 30);
-    expect(text).toContain('Alert on memory use.');
-  });
-
   it('calls the lower snapshot count optional only if no step sets it', async () => {
     const withMemory = (size) => textOf(`--nodes 115 --jobs 100 --cpus 4 --memory ${size}`);
     expect(await withMemory('16GiB')).toContain('An optional lower Raft snapshot count saves 1.5 GiB.');
@@ -130,11 +113,4 @@ it('gives no date for a database to fill if it assumes that etcd rejects writes'
 it('gives a probe one deadline in a plan for a change', async () => {
   const text = await textOf('--nodes 100 --what-if nodes=20 --disk gp2:100GiB --quota 8GiB --growth 10%');
   expect(text).toMatch(/needs a probe by \w+ \d{4}\./);
-});
-
-it('names every change that a cheaper volume needs for its saving', async () => {
-  const { text, answer, disks } = await plan('--nodes 50 --disk gp3:100GiB:16000iops:1000MiB/s');
-  expect(text).toContain('The same volumes with 3,000 IOPS and 125 MiB/s would be sufficient');
-  const tried = await plan('--nodes 50 --disk gp3:100GiB:3000iops:125MiB/s');
-  expect(disks[0].pricePerMonth - tried.disks[0].pricePerMonth).toBeCloseTo(answer.cheaperVolume.savedPricePerMonth);
 });

@@ -17,7 +17,7 @@ describe('a plan for a database that is larger than its objects account for', ()
       const { target } = await planned('--apiserver', file, '--what-if=nodes=500,pods=15000');
       const typed = await planned('--nodes=500', '--pods=15000');
       expect(Math.abs(target!.databaseBytes.value / typed.databaseBytes.value - 1)).toBeLessThan(0.2);
-      expect(target!.quotaBytes.value).toBe(typed.quotaBytes.value);
+      expect(target!.order.sizing.quotaBytes).toBe(2 * 2 ** 30);
     },
   );
 

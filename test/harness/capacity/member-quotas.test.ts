@@ -207,7 +207,7 @@ describe('a cluster with a raised quota and an unread member', () => {
     const args = ['--run', file(), '--disk=gp3:50GiB', '--database-size=1.5GiB'];
     expect(summary(await planned(...args))).toEqual(['inconclusive', 'measure-first', 'read-quota']);
     expect((await runCli(['plan', ...args, '--format=csv'])).stdout).toMatch(
-      /,quota,current,.*,inconclusive,inconclusive,/,
+      /,quotaBytes,current,.*,inconclusive,0,inconclusive,/,
     );
   });
 

@@ -118,25 +118,6 @@ it('renders an old stored plan without provisioning advice, and suggests plannin
 
 it('sizes the volume for the database, its defragmentation copy and a snapshot', async () => {
   const plan = await planned('--nodes=5', '--object=secrets=1000000:3kB', '--months=0', '--disk=gp3:29GiB,gp3:30GiB');
-  expect([plan.quotaBytes.value, plan.diskSizeBytes]).toEqual([8 * 2 ** 30, 30 * 2 ** 30]);
+  expect([plan.order.sizing.quotaBytes, plan.diskSizeBytes]).toEqual([8 * 2 ** 30, 30 * 2 ** 30]);
   expect(plan.disks.map(({ meetsOrder }) => meetsOrder)).toEqual([false, true]);
-});
-
-it('recommends an event TTL only if it is shorter than the current TTL, with proportional savings', async () => {
-  const savedBytes = async (ttl: string): Promise<number | undefined> => {
-    const { remedies } = await planned('--nodes=500', '--object=events=500000:1kB', `--event-ttl=${ttl}`);
-    return remedies.find(({ text }) => text.includes('--event-ttl=15m'))?.savesBytes;
-  };
-  expect([await savedBytes('10m'), await savedBytes('15m')]).toEqual([undefined, undefined]);
-  expect((await savedBytes('30m'))! / (await savedBytes('1h'))!).toBeCloseTo(0.5 / 0.75, 1);
-});
-
-it.each([
-  ['5m', '150s'],
-  ['90s', '60s'],
-  ['60s', undefined],
-  ['30s', undefined],
-])('for a compaction interval of %s, recommends the shorter interval %s', async (now, advised) => {
-  const { remedies } = await planned('--nodes=5', '--object=pods=100:10kB:500/s', `--compaction-interval=${now}`);
-  expect(/compaction-interval=(\w+)/.exec(JSON.stringify(remedies))?.[1]).toBe(advised);
 });

@@ -18,10 +18,13 @@ it('reports a sufficient volume with the last month of the planning period', asy
 });
 
 it('says when and how much to raise IOPS, and keeps the size and throughput of the volume', () => {
-  const { answer, verdict, reason, order, disks, enoughUntil } = RAISED;
+  const { answer, verdict, reason, order, disks } = RAISED;
   expect(reason).toBe('raise-disk');
   expect(answer!.actions.filter(({ kind }) => kind === 'purchase')).toMatchObject([
-    { day: enoughUntil, text: `Increase each volume to ${order.iops.toLocaleString('en')} IOPS.` },
+    {
+      day: answer!.rows.find(({ resource }) => resource === 'iops')!.day,
+      text: `Increase each volume to ${order.iops.toLocaleString('en')} IOPS.`,
+    },
   ]);
   expect([verdict, order.today!.iops <= 3000]).toEqual(['inconclusive', true]);
   expect(disks[1]).toMatchObject({ name: order.disk, verdict: 'pass', sizeGiB: 100, iops: order.iops, mibPerS: 500 });
@@ -29,7 +32,9 @@ it('says when and how much to raise IOPS, and keeps the size and throughput of t
 });
 
 it('names the month in which the volume stops being sufficient', async () => {
-  const months = RAISED.byMonth.findIndex(({ month }) => month === RAISED.enoughUntil!.slice(0, 7));
+  const months = RAISED.byMonth.findIndex(
+    ({ month }) => month === RAISED.answer.actions.find(({ kind }) => kind === 'purchase')!.day.slice(0, 7),
+  );
   const verdictAfter = async (more: number) => (await planned(...GROWING, OWN, `--months=${months + more}`)).verdict;
   expect([await verdictAfter(-1), await verdictAfter(1)]).toEqual(['pass', 'inconclusive']);
 });

@@ -26,21 +26,6 @@ it('counts the objects of running and finished CI jobs, and adds a whole object 
   expect(kinds.map(({ name }) => name)).not.toContain('jobs');
 });
 
-it.each([
-  ['job-duration=2m', []],
-  [TEKTON, []],
-  [`${TEKTON} keep-finished=24h`, ['--nodes=300']],
-  ['system=argo run-size=300kB', []],
-])(
-  'with %s %j, reports the job capacity at which the upper size estimate reaches 80%% of the quota',
-  async (set, more) => {
-    const [fit] = (await plan(`${set} jobs=200`, ...more)).jobsFit!.quotas;
-    const { order } = await plan(`${set} jobs=${fit!.leastJobs ?? fit!.jobs}`, ...more);
-    expect(fit!.quotaBytes).toBe(2 * GIB);
-    expect(order.databaseBytes.high / (0.8 * 2 * GIB)).toBeCloseTo(1, 0.7);
-  },
-);
-
 // Tekton 1.15.0 on Kubernetes 1.34.3 and etcd 3.6.16. The model was built from these runs, so they guard it but do not validate it.
 describe('a plan compared with measurements of real Tekton workloads', () => {
   const SETTINGS = ['--compaction-interval=1m', '--event-ttl=2m', '--members=1', '--months=0'];
@@ -113,17 +98,6 @@ it('keeps the write rate of running and finished pods when --object sets their s
     (await plan(`${TEKTON} jobs=90`, ...more)).kinds.find(({ name }) => name === 'pods')!;
   const writesPerS = expect.closeTo((await podsOf()).writesPerS) as number;
   expect(await podsOf('--object=pods=9100:56kB')).toMatchObject({ count: 9100, valueBytes: 56_000, writesPerS });
-});
-
-it('reports the space and job capacity gained by pruning finished jobs', async () => {
-  const [kept, pruned] = [
-    await plan(`${TEKTON} jobs=50 keep-finished=24h`),
-    await plan(`${TEKTON} jobs=50 keep-finished=5m`),
-  ];
-  const savedBytes = kept.databaseBytes.value - pruned.databaseBytes.value;
-  expect(kept.jobsFit!.pruning!.savesBytes / savedBytes).toBeCloseTo(1, 0.7);
-  expect(kept.jobsFit!.quotas[0]!.prunedJobs! / pruned.jobsFit!.quotas[0]!.jobs).toBeCloseTo(1, 0.5);
-  expect(pruned.jobsFit!.pruning).toBeUndefined();
 });
 
 it.each([

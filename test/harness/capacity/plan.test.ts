@@ -63,7 +63,7 @@ describe('makePlan', () => {
     expect(disks[2]!.text).toMatch(/120 IOPS is below the minimum of [\d,]+ IOPS/);
   });
 
-  it('fails a throughput-limited HDD for 5,000 nodes, and reports no room for growth', () => {
+  it('fails a throughput-limited HDD for 5,000 nodes', () => {
     const slow = {
       ...findDiskModel('hdd'),
       limits: [{ unit: 'bytes', baselinePerS: 4e6, burstPerS: 4e6, credits: 0 } as const],
@@ -75,31 +75,21 @@ describe('makePlan', () => {
       growthPerMonth: 0,
       nowMs: 0,
     });
-    expect(disks[0]).toMatchObject({ verdict: 'fail', growthFactor: 0 });
+    expect(disks[0]).toMatchObject({ verdict: 'fail' });
   });
 
   it('forecasts when the quota fills up for the target cluster size, not the current size', () => {
     const small = plan(500, 15_000);
     const grown = plan(500, 15_000, { nodes: 5000, pods: 150_000 });
-    expect(grown.target!.quotaBytes.value).toBeGreaterThan(small.quotaBytes.value);
-    expect(small.quotaReached.low! < (small.quotaReached.value ?? '9')).toBe(true);
-    expect(grown.quotaReached).toEqual(plan(5000, 150_000).quotaReached);
+    expect(grown.answer.rows[0]!.today).toBeGreaterThan(small.answer.rows[0]!.today!);
+    const { low, value } = small.outlook.forecast!.full;
+    expect(low! < (value ?? '9')).toBe(true);
+    expect(grown.outlook.forecast).toEqual(plan(5000, 150_000).outlook.forecast);
   });
 
-  it('has a curve of database size by node count that agrees with the estimate for the target cluster', () => {
-    const { curve, target } = plan(500, 20_000, { nodes: 5000, pods: 150_000 });
-    const after = curve.findIndex(({ nodes }) => nodes > 5000);
-    const [low, high] = [curve[after - 1]!, curve[after]!];
-    expect(low.pods / low.nodes).toBeCloseTo(30, 0);
-    expect(low.bytes).toBeLessThan(target!.databaseBytes.value);
-    expect(high.bytes).toBeGreaterThan(target!.databaseBytes.value);
-  });
-
-  it('scales the database size to a larger target cluster, and names the largest resource type', () => {
-    const { target, largest, carries, databaseBytes } = plan(500, 15_000, { nodes: 5000, pods: 150_000 });
+  it('scales the database size to a larger target cluster', () => {
+    const { target, databaseBytes } = plan(500, 15_000, { nodes: 5000, pods: 150_000 });
     expect(target!.databaseBytes.value / databaseBytes.value).toBeCloseTo(10, 0);
-    expect(largest.name).toBe('pods');
-    expect(carries.nodes.low).toBeLessThan(carries.nodes.high);
   });
 });
 

@@ -3,40 +3,20 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect } from 'vitest';
-import { defineCommand, jsonText } from '../../../src/harness/cli/command.ts';
-import { COMMAND_LOADERS } from '../../../src/harness/cli/load-command.ts';
-import { PLAN_USAGE } from '../../../src/harness/cli/usage/plan.ts';
-import { withHeadline } from '../../../src/harness/report/index.ts';
-import type { StoredPlan } from '../../../src/harness/results/plan.ts';
-import { type MadePlan, makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
-import { planTask } from '../../../src/harness/tasks/plan/plan.ts';
+import type { Version2Plan } from '../../../src/harness/results/plan.ts';
+import { makePlan } from '../../../src/harness/tasks/plan/make-plan.ts';
 import { runCli } from '../../support/cli.ts';
-import { lazyPlan } from './lazy-plan.ts';
 
 /** The plan as it is stored, without the command line. */
-export function storedPlan(options: Parameters<typeof makePlan>[0]): StoredPlan {
-  const { plan, complete } = makePlan(options);
-  return lazyPlan(plan, () => complete(plan));
+export function storedPlan(options: Parameters<typeof makePlan>[0]): Version2Plan {
+  return makePlan(options).plan;
 }
 
 /** What `plan --json` prints. */
-export async function planned(...args: string[]): Promise<StoredPlan> {
-  let made: MadePlan | undefined;
-  const plan = defineCommand({
-    ...PLAN_USAGE,
-    run: async (values, context) => {
-      made = await planTask(values, context);
-      return 0;
-    },
-  });
-  const writesFiles = args.some((arg) => /^--(output|report|junit|markdown)\b/.test(arg));
-  const commands = writesFiles ? COMMAND_LOADERS : { ...COMMAND_LOADERS, plan: () => Promise.resolve(plan) };
-  const { stdout, stderr, exitCode } = await runCli(['plan', ...args, '--json'], { commands });
+export async function planned(...args: string[]): Promise<Version2Plan> {
+  const { stdout, stderr, exitCode } = await runCli(['plan', ...args, '--json']);
   expect(exitCode, stderr).toBe(0);
-  if (made === undefined) return JSON.parse(stdout) as StoredPlan;
-  const { plan: answered, complete } = made;
-  const printed = (result) => JSON.parse(jsonText(withHeadline(result)));
-  return lazyPlan(printed(answered), () => printed(complete(answered)));
+  return JSON.parse(stdout) as Version2Plan;
 }
 
 /** Gives a function that saves a file until the tests end, and returns its path. */

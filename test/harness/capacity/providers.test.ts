@@ -81,10 +81,9 @@ it('matches disk names in a price file case-insensitively, and warns about a mis
   expect(warnings).toEqual([expect.stringMatching(/price of unknown disk io-2\. Did you mean io2\?/)]);
 });
 
-it('recommends under 3,000 IOPS for one node, and caps capacity at the Kubernetes node limit', async () => {
-  const { order, carries } = await planned('--nodes=1');
+it('recommends under 3,000 IOPS for one node', async () => {
+  const { order } = await planned('--nodes=1');
   expect([order.minimum!.iops < 1000, order.iops < 3000]).toEqual([true, true]);
-  expect([carries.limit, carries.nodes.high]).toEqual(['disk', expect.closeTo(5000)]);
 });
 
 it.each([

@@ -57,32 +57,6 @@ describe('the objects and writes that a plan includes or leaves out', () => {
   });
 });
 
-describe('the largest cluster that a volume supports', () => {
-  it.each([
-    ['gp3', 'mibPerS'],
-    ['gp3:20GiB:10000iops:1000MiB/s', 'sizeBytes'],
-    ['io2:100GiB:2000iops', 'iops'],
-  ])('gives the same node limit for %s from any initial cluster size', async (disk, resource) => {
-    const plans = await Promise.all([3, 50, 400, 2000].map((nodes) => plan(`--nodes=${nodes} --disk=${disk}`)));
-    for (const { carries, order } of plans) {
-      expect([carries.limit, order.volumeLimit?.resource]).toEqual(['disk', resource]);
-      expect(carries.nodes.value / plans[0]!.carries.nodes.value).toBeCloseTo(1);
-    }
-  });
-
-  it('is the node count at which the plan stops passing', async () => {
-    const { carries } = await plan('--nodes=10 --disk=gp3:20GiB:10000iops:1000MiB/s');
-    const at = (share: number): ReturnType<typeof planned> =>
-      plan(`--nodes=${Math.round(share * carries.nodes.value)} --months=0 --disk=gp3:20GiB:10000iops:1000MiB/s`);
-    expect([(await at(0.98)).verdict, (await at(1.02)).verdict]).toEqual(['pass', 'inconclusive']);
-  });
-
-  it('is reached before the quota fills up, however large and fast the volume is', async () => {
-    const { enoughUntil, forecast, horizon } = await plan('--nodes=400 --disk=gp3:500GiB:16000iops:1000MiB/s');
-    expect([enoughUntil! > horizon.until, enoughUntil! <= forecast!.alert.value!]).toEqual([true, true]);
-  });
-});
-
 it.each([
   ['--nodes=5000 --months=0', undefined],
   ['--nodes=5001 --pods=1000 --months=0', 'nodes'],
@@ -137,7 +111,6 @@ describe('assumptions in a plan', () => {
     const [unknown, newer] = [await plan(flags), await plan(`${flags} --etcd-version=3.6`)];
     expect([unknown.machineMemoryBytes, unknown.order.newerMemoryBytes]).toEqual([4 * GIB, newer.machineMemoryBytes]);
     expect(newer.order.newerMemoryBytes).toBeUndefined();
-    expect(unknown.order.newerMemoryLimitBytes).toBe(newer.order.memoryLimitBytes);
     expect(await render(unknown, 'text')).toMatch(/With\s+a\s+later\s+version,\s+a\s+host\s+for\s+etcd\s+alone/);
   });
 });
@@ -147,18 +120,4 @@ it('says that more IOPS do not reduce fsync latency if IOPS are not the bottlene
   const [idle, busy] = [await details('--nodes=200 --pods=3000 --disk=gp3'), await details('--nodes=1500 --disk=gp3')];
   expect([idle, busy].map((text) => text.includes('does not reduce fsync latency'))).toEqual([true, false]);
   expect(/IOPS vs. cost[^]*?Modeled for/.exec(busy)![0]).not.toMatch(/ [12]\sms/);
-});
-
-describe('a plan whose capacity limits are reached far in the future', () => {
-  it('still reports date ranges for the quota alert and a full quota, and how many nodes fit the quota', async () => {
-    const { quotaReached, alertReached, carries } = await plan('--set system=tekton --set jobs=50 --disk gp3');
-    for (const { low, value, high } of [quotaReached, alertReached])
-      expect([low! < value!, value! < high!]).toEqual([true, true]);
-    expect(carries.nodesInQuota).toBeLessThan(carries.nodes.value);
-  });
-
-  it('still reports the date until which the volume is sufficient', async () => {
-    const { enoughUntil, horizon } = await plan('--nodes 20 --disk gp3:100GiB:6000iops:250MiB/s');
-    expect(enoughUntil! > horizon.until).toBe(true);
-  });
 });

@@ -191,12 +191,12 @@ describeWithPeers(['etcd', 'etcdctl'], 'a real etcd', () => {
         expect(await Promise.all([list(), list()])).toEqual([keys.count, keys.count]);
       const peakBytes = 1024 * Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
       // An hour at this rate writes the 24,000 old revisions.
-      const { order, databaseBytes } = await planFor(keys, 24_000 / 3_600, ['--auto-compaction-retention=30m']);
+      const { host, databaseBytes } = await planFor(keys, 24_000 / 3_600, ['--auto-compaction-retention=30m']);
       await annotate(
-        `file ${await fileBytes(client)}, planned ${databaseBytes.value}; peak ${peakBytes}, limit ${order.memoryLimitBytes}`,
+        `file ${await fileBytes(client)}, planned ${databaseBytes.value}; peak ${peakBytes}, limit ${host.reserveBytes}`,
       );
-      expect(order.memoryLimitBytes).toBeGreaterThan(peakBytes);
-      expect(order.memoryLimitBytes).toBeLessThanOrEqual(2 * peakBytes);
+      expect(host.reserveBytes).toBeGreaterThan(peakBytes);
+      expect(host.reserveBytes).toBeLessThanOrEqual(2 * peakBytes);
     }));
 
   it('is not passed on a host that lacks the memory to list objects that the sample missed', ({ expect, annotate }) =>

@@ -104,11 +104,18 @@ it('rejects a stored run that has neither recorded objects nor a known profile',
 it('never lowers a requirement for more nodes, pods, objects or months', async () => {
   const needs = async ({ secrets, ...flags }: Record<string, number>): Promise<number[]> => {
     const { order, ...plan } = await planned(...flagsOf({ ...flags, object: `secrets=${secrets}:3kB` }));
-    expect(plan.quotaBytes.value).toBeGreaterThan(order.databaseBytes.value);
+    expect(order.sizing.quotaBytes).toBeGreaterThanOrEqual(order.databaseBytes.value);
     const forLoad = [plan.databaseBytes.value, plan.memoryBytes.value, order.iops, order.minimum!.mibPerS];
     // The other resources are sized for the database after the steps, which a larger cluster may have more of.
     if (plan.outlook.steps.length > 0) return forLoad;
-    return [...forLoad, plan.quotaBytes.value, plan.machineMemoryBytes, plan.diskSizeBytes, order.cpus, order.mibPerS];
+    return [
+      ...forLoad,
+      order.sizing.quotaBytes,
+      plan.machineMemoryBytes,
+      plan.diskSizeBytes,
+      order.cpus,
+      order.mibPerS,
+    ];
   };
   await fc.assert(
     fc.property(

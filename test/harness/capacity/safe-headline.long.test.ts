@@ -30,7 +30,7 @@ describe('the mark and the headline', () => {
     const result = await plan(SHORT);
     expect(result.text).toMatch(/are short of quota, IOPS.* and memory/);
     expect(await summary(result)).toMatch(
-      / The steps add \$[\d,]+ per month\. With 6 min jobs, the cluster is still short of/,
+      /With 6 min jobs, the cluster is still short of.* The steps add \$[\d,]+ per/,
     );
   });
 
@@ -177,7 +177,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 300 --disk gp2:100GiB --growth 10%', /^(?!.*Until).*need more IOPS now/],
     [
       '--nodes 90 --jobs 120 --instance m6i.2xlarge --quota 2GiB --set system=tekton',
-      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. At the high estimate, only 37 jobs would fit\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\. Reserve [^,]+, with no container limit\. Alert on memory use: at worst, a database above .+ Assumes pruning of runs after 60 min \(off by default\)\.$/,
+      /even without growth, so object sizes and retention need a check now\. Then plan again; if the database [^.]+\. At the high estimate, only 37 jobs would fit\. The disk was not checked; it needs 1,900 IOPS by \w+ \d{4}\. Reserve [^,]+, with no container limit\. Alert on memory use\. .+ Assumes pruning of runs after 60 min \(off by default\)\.$/,
     ],
     ['--nodes 500 --jobs 600 --provider gke --growth 50%/year', /need less load by/],
     [
@@ -256,10 +256,7 @@ describe('a headline that is quoted alone', () => {
       /^100 nodes with 150 CI jobs need a lower Raft snapshot count now, then hosts with more memory by/,
     ],
     ['--nodes 20 --jobs 500 --instance t3.medium --disk gp3', /now, then faster volumes by/],
-    [
-      SHORT,
-      /choose m5\.4xlarge \(\$[\d,]+ more per month\): yours have 33% of the needed vCPUs\. Alternatively, m5\.2xlarge \(\$\d+ more\) lasts until /,
-    ],
+    [SHORT, /choose m5\.4xlarge \(\$[\d,]+ more per month\): yours have 33% of the needed vCPUs\./],
     [
       '--nodes 900 --cpus 2 --memory 8GiB --growth 0',
       /Before you buy, plan from the cluster’s own data\. For the hosts, choose 8 vCPUs and 32 GiB: yours have 28% of the needed vCPUs\./,
@@ -279,13 +276,12 @@ describe('a headline that is quoted alone', () => {
       '--nodes 30 --jobs 100 --disk pd-ssd,pd-balanced',
       /Probe pd-ssd first, because it costs the least\. If it passes, use dedicated 20 GiB volumes, .* \$223 per month\. Before you order, plan again with the probe’s result\. Start etcd with a quota of 8 GiB and a lower Raft/,
     ],
-    ['--nodes 3 --distribution rke2 --cpus 2 --memory 4GiB --disk gp3', /a database above 110 MiB/],
     ['--nodes 20 --instance m6i.large', /^(?!.*room)/],
     ['--nodes 1100 --database-size 1.5GiB --quota 2GiB', /\. 45\.\d% of the database is unexplained, so find out/],
     ['--nodes 500 --disk gp2:500GiB', /the disk may depend on its burst credits and needs a probe/],
     [
       '--nodes 20 --instance m5.xlarge --disk gp3',
-      /measured\)\. To confirm, [^.]+\. The disk is modeled, so check it on a member’s host with etcdmark diagnose\. Reserve 1 GiB [^.]+\. Alert on .+ hosts\. Assumes a dedicated volume and no custom resources\.$/,
+      /measured\)\. To confirm, [^.]+\. The disk is modeled, so check it on a member’s host with etcdmark diagnose\. Reserve 1 GiB [^.]+\. Alert on memory use\. Assumes a dedicated volume and no custom resources\.$/,
     ],
     ['--nodes 50 --jobs 40 --set job-duration=1s --disk gp3 --quota 2GiB', /^(?!.*rate limit)/],
     ['--nodes 300 --jobs 50 --disk gp3 --instance m5.large --growth 0', /^(?!.*rate limit)/],
@@ -296,10 +292,7 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 300 --disk gp2:33GiB', /For the disk, switch to gp3, which costs less\./],
     ['--nodes 500 --disk azure-p10', /For the disk, switch to azure-premium-v2\./],
     ['--nodes 500 --disk io2:50GiB:1000iops', /^(?!.*(switch|sufficient too))/],
-    [
-      '--nodes 300 --disk gp3,io2',
-      /m7i\.2xlarge, .* 3 × m7i\.xlarge \(\$446\) last until \w+ \d{4}\. (?!.*Without growth)/,
-    ],
+    ['--nodes 300 --disk gp3,io2', /m7i\.2xlarge, .* Without growth, 3 × m7i\.xlarge are enough/],
     ['--nodes 300 --database-size 2.1GiB', /Assumes that the quota is 8 GiB\./],
     ['--jobs 200 --provider gcp', /^(?!.*are enough)/],
     [
@@ -442,22 +435,6 @@ describe('a headline that is quoted alone', () => {
   it.each([
     ['--nodes 100 --dedicated-host --cpus 2 --memory 1.625GiB --growth 0 --etcd-version 3.6', /Alert on memory use/],
     ['--nodes 350 --dedicated-host --cpus 2 --memory 4GiB --etcd-version 3.6', /Alert on memory use/],
-    [
-      '--nodes 120 --instance m6i.large --growth 4% --etcd-version 3.6',
-      /\. Alert on memory use: at worst, a database above \d+ MiB outgrows the current hosts\./,
-    ],
-    [
-      '--nodes 100 --dedicated-host --cpus 4 --memory 4GiB --etcd-version 3.5',
-      /Alert on memory use: at worst, a database above 130 MiB outgrows the hosts\./,
-    ],
-    [
-      '--nodes 30 --set system=tekton --set jobs=50 --instance t3.large',
-      /consider a quota of 8 GiB.* Alert on memory use: at worst/,
-    ],
-    [
-      '--nodes 50 --jobs 200 --instance m6i.xlarge --disk gp3 --quota 2GiB',
-      /need a larger quota.* a database above 1\.8 GiB/,
-    ],
   ])('asks for an alert on the hosts of %s', async (options, expected) => {
     expect((await plan(options)).text).toMatch(expected);
   });
@@ -483,7 +460,7 @@ describe('a headline that is quoted alone', () => {
 
   it('names the smaller hosts to move to if the assumed growth decides between them', async () => {
     const { text } = await plan('--nodes 100 --what-if nodes=1000 --cpus 16 --memory 16GiB --quota 2GiB');
-    expect(text).toMatch(/choose 16 vCPUs and 64 GiB.*(Without growth, .* 32 GiB is enough|32 GiB lasts until)/);
+    expect(text).toMatch(/choose 16 vCPUs and 64 GiB.*Without growth, .* 32 GiB is enough/);
   });
 
   it('does not let the date of a later need read as that of a shortage', async () => {
@@ -512,10 +489,6 @@ describe('a headline that is quoted alone', () => {
 
   it.each([
     ['--nodes 60 --what-if nodes=2000', /1\. Before the change: raise the quota/],
-    [
-      '--nodes 60 --what-if nodes=2000',
-      /The high estimate fills the quota even without growth\..* everything else fits/,
-    ],
     ['--nodes 60 --what-if nodes=1380', /fit at first.* 1\. By \w+ \d{4}: raise the quota/],
     ['--nodes 2000', /1\. By \w+ \d{4}: raise the quota/],
     [
@@ -524,12 +497,6 @@ describe('a headline that is quoted alone', () => {
     ],
   ])('lets the quota wait only if the high estimate of a change fits it: %s', async (options, expected) => {
     expect(await summary(await plan(`${options} --disk gp3`))).toMatch(expected);
-  });
-
-  it('names the room of hosts that are to be replaced now, because a move takes time', async () => {
-    const result = await plan('--nodes 300 --cpus 2 --memory 10GiB --etcd-version 3.6');
-    expect(action(result, 'larger-host')).toBeDefined();
-    expect(result.text).toContain('outgrows the current hosts');
   });
 
   it('does not name the room of hosts that hold a full quota', async () => {
@@ -558,21 +525,6 @@ describe('a headline that is quoted alone', () => {
     expect(action(result, 'raise-quota').text).toMatch(/Then compact and defragment again\.$/);
   });
 
-  it('names a cheaper volume that passes beside one of unknown size that needs a probe', async () => {
-    const { text } = await plan('--nodes 150 --instance m6i.xlarge --disk gp2');
-    expect(text).toMatch(
-      /Alternatively, 100 GiB gp3 volumes with 3,000 IOPS would be sufficient.* Assumes a dedicated 100.GiB volume/,
-    );
-  });
-
-  it('names a cheaper volume beside a later raise of the quota', async () => {
-    const result = await plan('--nodes 2000 --instance m6i.4xlarge --disk io2');
-    expect([row(result, 'quotaBytes').state, result.answer.cheaperVolume.name]).toEqual([
-      'tight',
-      expect.stringMatching(/^gp3/),
-    ]);
-  });
-
   it.each([
     ['--provider aws', true],
     ['--cpus 2 --memory 2GiB', true],
@@ -592,18 +544,6 @@ describe('a headline that is quoted alone', () => {
     expect((await plan(`--nodes 100 ${hardware} --what-if nodes=50`)).text).not.toContain('short of');
   });
 
-  it('names the room of a host that today’s high estimate exceeds', async () => {
-    const withMemory = (size) => plan(`--nodes 700 --dedicated-host --cpus 2 --memory ${size} --etcd-version 3.6`);
-    expect((await withMemory('8GiB')).text).toMatch(/a database above 9\d\d.MiB/);
-    expect((await withMemory('32GiB')).text).not.toContain('a database above');
-  });
-
-  it('suggests no larger quota without saying that the host lacks the memory for it', async () => {
-    const withMemory = (size) => plan(`--nodes 900 --cpus 16 --memory ${size} --etcd-version 3.6`);
-    expect((await withMemory('32GiB')).text).toMatch(/consider a quota of 8.GiB.* a database above 1\.\d+.GiB/);
-    expect((await withMemory('64GiB')).text).toMatch(/consider a quota of 8.GiB(?!.*room)/);
-  });
-
   it('asks for no probe of a volume that is replaced, even if the database needs a measurement', async () => {
     const result = await plan('--nodes 120 --jobs 200 --set system=tekton --quota 2GiB --disk gp2:20GiB');
     expect([row(result, 'mibPerS').state, action(result, 'probe')]).toEqual(['unknown', undefined]);
@@ -615,12 +555,6 @@ describe('a headline that is quoted alone', () => {
     ['--nodes 400 --instance m6i.xlarge --disk gp3 --database-size 300MB', 'To do 1.'],
   ])('puts the same check before the steps of `%s`', async (options, title) => {
     expect(await summary(await plan(options))).toContain(title);
-  });
-
-  it('does not apply the reservation to smaller hosts that cannot hold it', async () => {
-    const { text, host, answer } = await plan('--nodes 30 --jobs 620 --provider metal');
-    expect(answer.interimHost.memoryBytes).toBeLessThan(host.reserveBytes);
-    expect(text).toContain('for etcd (less for a smaller load)');
   });
 
   it('advises no defragmentation for live data that only a later step removes', async () => {
@@ -762,17 +696,11 @@ describe('a headline that is quoted alone', () => {
 
   it('gives ci-200-jobs a job limit that fits when it is set', async () => {
     const options = '--profile ci-200-jobs --disk gp3 --instance m6i.xlarge';
-    const { jobs, afterSteps } = (await plan(options)).answer.jobLimit;
-    for (const tried of [
-      `--set jobs=${jobs}`,
-      `--what-if jobs=${jobs}`,
-      `--set jobs=${afterSteps.jobs} --quota 8GiB`,
-    ]) {
+    const { jobs } = (await plan(options)).answer.jobLimit;
+    for (const tried of [`--set jobs=${jobs}`, `--what-if jobs=${jobs}`]) {
       const { answer } = await plan(`${options} ${tried}`);
       expect(
-        answer.rows.filter(
-          ({ state, needsOnlySetting }) => state !== 'fits' && !(needsOnlySetting && tried.includes('quota')),
-        ),
+        answer.rows.filter(({ state }) => state !== 'fits'),
         tried,
       ).toEqual([]);
     }
@@ -916,13 +844,6 @@ describe('a plan for OpenShift, which has no setting for the snapshot count', ()
     expect([row(result, 'sizeBytes').state, result.text]).toEqual(['short', expect.stringContaining('etcd 3.5')]);
     expect(row(await plan(`${options} --etcd-version 3.6`), 'sizeBytes').state).toBe('fits');
   });
-
-  it('gives a database size that the host holds without it', async () => {
-    const options = `${LOAD} --cpus 4 --memory 16GiB --distribution openshift`;
-    const { memoryLimitDatabaseBytes } = (await plan(options)).answer;
-    const tried = await plan(`${options} --database-size ${Math.floor(memoryLimitDatabaseBytes)}`);
-    expect(row(tried, 'memoryBytes').state).toBe('fits');
-  });
 });
 
 describe('the vCPUs of a shared host', () => {
@@ -942,59 +863,6 @@ describe('the vCPUs of a shared host', () => {
   it('are not blamed on a published sizing that is lower', async () => {
     const { text } = await plan('--nodes 300 --jobs 1200 --growth 0 --cpus 2 --memory 64GiB');
     expect([text.includes('more vCPUs'), text.includes('RKE2')]).toEqual([true, false]);
-  });
-});
-
-describe('a cheaper host', () => {
-  it.each(['--nodes 60 --jobs 120', '--jobs 500 --dedicated-host'])(
-    'fits %s, and is named beside the order',
-    async (load) => {
-      const result = await plan(`${load} --provider aws --etcd-version 3.6`);
-      const { type } = result.answer.cheaperHost;
-      expect(result.text).toMatch(new RegExp(String.raw`order 3 × m6in.* 3 × ${type} \(\$\d+\) fit too, with slower`));
-      const tried = await plan(
-        `${load} --instance ${type} --disk ${result.order.volume} --quota 8GiB --etcd-version 3.6`,
-      );
-      expect(tried.answer.rows.filter(({ state }) => state !== 'fits')).toEqual([]);
-    },
-  );
-
-  it.each(['--nodes 400', '--nodes 56 --jobs 291 --growth 0 --dedicated-host --set job-duration=6m'])(
-    'is not named for %s, whose order is the cheapest',
-    async (load) => {
-      expect((await plan(`${load} --provider aws`)).answer.cheaperHost).toBeUndefined();
-    },
-  );
-});
-
-describe('a cheaper volume', () => {
-  it('is not named if only a probe can judge it', async () => {
-    const prices = 'currency: EUR\ndisks: { azure-premium-v2: { perGiB: 0.08, perIops: 0.05 } }';
-    const options = `--nodes 100 --disk azure-premium-v2:100GiB:20000iops --prices ${save('premium.yaml', prices)}`;
-    expect((await plan(options)).answer.cheaperVolume).toBeUndefined();
-  });
-
-  it.each([
-    ['--nodes 100', 'io2:100GiB:3000iops', true, '100 GiB gp3 volumes with 3,000 IOPS'],
-    ['--nodes 100', 'gp3:100GiB:12000iops', false, 'The same volumes with 3,000 IOPS'],
-    ['--nodes 50 --jobs 900 --quota 8GiB --growth 0', 'io2:100GiB:20000iops', true, 'gp3 volumes with 3,300 IOPS'],
-  ])('passes for %s in place of %s, and saves what the plan says', async (load, disk, isLessDurable, volumes) => {
-    const result = await plan(`${load} --disk ${disk}`);
-    const { cheaperVolume } = result.answer;
-    const tried = await plan(`${load} --disk ${cheaperVolume.name}`);
-    expect([tried.verdict, tried.answer.actions, tried.answer.cheaperVolume]).toEqual(['pass', [], undefined]);
-    expect(cheaperVolume).toMatchObject({ name: expect.stringMatching(/^gp3:100GiB/), isLessDurable });
-    expect(cheaperVolume.savedPricePerMonth).toBeCloseTo(result.disks[0].pricePerMonth - tried.disks[0].pricePerMonth);
-    expect(result.text).toContain(`${volumes} would be sufficient too`);
-    expect([result.text.includes('less durable'), result.answer.actions]).toEqual([isLessDurable, []]);
-  });
-
-  it.each([
-    '--nodes 100 --disk gp3:500GiB:4000iops',
-    '--nodes 100 --disk io2:10000iops',
-    '--nodes 60 --jobs 100 --set system=tekton --quota 2GiB --disk io2:100GiB:9000iops',
-  ])('is not named for %s, where it saves little, or its size is unknown', async (options) => {
-    expect((await plan(options)).answer.cheaperVolume).toBeUndefined();
   });
 });
 
@@ -1136,22 +1004,13 @@ describe('a purchase', () => {
   it('keeps the durability of io2', async () => {
     expect((await plan('--nodes 500 --disk io2:50GiB:1000iops')).order.volume).toMatch(/^io2:/);
   });
-
-  it('names a host of half the price, which fits until its end date', async () => {
-    const options = '--nodes 1000 --distribution kubeadm --growth 30%/year --disk gp3';
-    const { interimHost } = (await plan(`${options} --instance m5.xlarge`)).answer;
-    expect(interimHost.type).toBe('m5.2xlarge');
-    expect(action(await plan(`${options} --instance m5.2xlarge`), 'larger-host').day).toBe(interimHost.lastsUntil);
-  });
 });
 
 describe('a limit', () => {
-  it('of jobs holds as the cluster is, and the higher one after the steps', async () => {
-    const { jobs, afterSteps } = (await plan(MORE_JOBS)).answer.jobLimit;
+  it('of jobs holds as the cluster is', async () => {
+    const { jobs } = (await plan(MORE_JOBS)).answer.jobLimit;
     const tried = (count, quota) => plan(MORE_JOBS.replace('jobs=200', `jobs=${count}`).replace('2GiB', quota));
     expect((await tried(jobs, '2GiB')).answer.actions).toEqual([]);
-    expect(afterSteps.jobs).toBeGreaterThan(200);
-    expect((await tried(afterSteps.jobs, '8GiB')).verdict).toBe('pass');
   });
 
   it('of jobs does not depend on the number asked about, and needs no setting', async () => {
@@ -1160,14 +1019,6 @@ describe('a limit', () => {
     const { jobs } = (await asked(200)).answer.jobLimit;
     expect((await asked(430)).answer.jobLimit.jobs).toBe(jobs);
     expect((await asked(jobs)).answer.actions).toEqual([]);
-  });
-
-  it('of jobs after a raise holds on the volume that the raise names', async () => {
-    const options = '--nodes 50 --instance m6i.xlarge';
-    const { answer, order } = await plan(`${options} --jobs 250 --disk gp3 --quota 2GiB`);
-    const disk = `gp3:${order.sizing.volumeBytes / GIB}GiB`;
-    const tried = await plan(`${options} --jobs ${answer.jobLimit.afterSteps.jobs} --disk ${disk} --quota 8GiB`);
-    expect(tried.answer.actions).toEqual([]);
   });
 
   it('of --what-if nodes is in the headline if most of the database stays as it is', async () => {
@@ -1192,44 +1043,6 @@ it('says that only a setting is needed without growth, rather than more memory',
   const options = '--nodes 50 --jobs 200 --set system=tekton --set job-duration=8m --instance m6i.xlarge --quota 8GiB';
   expect(await summary(await plan(options))).toContain('Without growth, a lower snapshot count is still needed.');
   expect(row(await plan(`${options} --growth 0%`), 'memoryBytes').needsOnlySetting).toBe(true);
-});
-
-it('names a cheaper volume that passes, if the user’s needs a probe', async () => {
-  const options = '--nodes 60 --cpus 4 --memory 8GiB';
-  const { verdict, text, answer } = await plan(`${options} --disk gp2:100GiB`);
-  expect(verdict).toBe('inconclusive');
-  expect(text).toMatch(
-    /Probe an idle volume, not one in use\. Alternatively, 100 GiB gp3 volumes with 3,000 IOPS would be sufficient, and save \$6 per month/,
-  );
-  expect((await plan(`${options} --disk ${answer.cheaperVolume.name}`)).verdict).toBe('pass');
-});
-
-it('suggests the optional quota only if the high estimate fills the current one within the horizon', async () => {
-  const large = await plan('--nodes 1000 --quota 2GiB');
-  expect(large.verdict).toBe('pass');
-  expect(large.text).toMatch(/high estimate fills the quota in \w+ \d{4}, so consider a quota of 8 GiB, on volumes of/);
-  expect((await plan('--nodes 1100 --instance m6i.4xlarge')).text).toContain('high estimate');
-  expect((await plan('--nodes 1000 --quota 8GiB')).text).not.toContain('high estimate');
-  expect((await plan('--nodes 1000 --quota 2GiB --months 6')).text).not.toContain('high estimate');
-});
-
-describe('the day on which the high estimate fills a quota that fits', () => {
-  it.each(['--nodes 1000 --quota 2GiB', '--nodes 1100 --instance m6i.4xlarge', '--nodes 2500 --jobs 300 --quota 8GiB'])(
-    'is that of the forecast for %s',
-    async (options) => {
-      const result = await plan(options);
-      const { has } = row(result, 'quotaBytes');
-      const { month } = result.byMonth.find(({ highBytes }) => highBytes >= has);
-      const daysEarlier = (Date.parse(month) - Date.parse(result.answer.earliestFullDay.slice(0, 7))) / 86_400_000;
-      expect(daysEarlier).toBeGreaterThanOrEqual(0);
-      expect(daysEarlier).toBeLessThanOrEqual(31);
-      expect(result.text).toContain(`high estimate fills the quota in ${formatMonth(result.answer.earliestFullDay)}`);
-    },
-  );
-
-  it.each(['--nodes 100 --quota 2GiB', '--nodes 2000 --quota 2GiB'])('is absent for %s', async (options) => {
-    expect((await plan(options)).answer.earliestFullDay).toBeUndefined();
-  });
 });
 
 it.each([
@@ -1260,18 +1073,6 @@ it.each([
 ])('leaves the family of %s with %i nodes only if memory would take needless vCPUs', async (type, nodes, next) => {
   expect((await plan(`--nodes ${nodes} --instance ${type} --disk gp3 --quota 8GiB`)).host.next.type).toBe(next);
 });
-
-it.each(['--disk io2', '--disk io2 --instance m6i.2xlarge'])(
-  'names a far cheaper volume than the one to order for %s',
-  async (options) => {
-    const { answer, disks } = await plan(`--nodes 350 ${options}`);
-    const cheaper = await plan(`--nodes 350 ${options.replace('io2', answer.cheaperVolume.name)}`);
-    expect(cheaper.verdict).toBe('pass');
-    expect(disks[0].pricePerMonth - cheaper.disks[0].pricePerMonth).toBeCloseTo(
-      answer.cheaperVolume.savedPricePerMonth,
-    );
-  },
-);
 
 it('does not deny custom resources that were given', async () => {
   const { text } = await plan('--nodes 100 --quota 8GiB --object widgets.example.com=5000:10kB');

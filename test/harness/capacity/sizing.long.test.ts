@@ -51,27 +51,12 @@ describe('a plan', () => {
   });
 
   it('fails if the current quota is full', async () => {
-    const { verdict, reason, text, enoughUntil, horizon, answer } = await planned(
-      '--nodes=400',
-      '--disk=gp3',
-      '--quota=256MiB',
-    );
-    expect([verdict, reason, enoughUntil]).toEqual(['fail', 'quota-full', horizon.from]);
+    const { verdict, reason, text, horizon, answer } = await planned('--nodes=400', '--disk=gp3', '--quota=256MiB');
+    expect([verdict, reason, answer.rows[0]!.day]).toEqual(['fail', 'quota-full', horizon.from]);
     expect(text).toMatch(
       /^400 nodes are short of quota \(estimated\)\. .* Raise the quota only on volumes of 20.GiB or more\./,
     );
     expect(answer!.rows[0]).toMatchObject({ resource: 'quotaBytes', state: 'short', has: GIB / 4 });
-  });
-
-  it('reports the database size at which to add memory, unless memory covers a full quota', async () => {
-    const small = await planned('--nodes=450', '--disk=gp3');
-    expect(small.order.addMemoryAtBytes).toBeGreaterThan(small.order.databaseBytes.value);
-    expect([small.machineMemoryBytes, small.order.machine!.instance!.memoryBytes]).toEqual([8 * GIB, 8 * GIB]);
-    expect(small.order.addMemoryAtBytes).toBeLessThan(small.order.newerMemoryLimitBytes! / 2);
-    const unnamed = await planned('--nodes=400', '--provider=metal');
-    expect(unnamed.order.addMemoryAtBytes).toBeLessThan(unnamed.machineMemoryBytes / 2);
-    const large = await planned('--object=flags=100:1kB:1/min', '--disk=gp3', '--quota=20MB', '--months=0');
-    expect([large.order.addMemoryAtBytes! > 20e6, large.order.sizing.quotaBytes]).toEqual([true, 20e6]);
   });
 
   it.each([[`--profile=${APP}`], ['--object=flags=5000:2kB:100/s']])(

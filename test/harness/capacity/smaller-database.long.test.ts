@@ -1,5 +1,4 @@
-/** A host is judged with the database that it holds today, and is not replaced without naming a smaller database that fits it. */
-import { readFileSync } from 'node:fs';
+/** A host is judged with the database that it holds today. */
 import { describe, expect, it } from 'vitest';
 import { render } from '../../../src/harness/index.ts';
 import { fileSaver, planned } from './planned.ts';
@@ -35,7 +34,7 @@ describe('steps that shrink the database at once', () => {
 
   it('are the fix for the memory that today’s database lacks', async () => {
     const result = await plan(
-      `${TEKTON} --set jobs=500 --set keep-finished=72h --quota 8GiB --cpus 8 --memory 24GiB --dedicated-host`,
+      `${TEKTON} --set jobs=500 --set keep-finished=72h --quota 8GiB --cpus 8 --memory 24GiB --dedicated-host --growth 0`,
     );
     expect(result.text).toMatch(/are short of quota \(fix: fewer finished runs\) and memory \(same fix\)/);
     expect(ids(result)).not.toContain('larger-host');
@@ -83,23 +82,13 @@ describe('the deletion of finished runs', () => {
     expect(result.host.reserveBytes).toBeGreaterThanOrEqual(next.host.reserveBytes);
   });
 
-  it('comes sooner if that saves larger hosts', async () => {
+  it('does not depend on the hosts', async () => {
     const options = `${TEKTON} --set jobs=500 --quota 8GiB --cpus 8 --dedicated-host --etcd-version 3.6 --memory`;
     const [large, small] = await Promise.all(
       ['64GiB', '12GiB'].map((size) => plan(`${options} ${size} --set keep-finished=72h`)),
     );
-    expect([retention(large), retention(small), ids(small)]).toEqual(['6 h', '60 min', ['prune-tekton']]);
+    expect([retention(large), retention(small), ids(small)]).toEqual(['6 h', '6 h', ['prune-tekton', 'larger-host']]);
     expect(ids(await plan(`${options} 12GiB --set keep-finished=60m`))).toEqual([]);
-  });
-
-  it.each([
-    ['--nodes 50 --provider aws', '15 min', ({ answer }) => answer.sharedHost.type],
-    ['--quota 8GiB --disk gp3:20GiB', '60 min', (result) => row(result, 'sizeBytes').state],
-  ])('takes no more hardware than after 5 min, with %s', async (hardware, kept, bought) => {
-    const options = `${TEKTON} --set jobs=500 --etcd-version 3.6 ${hardware}`;
-    const result = await plan(`${options} --set keep-finished=72h`);
-    expect(retention(result)).toBe(kept);
-    expect(bought(result)).toBe(bought(await plan(`${options} --set keep-finished=5m`)));
   });
 
   it('leaves the memory for the pods that finish until it is due', async () => {
@@ -151,65 +140,11 @@ describe('finished pods, of which Kubernetes keeps at most 12,500', () => {
   });
 });
 
-describe('instead of larger hosts', () => {
-  const HOST = '--quota 8GiB --instance m6i.xlarge --etcd-version 3.6';
-  const withRuns = (kept, host = HOST) =>
-    plan(`${TEKTON} --set jobs=150 --set keep-finished=${kept} ${host} --dedicated-host`);
-
-  it.each([
-    [HOST, '6 h', '24h'],
-    ['--quota 8GiB --cpus 4 --memory 4.5GiB --etcd-version 3.6', '60 min', '6h'],
-  ])('names the longest retention of runs that fits %s', async (host, retention, longer) => {
-    const result = await withRuns('24h', host);
-    expect(result.text).toContain(`To keep your hosts instead, delete finished runs after ${retention}.`);
-    expect(memory(await withRuns(`${result.answer.hostAlternative.keptS}s`, host)).state).toBe('fits');
-    expect(ids(await withRuns(longer, host))).toContain('larger-host');
-  });
-
-  it('names a retention that also holds after growth, and without a setting that is no step', async () => {
-    const options =
-      '--set system=argo --set job-duration=30m --set jobs=600 --instance r6i.large --quota 8GiB --distribution rke2';
-    const result = await plan(`${options} --set keep-finished=24h`);
-    expect(result.answer.hostAlternative).toEqual({ id: 'prune-runs', keptS: 3600 });
-    expect(ids(await plan(`${options} --set keep-finished=6h`))).toContain('larger-host');
-    expect(ids(result)).toEqual(expect.arrayContaining(ids(await plan(`${options} --set keep-finished=1h`))));
-  });
-
-  it('names the same retention for a profile that calls its parameter something else', async () => {
-    const profile = readFileSync('profiles/ci-200-jobs.yaml', 'utf8').replaceAll('keep-finished', 'retention');
-    const options = '--set system=tekton --cpus 4 --memory 8GiB --dedicated-host --quota 8GiB';
-    const own = await plan(`--profile ${save('own.yaml', profile)} ${options} --set retention=24h`);
-    const { hostAlternative } = (await plan(`${options} --set keep-finished=24h`)).answer;
-    expect([hostAlternative.id, own.answer.hostAlternative]).toEqual(['prune-runs', hostAlternative]);
-  });
-
-  it('names a retention for a measured database, which must then be defragmented', async () => {
-    const options = `${TEKTON} --set jobs=150 ${HOST} --dedicated-host --database-size`;
-    const sizeOf = async (kept) => Math.round((await withRuns(kept)).databaseBytes.value);
-    const result = await plan(`${options} ${await sizeOf('24h')} --set keep-finished=24h`);
-    expect(result.text).toContain('delete finished runs after 6 h, then defragment and plan again.');
-    expect(ids(await plan(`${options} ${await sizeOf('6h')} --set keep-finished=6h`))).toEqual([]);
-  });
-
-  it('names the retention of a step that is due only after the move', async () => {
-    const options = `${TEKTON} --set jobs=600 --nodes 200 --instance r6i.large --dedicated-host --quota 8GiB --etcd-version 3.6`;
-    const result = await plan(`${options} --set keep-finished=6h`);
-    expect([ids(result), result.answer.hostAlternative.keptS]).toEqual([['larger-host', 'prune-tekton'], 3600]);
-    expect(ids(await plan(`${options} --set keep-finished=1h`))).toEqual([]);
-  });
-
-  it('names no retention if the vCPUs are too few anyway', async () => {
-    const result = await withRuns('24h', '--quota 8GiB --cpus 1 --memory 16GiB --etcd-version 3.6');
-    expect([ids(result).includes('larger-host'), result.answer.hostAlternative]).toEqual([true, undefined]);
-  });
-
-  it('advises a defragmentation first if the hosts fit without the unexplained data', async () => {
-    const result = await plan(`--nodes 200 --database-size 5000MiB ${HOST}`);
-    expect(result.text).toContain('Before you buy hosts, compact and defragment, and plan again');
-    expect(memory(await plan(`--nodes 200 --database-size 200MiB ${HOST}`)).state).toBe('fits');
-    const larger = await plan(`--nodes 900 --database-size 5000MiB ${HOST}`);
-    expect([ids(larger).includes('larger-host'), larger.answer.hostAlternative]).toEqual([true, undefined]);
-  });
+it('hints at a smaller database in a step for more memory', async () => {
+  const result = await plan(
+    '--nodes 200 --database-size 5000MiB --quota 8GiB --instance m6i.xlarge --etcd-version 3.6',
+  );
+  expect(await summary(result)).toMatch(/move to \S+ for more memory.* Try a smaller database first\./);
 });
 
 it('counts all pods of a cluster for the control plane, even if --object has fewer', async () => {

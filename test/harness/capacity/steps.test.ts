@@ -151,25 +151,6 @@ it('attributes old revisions in a Kubernetes backup to history, not to unexplain
   expect([Math.round(file!.historyBytes / 1e6), warnings]).toEqual([7, [expect.stringContaining('more history')]]);
 });
 
-it.each([3, 400])(
-  'sets a memory limit for %i nodes that suffices up to the database size at which it advises more memory',
-  async (nodes) => {
-    const flags = `--nodes ${nodes} --etcd-version 3.6 --disk gp3`;
-    const { order } = await planOf(flags);
-    const grown = await planOf(`${flags} --months 0 --database-size ${Math.floor(order.addMemoryAtBytes!)}`);
-    expect(grown.order.memoryLimitBytes).toBeLessThanOrEqual(order.memoryLimitBytes!);
-  },
-);
-
-it('limits the reported number of concurrent CI jobs to what the recommended hardware supports', async () => {
-  const withJobs = (jobs: number, hardware: string) =>
-    planOf(`--nodes 150 --set jobs=${Math.floor(jobs)} --set job-duration=8m ${hardware}`);
-  const { jobsFit, order } = await withJobs(200, '--disk gp3');
-  const owned = `--disk ${order.volume} --instance ${order.machine!.instance!.type} --dedicated-host --etcd-version 3.6`;
-  expect((await withJobs(jobsFit!.allowed!.jobs, owned)).verdict).toBe('pass');
-  expect((await withJobs(1.5 * jobsFit!.allowed!.jobs, owned)).verdict).not.toBe('pass');
-});
-
 it('parses a large size without a unit as bytes, and rejects a small size without a unit', () => {
   expect(['2147483648', '5.368709e+09', '2,147,483,648'].map((text) => bytes.parse(text, '--quota'))).toEqual([
     2 * GIB,

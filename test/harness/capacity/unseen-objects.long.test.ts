@@ -1,6 +1,5 @@
 /** Data that no source has seen may be objects, whose full list takes memory. */
 import { expect, it } from 'vitest';
-import { render } from '../../../src/harness/index.ts';
 import { planned } from './planned.ts';
 
 const GIB = 2 ** 30;
@@ -56,13 +55,6 @@ it.each([
   expect([memory(result).state, steps(result)]).toEqual(['unknown', expected]);
   expect(result.text.includes('etcd’s memory use needs a check')).toBe(expected.length === 2);
   expect(result.text).not.toContain('; .');
-});
-
-it('promises no room for a larger database on such a host', async () => {
-  const [open, roomy] = [await plan(`${SIZE} --memory 12GiB`), await plan(`${SIZE} --memory 20GiB`)];
-  expect(open.answer.memoryLimitDatabaseBytes).toBeLessThanOrEqual(GIB);
-  expect(await render(open, 'markdown')).not.toContain('has room for a database');
-  expect(await render(roomy, 'markdown')).toContain('has room for a database');
 });
 
 it('still advises a defragmentation instead of larger hosts', async () => {

@@ -111,11 +111,9 @@ describe('the report', () => {
   });
 });
 
-it('says what longer jobs change about hosts that fit anyway', async () => {
+it('says what longer jobs change about the hosts', async () => {
   const text = (await summary(`${FOUR_DISKS} --details`)).replace(/\s+/g, ' ');
-  expect(text).toMatch(
-    /m7i\.large \(\$\d+\) fit too, with slower maintenance.* m7i\.large are enough for fast maintenance too/,
-  );
+  expect(text).toMatch(/With 6 min jobs, 3 × m7i\.large are enough/);
 });
 
 it('shows no passing latency for a volume that its IOPS throttle', async () => {

@@ -56,7 +56,7 @@ describe('a plan', () => {
   it('uses --database-size, and reports the cluster size and the minimum write latency', async () => {
     const plan = await planned('--nodes=300', '--database-size=4GB', '--peer-rtt-ms=40', '--disk=gp3');
     expect(plan.databaseBytes.value).toBeCloseTo(4e9, -6);
-    expect(plan.quotaBytes.value).toBeGreaterThan(6e9);
+    expect(plan.order.sizing.quotaBytes).toBeGreaterThan(6e9);
     expect(plan.inputs).toContainEqual({ name: 'a database file of 3.73 GiB', origin: 'given' });
     expect(plan.cluster).toMatchObject({
       nodes: 300,

@@ -31,7 +31,7 @@ async function expectAsPlanned(plan: Plan, flags: string[], env: Record<string, 
   );
   const { sizeBytes } = plan.order.minimum!;
   expect([sizeOf(probe), sizeOf(disk!)]).toEqual([sizeBytes, sizeBytes]);
-  expect(new Set(runs.map(quotaOf))).toEqual(new Set([plan.order.quota!.recommendedBytes]));
+  expect(new Set(runs.map(quotaOf))).toEqual(new Set([plan.order.sizing.quotaBytes]));
 }
 
 it('uses the quota and volume size of the plan in probe --plan and assess --plan', async () => {
@@ -44,7 +44,7 @@ it('uses the quota and volume size of the plan in probe --plan and assess --plan
 it('agrees with plan on the volume size (probe, assess) and quota (assess, run), given ETCDMARK_ variables', async () => {
   const env = { ETCDMARK_NODES: '20', ETCDMARK_PROFILE: 'event-flood' };
   const plan = await json<Plan>(['plan', '--disk=gp3'], env);
-  expect(plan.quotaBytes.value).toBeGreaterThan(2 * 2 ** 30);
+  expect(plan.order.sizing.quotaBytes).toBeGreaterThan(2 * 2 ** 30);
   await expectAsPlanned(plan, [], env);
-  expect(quotaOf(await json<Run>(['run', ...output], env))).toBe(plan.order.quota!.recommendedBytes);
+  expect(quotaOf(await json<Run>(['run', ...output], env))).toBe(plan.order.sizing.quotaBytes);
 });

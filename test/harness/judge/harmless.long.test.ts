@@ -121,7 +121,7 @@ describe('advice never lowers a timeout or sets too small a quota', () => {
         );
         const cluster = observedCluster(observeMetrics(metrics, 1e6), { members: 3, compaction: APISERVER_COMPACTION });
         const plan = storedPlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
-        expect(plan.quotaBytes.low).toBeGreaterThan(fileBytes);
+        expect(plan.order.sizing.quotaBytes).toBeGreaterThan(fileBytes);
         expect(active(planSettingsText(plan, as))).toEqual([]);
       }),
       { numRuns: 8 },

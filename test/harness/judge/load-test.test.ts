@@ -138,16 +138,12 @@ describe('a search for the maximum rate', () => {
   it('keeps a capacity plan from passing unless the measured throughput headroom covers the planned growth', async () => {
     const plans = await Promise.all([0.25, 1.2, 2].map((factor) => planOf(byDisk(factor))));
     expect(plans.map(({ verdict }) => verdict)).toEqual(['inconclusive', 'inconclusive', 'pass']);
-    expect(plans[1].limits[0]).toMatchObject({
-      resource: 'disk',
-      isMeasured: true,
-      growthFactor: expect.closeTo(1.2, 1),
-    });
+    expect(plans[1].answer.rows.at(-1)).toMatchObject({ resource: 'runLoad', has: expect.closeTo(1.2, 1) });
   });
 
   it('does not cap the growth in a capacity plan if the load generator was the bottleneck', async () => {
     const planned = await planOf({ ...byGenerator, factor: 1.2 });
-    expect([planned.verdict, planned.carries.limit === 'load']).toEqual(['pass', false]);
+    expect(planned.verdict).toBe('pass');
     expect(await render(planned, 'text')).toMatch(/at least 1.2× the request rate/);
   });
 });

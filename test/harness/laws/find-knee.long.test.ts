@@ -96,15 +96,14 @@ describe('volumes that are limited by IOPS', () => {
       plan(`--jobs=${Math.round(factor * carried(600))}`, `--disk=${model}`, ...words);
     expect(await planFor(1, '--growth=0')).toMatchObject({
       verdict: 'pass',
-      jobsFit: { allowed: { jobs: carried(600) } },
+      answer: { rows: expect.arrayContaining([expect.objectContaining({ resource: 'diskLoad', has: carried(600) })]) },
     });
     expect(await planFor(4, '--growth=0')).toMatchObject({
       verdict: 'fail',
-      jobsFit: { allowed: { jobs: carried(600) } },
+      answer: { rows: expect.arrayContaining([expect.objectContaining({ resource: 'diskLoad', has: carried(600) })]) },
     });
-    const { verdict, measuredLimit, horizon, limits } = await planFor(0.5, '--growth=100%/year');
+    const { verdict, measuredLimit, horizon } = await planFor(0.5, '--growth=100%/year');
     expect(verdict).not.toBe('pass');
-    expect(limits[0]).toMatchObject({ resource: 'disk', isMeasured: true, jobs: carried(600), day: measuredLimit.day });
     expect((Date.parse(measuredLimit.day) - Date.parse(horizon.from)) / 86_400_000).toBeCloseTo(345, -2);
   });
 });

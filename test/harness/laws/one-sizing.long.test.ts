@@ -80,9 +80,6 @@ it('recommends the same quota and volume size throughout a plan report', async (
     const quotaBytes = Number(result.settings.find(({ setting }) => setting === 'quota-backend-bytes')!.recommended);
     // The outlook compares the database, before any step, with the current quota or the one that it needs.
     const known = [quotaBytes, result.outlook.quotaBytes, result.answer.rows[0].has];
-    // The table of limits also names the quota that follows once the recommended one has run out.
-    const { day, next } = result.limits.find(({ resource }) => resource === 'quota');
-    if (next.quotaBytes && (day === null || day > result.horizon.until)) known.push(next.quotaBytes);
     expect(known.map(formatBytes)).toEqual(expect.arrayContaining(quotasIn(text)));
     expect(quotasIn(text)).toContain(formatBytes(quotaBytes));
 
@@ -96,10 +93,8 @@ it('recommends the same quota and volume size throughout a plan report', async (
       all(row, SIZE).map(gibOf),
     );
     const [recommendedGiB, minimumGiB] = sizes[0]!.slice(0, 2) as [number, number];
-    const { atHorizon } = result.requirements.find(({ resource }) => resource === 'sizeBytes');
-    expect(atHorizon).toBe(result.order.sizing.volumeBytes);
     // The volume must hold the user's own quota if that is enough. The recommended one is then optional.
-    const held = keptSizing(result) ?? { quotaBytes, volumeBytes: atHorizon };
+    const held = keptSizing(result) ?? { quotaBytes, volumeBytes: result.order.sizing.volumeBytes };
     expect(held.volumeBytes / GIB).toBe(recommendedGiB);
     expect(minimumGiB).toBeGreaterThan((2 * held.quotaBytes) / GIB);
     expect(recommendedGiB).toBeGreaterThan(minimumGiB);

@@ -61,21 +61,17 @@ async function expectNoChanges(cluster): Promise<void> {
   expect(changes, toArguments(cluster).join(' ')).toEqual([]);
 }
 
-it('asks for no further change after its steps, or after its alternative to larger hosts', async () => {
+it('asks for no further change after its steps', async () => {
   const taken = new Set();
   const property = fc.property(clusters, async (cluster) => {
     const plan = await planned(...toArguments(cluster));
-    const { actions, hostAlternative } = plan.answer;
+    const { actions } = plan.answer;
     const next = takeSteps(cluster, actions, plan);
     if (next === undefined || next === cluster) return;
     await expectNoChanges(next);
     for (const { id } of actions) taken.add(id);
-    if (hostAlternative === undefined) return;
-    const others = actions.filter(({ id }) => id !== 'larger-host');
-    await expectNoChanges(keeping(takeSteps(cluster, others, plan), `${hostAlternative.keptS}s`));
-    taken.add(hostAlternative.id);
   });
   await assertWithDefaultCases(property, { numRuns: Number(process.env['LAW_RUNS'] ?? 24), endOnFailure: true });
-  const expected = ['prune-tekton', 'prune-argo', 'prune-runs', 'raise-quota', 'upgrade-volume', 'larger-host'];
+  const expected = ['prune-tekton', 'prune-argo', 'raise-quota', 'upgrade-volume', 'larger-host'];
   expect([...taken]).toEqual(expect.arrayContaining(expected));
 });

@@ -179,20 +179,12 @@ describe.each(INPUTS)('the answer for %j', (options) => {
     if (!changes.includes(undefined)) expect(answer.state).toBe('fits');
   });
 
-  it('is at its limits of jobs and of the database size when they are given back', async () => {
-    const { jobLimit, memoryLimitDatabaseBytes: limitBytes } = result.answer;
+  it('is at its limit of jobs when that is given back', async () => {
+    const { jobLimit } = result.answer;
     if (jobLimit && !jobLimit.isLowerBound) {
       expect((await plan({ ...options, jobs: jobLimit.jobs })).verdict).toBe('pass');
       const { answer } = await plan({ ...options, jobs: Math.ceil(1.15 * jobLimit.jobs) });
       expect(answer.rows.find(({ resource }) => resource === jobLimit.resource).state).not.toBe('fits');
-    }
-    // Near the maximum quota, the host is sized for the database after the steps that shrink it.
-    if (!(limitBytes < 5 * 2 ** 30)) return;
-    for (const share of [0.97, 1.1]) {
-      const sized = { ...options, months: 0, quota: '8GiB', 'database-size': `${Math.floor(share * limitBytes)}B` };
-      const { answer } = await plan(sized);
-      const { state, needsOnlySetting = false } = answer.rows.find(({ resource }) => resource === 'memoryBytes');
-      expect(state === 'fits' || needsOnlySetting).toBe(share < 1);
     }
   });
 });

@@ -22,18 +22,6 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
   let cached;
   const first = () => (cached ??= plan(`${size} ${rest} --provider=aws`));
 
-  it('has a count, a share and a date that agree', async () => {
-    const { limits, nodes, jobsFit, growthPerMonth, horizon } = await first();
-    for (const { growthFactor, shareByMonth, day, ...limit } of limits) {
-      if (jobsFit) expect(limit.jobs).toBeGreaterThanOrEqual(Math.floor(growthFactor * jobsFit.atOnce));
-      else expect(limit.nodes).toBe(Math.floor(growthFactor * nodes));
-      const months = Math.log(growthFactor) / Math.log(1 + growthPerMonth);
-      if (growthPerMonth === 0) expect(day).toBeNull();
-      else expect(Math.abs((Date.parse(day) - Date.parse(horizon.from)) / 2_629_800_000 - months)).toBeLessThan(1);
-      expect(shareByMonth.filter((share, month) => (share > 1 ? month < months : month > months + 1))).toEqual([]);
-    }
-  });
-
   it('recommends hardware that lasts, also as the user’s dedicated host', async () => {
     const ordered = await first();
     const owned = await plan(
@@ -42,10 +30,8 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
     // The first plan then gives the memory as a range.
     const isOpen = asksForBackup(owned) && ordered.answer.unseenMemoryBytes > 0 && ordered.verdict === 'pass';
     expect([owned.verdict, owned.host.shortfalls]).toEqual([isOpen ? 'inconclusive' : ordered.verdict, []]);
-    for (const { requirements, limits, horizon } of [ordered, owned]) {
-      expect(requirements.slice(1).filter(({ day, has, atHorizon }) => day || has < atHorizon)).toEqual([]);
-      expect(limits.filter(({ resource, day }) => resource !== 'quota' && day && day < horizon.until)).toEqual([]);
-    }
+    for (const { answer } of [ordered, owned])
+      expect(answer.rows.slice(1).filter(({ has, atHorizon }) => has !== null && has < atHorizon)).toEqual([]);
   });
 
   it('is never worse on a better host, and passes the host that it says to move to', async () => {
@@ -75,11 +61,6 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
   });
 });
 
-it('grows unexplained space with the node count', async () => {
-  const { limits } = await plan('--nodes 100 --database-size 950MB --database-in-use 600MB --disk gp3');
-  expect([limits[0].nodes, limits[0].failsAbove.nodes]).toEqual([expect.closeTo(280, -1.3), expect.closeTo(355, -1.3)]);
-});
-
 const WRITER = '--object k=1:10kB:20/s --growth 0 --auto-compaction-retention 5s --cpus 2 --memory 2.5GiB --disk gp3';
 
 // prettier-ignore
@@ -103,8 +84,8 @@ it.each([
 it.each(['--nodes 5000', '--object k=1:1MB:20/s --auto-compaction-retention 5s'])(
   'recommends nothing that is already over its limit: %s',
   async (flags) => {
-    const { limits } = await plan(`${flags} --growth 0 --provider aws`);
-    expect(limits.filter(({ growthFactor, day }) => growthFactor < 1 || day)).toEqual([]);
+    const { answer } = await plan(`${flags} --growth 0 --provider aws`);
+    expect(answer.rows.filter(({ basis, state }) => basis === 'recommended' && /tight|short/.test(state))).toEqual([]);
   },
 );
 
@@ -125,7 +106,7 @@ it.each(['--instance=m9.huge', '--cpus=4', '--instance=m6i.large --provider=gcp'
 
 it('exports the verdict and the cost', async () => {
   expect(await render(await plan('--nodes=400 --disk=gp3'), 'csv')).toMatch(
-    /Plan verdict.*Total cost[^]*,pass,pass,4.8,225/,
+    /Plan verdict.*Total cost[^]*,pass,0,pass,4.8,225/,
   );
 });
 
@@ -137,13 +118,11 @@ it.each([
     ([name, n]) => `apiserver_storage_objects{resource="${name}"} ${n}\n`,
   );
   const file = save('metrics.txt', `${counts.join('')}process_resident_memory_bytes ${bytes}\n`);
-  const { verdict, requirements } = await plan(`--apiserver ${file} --growth 0% ${flags}`);
-  expect([verdict, requirements.filter(({ day }) => day)]).toMatchObject(['inconclusive', [{ resource }]]);
-});
-
-it('scales only the jobs for a count of jobs', async () => {
-  const { limits } = await plan('--nodes 1000 --jobs 20 --provider aws');
-  expect(limits.find(({ resource }) => resource === 'disk').jobs).toBe(493);
+  const { verdict, answer } = await plan(`--apiserver ${file} --growth 0% ${flags}`);
+  expect([verdict, answer.rows.filter(({ state }) => state === 'tight')]).toMatchObject([
+    'inconclusive',
+    [{ resource }],
+  ]);
 });
 
 it('names the quota that the jobs need, and the instance’s cap, when the quota is full', async () => {
@@ -161,10 +140,4 @@ it.each([
 ])('prefers %s to the host in the settings', async (flags, env, cpus) => {
   const { stdout } = await runCli(`plan --nodes=3 --disk=gp3 --json ${flags}`.split(' '), { env });
   expect(JSON.parse(stdout).host.cpus).toBe(cpus);
-});
-
-it('allows no more jobs on the recommended instance than when the user names it', async () => {
-  const { host, jobsFit } = await plan('--jobs=50 --disk=gp3');
-  const named = await plan(`--jobs=50 --disk=gp3 --instance=${host.type} --dedicated-host`);
-  expect(jobsFit.allowed).toEqual(named.jobsFit.allowed);
 });

@@ -41,8 +41,15 @@ function law(name: string, check: (cluster: Cluster) => Promise<void>): void {
 }
 
 async function needsOf(planned: ReturnType<typeof plan>): Promise<number[]> {
-  const { order, diskSizeBytes, quotaBytes } = plannedSize(await planned);
-  return [order.databaseBytes.value, order.burstWritesPerS, order.iops, order.mibPerS, diskSizeBytes, quotaBytes.value];
+  const { order, diskSizeBytes } = plannedSize(await planned);
+  return [
+    order.databaseBytes.value,
+    order.burstWritesPerS,
+    order.iops,
+    order.mibPerS,
+    diskSizeBytes,
+    order.sizing.quotaBytes,
+  ];
 }
 
 async function expectAlike(one: ReturnType<typeof plan>, other: ReturnType<typeof plan>): Promise<void> {
@@ -120,21 +127,4 @@ law('a volume with a third of the recommended size or IOPS does not pass', async
       'pass',
     );
   }
-});
-
-law('the reported job capacity fits the quota, and 10% more does not', async (cluster) => {
-  const { jobsFit } = await planOf({ ...cluster, jobs: cluster.jobs || 200 });
-  const { jobs, leastJobs = jobs } = jobsFit!.quotas.at(-1)!;
-  const planWith = (share: number) => planOf({ ...cluster, jobs: Math.ceil(share * jobs) }, { disk: 'gp3,io2' });
-  expect(await planWith(1)).toMatchObject({ outlook: { steps: [] }, quotaBytes: { value: 8 * GIB } });
-  // With assumed job parameters, only the count for the worst case is certain to fit.
-  expect((await planOf({ ...cluster, jobs: leastJobs }, { disk: 'gp3,io2' })).verdict).toBe('pass');
-  expect((await planWith(1.1)).outlook).toMatchObject({ verdict: 'inconclusive', state: 'outgrows' });
-});
-
-law('a run and a plan recommend the same timeouts and quota', async (cluster) => {
-  const peerRttMs = cluster.nodes;
-  const { settings } = await planOf(cluster, { peerRttMs: `${peerRttMs}ms` });
-  const values = (all: typeof settings) => all.slice(0, 3).map(({ setting, recommended }) => [setting, recommended]);
-  expect(values(runOf(cluster, peerRttMs).recommendations)).toEqual(values(settings));
 });

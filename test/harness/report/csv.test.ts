@@ -96,10 +96,9 @@ it.each([
   expect(parse(await render(gate, 'csv'))[0].Reason).toContain(reason);
 });
 
-it('has the answer of a plan, and then its limits up to a few years past the horizon', async () => {
+it('has the answer of a plan', async () => {
   const plan = JSON.parse((await runCli(['plan', '--nodes=400', '--disk=gp3', '--quota=512MiB', '--json'])).stdout);
-  const rows = parse(await render(plan, 'csv'));
-  const [answer, limits] = [rows.slice(0, 3), rows.slice(3)];
+  const answer = parse(await render(plan, 'csv'));
   expect(answer.map((row) => [row['Per member'], row.State, row.Action !== '', row.Resource])).toEqual([
     ['Quota', 'tight', true, 'quotaBytes'],
     ['IOPS', 'fits', false, 'iops'],
@@ -113,13 +112,7 @@ it('has the answer of a plan, and then its limits up to a few years past the hor
     ]),
   );
   expect(answer.map((row) => row.Verdict)).toEqual(['inconclusive', 'pass', 'pass']);
-  expect(new Set(rows.map((row) => row['Plan verdict']))).toEqual(new Set([plan.verdict]));
-  expect(limits.map((row) => row.Resource)).toEqual(plan.limits.map(({ resource }) => resource));
-  const [{ nodes, day }] = plan.limits;
-  expect(limits.map((row) => [row['Max load (nodes)'], row['Runs out (UTC)']])).toEqual([
-    [String(nodes), day],
-    ...limits.slice(1).map(() => ['', '']),
-  ]);
+  expect(new Set(answer.map((row) => row['Plan verdict']))).toEqual(new Set([plan.verdict]));
 });
 
 it('has the cost of the actions of each row of the answer', async () => {

@@ -1,20 +1,17 @@
 /** Builds a plan's answer from its rows: their actions, their limits and their assumptions. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { type Action, answerState, type DecidedAnswer, isAtLeast } from '../../judge/plan/answer.ts';
+import { answerState, type DecidedAnswer } from '../../judge/plan/answer.ts';
 import { type MemoryUse, readState } from '../../judge/plan/gauges.ts';
 import { cpuNeed, memoryNeed, untunedMemoryNeed } from '../../judge/plan/host.ts';
 import { memoryToReserve } from '../../judge/plan/instance.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
 import type { Answer, AnswerRow } from '../../results/plan-answer.ts';
-import type { Host } from '../../results/plan-limits.ts';
 import { sum } from '../../stats/index.ts';
-import { findCheaperHost, findInterimHost, withPrice } from '../limits/host-choice.ts';
 import type { WorkloadUse } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
 import { listActions } from './actions.ts';
 import { listAssumptions } from './assumptions.ts';
 import { findGuess } from './guess.ts';
-import { findHostAlternative } from './host-alternative.ts';
 import { unshrunkMemoryNeed } from './host-rows.ts';
 import { findJobLimit } from './job-limit.ts';
 import { readAmounts, type Row } from './row.ts';
@@ -22,7 +19,7 @@ import { type Rows, shownRows } from './rows.ts';
 import { listUnscaled } from './unscaled.ts';
 import { unseenMemoryBytes } from './unseen-objects.ts';
 
-export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined): DecidedAnswer {
+export function buildAnswer(parts: PlanParts, rows: Rows): DecidedAnswer {
   const shown = shownRows(parts, rows).map((row) => toAnswerRow(row, parts));
   const actions = listActions(parts, rows);
   const guess = findGuess(parts, rows, actions);
@@ -36,17 +33,11 @@ export function buildAnswer(parts: PlanParts, rows: Rows, host: Host | undefined
       guess,
       unscaledShare: sum(listUnscaled(parts), ({ share }) => share) || undefined,
       notChecked: listUnchecked(parts, rows),
-      earliestFullDay: findEarliestFullDay(parts, rows),
       optionalQuota: findOptionalQuota(parts, rows),
-      cheaperVolume: findCheaperVolume(parts, rows),
-      cheaperHost: cheaperHost(parts, rows),
-      interimHost: interimHost(parts, rows, actions),
-      hostAlternative: findHostAlternative(parts, rows, actions),
       sharedHost: rows.host?.shared,
       jobLimit: findJobLimit(parts, rows),
       unseenMemoryBytes: (rows.host && unseenMemoryBytes(parts)) || undefined,
       observedMemoryBytes: findObservedMemory(parts, rows),
-      memoryLimitDatabaseBytes: memoryLimitBytes(parts, host),
     }),
   };
 }
@@ -104,33 +95,9 @@ function listUnchecked(parts: PlanParts, { volume, host }: Rows): Answer['notChe
   return unchecked.length > 0 ? unchecked : undefined;
 }
 
-function findEarliestFullDay({ hardware, workloads }: PlanParts, { quota }: Rows): string | undefined {
-  if (quota.isRaisedEarly) return quota.dueDay;
-  if (quota.state !== 'fits' || hardware.needs.order.databaseBytes.high < quota.has) return undefined;
-  return workloads.map(({ forecast }) => forecast.dueDay(forecast.growthTo(quota.has).low)).sort()[0];
-}
-
 function findOptionalQuota({ advisedSizing }: PlanParts, { quota }: Rows): Answer['optionalQuota'] {
   const { quotaBytes, volumeBytes, largestQuotaBytes = quota.has } = advisedSizing;
   return quota.state === 'fits' && quotaBytes > largestQuotaBytes ? { quotaBytes, volumeBytes } : undefined;
-}
-
-/** While the quota is in doubt, so is the volume that the database needs. */
-function findCheaperVolume({ hardware }: PlanParts, { quota, volume }: Rows): Answer['cheaperVolume'] {
-  const isQuotaSettled = quota.state === 'fits' || quota.needsOnlySetting === true;
-  const mayFit = isQuotaSettled && volume?.rows.every(({ state }) => !isAtLeast(state, 'tight'));
-  return mayFit ? hardware.cheaperVolume() : undefined;
-}
-
-function cheaperHost({ isOrder, hardware, host }: PlanParts, rows: Rows): Answer['cheaperHost'] {
-  if (!isOrder) return undefined;
-  const { shared } = rows.host!;
-  return findCheaperHost(hardware, shared && host.controlPlane, shared ?? withPrice(host, hardware));
-}
-
-function interimHost(parts: PlanParts, { host }: Rows, actions: readonly Action[]): Answer['interimHost'] {
-  if (parts.isOrder) return host!.shared && findInterimHost(parts, host!.shared);
-  return actions.find((action) => action.id === 'larger-host')?.interim;
 }
 
 function findObservedMemory({ cluster, hardware: { axes } }: PlanParts, { host }: Rows): number | undefined {
@@ -139,10 +106,4 @@ function findObservedMemory({ cluster, hardware: { axes } }: PlanParts, { host }
     memoryToReserve(memory) > memoryToReserve({ ...memory, excess: undefined });
   const isDeciding = axes.ends().some((use) => raisesNeed(use.memory()));
   return isDeciding ? cluster.heap.peakBytes + (cluster.fileBytes ?? 0) : undefined;
-}
-
-/** Undefined unless the user's host can run out of memory before the database fills the quota. */
-function memoryLimitBytes({ hardware }: PlanParts, host: Host | undefined): number | undefined {
-  const limitBytes = host?.isGiven ? host.hostCoversBytes : 0;
-  return limitBytes > 0 && limitBytes < hardware.needs.order.sizing.quotaBytes ? limitBytes : undefined;
 }

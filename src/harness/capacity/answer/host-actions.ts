@@ -1,17 +1,13 @@
 /** What to do about the host's rows. */
-import { definedOf } from '../../../common/base/defined.ts';
 import type { Action } from '../../judge/plan/answer.ts';
 import { lacksEvidence } from '../../judge/plan/host.ts';
 import type { HostChoice } from '../../results/plan-answer.ts';
-import { findInterimHost, largerHost, withPrice } from '../limits/host-choice.ts';
+import { largerHost, withPrice } from '../limits/host-choice.ts';
 import { findFirstDay } from '../limits/reach.ts';
 import type { PlanParts } from '../parts.ts';
 import type { HostRows } from './host-rows.ts';
 import { earliestDueDay, fitWithSettings, isLacking, readRow, type Row } from './row.ts';
 import { listContentsActions } from './unseen-objects.ts';
-
-/** Without `lastsUntil`, the host must last through the horizon. */
-type OfferedHost = HostChoice & { readonly lastsUntil?: string };
 
 export function listHostActions(parts: PlanParts, rows: HostRows): Action[] {
   const moves = listMoves(parts, [...rows.size, ...rows.disk]);
@@ -41,23 +37,17 @@ function listMoves(parts: PlanParts, rows: readonly Row[]): Action[] {
   if (fitsDefragmented(parts, lacking)) return [{ id: 'shrink-file', ...due }];
   const to = withPrice(largerHost(hardware, host, hardware.axes.horizon), hardware);
   const ownPrice = withPrice(host, hardware).pricePerMonth;
-  const addedPriceOf = ({ pricePerMonth }: HostChoice): number | undefined =>
-    pricePerMonth === undefined || ownPrice === undefined ? undefined : pricePerMonth - ownPrice;
-  const smaller = findInterimHost(parts, to);
-  const interim = smaller && { ...smaller, ...definedOf({ addedPricePerMonth: addedPriceOf(smaller) }) };
-  const covered = rows.find((row) => replacesSetting(parts, smaller ? [smaller, to] : [to], due.day, row));
+  const addedPrice = to.pricePerMonth === undefined || ownPrice === undefined ? undefined : to.pricePerMonth - ownPrice;
+  const covered = rows.find((row) => replacesSetting(parts, to, due.day, row));
   const lacks = rows.filter((row) => isLacking(row) || row === covered).map(({ resource }) => resource);
   const replacesSnapshotCount = covered !== undefined;
-  return [{ id: 'larger-host', lacks, to, addedPrice: addedPriceOf(to), interim, replacesSnapshotCount, ...due }];
+  return [{ id: 'larger-host', lacks, to, addedPrice, replacesSnapshotCount, ...due }];
 }
 
 /** Whether the hosts arrive before the current one runs out of memory with the cluster's own snapshot count, and last without the setting. */
-function replacesSetting(parts: PlanParts, hosts: readonly OfferedHost[], day: string, row: Row): boolean {
+function replacesSetting(parts: PlanParts, host: HostChoice, day: string, row: Row): boolean {
   const { gauge, tunedGauge, basis, resource } = row;
   if (resource !== 'memoryBytes' || tunedGauge === undefined) return false;
-  const lasts = ({ memoryBytes, lastsUntil }: OfferedHost): boolean => {
-    const endDay = findFirstDay((use) => gauge!.need!(use) > memoryBytes, parts.hardware.axes, parts.forecast);
-    return endDay === null || (lastsUntil !== undefined && endDay >= lastsUntil);
-  };
-  return day < readRow(gauge!, basis, parts).dueDay && hosts.every(lasts);
+  const endDay = findFirstDay((use) => gauge!.need!(use) > host.memoryBytes, parts.hardware.axes, parts.forecast);
+  return day < readRow(gauge!, basis, parts).dueDay && endDay === null;
 }

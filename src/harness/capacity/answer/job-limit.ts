@@ -1,7 +1,6 @@
 /** How many jobs fit, by the gauges of the rows. */
-import { type Gauge, readState, type Use } from '../../judge/plan/gauges.ts';
+import { type Gauge, readState } from '../../judge/plan/gauges.ts';
 import { LIST_GAUGE } from '../../judge/plan/lists.ts';
-import { minVolumeFor } from '../../judge/sizing.ts';
 import type { Answer } from '../../results/plan-answer.ts';
 import { firstTrue, roundNumbers } from '../../stats/index.ts';
 import type { Axes } from '../limits/reach.ts';
@@ -11,7 +10,7 @@ import { allRows, readRows, type Rows } from './rows.ts';
 /** Assumed: an estimate for a larger multiple of the question's load means little. */
 const MAX_JOBS_FACTOR = 10;
 
-type JobLimit = Omit<NonNullable<Answer['jobLimit']>, 'afterSteps'>;
+type JobLimit = NonNullable<Answer['jobLimit']>;
 
 /** Undefined if no number of jobs is known to fit. The limit holds whether it is tried with `--what-if` or with `--set`. */
 export function findJobLimit(parts: PlanParts, rows: Rows): Answer['jobLimit'] {
@@ -21,17 +20,10 @@ export function findJobLimit(parts: PlanParts, rows: Rows): Answer['jobLimit'] {
   const otherParts = computeParts(withJobsSet());
   const other = findOwnLimit(otherParts, readRows(otherParts));
   if (other === undefined) return undefined;
-  const limit = lowerLimit(own, other);
+  const limit = other.jobs < own.jobs ? other : own;
   // A limit below a number of jobs that fits would contradict the rows.
   const askedJobs = parts.question.jobs!;
-  if (limit.jobs < askedJobs && askedJobs <= own.jobs) return undefined;
-  const afterSteps = own.afterSteps && lowerLimit(own.afterSteps, other.afterSteps ?? other);
-  return afterSteps && afterSteps.jobs > limit.jobs ? { ...limit, afterSteps } : limit;
-}
-
-function lowerLimit(one: JobLimit, other: JobLimit): JobLimit {
-  const { jobs, resource, isLowerBound } = other.jobs < one.jobs ? other : one;
-  return { jobs, resource, isLowerBound };
+  return limit.jobs < askedJobs && askedJobs <= own.jobs ? undefined : limit;
 }
 
 function findOwnLimit(parts: PlanParts, rows: Rows): Answer['jobLimit'] {
@@ -41,27 +33,11 @@ function findOwnLimit(parts: PlanParts, rows: Rows): Answer['jobLimit'] {
   if (!jobs || all.some(({ gauge }) => gauge === undefined)) return undefined;
   // Hardware to order grows with the load, so it sets no limit.
   const fixed = all.filter((row) => row === rows.quota || row.basis !== 'recommended');
-  const limit = searchJobs(
+  return searchJobs(
     fixed.map(({ gauge }) => gauge!),
     jobs,
     axes,
   );
-  const needsOnlySettings = fixed.every(({ state, needsOnlySetting }) => state === 'fits' || needsOnlySetting);
-  if (limit === undefined || !needsOnlySettings || fixed.every(({ tunedGauge }) => !tunedGauge)) return limit;
-  const tuned = fixed.map(({ gauge, tunedGauge }) => tunedGauge ?? gauge!);
-  const afterSteps = searchJobs([...tuned, ...assumedVolume(parts, rows)], jobs, axes);
-  return afterSteps && afterSteps.jobs > limit.jobs ? { ...limit, afterSteps } : limit;
-}
-
-/** A raise of the quota names the volume that it requires. If the user's is unknown, the limit is for that one. */
-function assumedVolume(parts: PlanParts, rows: Rows): Gauge[] {
-  const { volumeBytes } = parts.hardware.needs.order.sizing;
-  if (allRows(rows).some(({ resource }) => resource === 'sizeBytes')) return [];
-  const needsMore = (use: Use): boolean => {
-    const { sizing } = use.disk();
-    return Math.max(sizing.volumeBytes, minVolumeFor(sizing.quotaBytes, use.untuned.walBytes())) > volumeBytes;
-  };
-  return [{ resource: 'sizeBytes', has: volumeBytes, state: (use) => (needsMore(use) ? 'tight' : 'fits') }];
 }
 
 function searchJobs(gauges: readonly Gauge[], askedJobs: number, axes: Axes): JobLimit | undefined {

@@ -1,6 +1,6 @@
 /** Detects whether a plan depends on unmeasured object sizes. */
 import { isCustomResource } from '../../cluster/resources.ts';
-import type { ClusterNeeds, KindNeeds, Needs, StoredPlan } from '../../results/plan.ts';
+import type { ClusterNeeds, KindNeeds, Needs } from '../../results/plan.ts';
 import { sum } from '../../stats/index.ts';
 import type { Cluster } from './cluster.ts';
 import type { Figure } from './estimate.ts';
@@ -10,7 +10,7 @@ import { hasAssumedSizes, hasPipelines } from './job-objects.ts';
 const MAX_SIZE_ERROR = 10;
 
 /** The resource type that takes the most space, with its share of all objects and history. */
-export function largestKind({ kinds }: Pick<Needs, 'kinds'>): StoredPlan['largest'] | undefined {
+export function largestKind({ kinds }: Pick<Needs, 'kinds'>): (KindNeeds & { share: number }) | undefined {
   const bytesOf = ({ liveBytes, historyBytes }: KindNeeds): number => liveBytes + historyBytes;
   const [first] = kinds.toSorted((a, b) => bytesOf(b) - bytesOf(a));
   return first && { ...first, share: bytesOf(first) / Math.max(1, sum(kinds, bytesOf)) };

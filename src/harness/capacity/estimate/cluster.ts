@@ -115,8 +115,6 @@ export interface Cluster {
   readonly settings?: Settings;
   /** The user's host is too small with the current snapshot count. */
   readonly lacksMemory?: boolean;
-  /** A step that deletes finished runs may keep them for at most this long, because a longer time takes more hardware. */
-  readonly maxKeptS?: number;
   /** The user’s volume is too small for an optional larger quota. */
   readonly lacksSpace?: boolean;
   /** The peak write rate as a multiple of the average. */

@@ -5,19 +5,16 @@ import { instanceSize, memoryToReserve, peakMemoryBytes, SYSTEM_BYTES } from '..
 import { DATABASE_COPIES } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { isBefore36 } from '../../judge/wal.ts';
-import type { ClusterNeeds, Needs, StoredNeeds } from '../../results/plan.ts';
+import type { ClusterNeeds, Needs } from '../../results/plan.ts';
 import { isFromBackup, scaleAll, type Cluster } from './cluster.ts';
 import { pointEstimate, readValue } from './estimate.ts';
 import { withoutSlack } from './file-parts.ts';
 import { estimateUsage, KEY_BYTES, logMemoryBytes, type Overhead } from './needs.ts';
 
-type MemoryLimits = Pick<StoredNeeds['order'], 'memoryLimitBytes' | 'newerMemoryLimitBytes'>;
-
 interface Memory {
   readonly sizes: Pick<ClusterNeeds, 'machineMemoryBytes'> & Pick<ClusterNeeds['order'], 'newerMemoryBytes'>;
-  readonly limits: MemoryLimits;
   /** The database size at which etcd reaches this limit. */
-  readonly maxDatabaseBytesWith: (limitBytes: number, version?: string) => number;
+  readonly maxDatabaseBytesWith: (limitBytes: number) => number;
 }
 
 /** The largest response that etcd sends. Source: `maxSendBytes` in etcd's server/etcdserver/api/v3rpc/grpc.go. */
@@ -110,18 +107,10 @@ export function withUnexplainedHeap(cluster: Cluster, overhead: Overhead): Clust
   return { ...cluster, unexplainedHeap: { latestBytes, peakBytes } };
 }
 
-/**
- * `cluster` has its size at the plan's horizon. If it `omitsCustomResources`, the limit leaves room for them: etcd gets all the memory that
- * its host can spare.
- */
-export function planMemory(cluster: Cluster, overhead: Overhead, omitsCustomResources: boolean): Memory {
-  const sizesFor = (usage: MemoryUse): Record<'limitBytes' | 'hostBytes', number> => {
-    const hostBytes = instanceSize(memoryToReserve(usage) + SYSTEM_BYTES);
-    return { hostBytes, limitBytes: omitsCustomResources ? hostBytes - SYSTEM_BYTES : memoryToReserve(usage) };
-  };
+/** `cluster` has its size at the plan's horizon. */
+export function planMemory(cluster: Cluster, overhead: Overhead): Memory {
+  const hostBytesFor = (usage: MemoryUse): number => instanceSize(memoryToReserve(usage) + SYSTEM_BYTES);
   const planned = memoryUsage(cluster, overhead);
-  const { limitBytes, hostBytes } = sizesFor(planned);
-  const newer = sizesFor(memoryUsage({ ...cluster, version: '3.6' }, overhead));
   // Programs expect these fields in the plan of any backup.
   const hasNewerSizes = isBefore36(cluster.version) || isFromBackup(cluster);
   // Memory rises linearly with more of the same objects. The current file is left out, because it hides their growth.
@@ -133,15 +122,11 @@ export function planMemory(cluster: Cluster, overhead: Overhead, omitsCustomReso
   const slope = (peakMemoryBytes(double) - peakMemoryBytes(single)) / (double.databaseBytes - single.databaseBytes);
   return {
     sizes: {
-      machineMemoryBytes: hostBytes,
-      ...(hasNewerSizes && { newerMemoryBytes: newer.hostBytes }),
+      machineMemoryBytes: hostBytesFor(planned),
+      ...(hasNewerSizes && { newerMemoryBytes: hostBytesFor(memoryUsage({ ...cluster, version: '3.6' }, overhead)) }),
     },
-    limits: {
-      memoryLimitBytes: limitBytes,
-      ...(hasNewerSizes && { newerMemoryLimitBytes: newer.limitBytes }),
-    },
-    maxDatabaseBytesWith(bytes, version = cluster.version) {
-      const spareBytes = bytes - peakMemoryBytes(memoryUsage({ ...cluster, version }, overhead));
+    maxDatabaseBytesWith(bytes) {
+      const spareBytes = bytes - peakMemoryBytes(planned);
       return planned.databaseBytes + spareBytes / Math.max(DATABASE_COPIES, slope || 0);
     },
   };

@@ -1,5 +1,5 @@
 /** Turns a cluster's growth into dates. */
-import type { Estimate, StoredPlan } from '../../results/plan.ts';
+import type { Estimate, Outlook, Plan } from '../../results/plan.ts';
 import { scaleAll, type Cluster } from '../estimate/cluster.ts';
 import { scaleEstimate } from '../estimate/estimate.ts';
 import { type Overhead, databaseSize } from '../estimate/needs.ts';
@@ -12,6 +12,7 @@ const MAX_FORECAST_MONTHS = 240;
 /** 1,000 years, which keeps a date's year at four digits. */
 const MAX_PRINTABLE_MONTHS = 12_000;
 
+type Dates = NonNullable<Outlook['forecast']>['full'];
 type Horizon = Readonly<Record<'growthPerMonth' | 'nowMs' | 'months', number>>;
 
 export class Forecast {
@@ -32,7 +33,7 @@ export class Forecast {
     return (this.cluster.fileBytes ?? 0) >= bytes ? scaleEstimate(growth, 0) : growth;
   }
 
-  reaches(bytes: number): StoredPlan['quotaReached'] {
+  reaches(bytes: number): Dates {
     const { value, low, high } = this.growthTo(bytes);
     const expected = this.distantDay(value, MAX_FORECAST_MONTHS);
     // An expected date comes with both ends of its range, however far away the best case is.
@@ -58,7 +59,7 @@ export class Forecast {
   }
 
   /** Like `reaches`, but an existing database that nothing compacts stays that way. */
-  reachesUnchanged(bytes: number): StoredPlan['quotaReached'] {
+  reachesUnchanged(bytes: number): Dates {
     const grown = this.reaches(bytes);
     const fillsInS = (this.cluster.measured && secondsUntilUsed(this.cluster, this.overhead, bytes)) ?? Infinity;
     if (fillsInS > MAX_FORECAST_MONTHS * MONTH_S) return grown;
@@ -73,7 +74,7 @@ export class Forecast {
     return this.distantDay(value, this.horizon.months);
   }
 
-  byMonth(cluster: Cluster): StoredPlan['byMonth'] {
+  byMonth(cluster: Cluster): Plan['byMonth'] {
     const { months, growthPerMonth } = this.horizon;
     return Array.from({ length: months + 1 }, (_, month) => {
       const { low, value, high } = databaseSize(scaleAll(cluster, (1 + growthPerMonth) ** month), this.overhead);

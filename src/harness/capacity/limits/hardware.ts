@@ -5,7 +5,6 @@ import { currentVolume, recommendedDisk } from '../../judge/plan/chosen.ts';
 import type { ComputedNeeds, JudgedDiskOption } from '../../judge/plan/computed.ts';
 import { readState } from '../../judge/plan/gauges.ts';
 import { capacityGauges, volumeGauges, type VolumeGauges } from '../../judge/plan/volume.ts';
-import type { Answer } from '../../results/plan-answer.ts';
 import type { SizedDisk } from '../order/disks.ts';
 import { maxBy } from '../order/covering.ts';
 import { type Axes, findGrowth } from './reach.ts';
@@ -15,10 +14,8 @@ export interface Hardware {
   /** The volume of each of `needs.disks`. */
   readonly volumes: readonly SizedDisk[];
   readonly axes: Axes;
-  /** Slow to compute, and not part of a summary. */
+  /** Only the stored plan needs these, so its searches skip them. */
   readonly iopsSteps: () => Pick<ComputedNeeds['order'], 'steps' | 'byIops'>;
-  /** A far cheaper volume that passes in place of the user's own. Computed only if that one fits. */
-  readonly cheaperVolume: () => Answer['cheaperVolume'];
   readonly members: number;
   readonly prices: PriceList;
 }

@@ -4,19 +4,13 @@ import { findInstanceTypes, instancePricePerMonth, type InstanceResources } from
 import { INSTANCE_FAMILIES, instanceTypesOf } from '../../../common/disk-models/instance-types.ts';
 import { isAtLeast } from '../../judge/plan/answer.ts';
 import { type Gauge, readState } from '../../judge/plan/gauges.ts';
-import { cpuGauge, instanceDiskGauges, memoryGauge, type Sharing } from '../../judge/plan/host.ts';
 import { instanceSize } from '../../judge/plan/instance.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../judge/plan/need.ts';
-import type { Answer, HostChoice } from '../../results/plan-answer.ts';
+import type { HostChoice } from '../../results/plan-answer.ts';
 import type { HostSize } from '../../results/plan-limits.ts';
 import { maxOfEach } from '../order/covering.ts';
-import type { Forecast } from './forecast.ts';
 import { type Hardware, plannedDisk } from './hardware.ts';
-import { instanceSpeed, neededHost, type PlannedHost } from './host.ts';
-import { findFirstDay } from './reach.ts';
-
-/** Assumed: a smaller host is worth naming if it lasts this long, at no more than this share of the price. */
-const INTERIM = { months: 12, priceShare: 0.5 };
+import { neededHost, type PlannedHost } from './host.ts';
 
 /** The smallest host for the cluster at `factor` times its size. It is no smaller than the current one, and of its family unless that has too little memory. */
 export function largerHost(hardware: Hardware, host: PlannedHost, factor: number): Omit<HostChoice, 'pricePerMonth'> {
@@ -58,57 +52,8 @@ export function newHost(hardware: Hardware, host: PlannedHost, factor: number, m
   return found ? withPrice({ cpus: found.cpus, memoryBytes: found.memoryBytes, type: found.name }, hardware) : size;
 }
 
-/** An order's instance also sustains the throughput for fast maintenance. Undefined unless one without that costs less. */
-export function findCheaperHost(
-  hardware: Hardware,
-  sharing: Sharing | undefined,
-  chosen: HostChoice,
-): HostChoice | undefined {
-  const { order, machineMemoryBytes } = hardware.needs;
-  if (order.machine === undefined) return undefined;
-  const uses = hardware.axes.growth(hardware.axes.horizon);
-  const size = maxOfEach([neededHost(uses, sharing), { cpus: order.cpus, memoryBytes: machineMemoryBytes }]);
-  const { name } = plannedDisk(hardware)!.volume;
-  return findInstanceTypes(order.machine.provider, { ...size, iops: 0, mibPerS: 0 }, name)
-    .map(({ name: type, cpus, memoryBytes }) => withPrice({ type, cpus, memoryBytes }, hardware))
-    .filter(({ pricePerMonth = Infinity }) => pricePerMonth < (chosen.pricePerMonth ?? 0))
-    .find(({ type }) => readState(instanceDiskGauges(instanceSpeed(type, name)), uses) === 'fits');
-}
-
 /** Adds the price for all members, if it is known. */
 export function withPrice({ cpus, memoryBytes, type }: HostChoice, { prices, members }: Hardware): HostChoice {
   const price = instancePricePerMonth({ name: type ?? '', cpus }, prices);
   return { cpus, memoryBytes, ...definedOf({ type, pricePerMonth: price === null ? undefined : members * price }) };
-}
-
-/** A much cheaper alternative to `chosen`. Undefined if none lasts for a year, or if the user's own host does. */
-export function findInterimHost(
-  { hardware, host, forecast }: { hardware: Hardware; host: PlannedHost; forecast: Forecast },
-  chosen: HostChoice,
-): Answer['interimHost'] {
-  const { months, growthPerMonth } = forecast.horizon;
-  if (months <= INTERIM.months) return undefined;
-  const factor = (1 + growthPerMonth) ** INTERIM.months;
-  const smaller = host.isGiven
-    ? withPrice(largerHost(hardware, host, factor), hardware)
-    : newHost(hardware, host, factor);
-  const isOwn = host.isGiven && smaller.type === host.type && sizeShare(smaller, host) === 1;
-  if (isOwn || priceShare(smaller, chosen) > INTERIM.priceShare) return undefined;
-  const gauges = [
-    memoryGauge(smaller.memoryBytes, host.controlPlane),
-    cpuGauge(smaller.cpus, host.controlPlane),
-    ...instanceDiskGauges(instanceSpeed(smaller.type, plannedDisk(hardware)!.volume.name)),
-  ];
-  const lastsUntil = findFirstDay((use) => readState(gauges, [use]) !== 'fits', hardware.axes, forecast);
-  const lastsYear = readState(gauges, hardware.axes.growth(factor)) === 'fits';
-  return lastsUntil !== null && lastsYear ? { ...smaller, lastsUntil } : undefined;
-}
-
-/** Without prices, the size stands in for the price. */
-function priceShare(one: HostChoice, other: HostChoice): number {
-  return one.pricePerMonth && other.pricePerMonth ? one.pricePerMonth / other.pricePerMonth : sizeShare(one, other);
-}
-
-function sizeShare(one: HostSize, other: HostSize): number {
-  return Math.max(one.cpus / other.cpus, one.memoryBytes / other.memoryBytes);
 }

@@ -1,13 +1,11 @@
 /** Searches for the largest cluster that passes a test. The search is over absolute sizes, so the size that was asked about plays no part. */
 import { newCache } from '../../../common/base/cache.ts';
-import { definedOf } from '../../../common/base/defined.ts';
 import { wholeCount } from '../../judge/plan/limits.ts';
 import { maxGrowthFactor } from '../../judge/plan/fit.ts';
 import type { Use } from '../../judge/plan/gauges.ts';
 import { maxDatabaseBytes } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { minSnapshotCount } from '../../judge/wal.ts';
-import type { Reach } from '../../results/plan-limits.ts';
 import type { Sizing } from '../../results/run/index.ts';
 import { firstTrue } from '../../stats/index.ts';
 import { worstDatabaseBytes } from '../estimate/assumed-size.ts';
@@ -231,20 +229,6 @@ export function findGrowth<Reason>(
   );
   // An edge at the horizon must not be dated a day before it.
   return { ...edge, size: exact === undefined ? factorAt(part) : exact * ROUNDING };
-}
-
-/** The largest cluster without a reason against it, as a growth factor and in the user's unit. */
-export function findSize<Reason>(
-  axes: Axes,
-  findReason: (use: Use) => Reason | false | undefined,
-): Omit<Edge<Reason>, 'size'> & { readonly size: Pick<Reach, 'growthFactor' | 'jobs' | 'nodes'> } {
-  const grown = findGrowth(axes, findReason);
-  const counted =
-    axes.unit === 'jobs'
-      ? findEdge(axes.jobs, findReason, { isWhole: true })
-      : { size: grown.size && Math.floor(grown.size * axes.count) };
-  const count = axes.unit && definedOf({ [axes.unit]: counted.size ?? undefined });
-  return { ...grown, ...counted, workload: grown.workload, size: { growthFactor: grown.size, ...count } };
 }
 
 /** The first day on which the cluster has a reason against it. Null if it has none through the horizon. */

@@ -2,13 +2,10 @@
  * The range of the database size as a cluster grows. The cluster is resized rather than multiplied, so fixed objects do not grow, and
  * the result is independent of the starting size.
  */
-import { MAX_DATABASE_BYTES } from '../../judge/sizing.ts';
 import { scaleNodes, type Cluster } from '../estimate/cluster.ts';
-import type { Estimate, StoredPlan } from '../../results/plan.ts';
+import type { Estimate } from '../../results/plan.ts';
 import { databaseSize, expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
 import { withoutSlack } from '../estimate/file-parts.ts';
-
-const CURVE_POINTS = 24;
 
 export function sizeAt(cluster: Cluster, overhead: Overhead, factor: number, resize = scaleNodes): Estimate {
   return databaseSize(resize(withoutSlack(cluster), factor), overhead);
@@ -38,15 +35,4 @@ function solveFactor(todayBytes: number, targetBytes: number, bytesAt: (factor: 
     factor = Math.max(0, 1 + (targetBytes - todayBytes) / (slope || 1));
   }
   return factor;
-}
-
-/** Database size from zero nodes to beyond the maximum database size, and at least up to `minFactor`. */
-export function computeSizeCurve(cluster: Cluster, overhead: Overhead, minFactor: number): StoredPlan['curve'] {
-  const maxFactor = Math.max(1.25 * expectedGrowthUntil(cluster, overhead, MAX_DATABASE_BYTES), 1.1, 1.1 * minFactor);
-  return Array.from({ length: CURVE_POINTS + 1 }, (_, i) => {
-    const factor = (maxFactor * i) / CURVE_POINTS;
-    const { low, value, high } = sizeAt(cluster, overhead, factor);
-    const [nodes, pods] = [Math.round(factor * cluster.nodes), Math.round(factor * cluster.pods)];
-    return { nodes, pods, lowBytes: low, bytes: value, highBytes: high };
-  });
 }

@@ -23,7 +23,7 @@ import { gaugesOf, type Hardware } from '../limits/hardware.ts';
 import { type Axes, buildAxes, findGrowth } from '../limits/reach.ts';
 import { computeDiskLoad, computeWriteLoad, currentBytes, type SizedWorkload } from './sized-workload.ts';
 import { ownQuotaBytes } from './sizing.ts';
-import { chooseUpgrade, listCheaperVolumes } from './upgrade.ts';
+import { chooseUpgrade } from './upgrade.ts';
 import type { ClusterNeeds, WorkloadNeeds } from '../../results/plan.ts';
 import { computeIopsSteps } from './iops-steps.ts';
 import {
@@ -34,7 +34,6 @@ import {
   volumeSpeed,
 } from '../estimate/maintenance.ts';
 import { ASSUMED_DISK, maintenanceSeconds } from '../../judge/maintenance.ts';
-import type { Answer } from '../../results/plan-answer.ts';
 import type { DiskSpeed } from '../../results/run/maintenance.ts';
 import { type HostOptions, instanceSpeed } from '../limits/host.ts';
 
@@ -184,42 +183,13 @@ export function recommendResources(workloads: readonly SizedWorkload[], options:
     },
   };
   const iopsSteps: Hardware['iopsSteps'] = () => computeIopsSteps(volume, demands);
-  const cheaperVolume: Hardware['cheaperVolume'] = () =>
-    disks.length === 1 ? findCheaperVolume(volumes[0]!, hasCurrentVolume, demands, axes) : undefined;
-  return { needs, volumes, axes, iopsSteps, cheaperVolume, members: cluster.members, prices: options.prices };
+  return { needs, volumes, axes, iopsSteps, members: cluster.members, prices: options.prices };
 }
 
 /** The verdict of the disk's rows. Only a probed disk can do worse under today's load than at the horizon. */
 function judgeVolume(disk: SizedDisk, isCurrent: boolean, axes: Axes): Verdict {
   const uses = disk.confidence === 'measured' ? axes.ends() : axes.growth(axes.horizon);
   return STATE_VERDICTS[readState(Object.values(gaugesOf(disk, isCurrent)), uses)];
-}
-
-/** Assumed: the share of the price at which it is worth replacing a volume that passes, and one that needs a probe. */
-const CHEAPER_PRICE_SHARE = { passing: 0.5, unproven: 0.95 };
-
-/** A volume that passes is worth replacing only if its price is known. Only provisioned IOPS make it much more expensive than another of its size. */
-function findCheaperVolume(
-  current: SizedDisk,
-  isCurrent: boolean,
-  demands: readonly Demand[],
-  axes: Axes,
-): Answer['cheaperVolume'] {
-  const passes = (disk: SizedDisk): boolean => judgeVolume(disk, true, axes) === 'pass';
-  const isPassing = passes(current);
-  const { sizeGiB, iops } = current.given ?? {};
-  if (isCurrent && isPassing && (sizeGiB === undefined || iops === undefined)) return undefined;
-  const cheaper = listCheaperVolumes(current, demands, CHEAPER_PRICE_SHARE[isPassing ? 'passing' : 'unproven']).find(
-    passes,
-  );
-  if (cheaper === undefined) return undefined;
-  const own = coveringOffer(current, demands);
-  const other = coveringOffer(cheaper, demands);
-  return {
-    name: (provisionVolume(cheaper, cheaper.sized) ?? cheaper).name,
-    savedPricePerMonth: own.pricePerMonth! - other.pricePerMonth!,
-    isLessDurable: (other.durabilityPercent ?? 0) < (own.durabilityPercent ?? 0),
-  };
 }
 
 function largestDatabase(workloads: readonly SizedWorkload[], state: 'tuned' | 'storedAtHorizon'): ModeledDatabase {

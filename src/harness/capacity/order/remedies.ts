@@ -1,12 +1,5 @@
 /** Chooses the settings and removals that make a database smaller. */
-import {
-  isWorthwhile,
-  filterWorthwhile,
-  removalRemedy,
-  canChange,
-  isSystemKind,
-  type Remedy,
-} from '../../judge/plan/remedies.ts';
+import { isWorthwhile, removalRemedy, canChange, isSystemKind, type Remedy } from '../../judge/plan/remedies.ts';
 import { isCustomResource } from '../../cluster/resources.ts';
 import { alertThresholdBytes, maxDatabaseBytes } from '../../judge/sizing.ts';
 import type { Sizing } from '../../results/run/index.ts';
@@ -40,9 +33,6 @@ const SMALL_NODE_BYTES = 8_000;
 const TARGET_SHARE = 0.95;
 /** Assumed: users can do without this share of a resource type, for at most this many types. */
 const MAX_REMOVAL = { share: 0.75, kinds: 2 };
-/** Assumed: the reduction for which a remedy that is not needed states its saving. */
-const LISTED_SHARE = 0.25;
-
 /** A remedy whose effect the plan can model. */
 interface Change extends Omit<Remedy, 'savesBytes'> {
   readonly apply: (cluster: Cluster) => Cluster;
@@ -114,39 +104,6 @@ function selectSettings(
   return { settings, changed };
 }
 
-/** Ways to reduce the database size, each on its own and whether or not it is needed. Only the JSON lists them. */
-export function listRemedies(cluster: Cluster, overhead: Overhead, growth: number): Remedy[] {
-  const before = withoutSlack(cluster);
-  const bytes = expectedDatabaseBytes(before, overhead);
-  const changes: Change[] = [
-    ...listSettings(before, overhead, growth),
-    removeLargest(before, overhead, LISTED_SHARE) ?? [],
-    trimLargest(before, overhead) ?? [],
-  ].flat();
-  changes.push({
-    id: 'free-unexplained',
-    isUpperBound: true,
-    managed: cluster.present?.managed,
-    apply: (subject) => ({ ...subject, unexplained: undefined }),
-  });
-  const all = changes.map(({ apply, milder: _, ...remedy }) => ({
-    ...remedy,
-    savesBytes: bytes - expectedDatabaseBytes(apply(before), overhead),
-  }));
-  return filterWorthwhile(all, bytes);
-}
-
-/** Makes the objects of the largest resource type smaller. */
-function trimLargest(cluster: Cluster, overhead: Overhead): Change | undefined {
-  const largest = largestKind(estimateUsage(cluster, overhead));
-  if (largest === undefined) return undefined;
-  const apply = changeKinds(
-    ({ name }) => name === largest.name,
-    (kind) => ({ ...kind, at: undefined, valueBytes: (read) => (1 - LISTED_SHARE) * kind.valueBytes(read) }),
-  );
-  return { id: 'smaller-objects', kind: largest.name, share: LISTED_SHARE, apply };
-}
-
 function changeKinds(
   matches: (kind: ObjectKind) => boolean | undefined,
   change: (kind: ObjectKind) => ObjectKind,
@@ -173,11 +130,10 @@ function listSettings(cluster: Cluster, overhead: Overhead, growth: number): Cha
   const everyS =
     compaction.mode === 'interval' ? Math.max(MIN_COMPACT_EVERY_S, Math.ceil(compaction.everyS / 2)) : COMPACT_EVERY_S;
   const runs = kinds.find(({ name, isFinished }) => isFinished && isCustomResource(name));
-  const retentionsS = RUN_RETENTIONS_S.filter((keptS) => keptS <= (cluster.maxKeptS ?? Infinity));
   const all: (Change | false | undefined)[] = [
     runs && {
       ...pruneRuns(runs, PRUNED_AFTER_S, overhead),
-      milder: retentionsS.map((keptS) => pruneRuns(runs, keptS, overhead)),
+      milder: RUN_RETENTIONS_S.map((keptS) => pruneRuns(runs, keptS, overhead)),
     },
     {
       id: 'shorter-event-ttl',

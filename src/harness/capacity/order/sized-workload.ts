@@ -55,7 +55,7 @@ export function sizeWorkload(cluster: Cluster, overhead: Overhead, growth: numbe
   const uses = estimateUsage(storedAtHorizon, overhead);
   const sizing = withVolumeSizes({ ...needed, databaseBytes: uses.databaseBytes.value });
   const largest = largerOf(storedAtHorizon, beforeSteps({ tuned, space }, growth), overhead);
-  const memory = planMemory(largest, overhead, sizing.isKubernetes && !sizing.isMeasured);
+  const memory = planMemory(largest, overhead);
   const atHorizon = scaleAll(tuned, growth);
   const usesWithoutSteps = space.after === cluster ? uses : estimateUsage(atHorizon, overhead);
   return {

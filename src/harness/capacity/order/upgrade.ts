@@ -23,14 +23,6 @@ export function chooseUpgrade(current: SizedDisk, demands: readonly Demand[]): S
   return candidates.toSorted((a, b) => priceOf(a) - priceOf(b))[0];
 }
 
-/** The volumes of the same provider that are no smaller, and cost at most `priceShare` of the current one. Cheapest first. */
-export function listCheaperVolumes(current: SizedDisk, demands: readonly Demand[], priceShare: number): SizedDisk[] {
-  const priceOf = (disk: SizedDisk): number => coveringOffer(disk, demands).pricePerMonth ?? NaN;
-  return listAlternatives(current, demands)
-    .filter((disk) => priceOf(disk) <= priceShare * priceOf(current))
-    .sort((a, b) => priceOf(a) - priceOf(b));
-}
-
 /** Each type of the same provider, provisioned for the load. */
 function listAlternatives(current: SizedDisk, demands: readonly Demand[]): SizedDisk[] {
   const { product } = parseVolumeName(current.name);

@@ -11,14 +11,13 @@ export const planCommand = defineCommand({
   ...PLAN_USAGE,
   run: async (args, context) => {
     const { stdout } = context;
-    const { plan: answered, complete } = await planTask(args, context);
+    const plan = await wholeOrNothing(await planTask(args, context), context.signal);
     const { json, details, format, output, junit, markdown, report } = args;
     if (![json, details, format, output, junit, markdown, ...report].some(Boolean)) {
-      stdout.write(renderPlanSummary(await wholeOrNothing(answered, context.signal), context.textOptions));
+      stdout.write(renderPlanSummary(plan, context.textOptions));
       return EXIT.done;
     }
     const { detailOptions, print, printOrSave, printPath, saveReport, saveReports } = await import('../print.ts');
-    const plan = await wholeOrNothing(complete(answered), context.signal);
     if (args.format === 'markdown' || args.format === 'csv') {
       await printOrSave(plan, { ...args, format: args.format }, context);
       await saveReports(plan, args, context);

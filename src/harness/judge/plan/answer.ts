@@ -49,7 +49,6 @@ export type Step =
         lacks: readonly AnswerResource[];
         to: HostChoice;
         addedPrice: number | undefined;
-        interim: Answer['interimHost'];
       }
     >
   | Ruling<

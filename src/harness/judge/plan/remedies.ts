@@ -11,7 +11,7 @@ export function isWorthwhile(savesBytes: number, databaseBytes: number): boolean
   return savesBytes > MIN_SAVING.share * databaseBytes;
 }
 
-export function filterWorthwhile(remedies: readonly Remedy[], databaseBytes: number): Remedy[] {
+function filterWorthwhile(remedies: readonly Remedy[], databaseBytes: number): Remedy[] {
   return remedies.filter(({ savesBytes }) => savesBytes > MIN_SAVING.bytes && isWorthwhile(savesBytes, databaseBytes));
 }
 

@@ -1,45 +1,22 @@
 /** The table of a plan. */
-import { mapDefined } from '../../../common/base/defined.ts';
 import { STATE_VERDICTS } from '../../judge/plan/answer.ts';
-import type { AnsweredPlan, StoredPlan } from '../../results/plan.ts';
-import { planDiskVerdict, plannedSize } from '../../judge/plan/chosen.ts';
-import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
+import type { AnsweredPlan, Plan } from '../../results/plan.ts';
+import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
-import type { Limit, Reach } from '../../results/plan-limits.ts';
-import { isUnknownToday, MAX_MONTHS_PAST_HORIZON } from '../../results/plan-terms.ts';
-import { type Headroom, worstVerdict } from '../../results/run/index.ts';
 import { sum } from '../../stats/index.ts';
 import { monthlyCosts, orderedHost, orderPricePerMonth } from '../describe/plan/cost.ts';
 import { isOrder } from '../describe/plan/coverage.ts';
-import { stepText } from '../describe/plan/limits.ts';
 import { awaitsSmallerDatabase } from '../describe/plan/needs.ts';
-import { forecastMonth } from '../describe/plan/outlook.ts';
 import { actionText, hasAnswer, rowCells } from '../describe/plan/rows.ts';
-import { HEADROOM_COLUMNS } from './probes.ts';
-import { type Columns, columnsOfPart, type CsvTable, tabulate, toPercent } from './table.ts';
+import { type Columns, type CsvTable, tabulate } from './table.ts';
 
-/** A row is one of the answer's, or else a limit. Both kinds fill the columns that say what the row is about, and those of the whole plan. */
-interface Row {
-  readonly answer?: AnswerRow;
-  readonly limit?: Limit;
-}
-
-export function planTable(plan: StoredPlan): CsvTable {
-  if (plan.limits === undefined) return legacyTable(plan);
-  const limitRows = plan.limits.map((limit): Row => ({ limit }));
-  const ofLimits = columnsOfPart(limitColumns(plan), ({ limit }: Row) => limit);
-  if (!hasAnswer(plan)) return tabulate(limitRows, { ...ofLimits, ...planColumns(plan) });
-  const ofAnswer = (columns: Columns<AnswerRow>): Columns<Row> => columnsOfPart(columns, ({ answer }: Row) => answer);
-  const shared = mapDefined(
-    ofAnswer(sharedColumns(plan)),
-    (read, name) => (row: Row) => read(row) ?? ofLimits[name]!(row),
-  );
-  return tabulate([...plan.answer.rows.map((answer): Row => ({ answer })), ...limitRows], {
-    ...ofAnswer(answerColumns(plan)),
-    ...ofLimits,
-    ...shared,
+export function planTable(plan: Plan): CsvTable {
+  if (!hasAnswer(plan)) return disksTable(plan);
+  return tabulate(plan.answer.rows, {
+    ...answerColumns(plan),
+    ...verdictColumns(plan),
     ...planColumns(plan),
-    ...ofAnswer(amountColumns(plan)),
+    ...amountColumns(plan),
     ...orderColumns(plan),
   });
 }
@@ -67,8 +44,7 @@ function answerColumns(plan: AnsweredPlan): Columns<AnswerRow> {
   };
 }
 
-/** What a row of the answer has in the columns that it shares with the limits. */
-function sharedColumns({ answer, prices }: AnsweredPlan): Columns<AnswerRow> {
+function verdictColumns({ answer, prices }: AnsweredPlan): Columns<AnswerRow> {
   return {
     Resource: ({ resource }) => resource,
     Hardware: ({ basis }) => (basis === 'recommended' ? 'recommended' : 'current'),
@@ -112,7 +88,7 @@ function amountColumns({ answer: { question } }: AnsweredPlan): Columns<AnswerRo
 }
 
 /** The total is for hosts that run only etcd. */
-function planColumns(plan: StoredPlan): Columns<Row> {
+function planColumns(plan: Plan): Columns<AnswerRow> {
   const { storage, instances } = monthlyCosts(plan);
   return {
     'Plan verdict': () => plan.verdict,
@@ -123,7 +99,7 @@ function planColumns(plan: StoredPlan): Columns<Row> {
 }
 
 /** Empty unless the plan orders the hosts. */
-function orderColumns(plan: AnsweredPlan): Columns<Row> {
+function orderColumns(plan: AnsweredPlan): Columns<AnswerRow> {
   const host = isOrder(plan) ? orderedHost(plan) : undefined;
   return {
     Members: () => plan.members,
@@ -134,56 +110,8 @@ function orderColumns(plan: AnsweredPlan): Columns<Row> {
   };
 }
 
-/** Assumed: without growth there are no dates, so this multiple of the load ends the extrapolation. */
-const MAX_FACTOR_WITHOUT_GROWTH = 10;
-
-/** Cells are empty where they extrapolate beyond the dates that a report gives. */
-function limitColumns(plan: StoredPlan): Columns<Limit> {
-  const { growthPerMonth, horizon } = plan;
-  const maxFactor =
-    growthPerMonth > 0 ? (1 + growthPerMonth) ** (horizon.months + MAX_MONTHS_PAST_HORIZON) : MAX_FACTOR_WITHOUT_GROWTH;
-  const near = <Size extends Pick<Reach, 'growthFactor'>>(size: Size | undefined): Size | undefined =>
-    (size?.growthFactor ?? Infinity) <= maxFactor ? size : undefined;
-  const isActionable = (limit: Limit): boolean =>
-    near(limit) !== undefined || forecastMonth(plan, limit.day) !== undefined;
-  return {
-    Resource: ({ resource }) => resource,
-    Hardware: ({ hardware }) => hardware,
-    Disk: ({ disk }) => disk,
-    'Size (bytes)': ({ quotaBytes, memoryBytes }) => quotaBytes ?? memoryBytes,
-    vCPUs: ({ cpus }) => cpus,
-    'Limit used (%)': (limit) => (isUnknownToday(limit) ? undefined : toPercent(limit.shareByMonth[0])),
-    ...columnsOfPart(HEADROOM_COLUMNS, (limit: Limit) => reachAsHeadroom(near(limit))),
-    Measured: ({ isMeasured }) => isMeasured,
-    'Runs out (UTC)': (limit) => (isUnknownToday(limit) || !forecastMonth(plan, limit.day) ? undefined : limit.day),
-    'Fails above (multiple)': ({ failsAbove }) => near(failsAbove)?.growthFactor,
-    'Fails above (jobs)': ({ failsAbove }) => near(failsAbove)?.jobs,
-    'Fails above (nodes)': ({ failsAbove }) => supportedNodes(near(failsAbove)?.nodes),
-    'Next step': (limit) =>
-      isActionable(limit) ? stepText(plan, { ...limit.next, addedPricePerMonth: null }) : undefined,
-    [`Added cost (${plan.prices.currency}/month)`]: (limit) =>
-      isActionable(limit) ? limit.next.addedPricePerMonth : undefined,
-    Verdict: ({ resource }) =>
-      worstVerdict([
-        resource === 'quota' ? plan.outlook.verdict : resource === 'disk' ? planDiskVerdict(plan) : 'pass',
-        resource === 'quota' && plan.answer?.rows[0]!.state === 'unknown' ? 'inconclusive' : 'pass',
-        plan.host?.shortfalls.find((each) => each.resource === resource)?.verdict ?? 'pass',
-        resource === 'memory' && plan.host?.isUnverified ? 'inconclusive' : 'pass',
-      ]),
-  };
-}
-
-/** A count beyond Kubernetes' limit means nothing. */
-function supportedNodes(nodes = Infinity): number | undefined {
-  return nodes <= KUBERNETES_LIMITS.nodes ? nodes : undefined;
-}
-
-export function reachAsHeadroom(reach: Reach | undefined): Omit<Headroom, 'limit'> | undefined {
-  return reach && { ...reach, nodes: supportedNodes(reach.nodes), factor: reach.growthFactor ?? Infinity };
-}
-
-/** Plans up to 1.5.0 have no limits, so their table lists the disks. */
-function legacyTable(plan: StoredPlan): CsvTable {
+/** Plans up to 1.7.0 have no answer, so their table lists the disks. */
+function disksTable(plan: Plan): CsvTable {
   // The earliest plans have no prices.
   const currency = Object.hasOwn(plan, 'prices') ? plan.prices.currency : 'USD';
   return tabulate(plannedSize(plan).disks, {

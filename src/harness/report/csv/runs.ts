@@ -1,14 +1,15 @@
 /** The tables of runs, assessments and disk comparisons. */
 import { workloadVerdict } from '../../judge/assessment.ts';
 import { buildGrid, type DiskRow } from '../../judge/disk-grid.ts';
+import { KUBERNETES_LIMITS } from '../../judge/plan/limits.ts';
 import type { DiskResult } from '../../results/documents.ts';
+import type { DiskOption, Plan } from '../../results/plan.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { nameByDifferences, runConditions } from '../../results/run/conditions.ts';
-import { type OperationStats, type Run, worstFirst } from '../../results/run/index.ts';
+import { type Headroom, type OperationStats, type Run, worstFirst } from '../../results/run/index.ts';
 import { percentileMs } from '../../results/run/percentile.ts';
 import { rowMark } from '../describe/disk/choice.ts';
 import { sweepsToShow } from '../sweeps.ts';
-import { reachAsHeadroom } from './plan.ts';
 import { HEADROOM_COLUMNS, probedFsyncP99Ms } from './probes.ts';
 import { type Columns, columnsOfPart, type CsvTable, tabulate } from './table.ts';
 
@@ -94,13 +95,23 @@ export function gridTable(result: ResultOf<'disk-comparison'>): CsvTable {
     ...Object.fromEntries(workloads.flatMap((name) => Object.entries(workloadColumns(name)))),
     ...columnsOfPart(
       HEADROOM_COLUMNS,
-      ({ probe, offer }: DiskRow) => probe?.knee?.headroom ?? reachAsHeadroom(offer?.carries),
+      ({ probe, offer }: DiskRow) => probe?.knee?.headroom ?? sustainedLoad(plan, offer),
     ),
     ...(plan?.prices && {
       [`Cost for all members (${plan.prices.currency}/month)`]: ({ offer }: DiskRow) => offer?.pricePerMonth,
     }),
     Error: ({ error }) => error,
   });
+}
+
+/** The load that a modeled disk sustains, as in the plan's table of disks. */
+function sustainedLoad(plan: Plan | undefined, offer: DiskOption | undefined): Omit<Headroom, 'limit'> | undefined {
+  if (plan?.diskComparison === undefined || offer === undefined) return undefined;
+  const { unit, load, disks } = plan.diskComparison;
+  const { low, high } = disks[plan.disks.indexOf(offer)]?.sustains ?? {};
+  if (typeof low !== 'number') return undefined;
+  const isCountable = unit === 'jobs' || (unit === 'nodes' && low <= KUBERNETES_LIMITS.nodes);
+  return { factor: low / load, ...(isCountable && { [unit]: low }), isLowerBound: high !== low };
 }
 
 function workloadColumns(name: string): Columns<DiskRow> {

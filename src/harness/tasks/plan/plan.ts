@@ -21,7 +21,7 @@ import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { OPENSHIFT_QUOTA_BYTES } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import type { ManagedProvider, Plan } from '../../results/plan.ts';
+import type { ManagedProvider, Plan, Version2Plan } from '../../results/plan.ts';
 import { formatBytes, formatMs } from '../../format/figures.ts';
 import { clusterField, type StatedCluster } from '../../results/run/index.ts';
 import { largeQuotaText } from '../../wording/maintenance.ts';
@@ -30,7 +30,7 @@ import type { Pace } from '../../workload/index.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
 import { HOST_OPTIONS, type PlanArguments } from './options.ts';
-import { type MadePlan, makePlan } from './make-plan.ts';
+import { makePlan } from './make-plan.ts';
 import { planMemberWarnings } from './member-warnings.ts';
 import { describeCluster, hasProfile, resolveInputSource } from './cluster.ts';
 import type { NamedProfile } from './from-profiles.ts';
@@ -41,7 +41,7 @@ import { type Platform, selectPlatform, defaultDisks } from './platform.ts';
 /** These distributions set etcd 3.6's default snapshot count for every version. */
 const LOWER_SNAPSHOT_COUNT = new Set<PlanArguments['distribution']>(['kubeadm', 'k3s', 'rke2']);
 
-export async function planTask(given: PlanArguments, context: TaskContext): Promise<MadePlan> {
+export async function planTask(given: PlanArguments, context: TaskContext): Promise<Version2Plan> {
   const args = resolveInputSource(given, context);
   const platform = await selectPlatform(args, context);
   const { managed, provider, named, prices } = platform;
@@ -94,14 +94,14 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     return () => ({ ...options, cluster: cluster!, otherWorkloads });
   };
   const variants = { withLongJobs: variant(longJobs), withJobsSet: variant(jobsSet) };
-  const { plan, hardware, complete } = makePlan({ ...known, ...options, ...variants });
+  const { plan, hardware } = makePlan({ ...known, ...options, ...variants });
   const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];
   const diskLabels = managed || args.disk === undefined ? [] : splitList(args.disk);
   const diskComparison =
     diskLabels.length > 1
       ? (await import('../../capacity/compare-disks.ts')).compareDisks(hardware, diskLabels)
       : undefined;
-  const described = {
+  return {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
     ...definedOf({ growthPerYear, diskComparison }),
@@ -115,7 +115,6 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...loads.reduce<Pace>((all, { pace }) => ({ ...pace, ...all }), {}),
     command: commandLineFor(context.argv, known.commandTarget),
   };
-  return { plan: described, hardware, complete };
 }
 
 /** The workloads with other parameters. Empty if describing the cluster again would query it again. */

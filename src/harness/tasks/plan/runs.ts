@@ -37,7 +37,7 @@ export function planForRuns(
     return { ...clusterFromLoad(load, databaseBytes), members, testedQuotaBytes, workload: run.profile.name };
   });
   if (cluster === undefined) return undefined;
-  const { plan, hardware, complete } = makePlan({
+  const { plan, hardware } = makePlan({
     ...DEFAULT_HORIZON,
     cluster,
     otherWorkloads,
@@ -47,11 +47,11 @@ export function planForRuns(
     nowMs: Date.parse(planned[0]!.startedAt),
   });
   const skipped = recorded.filter((run) => !planned.includes(run)).map(({ profile }) => unplannedWarning(profile.name));
-  return complete({
+  return {
     ...plan,
     diskComparison: compareDisks(hardware, labels),
     warnings: [...skipped, ...plan.warnings],
-  });
+  };
 }
 
 /** A test often starts fewer members than the cluster will have. */

@@ -54,11 +54,6 @@ export function isRaiseInDoubt(plan: Plan): boolean {
   return isOpen && row.has! < plannedSize(plan).order.sizing.quotaBytes;
 }
 
-/** Whether the plan raises the quota, or advises that for a database that is larger than estimated. */
-export function mayRaiseQuota(plan: Plan): boolean {
-  return hasAction(plan, 'raise-quota') || isRaiseInDoubt(plan) || plan.answer?.earliestFullDay !== undefined;
-}
-
 export function isDiskResource(resource: AnswerResource): boolean {
   return DISK_RESOURCES.includes(resource);
 }

@@ -218,7 +218,7 @@ function isTooSmall({ verdict, sizeGiB }: DiskOption, plan: Plan): boolean {
 /** A short label for the verdict, so that its symbol never stands alone. */
 function verdictText(disk: DiskOption, plan: Plan): string {
   const { verdict, reason, confidence } = disk;
-  const isChoice = disk !== currentVolume(plan) && plan.answer?.cheaperVolume === undefined;
+  const isChoice = disk !== currentVolume(plan);
   if (verdict === 'pass') return disk === recommendedDisk(plan) && isChoice ? 'recommended' : 'sufficient';
   if (verdict === 'fail') return isTooSmall(disk, plan) ? 'too small' : 'too slow';
   if (disk.isDurabilityInDoubt) return 'may lose data';
@@ -321,7 +321,7 @@ export function io2Text(plan: Plan): string | undefined {
     shownDisks(plan).find(({ name, confidence }) => confidence !== 'measured' && name.split(':')[0] === product),
   );
   if (!gp3 || !io2) return undefined;
-  if (plan.host?.shortfalls.some(({ resource }) => resource === 'disk'))
+  if (plan.host?.shortfalls?.some(({ resource }) => resource === 'disk'))
     return 'io2 would not help: the instance limits the speed of any volume.';
   if (isRecommendable(gp3))
     return 'io2 would not help: gp3 covers this load, and both are modeled with the same fsync latency when idle.';

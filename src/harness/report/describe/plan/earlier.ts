@@ -1,7 +1,7 @@
 /** Renders the plans of releases up to 1.7.0, which have no answer, from what they stored. */
 import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
 import type { Requirement } from '../../../results/plan-limits.ts';
-import type { StoredPlan } from '../../../results/plan.ts';
+import type { Version1Plan } from '../../../results/plan.ts';
 import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
 import { answer, type Blocks, type DataTable, facts, list, note, section, table } from '../../blocks.ts';
 import { ifKnown, joined, reasonList } from '../phrases.ts';
@@ -14,7 +14,7 @@ import { settingsFacts } from './settings.ts';
 import { formatAvailable, formatResource, volumeTable } from './volume.ts';
 
 /** The earliest plans have usage estimates, but no recommendation. */
-export function describePlanWithoutOrder(plan: StoredPlan): Blocks {
+export function describePlanWithoutOrder(plan: Version1Plan): Blocks {
   const { disks, quotaBytes, diskSizeBytes, machineMemoryBytes } = plannedSize(plan);
   const text = `This plan is from an earlier release and leaves no room for bursts or growth (${formatBytes(quotaBytes.value)} quota, ${formatBytes(diskSizeBytes)} volume, ${formatBytes(machineMemoryBytes)} of memory). Run etcdmark plan again before you provision.`;
   return [
@@ -31,7 +31,7 @@ export function describePlanWithoutOrder(plan: StoredPlan): Blocks {
 }
 
 /** Takes the place of the answer. A plan within another result has no stored headline. */
-export function storedConclusion(plan: StoredPlan, isSummary: boolean): Blocks {
+export function storedConclusion(plan: Version1Plan, isSummary: boolean): Blocks {
   const { outlook, managed, host } = plan;
   const disk = currentVolume(plan) ?? recommendedDisk(plan);
   const steps = outlook.steps.map(({ text, command }) => ({ text, code: command }));
@@ -65,7 +65,7 @@ const ROW_NAMES: Readonly<Record<Requirement['resource'], string>> = {
 };
 
 /** The table of release 1.7.0. */
-function requirementsTable(plan: StoredPlan): DataTable | undefined {
+function requirementsTable(plan: Version1Plan): DataTable | undefined {
   const { requirements, horizon } = plan;
   if (requirements === undefined) return undefined;
   const amountText = ({ resource }: Requirement, value: number, format = formatResource): string => {

@@ -12,19 +12,17 @@ import { joinClauses } from './problems.ts';
 
 /** The headline has the result if it names the hosts to order or other hosts to move to, if everything fits, or if the reader has time to check the jobs. */
 export function isGuessInHeadline(plan: AnsweredPlan): boolean {
-  const { guess, interimHost, rows } = plan.answer;
+  const { guess, rows } = plan.answer;
   if (guess === undefined) return false;
   const isUrgent = rows.some(({ state }) => state === 'short');
   if (!isOrder(plan))
     return guess.open.length === 0 || (guess.input === 'job-duration' && !isUrgent) || changesMove(plan, guess);
-  // The end date of an order's smaller hosts says more about the growth, and the same hosts say nothing.
-  const isCovered = guess.input === 'growth' && (interimHost !== undefined || isOrderedHost(plan, guess.host!));
+  const isCovered = guess.input === 'growth' && isOrderedHost(plan, guess.host!);
   return isOrderInHeadline(plan) && !isCovered && guess.open.every(({ state }) => state === 'unknown');
 }
 
-/** The end date of smaller hosts already shows that the move depends on the guess. */
-function changesMove({ host, answer }: AnsweredPlan, guess: Guess): boolean {
-  if (host?.next === undefined || guess.host === undefined || answer.interimHost) return false;
+function changesMove({ host }: AnsweredPlan, guess: Guess): boolean {
+  if (host?.next === undefined || guess.host === undefined) return false;
   return hostText(guess.host) !== hostText(host.next);
 }
 
@@ -48,8 +46,7 @@ function outcomeText(plan: AnsweredPlan, guess: Guess, until: string): string {
   );
   if (clauses.length > 0) return joinClauses(clauses);
   if (open.length > 0) return 'nothing is short, but a measurement is needed';
-  const mayOverflow = guess.input === 'growth' && plan.answer.earliestFullDay === plan.horizon.from;
-  return `everything ${mayOverflow ? 'else ' : ''}fits${until}`;
+  return `everything fits${until}`;
 }
 
 /** The short rows, or else the tight ones. */
@@ -74,11 +71,7 @@ function purchaseText(
   const price = orderPricePerMonth === undefined ? '' : ` (${roundedMoney(orderPricePerMonth, plan)} per month)`;
   if (host && isOrder(plan)) {
     if (isOrderedHost(plan, host)) return `the hosts stay the same${price}`;
-    const hosts = hostsText(plan, host);
-    const { cheaperHost } = plan.answer;
-    // The headline already has the price of the cheaper hosts, and says that they fit with slower maintenance.
-    const isCheaperHost = cheaperHost !== undefined && hostsText(plan, cheaperHost) === hosts;
-    return isCheaperHost ? `${hosts} are enough for fast maintenance too` : `${hosts} are enough${price}`;
+    return `${hostsText(plan, host)} are enough${price}`;
   }
   if (addedPricePerMonth >= 1) return `the steps add ${roundedMoney(addedPricePerMonth, plan)} per month`;
   return host && `${hostText(host)} is enough`;

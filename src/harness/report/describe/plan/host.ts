@@ -2,7 +2,7 @@
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { Host, HostSize } from '../../../results/plan-limits.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { formatBytes, formatCount, formatMonth, formatSeconds, pluralize } from '../../../format/figures.ts';
+import { formatBytes, formatCount, formatMonth, pluralize } from '../../../format/figures.ts';
 import type { Fact } from '../../blocks.ts';
 import { ifKnown, joined, rangeText } from '../phrases.ts';
 import { findRow, findUnchecked, hasAction, isOrder, lacksMemory, omitsLists, shrinksNow } from './coverage.ts';
@@ -27,7 +27,7 @@ export function beforeBuyingText(plan: Plan): string | undefined {
   if (!isOrder(plan) && !hasAction(plan, 'larger-host')) return undefined;
   if (omitsLists(plan)) return 'Before you buy hosts, fix the lists and plan again.';
   const observed = lacksMemory(plan) && observedMemoryText(plan);
-  return observed ? `${observed} Before you buy hosts, look for ${MEMORY_CAUSES}.` : keepHostsText(plan);
+  return observed ? `${observed} Before you buy hosts, look for ${MEMORY_CAUSES}.` : undefined;
 }
 
 export function observedMemoryText({ answer }: Plan): string | undefined {
@@ -35,15 +35,6 @@ export function observedMemoryText({ answer }: Plan): string | undefined {
   return bytes === undefined
     ? undefined
     : `A member has used ${formatBytes(bytes)} of memory, more than its data and load explain.`;
-}
-
-/** What can replace a move to larger hosts. */
-export function keepHostsText({ answer, order }: Plan): string | undefined {
-  const { id, keptS } = answer?.hostAlternative ?? {};
-  const then = order.sizing.isMeasured ? ', then defragment and plan again' : '';
-  if (id === 'prune-runs')
-    return `To keep your hosts instead, delete finished runs after ${formatSeconds(keptS!)}${then}.`;
-  return id && 'Before you buy hosts, compact and defragment, and plan again: yours may then be large enough.';
 }
 
 /** What the disk and the host need, if the user did not describe them. */

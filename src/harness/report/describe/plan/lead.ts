@@ -3,7 +3,7 @@ import { formatBytes, formatMonth, formatSeconds, pluralize } from '../../../for
 import { recommendedDisk, plannedSize } from '../../../judge/plan/chosen.ts';
 import { wholeCount } from '../../../judge/plan/limits.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import type { Answer, AnswerResource, HostChoice } from '../../../results/plan-answer.ts';
+import type { AnswerResource, HostChoice } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { sum } from '../../../stats/index.ts';
 import { joined } from '../phrases.ts';
@@ -13,7 +13,6 @@ import { findRow, isOrder, omitsLists } from './coverage.ts';
 import { databaseText, growthFactor, horizonText } from './growth.ts';
 import { guessText, isGuessInHeadline } from './guess.ts';
 import { nounOf } from './needs.ts';
-import { interimText } from './order.ts';
 import { quotaText } from './problems.ts';
 
 /** The part of the lead that a summary never drops. */
@@ -46,7 +45,7 @@ function stepsCostText(plan: AnsweredPlan): string | undefined {
   return total >= 1 ? `The steps add ${roundedMoney(total, plan)} per month.` : undefined;
 }
 
-/** What an order covers, and the smaller hosts that may do. `isInHeadline` means that its hosts and its price are known to the reader. */
+/** What an order covers, and the host for etcd alone. `isInHeadline` means that its hosts and its price are known to the reader. */
 export function orderDetailsText(plan: AnsweredPlan, isInHeadline: boolean): string {
   const { sharedHost, question } = plan.answer;
   const host = plan.host!;
@@ -60,7 +59,6 @@ export function orderDetailsText(plan: AnsweredPlan, isInHeadline: boolean): str
     omitsLists(plan) && 'This size leaves out the lists.',
     total === null && storage !== null && `The volumes cost about ${roundedMoney(storage, plan)} per month.`,
     later > count && `This covers growth to ${pluralize(later, question.jobs ? 'job' : 'node')}.`,
-    !isInHeadline && interimText(plan)?.concat('.'),
     sharedHost
       ? etcdAloneText(plan, sharedHost)
       : host.controlPlane && 'The hosts are sized for etcd alone, because the number of nodes is unknown.',
@@ -97,7 +95,7 @@ export function jobLimitText(plan: AnsweredPlan): string | undefined {
   const { jobLimit, question } = plan.answer;
   // A probed disk's row has its number of jobs, and so has the table of disks.
   if (jobLimit === undefined || jobLimit.resource === 'diskLoad' || plan.diskComparison) return undefined;
-  const { jobs, resource, isLowerBound, afterSteps } = jobLimit;
+  const { jobs, resource, isLowerBound } = jobLimit;
   const room = growthFactor(plan) > 1 ? ` with room to grow ${horizonText(plan)}` : '';
   if (isLowerBound && jobs < question.jobs!)
     return resource === 'quotaBytes' ? highEstimateLimitText(plan, jobs) : undefined;
@@ -105,9 +103,8 @@ export function jobLimitText(plan: AnsweredPlan): string | undefined {
     return isOrder(plan) ? undefined : 'Over ten times as many jobs fit.';
   const larger = isOrder(plan) && jobs > question.jobs! ? ', on larger hardware' : '';
   if (isLowerBound) return `At least ${pluralize(jobs, 'job')} fit${room}${larger}.`;
-  const upTo = jobs < question.jobs! && afterSteps === undefined ? 'Without the steps, up to' : 'Up to';
-  const asItIs = `${upTo} ${pluralize(jobs, 'job')} fit${room}, limited by ${limitText(plan, resource)}${larger}.`;
-  return afterSteps ? `${asItIs} ${afterStepsText(afterSteps)}` : asItIs;
+  const upTo = jobs < question.jobs! ? 'Without the steps, up to' : 'Up to';
+  return `${upTo} ${pluralize(jobs, 'job')} fit${room}, limited by ${limitText(plan, resource)}${larger}.`;
 }
 
 /** The high estimate is compared with the maximum quota if the cluster's own is unknown, so the limit does not protect the default one. */
@@ -116,10 +113,6 @@ function highEstimateLimitText(plan: AnsweredPlan, jobs: number): string {
   const isRaised = !plan.order.sizing.currentQuotaBytes && findRow(plan, 'quotaBytes')!.has! < maxBytes;
   const quota = isRaised ? `, even with a quota of ${formatBytes(maxBytes)}` : '';
   return `At the high estimate, only ${pluralize(jobs, 'job')} would fit${quota}.`;
-}
-
-function afterStepsText({ jobs, isLowerBound }: NonNullable<NonNullable<Answer['jobLimit']>['afterSteps']>): string {
-  return `After the steps, ${isLowerBound ? 'at least' : 'up to'} ${pluralize(jobs, 'job')} fit.`;
 }
 
 /** A quota that is only tight still stops etcd if nobody acts. */

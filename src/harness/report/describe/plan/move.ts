@@ -1,10 +1,9 @@
 /** How the hosts of an existing cluster compare with their need, and the hosts to move to. */
-import { formatMonth } from '../../../format/figures.ts';
 import { isAtLeast } from '../../../judge/plan/answer.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { joined } from '../phrases.ts';
-import { hostText, roundedMoney } from './cost.ts';
+import { roundedMoney } from './cost.ts';
 import { findAction, findRow, isShrinking, omitsLists } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import { sizeText } from './host.ts';
@@ -18,7 +17,7 @@ export function moveText(plan: AnsweredPlan): string | undefined {
   const price = addedPricePerMonth >= 1 ? ` (${roundedMoney(addedPricePerMonth, plan)} more per month)` : '';
   const host = plan.host!.next!;
   const choice = joined([`For the hosts, choose ${host.type ?? sizeText(host)}${price}`, gapText(plan)], ': ');
-  return joined([`${choice}.`, interimMoveText(plan)], ' ');
+  return `${choice}.`;
 }
 
 function listSizeRows(plan: AnsweredPlan): AnswerRow[] {
@@ -49,13 +48,4 @@ export function surplusText(plan: AnsweredPlan): string | undefined {
   if (!isCertain || rows.length < 2 || isShrinking(plan) || !rows.every(hasSurplus)) return undefined;
   const [cpus, memoryBytes] = rows.map(({ atHorizon }) => atHorizon!);
   return `The hosts have ${sizeText(plan.host!)}, and this load needs only ${sizeText({ cpus: cpus!, memoryBytes: memoryBytes! })}.`;
-}
-
-/** The smaller hosts that last for most of the horizon. */
-function interimMoveText(plan: AnsweredPlan): string | undefined {
-  const { interimHost } = plan.answer;
-  if (interimHost === undefined) return undefined;
-  const added = interimHost.addedPricePerMonth;
-  const price = added !== undefined ? ` (${roundedMoney(added, plan)} more)` : '';
-  return `Alternatively, ${hostText(interimHost)}${price} lasts until ${formatMonth(interimHost.lastsUntil)}.`;
 }

@@ -2,14 +2,14 @@
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { definedOf } from '../../../../common/base/defined.ts';
 import { parseVolumeName } from '../../../../common/disk-models/index.ts';
-import { formatBytes, formatMonth, pluralize } from '../../../format/figures.ts';
+import { formatBytes, pluralize } from '../../../format/figures.ts';
 import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { resourcesText } from '../../../wording/plan-answer.ts';
 import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
-import { hostsText, monthlyCosts, orderedHost, orderPricePerMonth, roundedMoney, totalText } from './cost.ts';
+import { monthlyCosts, orderedHost, orderPricePerMonth, roundedMoney } from './cost.ts';
 import { findRow, hasAction, isOrder, isVolumeRow, omitsLists } from './coverage.ts';
 import { asksWhichDisk } from './disks.ts';
 import { sizeText } from './host.ts';
@@ -52,24 +52,10 @@ function priceText(plan: AnsweredPlan): string {
   return price === null ? '' : `, for about ${roundedMoney(price, plan)} per month`;
 }
 
-function cheaperHostText(plan: AnsweredPlan): string | undefined {
-  const { cheaperHost } = plan.answer;
-  if (cheaperHost === undefined) return undefined;
-  return `${hostsText(plan, cheaperHost)}${totalText(plan, cheaperHost.pricePerMonth)} fit too, with slower maintenance`;
-}
-
-/** The smaller hosts that last for most of the horizon. */
-export function interimText(plan: AnsweredPlan): string | undefined {
-  const { interimHost } = plan.answer;
-  if (interimHost === undefined) return undefined;
-  const price = totalText(plan, interimHost.pricePerMonth);
-  return `Alternatively, ${hostsText(plan, interimHost)}${price} last until ${formatMonth(interimHost.lastsUntil)}`;
-}
-
 /** What can change an order. A volume that needs a probe is sized for the worst case. */
 export function listOrderNotes(plan: AnsweredPlan): (string | undefined)[] {
   const replan = hasAction(plan, 'probe') ? 'before you order, plan again with the probe’s result' : undefined;
-  return [replan, cheaperHostText(plan), interimText(plan), sharedHostText(plan)];
+  return [replan, sharedHostText(plan)];
 }
 
 /** What to do between the order and the start of etcd. */

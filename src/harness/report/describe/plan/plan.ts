@@ -42,13 +42,14 @@ import { findSlowRestart } from '../../../judge/maintenance.ts';
 import { slowRestartWarning } from '../../../wording/maintenance.ts';
 
 export function describePlan(plan: StoredPlan, { summary = false }: ReportOptions): Blocks {
+  if (plan.schemaVersion === 2 || hasAnswer(plan))
+    return summary ? describePlanSummary(plan) : [reportAnswer(plan), belowAnswer(plan)];
   if (!Object.hasOwn(plan, 'order')) return describePlanWithoutOrder(plan);
-  if (summary)
-    return hasAnswer(plan)
-      ? describePlanSummary(plan)
-      : [storedConclusion(plan, true), section('Warnings', warningList(plan))];
+  return [storedConclusion(plan, summary), summary ? section('Warnings', warningList(plan)) : belowAnswer(plan)];
+}
+
+function belowAnswer(plan: Plan): Blocks {
   return [
-    hasAnswer(plan) ? reportAnswer(plan) : storedConclusion(plan, false),
     growthChart(plan),
     section('Warnings', warningList(plan)),
     hasAnswer(plan) && commandsSection(plan),

@@ -4,11 +4,10 @@ import { isAtLeast } from '../../../judge/plan/answer.ts';
 import { plannedSize } from '../../../judge/plan/chosen.ts';
 import { isLargePart } from '../../../judge/plan/quota.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
 import { fillTimeText } from '../../../wording/sizing.ts';
 import { joined } from '../phrases.ts';
 import { estimatesExistingCluster, findRow, hasAction, hasPurchase, isOrder, isRaiseInDoubt } from './coverage.ts';
-import { isDueNow } from './growth.ts';
 import { doesTierLast, precedesOtherChanges } from './needs.ts';
 import { emergencyText } from './outlook.ts';
 
@@ -16,7 +15,6 @@ export function listQuotaNotes(plan: AnsweredPlan): (string | undefined)[] {
   return [
     firstCheckText(plan) ?? confirmationText(plan),
     fallbackText(plan),
-    highEstimateText(plan),
     uncompactedText(plan),
     unexplainedText(plan),
     raiseText(plan),
@@ -46,22 +44,6 @@ function fallbackText(plan: AnsweredPlan): string | undefined {
   if (!isRaiseInDoubt(plan)) return undefined;
   const { quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
   return `then plan again; if the database needs it, raise the quota to ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
-}
-
-/** A quota that fits the estimate can still fill within the horizon, which makes an optional raise worthwhile. */
-function highEstimateText(plan: AnsweredPlan): string | undefined {
-  const finding = earliestFillText(plan);
-  const { optionalQuota } = plan.answer;
-  if (finding === undefined || hasAction(plan, 'raise-quota')) return finding;
-  if (optionalQuota === undefined) return `${finding}, so watch the database’s size`;
-  const { quotaBytes, volumeBytes } = optionalQuota;
-  return `${finding}, so consider a quota of ${formatBytes(quotaBytes)}, on volumes of ${formatBytes(volumeBytes)} or more`;
-}
-
-export function earliestFillText(plan: Plan): string | undefined {
-  const day = plan.answer?.earliestFullDay;
-  if (day === undefined) return undefined;
-  return `the high estimate fills the quota ${isDueNow(plan, day) ? 'even without growth' : `in ${formatMonth(day)}`}`;
 }
 
 /** The quota is only tight if the plan cannot see whether anything compacts, but it may then fill within hours. */

@@ -21,7 +21,7 @@ import { ifKnown, midSentence, roughly, joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
 import { coversDisk, coversInstance, hasAction, estimatesExistingCluster, isOrder } from './coverage.ts';
 import { observedMemoryText, controlPlaneFact, givenHostFact, sizeText, withSettingText } from './host.ts';
-import { databaseRoomBytes, leastMemoryText, reservationText } from './memory.ts';
+import { leastMemoryText, reservationText } from './memory.ts';
 import { isMostlyUnexplained } from './outlook.ts';
 import { speedText } from './volume.ts';
 import { evictionText } from '../settings/setting-rows.ts';
@@ -97,11 +97,6 @@ function memoryFact(plan: Plan): Fact {
       `That is for etcd before 3.6. With a later version, a host for etcd alone needs ${formatBytes(newerMemoryBytes)} instead of ${formatBytes(machineMemoryBytes)}.`,
     isOrder(plan) && 'The memory covers the estimated database, not a full quota.',
     observedMemoryText(plan),
-    ifKnown(
-      databaseRoomBytes(plan),
-      (bytes) =>
-        `At today’s cluster size, the host has room for a database of ${formatBytes(bytes)} in the worst case, in which all added data is large objects that clients list or rewrite.`,
-    ),
     coversDisk(plan) && evictionText(maintenance),
   ];
   return ['Memory', joined(sentences, ' ')];

@@ -15,9 +15,8 @@ import {
 import type { Mark } from '../../blocks.ts';
 import { joined, midSentence, rangeText } from '../phrases.ts';
 import { roundedMoney } from './cost.ts';
-import { coversDisk, hasAction, isDiskResource, isHostRow, isOrder, isVolumeRow } from './coverage.ts';
+import { coversDisk, hasAction, isDiskResource, isHostRow, isOrder, isVolumeRow, lacksMemory } from './coverage.ts';
 import { growthFactor, isDueNow } from './growth.ts';
-import { keepHostsText } from './host.ts';
 import { fixesCurrentShortage } from './needs.ts';
 import { formatAvailable, formatResource } from './volume.ts';
 
@@ -138,7 +137,7 @@ export function actionText(plan: AnsweredPlan, action: AnswerAction): string {
     `${isDueNow(plan, day) ? firstDayText(plan, action) : `By ${formatMonth(day)}`}: ${midSentence(text)}`,
     addedPricePerMonth !== undefined && priceText(plan, addedPricePerMonth),
     id === 'larger-host' && fewerListsText(plan),
-    id === 'larger-host' && keepHostsText(plan),
+    id === 'larger-host' && lacksMemory(plan) && 'Try a smaller database first.',
   ];
   return joined(sentences, ' ');
 }

@@ -20,8 +20,7 @@ import type { SettingFormat } from '../../setting-formats.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { slowNetworkText } from './caveats.ts';
 import { findRow, hasAction, isQuotaOptional, isRaiseInDoubt } from './coverage.ts';
-import { databaseRoomBytes, optionalSettingText } from './memory.ts';
-import { earliestFillText } from './quota-notes.ts';
+import { optionalSettingText } from './memory.ts';
 import {
   compactionRow,
   quotaRow,
@@ -45,18 +44,13 @@ export function summarySettings(plan: AnsweredPlan): Fact[] {
   const room = isKubernetes && !isMeasured ? 'operators' : 'the high estimate';
   const optional =
     optionalQuota &&
-    `Optional: ${formatBytes(optionalQuota.quotaBytes)}, on a ${formatBytes(optionalQuota.volumeBytes)} volume, leaves room for ${room}${memoryLimitText(plan)}.`;
+    `Optional: ${formatBytes(optionalQuota.quotaBytes)}, on a ${formatBytes(optionalQuota.volumeBytes)} volume, leaves room for ${room}.`;
   const isCountNamed = hasAction(plan, 'snapshot-count') || optionalSettingText(plan) !== undefined;
   const omitted = ['Verify', 'Compaction', ...(isCountNamed ? ['Snapshots'] : [])];
   return settingsFacts(plan, true).flatMap(([name, text]): Fact[] => {
     if (name !== 'Quota') return omitted.includes(name) ? [] : [[name, text]];
     return [[name, optional]];
   });
-}
-
-/** A larger quota does not help a database that the host has no room for. */
-function memoryLimitText(plan: Plan): string {
-  return isQuotaOptional(plan) && databaseRoomBytes(plan) !== undefined ? ', but the memory can run out first' : '';
 }
 
 /** Whether a new cluster gets the recommended quota although the default would last. */
@@ -155,10 +149,8 @@ function quotaFact(plan: Plan): Fact {
   const withSteps =
     quotaReason === 'maximum' ? QUOTA_REASONS.maximum : 'The steps keep the estimated size below its alert threshold';
   const keep = !currentQuotaBytes && quotaBytes < outlook.quotaBytes && 'If yours is larger, keep it.';
-  // The high estimate fills the current quota, not the raised one.
-  const fillText = hasAction(plan, 'raise-quota') ? undefined : earliestFillText(plan);
   const reasons = {
-    fits: capitalize(fillText ?? QUOTA_REASONS[quotaReason]),
+    fits: capitalize(QUOTA_REASONS[quotaReason]),
     uncertain: isRaiseInDoubt(plan)
       ? 'This is needed only if the database is larger than estimated, so measure the database first'
       : 'The database can outgrow this quota if it is larger than estimated',
@@ -169,7 +161,7 @@ function quotaFact(plan: Plan): Fact {
     quotaBytes,
     currentQuotaBytes,
     hasAction(plan, 'set-quota') && 'The default would be too small.',
-    `${reasons[outlook.state]}${memoryLimitText(plan)}.`,
+    `${reasons[outlook.state]}.`,
     keep,
     isAheadOfNeed(plan) && 'The estimate alone fits the default quota.',
   );

@@ -1,27 +1,15 @@
 /** What a plan's headline says about the volume of an existing cluster, beyond its rows. */
-import { GIB } from '../../../../common/base/byte-units.ts';
-import { definedOf } from '../../../../common/base/defined.ts';
 import { parseVolumeName } from '../../../../common/disk-models/index.ts';
-import { formatBytes, formatMonth } from '../../../format/figures.ts';
+import { formatMonth } from '../../../format/figures.ts';
 import { currentVolume, plannedSize, shownDisk } from '../../../judge/plan/chosen.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
-import { resourcesText } from '../../../wording/plan-answer.ts';
-import { joined } from '../phrases.ts';
-import { roundedMoney } from './cost.ts';
 import { estimatesExistingCluster, findAction, hasAction, isOnCredits, isOrder } from './coverage.ts';
 import { isDueNow } from './growth.ts';
 import { dueDay, precedesOtherChanges } from './needs.ts';
 import { volumeOrderText } from './order.ts';
 
 export function listVolumeNotes(plan: AnsweredPlan): (string | undefined)[] {
-  return [
-    volumeOrderText(plan),
-    upgradeText(plan),
-    creditsText(plan),
-    idleVolumeText(plan),
-    modeledVolumeText(plan),
-    cheaperVolumeText(plan),
-  ];
+  return [volumeOrderText(plan), upgradeText(plan), creditsText(plan), idleVolumeText(plan), modeledVolumeText(plan)];
 }
 
 /** A pass has no step that would lead the reader to the real volume. Only an idle one may be probed. */
@@ -64,26 +52,4 @@ function creditsText(plan: AnsweredPlan): string | undefined {
   const [day] = plan.answer.rows.filter(isOnCredits).map(dueDay).sort();
   if (day === undefined || isDueNow(plan, day)) return undefined;
   return `until ${formatMonth(day)}, the current volume depends on its burst credits`;
-}
-
-function cheaperVolumeText(plan: AnsweredPlan): string | undefined {
-  const { cheaperVolume } = plan.answer;
-  if (cheaperVolume === undefined) return undefined;
-  const saving = roundedMoney(cheaperVolume.savedPricePerMonth, plan);
-  const durability = cheaperVolume.isLessDurable ? ', but are less durable' : '';
-  const start = hasAction(plan, 'probe') ? 'alternatively, ' : '';
-  return `${start}${otherVolumesText(plan, cheaperVolume.name)} would be sufficient${start ? '' : ' too'}, and save ${saving} per month${durability}`;
-}
-
-/** The speed of a volume can be changed in place, so it matters whether the type and the size stay. */
-function otherVolumesText(plan: AnsweredPlan, name: string): string {
-  const { product, type, given } = parseVolumeName(name);
-  const own = shownDisk(plan)!;
-  const { sizeGiB = own.sizeGiB } = given;
-  const isSame = product === parseVolumeName(own.name).product && sizeGiB === own.sizeGiB;
-  // Part of the saving can come from a throughput that returns to the default.
-  const hasExtraThroughput = parseVolumeName(own.name).given.mibPerS !== undefined;
-  const { mibPerS = hasExtraThroughput ? type?.base.mibPerS : undefined } = given;
-  const speed = resourcesText(definedOf({ iops: given.iops, mibPerS }), product);
-  return joined([isSame ? 'the same volumes' : `${formatBytes(GIB * sizeGiB)} ${product} volumes`, speed], ' with ');
 }
