@@ -2,12 +2,21 @@
 import { isCustomResource } from '../../cluster/resources.ts';
 import type { ClusterNeeds, KindNeeds, Needs } from '../../results/plan.ts';
 import { sum } from '../../stats/index.ts';
-import type { Cluster } from './cluster.ts';
+import { type Cluster, TYPICAL_MIX } from './cluster.ts';
 import type { Figure } from './estimate.ts';
 import { hasAssumedSizes, hasPipelines } from './job-objects.ts';
 
 /** Source: Kyverno's own test has about 17 kB of database per policy report, where 1.8 kB are assumed. */
 const MAX_SIZE_ERROR = 10;
+
+/** A name from --object often lacks its API group, so any type that a typical cluster does not have counts. */
+export function hasCustomResources(cluster: Cluster): boolean {
+  const isTypical = (name: string): boolean => TYPICAL_MIX.some((kind) => kind.name.split(' and ').includes(name));
+  return (
+    hasPipelines(cluster) ||
+    cluster.kinds.some(({ name, isUncounted }) => isCustomResource(name) || (isUncounted && !isTypical(name)))
+  );
+}
 
 /** The resource type that takes the most space, with its share of all objects and history. */
 export function largestKind({ kinds }: Pick<Needs, 'kinds'>): (KindNeeds & { share: number }) | undefined {

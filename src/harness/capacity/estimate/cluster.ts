@@ -44,6 +44,8 @@ export interface ObjectKind {
   readonly most?: number | undefined;
   /** Returns this resource type at another cluster size, if it does not scale proportionally. */
   readonly at?: ((nodes: number, pods: number) => ObjectKind) | undefined;
+  /** Marks objects and writes from --object that no source has counted, so that the measured file does not bound them. */
+  readonly isUncounted?: boolean;
   /** Page bytes per content byte, if this resource type is not in the cluster's `mix`. */
   readonly pageFactor?: number;
 }

@@ -8,21 +8,53 @@ import { MIB } from '../../../common/base/byte-units.ts';
 import { AGREEMENT_FACTOR, isLargePart } from '../../judge/plan/quota.ts';
 import type { Needs, FileParts } from '../../results/plan.ts';
 import { formatBytes, formatPercent } from '../../format/figures.ts';
+import { sum } from '../../stats/index.ts';
 import { readValue, measured } from './estimate.ts';
-import { type Overhead, modelSizes } from './needs.ts';
-import { type Cluster, isFromBackup } from './cluster.ts';
+import { KEY_BYTES, type Overhead, modelSizes } from './needs.ts';
+import { type Cluster, isFromBackup, type ObjectKind } from './cluster.ts';
 
 /** This much free space is normal in any file. Source: etcd's alert etcdDatabaseHighFragmentationRatio ignores databases below it. */
 const NORMAL_FREE_BYTES = 100 * MIB;
 
+/** What an object takes besides its key and value. Source: bbolt's leaf element (16), and etcd's revision key (17) and KeyValue (19). */
+const MIN_ENTRY_BYTES = 52;
+
+/** No resource type is larger than the used part of the file. Writes keep their size, because they may go to its largest objects. */
+function withinFile(kind: ObjectKind, inUseBytes: number): ObjectKind {
+  const { count, valueBytes, keyBytes = KEY_BYTES, writeFactor = 1, at } = kind;
+  const maxBytes = Math.max(1, inUseBytes / count(readValue) - keyBytes - MIN_ENTRY_BYTES);
+  const share = maxBytes / valueBytes(readValue);
+  if (kind.isUncounted || !(share < 1)) return kind;
+  const sizes: Partial<ObjectKind> = {
+    valueBytes: (read) => share * valueBytes(read),
+    writeFactor: writeFactor / share,
+  };
+  return { ...kind, ...sizes, at: at && ((nodes, pods) => ({ ...at(nodes, pods), ...sizes })) };
+}
+
+/** The modeled file size of the counted objects or of the others: their live data, and their history. */
+function modelPart(cluster: Cluster, overhead: Overhead, isUncounted: boolean): Record<'live' | 'history', number> {
+  const { liveOf, historyOf } = modelSizes(cluster, overhead);
+  const kinds = cluster.kinds.filter((kind) => Boolean(kind.isUncounted) === isUncounted);
+  return {
+    live: overhead.file.value * sum(kinds, (kind) => liveOf(kind, readValue)),
+    history: overhead.file.value * sum(kinds, (kind) => historyOf(kind, readValue)),
+  };
+}
+
 /** Adjusts the cluster so that its estimate matches the measured file, and warns if its objects and writes do not account for that file. */
-export function withMeasuredFile(cluster: Cluster, overhead: Overhead): Cluster {
-  if (cluster.measured === undefined) return cluster;
-  const { warnings = [], contents, replacedCompaction } = cluster;
-  const { fileBytes, inUseBytes = fileBytes, hasSizes, isGiven, isFilling } = cluster.measured;
+export function withMeasuredFile(given: Cluster, overhead: Overhead): Cluster {
+  if (given.measured === undefined) return given;
+  const { warnings = [], contents, replacedCompaction } = given;
+  const { fileBytes, inUseBytes = fileBytes, hasSizes, isGiven, isFilling } = given.measured;
+  const cluster = isGiven ? given : { ...given, kinds: given.kinds.map((kind) => withinFile(kind, inUseBytes)) };
   const { database, history } = modelSizes(cluster, overhead);
   const modeledBytes = database(readValue);
-  const restBytes = Math.max(0, Math.min(fileBytes - modeledBytes, inUseBytes - modeledBytes / overhead.file.value));
+  const counted = modelPart(cluster, overhead, false);
+  const uncounted = modelPart(cluster, overhead, true);
+  // Objects that the source would have seen are yet to be created, so they explain nothing in the file.
+  const presentBytes = modeledBytes - Math.max(0, uncounted.live - bytesBeyondSource(cluster));
+  const restBytes = Math.max(0, Math.min(fileBytes - presentBytes, inUseBytes - presentBytes / overhead.file.value));
   const surplusBytes = isGiven ? 0 : Math.max(0, countedHistoryBytes(cluster) - history(readValue));
   // If the objects were counted and nothing compacts them, the rest is history. Kubernetes' objects vary too much for a sample to show that.
   const isCounted = isFromBackup(cluster) || (contents !== undefined && cluster.hasKubernetes === false);
@@ -31,7 +63,9 @@ export function withMeasuredFile(cluster: Cluster, overhead: Overhead): Cluster 
   // If the object sizes were measured, the rest cannot belong to nodes or pods.
   const nodeBytes = hasSizes && !isGiven ? 0 : Math.max(0, bytes - NORMAL_FREE_BYTES);
   const unseenBytes = Math.min(restBytes, bytesBeyondSource(cluster));
-  const likelyBytes = isFilling ? modeledBytes : Math.min(fileBytes, modeledBytes);
+  // A file that is still filling lacks some of its history, but none of the objects that were counted in it.
+  const boundedBytes = !isFilling ? counted.live + counted.history : isGiven ? 0 : counted.live;
+  const likelyBytes = modeledBytes - Math.max(0, boundedBytes - fileBytes);
   const size = { ...measured('database file size', likelyBytes, 'the current database'), high: modeledBytes };
   const hint = cluster.present?.managed || contents ? '' : ' For a breakdown, use plan --snapshot FILE.';
   const warning = [

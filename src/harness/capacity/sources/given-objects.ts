@@ -15,7 +15,9 @@ export interface GivenObjects {
 }
 
 /** Replaces the cluster's resource types with the given ones, and adds those that it does not have. */
-export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): Cluster {
+export function withObjects(cluster: Cluster, objects: readonly GivenObjects[]): Cluster {
+  const given = objects.map((each) => ({ ...each, name: resolveName(each.name, cluster) }));
+  const hasCounts = cluster.measured !== undefined && !cluster.measured.isGiven;
   // The given objects describe the cluster, so a workload on top of it keeps its own objects.
   const own = cluster.kinds.filter((kind) => !isWorkloadKind(kind) || isWorkloadOnly(cluster));
   const replaced = own.filter((kind) => given.some(({ name }) => name === kind.name));
@@ -47,9 +49,38 @@ export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): C
   const warning =
     unwritten.length > 0 &&
     `The plan assumes no writes to ${unwritten.map(({ name }) => name).join(', ')}, but frequent updates can fill the database. Add the total write rate, such as --object ${unwritten[0]!.name}=COUNT:SIZE:10/s`;
+  const added = [...known.values()].flatMap((kind) =>
+    splitAtCounted(kind, hasCounts ? replaced.filter(({ name }) => name === kind.name) : []),
+  );
   return {
     ...cluster,
-    kinds: [...cluster.kinds.filter((kind) => !replaced.includes(kind)), ...known.values()],
+    kinds: [...cluster.kinds.filter((kind) => !replaced.includes(kind)), ...added],
     warnings: [...(warning ? [warning] : []), ...(cluster.warnings ?? [])],
   };
+}
+
+/** As in kubectl, `sessions` stands for `sessions.example.org`, unless it could mean another type too. */
+function resolveName(name: string, { kinds }: Cluster): string {
+  const matches = new Set(kinds.map((kind) => kind.name).filter((each) => `${each}.`.startsWith(`${name}.`)));
+  return matches.size === 1 ? [...matches][0]! : name;
+}
+
+/** Divides a given type into the objects and updates that the source has counted, and any beyond those. */
+function splitAtCounted(kind: ObjectKind, counted: readonly ObjectKind[]): ObjectKind[] {
+  if (counted.length === 0) return [{ ...kind, isUncounted: true }];
+  const beyond = (figure: 'count' | 'updatesPerS'): number =>
+    Math.max(0, kind[figure](readValue) - sum(counted, (part) => part[figure](readValue)));
+  const [count, updatesPerS] = [beyond('count'), beyond('updatesPerS')];
+  if (count + updatesPerS === 0) return [kind];
+  return [
+    { ...kind, count: (read) => kind.count(read) - count, updatesPerS: (read) => kind.updatesPerS(read) - updatesPerS },
+    {
+      ...kind,
+      count: () => count,
+      updatesPerS: () => updatesPerS,
+      createsPerS: none,
+      requests: undefined,
+      isUncounted: true,
+    },
+  ];
 }
