@@ -11,7 +11,6 @@ import { scaleAll, resizeCluster, type Cluster, type Size } from './estimate/clu
 import type { Candidate } from './order/disks.ts';
 import { estimate, type Figure, type Input } from './estimate/estimate.ts';
 import { withObjects, type GivenObjects } from './sources/given-objects.ts';
-import { sizeAt } from './limits/scaling.ts';
 import { hasAssumedSizes } from './estimate/job-objects.ts';
 import { modelDatabaseSize, databaseSize, type Overhead, computeOverhead } from './estimate/needs.ts';
 import { nearestSizeLimit } from './order/order.ts';
@@ -151,14 +150,9 @@ function listAssumptions(cluster: Cluster, overhead: Overhead, isDurationGiven =
     : names;
 }
 
-/**
- * Adds the --object types, and calibrates against the measured file size. Objects that exceed the file are yet to be created, so they are
- * not scaled down.
- */
+/** Adds the --object types, and calibrates against the measured file size. */
 export function calibrateCluster(cluster: Cluster, objects: readonly GivenObjects[], overhead: Overhead): Cluster {
-  const whole = withObjects(cluster, objects);
-  const exceedsFile = objects.length > 0 && sizeAt(whole, overhead, 1).value > (cluster.measured?.fileBytes ?? 0);
-  return exceedsFile ? whole : withMeasuredFile(whole, overhead);
+  return withMeasuredFile(withObjects(cluster, objects), overhead);
 }
 
 function listInputs({ cluster, objects = [], peerRttMs, isStrict, managed }: PlanOptions): Input[] {

@@ -1,7 +1,7 @@
 /** The assumptions that can change the answer, and that the user has not replaced. */
+import { hasCustomResources } from '../estimate/assumed-size.ts';
 import { GIB } from '../../../common/base/byte-units.ts';
 import { parseVolumeName } from '../../../common/disk-models/index.ts';
-import { isCustomResource } from '../../cluster/resources.ts';
 import type { Action, Assumption } from '../../judge/plan/answer.ts';
 import { RETENTIONS_S } from '../../judge/plan/compaction.ts';
 import { restsOnSizing, type Sharing } from '../../judge/plan/host.ts';
@@ -223,7 +223,7 @@ function* aboutContents(parts: PlanParts, rows: Rows): Generator<Assumption> {
   if ((cluster.leftOut === 'all-but-load' || hasOnlyObjects) && !isMeasured)
     yield { id: 'only-workload', isDeciding: isDeciding || hasOnlyObjects };
   if (cluster.leftOut !== 'operators') return;
-  const hasOthers = hasPipelines(cluster) || cluster.kinds.some(({ name }) => isCustomResource(name));
+  const hasOthers = hasCustomResources(cluster);
   if (!isMeasured) yield { id: 'no-custom-resources', hasOthers, isManaged: managed !== undefined, isDeciding };
   // The pods decide the size of the database and of the control plane.
   if (!arePodsGiven && (!isMeasured || sharesHost(parts))) yield { id: 'pods', measured: PODS_PER_NODE };
