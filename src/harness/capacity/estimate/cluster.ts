@@ -103,6 +103,8 @@ export interface Cluster {
   readonly replacedCompaction?: Compaction;
   /** The database growth measured during a run. */
   readonly measuredGrowth?: Readonly<Record<'usedBytes' | 'growthBytesPerS', number>> | undefined;
+  /** The database bytes per second that new keys without a lease add. Set only if a live sample clearly shows them accumulating. */
+  readonly accumulatingBytesPerS?: number | undefined;
   /** The objects are in addition to the user's real database. */
   readonly hasRealDatabase?: boolean;
   /** False if another application uses this etcd. */

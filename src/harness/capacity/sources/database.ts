@@ -7,6 +7,7 @@ import { formatSeconds } from '../../format/figures.ts';
 import { listText } from '../../format/lists.ts';
 import { sum } from '../../stats/index.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from '../estimate/cluster.ts';
+import { NewKeys } from './accumulation.ts';
 import { isCompactionStopped, observeCompaction } from './compaction-interval.ts';
 import {
   addToSample,
@@ -51,9 +52,11 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
   const tally = new Tally({ root: resourceRoot(store), isKubernetes });
   const samples = boundSamples(await readSamples(control, store, tally, reading.places), inUseBytes);
   const { writes, watchedS, first, revisions } = await countWrites(control, clock, store, tally);
+  const accumulations = new Map([...writes].map(([name, { newKeys }]) => [name, newKeys.accumulation(watchedS)]));
   const kinds = [...new Set([...samples.keys(), ...writes.keys()])].map((name): ObservedKind => {
     const { count = 0, objects = [] } = samples.get(name) ?? {};
     const { update = 0, create = 0, bytes = 0 } = writes.get(name) ?? {};
+    const accumulation = accumulations.get(name);
     return {
       name,
       count,
@@ -64,6 +67,7 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
       // A kubelet updates its node only every few minutes, so a short watch of a small cluster can miss it.
       updatesPerS: name === 'nodes' && update === 0 && isKubernetes ? undefined : update / watchedS,
       createsPerS: create / watchedS,
+      ...(accumulation && { keptShare: Math.min(1, (accumulation.keysPerS * watchedS) / create) }),
     };
   });
   const compacted = isKubernetes ? undefined : await compactedRevision(control, root, first);
@@ -87,6 +91,7 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
     sizeSpread: 1.2,
     rateSpread: sampledRateSpread(watchedS),
     kinds,
+    accumulations: [...accumulations.values()].filter((each) => each !== undefined),
   };
 }
 
@@ -114,8 +119,12 @@ function sampleWarnings(samples: ReadonlyMap<string, BoundedSample>): string[] {
   ];
 }
 
+interface KindWrites extends Record<'create' | 'update' | 'delete' | 'bytes', number> {
+  readonly newKeys: NewKeys;
+}
+
 interface WatchResult {
-  readonly writes: ReadonlyMap<string, Record<'create' | 'update' | 'delete' | 'bytes', number>>;
+  readonly writes: ReadonlyMap<string, KindWrites>;
   readonly watchedS: number;
   /** The revision at the start of the watch, and the number of revisions added during it. */
   readonly first: number;
@@ -123,14 +132,17 @@ interface WatchResult {
 }
 
 async function countWrites(control: Control, clock: Clock, store: Store, tally: Tally): Promise<WatchResult> {
-  const writes = new Map<string, Record<'create' | 'update' | 'delete' | 'bytes', number>>();
+  const writes = new Map<string, KindWrites>();
   const countsFor = (kind: string) =>
-    writes.get(kind) ?? writes.set(kind, { create: 0, update: 0, delete: 0, bytes: 0 }).get(kind)!;
+    writes.get(kind) ??
+    writes.set(kind, { create: 0, update: 0, delete: 0, bytes: 0, newKeys: new NewKeys() }).get(kind)!;
   const first = await readRevision(control, store.root);
   const startMs = clock.nowMs();
   let seen = 0;
   let bytes = 0;
-  for await (const { kind, change, valueBytes, kv } of watchWrites(control, store, { clock, durationS: WATCH_S })) {
+  for await (const write of watchWrites(control, store, { clock, durationS: WATCH_S })) {
+    const { kind, change, valueBytes, kv } = write;
+    countsFor(kind).newKeys.add(write, (clock.nowMs() - startMs) / 1000);
     tally.add(kv.key, change === 'delete' ? undefined : kv.value);
     countsFor(kind)[change]++;
     countsFor(kind).bytes += valueBytes;

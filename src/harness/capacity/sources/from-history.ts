@@ -202,6 +202,7 @@ export function withTrend(
     burstFactor: trend.peakWritesPerS / writesPerS || 1,
     warnings: [...(observed?.warnings ?? []), ...trend.warnings],
     contents: observed?.contents,
+    accumulations: observed?.accumulations,
     hasAllTypes: observed?.hasAllTypes,
     countedS: trend.compaction.idleS === undefined ? observed?.countedS : undefined,
     compactEveryS: observed?.compactEveryS,

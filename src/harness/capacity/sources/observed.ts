@@ -1,6 +1,7 @@
 /** Builds a cluster model from observations of kube-apiserver metrics, a running etcd, or a backup. */
 import { isCustomResource } from '../../cluster/resources.ts';
 import { sum } from '../../stats/index.ts';
+import { accumulatingBytesPerS, type Accumulation } from '../estimate/accumulating-bytes.ts';
 import type { AssumedInput } from './assumed-parameters.ts';
 import { assumed, type Figure, type Input, measured, type Origin } from '../estimate/estimate.ts';
 import {
@@ -63,6 +64,8 @@ export interface Observed extends Pick<
   /** kube-apiserver was seen not to compact. */
   readonly isCompactionStopped?: boolean | undefined;
   readonly kinds: readonly ObservedKind[];
+  /** One entry for each resource type that gained keys during a watch. */
+  readonly accumulations?: readonly Accumulation[] | undefined;
   /** Set if `kinds` is a workload on top of a typical cluster of this size. */
   readonly usualCluster?: Pick<Cluster, 'nodes' | 'pods'> | undefined;
   /** A description of the input source, for the report. */
@@ -259,6 +262,8 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
       return name === 'leases' && !growsWith ? { ...one, at: (nodes) => withMoreLeases(one, nodes - size.nodes) } : one;
     }),
   };
+  if (observed.accumulations?.length)
+    return { ...cluster, accumulatingBytesPerS: accumulatingBytesPerS(cluster, observed.accumulations) };
   return observed.usualCluster ? addToTypicalCluster(cluster, observed.usualCluster) : withJobsMix(cluster);
 }
 

@@ -7,7 +7,7 @@ import { objectRoots } from '../../cluster/key-prefix.ts';
 import { type KeyRange, prefixRange } from '../../cluster/key-ranges.ts';
 import { resourceTypeFromKey, resourceRoot, type Store } from './store.ts';
 
-interface Write {
+export interface Write {
   readonly kind: string;
   readonly change: 'create' | 'update' | 'delete';
   readonly valueBytes: number;
