@@ -70,8 +70,8 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
       ...(accumulation && { keptShare: Math.min(1, (accumulation.keysPerS * watchedS) / create) }),
     };
   });
-  const compacted = isKubernetes ? undefined : await compactedRevision(control, root, first);
-  const ageS = compacted ? ((first - compacted + 1) * watchedS) / revisions : undefined;
+  const compacted = await compactedRevision(control, root, first);
+  const ageS = compacted && !isKubernetes ? ((first - compacted + 1) * watchedS) / revisions : undefined;
   const overwrites = first - sum(kinds, ({ count }) => count);
   const compaction = isKubernetes ? await observeCompaction(control, root, overwrites) : undefined;
   const compactEveryS = compaction?.everyS;
@@ -83,6 +83,7 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Obser
     : inferRetention(ageS);
   return {
     compactEveryS,
+    isNeverCompacted: compacted === 0,
     ...(isStopped && { isCompactionStopped: true }),
     ...retention,
     warnings: [...warnings, ...sampleWarnings(samples)],

@@ -207,6 +207,7 @@ export function withTrend(
     countedS: trend.compaction.idleS === undefined ? observed?.countedS : undefined,
     compactEveryS: observed?.compactEveryS,
     isCompactionStopped: observed?.isCompactionStopped ?? (observed?.retention === undefined && isIdle),
+    isNeverCompacted: observed?.isNeverCompacted,
     settings: observed?.settings,
     ...(observed?.retention && { retention: observed.retention }),
   };

@@ -61,6 +61,8 @@ export interface Observed extends Pick<
   readonly hasAllTypes?: boolean | undefined;
   /** How long the source has counted writes, if it cannot see compactions. */
   readonly countedS?: number | undefined;
+  /** A running etcd still has its first revision. */
+  readonly isNeverCompacted?: boolean | undefined;
   /** kube-apiserver was seen not to compact. */
   readonly isCompactionStopped?: boolean | undefined;
   readonly kinds: readonly ObservedKind[];
@@ -215,7 +217,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
           hasSizes,
           hasAllTypes: hasSizes && observed.hasAllTypes,
           countedS: observed.countedS,
-          isFilling: observed.retention?.isSeen === false,
+          isFilling: observed.isNeverCompacted === true || observed.retention?.isSeen === false,
         }
       : undefined,
     ...(observed.settings && { settings: observed.settings }),
