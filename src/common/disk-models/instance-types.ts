@@ -27,8 +27,8 @@ interface Family extends Pick<InstanceType, 'provider' | 'source'> {
   readonly gibPerCpu?: number;
   readonly isBurstable?: boolean;
   readonly rows: readonly Row[];
-  /** Replaces `rows` for a disk type with higher limits. */
-  readonly faster?: { readonly disk: string; readonly rows: readonly Row[] };
+  /** Replaces `rows` for the disk types with higher limits. */
+  readonly faster?: ReadonlyMap<string, readonly Row[]>;
 }
 
 const MIB_PER_THROUGHPUT_UNIT = { aws: MIB_PER_MB, gcp: 1, azure: MIB_PER_MB };
@@ -41,7 +41,15 @@ function aws(name: string, rows: readonly Row[]): Family {
 
 function gcp(series: string, rows: readonly Row[], ssdRows = rows): Family {
   const source = `Google, write limits of ${series.toUpperCase()} with pd-balanced and pd-ssd, read 2026-12: https://github.com/GoogleCloudPlatform/gcpdiag/blob/9f84bc0ab7fd/gcpdiag/runbook/gce/disk_performance_benchmark/${series.charAt(0)}-family.json`;
-  return { provider: 'gcp', pattern: `${series}-standard-*`, rows, faster: { disk: 'pd-ssd', rows: ssdRows }, source };
+  return { provider: 'gcp', pattern: `${series}-standard-*`, rows, faster: new Map([['pd-ssd', ssdRows]]), source };
+}
+
+const HYPERDISK_SOURCE =
+  'Google, limits of instances with Hyperdisk Balanced, 2026-10: https://docs.cloud.google.com/compute/docs/disks/hd-types/hyperdisk-balanced';
+
+function withHyperdisk(family: Family, rows: readonly Row[]): Family {
+  const faster = new Map(family.faster).set('hyperdisk-balanced', rows);
+  return { ...family, faster, source: `${family.source}; ${HYPERDISK_SOURCE}` };
 }
 
 function azure(name: string, series: string, rows: readonly Row[]): Family {
@@ -55,6 +63,7 @@ const ROWS = {
   t3: [['nano', 2, 250, 5.375, 0.5], ['micro', 2, 500, 10.875, 1], ['small', 2, 1000, 21.75, 2], ['medium', 2, 2000, 43.375, 4], ['large', 2, 4000, 86.875, 8], ['xlarge', 4, 4000, 86.875, 16], ['2xlarge', 8, 4000, 86.875, 32]],
   m5: [['large', 2, 3600, 81.25], ['xlarge', 4, 6000, 143.75], ['2xlarge', 8, 12_000, 287.5], ['4xlarge', 16, 18_750, 593.75], ['8xlarge', 32, 30_000, 850], ['12xlarge', 48, 40_000, 1187.5], ['16xlarge', 64, 60_000, 1700], ['24xlarge', 96, 80_000, 2375]],
   m6i: [['large', 2, 3600, 81.25], ['xlarge', 4, 6000, 156.25], ['2xlarge', 8, 12_000, 312.5], ['4xlarge', 16, 20_000, 625], ['8xlarge', 32, 40_000, 1250], ['12xlarge', 48, 60_000, 1875], ['16xlarge', 64, 80_000, 2500], ['24xlarge', 96, 120_000, 3750]],
+  m7g: [['medium', 1, 2500, 39.375], ['large', 2, 3600, 78.75], ['xlarge', 4, 6000, 156.25], ['2xlarge', 8, 12_000, 312.5], ['4xlarge', 16, 20_000, 625], ['8xlarge', 32, 40_000, 1250], ['12xlarge', 48, 60_000, 1875], ['16xlarge', 64, 80_000, 2500]],
   n2: [[2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 20_000, 1200], [32, 32, 50_000, 1200], [48, 48, 50_000, 1200], [64, 64, 80_000, 1200], [96, 96, 80_000, 1200]],
   n2Ssd: [[2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 25_000, 1200], [32, 32, 60_000, 1200], [48, 48, 60_000, 1200], [64, 64, 100_000, 1200], [96, 96, 100_000, 1200]],
   dsv3: [[2, 2, 3200, 48], [4, 4, 6400, 96], [8, 8, 12_800, 192], [16, 16, 25_600, 384], [32, 32, 51_200, 768], [48, 48, 76_800, 1152], [64, 64, 80_000, 1200]],
@@ -66,10 +75,11 @@ const FAMILIES: readonly Family[] = [
   { ...aws('t3a', [['nano', 2, 250, 5.625, 0.5], ['micro', 2, 500, 11.25, 1], ['small', 2, 1000, 21.875, 2], ['medium', 2, 2000, 43.75, 4], ['large', 2, 4000, 86.875, 8], ['xlarge', 4, 4000, 86.875, 16], ['2xlarge', 8, 4000, 86.875, 32]]), isBurstable: true },
   aws('m5', ROWS.m5),
   aws('m5a', [['large', 2, 3600, 81.25], ['xlarge', 4, 6000, 135.625], ['2xlarge', 8, 8333, 197.5], ['4xlarge', 16, 16_000, 360], ['8xlarge', 32, 20_000, 593.75], ['12xlarge', 48, 30_000, 847.5], ['16xlarge', 64, 40_000, 1187.5], ['24xlarge', 96, 60_000, 1718.75]]),
-  ...['m6i', 'm6a', 'm7i', 'm7a'].map((name) => aws(name, ROWS.m6i)),
+  ...['m6i', 'm6a', 'm7i', 'm7a', 'm8i'].map((name) => aws(name, ROWS.m6i)),
   aws('m6in', [['large', 2, 6250, 195.3], ['xlarge', 4, 12_500, 390.6], ['2xlarge', 8, 25_000, 781.2], ['4xlarge', 16, 50_000, 1562.5], ['8xlarge', 32, 100_000, 3125]]),
   aws('m6g', [['medium', 1, 2500, 39.375], ['large', 2, 3600, 78.75], ['xlarge', 4, 6000, 148.5], ['2xlarge', 8, 12_000, 296.875], ['4xlarge', 16, 20_000, 593.75], ['8xlarge', 32, 40_000, 1187.5], ['12xlarge', 48, 50_000, 1781.25], ['16xlarge', 64, 80_000, 2375]]),
-  aws('m7g', [['medium', 1, 2500, 39.375], ['large', 2, 3600, 78.75], ['xlarge', 4, 6000, 156.25], ['2xlarge', 8, 12_000, 312.5], ['4xlarge', 16, 20_000, 625], ['8xlarge', 32, 40_000, 1250], ['12xlarge', 48, 60_000, 1875], ['16xlarge', 64, 80_000, 2500]]),
+  aws('m7g', ROWS.m7g),
+  aws('m8g', [...ROWS.m7g, ['24xlarge', 96, 120_000, 3750]]),
   { ...aws('c5', [['large', 2, 4000, 81.25], ['xlarge', 4, 6000, 143.75], ['2xlarge', 8, 10_000, 287.5], ['4xlarge', 16, 20_000, 593.75], ['9xlarge', 36, 40_000, 1187.5], ['12xlarge', 48, 40_000, 1187.5], ['18xlarge', 72, 80_000, 2375], ['24xlarge', 96, 80_000, 2375]]), gibPerCpu: 2 },
   ...['c6i', 'c7i'].map((name) => ({ ...aws(name, ROWS.m6i), gibPerCpu: 2 })),
   { ...aws('r5', ROWS.m5), gibPerCpu: 8 },
@@ -79,6 +89,11 @@ const FAMILIES: readonly Family[] = [
     [[2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 25_000, 1000], [32, 32, 60_000, 1000]]),
   { ...gcp('n1', [[1, 1, 15_000, 204], [2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 20_000, 1200], [32, 32, 50_000, 1200], [64, 64, 100_000, 1200], [96, 96, 100_000, 1200]]), gibPerCpu: 3.75 },
   ...['n2', 'n2d'].map((series) => gcp(series, ROWS.n2, ROWS.n2Ssd)),
+  { provider: 'gcp', pattern: 'n4-standard-*', source: HYPERDISK_SOURCE, rows: [[2, 2, 30_000, 240], [4, 4, 30_000, 240], [8, 8, 30_000, 480], [16, 16, 80_000, 1200], [32, 32, 100_000, 1600], [48, 48, 160_000, 2400], [64, 64, 160_000, 2400], [80, 80, 160_000, 2400]] },
+  withHyperdisk(gcp('c3',
+    [[4, 4, 15_000, 240], [8, 8, 15_000, 240], [22, 22, 20_000, 800], [44, 44, 50_000, 1200], [88, 88, 80_000, 1200]],
+    [[4, 4, 15_000, 240], [8, 8, 15_000, 240], [22, 22, 25_000, 800], [44, 44, 60_000, 1200], [88, 88, 80_000, 1200]]),
+    [[4, 4, 25_000, 400], [8, 8, 50_000, 800], [22, 22, 120_000, 1800], [44, 44, 160_000, 2400], [88, 88, 160_000, 4800]]),
   { ...azure('B*', 'Bv1', [['2s', 2, 1280, 15, 4], ['2ms', 2, 1920, 22.5], ['4ms', 4, 2880, 35], ['8ms', 8, 4320, 50]]), isBurstable: true },
   azure('D*s_v3', 'Dsv3', ROWS.dsv3),
   azure('D*s_v4', 'Dsv4', ROWS.dsv3),
@@ -88,7 +103,7 @@ const FAMILIES: readonly Family[] = [
     provider: 'azure',
     pattern: 'Standard_D*s_v6',
     rows: [[2, 2, 3750, 106], [4, 4, 6400, 212], [8, 8, 12_800, 424], [16, 16, 25_600, 848], [32, 32, 51_200, 1696], [64, 64, 102_400, 3392]],
-    faster: { disk: 'azure-premium-v2', rows: [[2, 2, 4167, 124], [4, 4, 8333, 248], [8, 8, 16_667, 496], [16, 16, 33_333, 992], [32, 32, 66_667, 1984], [64, 64, 133_333, 3969]] },
+    faster: new Map([['azure-premium-v2', [[2, 2, 4167, 124], [4, 4, 8333, 248], [8, 8, 16_667, 496], [16, 16, 33_333, 992], [32, 32, 66_667, 1984], [64, 64, 133_333, 3969]]]]),
     source: 'Microsoft, uncached limits of Dsv6 with Premium SSD and Premium SSD v2, 2024-07: https://github.com/MicrosoftDocs/azure-compute-docs/blob/1dc6d3b8a934/articles/virtual-machines/sizes/general-purpose/dsv6-series.md',
   },
 ];
@@ -104,7 +119,7 @@ export function instanceTypesOf(name: string, diskName = ''): InstanceType[] {
   const family = FAMILIES.find((candidate) => familyName(candidate) === name);
   if (!family) return [];
   const { provider, pattern, gibPerCpu = 4, isBurstable = false, faster, source } = family;
-  const rows = faster?.disk === parseVolumeName(diskName).product ? faster.rows : family.rows;
+  const rows = faster?.get(parseVolumeName(diskName).product) ?? family.rows;
   return rows.map(([size, cpus, iops, throughput, memoryGiB = cpus * gibPerCpu]) => ({
     type: pattern.replace('*', String(size)),
     provider,
