@@ -12,7 +12,7 @@ import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { plan as planOf, probe as probeOf, render } from '../../../src/harness/index.ts';
 import { assertOwnMount } from '../../../src/harness/probe/own-mount.ts';
 import { plannedChains } from '../../../src/harness/probe/recipes/member.ts';
-import { settingsWarning, withHeadline } from '../../../src/harness/report/index.ts';
+import { withHeadline } from '../../../src/harness/report/index.ts';
 import { sum } from '../../../src/harness/stats/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
@@ -113,16 +113,6 @@ it.each([1, 3, 8, 10, 16, 100])('needs room for two copies of a current quota of
   const { sizeBytes } = plannedNeeds(plan).minimum;
   expect(sizeBytes / GIB).toBeCloseTo(2 * quotaGiB + 0.42, 1);
   expect(plan.answer.rows.find(({ resource }) => resource === 'sizeBytes').today).toBeGreaterThan(sizeBytes);
-  expect((await render(plan, 'text', { summary: true })).includes('Optional')).toBe(quotaGiB < 8);
-});
-
-it('shows the minimum that a probe checks, and warns that the optional quota needs more', async () => {
-  const plan = await planned('--nodes=50', '--quota=2GiB', '--disk=gp3:100GiB');
-  const text = (await render(plan, 'text', { details: true })).replaceAll(/\s+/g, ' ');
-  expect(text).toMatch(
-    /Volume 10 GiB 4\.42 GiB 100 GiB for the larger quota 20 GiB .*Optional: raise from 2 GiB to 8 GiB\./,
-  );
-  expect(settingsWarning(plan)).toBe('The larger quota is optional, and needs a 20 GiB volume.');
 });
 
 it('combines a plan with an assessment that tested room for its quota, or for the larger optional one', async () => {

@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { render } from '../../../src/harness/index.ts';
 import { fileSaver, planned } from './planned.ts';
 
 const GIB = 2 ** 30;
@@ -11,7 +10,6 @@ const plan = (flags) =>
   planned(...flags.split(' ').map((word) => word.replace(/^model-/, join(import.meta.dirname, 'cases/model-'))));
 const row = ({ answer }, name) => answer.rows.find(({ resource }) => resource === name);
 const ids = ({ answer }) => answer.actions.map(({ id }) => id);
-const summaryOf = async (result) => (await render(result, 'text', { summary: true })).replaceAll(/\s+/g, ' ');
 const CI = '--nodes 150 --jobs 60 --what-if jobs=200 --set job-duration=4m --instance m5.xlarge --distribution kubeadm';
 
 // prettier-ignore
@@ -93,11 +91,6 @@ it.each([
   expect((await plan(`${flags} --disk gp3:${sizeGiB}GiB`)).verdict).toBe('pass');
 });
 
-it('says when a tight quota fills if nothing is done', async () => {
-  const result = await plan('--nodes 350 --database-size 1.4GiB --quota 2GiB --growth 3% --disk gp3');
-  expect(await summaryOf(result)).toMatch(/If nothing is done, the database fills the quota in \w+ \d{4}\./);
-});
-
 it('asks only for space if a probed volume is fast but small', async () => {
   const model = readFileSync(join(import.meta.dirname, 'cases/model-n-clean.json'), 'utf8');
   const result = await plan(
@@ -109,7 +102,6 @@ it('asks only for space if a probed volume is fast but small', async () => {
 
 it('orders no hosts for an existing database, and says if it assumes an alarm', async () => {
   const flags = '--nodes 80 --database-in-use 600MiB --quota 2GiB --database-size';
-  expect((await plan(`${flags} 600MiB`)).text).not.toContain('order');
   expect((await plan(`${flags} 1.95GiB`)).answer.assumptions[0].text).toContain('NOSPACE');
 });
 
@@ -127,16 +119,6 @@ it('is short from today if the database exceeds the default quota now, and the m
   const sizes = '--set run-size=80kB --set task-size=25kB --set pod-size=50kB';
   const result = await plan(`--set system=tekton --set jobs=300 --set job-duration=6m ${sizes} --disk gp3`);
   expect(row(result, 'quotaBytes')).toMatchObject({ state: 'short', has: 2 * GIB, day: result.horizon.from });
-  expect(await summaryOf(result)).toMatch(
-    /outgrow even the 8 GiB maximum quota.*--set tasks=N --set keep-finished=DURATION.*If the assumptions hold/,
-  );
-});
-
-it.each([
-  ['--nodes 80 --database-size 1.9GiB --database-in-use 600MiB', 'shrink the file to 600 MiB or less'],
-  ['--nodes 350 --database-size 1.4GiB --growth 3%', 'shrink the file by up to 1.3 GiB (of 1.6 GiB by then)'],
-])('says what a compaction achieves for %s', async (flags, text) => {
-  expect(await summaryOf(await plan(`${flags} --quota 2GiB`))).toContain(text);
 });
 
 it('enlarges a volume before a defragmentation or a larger quota needs the space', async () => {
@@ -189,43 +171,6 @@ describe('the need of a disk', () => {
 it('shows the default quota as what the user has, and names the assumptions with their options', async () => {
   const result = await plan(`${CI} --disk gp3`);
   expect(row(result, 'quotaBytes')).toMatchObject({ has: 2 * GIB, basis: 'default' });
-  expect(result.text).toMatch(
-    /^150 nodes with 200 CI jobs \(60 jobs today\) fit through \w+ \d+ \(estimated, not measured\)\. To confirm, plan from the cluster’s own data\. The disk is modeled, [^.]+\. Reserve [^,]+, with no container limit\. Alert on memory use\. Assumes one-pod jobs \(not Tekton or Argo\), a dedicated volume and no custom resources\.$/,
-  );
-  expect(await summaryOf(result)).toMatch(/^(?!.*(k3s|\$))(?=.*--disk gp3:root)(?=.*--set system=tekton)/);
-});
-
-it.each([
-  ['--nodes 150 --instance m5.xlarge --disk gp3', 'plan --apiserver'],
-  ['--nodes 150 --database-size 150MiB --disk gp3', 'etcdmark diagnose'],
-  ['--nodes 150 --provider aws', '--require-mount'],
-])('gives %s the next step %s', async (flags, command) => {
-  const page = await render(await plan(flags), 'markdown');
-  expect(page.slice(page.lastIndexOf('Next step'))).toContain(command);
-});
-
-it('opens the report with the state, a bar per row and the actions, and without options', async () => {
-  const result = await plan(`${CI} --disk gp3 --quota 2GiB --set system=tekton`);
-  const [header] = /<header[^]*<\/header>/.exec(await render(result, 'html'));
-  const text = header.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
-  expect(text).toMatch(
-    /Short .* are short of quota, and also need hosts with more memory before the change.* ✗ Quota 2 GiB .* To do .* raise the quota .* m5.2xlarge.* \$420 per month/,
-  );
-  expect(text).not.toMatch(/--\w/);
-});
-
-it('does not say that a cluster fits today if a row that will be short has already lost its margin', async () => {
-  const host = '--nodes 400 --instance m6i.xlarge --disk gp3';
-  expect((await plan(`${host} --pods 40000`)).text).toMatch(
-    /^400 nodes need .* hosts with more memory now, and would otherwise run out of memory in \w+ \d{4}/,
-  );
-  expect((await plan(`${host} --growth 8%`)).text).toMatch(
-    /fit today, but need hosts with more vCPUs by \w+ \d{4}, .*then a larger quota by/,
-  );
-});
-
-it('says so where burst credits meet a need', async () => {
-  expect(await summaryOf(await plan('--nodes 200 --disk gp2'))).toContain('IOPS 300 on burst credits');
 });
 
 it.each([

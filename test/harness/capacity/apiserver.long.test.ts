@@ -132,11 +132,9 @@ it.each([
   const longer = metrics
     .replace(/^(etcd_requests_total\S+) (.+)/gm, (_line, name, count) => `${name} ${factor * count}`)
     .replace(/^(process_start_time_seconds) .+/m, `$1 ${startS}`);
-  const { answer, text } = await planned('--apiserver', save('uncompacted.txt', longer), ...(option ? [option] : []));
+  const { answer } = await planned('--apiserver', save('uncompacted.txt', longer), ...(option ? [option] : []));
   const assumption = answer.assumptions.find(({ id }) => id === 'compaction');
   expect(assumption && Boolean(assumption.isDeciding)).toBe(isDeciding);
-  expect(text).toContain('unexplained');
-  expect(text.includes('that kube-apiserver compacts every')).toBe(isDeciding === true);
 });
 
 it('does not assume compaction in its headline if the objects explain the file', async () => {

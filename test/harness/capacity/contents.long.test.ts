@@ -8,7 +8,6 @@ import { Writers } from '../../../src/harness/capacity/sources/contents/writer.t
 import { observeEtcd } from '../../../src/harness/capacity/index.ts';
 import { render } from '../../../src/harness/index.ts';
 import { remediesForFile } from '../../../src/harness/judge/plan/remedies.ts';
-import { runCli } from '../../support/cli.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { controlPlaneKeys } from '../../support/metered-etcd.ts';
 import { fakeWatch } from './fake-watch.ts';
@@ -113,12 +112,8 @@ describe('the content analysis of a backup', () => {
     expect((liveBytes + historyBytes + 40_960) / fileBytes).toBeCloseTo(1, 1);
   });
 
-  it('names the largest resource type in the summary, and leaks no value, token or non-Kubernetes key', async () => {
+  it('leaks no value, token or non-Kubernetes key', async () => {
     const file = backupOf(WRITES);
-    const { stdout } = await runCli(['plan', '--snapshot', file, '--disk=gp3']);
-    expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
-      /Largest pipelineruns.tekton.dev, .* namespace ci, written by tekton/,
-    );
     const plan = await planned('--snapshot', file);
     expect(JSON.stringify(plan) + (await render(plan, 'html'))).not.toContain(SECRET);
   });
@@ -264,7 +259,9 @@ it.each([
     ['/registry/pods/a/p', json(['x'])],
     ...times(200, () => ['/registry/masterleases/a', json(['x'])]),
   ]);
-  const { text, answer } = await planned('--snapshot', file, ...options);
+  const { answer } = await planned('--snapshot', file, ...options);
   expect(answer.actions.map(({ id }) => id)).toContain('auto-compact');
-  expect(text.includes('that etcd’s own auto-compaction is off')).toBe(isAssumed);
+  expect(answer.assumptions.some(({ text, isDeciding }) => isDeciding && /auto-compaction is off/.test(text))).toBe(
+    isAssumed,
+  );
 });

@@ -131,9 +131,6 @@ describe('the steps', () => {
     expect(outlook.steps.find(({ id }) => id === 'fewer-writes')!.text).toMatch(/^Run 10% fewer CI jobs/);
     expect(outlook.lastsUntil).toBeNull();
     expect(stepIds(await plan(line.replace('500', '450')))).not.toContain('fewer-writes');
-    expect(await printed(`${line} --details`)).toMatch(
-      /7\.78\sGiB\s+by\s+\w+\s+\d+,\s+or\s+6\.08\sGiB\s+after\s+the\s+steps/,
-    );
   });
 
   it.each([

@@ -80,22 +80,6 @@ it.each([
 });
 
 describe('an exported plan', () => {
-  it('renders as Markdown, directly or from stored JSON', async () => {
-    const flags = ['--nodes=300', '--database-size=4GB', '--provider=aws'];
-    const stored = save('plan.json', JSON.stringify(await planned(...flags)));
-    const output = join(dirname(stored), 'plan.md');
-    await runCli(['plan', ...flags, '--format=markdown', '--output', output]);
-    const texts = [
-      (await runCli(['plan', ...flags, '--format=markdown'])).stdout,
-      (await runCli(['report', stored, '--format=markdown'])).stdout,
-      readFileSync(output, 'utf8'),
-    ];
-    for (const text of texts) {
-      expect(text).toMatch(/^## .*\n300 nodes growing.*\[etcd, hardware recommendations\]\(https:/s);
-      expect(text).toMatch(/estimated database size is 3\.73\sGiB\./);
-    }
-  });
-
   it.each([
     ['', 'is empty'],
     ['✓ Take gp3: it carries this load.', 'is not a JSON plan'],

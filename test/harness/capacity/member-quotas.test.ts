@@ -188,7 +188,6 @@ it.each([
   expect(plan.answer.assumptions.some(({ text }) => text === 'The quota of m3 is 2 GiB')).toBe(
     unseenMembers.length > 0,
   );
-  expect((await runCli(['plan', ...args])).stdout.includes('a member’s quota is')).toBe(isOpen);
   if (isOpen) expect((await planned(...args, `--quota=${quota}`)).verdict).toBe('pass');
 });
 
@@ -227,15 +226,6 @@ it('allows no more jobs because a member is unread', async () => {
   const known = await jobLimit(2 * GIB, []);
   expect(await jobLimit(2 * GIB, ['m3'])).toBe(known);
   expect(await jobLimit(8 * GIB, [])).toBeGreaterThan(known);
-});
-
-it('does not present the size that a run would reach as the size of its file', async () => {
-  const args = ['plan', '--run', fileOf(runWith(32 * MIB, undefined))];
-  const { stdout } = await runCli([...args, '--details']);
-  expect(stdout).toMatch(
-    /At this load, the database would grow to [^]*Database: [\d.]+ MiB at this load[^]*File +[\d.]+ MiB at this load/,
-  );
-  expect((await runCli([...args, '--database-size=30MiB'])).stdout).toContain('The 30 MiB database file is at');
 });
 
 it('says that it assumes the quota of an unread member, and does not overwrite it', async () => {

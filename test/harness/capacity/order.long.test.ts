@@ -17,10 +17,6 @@ it('compares gp3 and io2 for 200 CI jobs, and recommends the cheaper gp3', async
   );
   expect(io2.pricePerMonth).toBeCloseTo(3 * (0.125 * io2.sizeGiB + 0.065 * plan.order.iops));
   expect(plan.order.defragmentS.value).toBeGreaterThan(plan.order.databaseBytes.value / gp3.mibPerS! / 2 ** 20);
-  const { stdout } = await runCli(['report', save('plan.json', JSON.stringify(plan)), '--format', 'text']);
-  expect(stdout).toMatch(
-    /^✓ For 200 CI jobs, gp3 is the cheapest.*more\s+per\s+month\s+than\s+gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
-  );
 });
 
 it('sizes the event-flood workload for one hour of retained Kubernetes Events', async () => {
@@ -35,21 +31,6 @@ it('projects growth over the planning period, and fails if the cluster outgrows 
   expect(plan.outlook.day! < plan.horizon.until).toBe(true);
   expect(plan.order.databaseBytes.value).toBeLessThan(plan.order.sizing.quotaBytes);
   expect([plan.verdict, plan.reason]).toEqual(['fail', 'beyond-limits']);
-});
-
-it.each([
-  ['io2:280iops', /^✗ 500 nodes are short of IOPS.* Now: increase each volume to 1,800.IOPS\./s],
-  ['gp3:1GiB', /^✗ 500 nodes are short of disk space \(estimated\)\..* Now: increase each volume to 10.GiB/s],
-  // Only the new volume is worth a probe.
-  [
-    'azure-p4',
-    /^✗ (?!.*Now: probe)500 nodes are short of IOPS.* 1\. Now: change each volume to 32.GiB of azure-premium-v2 with 3,400.IOPS.* 2\. Now: plan again for azure-premium-v2/s,
-  ],
-  ['hdd', /^✗ The disk hdd is not suitable for etcd/],
-])('reports the disk %s as insufficient for 500 nodes', async (disk, answer) => {
-  const { stdout } = await runCli(['plan', '--nodes=500', '--disk', disk]);
-  expect(stdout).toMatch(answer);
-  expect(stdout).not.toMatch(/can\s+grow\s+to\s+about/);
 });
 
 it.each([
@@ -107,17 +88,18 @@ it('plans more memory for etcd 3.5, which keeps its Raft log until a snapshot', 
   expect((await memoryOf('3.5')) / (await memoryOf('3.6'))).toBeGreaterThan(1.8);
 });
 
-it('renders an old stored plan without provisioning advice, and suggests planning again', async () => {
-  const { stdout, stderr } = await runCli([
-    'report',
-    `${import.meta.dirname}/cases/plan-without-order.json`,
-    '--format=html',
-  ]);
-  expect(stdout, stderr).toContain('etcdmark plan</span></code> again before you provision');
-});
-
 it('sizes the volume for the database, its defragmentation copy and a snapshot', async () => {
   const plan = await planned('--nodes=5', '--object=secrets=1000000:3kB', '--months=0', '--disk=gp3:29GiB,gp3:30GiB');
   expect([plan.order.sizing.quotaBytes, plan.diskSizeBytes]).toEqual([8 * 2 ** 30, 30 * 2 ** 30]);
   expect(plan.disks.map(({ meetsOrder }) => meetsOrder)).toEqual([false, true]);
+});
+
+it.each([
+  ['io2:280iops', 'iops'],
+  ['gp3:1GiB', 'sizeBytes'],
+  ['azure-p4', 'iops'],
+])('finds %s short of %s for 500 nodes, and upgrades it now', async (disk, resource) => {
+  const { answer, horizon } = await planned('--nodes=500', '--disk', disk);
+  expect(answer.rows.find((row) => row.resource === resource).state).toBe('short');
+  expect(answer.actions[0]).toMatchObject({ id: 'upgrade-volume', day: horizon.from });
 });

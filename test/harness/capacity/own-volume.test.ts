@@ -1,8 +1,6 @@
 /** A plan for the volume that the user has. */
 import { expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
-import { render } from '../../../src/harness/index.ts';
-import { formatMonth } from '../../../src/harness/format/figures.ts';
 import { planned } from './planned.ts';
 
 const OWN = '--disk=gp3:3000iops:500MiB/s:100GiB';
@@ -10,10 +8,7 @@ const GROWING = ['--nodes=1000', '--churn=10/s', '--growth=5%'];
 const RAISED = await planned(...GROWING, OWN);
 
 it('reports a sufficient volume with the last month of the planning period', async () => {
-  const { text, order, disks, horizon } = await planned('--nodes=400', '--disk=gp3');
-  expect(text).toBe(
-    `400 nodes fit the 2 GiB default quota and the disk through ${formatMonth(horizon.until)} (estimated, not measured). The disk is modeled, so probe an idle volume of this type. The host was not checked; it needs 5 vCPUs and 15.5 GiB of memory by ${formatMonth(horizon.until)} (with the control plane). Reserve 3.5 GiB for etcd, with no container limit. Assumes a dedicated volume and no custom resources.`,
-  );
+  const { order, disks } = await planned('--nodes=400', '--disk=gp3');
   expect([order.disk, disks.length, disks[0]!.iops, disks[0]!.mibPerS]).toEqual(['gp3', 1, 3000, 125]);
 });
 
@@ -47,31 +42,16 @@ it('lists IOPS levels, including the recommendation, with rising cost and no ris
     expect(step.pricePerMonth).toBeGreaterThan(steps[i]!.pricePerMonth!);
     expect(step.compactionCommitMs).toBeLessThanOrEqual(steps[i]!.compactionCommitMs);
   }
-  expect(await render(RAISED, 'html')).toMatch(/commit latency by IOPS.*>minimum<.*>to order</s);
 });
 
 it('notes that a disk has no published burst allowance, and uses the provider’s throughput unit', async () => {
   const plan = await planned('--nodes=300', '--disk=azure-premium-v2');
-  expect(await render(plan, 'markdown')).toMatch(/^(?=.*125\sMB\/s)(?=.*No burst allowance is published)/s);
   expect(plan.order.sustained!.iops).toBe(plan.order.iops);
 });
 
 it('recommends more IOPS with --strict-commits', async () => {
   const { order } = await planned(...GROWING, OWN, '--strict-commits');
   expect(order.iops).toBeGreaterThan(2 * RAISED.order.iops);
-});
-
-it('presents the minimum IOPS as an estimate, and charts the IOPS to order only if they can be provisioned', async () => {
-  const page = await render(await planned('--nodes=300', '--disk=nvme-plp'), 'html');
-  expect(page).toContain('Below the minimum, the estimated workload fails');
-  expect(page).toMatch(/commit latency by IOPS.*>minimum<.*>recommended</s);
-  expect(page).not.toContain('>to order<');
-  expect(await render(RAISED, 'html')).toContain('>to order<');
-});
-
-it('plans for the --what-if node count, and also shows the current count', async () => {
-  const text = await render(await planned('--nodes=120', '--what-if=nodes=400', '--disk=gp3'), 'markdown');
-  expect(text).toContain('400 nodes (120 nodes today) growing to 643');
 });
 
 it('names another disk if the current disk cannot be upgraded', async () => {

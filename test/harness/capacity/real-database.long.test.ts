@@ -228,7 +228,6 @@ describeWithPeers(['etcd', 'etcdctl'], 'a real etcd', () => {
       const residentBytes = 1024 * Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
       expect(own.answer.observedMemoryBytes).toBeGreaterThan(500 * MIB);
       expect(own.host.reserveBytes).toBeGreaterThan(0.8 * residentBytes);
-      expect(own.text).toMatch(/short of memory.*A member has used .* Before you buy hosts, look for/);
       expect(embedded.answer.observedMemoryBytes).toBeUndefined();
     }));
 

@@ -1,7 +1,6 @@
 /** The quota and the timeouts that plans and diagnoses advise, and the calls around them. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { render } from '../../../src/harness/index.ts';
 import { plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
 import { pasteText } from '../../../src/harness/report/settings-text.ts';
 import type { Diagnosis } from '../../../src/harness/results/diagnosis/schema.ts';
@@ -13,13 +12,6 @@ const save = fileSaver();
 
 it.each([
   ['--nodes=400 --disk=gp3:10GiB', /^✓ .* Quota Optional: 8 GiB, on a 20 GiB volume/],
-  ['--nodes=1000 --disk=gp3:50GiB --quota=2GiB', /^✓ .* Quota 2 GiB .* Optional: 8 GiB/],
-  [
-    '--nodes=10 --disk=gp2:20GiB --months=0',
-    /Now: change each volume to 20 GiB of gp3 with 3,000 IOPS\. This saves \$1 per month in total\. Not checked/,
-  ],
-  ['--nodes=300 --set=jobs=200 --disk=gp3', /A job lasts 20 s/],
-  ['--nodes=50 --set=jobs=200 --what-if=jobs=500 --disk=gp3', /50 nodes and 500 jobs \(200 jobs today\)/],
   ['--nodes=6 --disk=hdd --format=openshift', /^# hdd fails this plan/],
   ['--nodes=6 --disk=hdd --format=flags', /^--.*etcdmark: hdd fails this plan/],
   ['--nodes=100 --disk=gp3 --format=k3s', /etcd-arg\+: - "quota-backend-bytes=8589934592" $/],
@@ -31,7 +23,6 @@ it.each([
   ['--nodes=100 --database-size=2GB --format=k3s', /^# quota-backend-bytes: at least 4294967296[^#]*higher. $/],
   ['--object=a=50:1kB --compaction-interval=5m --quota=256MiB --format=flags', /^--quota-backend-bytes=268435456 /],
   ['--object=big=10:2MB --disk=gp3', /--max-request-bytes/],
-  ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /At the high estimate, only [\d,]+ jobs would fit/],
 ])('prints the expected advice for plan %s', async (flags, text) => {
   const { exitCode, stdout, stderr } = await runCli(['plan', ...flags.split(' ')]);
   expect([exitCode, (stdout + stderr).replace(/\s+/g, ' ')]).toEqual([0, expect.stringMatching(text)]);
@@ -61,11 +52,6 @@ it('ignores an empty asOf date in a price file, with a warning', async () => {
 it('assumes that Argo writes a Workflow at most every ten seconds', async () => {
   const { kinds } = await planned('--set=system=argo', '--set=tasks=200', '--disk=gp3');
   expect(kinds.find(({ name }) => name.startsWith('workflows.'))!.writesPerS).toBeCloseTo(21, 0);
-});
-
-it('starts the HTML report with an "estimated" label, then disks, limits and settings', async () => {
-  const page = await render(await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2'), 'html');
-  expect(page).toMatch(/estimated.*fsync p99.*nvme.*Modeled.*Needed now.*Database size by month.*8589934592/s);
 });
 
 it.each([

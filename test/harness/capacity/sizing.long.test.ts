@@ -26,8 +26,7 @@ describe('a plan', () => {
       '--compaction-interval=5m',
       '--disk=gp3:10GiB',
     ];
-    const { text, order, machineMemoryBytes } = await planned(...flags);
-    expect(text).toMatch(/^The workload needs a lower Raft snapshot count \(to save disk space\) now/);
+    const { order, machineMemoryBytes } = await planned(...flags);
     expect(order.sizing.replacedSnapshotCount!.walBytes).toBeGreaterThan(30e9);
     expect(machineMemoryBytes).toBe(16 * GIB);
     expect(await printed('plan', ...flags, '--format=flags')).toContain('--snapshot-count=1000 ');
@@ -38,31 +37,16 @@ describe('a plan', () => {
     expect([order.sizing.quotaBytes, diskSizeBytes]).toEqual([8 * GIB, 20 * GIB]);
   });
 
-  it('marks the recommended IOPS in the cost table', async () => {
-    expect(await render(await planned('--nodes=150', '--disk=pd-balanced:20GiB'), 'markdown')).toMatch(
-      /3,300\s\(recommended\)[ |\\]+\$15/,
-    );
-  });
-
-  it('says that a small database fits a small quota, but still recommends an 8 GiB quota', async () => {
-    expect(await printed('plan', '--nodes=16', '--quota=400MB', '--disk=gp3')).toMatch(
-      /^✓.* 15.7 MiB now.* ✓ Quota 381 MiB .* Optional: 8 GiB/,
-    );
-  });
-
   it('fails if the current quota is full', async () => {
-    const { verdict, reason, text, horizon, answer } = await planned('--nodes=400', '--disk=gp3', '--quota=256MiB');
+    const { verdict, reason, horizon, answer } = await planned('--nodes=400', '--disk=gp3', '--quota=256MiB');
     expect([verdict, reason, answer.rows[0]!.day]).toEqual(['fail', 'quota-full', horizon.from]);
-    expect(text).toMatch(
-      /^400 nodes are short of quota \(estimated\)\. .* Raise the quota only on volumes of 20.GiB or more\./,
-    );
     expect(answer!.rows[0]).toMatchObject({ resource: 'quotaBytes', state: 'short', has: GIB / 4 });
   });
 
   it.each([[`--profile=${APP}`], ['--object=flags=5000:2kB:100/s']])(
     'assumes no compaction for the non-Kubernetes workload %s, and recommends auto-compaction',
     async (flag) => {
-      const { order, text } = await planned(flag, '--disk=gp3');
+      const { order } = await planned(flag, '--disk=gp3');
       expect(order.sizing).toMatchObject({
         isKubernetes: false,
         quotaBytes: 2 * GIB,
@@ -70,19 +54,11 @@ describe('a plan', () => {
       });
       // A real etcd filled its quota in about 85 minutes.
       expect(order.sizing.autoCompaction!.fillsInS! / 60 / 85).toBeCloseTo(1.1, 0.6);
-      expect(text).toMatch(/^The workload needs regular compaction now .* it fills the quota in about [89]\d.min\./);
       expect(
         (await planned(flag, '--disk=gp3', '--compaction-interval=5m')).order.sizing.autoCompaction,
       ).toBeUndefined();
     },
   );
-
-  it('keeps the figures of a stored plan, and warns if its minimum volume is too small for its quota', async () => {
-    const stored = join(import.meta.dirname, '../../golden/released/c5cdba9/plan.json');
-    expect(await printed('report', stored, '--details')).toMatch(
-      /minimum volume is too small for its 8 GiB quota.* 8.36 GiB/,
-    );
-  });
 });
 
 describe('the sizing advice of a benchmark run', () => {

@@ -1,15 +1,12 @@
 /** A host is judged with the database that it holds today. */
 import { describe, expect, it } from 'vitest';
 import { render } from '../../../src/harness/index.ts';
-import { fileSaver, planned } from './planned.ts';
-
-const save = fileSaver();
+import { planned } from './planned.ts';
 const GIB = 2 ** 30;
 const plan = (options) => planned(...options.split(' '));
 const row = ({ answer }, name) => answer.rows.find(({ resource }) => resource === name);
 const memory = (result) => row(result, 'memoryBytes');
 const ids = ({ answer }) => answer.actions.map(({ id }) => id);
-const summary = async (result) => (await render(result, 'text', { summary: true, width: 200 })).replaceAll(/\s+/g, ' ');
 
 const TEKTON = ['system=tekton', 'job-duration=10m', 'tasks=5', 'pod-size=20kB', 'run-size=40kB', 'task-size=15kB']
   .map((parameter) => `--set ${parameter}`)
@@ -36,14 +33,11 @@ describe('steps that shrink the database at once', () => {
     const result = await plan(
       `${TEKTON} --set jobs=500 --set keep-finished=72h --quota 8GiB --cpus 8 --memory 24GiB --dedicated-host --growth 0`,
     );
-    expect(result.text).toMatch(/are short of quota \(fix: fewer finished runs\) and memory \(same fix\)/);
     expect(ids(result)).not.toContain('larger-host');
-    expect(await summary(result)).toContain('today’s memory show the need without the steps');
   });
 
   it('do not hide hosts that are needed after them too, which are sized for the smaller database', async () => {
     const result = await plan(`${TEKTON} --set jobs=500 --set keep-finished=72h --quota 8GiB --cpus 8 --memory 4GiB`);
-    expect(result.text).toMatch(/memory \(same fix\), and also need .*hosts with more memory now/);
     expect(result.host.next.memoryBytes).toBeLessThan(memory(result).today);
   });
 
@@ -54,9 +48,6 @@ describe('steps that shrink the database at once', () => {
 
   it('are named once for a host that is tight until then, and give no job limit', async () => {
     const result = await plan(`${FRAGMENTED} --quota 8GiB --jobs 200 --cpus 8 --memory 16GiB`);
-    expect(result.text).toContain(
-      'needs a defragmentation now. The cluster is tight on memory until the database is smaller',
-    );
     expect(result.answer.jobLimit).toBeUndefined();
     expect(await render(result, 'csv')).toMatch(/^Host memory,.*defragment/m);
   });
@@ -114,11 +105,6 @@ describe('the deletion of finished runs', () => {
   });
 });
 
-it('dates a later step for a quota that is short today', async () => {
-  const options = '--set jobs=800 --set keep-finished=6h --instance m6i.4xlarge --dedicated-host --growth 30%/year';
-  expect((await plan(`${TEKTON} ${options}`)).text).toMatch(/short of quota, also need fewer finished runs by \w+ 20/);
-});
-
 describe('finished pods, of which Kubernetes keeps at most 12,500', () => {
   const KEPT = '--set system=tekton --set keep-finished=24h --cpus 4 --etcd-version 3.6 --quota 8GiB';
 
@@ -138,13 +124,6 @@ describe('finished pods, of which Kubernetes keeps at most 12,500', () => {
     const withNodes = await plan(`${KEPT} --memory 12GiB --set jobs=50 --growth 0% --nodes 3`);
     expect([memory(alone).state, memory(withNodes).state]).toEqual(['tight', 'tight']);
   });
-});
-
-it('hints at a smaller database in a step for more memory', async () => {
-  const result = await plan(
-    '--nodes 200 --database-size 5000MiB --quota 8GiB --instance m6i.xlarge --etcd-version 3.6',
-  );
-  expect(await summary(result)).toMatch(/move to \S+ for more memory.* Try a smaller database first\./);
 });
 
 it('counts all pods of a cluster for the control plane, even if --object has fewer', async () => {

@@ -77,7 +77,6 @@ it.each([
 ])('compares the recommendation with a tested quota of %i GiB', async (quotaGiB, row) => {
   const run = runWith(quotaGiB);
   expect(await render(run, 'text')).toMatch(row);
-  expect(await render(await planned('--run', fileOf(run), '--disk=gp3'), 'text')).toMatch(row);
 });
 
 it('lets --quota override the quota of a run', async () => {

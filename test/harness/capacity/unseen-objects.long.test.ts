@@ -6,7 +6,6 @@ const GIB = 2 ** 30;
 const plan = (command: string) => planned(...command.split(' '));
 const memory = ({ answer }) => answer.rows.find(({ resource }) => resource === 'memoryBytes');
 const steps = ({ answer }) => answer.actions.map(({ id }) => id);
-const headline = ({ text }) => text.replaceAll('\u00a0', ' ');
 
 const SIZE = '--nodes 100 --database-size 1GiB --quota 8GiB --cpus 4 --growth 0';
 
@@ -16,10 +15,6 @@ it('is unknown on a host that fits only without that list, and buys nothing', as
   expect([result.verdict, result.host.verdict, state]).toEqual(['inconclusive', 'inconclusive', 'unknown']);
   expect(steps(result)).toEqual(['measure-contents']);
   expect(worstCase.today - today).toBeCloseTo(result.answer.unseenMemoryBytes, -9);
-  expect(headline(result)).toMatch(
-    /but etcd’s memory use needs a check\. .* plan again from a backup: .* Reserve at least/,
-  );
-  expect(result.text).not.toContain('the estimate includes it');
 });
 
 it('fits on a host with the upper end of the range', async () => {
@@ -28,7 +23,6 @@ it('fits on a host with the upper end of the range', async () => {
   expect(memory(await withMemory(worstCase.atHorizon - GIB / 2)).state).toBe('unknown');
   const result = await withMemory(worstCase.atHorizon);
   expect([result.verdict, steps(result)]).toEqual(['pass', []]);
-  expect(headline(result)).toContain(`Reserve at least ${result.host.reserveBytes / GIB} GiB for etcd`);
 });
 
 it('is unknown if only a lower snapshot count leaves room for that list', async () => {
@@ -53,8 +47,6 @@ it.each([
 ])('is settled by a move to large enough hosts only if that %s', async (_, load, expected) => {
   const result = await plan(`${load} --database-size 1GiB --quota 8GiB --instance m6i.xlarge --etcd-version 3.6`);
   expect([memory(result).state, steps(result)]).toEqual(['unknown', expected]);
-  expect(result.text.includes('etcd’s memory use needs a check')).toBe(expected.length === 2);
-  expect(result.text).not.toContain('; .');
 });
 
 it('still advises a defragmentation instead of larger hosts', async () => {

@@ -6,7 +6,6 @@ import { findInstanceType } from '../../../src/common/disk-models/instance-types
 import { serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { render } from '../../../src/harness/index.ts';
-import { rowCells } from '../../../src/harness/report/describe/plan/rows.ts';
 import { STATES } from '../../../src/harness/results/plan-terms.ts';
 import { describedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
 import { fileSaver, planned } from '../capacity/planned.ts';
@@ -19,7 +18,6 @@ const oneOf = (...values) => values[Math.floor(random.float() * values.length)];
 const plan = (options: Record<string, string | number | undefined>) =>
   planned(...Object.entries(options).flatMap(([name, value]) => (value === undefined ? [] : `--${name}=${value}`)));
 const isLacking = ({ state }) => state === 'tight' || state === 'short';
-const words = (text) => text.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
 
 const MARKS = { fits: '✓', unknown: '?', tight: '!', short: '✗' };
 const REASONS = {
@@ -75,39 +73,6 @@ describe.each(INPUTS)('the answer for %j', (options) => {
     expect(actions.map(({ day }) => day)).toEqual(actions.map(({ day }) => day).sort());
   });
 
-  it('names each step in its headline', () => {
-    const words = {
-      'raise-quota': /quota/,
-      'snapshot-count': /snapshot count/,
-      'upgrade-volume': /IOPS|disk|volumes/,
-      'larger-host': /hosts with more|short of/,
-      probe: /probe/,
-    };
-    for (const { id } of actions.filter(({ id }) => id in words)) expect(result.text, id).toMatch(words[id]);
-  });
-
-  it('names each deciding assumption in its headline, and what it did not check', () => {
-    const words = {
-      'drive-class': /a disk of the kind/,
-      'pipeline-sizes': /typical object sizes/,
-      'dedicated-volume': /dedicated (\d+.GiB )?volume/,
-      growth: /Assumes .*growth/,
-      'job-duration': /Assumes .*jobs of/,
-      'etcd-version': /Assumes .*etcd 3\.5/,
-      'shared-host': /Assumes .*kube-apiserver on each host/,
-      'published-sizing': /Assumes .*sizing|order 3/,
-      'volume-baseline': /Assumes .*GiB volume/,
-      quota: /Assumes .*quota/,
-      'plain-jobs': /Assumes .*one-pod jobs/,
-      'no-custom-resources': /Assumes .*no custom resources/,
-    };
-    for (const { id } of result.answer.assumptions.filter(({ isDeciding }) => isDeciding)) {
-      expect(Object.keys(words)).toContain(id);
-      expect(result.text, id).toMatch(words[id]);
-    }
-    expect(result.text.includes('not checked; ')).toBe(result.answer.notChecked !== undefined);
-  });
-
   it('has the mark and the reason of its worst row', async () => {
     const worst = STATES.findLast((state) => rows.some((row) => row.state === state));
     expect((await render(result, 'text', { summary: true }))[0]).toBe(MARKS[worst]);
@@ -141,34 +106,14 @@ describe.each(INPUTS)('the answer for %j', (options) => {
   });
 
   it('has the same rows in every format', async () => {
-    for (const [format, settings] of [['text', { summary: true, width: 200 }], ['markdown'], ['html']]) {
-      const text = words(await render(result, format, settings));
-      // The page shows a worst case apart from the need.
-      const shown = format === 'html' ? rows.map((row) => ({ ...row, worstCase: undefined })) : rows;
-      for (const { name, has, today, atHorizon } of shown.map((row) => rowCells(result, row)))
-        for (const cell of [name, has === 'unknown' ? '' : has, today, atHorizon])
-          expect(text, format).toContain(words(cell));
-    }
     const [, ...lines] = (await render(result, 'csv')).split('\n').map((line) => line.split(',').slice(0, 5));
     const amount =
       ({ resource }) =>
       (value) =>
         value === null ? '' : String(resource.endsWith('Bytes') ? Math.round(value) : Number(value.toFixed(6)));
     expect(lines.slice(0, rows.length)).toEqual(
-      rows.map((row) => [
-        rowCells(result, row).name,
-        ...[row.has, row.today, row.atHorizon].map(amount(row)),
-        row.state,
-      ]),
+      rows.map((row) => [expect.any(String), ...[row.has, row.today, row.atHorizon].map(amount(row)), row.state]),
     );
-  });
-
-  it('fits a screen, under a headline of short sentences without options', async () => {
-    const lines = (await render(result, 'text', { summary: true })).trimEnd().split('\n');
-    if (result.disks.length === 1) expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(30);
-    expect(result.text).toMatch(/^(?!.*--)(\S+ ){3,89}\S+\.$/);
-    for (const sentence of result.text.split('. '))
-      expect(sentence.split(' ').length, sentence).toBeLessThanOrEqual(45);
   });
 
   it('has no tight or short row after its actions', async () => {

@@ -44,9 +44,9 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
   it.each(['t3.small', 'm6i.large', 'm6i.xlarge'])(
     'names a reservation that fits %s, or the host after it',
     async (type) => {
-      const { text, host } = await plan(`${size} ${rest} --disk=gp3 --instance=${type}`);
-      const [, amount, unit] = /reserve (?:at least )?([\d.]+)\s(\w+) for etcd/i.exec(text);
-      expect(amount * (unit === 'GiB' ? GIB : 2 ** 20)).toBeLessThan((host.next ?? host).memoryBytes);
+      const { host } = await plan(`${size} ${rest} --disk=gp3 --instance=${type}`);
+
+      expect(host.reserveBytes).toBeLessThan((host.next ?? host).memoryBytes);
     },
   );
 

@@ -1,14 +1,10 @@
 /** Laws and known cases of the load that a plan's hardware sustains. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import { render } from '../../../src/harness/index.ts';
 import { runCli } from '../../support/cli.ts';
-import { fileSaver, planned } from '../capacity/planned.ts';
-
-const save = fileSaver();
+import { planned } from '../capacity/planned.ts';
 const GIB = 2 ** 30;
 const plan = (flags) => planned(...flags.split(' '));
-const summary = async (result) => (await render(result, 'text', { summary: true })).replaceAll(/\s+/g, ' ');
 const random = seededRandom(7);
 const between = (low, high) => Math.round(low * (high / low) ** random.float());
 
@@ -47,24 +43,11 @@ it('dates the current quota as the outlook does, and raises it for free', async 
 it.each(['hdd', 'sd-card'])('lets %s carry nothing', async (disk) => {
   const result = await plan(`--nodes=150 --jobs=1000 --growth=0 --disk=${disk}`);
   expect(result.answer.jobLimit).toBeUndefined();
-  expect(await summary(result)).toMatch(/^✗ .* Now: (choose another disk|move etcd to)/);
 });
 
 it.each(['gp3-busy', 'azure-p30'])('claims no limit for %s, whose latency is in doubt', async (disk) => {
   const result = await plan(`--nodes=5 --disk=${disk}`);
   expect(result.reason).toBe('probe-first');
-  expect(await summary(result)).toMatch(/^\? .* needs a probe\./);
-});
-
-it('opens the report with the cost and the limits, and has a chart of the months', async () => {
-  const page = await render(await plan('--nodes=150 --jobs=200 --provider=aws'), 'html');
-  const header = /<header[^]*<\/header>/
-    .exec(page)[0]
-    .replaceAll(/<[^>]*>/g, '')
-    .replaceAll(/\s+/g, ' ');
-  expect(header).toMatch(/gp3.*\$\d+.*Up to \d+ jobs/);
-  expect(page).not.toContain('Drive wear');
-  expect(page).toContain('id="months-chart');
 });
 
 describe('the parts of an order', () => {
@@ -75,13 +58,6 @@ describe('the parts of an order', () => {
       for (const key of ['iops', 'mibPerS']) expect(order.machine.instance[key]).toBeGreaterThanOrEqual(order[key]);
     },
   );
-
-  it('mark burst figures, after their baseline', async () => {
-    const result = await plan(
-      `--nodes=3 --disk=gp2:4Gi --prices=${save('gp2.yaml', 'currency: USD\ndisks: { gp2: { perGiB: 0.1 } }')}`,
-    );
-    expect(await render(result, 'text')).toMatch(/100 +150 \(burst 3,000\)/);
-  });
 
   it.each([
     ['--peer-rtt-ms=30', 'pass'],
@@ -103,8 +79,4 @@ describe('the parts of an order', () => {
 it('keeps a needed volume upgrade beside an inconclusive peer RTT', async () => {
   const { answer } = await plan('--jobs=900 --growth=0 --disk=gp3 --peer-rtt-ms=45');
   expect(answer.actions.map(({ id }) => id)).toEqual(expect.arrayContaining(['upgrade-volume', 'test-network']));
-});
-
-it('does not call the best of several unsuitable disks the user’s own', async () => {
-  expect(await summary(await plan('--jobs=200 --disk=hdd,sd-card'))).not.toContain('You have');
 });

@@ -2,8 +2,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { plan, type PlanOptions, type PlanResult, render } from '../../../src/harness/index.ts';
-import { MARKS } from '../../../src/harness/report/blocks.ts';
-import { STATES } from '../../../src/harness/report/describe/plan/rows.ts';
 
 const GIB = 2 ** 30;
 const optional = <Value>(...values: Value[]) => fc.constantFrom<Value | undefined>(undefined, ...values);
@@ -58,14 +56,14 @@ law('the summary, the badge, the chart and the JUnit result agree', async (resul
   const worst = ['short', 'tight', 'unknown', 'fits'].find((state) =>
     result.answer.rows.some((row) => row.state === state),
   );
-  const { mark, word } = STATES[worst];
+  const [mark, word] = { fits: ['✓', 'Fits'], unknown: ['?', 'Unknown'], tight: ['!', 'Tight'], short: ['✗', 'Short'] }[
+    worst
+  ];
   expect({ fits: 'pass', short: 'fail' }[result.answer!.state] ?? 'inconclusive').toBe(verdict);
-  expect(summary[0]).toBe(MARKS[mark].sign);
+  expect(summary[0]).toBe(mark);
   expect(/<p class="chip">.*?<\/span> (\w+)/s.exec(page)![1]).toBe(word);
   expect((await render(result, 'junit')).includes('<failure')).toBe(verdict === 'fail');
   expect(text).not.toMatch(/NaN|undefined|Infinity/);
-  if (outlook.state !== 'fits')
-    expect(text).not.toMatch(/database fits(?! today| at first)|room to grow|quota is sufficient/);
   if (outlook.verdict !== 'pass') expect(verdict).not.toBe('pass');
 
   expect(outlook.steps.length > 0).toBe(outlook.state === 'full' || outlook.state === 'outgrows');

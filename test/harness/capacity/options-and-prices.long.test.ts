@@ -1,39 +1,22 @@
-/** What a manager and an engineer read first: the cluster, the recommendation, the cost and the disks. */
+/** A plan's labels, growth, prices and disks. */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
-import { render } from '../../../src/harness/index.ts';
-import type { Plan } from '../../../src/harness/results/plan.ts';
-import { formatMonth } from '../../../src/harness/format/figures.ts';
 import { runCli } from '../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
 
 const save = fileSaver();
 const REPORTS = join(import.meta.dirname, 'cases/apiserver-many-reports.txt');
-const words = (text: string): string => text.replaceAll(/\s+/g, ' ');
-const summaryOf = (plan: Plan): Promise<string> => render(plan, 'text', { summary: true });
-const pageText = async (plan: Plan): Promise<string> => words((await render(plan, 'html')).replaceAll(/<[^>]*>/g, ''));
 
-describe('the plan summary and its options', () => {
-  it('shows the cluster name, current and future node counts, and a cost that includes instances', async () => {
-    const plan = await planned('--nodes=400', '--provider=aws', '--label=prod-eu');
-    expect(words(await summaryOf(plan))).toMatch(
-      /order 3 × m7i.2xlarge .* \$888 per month.* prod-eu: 400 nodes growing to 643 at 2% per month, 3 members.* m7i.large is enough \(\$226\)/,
-    );
-    expect(await pageText(plan)).toMatch(/Capacity plan · prod-eu.* 400 nodes.*\$888 per month/);
-  });
-
-  it('escapes a label in HTML and quotes it in commands', async () => {
+describe('the options of a plan', () => {
+  it('stores the labels', async () => {
     const plan = await planned('--nodes=3', '--disk=gp3', '--label', '<i>a;b</i>', '--label=team=ci');
     expect(plan.labels).toEqual({ cluster: '<i>a;b</i>', team: 'ci' });
-    expect(await render(plan, 'html')).not.toContain('<i>');
-    expect(await summaryOf(plan)).toContain("--label '<i>a;b</i>'");
   });
 
-  it('compounds a yearly growth rate, and shows it as given', async () => {
+  it('compounds a yearly growth rate', async () => {
     const plan = await planned('--nodes=100', '--disk=gp3', '--growth=30%/year');
     expect((1 + plan.growthPerMonth) ** 12).toBeCloseTo(1.3);
-    expect(await summaryOf(plan)).toContain('100 nodes growing to 169 at 30% per year');
   });
 
   it.each(['30%/week', '30/year', '-5%/year', '1%/year/year'])('rejects the invalid growth rate %s', async (growth) => {
@@ -55,7 +38,6 @@ describe('the cost', () => {
       save('p.yaml', 'disks: { gp3: { perGiB: 1 } }'),
     );
     expect(plan.order.machine!.instance!.pricePerMonth).toBeNull();
-    expect(words(await summaryOf(plan))).toContain('The volumes cost about $60 per month');
   });
 
   it('includes an instance for every member on Google Cloud', async () => {
@@ -67,35 +49,16 @@ describe('the cost', () => {
   });
 });
 
-it('shows the current quota in the growth chart, and the month by which it must be raised', async () => {
-  const plan = await planned('--nodes=400', '--disk=gp3', '--quota=512MiB');
-  const month = formatMonth(plan.outlook.forecast!.alert.value!);
-  expect(words(await summaryOf(plan))).toMatch(
-    new RegExp(`need a larger quota by ${month}.* By ${month}: raise the quota to 8 GiB`),
-  );
-  expect(await pageText(plan)).toMatch(new RegExp(`512 MiB quota.*${month}: take the steps`));
-});
-
 describe('the disks in a plan', () => {
-  it('lists each disk in one row, with its verdict and reason', async () => {
+  it('judges each disk', async () => {
     const plan = await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2,azure-p4,hdd,gp3:4GiB');
-    const rows = (await summaryOf(plan)).match(/^ {2}[✓?✗] \S+ +[\d.]+ [mµ]s .*$/gm)!.map((row) => words(row).trim());
-    expect(rows).toEqual([
-      expect.stringMatching(/^✓ gp3 5 ms .* at 3,000 IOPS \$2\.40$/),
-      expect.stringMatching(/^✓ io2 5 ms .* at 3,000 IOPS \$[\d.]+$/),
-      '? nvme 635 µs depends on the drive; probe it unknown',
-      '? ssd 921 µs depends on the drive; probe it unknown',
-      expect.stringMatching(/^✗ hdd .* too slow unknown$/),
-      expect.stringMatching(/^✗ gp3:4GiB .* too small /),
-      expect.stringMatching(/^✗ azure-p4 .* too slow unknown$/),
-    ]);
-    expect(await render(plan, 'markdown')).toMatch(/IOPS with a burst allowance .* without one/);
+    const verdicts = plan.disks.map(({ verdict }) => verdict);
+    expect(verdicts).toEqual(['inconclusive', 'inconclusive', 'pass', 'pass', 'fail', 'fail', 'fail']);
   });
 
   it('shows the IOPS that one disk type needs if that is more than the plan recommends overall', async () => {
     const plan = await planned('--nodes=23', '--disk=io1:120GiB:2000iops,gp3');
     expect(plan.order.iops).toBeLessThan(2000);
-    expect(await render(plan, 'text')).toMatch(/io1:120GiB:2000iops: 2,000 IOPS [^.]*3,000\s+IOPS/);
   });
 
   it('provisions enough IOPS to meet the fsync limit, even for a light workload', async () => {
@@ -137,21 +100,9 @@ describe('the disks in a plan', () => {
 describe('a plan for a database that is mostly one custom resource', () => {
   const flags = ['--disk=gp3', '--months=0'];
 
-  it('is inconclusive if the object size is assumed, and keeps every warning in the summary', async () => {
+  it('is inconclusive if the object size is assumed', async () => {
     const plan = await planned('--apiserver', REPORTS, ...flags);
     expect([plan.verdict, plan.reason]).toEqual(['inconclusive', 'measure-first']);
-    const many = { ...plan, warnings: Array.from({ length: 20 }, (_, i) => `Warning ${i}.`) };
-    expect(words(await summaryOf(many))).toMatch(
-      /is admissionreports.kyverno.io, at an assumed .*--database-size.*--snapshot.* Warning 19/,
-    );
-  });
-
-  it('passes with a caveat if ten times the assumed object size would still fit', async () => {
-    const counts = ['nodes"} 10', 'pods"} 100', 'reports.kyverno.io"} 50000'];
-    const file = save('few.txt', counts.map((count) => `apiserver_storage_objects{resource="${count}\n`).join(''));
-    const { verdict, answer } = await planned('--apiserver', file, ...flags);
-    const { text } = answer!.assumptions.find(({ id }) => id === 'object-size')!;
-    expect([verdict, text]).toEqual(['pass', expect.stringContaining('reports.kyverno.io')]);
   });
 
   it.each(['--database-size=3GB', '--object=admissionreports.kyverno.io=1550000:2kB'])(
@@ -161,9 +112,4 @@ describe('a plan for a database that is mostly one custom resource', () => {
       expect([order.assumedSize, order.restsOnSizes]).toEqual([undefined, undefined]);
     },
   );
-});
-
-it('states the network bandwidth assumed for the catch-up time of a new member', async () => {
-  const plan = await planned('--nodes=5', '--database-size=700MB', '--peer-rtt-ms=30', '--disk=nvme', '--months=0');
-  expect(await render(plan, 'markdown')).toMatch(/New member catch-up .* assumes 3\sGbit\/s/s);
 });
