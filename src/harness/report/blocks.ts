@@ -107,18 +107,34 @@ export interface NeedRow {
   readonly mark: Mark;
   readonly name: string;
   /** What a member has, followed by what it needs. */
-  readonly amounts: readonly Item[];
-  /** The last need as a fraction of what a member has, drawn as a bar. */
+  readonly amounts: readonly string[];
+  /** The largest need as a fraction of what a member has, drawn as a bar. */
   readonly share: number | undefined;
-  readonly state: Item;
+  /** The state and when it begins, for HTML. */
+  readonly status: string;
+  /** When the margin is lost, for a plain table. Empty if it is not. */
+  readonly from: string;
 }
 
 export interface NeedsTable {
   /** The headings of the rows' amounts. */
   readonly columns: readonly string[];
   readonly rows: readonly NeedRow[];
-  /** Shown below the rows, and before the panel on a phone. */
-  readonly below: readonly Block[];
+}
+
+/** Formats without bars show the needs as a plain table. */
+export function needsAsTable({ columns, rows }: NeedsTable): DataTable {
+  const hasDates = rows.some(({ from }) => from !== '');
+  return {
+    columns: ['  Per member', ...columns, ...(hasDates ? ['From'] : [])],
+    rows: rows.map(({ mark, name, amounts, from }) => [{ mark, text: name }, ...amounts, ...(hasDates ? [from] : [])]),
+  };
+}
+
+/** The steps of a plan. A cost is per month, and empty for a step that buys nothing. */
+export interface Schedule {
+  readonly steps: readonly (Item & { readonly when: string; readonly cost: string })[];
+  readonly total: string | undefined;
 }
 
 /** Failures come first. Other rows keep their order. */
@@ -135,8 +151,6 @@ export interface AnswerBlock {
   readonly badge?: { readonly mark: Mark; readonly word: string };
   /** The headline: one sentence. */
   readonly text: string;
-  /** Sentences without which the headline is not safe to quote, one item per topic. They continue it in lighter type, as a list if there are several. */
-  readonly conditions?: readonly string[];
   /** Sentences that qualify the headline, such as the test conditions. */
   readonly detail?: string | undefined;
   /** Prints the verdict word (such as PASS) before the text. */
@@ -155,8 +169,8 @@ export interface AnswerBlock {
   readonly groups?: readonly CheckGroup[];
   /** The main settings. HTML shows them beside the checks, and an overlong summary in place of `settings`. */
   readonly panel?: FigurePanel | undefined;
-  /** Replaces `checks` in the HTML report of a plan. */
-  readonly needs?: NeedsTable;
+  /** Replaces `checks` in a plan. No summary shortens it. */
+  readonly body?: readonly Block[];
   /** Replaces `checks` when rows have several values. */
   readonly comparison?: DataTable | undefined;
   /** Recommended etcd settings. */
@@ -167,16 +181,16 @@ export interface AnswerBlock {
   readonly next?: readonly string[];
 }
 
-export type Headline = Pick<AnswerBlock, 'text' | 'conditions' | 'detail'>;
+export type Headline = Pick<AnswerBlock, 'text' | 'detail'>;
 
 /** Joins the parts of a headline, for lists and JSON. */
-export function headlineText({ text, conditions = [], detail }: Headline): string {
-  return [text, ...conditions, detail].filter(Boolean).join(' ');
+export function headlineText({ text, detail }: Headline): string {
+  return [text, detail].filter(Boolean).join(' ');
 }
 
 /** An `AnswerBlock` as the renderers receive it, with omitted lists set to empty. */
 export type Answer = AnswerBlock & Required<Pick<AnswerBlock, keyof typeof EMPTY_LISTS>>;
-const EMPTY_LISTS = { conditions: [], figures: [], checks: [], groups: [], notes: [], next: [], settings: [] };
+const EMPTY_LISTS = { body: [], figures: [], checks: [], groups: [], notes: [], next: [], settings: [] };
 
 export interface Section {
   readonly title: string;
@@ -189,6 +203,8 @@ export type Block = { readonly formats?: readonly Format[] } & (
   | ({ readonly type: 'answer' } & Answer)
   | ({ readonly type: 'section' } & Section)
   | ({ readonly type: 'table' } & DataTable)
+  | ({ readonly type: 'needs' } & NeedsTable)
+  | ({ readonly type: 'schedule' } & Schedule)
   | { readonly type: 'paragraph' | 'note' | 'line'; readonly text: string }
   | { readonly type: 'paste'; readonly text: string; readonly language: string }
   | { readonly type: 'list' | 'steps'; readonly items: readonly Item[] }

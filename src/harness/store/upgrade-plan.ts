@@ -1,13 +1,11 @@
 /** Adds what a report shows to a plan of version 1. It keeps all its fields, and is not judged again. */
 import { definedOf } from '../../common/base/defined.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
-import { largerQuota } from '../judge/plan/remedies.ts';
 import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, minVolumeFor, withVolumeSizes } from '../judge/sizing.ts';
 import { defaultSnapshotCount } from '../judge/wal.ts';
 import type { Version1Needs, Outlook, Version1Plan } from '../results/plan.ts';
 import { formatBytes } from '../format/figures.ts';
 import type { Sizing } from '../results/run/index.ts';
-import { toStoredRemedy } from '../wording/remedies.ts';
 
 export function upgradePlan(stored: Version1Plan): Version1Plan {
   const plan = withSizings(stored);
@@ -23,7 +21,7 @@ function reconstructOutlook(plan: Version1Plan): Outlook {
   const isTooLarge = beyond?.figure === 'databaseBytes';
   const day = quotaDay ?? (isTooLarge ? beyond.day : undefined);
   const quotaBytes = (quotaDay && sizing.currentQuotaBytes) || sizing.quotaBytes;
-  const raise = largerQuota(quotaBytes, sizing, plan.managed).map((step) => toStoredRemedy(step));
+  const raise = plan.managed || quotaBytes >= sizing.quotaBytes ? [] : [raiseStep(sizing)];
   return {
     state: isQuotaFull ? 'full' : day ? 'outgrows' : restsOnSizes ? 'uncertain' : 'fits',
     verdict: isQuotaFull ? 'fail' : isTooLarge || restsOnSizes ? 'inconclusive' : 'pass',
@@ -31,6 +29,15 @@ function reconstructOutlook(plan: Version1Plan): Outlook {
     ...definedOf({ day, assumption: restsOnSizes && mainAssumption }),
     ...(forecast && quotaBytes === sizing.quotaBytes && { forecast }),
     steps: day === undefined ? [] : [...(isTooLarge || raise.length === 0 ? plan.remedies : []), ...raise],
+  };
+}
+
+function raiseStep({ quotaBytes, volumeBytes }: Sizing): Outlook['steps'][number] {
+  return {
+    id: 'raise-quota',
+    text: `Raise the quota to ${formatBytes(quotaBytes)}. This requires volumes of ${formatBytes(volumeBytes)} or more.`,
+    command: `--quota-backend-bytes=${quotaBytes}`,
+    savesBytes: 0,
   };
 }
 

@@ -6,7 +6,8 @@ import { capacityFacts, computeTrend, deriveObjects, withTrend } from '../../../
 import { currentDatabase } from '../../../src/harness/judge/current-database.ts';
 import { keptSizing } from '../../../src/harness/judge/plan/chosen.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
-import { planSettingsText, withTestedQuota } from '../../../src/harness/report/describe/plan/settings.ts';
+import { withTestedQuota } from '../../../src/harness/report/describe/disk/planned.ts';
+import { planSettingsText } from '../../../src/harness/report/describe/plan/settings.ts';
 import { workloadFromPlan } from '../../../src/harness/tasks/disk/probed-load.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun } from '../../support/run-builder.ts';

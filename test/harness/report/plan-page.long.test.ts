@@ -5,7 +5,6 @@ import type { StoredPlan } from '../../../src/harness/results/plan.ts';
 import { planned } from '../capacity/planned.ts';
 
 const SHORT = '--nodes 800 --jobs 400 --instance m5.large --disk gp2 --quota 2GiB';
-const ORDER = '--nodes 500 --provider aws';
 
 const plan = (flags: string): Promise<StoredPlan> => planned(...flags.split(' '));
 
@@ -18,12 +17,6 @@ async function pageText(result: StoredPlan): Promise<string> {
     .replaceAll(/\s+/g, ' ');
 }
 
-/** An answer assumes nothing about the hardware that it leaves out. */
-function withRows(result: StoredPlan, isKept: (resource: string) => boolean): StoredPlan {
-  const rows = result.answer!.rows.filter(({ resource }) => isKept(resource));
-  return { ...result, answer: { ...result.answer!, rows, assumptions: [] } };
-}
-
 /** The text from the Hardware section on, which leaves out the answer. */
 async function bodyText(result: StoredPlan): Promise<string> {
   const text = await pageText(result);
@@ -31,25 +24,18 @@ async function bodyText(result: StoredPlan): Promise<string> {
 }
 
 describe('the HTML report of a plan', () => {
-  it('lists each assumption once', async () => {
+  it('has each step once, with its command, and one chart', async () => {
     const result = await plan(SHORT);
-    const text = (await pageText(result)).toLowerCase();
-    for (const assumption of result.answer!.assumptions)
-      expect(text.split(assumption.text.toLowerCase()), assumption.text).toHaveLength(2);
+    const text = await pageText(result);
+    for (const { text: step, command = '' } of result.answer!.actions) {
+      expect(text.split(step), step).toHaveLength(2);
+      expect(text).toContain(command);
+    }
+    expect((await render(result, 'html')).match(/<figure/g)).toHaveLength(1);
   });
 
-  it('shows one amount per cell, and labels a worst case', async () => {
-    expect(await pageText(await plan(SHORT))).toMatch(
-      /Throughput \| 75 MiB\/s \| \d+ MiB\/s \| \d+ MiB\/s worst case \d+ MiB\/s \|/,
-    );
-  });
-
-  it('repeats the need of a row under Hardware, and labels a larger amount', async () => {
-    const result = await plan(ORDER);
-    const { atHorizon } = result.answer!.rows.find(({ resource }) => resource === 'mibPerS')!;
-    const text = await bodyText(result);
-    expect(text).toContain(`Throughput | ${atHorizon} MiB/s |`);
-    expect(text).toContain(`for fast maintenance | ${result.order.mibPerS} MiB/s |`);
+  it('escapes a label', async () => {
+    expect(await render(await plan('--nodes 3 --label <i>a</i>'), 'html')).not.toContain('<i>');
   });
 
   it('takes its color from the mark of the headline', async () => {
@@ -59,13 +45,7 @@ describe('the HTML report of a plan', () => {
 
   it('shows what a disk needs, but no product, price or instance type, if the answer has no disk row', async () => {
     const text = await bodyText(await plan('--nodes 500 --database-size 500MiB'));
-    expect(text).toMatch(/IOPS \| [\d,]+ \|/);
+    expect(text).toMatch(/[\d,]+ IOPS/);
     expect(text).not.toMatch(/gp3|io2|\$|Provision|to order|\b[a-z]\d[a-z]*\.\d*x?large/);
-  });
-
-  it('names no instance type if the answer has no host row', async () => {
-    const text = await bodyText(withRows(await plan(ORDER), (resource) => !/memory|cpus/.test(resource)));
-    expect(text).toContain('gp3');
-    expect(text).not.toMatch(/\b[a-z]\d[a-z]*\.\d*x?large/);
   });
 });

@@ -120,9 +120,9 @@ it.each([
 
 it('splits the table of a capacity plan on a narrow terminal, and loses no column', async () => {
   const text = await render(await planned('--nodes=400', '--disk=gp3'), 'text', { summary: true, width: 46 });
-  expect(text.split('\n').filter((line) => line.length > 46 && !line.startsWith('  etcdmark '))).toEqual([]);
+  expect(text.split('\n').filter((line) => line.length > 46 && !line.includes('etcdmark '))).toEqual([]);
   expect(text).toMatch(/You have[^]*Needed now[^]*By \w+ \d+\n +✓ Quota /);
-  expect(text.replaceAll(/\s+/g, ' ')).toContain('Keep the defaults (100 ms heartbeat, 1 s election timeout)');
+  expect(text.replaceAll(/\s+/g, ' ')).toContain('Keep 100 ms heartbeat, 1 s election timeout');
 });
 
 it('lists the failed metric of a regression gate first, with its measured values', async () => {

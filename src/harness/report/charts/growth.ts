@@ -1,7 +1,5 @@
 import { GIB, MIB } from '../../../common/base/byte-units.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { plannedSize } from '../../judge/plan/chosen.ts';
-import { alertThresholdBytes } from '../../judge/sizing.ts';
 import type { Plan } from '../../results/plan.ts';
 import { pluralize, formatBytes, formatMonth, formatPercent } from '../../format/figures.ts';
 import { layer, limitEntry, linearTop, scaled } from './axes.ts';
@@ -17,53 +15,27 @@ const MIN_RECOMMENDED_SHARE = 0.5;
 const ALERT_DASH = [7, 4];
 const RECOMMENDED_DASH = [2, 3];
 
-/** Describes the alert threshold, in the same words for the headline, the text and the chart. */
-export function alertText(plan: Plan, quotaBytes = plan.outlook.quotaBytes): string {
-  const { sizing } = plannedSize(plan).order;
-  const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
-  return quotaBytes > quotaMax.value && sizing.maxQuotaBytes === undefined && !plan.managed
-    ? `${formatPercent(quotaFullShare.value)} of etcd’s ${formatBytes(quotaMax.value)} recommended maximum`
-    : `${formatPercent(quotaFullShare.value)} of the ${formatBytes(quotaBytes)} quota`;
-}
-
-/** The quota of the answer's row. The outlook assumes the recommended quota for a cluster that has etcd's default. */
-export function chartedQuotaBytes({ answer, outlook }: Plan): number {
-  const row = answer?.rows.find(({ resource }) => resource === 'quotaBytes');
-  return (row?.basis === 'default' ? row.has : null) ?? outlook.quotaBytes;
-}
-
-/** The days on which the user must act. If there are none before the horizon, the horizon itself is marked. */
-function dateMarks(plan: Plan): TimeMark[] {
-  const { beyond, horizon, answer, outlook, byMonth } = plan;
-  const isOutlookCharted = chartedQuotaBytes(plan) === outlook.quotaBytes;
-  const fullText = isOutlookCharted ? 'quota full' : `${formatBytes(outlook.quotaBytes)} quota full`;
-  const events = [
-    ['take the steps', outlook.day],
-    ['upgrade the volume', answer?.actions.find(({ id }) => id === 'upgrade-volume')?.day],
-    ['Kubernetes limit reached', beyond?.figure === 'databaseBytes' ? undefined : beyond?.day],
-    [`${fullText} without the steps`, outlook.forecast?.full.value],
-  ] as const;
-  const due = events
-    .flatMap(([what, day]) =>
-      day && day <= horizon.until ? { day, label: `${day === horizon.from ? 'now' : formatMonth(day)}: ${what}` } : [],
-    )
-    .sort((a, b) => a.day.localeCompare(b.day));
-  const end = { day: horizon.until, label: `${formatMonth(horizon.until)}: ${formatBytes(byMonth.at(-1)!.bytes)}` };
+/** The first day of the steps for the quota, or else the horizon. */
+function dateMark({ horizon, answer, byMonth }: Plan): TimeMark {
+  const step = answer?.actions.find(({ resource, kind }) => resource === 'quotaBytes' && kind !== 'measurement');
   const sinceStartMs = (day: string): number => Date.parse(day) - Date.parse(horizon.from);
-  return (due.length > 0 ? due : [end]).map(({ day, label }, i) => ({
+  const day = step?.day ?? horizon.until;
+  const what = step ? 'take the steps' : formatBytes(byMonth.at(-1)!.bytes);
+  return {
     t: (horizon.months * sinceStartMs(day)) / sinceStartMs(horizon.until),
-    letter: String.fromCodePoint(65 + i),
-    label,
-  }));
+    letter: 'A',
+    label: `${day === horizon.from ? 'now' : formatMonth(day)}: ${what}`,
+  };
 }
 
 /** Database size through the horizon, with the alert threshold and the quota. */
 export function monthsChart(plan: Plan): Chart {
   const { byMonth, horizon, outlook } = plan;
-  const { sizing } = plannedSize(plan).order;
-  const quotaBytes = chartedQuotaBytes(plan);
-  const isNearRecommended = byMonth.at(-1)!.highBytes >= MIN_RECOMMENDED_SHARE * sizing.quotaBytes;
-  const recommendedBytes = sizing.quotaBytes !== quotaBytes && isNearRecommended ? sizing.quotaBytes : undefined;
+  const quotaBytes = plan.answer?.rows.find(({ resource }) => resource === 'quotaBytes')?.has ?? outlook.quotaBytes;
+  const alertShare = DEFAULT_THRESHOLDS.quotaFullShare.value;
+  const advisedBytes = Number(plan.settings.find(({ setting }) => setting === 'quota-backend-bytes')?.recommended);
+  const isNearAdvised = byMonth.at(-1)!.highBytes >= MIN_RECOMMENDED_SHARE * advisedBytes;
+  const recommendedBytes = advisedBytes > quotaBytes && isNearAdvised ? advisedBytes : undefined;
   const [curve, after] = [byMonth, outlook.byMonth ?? []].map((points) =>
     points.map((point, at) => ({ ...point, at })),
   );
@@ -72,7 +44,7 @@ export function monthsChart(plan: Plan): Chart {
     [...curve!, ...after!].every(({ lowBytes }) => lowBytes > 0);
   const afterEntry = { label: 'after the steps', mark: 'line', colorName: 'third' } as const;
   const recommendedEntry = {
-    label: `recommended ${formatBytes(sizing.quotaBytes)} quota`,
+    label: `recommended ${formatBytes(advisedBytes)} quota`,
     mark: 'line',
     colorName: 'fail',
     dash: RECOMMENDED_DASH,
@@ -81,13 +53,18 @@ export function monthsChart(plan: Plan): Chart {
     values: [...byMonth.keys()].filter((at) => at % Math.ceil(horizon.months / ticks) === 0),
     labelExpr: `${JSON.stringify(byMonth.map(({ month }) => formatMonth(month)))}[datum.value]`,
   });
-  return withMarks(dateMarks(plan), horizon.months, {
+  return withMarks([dateMark(plan)], horizon.months, {
     title: 'Database size by month',
     caption: `The shaded area is the range of the estimate. etcd rejects writes once the quota is full.${isLogScale ? ' Log scale.' : ''}`,
     legend: [
       { label: 'database size', mark: 'line', colorName: 'accent' },
       ...(outlook.byMonth ? [afterEntry] : []),
-      { label: `alert at ${alertText(plan, quotaBytes)}`, mark: 'line', colorName: 'second', dash: ALERT_DASH },
+      {
+        label: `alert at ${formatPercent(alertShare)} of the quota`,
+        mark: 'line',
+        colorName: 'second',
+        dash: ALERT_DASH,
+      },
       limitEntry(`${formatBytes(quotaBytes)} quota`),
       ...(recommendedBytes ? [recommendedEntry] : []),
     ],
@@ -100,7 +77,7 @@ export function monthsChart(plan: Plan): Chart {
         recommendedBytes,
         after: after!,
         isLogScale,
-        alerts: [alertThresholdBytes({ ...sizing, quotaBytes })],
+        alerts: [alertShare * quotaBytes],
         axis: axisWith(width === 'wide' ? 8 : 2),
       }),
     table: {

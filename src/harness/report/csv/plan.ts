@@ -1,13 +1,11 @@
 /** The table of a plan. */
 import { STATE_VERDICTS } from '../../judge/plan/answer.ts';
 import type { AnsweredPlan, Plan } from '../../results/plan.ts';
-import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
 import { sum } from '../../stats/index.ts';
-import { monthlyCosts, orderedHost, orderPricePerMonth } from '../describe/plan/cost.ts';
-import { isOrder } from '../describe/plan/coverage.ts';
-import { awaitsSmallerDatabase } from '../describe/plan/needs.ts';
-import { actionText, hasAnswer, rowCells } from '../describe/plan/rows.ts';
+import { fromText, RESOURCE_WORDS } from '../describe/plan/rows.ts';
+import { changeText, whenText } from '../describe/plan/steps.ts';
+import { hasAnswer, orderedHost, orderPricePerMonth, plannedSize, recommendedDisk } from '../describe/plan/stored.ts';
 import { type Columns, type CsvTable, tabulate } from './table.ts';
 
 export function planTable(plan: Plan): CsvTable {
@@ -26,20 +24,25 @@ function amount({ resource }: AnswerRow, value: number | null | undefined): numb
   return value && resource.endsWith('Bytes') ? Math.round(value) : value;
 }
 
+/** Whether the steps for the quota are also those of this row. */
+function awaitsSmallerDatabase({ has, today, todayAfterSteps }: AnswerRow): boolean {
+  return todayAfterSteps !== undefined && today! > has!;
+}
+
 function answerColumns(plan: AnsweredPlan): Columns<AnswerRow> {
   return {
-    'Per member': (row) => rowCells(plan, row).name,
+    'Per member': ({ resource }) => RESOURCE_WORDS[resource].name,
     'You have': (row) => amount(row, row.has),
     'Needed now': (row) => amount(row, row.today),
     'Needed at the horizon': (row) => amount(row, row.atHorizon),
     State: ({ state }) => state,
-    From: (row) => rowCells(plan, row).from,
+    From: (row) => fromText(plan, row),
     Action: (row) =>
       plan.answer.actions
         .filter(
           ({ resource }) => resource === row.resource || (resource === 'quotaBytes' && awaitsSmallerDatabase(row)),
         )
-        .map((action) => actionText(plan, action))
+        .map((action) => `${whenText(plan, action)}: ${changeText(plan, action)}`)
         .join(' '),
   };
 }
@@ -89,7 +92,8 @@ function amountColumns({ answer: { question } }: AnsweredPlan): Columns<AnswerRo
 
 /** The total is for hosts that run only etcd. */
 function planColumns(plan: Plan): Columns<AnswerRow> {
-  const { storage, instances } = monthlyCosts(plan);
+  const storage = recommendedDisk(plan)?.pricePerMonth ?? null;
+  const instances = (plan.host?.isGiven ? null : plannedSize(plan).order.machine?.instance?.pricePerMonth) ?? null;
   return {
     'Plan verdict': () => plan.verdict,
     [`Storage cost (${plan.prices.currency}/month)`]: () => storage,
@@ -100,7 +104,7 @@ function planColumns(plan: Plan): Columns<AnswerRow> {
 
 /** Empty unless the plan orders the hosts. */
 function orderColumns(plan: AnsweredPlan): Columns<AnswerRow> {
-  const host = isOrder(plan) ? orderedHost(plan) : undefined;
+  const host = orderedHost(plan);
   return {
     Members: () => plan.members,
     'Ordered host': () => host?.type,

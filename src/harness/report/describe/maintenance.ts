@@ -22,16 +22,11 @@ const OPERATIONS: readonly (readonly [Operation, string])[] = [
   ['restoreS', 'Restore from backup'],
 ];
 
-interface PlanColumns {
-  /** A column for the plan's horizon. */
-  readonly later?: { readonly label: string; readonly times: Maintenance } | undefined;
-  readonly isQuotaOptional?: boolean;
-}
-
+/** `later` is a column for a plan's horizon. */
 export function maintenanceSection(
   maintenance: Maintenance | undefined,
   sizing: Sizing | undefined,
-  { later, isQuotaOptional = false }: PlanColumns = {},
+  later?: { readonly label: string; readonly times: Maintenance },
 ): Blocks {
   if (maintenance === undefined || sizing === undefined) return undefined;
   const { database, disk } = maintenance;
@@ -41,7 +36,7 @@ export function maintenanceSection(
     { label: 'This database', times: maintenance },
     ...(later ? [later] : []),
     {
-      label: isQuotaOptional ? 'Optional quota, full' : 'Full quota',
+      label: 'Full quota',
       times: estimateMaintenance({ database: full, disk }),
     },
   ];
@@ -74,4 +69,10 @@ export function maintenanceNote({ maintenance, database, warnings }: Probe): Ite
   const [restart, pause] = [maintenance.restartS, maintenance.defragmentS].map(({ value }) => roughTimeText(value));
   const about = maintenance.disk.mayBeBurst ? 'at least' : 'about';
   return [{ text: `A restart takes ${about} ${restart}, and a defragmentation ${about} ${pause}.` }];
+}
+
+/** Warns about the first of these databases that restarts too slowly. */
+export function slowRestartText(all: readonly (Maintenance | undefined)[], sizing: Sizing): string | undefined {
+  const [slow] = all.flatMap((times) => (times && findSlowRestart(times, sizing.isKubernetes)) ?? []);
+  return slow && slowRestartWarning(slow).text;
 }

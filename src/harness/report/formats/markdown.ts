@@ -9,6 +9,8 @@ import {
   type DataTable,
   toItem,
   MARKS,
+  needsAsTable,
+  type Schedule,
 } from '../blocks.ts';
 import { escapeText } from '../html.ts';
 import { pasteable, printable, splitWords } from './characters.ts';
@@ -44,6 +46,10 @@ function blockText(block: Block, level: number): string {
     }
     case 'table':
       return tableText(block);
+    case 'needs':
+      return tableText(needsAsTable(block));
+    case 'schedule':
+      return scheduleText(block);
     case 'paragraph':
     case 'note':
     case 'line':
@@ -70,7 +76,6 @@ function answerText(block: Answer): string {
   const rows = figures.map(({ label, value, note }) => [label, { title: value, text: '' }, note]);
   return paragraphs([
     `## ${cellText({ mark: block.badge?.mark ?? verdict, text: verdict && namesVerdict ? `${MARKS[verdict].word}: ${text}` : text })}`,
-    block.conditions.map((text) => `${block.conditions.length > 1 ? '- ' : ''}${escaped(text)}`).join('\n'),
     block.detail && escaped(block.detail),
     second && cellText(second),
     [escaped(about), startedAt && escaped(formatInstant(startedAt)), partial && '**stopped early**']
@@ -80,10 +85,18 @@ function answerText(block: Answer): string {
     checksText('Check', checks),
     ...block.groups.map((group) => checksText(group.label, group.rows)),
     block.comparison && tableText(block.comparison),
+    blocksText(block.body, 0),
     blockText({ type: 'list', items: notes }, 0),
     ...next.map(escaped),
     blocksText(block.settings, 0),
   ]);
+}
+
+function scheduleText({ steps, total }: Schedule): string {
+  const end = steps.some(({ cost }) => cost !== '') ? undefined : -1;
+  const rows: Cell[][] = steps.map((step, i) => [`${i + 1}. ${step.when}`, step, step.cost].slice(0, end));
+  if (total !== undefined) rows.push(['', 'Total', total]);
+  return tableText({ columns: ['When', 'Change', 'Per month'].slice(0, end), rows, words: true });
 }
 
 function checksText(heading: string, checks: readonly CheckRow[]): string {

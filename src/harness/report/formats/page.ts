@@ -14,6 +14,7 @@ import {
   type Item,
   type NeedRow,
   type NeedsTable,
+  type Schedule,
   type Section,
   MARKS,
 } from '../blocks.ts';
@@ -121,6 +122,10 @@ async function blockHtml(block: Exclude<Block, { type: 'chart' }>, place: Render
       return sectionHtml(block, place);
     case 'table':
       return [block.title && html`<h4>${prose(block.title)}</h4>`, tableHtml(block, block.title ?? place.within)];
+    case 'needs':
+      return needsHtml(block);
+    case 'schedule':
+      return scheduleHtml(block);
     case 'paragraph':
     case 'line':
     case 'note':
@@ -151,31 +156,17 @@ async function blockHtml(block: Exclude<Block, { type: 'chart' }>, place: Render
 
 async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const isFirst = unique('answer', place) === 'answer';
-  const {
-    subject,
-    verdict,
-    text,
-    conditions,
-    detail,
-    partial,
-    second,
-    startedAt,
-    figures,
-    panel,
-    notes,
-    next,
-    settings,
-  } = block;
+  const { subject, verdict, text, detail, partial, second, startedAt, figures, panel, notes, next, settings } = block;
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
-  const headline = [prose(text), conditions.map((item) => html` <span class="condition">${prose(item)}</span>`)];
+  const headline = prose(text);
   const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
   const badge = block.badge ?? (verdict && { mark: verdict, word: MARKS[verdict].word });
   const chip = badge && html`<span aria-hidden="true">${MARKS[badge.mark].sign}</span> ${badge.word}`;
-  const { comparison, needs } = block;
+  const { comparison, body } = block;
   const inner = { ...place, within: 'Settings' };
   const results = [
     checksHtml(block),
-    needs && html`<div class="needs">${needsHtml(needs)}${await blocksHtml(needs.below, inner)}</div>`,
+    body.length > 0 && html`<div class="plan">${await blocksHtml(body, { ...place, within: 'Summary' })}</div>`,
     comparison && (comparison.title ? titledTableHtml(comparison) : tableHtml(comparison)),
   ];
   const settingsHtml = settings.length > 0 && html`<div class="settings">${await blocksHtml(settings, inner)}</div>`;
@@ -225,14 +216,14 @@ function checksHtml({ checks, groups }: Answer): HtmlValue {
 }
 
 function needsHtml({ columns, rows }: NeedsTable): Html {
-  const rowHtml = ({ mark, name, amounts, share, state }: NeedRow): Html =>
+  const rowHtml = ({ mark, name, amounts, share, status }: NeedRow): Html =>
     html`<tr>
       <th scope="row">${sign(mark)}${prose(name)}</th>
-      ${amounts.map((amount) => html`<td class="amount">${itemHtml(amount)}</td>`)}
+      ${amounts.map((amount) => html`<td class="amount">${prose(amount)}</td>`)}
       <td class="bar ${mark}">${share !== undefined && barHtml(share)}</td>
-      <td class="state">${itemHtml(state)}</td>
+      <td class="state">${prose(status)}</td>
     </tr>`;
-  return html`<table>
+  return html`<table class="needs">
     <thead>
       <tr>
         <th scope="col">Per member</th>
@@ -244,6 +235,21 @@ function needsHtml({ columns, rows }: NeedsTable): Html {
       ${rows.map(rowHtml)}
     </tbody>
   </table>`;
+}
+
+function scheduleHtml({ steps, total }: Schedule): Html {
+  const costHtml = (cost: string): HtmlValue => cost && html`<b class="cost">${cost} <small>per month</small></b>`;
+  const items = steps.map(
+    (step, i) =>
+      html`<li>
+        <b>${i + 1}. ${step.when}</b>
+        <div>${itemHtml(step)}</div>
+        ${costHtml(step.cost)}
+      </li>`,
+  );
+  return html`<ol class="schedule">
+    ${items}${total && html`<li><b>Total</b>${costHtml(total)}</li>`}
+  </ol>`;
 }
 
 function figurePanelHtml({ title, figures, note }: FigurePanel): Html {

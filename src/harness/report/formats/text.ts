@@ -13,7 +13,8 @@ import {
   type Mark,
   MARKS,
   flat,
-  headlineText,
+  needsAsTable,
+  type Schedule,
   panelSection,
 } from '../blocks.ts';
 import { displayWidth, pasteable, printable, splitWords, truncate } from './characters.ts';
@@ -147,6 +148,10 @@ function renderLines(block: Block, options: Layout): string[] {
       return [paint('bold', printable(block.title), options), blocksText(block.blocks, options)];
     case 'table':
       return tableLines(block, options);
+    case 'needs':
+      return tableLines(needsAsTable(block), options);
+    case 'schedule':
+      return scheduleLines(block, options);
     case 'paragraph':
       return [`  ${hanging(block.text, 2, options)}`];
     case 'note':
@@ -175,6 +180,30 @@ function renderLines(block: Block, options: Layout): string[] {
   }
 }
 
+/** A step's text wraps before the costs only if it has one. A command keeps its own line, so that it can be pasted. */
+function scheduleLines({ steps, total }: Schedule, options: TextOptions): string[] {
+  const costTitle = steps.some(({ cost }) => cost !== '') ? 'Per month' : '';
+  const costWidth = Math.max(costTitle.length, ...steps.map(({ cost }) => cost.length)) + GAP.length;
+  const heads = steps.map(({ when }, i) => `${`${i + 1}.`.padStart(4)} ${when}`);
+  const whenTitle = '     When';
+  const column = Math.max(whenTitle.length, ...heads.map(displayWidth)) + GAP.length;
+  const row = (head: string, text: string, cost: string): string[] => {
+    const width = options.width - (cost === '' ? 0 : costWidth);
+    const [first, ...rest] = (padded(head, column) + hanging(text, column, { ...options, width })).split('\n');
+    return [cost === '' ? first! : padded(first!, options.width - displayWidth(cost)) + cost, ...rest];
+  };
+  return [
+    paint('dim', row(whenTitle, 'Change', costTitle).join('\n'), options),
+    ...steps.flatMap(({ text, code, cost }, i) => [
+      ...row(heads[i]!, text, cost),
+      ...(code === undefined
+        ? []
+        : [padding(code, Math.min(options.width, column + displayWidth(code))) + printable(code)]),
+    ]),
+    ...(total === undefined ? [] : row('', 'Total', total)),
+  ];
+}
+
 /** After a command, the aside starts a new line, so that it is not pasted along. */
 function hangingItem(item: Item, column: number, options: TextOptions): string {
   const { aside, ...rest } = item;
@@ -191,20 +220,10 @@ function answerLines(block: Answer, options: Layout): string[] {
   const word = verdict && namesVerdict ? `${MARKS[verdict].word.toUpperCase()}  ` : '';
   const head = verdict ? `${MARKS[block.badge?.mark ?? verdict].sign} ${word}` : '';
   const context = [about, partial && 'stopped early'].filter(Boolean).join(' · ');
-  const isListed = block.conditions.length > 1;
-  const headline = hanging(
-    isListed ? text : headlineText({ text, conditions: block.conditions }),
-    head.length,
-    options,
-  );
-  const boldLength = hanging(text, head.length, options).length;
   const lines = [
     paint(block.badge?.mark ?? verdict ?? 'bold', head, options) +
-      paint('bold', headline.slice(0, boldLength), options) +
-      headline.slice(boldLength),
+      paint('bold', hanging(text, head.length, options), options),
   ];
-  if (isListed)
-    lines.push(...renderLines({ type: 'list', items: block.conditions.map((text) => ({ text })) }, options));
   if (detail) lines.push(...renderLines({ type: 'paragraph', text: detail }, options));
   if (second) lines.push((sign(second.mark, options) || '  ') + hanging(second.text, 2, options));
   if (context) lines.push(...renderLines({ type: 'note', text: context }, options));
@@ -213,6 +232,7 @@ function answerLines(block: Answer, options: Layout): string[] {
     checkLines(checks, options),
     groupLines(block.groups, options),
     block.comparison ? tableLines(block.comparison, options) : [],
+    ...block.body.map((part) => renderLines(part, options)),
     renderLines({ type: 'list', items: notes }, options),
     next.map((step) => wrap(step, options.width)),
     block.settings.flatMap((setting) => renderLines(setting, options)),

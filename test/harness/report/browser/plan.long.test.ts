@@ -68,10 +68,10 @@ describeWithPeers(['chromium'], 'the report of a plan in a browser', () => {
     it('has the rows, the actions and the settings on the first screen, and then the chart', async () => {
       await page.setViewportSize(LAPTOP);
       await page.setContent(report);
-      const { y, height } = (await page.locator('.needs').boundingBox())!;
+      const { y, height } = (await page.locator('.plan').boundingBox())!;
       expect(y + height).toBeLessThan(LAPTOP.height);
       const settings = flags.includes('eks') ? [] : ['Heartbeat interval', 'Election timeout', 'Quota'];
-      expect(await page.locator('header .panel .label').allTextContents()).toEqual(settings);
+      expect((await page.locator('header .panel .label').allTextContents()).slice(0, 3)).toEqual(settings);
       expect(await page.locator('header + .charts h4').allTextContents()).toEqual(['Database size by month']);
     });
   });

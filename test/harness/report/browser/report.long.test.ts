@@ -272,7 +272,7 @@ describeWithPeers(['chromium'], 'the HTML report in a browser', () => {
 
   it.each([
     ['probe-volumes', 'fsync p99'],
-    ['plan', 'Cost/mo'],
+    ['plan', 'Needed now'],
     ['gate', 'Change'],
   ])('%s: the key column "%s" is visible at 390 px', async (name, column) => {
     await withPage(name, { width: 390 }, async (page) => {

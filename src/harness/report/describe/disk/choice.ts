@@ -10,8 +10,8 @@ import type { AnswerBlock } from '../../blocks.ts';
 import { orDash } from '../parts.ts';
 import { joined } from '../phrases.ts';
 import { choicesText, listText } from '../../../wording/wording.ts';
-import { slowNetworkText } from '../plan/caveats.ts';
-import { speedText } from '../plan/volume.ts';
+import { slowNetworkText } from '../plan/settings.ts';
+import { speedText } from '../plan/words.ts';
 
 /** A disk is not shown as passed while the plan has doubts about it. That drives of one class vary is only a note. */
 export function rowMark(row: DiskRow): Verdict {

@@ -42,17 +42,10 @@ import { undersizedWorkloads } from './assessment-summary.ts';
 import { diskChoice, rowMark } from './choice.ts';
 import { byPercentile, hostLabel, reproduceSection } from '../parts.ts';
 import { joined, midSentence, roughly } from '../phrases.ts';
-import { pricesText } from '../plan/cost.ts';
-import {
-  asksWhichDisk,
-  type ComparingPlan,
-  comparisonTable,
-  io2Text,
-  namedDisksChart,
-  namedDisksTable,
-} from '../plan/disks.ts';
-import { forecastText } from '../plan/outlook.ts';
-import { planSettings, planSettingsPanel, withTestedQuota } from '../plan/settings.ts';
+import { namedDisksChart, namedDisksTable } from '../plan/disks.ts';
+import { asksWhichDisk, type ComparingPlan } from '../plan/stored.ts';
+import { pricesText } from '../plan/words.ts';
+import { offersTable, plannedSettingsPanel, plannedSettingsSection, withTestedQuota } from './planned.ts';
 import { kneeSection } from './probe-knee.ts';
 import { probeOutcome } from './probe-summary.ts';
 import { describeProbe } from './probe.ts';
@@ -72,9 +65,8 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
   const { run: first } = result.disks[0]!;
   const hasSettings = best.length > 0 && !result.disks.every(({ run }) => isGenericBenchmark(run));
   const advice = hasSettings && !plan ? combineAdvice(best.flatMap(({ runs }) => runs)) : undefined;
-  const panel = hasSettings && plan ? planSettingsPanel(plan) : advice && settingsPanel(advice);
+  const panel = hasSettings && plan ? plannedSettingsPanel(plan) : advice && settingsPanel(advice);
   const compared = plan && asksWhichDisk(plan) ? plan : undefined;
-  const io2Advice = plan && io2Text(plan);
   const head = answer({
     subject: isSimulated ? 'Simulated disks' : joined([hostLabel(first.environment), 'Measured disks']),
     ...diskChoice(grid, plan),
@@ -88,7 +80,6 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
       ...pauseNote(rows, plan),
       ...waiverNote(result.disks.map(({ run }) => run)),
       ...undersizedWorkloads((best[0] ?? rows[0]!).runs.filter(({ verdict }) => verdict === 'pass')),
-      ...(io2Advice ? [{ text: io2Advice }] : []),
     ],
     next: [conditionsText(grid)],
     startedAt: first.startedAt,
@@ -113,7 +104,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
       list(runReasons(result.disks)),
     ),
     plan && costSection(rows, plan),
-    hasSettings && plan ? planSettings(plan) : advice && settingsSection(advice),
+    hasSettings && plan ? plannedSettingsSection(plan) : advice && settingsSection(advice),
     section(
       'Disk probes',
       rows.map(({ name, probe }) => probe && collapsed(name, describeProbe(probe))),
@@ -278,23 +269,14 @@ function conditionsText({ rows, isSimulated }: DiskGrid): string {
 function costSection(rows: readonly DiskRow[], plan: StoredPlan): Blocks {
   const basis =
     'The recommendation comes from a capacity plan, which includes backend commits and growth. The plan’s fsync p99 is that of the model alone. The simulation adds the workload and the scheduling delays of its host.';
+  const offers = rows.flatMap((row) =>
+    row.offer ? [[{ mark: rowMark(row), text: row.name }, row.offer] as const] : [],
+  );
   return section(
     'Storage cost',
-    !asksWhichDisk(plan) && table(earlierCostTable(rows, plan)),
-    paragraph(joined([basis, pricesText(plan), plan.outlook.state !== 'fits' && forecastText(plan)], ' ')),
+    !asksWhichDisk(plan) && table(offersTable(plan, offers)),
+    paragraph(joined([basis, pricesText(plan)], ' ')),
   );
-}
-
-/** For a plan that does not compare the disks itself. */
-function earlierCostTable(rows: readonly DiskRow[], plan: StoredPlan): DataTable {
-  const planned = rows.filter(({ offer }) => offer !== undefined);
-  const costs = comparisonTable(
-    plan,
-    planned.map(({ offer }) => offer!),
-  );
-  // The plan spells out a short name, such as nvme.
-  const named = planned.map((row, i) => costs.rows[i]!.with(0, { mark: rowMark(row), text: row.name }));
-  return { ...costs, columns: costs.columns.with(-1, 'Plan'), rows: named };
 }
 
 function walChart(workload: string, all: readonly DiskResult[]): Blocks {

@@ -1,6 +1,6 @@
 /** The database contents of a backup or a running etcd: usage by resource type, namespace and writer. */
 import type { Contents, Plan } from '../../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatSeconds } from '../../../format/figures.ts';
+import { pluralize, formatBytes, formatCount, formatPercent, formatSeconds } from '../../../format/figures.ts';
 import { type Blocks, type DataTable, type Fact, note, paragraph, section, table } from '../../blocks.ts';
 import { joined, roughly } from '../phrases.ts';
 
@@ -9,20 +9,18 @@ const MAX_ROWS = 8;
 type Usage = Contents['namespaces'][number];
 
 export function largestFact({ contents }: Plan): Fact {
-  return ['Largest', contents?.kinds[0] && largestText(contents.kinds[0])];
+  const [kind] = contents?.kinds ?? [];
+  if (!contents || !kind) return ['Largest', undefined];
+  const where = joined([kind.name, mainNamespace(kind)], ' in ');
+  const bytes = kind.liveBytes + kind.historyBytes;
+  const share = formatPercent(roughly(bytes / (contents.liveBytes + contents.historyBytes || 1)));
+  return ['Largest', `${where}: ${formatBytes(bytes)}, ${share} of the data.`];
 }
 
 function breakdownText({ liveBytes, historyBytes, freeBytes, watchedS, isHistoryUnknown }: Contents): string {
   const history = isHistoryUnknown ? 'an unknown amount' : formatBytes(historyBytes);
   const split = `${formatBytes(liveBytes)} of live data, ${history} of history, ${formatBytes(freeBytes)} of free pages`;
   return watchedS === undefined ? split : `about ${split}`;
-}
-
-function largestText(kind: Contents['kinds'][number]): string {
-  const { name, liveBytes, historyBytes, writer } = kind;
-  const namespace = mainNamespace(kind);
-  const where = namespace && `mostly in namespace ${namespace}`;
-  return joined([name, formatBytes(liveBytes + historyBytes), where, writer && `written by ${writer}`], ', ');
 }
 
 function mainNamespace({ namespace, liveBytes, historyBytes }: Contents['kinds'][number]): string | undefined {

@@ -1,41 +1,14 @@
 /** A plan's estimates of the database and of each member's resource usage. */
-import { plannedSize } from '../../../judge/plan/chosen.ts';
-import type { Estimate, Plan } from '../../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatRate } from '../../../format/figures.ts';
-import { type Blocks, type DataTable, note, paragraph, paste, table } from '../../blocks.ts';
-import { hasKnownNodeCount } from './growth.ts';
+import { formatBytes, formatCount, formatRate } from '../../../format/figures.ts';
+import type { Plan } from '../../../results/plan.ts';
 import { sum } from '../../../stats/index.ts';
-import { roughTimeText } from '../../../results/run/describe.ts';
-import { hasAssumedCounts } from './coverage.ts';
-
-export function allEstimates(plan: Plan): Blocks {
-  const { because } = plannedSize(plan).databaseBytes;
-  return [
-    table(usageTable(plan)),
-    because.length > 0 && note(`Main sources of uncertainty in the database size: ${because.join('; ')}.`),
-
-    plan.command !== undefined && [paragraph('To reproduce this plan:'), paste(plan.command)],
-  ];
-}
-
-function rangeText({ low, high }: Estimate, format: (value: number) => string): string {
-  const [from, to] = [format(low), format(high)];
-  return from === to ? from : `${from} to ${to}`;
-}
-
-export function databaseEstimateText(plan: Plan): string {
-  const { databaseBytes, ...size } = plannedSize(plan);
-  const likely = formatBytes(databaseBytes.value);
-  const range = rangeText(databaseBytes, formatBytes);
-  const estimate = range === likely ? likely : `${likely} (${range})`;
-  return hasKnownNodeCount(plan)
-    ? `With ${pluralize(size.nodes, 'node')} and ${pluralize(size.pods, 'pod')}, the estimated database size is ${estimate}.`
-    : `The estimated database size is ${estimate}.`;
-}
+import { type Blocks, note, table } from '../../blocks.ts';
+import { rangeText } from '../phrases.ts';
+import { plannedSize } from './stored.ts';
 
 const bytesPerS = (value: number): string => `${formatBytes(value)}/s`;
 
-const ROWS = [
+const USAGE_ROWS = [
   ['Database size', 'databaseBytes', formatBytes],
   ['\u00a0\u00a0live data', 'liveBytes', formatBytes],
   ['\u00a0\u00a0history', 'historyBytes', formatBytes],
@@ -46,30 +19,32 @@ const ROWS = [
   ['Disk write throughput', 'diskBytesPerS', bytesPerS],
   ['Disk write IOPS', 'diskWritesPerS', formatCount],
   ['Replication traffic', 'networkBytesPerS', bytesPerS],
-  ['Defragmentation pause', 'defragmentS', roughTimeText],
-  ['Restore from backup', 'restoreS', roughTimeText],
-  ['New member catch-up', 'catchUpS', roughTimeText],
 ] as const;
 
-function usageTable(plan: Plan): DataTable {
+export function usageTable(plan: Plan): Blocks {
   const sizes = plan.target === undefined ? [plan] : [plan, plan.target];
-  const rows = ROWS.map(([name, figure, format]) => [
+  const rows = USAGE_ROWS.map(([name, figure, format]) => [
     name,
-    ...sizes.flatMap((size) =>
+    ...sizes.flatMap(({ [figure]: { value, low, high } }) =>
       figure === 'historyBytes' && plan.contents?.isHistoryUnknown
         ? ['unknown', '–']
-        : [format(size[figure].value), rangeText(size[figure], format)],
+        : [format(value), rangeText(format(low), format(high))],
     ),
   ]);
-  return { columns: ['', 'Now', 'Range', ...(plan.target === undefined ? [] : ['Planned', 'Range'])], rows };
+  const { because } = plannedSize(plan).databaseBytes;
+  return [
+    table({ columns: ['Estimate', 'Now', 'Range', ...(plan.target ? ['After change', 'Range'] : [])], rows }),
+    because.length > 0 && note(`Main sources of uncertainty in the database size: ${because.join('; ')}.`),
+  ];
 }
 
 /** Smaller resource types share a row. */
 const MAX_TYPE_ROWS = 6;
 
-export function resourceTypeTable(plan: Plan): DataTable {
-  const all = plannedSize(plan).kinds.filter(({ count, writesPerS }) => count + writesPerS > 0);
-  const kinds = all.sort((a, b) => b.liveBytes + b.historyBytes - a.liveBytes - a.historyBytes);
+export function resourceTypeTable(plan: Plan): Blocks {
+  const kinds = plannedSize(plan)
+    .kinds.filter(({ count, writesPerS }) => count + writesPerS > 0)
+    .sort((a, b) => b.liveBytes + b.historyBytes - a.liveBytes - a.historyBytes);
   const rest = kinds.slice(MAX_TYPE_ROWS);
   const count = sum(rest, (kind) => kind.count);
   const others = {
@@ -80,17 +55,16 @@ export function resourceTypeTable(plan: Plan): DataTable {
     liveBytes: sum(rest, (kind) => kind.liveBytes),
     historyBytes: sum(rest, (kind) => kind.historyBytes),
   };
-  const shown = kinds.length > MAX_TYPE_ROWS + 1 ? [...kinds.slice(0, MAX_TYPE_ROWS), others] : kinds;
-  return {
+  return table({
     columns: [
       'Resource type',
-      hasAssumedCounts(plan) ? 'Count (assumed)' : 'Count',
+      plan.leftOut ? 'Count (estimated)' : 'Count',
       'Avg size',
       'Writes',
       'Live data',
       'History',
     ],
-    rows: shown.map((kind) => [
+    rows: (rest.length > 1 ? [...kinds.slice(0, MAX_TYPE_ROWS), others] : kinds).map((kind) => [
       kind.name,
       formatCount(kind.count),
       formatBytes(kind.valueBytes),
@@ -98,5 +72,22 @@ export function resourceTypeTable(plan: Plan): DataTable {
       formatBytes(kind.liveBytes),
       kind.historyBytes > 0 ? formatBytes(kind.historyBytes) : '–',
     ]),
-  };
+  });
+}
+
+export function workloadTable(plan: Plan): Blocks {
+  const { workloads } = plannedSize(plan);
+  if (workloads === undefined) return undefined;
+  return [
+    table({
+      columns: ['Workload', 'Database', 'IOPS', 'MiB/s', 'vCPUs', 'Host memory'],
+      rows: workloads.map(({ name, databaseBytes, iops, mibPerS, cpus, machineMemoryBytes }) => [
+        name,
+        formatBytes(databaseBytes),
+        ...[iops, mibPerS, cpus].map(formatCount),
+        formatBytes(machineMemoryBytes),
+      ]),
+    }),
+    note(`Each resource is sized for the workload that needs the most. The forecast is that of ${workloads[0]!.name}.`),
+  ];
 }

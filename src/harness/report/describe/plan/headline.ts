@@ -1,180 +1,169 @@
-/** A plan's headline, which is safe to quote without the rest: a sentence that answers its question, and its conditions by topic. */
-import { capitalize, pluralize } from '../../../format/figures.ts';
-import { isAtLeast } from '../../../judge/plan/answer.ts';
-import { shownDisk } from '../../../judge/plan/chosen.ts';
-import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
-import type { AnswerRow } from '../../../results/plan-answer.ts';
-import type { AnsweredPlan, DiskOption } from '../../../results/plan.ts';
+/** A plan's headline: the decision in at most 25 words, from one of five templates. */
+import { capitalize, formatBytes, formatMonth, formatPercent } from '../../../format/figures.ts';
+import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import { fillTimeText } from '../../../wording/sizing.ts';
 import { listText } from '../../../wording/wording.ts';
-import type { Headline } from '../../blocks.ts';
 import { joined } from '../phrases.ts';
-import { assumesText, uncheckedText } from './conditions.ts';
-import { coversDisk, findRow, hasAction, isOrder, isVolumeRow } from './coverage.ts';
-import { asCompared, asksWhichDisk, type ComparingPlan, diskChoiceText, probeBasisText, shownDisks } from './disks.ts';
-import { growthFactor, horizonText, isDueNow, presentSizeText } from './growth.ts';
-import { guessText, isGuessInHeadline } from './guess.ts';
-import { beforeBuyingText } from './host.ts';
-import { isJobLimitInHeadline, jobLimitText } from './lead.ts';
-import { memoryAlertText, optionalSettingText, reservationText } from './memory.ts';
-import { moveText, surplusText } from './move.ts';
-import { needsText, shortBeforeChangeText } from './needs.ts';
-import { hostsForDiskText, isOrderInHeadline, listOrderNotes, orderText, setupText, startText } from './order.ts';
-import { emergencyText } from './outlook.ts';
+import { diskChoiceText } from './disks.ts';
+import { partOf, RESOURCE_WORDS } from './rows.ts';
 import {
-  joinClauses,
-  listProblems,
-  listUnknownClauses,
-  quotaText,
-  type Subject,
-  THE_CLUSTER,
-  verb,
-} from './problems.ts';
-import { listQuotaNotes } from './quota-notes.ts';
-import { longerTimeoutsText } from './settings.ts';
-import { listVolumeNotes } from './volume-notes.ts';
+  asksWhichDisk,
+  type ComparingPlan,
+  findAction,
+  findRow,
+  grows,
+  isLacking,
+  orderedHost,
+  orderedVolume,
+  orderPricePerMonth,
+  plannedSize,
+} from './stored.ts';
+import { hostsText, isFirstMonth, loadText, moneyText, volumesText, waitsForChange } from './words.ts';
 
-/** The sentences about one topic. They may lack their capital and their period. */
-type Topic = readonly (string | undefined)[];
-
-export function planHeadline(plan: AnsweredPlan): Headline {
-  const { answer, topics } = answerQuestion(plan);
-  const all: Topic[] = [
-    ...topics,
-    [shortBeforeChangeText(plan)],
-    listQuotaNotes(plan),
-    [isJobLimitInHeadline(plan) ? jobLimitText(plan) : undefined],
-    ...listHardwareTopics(plan),
-    [uncheckedText(plan)],
-    [reservationText(plan), memoryAlertText(plan), optionalSettingText(plan)],
-    [longerTimeoutsText(plan)],
-    [assumesText(plan), isGuessInHeadline(plan) ? guessText(plan) : undefined],
-  ];
-  const conditions = all.map((topic) => topic.flatMap((sentence) => (sentence ? asSentence(sentence) : [])).join(' '));
-  return { text: asSentence(answer), conditions: conditions.filter((text) => text !== '') };
+export interface PlanHeadline {
+  readonly template: 'emergency' | 'disks' | 'lacks' | 'order' | 'fits';
+  readonly text: string;
 }
 
-/** Readers take the order of the topics for that of the steps. */
-function listHardwareTopics(plan: AnsweredPlan): Topic[] {
-  const volume = listVolumeNotes(plan);
-  const host = [moveText(plan), beforeBuyingText(plan), surplusText(plan)];
-  const [first, second] = plan.answer.actions.filter(({ id }) =>
-    ['larger-host', 'upgrade-volume', 'probe'].includes(id),
-  );
-  return second && first!.id === 'larger-host' ? [host, volume] : [volume, host];
+export function planHeadline(plan: AnsweredPlan): PlanHeadline {
+  const emergency = emergencyText(plan);
+  if (emergency) return { template: 'emergency', text: emergency };
+  if (asksWhichDisk(plan)) return { template: 'disks', text: disksText(plan) };
+  if (plan.answer.rows.some(isLacking)) return { template: 'lacks', text: lacksText(plan) };
+  if (orderedHost(plan)) return { template: 'order', text: orderText(plan) };
+  return { template: 'fits', text: fitsText(plan) };
 }
 
-/** The first sentence, and the topics that only its question has. */
-interface Opening {
-  readonly answer: string;
-  readonly topics: readonly Topic[];
+/** A longer label is a description, and no subject for a sentence. */
+const MAX_NAME_WORDS = 3;
+
+export function clusterName({ labels }: AnsweredPlan): string | undefined {
+  const name = labels?.['cluster'];
+  return name && name.split(/\s+/).length <= MAX_NAME_WORDS ? name : undefined;
 }
 
-function answerQuestion(plan: AnsweredPlan): Opening {
-  const { rows } = plan.answer;
-  const emergency = findRow(plan, 'quotaBytes')!.state !== 'fits' && emergencyText(plan);
-  if (emergency) return emergencyAnswer(plan, withoutStop(emergency));
-  if (asksWhichDisk(plan)) return diskAnswer(plan);
-  const subject = subjectOf(plan);
-  if (rows.some(({ state }) => isAtLeast(state, 'tight')))
-    return { answer: problemsText(plan, rows, subject), topics: isOrder(plan) ? [[startText(plan)]] : [] };
-  return isOrder(plan) ? orderAnswer(plan, subject) : { answer: fitAnswer(plan, subject), topics: [] };
+function subjectText(plan: AnsweredPlan): string {
+  const load = loadText(plan) || (plan.order.sizing.isMeasured ? 'the database' : 'the workload');
+  return clusterName(plan) ?? joined([load, plan.managed?.toUpperCase()], ' on ');
 }
 
-/** The name etcd is never capitalized. */
-function asSentence(text: string): string {
-  return `${withoutStop(text.startsWith('etcd') ? text : capitalize(text))}.`;
-}
-
-function withoutStop(sentence: string): string {
-  return sentence.replace(/\.$/, '');
-}
-
-function problemsText(plan: AnsweredPlan, rows: readonly AnswerRow[], subject: Subject): string {
-  return listProblems(plan, rows, subject).join('; ');
-}
-
-function emergencyAnswer(plan: AnsweredPlan, finding: string): Opening {
-  const quota = findRow(plan, 'quotaBytes')!;
-  const others = plan.answer.rows.filter((row) => row !== quota);
-  const isCorrupt = plan.current?.alarms.value.includes('CORRUPT');
-  const remedy = isCorrupt ? '' : `, so etcd needs ${needsText(plan, quota)} now`;
-  return { answer: `${finding}${remedy}`, topics: [[problemsText(plan, others, THE_CLUSTER)]] };
-}
-
-function diskAnswer(plan: ComparingPlan<AnsweredPlan>): Opening {
-  const { rows } = plan.answer;
-  const others = rows.filter((row) => !isVolumeRow(row));
-  const answer = joined([withoutStop(diskChoiceText(plan)), problemsText(plan, others, THE_CLUSTER)], ', but ');
-  const probe = firstProbeText(plan);
-  if (!isOrderInHeadline(plan)) return { answer, topics: [[probe, isOrder(plan) ? startText(plan) : undefined]] };
-  const order = joined([probe && 'if it passes', hostsForDiskText(plan)], ', ');
-  return { answer, topics: [[probe, order, ...listOrderNotes(plan)], [setupText(plan)]] };
-}
-
-/** The rows and the steps are for one of the compared disks. */
-function firstProbeText(plan: ComparingPlan<AnsweredPlan>): string | undefined {
-  const disk = shownDisk(plan);
-  if (disk === undefined || !hasAction(plan, 'probe')) return undefined;
-  const costsMore = ({ pricePerMonth }: DiskOption): boolean => (pricePerMonth ?? 0) > (disk.pricePerMonth ?? Infinity);
-  const isCheapest = shownDisks(plan).every((other) => other === disk || costsMore(other));
-  return `probe ${asCompared(plan, disk).name} first${isCheapest ? ', because it costs the least' : ''}`;
-}
-
-/** A measurement can change the order, so it comes first. */
-function orderAnswer(plan: AnsweredPlan, subject: Subject): Opening {
-  const unknowns = listUnknownClauses(plan, plan.answer.rows);
-  const load = `for ${subject.text}${growthFactor(plan) > 1 ? ` ${horizonText(plan)}` : ''}`;
-  const first = unknowns.length > 0 ? `${joinClauses(unknowns)} first; then ` : '';
-  return { answer: `${load}, ${first}${orderText(plan)}`, topics: [listOrderNotes(plan), [setupText(plan)]] };
-}
-
-/** For a plan in which nothing is known to lack. */
-function fitAnswer(plan: AnsweredPlan, subject: Subject): string {
-  const unknowns = listUnknownClauses(plan, plan.answer.rows);
-  if (unknowns.length === 0) return fitsText(plan, subject);
-  const fitting = listFittingParts(plan);
-  const fits = fitting.length > 0 ? `${verb(subject, 'fit')} ${listText(fitting)}` : 'may fit';
-  const isDue = plan.answer.actions.every(({ day }) => isDueNow(plan, day));
-  const when = plan.target && isDue ? ' before the change' : '';
-  return `${subject.text} ${fits} ${horizonText(plan)}, but ${joinClauses(unknowns)}${when}`;
-}
-
-function subjectOf(plan: AnsweredPlan): Subject {
-  const { jobs: pace, order, managed } = plan;
+/** The subject, with the form of a verb that agrees with it. */
+function subjectWith(plan: AnsweredPlan, plural: string, singular: string): string {
   const { nodes, jobs } = plan.answer.question;
-  const system = pace?.pipeline ? capitalize(pace.pipeline.system) : 'CI';
-  const counts = [
-    nodes !== undefined && pluralize(nodes, 'node'),
-    jobs !== undefined && pluralize(jobs, `${system} job`),
-  ];
-  const load = joined(counts, ' with ') || (order.sizing.isMeasured ? 'the database' : 'the workload');
-  return {
-    text: joined([load, managed && `on ${MANAGED_SERVICES[managed].title}`, presentSizeText(plan)], ' '),
-    isPlural: (nodes ?? jobs ?? 1) !== 1,
-  };
+  const name = clusterName(plan);
+  return `${name ?? capitalize(subjectText(plan))} ${name || (nodes ?? jobs ?? 1) === 1 ? singular : plural}`;
 }
 
-/** Empty if the size of the database is unknown, because every other need depends on it. */
-function listFittingParts(plan: AnsweredPlan): string[] {
-  const { rows } = plan.answer;
+/** For an etcd that rejects writes, or is about to. */
+function emergencyText(plan: AnsweredPlan): string | undefined {
+  const { current, file } = plan;
+  const name = clusterName(plan);
+  const alarms = current?.alarms.origin === 'observed' ? current.alarms.value : [];
+  if (alarms.includes('CORRUPT')) return `${name ?? 'etcd'} rejects writes, because it has raised a CORRUPT alarm.`;
+  if (alarms.length > 0)
+    return `${name ?? 'etcd'} rejects writes, because ${file?.member ?? 'it'} has raised a NOSPACE alarm.`;
   const quota = findRow(plan, 'quotaBytes')!;
-  const allFit = (some: readonly AnswerRow[]): boolean =>
-    some.length > 0 && some.every(({ state }) => state === 'fits');
-  const hostRows = rows.filter(({ resource }) => resource === 'memoryBytes' || resource === 'cpus');
-  const parts = [quotaText(quota), allFit(rows.filter(isVolumeRow)) && 'the disk', allFit(hostRows) && 'the host'];
-  return quota.state === 'fits' ? parts.filter((text) => text !== false) : [];
+  if (!isLacking(quota) || orderedHost(plan)) return undefined;
+  const { isMeasured, autoCompaction, quotaBytes, currentQuotaBytes } = plannedSize(plan).order.sizing;
+  const share = isMeasured && file && quota.has ? file.fileBytes / quota.has : 0;
+  const start = `${name ?? 'etcd'} needs space now:`;
+  if (share >= DEFAULT_THRESHOLDS.quotaFullShare.value) {
+    const database = `the database${file!.member ? ` of ${file!.member}` : ''}`;
+    const limit = `the ${quota.basis === 'current' ? '' : 'assumed '}${formatBytes(quota.has!)} quota`;
+    return `${start} ${database} ${file!.isProjected ? 'would grow to' : 'is at'} ${formatPercent(share)} of ${limit}.`;
+  }
+  if (!autoCompaction?.fillsInS || findAction(plan, 'auto-compact')?.day !== plan.horizon.from) return undefined;
+  return `${name ?? 'etcd'} needs compaction now: without it, the history fills ${formatBytes(currentQuotaBytes ?? quotaBytes)} in about ${fillTimeText(autoCompaction.fillsInS)}.`;
 }
 
-/** Names what was checked, unless that is everything. */
-function fitsText(plan: AnsweredPlan, subject: Subject): string {
-  const disk = coversDisk(plan) ? shownDisk(plan) : undefined;
-  const scope = plan.answer.notChecked || plan.managed ? ` ${listText(listFittingParts(plan))}` : '';
-  const toOrder = disk && plan.answer.rows.some(({ basis }) => basis === 'recommended') ? ` on ${disk.name}` : '';
-  return `${subject.text} ${verb(subject, 'fit')}${scope}${toOrder} ${horizonText(plan)} (${basisText(plan)})`;
+function disksText(plan: ComparingPlan<AnsweredPlan>): string {
+  const others = plan.answer.rows.filter((row) => partOf(row) !== 'disk' && row.state !== 'fits');
+  const worst = others.find(({ state }) => state === 'short') ?? others.find(isLacking) ?? others[0];
+  const need = worst && (isLacking(worst) ? needText(plan, worst) : 'a measurement');
+  return `For ${subjectText(plan)}, ${diskChoiceText(plan)}${need ? `, but etcd needs ${need}` : ''}.`;
 }
 
-function basisText(plan: AnsweredPlan): string {
-  const disk = shownDisk(plan);
-  if (disk?.confidence === 'measured') return probeBasisText(disk);
-  return plan.order.sizing.isMeasured ? 'estimated from today’s size' : 'estimated, not measured';
+/** What the first step for a row does, by its code. Any other step for the quota removes data. */
+const REMEDIES: Readonly<Partial<Record<string, string>>> = {
+  'raise-quota': 'more quota',
+  'larger-tier': 'more quota',
+  'auto-compact': 'compaction',
+  'shorter-retention': 'less history',
+  'compact-sooner': 'less history',
+  compact: 'a defragmentation',
+  defragment: 'a defragmentation',
+  'shrink-file': 'a defragmentation',
+  'fewer-writes': 'less load',
+};
+
+function needText({ answer }: AnsweredPlan, { resource, basis, needsOnlySetting }: AnswerRow): string {
+  // A new cluster starts with the quota of its row.
+  const isRemedy = ({ id, kind }: AnswerAction): boolean =>
+    kind !== 'measurement' && !(id === 'raise-quota' && basis === 'recommended');
+  const step = answer.actions.find((action) => action.resource === resource && isRemedy(action));
+  if (step?.id === 'snapshot-count' && needsOnlySetting) return 'a lower snapshot count';
+  if (basis === 'instance') return 'larger instances';
+  // Freeing space may or may not be enough.
+  if (resource === 'quotaBytes' && answer.actions.some(({ isConditional }) => isConditional)) return 'more free quota';
+  const { noun, need = `more ${noun}` } = RESOURCE_WORDS[resource];
+  return REMEDIES[step?.id ?? ''] ?? (resource === 'quotaBytes' ? 'a smaller database' : need);
+}
+
+/** The rows have the rest. */
+const MAX_NEEDS = 4;
+
+/** `another disk and more quota and memory` */
+function needsText(needs: readonly string[]): string {
+  const amounts = needs.filter((need) => need.startsWith('more ')).map((need, i) => (i > 0 ? need.slice(5) : need));
+  return listText([...needs.filter((need) => !need.startsWith('more ')), ...amounts]);
+}
+
+function lacksText(plan: AnsweredPlan): string {
+  const dueMonth = ({ dueDay, day }: AnswerRow): string => (dueDay ?? day ?? plan.horizon.from).slice(0, 7);
+  const rows = plan.answer.rows
+    .filter(isLacking)
+    .sort(
+      (a, b) => dueMonth(a).localeCompare(dueMonth(b)) || Number(b.state === 'short') - Number(a.state === 'short'),
+    );
+  const month = dueMonth(rows[0]!);
+  const needsOf = (some: readonly AnswerRow[]): string[] =>
+    [...new Set(some.map((row) => needText(plan, row)))].slice(0, MAX_NEEDS);
+  const first = needsOf(rows.filter((row) => dueMonth(row) === month));
+  const later = needsOf(rows).slice(first.length);
+  const atOnce = waitsForChange(plan) ? 'before the change' : orderedHost(plan) ? 'from the start' : 'now';
+  const when = isFirstMonth(plan, month) ? atOnce : `by ${formatMonth(month)}`;
+  return `${subjectWith(plan, 'need', 'needs')} ${needsText(first)} ${when}${later.length > 0 ? `, then ${needsText(later)}` : ''}.`;
+}
+
+/** `3 × m7i.2xlarge with 20 GiB gp3 volumes: $888 per month`. Empty if the plan chose no hardware. */
+export function orderedText(plan: AnsweredPlan): string {
+  const [host, volume] = [orderedHost(plan), orderedVolume(plan)];
+  const price = host ? orderPricePerMonth(plan) : (volume?.pricePerMonth ?? undefined);
+  const hardware = joined([host && hostsText(plan, host), volume && volumesText(volume)], ' with ');
+  return joined([hardware, price !== undefined && `${moneyText(plan, price)} per month`], ': ');
+}
+
+function listUnknown({ answer }: AnsweredPlan): AnswerRow[] {
+  return answer.rows.filter(({ state }) => state === 'unknown');
+}
+
+function orderText(plan: AnsweredPlan): string {
+  const unknown = listUnknown(plan);
+  const verb = unknown.every((row) => partOf(row) === 'disk') ? 'probe' : 'measure';
+  return `For ${subjectText(plan)}, ${unknown.length > 0 ? `${verb} first, then ` : ''}order ${orderedText(plan)}.`;
+}
+
+function fitsText(plan: AnsweredPlan): string {
+  const until = grows(plan) ? `through ${formatMonth(plan.horizon.until)}` : 'without growth';
+  const unknown = listUnknown(plan);
+  if (unknown.length > 0) {
+    const nounOf = (row: AnswerRow): string => (partOf(row) === 'disk' ? 'disk' : RESOURCE_WORDS[row.resource].noun);
+    const nouns = [...new Set(unknown.map((row) => (row.resource === 'quotaBytes' ? 'database' : nounOf(row))))];
+    return `${subjectWith(plan, 'may fit', 'may fit')} ${until}: measure the ${listText(nouns.slice(0, 2))} first.`;
+  }
+  const parts = [...new Set(plan.answer.rows.map(partOf))].filter((part) => part !== 'cluster');
+  const isFree = parts.includes('disk') && parts.includes('hosts') && !orderedVolume(plan);
+  return `${subjectWith(plan, 'fit the', 'fits its')} ${listText(parts)} ${until}${isFree ? ', at no extra cost' : ''}.`;
 }

@@ -1,8 +1,4 @@
-/** The rows of a plan's answer as text. Every format shows these cells. */
-import { currentVolume } from '../../../judge/plan/chosen.ts';
-import type { AnswerAction, AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
-import type { State } from '../../../results/plan-terms.ts';
-import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
+/** The table of a plan's rows: what each member has, and what it needs. */
 import {
   formatBytes,
   formatCount,
@@ -12,62 +8,57 @@ import {
   formatSeconds,
   pluralize,
 } from '../../../format/figures.ts';
-import type { Mark } from '../../blocks.ts';
-import { joined, midSentence, rangeText } from '../phrases.ts';
-import { roundedMoney } from './cost.ts';
-import { coversDisk, hasAction, isDiskResource, isHostRow, isOrder, isVolumeRow, lacksMemory } from './coverage.ts';
-import { growthFactor, isDueNow } from './growth.ts';
-import { fixesCurrentShortage } from './needs.ts';
-import { formatAvailable, formatResource } from './volume.ts';
+import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { State } from '../../../results/plan-terms.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import type { Blocks, Mark, NeedRow } from '../../blocks.ts';
+import { fractionOf, joined, rangeText } from '../phrases.ts';
+import { grows, isLacking, isOrder } from './stored.ts';
+import { isFirstMonth, throughputOf } from './words.ts';
 
-export function hasAnswer<Of extends Plan>(plan: Of): plan is Of & AnsweredPlan {
-  return plan.answer !== undefined;
-}
-
-export const STATES: Readonly<Record<State, { readonly mark: Mark; readonly word: string }>> = {
+export const BADGES: Readonly<Record<State, { readonly mark: Mark; readonly word: string }>> = {
   fits: { mark: 'pass', word: 'Fits' },
-  tight: { mark: 'warning', word: 'Tight' },
   unknown: { mark: 'inconclusive', word: 'Unknown' },
+  tight: { mark: 'warning', word: 'Tight' },
   short: { mark: 'fail', word: 'Short' },
 };
 
-const ROW_NAMES: Readonly<Record<AnswerResource, string>> = {
-  quotaBytes: 'Quota',
-  sizeBytes: 'Volume',
-  iops: 'IOPS',
-  mibPerS: 'Throughput',
-  diskLoad: 'Disk',
-  diskDatabaseBytes: 'Probed database',
-  fsyncMs: 'fsync p99',
-  disk: 'Disk health',
-  memoryBytes: 'Host memory',
-  cpus: 'vCPUs',
-  nodes: 'Nodes',
-  pods: 'Pods',
-  listS: 'History for lists',
-  runLoad: 'Tested load',
-  networkMs: 'Follower latency',
-};
-
-const BASES: Readonly<Record<AnswerRow['basis'], string | undefined>> = {
-  current: undefined,
-  default: 'default',
-  assumed: 'assumed',
-  recommended: 'to order',
-  instance: 'instance',
-  burst: 'burst',
-  probed: 'probed',
-  limit: 'maximum',
-};
-
-/** A latency must stay below its need. */
-export function isLatency({ resource }: AnswerRow): boolean {
-  return resource === 'fsyncMs' || resource === 'networkMs';
+interface ResourceWords {
+  /** The heading of the row. */
+  readonly name: string;
+  /** The name within a sentence. */
+  readonly noun: string;
+  /** What a row that lacks needs, unless that is more of the noun. */
+  readonly need?: string;
+  readonly part: 'quota' | 'disk' | 'hosts' | 'cluster';
 }
 
-function amountText(plan: AnsweredPlan, { resource }: AnswerRow, value: number, format = formatResource): string {
+export const RESOURCE_WORDS: Readonly<Record<AnswerResource, ResourceWords>> = {
+  quotaBytes: { name: 'Quota', noun: 'quota', part: 'quota' },
+  sizeBytes: { name: 'Volume', noun: 'disk space', part: 'disk' },
+  iops: { name: 'IOPS', noun: 'IOPS', part: 'disk' },
+  mibPerS: { name: 'Throughput', noun: 'throughput', part: 'disk' },
+  diskLoad: { name: 'Disk', noun: 'disk speed', part: 'disk' },
+  diskDatabaseBytes: { name: 'Probed database', noun: 'disk speed', part: 'disk' },
+  fsyncMs: { name: 'fsync p99', noun: 'disk latency', need: 'another disk', part: 'disk' },
+  disk: { name: 'Disk health', noun: 'disk health', need: 'another disk', part: 'disk' },
+  memoryBytes: { name: 'Host memory', noun: 'memory', part: 'hosts' },
+  cpus: { name: 'vCPUs', noun: 'vCPUs', part: 'hosts' },
+  nodes: { name: 'Nodes', noun: 'cluster size', need: 'several clusters', part: 'cluster' },
+  pods: { name: 'Pods', noun: 'cluster size', need: 'several clusters', part: 'cluster' },
+  listS: { name: 'History for lists', noun: 'list time', need: 'smaller lists', part: 'cluster' },
+  runLoad: { name: 'Tested load', noun: 'tested load', part: 'cluster' },
+  networkMs: { name: 'Follower latency', noun: 'network latency', need: 'closer members', part: 'cluster' },
+};
+
+/** The limits of an instance belong to the hosts. */
+export function partOf({ resource, basis }: AnswerRow): ResourceWords['part'] {
+  return basis === 'instance' ? 'hosts' : RESOURCE_WORDS[resource].part;
+}
+
+function amountText(plan: AnsweredPlan, resource: AnswerResource, value: number, isAvailable = false): string {
   const { jobs, nodes } = plan.answer.question;
-  if (resource === 'iops' || resource === 'mibPerS') return format(plan, resource, value);
+  if (resource === 'mibPerS') return throughputOf(plan, value, isAvailable);
   if (resource === 'diskLoad' && (jobs ?? nodes) !== undefined) return pluralize(value, jobs ? 'job' : 'node');
   if (resource === 'diskLoad' || resource === 'runLoad') return `${formatNumber(value)}× today`;
   if (resource === 'listS') return formatSeconds(value);
@@ -75,98 +66,57 @@ function amountText(plan: AnsweredPlan, { resource }: AnswerRow, value: number, 
   return resource.endsWith('Ms') ? formatMs(value) : formatCount(value);
 }
 
-/** A worst case is not a need. It is shown only if the plan asks for the measurement that would narrow it. */
-export function shownWorstCase({ resource, state, worstCase }: AnswerRow): AnswerRow['worstCase'] {
-  return state === 'unknown' || resource === 'quotaBytes' ? worstCase : undefined;
+function hasText(plan: AnsweredPlan, { resource, state, has, basis }: AnswerRow): string {
+  if (has === null) return resource === 'disk' && state === 'short' ? 'failed' : 'unknown';
+  const labels = { current: '', recommended: isOrder(plan) ? '' : 'new', limit: 'maximum' };
+  const label = basis in labels ? labels[basis as keyof typeof labels] : basis;
+  return joined([amountText(plan, resource, has, true), label && `(${label})`], ' ');
 }
 
-export interface RowCells extends Readonly<Record<'name' | 'has' | 'today' | 'atHorizon' | 'from', string>> {
-  readonly mark: Mark;
-  /** When a short row loses its margin, if that is in an earlier month than `from`. */
-  readonly tightFrom: string | undefined;
+/** The last column has the high end of a need, if the plan asks for the measurement that narrows it. */
+function needText(plan: AnsweredPlan, row: AnswerRow, when: 'today' | 'atHorizon'): string {
+  const { resource, state, worstCase, [when]: need } = row;
+  if (need === null && state === 'unknown' && resource !== 'disk') return 'unknown';
+  if (need === null) return resource === 'iops' || resource === 'mibPerS' ? 'uses credits' : '–';
+  const low = amountText(plan, resource, need);
+  if (resource.endsWith('Ms')) return `under ${low}`;
+  const isOpen = worstCase && when === 'atHorizon' && (state === 'unknown' || resource === 'quotaBytes');
+  return isOpen ? rangeText(low, amountText(plan, resource, worstCase.atHorizon)) : low;
 }
 
-export function rowCells(plan: AnsweredPlan, row: AnswerRow): RowCells {
-  const { resource, state, has, basis, day, dueDay } = row;
-  const worstCase = shownWorstCase(row);
-  const needText = (when: 'today' | 'atHorizon'): string => {
-    const need = row[when];
-    if (need === null && state === 'unknown' && resource !== 'disk') return 'unknown';
-    if (need === null) return resource === 'iops' || resource === 'mibPerS' ? 'on burst credits' : '–';
-    const low = amountText(plan, row, need);
-    const isLast = when === 'atHorizon' || growthFactor(plan) <= 1;
-    const high = worstCase && isLast ? amountText(plan, row, worstCase[when]) : low;
-    return isLatency(row) ? `under ${low}` : rangeText(low, high);
-  };
-  const label = resource === 'quotaBytes' && basis === 'recommended' ? 'to set' : BASES[basis];
-  const missing = resource === 'disk' && state === 'short' ? 'failed' : 'unknown';
+/** When the row's state begins, or another day of it. Empty unless the row lacks. */
+export function fromText(plan: AnsweredPlan, row: AnswerRow, day = row.day): string {
+  if (!isLacking(row) || day === null) return '';
+  if (!isFirstMonth(plan, day)) return formatMonth(day);
+  return plan.target && !plan.isQuotaFull && row.unmetNeedBeforeChange === undefined ? 'the change' : 'now';
+}
+
+function needRow(plan: AnsweredPlan, row: AnswerRow): NeedRow {
+  const { resource, has, today, atHorizon } = row;
+  const { mark, word } = BADGES[row.state];
+  const from = fromText(plan, row);
   return {
-    mark: STATES[state].mark,
-    name: ROW_NAMES[resource],
-    has: has === null ? missing : joined([amountText(plan, row, has, formatAvailable), label && `(${label})`], ' '),
-    today: needText('today'),
-    atHorizon: needText('atHorizon'),
-    from: day === null ? '' : fixesCurrentShortage(row) ? 'now' : dayText(plan, day),
-    tightFrom: dueDay && formatMonth(dueDay) !== formatMonth(day!) ? dayText(plan, dueDay) : undefined,
+    mark,
+    name: RESOURCE_WORDS[resource].name,
+    amounts: [
+      hasText(plan, row),
+      ...(grows(plan) ? [needText(plan, row, 'today')] : []),
+      needText(plan, row, 'atHorizon'),
+    ],
+    // A latency must stay below its need.
+    share: resource.endsWith('Ms')
+      ? fractionOf(has, today ?? undefined)
+      : fractionOf(atHorizon && Math.max(today ?? 0, atHorizon), has ?? undefined),
+    from: fromText(plan, row, row.dueDay),
+    status: joined([word, from !== '' && from !== 'now' && 'from', from], ' '),
   };
 }
 
-/** With --what-if, the first day of the plan is that of the change, unless the database is in trouble already. */
-function dayText({ horizon, target, isQuotaFull }: Plan, day: string): string {
-  if (day !== horizon.from) return formatMonth(day);
-  return target && !isQuotaFull ? 'the change' : 'now';
-}
-
-/** The headings of the columns `has`, `today` and `atHorizon`. A plan without growth has no column for the horizon. */
-export function columnTitles(plan: AnsweredPlan): Record<'has' | 'today', string> & { atHorizon: string | undefined } {
-  const bases = plan.answer.rows.map(({ basis }) => basis);
-  return {
-    has:
-      bases.includes('recommended') || (plan.disks.length > 1 && coversDisk(plan) && !currentVolume(plan))
-        ? 'Available'
-        : 'You have',
-    today: plan.target ? 'Planned need' : 'Needed now',
-    atHorizon: growthFactor(plan) > 1 ? `By ${formatMonth(plan.horizon.until)}` : undefined,
-  };
-}
-
-/** `By Nov 2027: move to m5.2xlarge. This adds $420 per month in total.` */
-export function actionText(plan: AnsweredPlan, action: AnswerAction): string {
-  const { id, day, text, addedPricePerMonth } = action;
-  const sentences = [
-    `${isDueNow(plan, day) ? firstDayText(plan, action) : `By ${formatMonth(day)}`}: ${midSentence(text)}`,
-    addedPricePerMonth !== undefined && priceText(plan, addedPricePerMonth),
-    id === 'larger-host' && fewerListsText(plan),
-    id === 'larger-host' && lacksMemory(plan) && 'Try a smaller database first.',
+export function rowsTable(plan: AnsweredPlan, rows: readonly AnswerRow[]): Blocks {
+  const columns = [
+    isOrder(plan) ? 'Order' : 'You have',
+    plan.target ? 'After change' : 'Needed now',
+    ...(grows(plan) ? [`By ${formatMonth(plan.horizon.until)}`] : []),
   ];
-  return joined(sentences, ' ');
-}
-
-function firstDayText(plan: AnsweredPlan, action: AnswerAction): string {
-  if (isOrder(plan) && !plan.isQuotaFull && action.kind === 'setting') return 'At setup';
-  return plan.target === undefined || plan.isQuotaFull || isUrgent(plan, action) ? 'Now' : 'Before the change';
-}
-
-/** Whether today's cluster needs a step of a plan with --what-if. One step for a volume or a host resolves all of its rows. */
-function isUrgent(plan: AnsweredPlan, { id, kind, resource }: AnswerAction): boolean {
-  if (hasAction(plan, 'auto-compact') && (resource === 'quotaBytes' || resource === 'sizeBytes')) return true;
-  const isResolved = (row: AnswerRow): boolean => {
-    if (id === 'larger-host') return isHostRow(row);
-    return isDiskResource(resource) && id !== 'snapshot-count' ? isVolumeRow(row) : row.resource === resource;
-  };
-  return kind !== 'measurement' && plan.answer.rows.filter(isResolved).some(fixesCurrentShortage);
-}
-
-function priceText(plan: AnsweredPlan, addedPricePerMonth: number): string | undefined {
-  if (addedPricePerMonth > 0)
-    return `This adds ${roundedMoney(Math.max(1, addedPricePerMonth), plan)} per month in total.`;
-  return addedPricePerMonth <= -1
-    ? `This saves ${roundedMoney(-addedPricePerMonth, plan)} per month in total.`
-    : undefined;
-}
-
-/** Clients that list less cost nothing. */
-function fewerListsText({ answer }: AnsweredPlan): string | false {
-  const isForLists = answer.assumptions.some(({ id, isDeciding }) => id === 'large-lists' && isDeciding);
-  return isForLists && 'Lists take most of etcd’s CPU time, so first try listing less often.';
+  return rows.length > 0 && { type: 'needs', columns, rows: rows.map((row) => needRow(plan, row)) };
 }

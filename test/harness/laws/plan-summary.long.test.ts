@@ -1,0 +1,52 @@
+/** A plan's headline and summary are short, and every format has the same settings. */
+import { expect, it } from 'vitest';
+import { formatBytes, formatCount, formatMs } from '../../../src/harness/format/figures.ts';
+import { planSettingsText, render } from '../../../src/harness/report/index.ts';
+import type { Version2Plan } from '../../../src/harness/results/plan.ts';
+import { planned } from '../capacity/planned.ts';
+import { seededPlans } from '../report/seeded-plans.ts';
+
+const MAX_HEADLINE_WORDS = 25;
+const MAX_SUMMARY_LINES = 30;
+const MIN_SHORT_SHARE = 0.95;
+
+const SETTINGS: Record<string, [label: string, format: (value: never) => string]> = {
+  'heartbeat-interval': ['Heartbeat interval', formatMs],
+  'election-timeout': ['Election timeout', formatMs],
+  'quota-backend-bytes': ['Quota', formatBytes],
+  'snapshot-count': ['Snapshot count', formatCount],
+  'auto-compaction-retention': ['Retention', String],
+};
+
+const words = (text: string): string => text.replaceAll(/<[^>]*>/g, '').replaceAll(/\s+/g, ' ');
+
+async function expectSameSettings(plan: Version2Plan, summary: string): Promise<void> {
+  // Without months, the page has no chart to draw.
+  const page = await render({ ...plan, horizon: { ...plan.horizon, months: 0 }, diskComparison: undefined }, 'html');
+  const card = words(/<div class="panel">[^]*?<\/ul>/.exec(page)![0]);
+  const snippet = planSettingsText(plan, 'flags');
+  for (const { setting, recommended, answer } of plan.settings) {
+    const [label, format] = SETTINGS[setting]!;
+    const value = format(recommended as never);
+    const inLine = `${value} ${label.toLowerCase().replace(' interval', '')}`;
+    expect(card).toContain(`${label} ${value}`);
+    expect(summary.includes(inLine) || summary.includes(`--${setting}=${recommended} `), summary).toBe(true);
+    const pasted = new RegExp(`${setting}(?:=|: at least )(\\w+)`, 'g');
+    for (const [, other] of `${snippet} ${summary}`.matchAll(pasted)) expect(other, summary).toBe(String(recommended));
+    if (answer === 'change') expect(snippet, summary).toContain(setting);
+  }
+}
+
+it('keeps the headline and the summary short, with the settings of the JSON', { timeout: 600_000 }, async () => {
+  const all = seededPlans(Number(process.env['LAW_SEED'] ?? 1), Number(process.env['LAW_RUNS'] ?? 40));
+  const long: string[] = [];
+  for (const options of all) {
+    const plan = await planned(...options.split(' '));
+    const summary = await render(plan, 'text', { summary: true, width: 80 });
+    const [, headline] = /^## . (.*)/.exec(await render(plan, 'markdown', { summary: true }))!;
+    expect(headline!.split(/\s/).length, headline).toBeLessThanOrEqual(MAX_HEADLINE_WORDS);
+    if (summary.trimEnd().split('\n').length > MAX_SUMMARY_LINES) long.push(options);
+    if (!plan.managed) await expectSameSettings(plan, words(summary));
+  }
+  expect(1 - long.length / all.length, long.join('\n')).toBeGreaterThanOrEqual(MIN_SHORT_SHARE - 1e-9);
+});
