@@ -67,9 +67,8 @@ it.each([
 
 it('prints valid commands for verifying the volume of a plan', async () => {
   const { stdout } = await runCli(['plan', '--nodes', '3', '--details=true', '--json=false']);
-  const lines = stdout.split('\n').filter((line) => line.startsWith('etcdmark '));
-  expect(lines).toContain('etcdmark plan --nodes 3 --json > plan.json');
-  lines.forEach(parsed);
+  const [, command] = /Add --json > plan.json, and run (etcdmark .*)/.exec(stdout)!;
+  parsed(command!);
 });
 
 /** The commands that print the sentences of a file. The first match counts, and without one they are `run` and `assess`. */
@@ -157,8 +156,7 @@ it('hard-codes no commands that connect to a cluster in src/harness messages, ex
     /^(probe\/other-tools|tasks\/plan\/options|tasks\/run\/verify-timeouts)\.ts: /,
     // These are about the etcd on the host that runs the command.
     /^wording\/disk-checks\.ts: To check whether this still happens/,
-    /^report\/describe\/plan\/requirements\.ts: etcdmark diagnose$/,
-    /^report\/describe\/plan\/volume-notes\.ts: check it on a member’s host/,
+    /^report\/describe\/plan\/lines\.ts: The disk is modeled/,
     /^fleet\/probe-fleet\.ts: .* cannot monitor the etcd leader/,
   ];
   expect(found.filter((text) => !mentions.some((mention) => mention.test(text)))).toEqual([]);

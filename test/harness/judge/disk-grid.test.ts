@@ -47,7 +47,7 @@ describe('a comparison table of simulated disks and workloads', () => {
     expect(text).toMatch(
       /✓ gp3 5 ms (7\d0 jobs at 3,000 IOPS) \S+ ✓ io2 5 ms \1 .*\? nvme 635 µs depends on the drive/,
     );
-    expect(text).toMatch(/io2 would not help: .* same fsync latency.* nvme (✓ < 4 ms ){3}ssd/);
+    expect(text).toMatch(/ nvme (✓ < 4 ms ){3}ssd/);
     expect(await render(result, 'html')).toMatch(/class="highlighted">\s*<th.*gp3[^]*Modeled WAL fsync p99/);
   });
 

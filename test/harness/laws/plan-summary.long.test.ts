@@ -30,7 +30,8 @@ async function expectSameSettings(plan: Version2Plan, summary: string): Promise<
     const value = format(recommended as never);
     const inLine = `${value} ${label.toLowerCase().replace(' interval', '')}`;
     expect(card).toContain(`${label} ${value}`);
-    expect(summary.includes(inLine) || summary.includes(`--${setting}=${recommended} `), summary).toBe(true);
+    const isKept = /heartbeat|election/.test(setting) && answer !== 'change' && summary.includes('Keep the timeouts.');
+    expect(isKept || summary.includes(inLine) || summary.includes(`--${setting}=${recommended} `), summary).toBe(true);
     const pasted = new RegExp(`${setting}(?:=|: at least )(\\w+)`, 'g');
     for (const [, other] of `${snippet} ${summary}`.matchAll(pasted)) expect(other, summary).toBe(String(recommended));
     if (answer === 'change') expect(snippet, summary).toContain(setting);

@@ -8,13 +8,23 @@ import { listText } from '../../../wording/wording.ts';
 import { joined } from '../phrases.ts';
 import { clusterName } from './headline.ts';
 import { RESOURCE_WORDS } from './rows.ts';
-import { findRow, isLacking, orderedHost } from './stored.ts';
+import { asksWhichDisk, findRow, isLacking, orderedHost, plannedSize } from './stored.ts';
 import { hostsText, loadText, moneyText } from './words.ts';
 
 export function basisText(plan: AnsweredPlan): string {
   const { guess } = plan.answer;
   const load = clusterName(plan) && loadText(plan);
-  return joined([load && `${load}.`, databaseText(plan), shortageText(plan), guess && guessText(plan, guess)], ' ');
+  const isModeled = asksWhichDisk(plan) && plannedSize(plan).disks.every(({ confidence }) => confidence !== 'measured');
+  return joined(
+    [
+      load && `${load}.`,
+      isModeled && 'The disks are modeled.',
+      databaseText(plan),
+      shortageText(plan),
+      guess && guessText(plan, guess),
+    ],
+    ' ',
+  );
 }
 
 /** Assumed: from this share on, free pages explain why a file does not grow. */

@@ -86,7 +86,7 @@ function hardwareSection(plan: Plan): Blocks {
       ['Tested', headroom && `The run sustained ${headroomText(headroom)}`],
       ['Probed limit', measuredLimit?.growthFactor ? `The volume sustains ${measuredLimit.text}.` : undefined],
       ['Peer RTT', ifKnown(cluster?.leastWriteMs, (ms) => `Each write takes at least ${formatMs(ms)}.`)],
-      ['Prices', disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? pricesText(plan) : undefined],
+      ['Cost', disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? pricesText(plan) : undefined],
     ]),
     workloadTable(plan),
   );

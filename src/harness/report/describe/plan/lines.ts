@@ -12,7 +12,7 @@ import { listDoubts } from './disks.ts';
 import { orderedText, type PlanHeadline } from './headline.ts';
 import { RESOURCE_WORDS } from './rows.ts';
 import { settingsText } from './settings.ts';
-import { asksWhichDisk, findRow, isOrder, orderedVolume, plannedSize, shownDisk } from './stored.ts';
+import { asksWhichDisk, findAction, findRow, isOrder, orderedVolume, plannedSize, shownDisk } from './stored.ts';
 import { throughputOf } from './words.ts';
 
 export function listLines(plan: AnsweredPlan, { template }: PlanHeadline): Fact[] {
@@ -110,13 +110,15 @@ export function listWarnings(plan: Plan): Fact[] {
   const { rows = [], observedMemoryBytes } = plan.answer ?? {};
   const short = rows.filter(({ unmetNeedBeforeChange }) => unmetNeedBeforeChange !== undefined);
   const nouns = [...new Set(short.map(({ resource }) => RESOURCE_WORDS[resource].noun))];
+  // The step that measures the objects says the same as the warning about their sizes.
+  const isMeasuring = findAction(plan, 'measure-database')?.command?.startsWith('--set');
   const texts = [
     nouns.length > 0 &&
       `Today’s cluster is already short of ${listText(nouns)}. For its steps, plan without --what-if.`,
     observedMemoryBytes !== undefined &&
       `A member has used ${formatBytes(observedMemoryBytes)} of memory, more than its data and load explain. Before you buy hosts, look for large lists and slow watchers.`,
     !plan.managed && slowRestartText([maintenance, order.maintenance], order.sizing),
-    ...plan.warnings,
+    ...plan.warnings.filter((text) => !(isMeasuring && text.startsWith('Object sizes are assumed'))),
   ];
   return texts.flatMap((text): Fact[] => (text ? [['Warning', text]] : []));
 }

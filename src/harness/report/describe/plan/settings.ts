@@ -1,10 +1,12 @@
 /** A plan's `settings` as a line, a card and snippets. */
 import { UsageError } from '../../../../common/base/errors.ts';
 import { formatBytes, formatCount, formatMs } from '../../../format/figures.ts';
+import { NEVER_LOWERED_DEFAULTS } from '../../../judge/settings.ts';
 import type { Plan } from '../../../results/plan.ts';
 import { resizeFirstText } from '../../../wording/sizing.ts';
 import type { Blocks, Figure, FigurePanel } from '../../blocks.ts';
 import type { SettingFormat } from '../../setting-formats.ts';
+import { isTimeout } from '../../settings-text.ts';
 import { joined } from '../phrases.ts';
 import { SETTINGS_TITLE } from '../settings/setting-rows.ts';
 import { type Snippets, snippetsSection, snippetText } from '../settings/snippets.ts';
@@ -27,6 +29,11 @@ function wordsOf({ setting, recommended }: Setting): Record<'label' | 'noun' | '
   return { label, noun, value: format ? format(Number(recommended)) : String(recommended) };
 }
 
+/** An unknown value is kept if etcd's default is enough. */
+function isKept({ setting, answer, recommended }: Setting): boolean {
+  return answer === 'keep' || (answer === 'set' && recommended === NEVER_LOWERED_DEFAULTS[setting]);
+}
+
 function isStep({ answer }: Plan, { setting, recommended }: Setting): boolean {
   return answer?.actions.some(({ command }) => command?.split(' ').includes(`--${setting}=${recommended}`)) ?? false;
 }
@@ -34,22 +41,25 @@ function isStep({ answer }: Plan, { setting, recommended }: Setting): boolean {
 /** `Set 8 GiB quota. Keep 100 ms heartbeat, 1 s election timeout.` A setting that is a step is left to that step. */
 export function settingsText(plan: Plan): string {
   const verbs: Partial<Record<Setting['answer'], string>> = { change: 'Set ', set: 'At least ' };
+  // Beside steps, timeouts that stay need no figures.
+  const hasSteps = !isOrder(plan) && Boolean(plan.answer?.actions.length);
+  const keepsTimeouts = hasSteps && plan.settings.filter(isTimeout).every(isKept);
   const groups = Map.groupBy(
-    plan.settings.filter((setting) => !isStep(plan, setting)),
+    plan.settings.filter((setting) => !isStep(plan, setting) && !(keepsTimeouts && isTimeout(setting))),
     ({ answer }) => (isOrder(plan) ? '' : (verbs[answer] ?? 'Keep ')),
   );
   const sentences = [...groups].map(([verb, settings]) => {
     const values = settings.map(wordsOf).map(({ value, noun }) => `${value} ${noun}`);
     return `${verb}${values.join(', ')}.`;
   });
-  return joined([...sentences, settingsNote(plan)], ' ');
+  return joined([keepsTimeouts && 'Keep the timeouts.', ...sentences, settingsNote(plan)], ' ');
 }
 
 /** What the settings need of the volume and the host. */
 function settingsNote(plan: Plan): string {
   // The reservation covers today's file, which a host that needs a defragmentation cannot hold.
   const bytes = findAction(plan, 'shrink-file') ? undefined : plan.host?.reserveBytes;
-  const reserve = bytes !== undefined && `Reserve ${formatBytes(bytes)} for etcd, and set no memory limit.`;
+  const reserve = bytes !== undefined && `Reserve ${formatBytes(bytes)} for etcd, with no memory limit.`;
   return joined([quotaVolumeText(plan), reserve], ' ');
 }
 
