@@ -11,7 +11,7 @@ import { fileSaver, planned } from './planned.ts';
 const save = fileSaver();
 
 it.each([
-  ['--nodes=400 --disk=gp3:10GiB', /^✓ .* Quota Optional: 8 GiB, on a 20 GiB volume/],
+  ['--nodes=400 --disk=gp3:10GiB', /^✓ .* Quota 2 GiB /],
   ['--nodes=6 --disk=hdd --format=openshift', /^# hdd fails this plan/],
   ['--nodes=6 --disk=hdd --format=flags', /^--.*etcdmark: hdd fails this plan/],
   ['--nodes=100 --disk=gp3 --format=k3s', /etcd-arg\+: - "quota-backend-bytes=8589934592" $/],

@@ -36,11 +36,6 @@ export function timeoutsRow(
   return ['Timeouts', joined([action, ...basis, cost], ' ')];
 }
 
-/** `result` is a file that another command in the same report writes. */
-export function verifyRow(result: string): Fact {
-  return ['Verify', `To try these timeouts on local members: etcdmark advise ${result} --verify`];
-}
-
 export function roundTripText(rttMs: number, isAssumed: boolean): string {
   return isAssumed ? `Assumes a peer RTT of up to ${formatMs(rttMs)}.` : `Based on a peer RTT of ${formatMs(rttMs)}.`;
 }
