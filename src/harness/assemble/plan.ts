@@ -2,7 +2,8 @@
 import type { ComputedPlan, JudgedDiskOption } from '../judge/plan/computed.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
 import type { CommandTarget } from '../results/commands.ts';
-import { type DiskOption, PLAN_SCHEMA_VERSION, type Version2Plan } from '../results/plan.ts';
+import { PLAN_SCHEMA_VERSION } from '../results/plan-terms.ts';
+import type { DiskOption, Version2Plan } from '../results/plan.ts';
 import { fitText } from '../wording/disk-models.ts';
 import { toStoredAction, toStoredAssumption } from '../wording/plan-answer.ts';
 import { toStoredRemedy } from '../wording/remedies.ts';

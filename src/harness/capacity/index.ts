@@ -13,13 +13,14 @@ export {
   type Size,
 } from './estimate/cluster.ts';
 export { PODS_PER_NODE } from '../workload/index.ts';
-export type { Candidate } from './order/disks.ts';
+export type { Candidate } from './disks/disks.ts';
 export type { Input } from './estimate/estimate.ts';
 export type { GivenObjects } from './sources/given-objects.ts';
 export { DEFAULT_HORIZON, LONG_JOB_S } from './defaults.ts';
+export { MIN_GROWTH_DAYS, MONTH_S } from './estimate/growth.ts';
 export { computePlan } from './plan.ts';
-export { defaultSizing, type PlanOptions } from './workload-plan.ts';
-export { growingLoad, type GrowingLoad, jobLoadOf } from './limits/growing-load.ts';
+export type { PlanOptions } from './subject.ts';
+export { defaultSizing, growingLoad, type GrowingLoad, jobLoadOf } from './growing-load.ts';
 export { addToTypicalCluster } from './sources/loads.ts';
 export { computeTrend, withTrend, type Trend } from './sources/from-history.ts';
 export { withMetricAlarms } from './sources/metric-alarms.ts';
@@ -31,4 +32,4 @@ export { observeEtcd } from './sources/database.ts';
 export { observeBackup } from './sources/from-backup.ts';
 export { resolveCompaction, observedCluster, type Observed, type StatedCompaction } from './sources/observed.ts';
 export { hasKnownRates, deriveObjects, observedLoad, observeProfile } from './sources/from-profile.ts';
-export { maxBy } from './order/covering.ts';
+export { maxBy } from './disks/covering.ts';

@@ -1,106 +1,104 @@
-/** Computes a plan in steps: the needs, a row per resource, the actions for those rows, and then the fields of the stored plan. */
+/** Solves a plan, and copies the result into the fields that are stored. Those fields decide nothing. */
 import { definedOf } from '../../common/base/defined.ts';
-import { answerState, STATE_VERDICTS } from '../judge/plan/answer.ts';
+import { answerState, type DecidedAnswer, STATE_VERDICTS } from '../judge/plan/answer.ts';
 import type { ComputedNeeds, ComputedPlan } from '../judge/plan/computed.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { buildAnswer } from './answer/answer.ts';
-import { findExceededLimit, readNetworkLatency } from './answer/other-rows.ts';
-import { presentQuotaBytes } from './answer/quota-row.ts';
-import { readRows } from './answer/rows.ts';
-import type { Cluster } from './estimate/cluster.ts';
-import { assumedQuotaWarnings, currentState } from './estimate/current-state.ts';
-import type { Input } from './estimate/estimate.ts';
+import type { AnswerRow } from '../results/plan-answer.ts';
+import { listAssumptions } from './assumptions.ts';
+import { isQuotaFull } from './current-setup.ts';
+import { currentState } from './estimate/current-state.ts';
 import { splitFile } from './estimate/file-parts.ts';
-import type { Hardware } from './limits/hardware.ts';
-import { findMeasuredLimit } from './limits/measured-limit.ts';
-import { forecastQuota } from './limits/quota-outlook.ts';
-import { recommendSettings } from './order/settings.ts';
-import { computeParts, type PlanParts } from './parts.ts';
-import { describeHost } from './stored-host.ts';
-import { hasFullQuota, type PlanOptions, type WorkloadPlan } from './workload-plan.ts';
+import { grow } from './estimate/growth.ts';
+import { slowListWarnings } from './estimate/lists.ts';
+import { findGuess } from './guess.ts';
+import { mergeInputs } from './inputs.ts';
+import { findJobLimit } from './job-limit.ts';
+import { type Solution, solve } from './solve.ts';
+import { describeHost, describeHostAnswer } from './stored/host.ts';
+import { findExceededLimit, findMeasuredLimit } from './stored/limits.ts';
+import { describeNeeds } from './stored/needs.ts';
+import { describeOutlook, sizesByMonth } from './stored/outlook.ts';
+import { recommendSettings } from './stored/settings.ts';
+import { describeSubjects, type PlanOptions, type Subject } from './subject.ts';
 
-const { rttAcrossZones } = DEFAULT_THRESHOLDS;
-
-export function computePlan(options: PlanOptions): { plan: ComputedPlan; parts: PlanParts } {
-  const parts = computeParts(options);
-  const rows = readRows(parts);
-  const host = rows.host && describeHost(parts, rows.host);
-  const answer = buildAnswer(parts, rows);
-  const { fullest } = parts;
-  const plan = {
+export function computePlan(options: PlanOptions): { plan: ComputedPlan; solution: Solution } {
+  const { now, planned: subject } = describeSubjects(options);
+  const solution = solve(subject);
+  const needs = describeNeeds(solution);
+  const before = now === subject ? undefined : solve(now);
+  const needsNow = before ? describeNeeds(before) : needs;
+  const rows = before ? solution.rows.map((row) => withUnmetNeed(row, before)) : solution.rows;
+  const answer = describeAnswer({ ...solution, rows }, needsNow, needs);
+  const { source, growthPerMonth, growthBytesPerMonth, managed } = options;
+  const { peerRttMs = DEFAULT_THRESHOLDS.rttAcrossZones.value } = options;
+  const { today, workloads, forecast, horizon, prices } = subject;
+  const { cluster } = today;
+  const { currentQuotaBytes } = needs.order.sizing;
+  const plan: ComputedPlan = {
     verdict: STATE_VERDICTS[answer.state],
     answer,
-    ...describeParts(parts),
-    outlook: {
-      ...fullest.outlook,
-      verdict: STATE_VERDICTS[answerState([rows.quota])],
-      forecast: forecastQuota(fullest.subject, fullest.forecast),
-    },
-    ...definedOf({ host }),
-  };
-  return { plan, parts };
-}
-
-/** The fields that describe the inputs and the estimates. */
-function describeParts(parts: PlanParts): Omit<ComputedPlan, 'answer' | 'outlook'> {
-  const { options, cluster, workloads, forecast, hardware, hardwareNow } = parts;
-  const { source, growthPerMonth, target, managed, peerRttMs = rttAcrossZones.value } = options;
-  const { planned, assumptions } = workloads[0]!;
-  const { needs, axes } = hardware;
-  const now = withIopsSteps(hardwareNow);
-  const { currency, region, asOf, sources } = hardware.prices;
-  return {
     kind: 'plan',
     current: currentState(cluster),
-    file: { ...splitFile(cluster, hardwareNow.needs), ...definedOf({ member: fileMember(cluster) }) },
+    file: {
+      ...splitFile(cluster, needsNow),
+      // A size from --database-size, or one that is projected from a run, is no member's.
+      ...definedOf({ member: cluster.measured && !cluster.measured.isGiven ? cluster.present?.member : undefined }),
+    },
     source,
     members: cluster.members,
-    mainAssumption: assumptions[0],
-    ...now,
-    horizon: { from: forecast.today, until: forecast.horizonDay, months: forecast.horizon.months },
-    byMonth: forecast.byMonth(planned.cluster),
-    settings: managed ? [] : recommendSettings(cluster, needs, peerRttMs),
-    prices: { currency, region, asOf, sources },
-    inputs: mergeInputs(workloads),
-    warnings: [...assumedQuotaWarnings(cluster), ...listWarnings(parts)],
+    ...needsNow,
+    horizon: { from: forecast.today, until: forecast.horizonDay, months: horizon.months },
+    byMonth: sizesByMonth(subject, workloads[0]!.cluster, workloads[0]!.overhead),
+    settings: managed ? [] : recommendSettings(cluster, solution.current.quota.bytes, needs, peerRttMs),
+    prices: { currency: prices.currency, region: prices.region, asOf: prices.asOf, sources: prices.sources },
+    inputs: mergeInputs(now),
+    warnings: listWarnings(subject),
     growthPerMonth,
+    outlook: describeOutlook(solution),
     ...definedOf({
-      beyond: findExceededLimit(parts),
-      isQuotaFull: workloads.some(({ now }) => hasFullQuota(now)) || undefined,
+      growthBytesPerMonth,
+      beyond: findExceededLimit(solution),
+      isQuotaFull: isQuotaFull(today) || undefined,
       managed,
-      presentQuotaBytes: presentQuotaBytes(parts),
-      network: readNetworkLatency(parts),
-      measuredLimit: findMeasuredLimit(options, axes, forecast),
+      presentQuotaBytes: currentQuotaBytes === undefined ? cluster.testedQuotaBytes : currentQuotaBytes,
+      network: solution.current.network,
+      measuredLimit: findMeasuredLimit(solution),
       leftOut: cluster.leftOut,
       contents: cluster.contents,
-      target: target && withIopsSteps(hardware),
+      target: now === subject ? undefined : needs,
+      host: managed ? undefined : describeHost(solution),
     }),
+  };
+  return { plan, solution };
+}
+
+/** The rows of a plan with --what-if are for the resized cluster. The quota's row covers a database that is full today by itself. */
+function withUnmetNeed(row: AnswerRow, { rows, subject }: Solution): AnswerRow {
+  const { state, day, today } = rows.find(({ resource }) => resource === row.resource) ?? {};
+  const isOwned = row.basis !== 'recommended' && row.resource !== 'quotaBytes';
+  return isOwned && state === 'short' && day === subject.forecast.today && today
+    ? { ...row, unmetNeedBeforeChange: today }
+    : row;
+}
+
+function describeAnswer(solution: Solution, needsNow: ComputedNeeds, needs: ComputedNeeds): DecidedAnswer {
+  const { subject, rows, actions } = solution;
+  const guess = findGuess(solution);
+  return {
+    state: answerState(rows),
+    question: subject.question,
+    rows,
+    actions,
+    assumptions: listAssumptions(solution, { needsNow, needs, guess }),
+    ...definedOf({ guess, jobLimit: findJobLimit(solution) }),
+    ...(!subject.options.managed && describeHostAnswer(solution)),
   };
 }
 
-function withIopsSteps({ needs, iopsSteps }: Hardware): ComputedNeeds {
-  return { ...needs, order: { ...needs.order, ...iopsSteps() } };
-}
-
-/** A size from --database-size, or one that is projected from a run, is no member's. */
-function fileMember({ measured, present }: Cluster): string | undefined {
-  return measured && !measured.isGiven ? present?.member : undefined;
-}
-
-/** An input that only some workloads have is marked with their names. */
-function mergeInputs(workloads: readonly WorkloadPlan[]): Input[] {
-  const key = ({ name, origin }: Input): string => `${origin} ${name}`;
-  const distinct = new Map(workloads.flatMap(({ inputs }) => inputs).map((input) => [key(input), input]));
-  return [...distinct].map(([id, input]) => {
-    const users = workloads.filter(({ inputs }) => inputs.map(key).includes(id)).map(({ now }) => now.cluster.workload);
-    return users.length === workloads.length ? input : { ...input, name: `${input.name} (${users.join(', ')})` };
-  });
-}
-
-function listWarnings({ workloads, fullest }: PlanParts): string[] {
-  return workloads.flatMap(({ now: { cluster }, outlook }) => {
-    const warnings = [...(cluster.warnings ?? [])];
-    if (outlook !== fullest.outlook && outlook.steps.some(({ savesBytes }) => savesBytes > 0))
+function listWarnings({ workloads, fullest, horizon }: Subject): string[] {
+  return workloads.flatMap(({ cluster, space }) => {
+    const warnings = [...(cluster.warnings ?? []), ...slowListWarnings(grow(cluster, horizon))];
+    if (cluster.workload !== fullest.cluster.workload && space.due?.steps.some(({ savesBytes }) => savesBytes > 0))
       warnings.push('This workload needs its own steps to stay within the quota. Plan it alone to see them.');
     return workloads.length > 1 ? warnings.map((text) => `${cluster.workload}: ${text}`) : warnings;
   });

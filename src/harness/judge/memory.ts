@@ -1,6 +1,7 @@
 /** Whether a host can keep etcd's database in memory. This never changes a disk's verdict. */
 import type { Environment, Probe } from '../results/run/index.ts';
-import { memoryToReserve } from './plan/instance.ts';
+import { roundUpMemory } from './plan/instance.ts';
+import { DATABASE_COPIES } from './sizing.ts';
 
 export type HostMemory = Pick<Environment, 'memoryBytes' | 'memoryLimitBytes'>;
 
@@ -9,12 +10,12 @@ export interface MemoryShortage extends Readonly<Record<'databaseBytes' | 'neede
   readonly isLimit: boolean;
 }
 
-/** Assumed: the memory of a lightly loaded etcd without its database. */
-const MIN_HEAP_BYTES = 100e6;
+/** Assumed: the peak memory of a lightly loaded etcd without its database. */
+const MIN_HEAP_BYTES = 260e6;
 
 /** The memory that the database's size alone calls for. */
 function minMemoryFor(databaseBytes: number): number {
-  return memoryToReserve({ usedBytes: databaseBytes + MIN_HEAP_BYTES, databaseBytes });
+  return roundUpMemory(MIN_HEAP_BYTES + DATABASE_COPIES * databaseBytes);
 }
 
 /** The memory to reserve for etcd. A plan's figure also covers the cluster's lists and Raft log. */

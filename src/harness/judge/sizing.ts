@@ -50,8 +50,6 @@ export interface SizingInput
   /** The size of the file before that. A new quota must hold it, because it may be set first. */
   readonly currentFileBytes?: number | undefined;
   readonly autoCompaction?: Sizing['autoCompaction'];
-  /** The current quota, if it is enough for the estimate and the volume has no room for a larger one. */
-  readonly keptQuotaBytes?: number | undefined;
 }
 
 export function sizeEtcd(input: SizingInput): Sizing {
@@ -128,7 +126,6 @@ function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReas
   if (present?.managed && present.quotaBytes) return { quotaBytes: present.quotaBytes, quotaReason: 'fixed' };
   const currentBytes = present?.quotaBytes ?? 0;
   const largestBytes = present?.largestQuotaBytes ?? currentBytes;
-  if (input.keptQuotaBytes) return { quotaBytes: input.keptQuotaBytes, quotaReason: 'database' };
   const bytes = Math.max(input.peakBytes, fileBytes);
   const neededBytes = Math.min(quotaMax.value, minQuotaFor(bytes, { quotaBytes: largestBytes }));
   const targetBytes = Math.max(neededBytes, isKubernetes && !isMeasured ? quotaMax.value : 0);
@@ -210,11 +207,6 @@ const VOLUME_STEP_BYTES = 10 * GIB;
 /** The minimum volume size for a quota. etcd may fill the quota, and clearing the alarm then requires a defragmentation. */
 export function minVolumeFor(quotaBytes: number, walBytes = IDLE_WAL_BYTES): number {
   return DATABASE_COPIES * quotaBytes + walBytes;
-}
-
-/** Whether the volume holds the WAL only with the recommended snapshot count. */
-export function needsShorterWal({ quotaBytes, volumeBytes, replacedSnapshotCount }: Sizing): boolean {
-  return minVolumeFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
 }
 
 /** Adds the volume sizes. The recommended size leaves room for the filesystem, or for one backup if that is larger. */

@@ -19,7 +19,6 @@ export interface WalInput {
   readonly walBytesPerS: number;
   /** Creating or rewriting all objects of one type can log more than the usual writes do. */
   readonly objects?: readonly Readonly<Record<'count' | 'valueBytes', number>>[];
-  /** If unknown, the sizing covers etcd 3.5, which needs the most. */
   readonly version?: string | undefined;
   /** The current `--snapshot-count`, if known. */
   readonly snapshotCount?: number | undefined;
@@ -34,7 +33,8 @@ export function isBefore36(version: string | undefined): boolean {
   return !/^v?3\.([6-9]|\d\d)\b/.test(version ?? '');
 }
 
-export function defaultSnapshotCount(version: string | undefined): number {
+/** Supported Kubernetes releases come with etcd 3.6 or later, so an unknown version counts as that. */
+export function defaultSnapshotCount(version = '3.6'): number {
   return isBefore36(version) ? SNAPSHOT_COUNT_BEFORE_3_6 : DEFAULT_THRESHOLDS.snapshotCount.value;
 }
 

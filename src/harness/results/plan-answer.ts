@@ -29,9 +29,7 @@ const RowSchema = object({
   atHorizon: number.nullable().describe('The same at the horizon.'),
   todayAfterSteps: number
     .optional()
-    .describe(
-      'Today’s need for memory once the actions have made the database smaller. `atHorizon` assumes those too.',
-    ),
+    .describe('Only in version 1: today’s need for memory once the actions have made the database smaller.'),
   unmetNeedBeforeChange: number
     .optional()
     .describe(
@@ -98,21 +96,14 @@ export const AnswerSchema = object({
     }),
   ).describe('What the user did not give, and could change the answer.'),
   guess: GuessSchema.optional().describe('The default that decides a state or a purchase, and the result without it.'),
-  unscaledShare: number
-    .optional()
-    .describe('The share of today’s database that --what-if nodes or pods leaves unchanged.'),
   notChecked: listOf(
     object({
       resource,
       need: number,
-      tunedNeed: number.optional().describe('The lower need for memory with the recommended snapshot count.'),
     }),
   )
     .optional()
     .describe('What an existing cluster needs at the horizon of a disk or host that the user did not describe.'),
-  optionalQuota: object({ quotaBytes: number, volumeBytes: number })
-    .optional()
-    .describe('A larger quota that is advisable but not needed, and the volume that holds it.'),
   sharedHost: HostChoiceSchema.optional().describe(
     'The host to order for etcd and the rest of the control plane. `host` has the one for etcd alone.',
   ),

@@ -72,21 +72,9 @@ export const HostSchema = object({
   verdict,
   /** The memory to reserve for etcd at the horizon. */
   reserveBytes: number,
-  /** The database size that the reservation covers. */
-  reserveCoversBytes: number.optional(),
   /** The memory to reserve with the current snapshot count. Absent unless that is more. */
   untunedReserveBytes: number.optional(),
-  /** The reservation is too small with the current snapshot count, and so is a given host. */
-  needsSnapshotCount: flag.optional(),
-  /** What a given host runs out of within the horizon, earliest first. Only release 1.7.0 set `isForCopy`. */
-  shortfalls: listOf(
-    object({ resource: z.enum(['memory', 'cpu', 'disk']), day: text, verdict, isForCopy: flag.optional() }),
-  ).optional(),
-  /** The host is shared, and neither a measurement nor a published sizing covers a cluster of this size. */
-  isUnverified: flag.optional(),
-  /** The host would pass without the free space in the database file. */
-  fitsDefragmented: flag.optional(),
-  /** The host that lasts through the horizon. Set only if there are shortfalls. */
+  /** The host that lasts through the horizon. Set only if the user's does not. */
   next: object({ ...HOST_SIZE, type: text.optional() }).optional(),
   /** The smallest host for the whole control plane at the horizon, and its evidence. Absent if etcd is known to run alone. */
   controlPlane: object({

@@ -1,5 +1,7 @@
 /** The states, resources and limits of a plan, for code that needs no schema. */
 
+export const PLAN_SCHEMA_VERSION = 2;
+
 /** From best to worst. */
 export const STATES = ['fits', 'unknown', 'tight', 'short'] as const;
 export type State = (typeof STATES)[number];

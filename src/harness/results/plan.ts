@@ -11,11 +11,10 @@ import { type Answer, AnswerSchema } from './plan-answer.ts';
 import { HostSchema } from './plan-limits.ts';
 import { dates, KindSchema, REMEDY_IDS, SIZES } from './plan-parts.ts';
 import * as replaced from './plan-replaced.ts';
+import { PLAN_SCHEMA_VERSION } from './plan-terms.ts';
 import { PaceSchema } from '../workload/index.ts';
 import { EstimateSchema as estimate, MaintenanceSchema } from './run/maintenance.ts';
 import { MANAGED_PROVIDERS } from './kinds.ts';
-
-export const PLAN_SCHEMA_VERSION = 2;
 
 export type RemedyId = (typeof REMEDY_IDS)[number];
 export type ManagedProvider = (typeof MANAGED_PROVIDERS)[number];
@@ -134,9 +133,6 @@ const EarliestNeedsSchema = SizedClusterSchema.extend({
   disks: listOf(object({ ...DISK, growthFactor: replaced.REPLACED_IN_DISK.growthFactor })),
 });
 
-/** The modeled WAL fsync p99 in a burst, and the slowest commit during a compaction. */
-const PREDICTED_LATENCY = fields(number, 'iops', 'burstSyncMs', 'compactionCommitMs');
-
 /** What one workload alone needs at the horizon, on the recommended disk. `name` is the name or file of its profile. */
 const WorkloadNeedsSchema = object({
   name: text,
@@ -155,18 +151,12 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     /** Lease revocations, each of which forces a backend commit. Absent if there are none. */
     revocationsPerS: number.optional(),
     burstRevocationsPerS: number.optional(),
-    /** `sizeBytes` is free space. Early releases stored none of the next four fields. */
+    /** `sizeBytes` is free space. Early releases stored none of the next three fields. */
     minimum: ResourcesSchema.extend({ cpus: number }).optional(),
-    /** The recommendation without growth. Releases before 1.0 stored none of the next five fields. */
-    today: ResourcesSchema.optional(),
     /** The disk performance that the instance must sustain without burst credits. */
     sustained: object(fields(number, 'iops', 'mibPerS')).optional(),
-    /**
-     * Set if the first of `disks` is the user's current volume. That volume meets the recommendation until the cluster is `growthFactor`
-     * times as large; null means no limit.
-     */
+    /** Set if the first of `disks` is the user's current volume. */
     present: object({
-      growthFactor: number.nullish(),
       /** If false, the volume is priced at the recommended size. */
       isSizeKnown: flag,
       /** `isAssumed` marks a shortfall that exists only if the volume has no burst allowance, which is unknown. */
@@ -178,13 +168,6 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     restsOnSizes: z.literal(true).optional(),
     /** The custom resource that is most of the database, if its size was assumed. */
     assumedSize: object({ kind: text, ...fields(number, 'valueBytes', 'share') }).optional(),
-    /** `machineMemoryBytes` for etcd 3.6 or later. Set only if the plan is for an older or unknown version. */
-    newerMemoryBytes: number.optional(),
-    steps: listOf(object({ ...PREDICTED_LATENCY, pricePerMonth: number.nullable() }), 1).optional(),
-    byIops: listOf(object(PREDICTED_LATENCY), 1).optional(),
-    /** The disks that rank equally with `disk`. */
-    tiedWith: texts.optional(),
-    writtenBytesPerYear: number.optional(),
     /** `types` is empty if no known instance type is large enough. `enduranceBytes` is set for bare metal. */
     machine: object({
       provider: z.enum(PROVIDER_NAMES),
@@ -213,7 +196,6 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     sizing: SizingSchema.optional() as unknown as typeof SizingSchema,
     databaseBytes: estimate,
     ...MAINTENANCE,
-    guide: object({ machine: text, ...fields(number, 'nodes', 'cpus', 'memoryGB', 'iops', 'megabytesPerS') }),
   }),
 });
 export type ClusterNeeds = z.infer<typeof ClusterNeedsSchema>;
@@ -267,7 +249,7 @@ const OutlookSchema = object({
   /** `uncertain`: only the high estimate is too large. `outgrows`: the estimate is too large on `day`. `full`: the quota is in danger now, or an alarm is active. */
   state: z.enum(['fits', 'uncertain', 'outgrows', 'full']),
   verdict,
-  /** The current quota, or else the one that the database's contents need. */
+  /** The quota of the answer's row. */
   quotaBytes: number,
   /** The day on which the steps are due. Their amounts are for that day. */
   day: text.optional(),
@@ -279,6 +261,9 @@ const OutlookSchema = object({
   forecast: object({ alert: dates, full: dates }).optional(),
   /** The input to check. Set only if it could change the outlook. */
   assumption: text.optional(),
+  newKeys: object(fields(number, 'bytesPerS', 'fillsInS'))
+    .optional()
+    .describe('How fast keys accumulate in a live sample, and when that fills the quota.'),
   /** In order. `leavesBytes` is the file size after a defragmentation. Empty if the database has room through the horizon. */
   steps: listOf(
     object({
@@ -321,7 +306,7 @@ const SharedPlanSchema = documentSchema('plan', {
   answer: AnswerSchema.optional().describe('Whether the cluster fits, and what to do. Absent up to release 1.7.0.'),
   ...IN_EVERY_PLAN,
   ...ClusterNeedsSchema.shape,
-  /** Follows from `answer.state`. It does not affect the exit code. */
+  /** Follows from `answer.state`. It sets the exit code only with --plan. */
   verdict: verdict.optional(),
   /** Releases up to 1.3.0 did not store the outlook. It is added when such a plan is read, so its type is not optional. */
   outlook: OutlookSchema.optional() as unknown as typeof OutlookSchema,
@@ -343,12 +328,26 @@ const SharedPlanSchema = documentSchema('plan', {
   labels: z.record(z.string(), z.string()).optional(),
   /** Set if the growth was given as a yearly rate. `growthPerMonth` compounds to it. */
   growthPerYear: number.optional(),
+  growthBytesPerMonth: number
+    .optional()
+    .describe('Growth of the database in a straight line, as measured or given. `growthPerMonth` is then zero.'),
+  history: listOf(object({ day: text, bytes: number }))
+    .optional()
+    .describe('The measured peak usage of each day, oldest first. Set with --prometheus.'),
+  previous: object({
+    day: text,
+    expectedBytes: number.describe('The database size that it expected today.'),
+    byMonth: listOf(object({ month: text, ...SIZES }), 1),
+  })
+    .optional()
+    .describe('The date and the forecast of the plan that --plan checked.'),
+  options: object({ ...fields(text.optional(), 'disk', 'distribution', 'etcdVersion'), strictCommits: flag.optional() })
+    .optional()
+    .describe('The options that `plan --plan` takes over, and that no other field has.'),
   /** The service that runs this etcd. Such a plan has no disks and no settings, and its verdict is about the quota. */
   managed: z.enum(MANAGED_PROVIDERS).optional(),
   /** The current quota of the existing etcd, or of the members that a run started. Null if unknown. */
   presentQuotaBytes: number.nullish(),
-  /** The assumed input with the largest effect on the database size. */
-  mainAssumption: text.optional(),
   /** The date of the plan, and the date that it sizes for. */
   horizon: object({ from: text, until: text, months: number }),
   byMonth: listOf(object({ month: text, ...SIZES }), 1),
@@ -393,6 +392,8 @@ export type AnsweredPlan = Plan & { readonly answer: Answer };
 const Version1PlanSchema = SharedPlanSchema.extend({
   ...Version1NeedsSchema.shape,
   ...replaced.REPLACED_IN_PLAN,
+  /** The assumed input with the largest effect on the database size. */
+  mainAssumption: text.optional(),
   target: Version1NeedsSchema.optional(),
 });
 export interface Version1Plan extends z.infer<typeof Version1PlanSchema> {}

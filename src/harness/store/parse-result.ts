@@ -2,7 +2,8 @@
 import type { z } from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
 import { CauseChangeSchema, DiagnosisSchema } from '../results/diagnosis/schema.ts';
-import { PLAN_SCHEMA_VERSION, PlanWithoutOrderSchema } from '../results/plan.ts';
+import { PLAN_SCHEMA_VERSION } from '../results/plan-terms.ts';
+import { PlanWithoutOrderSchema } from '../results/plan.ts';
 import type { Result } from '../report/index.ts';
 import { RESULT_SCHEMAS } from '../results/result.ts';
 import { parseProbe, parseRun, type Probe } from '../results/run/index.ts';

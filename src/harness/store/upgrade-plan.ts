@@ -2,7 +2,7 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
 import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, minVolumeFor, withVolumeSizes } from '../judge/sizing.ts';
-import { defaultSnapshotCount } from '../judge/wal.ts';
+import { SNAPSHOT_COUNT_BEFORE_3_6 } from '../judge/wal.ts';
 import type { Version1Needs, Outlook, Version1Plan } from '../results/plan.ts';
 import { formatBytes } from '../format/figures.ts';
 import type { Sizing } from '../results/run/index.ts';
@@ -76,7 +76,7 @@ function reconstructSizing({ order, quotaBytes: minQuota, diskSizeBytes }: Versi
     quotaBytes,
     quotaReason: id === 'maximum' ? id : quotaBytes > minQuota.value ? 'custom-resources' : 'database',
     ...(plan.presentQuotaBytes !== undefined && { currentQuotaBytes: plan.presentQuotaBytes }),
-    snapshotCount: defaultSnapshotCount(undefined),
+    snapshotCount: SNAPSHOT_COUNT_BEFORE_3_6,
     walBytes: IDLE_WAL_BYTES,
   });
   return diskSizeBytes >= minVolumeFor(quotaBytes) ? { ...sizing, volumeBytes: diskSizeBytes } : sizing;

@@ -3,12 +3,12 @@ import { definedOf } from '../../common/base/defined.ts';
 import { parseVolumeName, throughputText } from '../../common/disk-models/index.ts';
 import type { Action, Assumption, Step } from '../judge/plan/answer.ts';
 import type { Remedy } from '../judge/plan/remedies.ts';
-import { type CommandTarget, etcdmarkCommand } from '../results/commands.ts';
+import type { CommandTarget } from '../results/commands.ts';
 import type { Answer, AnswerAction, AnswerResource } from '../results/plan-answer.ts';
 import { formatBytes, formatCount, formatMs, formatPercent, formatSeconds, pluralize } from '../format/figures.ts';
 import type { Resources } from '../results/run/index.ts';
 import { fitText } from './disk-models.ts';
-import { eventTtlCommand, retentionFlags, toStoredRemedy } from './remedies.ts';
+import { toStoredRemedy } from './remedies.ts';
 import { listText, lookUpWording, type Wording } from './wording.ts';
 
 /** A managed cluster has no backup to read. Once its size is known, only its contents can say more. */
@@ -70,7 +70,10 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
         },
   'read-quota': ({ members }) => ({
     kind: 'measurement',
-    text: `Look up the quota in the configuration of ${listText(members)}, then plan again with the smallest value.`,
+    text:
+      members.length > 0
+        ? `Look up the quota in the configuration of ${listText(members)}, then plan again with the smallest value.`
+        : 'Look up the quota in etcd’s configuration, then plan again with it.',
     command: '--quota SIZE',
   }),
   'snapshot-count': ({ needed, saves }) => ({
@@ -135,10 +138,18 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
       ? `Move to ${to.type} for more ${listText(lacks.map((resource) => HOST_RESOURCES[resource]!))}.`
       : `Move to hosts with ${pluralize(to.cpus, 'vCPU')} and ${formatBytes(to.memoryBytes)} of memory.`,
   }),
-  'shrink-file': (_, target) => ({
-    kind: 'setting',
-    text: 'Defragment etcd. The host is large enough if the file does not grow back.',
-    command: etcdmarkCommand('runbook defragment --run', target),
+  'no-host': ({ to }) => ({
+    kind: 'purchase',
+    text: `No listed host has ${pluralize(to.cpus, 'vCPU')}, ${formatBytes(to.memoryBytes)} of memory and the disk performance. Split the cluster, or reduce its load.`,
+  }),
+  'measure-other-etcd': ({ measured, needed }) => ({
+    kind: 'measurement',
+    text: `Plan the control plane’s other etcd, whose file is at ${formatPercent(measured / needed)} of a ${formatBytes(needed)} quota.`,
+    command: '--endpoints HOST:PORT',
+  }),
+  'check-new-keys': ({ bytesPerS, fillsInS }) => ({
+    kind: 'measurement',
+    text: `Check that new keys get deleted. At the sampled ${formatBytes(bytesPerS)}/s, they fill the quota in ${formatSeconds(fillsInS)}.`,
   }),
   'measure-contents': () => ({
     kind: 'measurement',
@@ -158,29 +169,6 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'purchase',
     text: 'Split the cluster, because Kubernetes does not support this size.',
   }),
-  'smaller-lists': ({ kind, retentionS, eventTtlS, managed }) => {
-    const reason = 'so that lists finish before a compaction aborts them';
-    const next = 'Then plan again. More vCPUs do not make a list faster.';
-    if (retentionS !== undefined)
-      return {
-        id: 'longer-retention',
-        kind: 'setting',
-        text: `Plan again with a retention of ${formatSeconds(retentionS)}, which makes the database larger. If the database still fits the quota, set that retention, ${reason}. Otherwise, store fewer ${kind} or stop listing all of them.`,
-        command: retentionFlags(retentionS),
-      };
-    if (eventTtlS !== undefined)
-      return {
-        id: 'fewer-listed-events',
-        kind: 'setting',
-        text: `Shorten the event TTL to ${formatSeconds(eventTtlS)}, ${reason}. Alternatively, create fewer events or stop listing all of them. ${next}`,
-        command: eventTtlCommand(eventTtlS, managed),
-      };
-    return {
-      ...(kind === 'events' && { id: 'fewer-listed-events' }),
-      kind: 'setting',
-      text: `Store fewer ${kind} or stop listing all of them, ${reason}. ${next}`,
-    };
-  },
   'test-network': ({ measured }) => ({
     kind: 'measurement',
     text: `Test your workload with the peer RTT of ${formatMs(measured)}, because reads through a follower can be too slow.`,
@@ -248,7 +236,7 @@ const ASSUMPTIONS: Wording<Assumption, readonly [text: string, flags: string]> =
     `The quota${members.length > 0 ? ` of ${listText(members)}` : ''} is ${formatBytes(measured)}`,
     '--quota',
   ],
-  'etcd-version': () => ['etcd 3.5, which needs more than 3.6', '--etcd-version 3.6'],
+  'etcd-version': () => ['etcd 3.6 or later', '--etcd-version 3.5'],
   'published-sizing': ({ name, nodes }) => [
     `The host needs ${name}’s sizing for ${pluralize(nodes, 'node')}`,
     '--dedicated-host',

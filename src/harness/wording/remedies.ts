@@ -21,7 +21,7 @@ const EKS_TIER_TERMS =
   'The tier costs at least $1.65 per hour (about $1,200 per month), and returning to Standard requires a database under 8 GB.';
 
 /** EKS is the only managed service that exposes the event TTL. */
-export function eventTtlCommand(ttlS: number, managed: Remedy['managed']): string {
+function eventTtlCommand(ttlS: number, managed: Remedy['managed']): string {
   const ttl = formatRetention(ttlS);
   return managed ? `${EKS_UPDATE} --kube-api-server-config eventTtl=${ttl}` : `--event-ttl=${ttl}`;
 }
@@ -67,7 +67,7 @@ function fewerWritesText(remedy: Remedy): string {
   return `Find the clients that write ${remedy.kind} most often, and reduce these writes by ${share(remedy)} to free ${saving(remedy)}.${argoAdvice}`;
 }
 
-export function retentionFlags(retentionS: number): string {
+function retentionFlags(retentionS: number): string {
   return `--auto-compaction-mode=periodic --auto-compaction-retention=${formatRetention(retentionS)}`;
 }
 

@@ -32,8 +32,10 @@ export function resizeFirstText({ volumeBytes }: Sizing): string {
   return `Resize the volume to ${formatBytes(volumeBytes)} before you set this quota.`;
 }
 
-/** Formats the growth rate per month or per year, whichever the user specified. */
-export function growthText({ growthPerMonth, growthPerYear }: Pick<Plan, 'growthPerMonth' | 'growthPerYear'>): string {
+/** Formats the growth in bytes, or as a rate per month or per year, whichever the user specified. */
+export function growthText(plan: Pick<Plan, 'growthPerMonth' | 'growthPerYear' | 'growthBytesPerMonth'>): string {
+  const { growthPerMonth, growthPerYear, growthBytesPerMonth } = plan;
+  if (growthBytesPerMonth !== undefined) return `${formatBytes(growthBytesPerMonth)} per month`;
   return growthPerYear === undefined
     ? `${formatPercent(growthPerMonth)} per month`
     : `${formatPercent(growthPerYear)} per year`;

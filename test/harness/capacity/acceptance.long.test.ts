@@ -119,7 +119,12 @@ it('combines a plan with an assessment that tested room for its quota, or for th
   const [small, large] = await Promise.all(['2GiB', '8GiB'].map((quota) => planned('--nodes=50', `--quota=${quota}`)));
   const assessment = (plan) => ({ kind: 'assessment', runs: [{ disk: { plan: plannedNeeds(plan) } }] });
   expect(combineResults([small, assessment(small)]).plan).toBe(small);
-  expect(combineResults([small, assessment(large)]).plan).toBe(small);
+  // A plan of version 1 could advise a larger quota than its row needed.
+  const earlier = {
+    ...small,
+    order: { ...large.order, sizing: { ...large.order.sizing, currentQuotaBytes: 2 ** 31 } },
+  };
+  expect(combineResults([earlier, assessment(large)]).plan).toBe(earlier);
   expect(() => combineResults([large, assessment(small)])).toThrow('did not test this plan');
 });
 

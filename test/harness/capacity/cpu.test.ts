@@ -10,7 +10,7 @@ import {
   observeProfile,
   withTrend,
 } from '../../../src/harness/capacity/index.ts';
-import { computeCpuUse } from '../../../src/harness/capacity/order/sized-workload.ts';
+import { computeCpuUse } from '../../../src/harness/capacity/estimate/load.ts';
 import { observeMetrics } from '../../../src/harness/capacity/sources/apiserver.ts';
 import { withObjects } from '../../../src/harness/capacity/sources/given-objects.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';

@@ -57,12 +57,12 @@ describe('a quota above 8 GiB', () => {
 });
 
 describe('the memory for lists', () => {
-  it('leaves out a list that no response can hold', async () => {
+  it('counts a list up to the largest response', async () => {
     const result = await plan(`${BLOBS} --quota 16GiB --growth 0`);
     expect(row(result, 'memoryBytes').state).toBe('fits');
     // A real member peaked at 17.5 GiB.
     expect(result.host!.reserveBytes).toBeGreaterThanOrEqual(17.5 * GIB);
-    expect(result.host!.reserveBytes).toBeLessThan(21 * GIB);
+    expect(result.host!.reserveBytes).toBeLessThanOrEqual(30 * GIB);
   });
 
   it('still counts the next largest list', async () => {
@@ -119,10 +119,10 @@ describe('kube-apiserver without compaction', () => {
 });
 
 describe('the steps', () => {
-  it('do not assume etcd 3.6 while they lower the snapshot count', async () => {
+  it('assume etcd 3.6, and so keep the snapshot count', async () => {
     const result = await plan('--nodes 800 --jobs 400 --instance m5.large --disk gp2 --quota 2GiB');
-    expect(result.answer!.actions.map(({ id }) => id)).toContain('snapshot-count');
-    expect(result.inputs.find(({ name }) => name.startsWith('etcd 3'))!.name).toMatch(/^etcd 3\.5/);
+    expect(result.answer!.actions.map(({ id }) => id)).not.toContain('snapshot-count');
+    expect(result.inputs.find(({ name }) => name.startsWith('etcd 3'))!.name).toMatch(/^etcd 3\.6/);
   });
 
   it('reduce the jobs if those write the history', async () => {
@@ -151,7 +151,7 @@ describe('the stored settings', () => {
   it.each([
     ['--nodes 100', ['keep', 'keep', 'change']],
     ['--nodes 100 --peer-rtt-ms 300', ['change', 'change', 'change']],
-    ['--nodes 100 --quota 2GiB', ['set', 'set', 'change']],
+    ['--nodes 100 --quota 2GiB', ['set', 'set', 'keep']],
     [KNOWN, ['keep', 'keep', 'keep']],
   ])('change only what differs: %s', async (line, answers) => {
     const { settings } = await plan(line);

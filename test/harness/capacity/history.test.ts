@@ -8,14 +8,14 @@ import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction
 import type { History } from '../../../src/harness/cluster/metrics/history.ts';
 import { storedPlan } from './planned.ts';
 
-/** 10 % growth a month and 100 writes a second, with a daily rhythm, a restart, and one hour of six times the writes and the size. */
+/** 10 MB of growth a month and 100 writes a second, with a daily rhythm, a restart, and one hour of six times the writes and the size. */
 function historyOf(days: number): History {
   const readings = Array.from({ length: 24 * days }, (_, hour) => ({
     member: 'a',
     atMs: hour * 3_600_000,
     values: {
       dbSizeBytes: 2e9,
-      dbInUseBytes: 1e8 * 1.1 ** (hour / 730.5) * (hour === 30 ? 6 : 1 + (hour % 24) / 50),
+      dbInUseBytes: 1e7 * (hour / 730.5) + 1e8 * (hour === 30 ? 6 : 1 + (hour % 24) / 50),
       proposalsApplied: hour === 40 ? 0 : 1e9 + 360_000 * (hour < 30 ? hour : hour + 5),
       keys: 50_000,
     },
@@ -31,7 +31,7 @@ function historyOf(days: number): History {
 
 it('measures database growth and the peak write rate despite a spike and a restart', () => {
   const trend = computeTrend(historyOf(30));
-  expect(trend.growthPerMonth).toBeCloseTo(0.1, 3);
+  expect(trend.growthBytesPerMonth! / 1e8).toBeCloseTo(0.1, 3);
   const cluster = observedCluster(withTrend(undefined, trend), { members: 3, compaction: APISERVER_COMPACTION });
   const { order, databaseBytes } = storedPlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
   expect(order.burstWritesPerS).toBeCloseTo(600);
@@ -40,7 +40,7 @@ it('measures database growth and the peak write rate despite a spike and a resta
 
 it('reports no growth rate from two days of history, and rejects an empty history', () => {
   expect(computeTrend(historyOf(2))).toMatchObject({
-    growthPerMonth: undefined,
+    growthBytesPerMonth: undefined,
     warnings: [expect.stringMatching(/7 days/)],
   });
   expect(() => computeTrend(historyOf(0))).toThrow(/needs at least two samples/);
@@ -159,10 +159,8 @@ describe('the resident memory of a member', () => {
     expect([memoryOf(plan).state, plan.answer.observedMemoryBytes]).toEqual(expected);
   });
 
-  it('leaves its reservation no room for a much larger database', () => {
-    const { reserveBytes, reserveCoversBytes } = planFor(() => 10, 16).host!;
-    expect(reserveBytes).toBeGreaterThanOrEqual(2e9 + 9.9 * GIB);
-    expect(reserveCoversBytes).toBeLessThanOrEqual(reserveBytes - 9.9 * GIB);
+  it('is covered by the reservation', () => {
+    expect(planFor(() => 10, 16).host!.reserveBytes).toBeGreaterThanOrEqual(2e9 + 9.9 * GIB);
   });
 
   it('comes on top of the margin for peaks, unless it was itself a peak', () => {
@@ -180,6 +178,8 @@ describe('the resident memory of a member', () => {
     ['a Raft log of unknown length', 10, { ...LONG_LOG, settings: {} }, ['snapshot-count', 'larger-host']],
   ])('gets the steps for %s', (_, heapGiB, cluster, expected) => {
     const { actions } = planFor(() => heapGiB, 12, cluster).answer;
-    expect(actions.filter(({ resource }) => resource === 'memoryBytes').map(({ id }) => id)).toEqual(expected);
+    expect(
+      actions.filter(({ resource, kind }) => resource === 'memoryBytes' && kind !== 'measurement').map(({ id }) => id),
+    ).toEqual(expected);
   });
 });

@@ -4,7 +4,6 @@ import { GIB, MIB } from '../../../src/common/base/byte-units.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { capacityFacts, computeTrend, deriveObjects, withTrend } from '../../../src/harness/capacity/index.ts';
 import { currentDatabase } from '../../../src/harness/judge/current-database.ts';
-import { keptSizing } from '../../../src/harness/judge/plan/chosen.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { withTestedQuota } from '../../../src/harness/report/describe/disk/planned.ts';
 import { planSettingsText } from '../../../src/harness/report/describe/plan/settings.ts';
@@ -90,13 +89,13 @@ describe('a run that stored its members', () => {
     expect(row(await planned('--run', fileOf(run)), 'quotaBytes').has).toBe(256 * MIB);
   });
 
-  it('is unknown if a member without a quota has a file near the assumed one', async () => {
+  it('is unknown if a member has no quota, whatever its file', async () => {
     const stateWith = async (fileMiB) => {
       const unread = { name: 'm2', role: 'voter', database: { fileBytes: fileMiB * MIB, inUseBytes: 30 * MIB } };
       const run = stored(member('m1', 30, 30, 8192), unread);
       return row(await planned('--run', fileOf(run), '--database-size=30MiB'), 'quotaBytes').state;
     };
-    expect([await stateWith(30), await stateWith(1900)]).toEqual(['fits', 'unknown']);
+    expect([await stateWith(30), await stateWith(1900)]).toEqual(['unknown', 'unknown']);
   });
 
   it('names the member that is nearly full, and only defragments free pages', () => {
@@ -137,16 +136,16 @@ describe('a run on members with different quotas', () => {
     expect(planSettingsText(earlier, 'flags')).toContain(`--quota-backend-bytes=${12 * GIB}\n`);
   });
 
-  it('keeps the largest on a volume that cannot hold the recommended quota', async () => {
+  it('raises the smallest only to the largest if that lasts', async () => {
     const args = ['--run', fileOf(runWith(2 * GIB, 4 * GIB)), '--growth=20%/month', '--months=18'];
     const quotaOn = async (size) => (await planned(...args, `--disk=gp3:${size}`)).order.sizing.quotaBytes;
-    expect([await quotaOn('12GiB'), await quotaOn('50GiB')]).toEqual([4 * GIB, 8 * GIB]);
+    expect([await quotaOn('12GiB'), await quotaOn('50GiB')]).toEqual([4 * GIB, 4 * GIB]);
   });
 
-  it('needs room for the largest if the recommended quota is optional', async () => {
+  it('needs room for the largest if the smallest lasts', async () => {
     const args = ['--run', fileOf(runWith(3 * GIB, 4 * GIB)), '--growth=20%/month', '--months=17'];
     const plan = await planned(...args, '--disk=gp3:50GiB');
-    expect([plan.answer.optionalQuota.quotaBytes, keptSizing(plan).quotaBytes]).toEqual([8 * GIB, 4 * GIB]);
+    expect([row(plan, 'quotaBytes').state, plan.order.sizing.quotaBytes]).toEqual(['fits', 4 * GIB]);
   });
 
   it('lets --quota replace only the smallest, with a warning while a member has less', async () => {
@@ -171,8 +170,8 @@ it.each([
 
 it.each([
   ['8GiB', '3GiB', ['m3'], 'inconclusive'],
-  ['2GiB', '0.5GiB', ['m3'], 'pass'],
-  ['8GiB', '0.5GiB', ['m3'], 'pass'],
+  ['2GiB', '0.5GiB', ['m3'], 'inconclusive'],
+  ['8GiB', '0.5GiB', ['m3'], 'inconclusive'],
   ['8GiB', '1.2GiB', ['m3'], 'inconclusive'],
   ['2GiB', '3GiB', ['m3'], 'fail'],
   ['8GiB', '3GiB', [], 'pass'],

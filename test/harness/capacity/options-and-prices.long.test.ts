@@ -98,7 +98,7 @@ describe('the disks in a plan', () => {
 });
 
 describe('a plan for a database that is mostly one custom resource', () => {
-  const flags = ['--disk=gp3', '--months=0'];
+  const flags = ['--disk=gp3', '--months=0', '--quota=8GiB'];
 
   it('is inconclusive if the object size is assumed', async () => {
     const plan = await planned('--apiserver', REPORTS, ...flags);

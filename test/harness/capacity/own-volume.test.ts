@@ -4,7 +4,7 @@ import { findDiskModel } from '../../../src/common/disk-models/index.ts';
 import { planned } from './planned.ts';
 
 const OWN = '--disk=gp3:3000iops:500MiB/s:100GiB';
-const GROWING = ['--nodes=1000', '--churn=10/s', '--growth=5%'];
+const GROWING = ['--nodes=1000', '--churn=10/s', '--growth=5%', '--quota=16GiB'];
 const RAISED = await planned(...GROWING, OWN);
 
 it('reports a sufficient volume with the last month of the planning period', async () => {
@@ -21,7 +21,10 @@ it('says when and how much to raise IOPS, and keeps the size and throughput of t
       text: `Increase each volume to ${order.iops.toLocaleString('en')} IOPS.`,
     },
   ]);
-  expect([verdict, order.today!.iops <= 3000]).toEqual(['inconclusive', true]);
+  expect([verdict, answer!.rows.find(({ resource }) => resource === 'iops')!.today! <= 3000]).toEqual([
+    'inconclusive',
+    true,
+  ]);
   expect(disks[1]).toMatchObject({ name: order.disk, verdict: 'pass', sizeGiB: 100, iops: order.iops, mibPerS: 500 });
   expect(findDiskModel(order.disk!).limits[0]!.baselinePerS).toBe(order.iops);
 });
@@ -32,16 +35,6 @@ it('names the month in which the volume stops being sufficient', async () => {
   );
   const verdictAfter = async (more: number) => (await planned(...GROWING, OWN, `--months=${months + more}`)).verdict;
   expect([await verdictAfter(-1), await verdictAfter(1)]).toEqual(['pass', 'inconclusive']);
-});
-
-it('lists IOPS levels, including the recommendation, with rising cost and no rise in commit latency', async () => {
-  const { steps = [], iops } = RAISED.order;
-  expect(steps.map((step) => step.iops)).toEqual([3000, iops, 2 * iops, 4 * iops]);
-  expect(steps[1]!.pricePerMonth).toBe(RAISED.disks[1]!.pricePerMonth);
-  for (const [i, step] of steps.slice(1).entries()) {
-    expect(step.pricePerMonth).toBeGreaterThan(steps[i]!.pricePerMonth!);
-    expect(step.compactionCommitMs).toBeLessThanOrEqual(steps[i]!.compactionCommitMs);
-  }
 });
 
 it('notes that a disk has no published burst allowance, and uses the provider’s throughput unit', async () => {

@@ -109,7 +109,7 @@ it.each([
 ])(
   'passes a plan for CI jobs only if the database fits the quota even if the assumed object sizes are too low (%s: %s)',
   async (set, reason) => {
-    expect((await plan(set)).reason).toBe(reason);
+    expect((await plan(set, '--quota=8GiB')).reason).toBe(reason);
   },
 );
 

@@ -52,9 +52,9 @@ it('chooses the cheapest Google Cloud disk, regardless of the order in --disk', 
   expect(one).toMatchObject({ verdict: 'inconclusive', reason: 'probe-first' });
 });
 
-it('reports a tie between equally ranked disks, and leaves unknown prices null', async () => {
+it('takes the first of equally ranked disks, and leaves unknown prices null', async () => {
   const plan = await planned('--nodes=1', '--disk=azure-p20,azure-p30');
-  expect([plan.order.disk, plan.order.tiedWith]).toEqual(['azure-p20', ['azure-p30']]);
+  expect(plan.order.disk).toBe('azure-p20');
   expect(plan.disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([null, null]);
 });
 

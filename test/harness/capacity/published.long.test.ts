@@ -61,9 +61,10 @@ it('recommends memory that grows with the cluster, covers etcd plus its database
   const plans = await Promise.all(
     [1, 50, 250, 1000, 3000].map((nodes) => today(`--nodes=${nodes}`, '--etcd-version=3.6', '--disk=gp3')),
   );
-  for (const { machineMemoryBytes, memoryBytes, databaseBytes, order } of plans) {
+  const guideGiB = [8, 8, 16, 32, 64];
+  for (const [i, { machineMemoryBytes, memoryBytes, databaseBytes }] of plans.entries()) {
     expect(machineMemoryBytes).toBeGreaterThan(2 ** 30 + memoryBytes.value + databaseBytes.value);
-    expect(machineMemoryBytes).toBeLessThanOrEqual(order.guide.memoryGB * 2 ** 30);
+    expect(machineMemoryBytes).toBeLessThanOrEqual(guideGiB[i]! * 2 ** 30);
   }
   expect(plans.at(-1)!.machineMemoryBytes).toBeGreaterThanOrEqual(4 * plans[0]!.machineMemoryBytes);
 });

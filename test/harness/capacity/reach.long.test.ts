@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { planned } from './planned.ts';
 
-const GIB = 2 ** 30;
 const plan = (flags: string): ReturnType<typeof planned> => planned(...flags.split(' '));
 
 describe('the objects and writes that a plan includes or leaves out', () => {
@@ -54,12 +53,5 @@ describe('assumptions in a plan', () => {
   it.each(['--nodes=30', '--nodes=50'])('asks for a disk probe if burst credits are assumed: %s', async (nodes) => {
     const { verdict, reason } = await plan(`${nodes} --disk=gp2:1000GiB`);
     expect([verdict, reason]).toEqual(['inconclusive', 'probe-first']);
-  });
-
-  it('also gives the lower memory requirement of etcd 3.6 if etcd 3.5 is assumed', async () => {
-    const flags = '--nodes=80 --disk=gp3';
-    const [unknown, newer] = [await plan(flags), await plan(`${flags} --etcd-version=3.6`)];
-    expect([unknown.machineMemoryBytes, unknown.order.newerMemoryBytes]).toEqual([4 * GIB, newer.machineMemoryBytes]);
-    expect(newer.order.newerMemoryBytes).toBeUndefined();
   });
 });

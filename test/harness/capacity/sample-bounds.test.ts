@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { GIB, MIB } from '../../../src/common/base/byte-units.ts';
 import { observedCluster } from '../../../src/harness/capacity/index.ts';
-import { memoryUsage, withPagedKinds } from '../../../src/harness/capacity/estimate/memory.ts';
+import { highMemoryUsage, memoryUsage } from '../../../src/harness/capacity/estimate/memory.ts';
 import { computeOverhead } from '../../../src/harness/capacity/estimate/needs.ts';
 import { observeEtcd } from '../../../src/harness/capacity/sources/database.ts';
 import { findStore } from '../../../src/harness/capacity/sources/store.ts';
@@ -46,9 +46,7 @@ it.each([
   ['a database that is mostly history', 3 * GIB, 1.99 * GIB],
 ])('allows for a full list of it in %s', async (_, inUseBytes, minListBytes) => {
   const { observed } = await observe(inUseBytes);
-  const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
-  const overhead = computeOverhead(cluster);
-  expect(memoryUsage(withPagedKinds(cluster, overhead), overhead).worstListBytes).toBeGreaterThan(minListBytes);
+  expect(memoryOf(observed).worstListBytes).toBeGreaterThan(minListBytes);
 });
 
 it.each([
@@ -88,8 +86,7 @@ it('allows for its list even if other oversampled types leave it no room', async
   );
   expect(secrets.valueBytes).toBeGreaterThan(0);
   expect(secrets.valueBytes).toBeLessThan(1_500);
-  const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
-  expect(memoryUsage(cluster, computeOverhead(cluster)).worstListBytes).toBeGreaterThan(LIVE_BYTES);
+  expect(memoryOf(observed).worstListBytes).toBeGreaterThan(LIVE_BYTES);
 });
 
 it('allows for the list of a type that it missed, although oversampled ones explain the database', async () => {
@@ -102,15 +99,28 @@ it('allows for the list of a type that it missed, although oversampled ones expl
   const sizeOf = (key: string) => (key.includes('/a-') ? 12_000 : valueBytes(key));
   const inUseBytes = sum(keys, (key) => key.length + sizeOf(key));
   const { observed } = await observe(inUseBytes, sizeOf, keys);
-  const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
-  const { listBytes, worstListBytes } = memoryUsage(cluster, computeOverhead(cluster));
+  const { listBytes, worstListBytes } = memoryOf(observed);
   expect(listBytes).toBeLessThan(150e6);
   expect(worstListBytes).toBeGreaterThan(345e6);
 });
 
-function memoryOf(observed) {
-  const cluster = observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION });
-  return memoryUsage(cluster, computeOverhead(cluster));
+/** The usual list, and what the worst list and the worst Raft log add up to. */
+function memoryOf(observed, fields = {}) {
+  const unexplained = { bytes: 0, unseenBytes: 0, nodeBytes: 0, nodeFactor: 1 };
+  const cluster = {
+    ...observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION }),
+    measured: { fileBytes: 0, hasSizes: true },
+    unexplained,
+    ...fields,
+  };
+  const overhead = computeOverhead(cluster);
+  const usual = memoryUsage(cluster, overhead);
+  const [listed, logged] = highMemoryUsage(cluster, overhead, usual, Infinity).map(({ use }) => use);
+  return {
+    listBytes: usual.listBytes,
+    worstListBytes: listed.listBytes,
+    unseenLogBytes: logged.logBytes - usual.logBytes,
+  };
 }
 
 it.each([1.5 * GIB, undefined])(
@@ -152,14 +162,12 @@ it('trusts the sample of a small database whose used size lacks the latest write
 it('allows for a Raft log of writes that the watch missed, on top of memory whose cause is unknown', async () => {
   const { observed } = await observe(LIVE_BYTES);
   const kinds = observed.kinds.map((kind) => ({ ...kind, updatesPerS: 1, createsPerS: 0 }));
-  const cluster = {
-    ...observedCluster({ ...observed, kinds }, { members: 3, compaction: APISERVER_COMPACTION }),
-    unexplained: { bytes: 100 * MIB, unseenBytes: 100 * MIB, nodeBytes: 0, nodeFactor: 1 },
-  };
+  const unexplained = { bytes: 100 * MIB, unseenBytes: 100 * MIB, nodeBytes: 0, nodeFactor: 1 };
   const logBytesWith = (latestBytes: number) =>
-    memoryUsage({ ...cluster, unexplainedHeap: { latestBytes, peakBytes: latestBytes } }, computeOverhead(cluster))
-      .unseenLogBytes;
-  expect(cluster.ratesOrigin).toBe('measured');
+    memoryOf(
+      { ...observed, kinds },
+      { version: '3.5', unexplained, unexplainedHeap: { latestBytes, peakBytes: latestBytes } },
+    ).unseenLogBytes;
   expect(logBytesWith(0)).toBeGreaterThan(200 * MIB);
   // On etcd 3.5, 30,000 idle watch streams took this much while the log was a fifth full.
   expect(logBytesWith(900 * MIB)).toBe(logBytesWith(0));

@@ -14,7 +14,7 @@ it.each([
   ['--nodes=400 --disk=gp3:10GiB', /^✓ .* Quota 2 GiB /],
   ['--nodes=6 --disk=hdd --format=openshift', /^# hdd fails this plan/],
   ['--nodes=6 --disk=hdd --format=flags', /^--.*etcdmark: hdd fails this plan/],
-  ['--nodes=100 --disk=gp3 --format=k3s', /etcd-arg\+: - "quota-backend-bytes=8589934592" $/],
+  ['--nodes=100 --format=k3s', /etcd-arg\+: - "quota-backend-bytes=8589934592" $/],
   [
     '--nodes=100 --jobs=200 --disk=gp3:10GiB --format=k3s',
     /^# Resize the volume to 20 GiB before you set this quota. .*=8589934592"/,

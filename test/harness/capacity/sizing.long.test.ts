@@ -28,13 +28,13 @@ describe('a plan', () => {
     ];
     const { order, machineMemoryBytes } = await planned(...flags);
     expect(order.sizing.replacedSnapshotCount!.walBytes).toBeGreaterThan(30e9);
-    expect(machineMemoryBytes).toBe(16 * GIB);
+    expect(machineMemoryBytes).toBe(8 * GIB);
     expect(await printed('plan', ...flags, '--format=flags')).toContain('--snapshot-count=1000 ');
   });
 
-  it('recommends an 8 GiB quota if only object counts are known', async () => {
+  it('keeps the default quota that lasts if only object counts are known', async () => {
     const { order, diskSizeBytes } = await planned('--apiserver', join(APP, '../apiserver-two-counts.txt'));
-    expect([order.sizing.quotaBytes, diskSizeBytes]).toEqual([8 * GIB, 20 * GIB]);
+    expect([order.sizing.quotaBytes, diskSizeBytes]).toEqual([2 * GIB, 10 * GIB]);
   });
 
   it('fails if the current quota is full', async () => {
@@ -138,6 +138,6 @@ it('warns if the probed volume is too small for the quota that the assessed work
   const database = { sizeBytes: GIB, isGiven: false, roomBytes: 9 * GIB };
   const probe = buildProbe({ changes: { verdict: 'pass', database, sizing: sizingOf(), checks: [size] } });
   const { verdict, checks, next } = withSizing(probe, sizingOf({ databaseBytes: 5 * GIB }));
-  expect([verdict, checks![0]!.isWarning]).toEqual(['pass', true]);
+  expect([verdict, checks.find(({ id }) => id === 'size')!.isWarning]).toEqual(['pass', true]);
   expect(next).toBe('This volume (9 GiB) is too small for the recommended 8 GiB quota. Resize it to 30 GiB.');
 });

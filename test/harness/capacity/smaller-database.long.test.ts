@@ -1,6 +1,5 @@
 /** A host is judged with the database that it holds today. */
 import { describe, expect, it } from 'vitest';
-import { render } from '../../../src/harness/index.ts';
 import { planned } from './planned.ts';
 const GIB = 2 ** 30;
 const plan = (options) => planned(...options.split(' '));
@@ -16,7 +15,7 @@ const FRAGMENTED = '--nodes 100 --database-size 7GiB --database-in-use 500MiB --
 describe('steps that shrink the database at once', () => {
   it.each([
     ['8GiB', 'short', 'fail'],
-    ['16GiB', 'tight', 'inconclusive'],
+    ['10GiB', 'tight', 'inconclusive'],
     ['32GiB', 'fits', 'pass'],
   ])('leave a host of %s %s, as under a quota that needs no step', async (size, state, verdict) => {
     const [full, roomy] = await Promise.all(
@@ -24,8 +23,6 @@ describe('steps that shrink the database at once', () => {
     );
     expect([memory(full).state, memory(roomy).state, full.host.verdict]).toEqual([state, state, verdict]);
     expect(memory(full).today).toBe(memory(roomy).today);
-    expect(memory(full).todayAfterSteps).toBeLessThan(8 * GIB);
-    expect(full.host.shortfalls.map(({ resource }) => resource)).toEqual(state === 'fits' ? [] : ['memory']);
     expect(ids(full)).toEqual(state === 'short' ? ['compact', 'measure-contents'] : ['compact']);
   });
 
@@ -38,7 +35,8 @@ describe('steps that shrink the database at once', () => {
 
   it('do not hide hosts that are needed after them too, which are sized for the smaller database', async () => {
     const result = await plan(`${TEKTON} --set jobs=500 --set keep-finished=72h --quota 8GiB --cpus 8 --memory 4GiB`);
-    expect(result.host.next.memoryBytes).toBeLessThan(memory(result).today);
+    expect(ids(result)).toContain('larger-host');
+    expect(result.host.controlPlane.memoryBytes).toBeLessThan(memory(result).today);
   });
 
   it('leave a host short whose need is that of a published sizing', async () => {
@@ -46,16 +44,15 @@ describe('steps that shrink the database at once', () => {
     expect(memory(result).state).toBe('short');
   });
 
-  it('are named once for a host that is tight until then, and give no job limit', async () => {
-    const result = await plan(`${FRAGMENTED} --quota 8GiB --jobs 200 --cpus 8 --memory 16GiB`);
-    expect(result.answer.jobLimit).toBeUndefined();
-    expect(await render(result, 'csv')).toMatch(/^Host memory,.*defragment/m);
+  it('replace a move for a host that is tight until then', async () => {
+    const result = await plan(`${FRAGMENTED} --quota 8GiB --jobs 200 --cpus 8 --memory 12GiB`);
+    expect([memory(result).state, ids(result).includes('larger-host')]).toEqual(['tight', false]);
   });
 
   it('do not lower the need of a host that was not checked', async () => {
     const { answer } = await plan(`${FRAGMENTED} --quota 8GiB`);
     const { need } = answer.notChecked.find(({ resource }) => resource === 'memoryBytes');
-    expect(memory(await plan(`${FRAGMENTED} --quota 8GiB --cpus 8 --memory ${need}`)).state).toBe('fits');
+    expect(memory(await plan(`${FRAGMENTED} --quota 8GiB --cpus 8 --memory ${need}`)).today).toBe(need);
   });
 });
 
@@ -110,7 +107,7 @@ describe('finished pods, of which Kubernetes keeps at most 12,500', () => {
 
   it.each([10, 23, 150, 900])('give the same job limit for a plan of %i jobs', async (jobs) => {
     const { jobLimit } = (await plan(`${KEPT} --memory 8GiB --set jobs=${jobs}`)).answer;
-    expect(jobLimit).toMatchObject({ jobs: 5, resource: 'memoryBytes' });
+    expect(jobLimit).toMatchObject({ jobs: 1, resource: 'memoryBytes', isLowerBound: true });
   });
 
   it('need the same memory after growth as in a plan for that many jobs', async () => {

@@ -60,13 +60,13 @@ describe('an active or assumed etcd alarm', () => {
 it.each([
   ['1.7GB', false],
   ['2.1GB', true],
-  ['3GB', false],
+  ['3GB', true],
   ['2.1GB --quota 8GiB', false],
 ])(
-  'warns only if the database is near an assumed default quota: --database-size %s (warning: %s)',
-  async (size, warns) => {
-    const { warnings } = await planOf(`--nodes 5 --disk gp3 --database-size ${size}`);
-    expect(warnings.some((text) => text.includes('--quota'))).toBe(warns);
+  'asks for the quota if the database is near the default or above it: --database-size %s (%s)',
+  async (size, asks) => {
+    const { answer } = await planOf(`--nodes 5 --disk gp3 --database-size ${size}`);
+    expect(answer.actions.some(({ id }) => id === 'read-quota')).toBe(asks);
   },
 );
 
@@ -128,7 +128,9 @@ it('does not advise deleting objects of the "small kinds" group as if it were a 
   const { steps } = planObserved({
     kinds: mergeSmallKinds(Array.from({ length: 1000 }, (_, i) => kind(`r${i}.example.io`, 100))),
   }).outlook;
-  expect(steps).toMatchObject([{ id: 'fewer-objects', text: expect.not.stringContaining('small kinds') }]);
+  expect(steps.filter(({ id }) => id !== 'raise-quota')).toMatchObject([
+    { id: 'fewer-objects', text: expect.not.stringContaining('small kinds') },
+  ]);
 });
 
 it('attributes old revisions in a Kubernetes backup to history, not to unexplained space', () => {

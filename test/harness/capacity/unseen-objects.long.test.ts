@@ -30,7 +30,7 @@ it('is unknown if only a lower snapshot count leaves room for that list', async 
     '--object keys=1000:50kB:5/s --auto-compaction-retention 5m --database-size 1GiB --quota 8GiB --growth 0';
   const withMemory = (gib: number) => plan(`${load} --etcd-version 3.5 --cpus 8 --memory ${gib}GiB`);
   const untuned = await withMemory(16);
-  expect([memory(untuned).needsOnlySetting, steps(untuned)]).toEqual([true, ['snapshot-count']]);
+  expect([memory(untuned).state, steps(untuned)]).toEqual(['short', ['snapshot-count']]);
   const result = await withMemory(memory(untuned).today / GIB);
   expect([memory(result).state, steps(result)]).toEqual(['unknown', ['measure-contents']]);
 });
@@ -42,23 +42,19 @@ it('asks for the backup before a move to hosts that may be too small as well', a
 });
 
 it.each([
-  ['comes later', '--nodes 350 --growth 2%', ['measure-contents', 'larger-host']],
-  ['is due now', '--nodes 480 --growth 0', ['larger-host']],
+  ['comes later', '--nodes 480 --growth 2%', ['measure-contents', 'larger-host']],
+  ['is due now', '--nodes 700 --growth 0', ['larger-host']],
 ])('is settled by a move to large enough hosts only if that %s', async (_, load, expected) => {
   const result = await plan(`${load} --database-size 1GiB --quota 8GiB --instance m6i.xlarge --etcd-version 3.6`);
-  expect([memory(result).state, steps(result)]).toEqual(['unknown', expected]);
-});
-
-it('still advises a defragmentation instead of larger hosts', async () => {
-  const options = '--nodes 20 --database-size 3GiB --database-in-use 900MiB --quota 8GiB --growth 0 --dedicated-host';
-  expect(steps(await plan(`${options} --cpus 4 --memory 4GiB --etcd-version 3.6`))).toContain('shrink-file');
+  expect([memory(result).state, steps(result)]).toEqual(['tight', expected]);
 });
 
 it.each(['--nodes 100', '--nodes 100 --database-size 1GiB --database-in-use 50MiB --quota 8GiB'])(
-  'adds nothing to %s, which has no such data',
+  'fits %s, which has little such data',
   async (options) => {
     const result = await plan(`${options} --cpus 4 --memory 12GiB`);
-    expect([memory(result).state, result.answer.unseenMemoryBytes]).toEqual(['fits', undefined]);
+    expect(memory(result).state).toBe('fits');
+    expect(result.answer.unseenMemoryBytes ?? 0).toBeLessThanOrEqual(GIB);
   },
 );
 

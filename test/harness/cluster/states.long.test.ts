@@ -68,14 +68,14 @@ const TABLE: Record<StateName, Row> = {
   down: {
     load: LIGHT,
     ...refusedFor('quota of m3, so the run could fill it: start the stopped members'),
-    plan: ['pass', `${M3_UNREAD}. The plan assumes 64 MiB.*refused the connection`],
+    plan: ['inconclusive', `${M3_UNREAD}. The plan assumes 64 MiB.*refused the connection`],
     diagnose: ['', 'm3'],
   },
   'five-2': {
     members: 5,
     load: LIGHT,
     ...refusedFor('quotas of m4 and m5'),
-    plan: ['pass', 'the quotas of m4 and m5 are unknown'],
+    plan: ['inconclusive', 'the quotas of m4 and m5 are unknown'],
     diagnose: ['', 'm4 and m5'],
   },
   'no-quorum': {
@@ -93,18 +93,18 @@ const TABLE: Record<StateName, Row> = {
     run: ['fail or inconclusive', 'lost quorum'],
   },
   small: SMALL_M3,
-  'small-down': { load: BIG, ...refusedFor('quota of m3'), plan: ['pass', M3_UNREAD], diagnose: ['', 'm3'] },
+  'small-down': { load: BIG, ...refusedFor('quota of m3'), plan: ['inconclusive', M3_UNREAD], diagnose: ['', 'm3'] },
   forwarded: {
     load: BIG,
     ...refusedFor('quotas of m2 and m3, so the run could fill them: list every member in --endpoints'),
-    plan: ['pass', 'The quota of m2 and m3 is 64 MiB'],
+    plan: ['inconclusive', 'The quota of m2 and m3 is 64 MiB'],
     diagnose: ['', 'm2 and m3'],
   },
   balancer: SMALL_M3,
   'balancer-open': SMALL_M3,
   'balancer-down': {
     ...SMALL_M3,
-    plan: ['pass', 'The smallest, on m3,.*the quota of m2 is unknown. The plan assumes 16 MiB'],
+    plan: ['inconclusive', 'The smallest, on m3,.*the quota of m2 is unknown. The plan assumes 16 MiB'],
     ...refusedFor('quota of m2'),
   },
   proxy: {

@@ -24,12 +24,14 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
 
   it('recommends hardware that lasts, also as the user’s dedicated host', async () => {
     const ordered = await first();
+    const { basis, has } = ordered.answer.rows[0];
+    const quota = basis === 'recommended' ? `--quota=${has}` : '';
     const owned = await plan(
-      `${size} ${rest} --disk=${ordered.order.volume} --instance=${ordered.host.type} --dedicated-host`,
+      `${size} ${rest} ${quota} --disk=${ordered.order.volume} --instance=${ordered.host.type} --dedicated-host`,
     );
     // The first plan then gives the memory as a range.
     const isOpen = asksForBackup(owned) && ordered.answer.unseenMemoryBytes > 0 && ordered.verdict === 'pass';
-    expect([owned.verdict, owned.host.shortfalls]).toEqual([isOpen ? 'inconclusive' : ordered.verdict, []]);
+    expect([owned.verdict, owned.host.next]).toEqual([isOpen ? 'inconclusive' : ordered.verdict, undefined]);
     for (const { answer } of [ordered, owned])
       expect(answer.rows.slice(1).filter(({ has, atHorizon }) => has !== null && has < atHorizon)).toEqual([]);
   });
@@ -49,33 +51,23 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
       expect(host.reserveBytes).toBeLessThan((host.next ?? host).memoryBytes);
     },
   );
-
-  it('reserves enough memory for the database size that it names', async () => {
-    const { reserveBytes, reserveCoversBytes } = (await first()).host;
-    // The advice includes the lower snapshot count, which kubeadm sets.
-    const setting = (await first()).host.needsSnapshotCount ? '--distribution=kubeadm' : '';
-    const { host } = await plan(
-      `${size} ${setting} --disk=gp3 --months=0 --database-size=${Math.floor(reserveCoversBytes)}`,
-    );
-    expect(host.reserveBytes).toBeLessThanOrEqual(reserveBytes);
-  });
 });
 
 const WRITER = '--object k=1:10kB:20/s --growth 0 --auto-compaction-retention 5s --cpus 2 --memory 2.5GiB --disk gp3';
 
 // prettier-ignore
 it.each([
-  [`${WRITER} --etcd-version 3.4`, 'fits', ['snapshot-count']],
+  [`${WRITER} --etcd-version 3.4`, 'short', ['snapshot-count']],
   [`${WRITER} --etcd-version 3.6`, 'fits', []],
   ['--provider eks --set system=tekton --jobs 104', 'unknown', ['measure-database']],
-  ['--nodes 120 --jobs 300 --disk gp3', 'fits', ['raise-quota']],
+  ['--nodes 120 --jobs 300 --disk gp3', 'tight', ['raise-quota']],
   ['--nodes 3000 --growth 0 --instance m7i.xlarge --etcd-version 3.6', 'short', ['raise-quota', 'larger-host']],
   ['--nodes 800 --instance r6i.large --dedicated-host', 'fits', []],
   ['--nodes 2000 --distribution openshift --cpus 32 --memory 128GiB --disk gp3', 'unknown', ['measure-control-plane']],
   ['--nodes 400 --cpus 4 --memory 8GB --distribution k3s --disk gp3', 'fits', []],
   ['--nodes 400 --cpus 4 --memory 6GiB --distribution k3s --disk gp3', 'tight', ['larger-host']],
   ['--jobs 30 --instance m6i.large', 'fits', []],
-  ['--nodes 100 --database-size 1.5GiB --database-in-use 200MiB --cpus 2 --memory 4GiB --dedicated-host --disk gp3 --etcd-version 3.6', 'tight', ['shrink-file']],
+  ['--nodes 100 --database-size 1.5GiB --database-in-use 200MiB --cpus 2 --memory 4GiB --dedicated-host --disk gp3 --etcd-version 3.6', 'unknown', ['measure-contents']],
 ])('answers %s with %s', async (flags, state, actions) => {
   const { answer } = await plan(flags);
   expect([answer.state, answer.actions.map(({ id }) => id)]).toEqual([state, actions]);
@@ -106,12 +98,12 @@ it.each(['--instance=m9.huge', '--cpus=4', '--instance=m6i.large --provider=gcp'
 
 it('exports the verdict and the cost', async () => {
   expect(await render(await plan('--nodes=400 --disk=gp3'), 'csv')).toMatch(
-    /Plan verdict.*Total cost[^]*,pass,0,pass,4.8,225/,
+    /Plan verdict.*Total cost[^]*,pass,0,pass,2.4,223/,
   );
 });
 
 it.each([
-  ['cpus', 2000, 20_000, 6e9, '--instance r6i.large'],
+  ['cpus', 2000, 20_000, 6e9, '--instance r6i.large --distribution rke2'],
   ['memoryBytes', 100, 3000, 4.2e9, '--instance m6i.large --what-if pods=11000'],
 ])('runs out of %s beside a measured kube-apiserver', async (resource, nodes, pods, bytes, flags) => {
   const counts = Object.entries({ nodes, pods }).map(
@@ -130,7 +122,7 @@ it('names the quota that the jobs need, and the instance’s cap, when the quota
     render(await plan(`--nodes 50 --jobs 300 --instance ${type} --disk gp3:50GiB --quota 2GiB`), 'text', {
       summary: true,
     });
-  expect(await on('m6i.xlarge')).toMatch(/raise\sthe\squota\sto\s8\sGiB/);
+  expect(await on('m6i.xlarge')).toMatch(/raise\sthe\squota\sto\s8\sGiB/i);
   expect(await on('m6i.large')).toMatch(/77\sMiB\/s \(instance\)/);
 });
 

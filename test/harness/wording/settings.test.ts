@@ -35,7 +35,7 @@ it.each<[string, RegExp, Run, Facts?]>([
     'snapshot-count',
     /^At 100,000 .* the WAL reaches 29.4 GiB instead of 508 MiB\n/,
     remote,
-    { sizing: sizingOf({ walBytesPerS: 3e5 }) },
+    { sizing: sizingOf({ walBytesPerS: 3e5, version: '3.5' }) },
   ],
 ])('explains the recommended %s with text that matches %s', (name, words, run, facts) => {
   const texts = worded(run, name, facts).because.map(({ text }) => text);

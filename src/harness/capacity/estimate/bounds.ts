@@ -19,6 +19,7 @@ interface PlanRequest {
   readonly objects?: readonly GivenObjects[];
   readonly disks: readonly unknown[];
   readonly growthPerMonth: number;
+  readonly growthBytesPerMonth?: number | undefined;
   readonly months?: number;
 }
 
@@ -33,6 +34,10 @@ export function assertPlannable(options: PlanRequest): void {
       `${share} growth per month for ${months} months is over the limit of ${limitText(plannedGrowth)} today's size: use fewer --months, or a lower --growth (for a yearly rate, write --growth ${share}/year)`,
     );
   }
+  if (months * (options.growthBytesPerMonth ?? 0) > plannedBytes.max)
+    throw new UsageError(
+      `this growth is over the limit of ${limitText(plannedBytes)} for ${plannedBytes.what}: check the unit of --growth`,
+    );
   const given = objects.map(({ name, count, valueBytes, updatesPerS = 0 }) => ({
     name,
     count: () => count,

@@ -90,9 +90,7 @@ export interface Cluster {
   readonly nodes: number;
   readonly pods: number;
   readonly kinds: readonly ObjectKind[];
-  /** The resource types whose full list does not fit in one response today, so that clients already read them in pages. */
-  readonly pagedKinds?: readonly string[];
-  /** The resource types whose lists cannot finish. That is a step of the plan, so no host is sized for their scans. */
+  /** The resource types whose lists cannot finish. The plan warns of them, and sizes no host for their scans. */
   readonly slowLists?: readonly string[];
   readonly members: number;
   readonly compaction: Compaction;
@@ -117,10 +115,6 @@ export interface Cluster {
   readonly catchUpEntries?: number;
   /** The known settings of an existing etcd. */
   readonly settings?: Settings;
-  /** The user's host is too small with the current snapshot count. */
-  readonly lacksMemory?: boolean;
-  /** The user’s volume is too small for an optional larger quota. */
-  readonly lacksSpace?: boolean;
   /** The peak write rate as a multiple of the average. */
   readonly burstFactor?: number | undefined;
   readonly measured?: MeasuredFile | undefined;
@@ -130,6 +124,10 @@ export interface Cluster {
   readonly unexplainedHeap?: Cluster['heap'];
   /** The size of the existing file, which never shrinks by itself. */
   readonly fileBytes?: number | undefined;
+  /** What growth in bytes has added to the database since today. */
+  readonly grownBytes?: number;
+  /** The largest file of the control plane's other etcd clusters. */
+  readonly otherEtcdBytes?: number | undefined;
   /** A correction factor for the estimate of live data and history. */
   readonly sizeFactor?: Quantity;
   /** A constant allowance for the sparser pages of a small cluster. */

@@ -1,11 +1,8 @@
 /** The state that a plan starts from. */
-import { GIB } from '../../../common/base/byte-units.ts';
 import { isQuotaRead } from '../../judge/current-database.ts';
 import { resolveTimeouts } from '../../judge/settings.ts';
-import { isNearQuota } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { type CurrentState, resolveKnown } from '../../results/current-state.ts';
-import { formatBytes, formatPercent } from '../../format/figures.ts';
 import type { Cluster } from './cluster.ts';
 
 const { quotaDefault } = DEFAULT_THRESHOLDS;
@@ -36,17 +33,4 @@ export function currentState(cluster: Cluster): Omit<CurrentState, 'distribution
     heartbeatMs,
     electionMs,
   };
-}
-
-/** Warns if the file would nearly fill the assumed quota. A much larger file proves that the real quota is higher. */
-export function assumedQuotaWarnings(cluster: Cluster): string[] {
-  const { quotaBytes: quota, alarms } = currentState(cluster);
-  const fileBytes = cluster.measured?.fileBytes ?? 0;
-  const isClose = isNearQuota(fileBytes, quota.value) && fileBytes <= (1 + FULL_TOLERANCE) * quota.value;
-  if (cluster.present?.quotaBytes !== undefined || !isClose) return [];
-  return [
-    alarms.value.includes('NOSPACE')
-      ? 'The current quota is unknown, so the plan assumes that the file has filled it. Add --quota to state it.'
-      : `The database file is at ${formatPercent(fileBytes / quota.value)} of ${cluster.defaultQuotaBytes ? 'the distribution' : 'etcd'}’s default quota of ${formatBytes(quota.value)}. etcd rejects writes at its quota. Pass your quota with --quota, or use --quota ${quota.value / GIB}GiB if you never set one.`,
-  ];
 }

@@ -73,7 +73,3 @@ export function pointEstimate(model: (read: Read) => number): Estimate {
   const value = model(readValue);
   return { value, low: value, high: value, because: [] };
 }
-
-export function scaleEstimate({ value, low, high, because }: Estimate, factor: number): Estimate {
-  return { value: value * factor, low: low * factor, high: high * factor, because };
-}

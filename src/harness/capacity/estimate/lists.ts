@@ -3,9 +3,9 @@ import { minHistoryS } from '../../judge/plan/compaction.ts';
 import { LIST_MARGIN, listDurationS } from '../../judge/plan/cpu.ts';
 import type { Compaction } from '../../results/current-state.ts';
 import { sum } from '../../stats/index.ts';
-import { type Cluster, EVENTS, isWorkloadKind, type ObjectKind, scaleAll, scaleKind } from './cluster.ts';
+import { type Cluster, isWorkloadKind, type ObjectKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
-import { inferEventTtlS, MIN_EVENT_TTL_S } from './event-ttl.ts';
+import { grow, type Horizon } from './growth.ts';
 import { modelWalWrites } from './needs.ts';
 import { resizeRange } from './requests.ts';
 
@@ -40,38 +40,28 @@ export function historyForListsS(cluster: Cluster): number {
 }
 
 /** Every page is read at the revision of the first. A compaction may remove that after this time, and the list then fails. */
-export function maxListS(cluster: Cluster): number {
+function maxListS(cluster: Cluster): number {
   const writesPerS = modelWalWrites(cluster).writes(readValue);
   return Math.min(...listCompactions(cluster).map((compaction) => minHistoryS(compaction, writesPerS)));
-}
-
-export function listShare(cluster: Cluster): number {
-  const neededS = historyForListsS(cluster);
-  return neededS && neededS / maxListS(cluster);
 }
 
 function listCompactions({ compaction, otherCompaction }: Cluster): Compaction[] {
   return otherCompaction ? [compaction, otherCompaction] : [compaction];
 }
 
-/** The retention in etcd that lets all lists finish, in whole minutes. Undefined if kube-apiserver compacts too often anyway. */
-export function retentionForListsS(cluster: Cluster): number | undefined {
-  const neededS = historyForListsS(cluster);
-  const isEnough = listCompactions(cluster).every((each) => each.mode !== 'interval' || each.everyS >= neededS);
-  return isEnough ? 60 * Math.ceil(neededS / 60) : undefined;
-}
-
-/** The shortest recommended event TTL, if lists of events then finish in time, with the margin. */
-export function eventTtlForListsS(cluster: Cluster): number | undefined {
-  const keptShare = MIN_EVENT_TTL_S / inferEventTtlS(cluster);
-  const kinds = cluster.kinds.filter(({ name }) => name === EVENTS).map((kind) => scaleKind(kind, keptShare));
-  const durationS = timeLists({ ...cluster, kinds })[0]!.durationS;
-  return LIST_MARGIN * durationS <= maxListS(cluster) ? MIN_EVENT_TTL_S : undefined;
-}
-
-/** Marks the resource types whose lists take too long once the cluster has grown by `growth`. */
-export function withSlowLists(cluster: Cluster, growth: number): Cluster {
-  const grown = scaleAll(cluster, growth);
+/** Marks the resource types whose lists take too long at the horizon. */
+export function withSlowLists(cluster: Cluster, horizon: Horizon): Cluster {
+  const grown = grow(cluster, horizon);
   const slow = timeLists(grown).filter(({ durationS }) => durationS > maxListS(grown));
   return { ...cluster, slowLists: slow.map(({ kind }) => kind) };
+}
+
+/** A list's time varies too much between hosts to decide a verdict. */
+export function slowListWarnings(cluster: Cluster): string[] {
+  if (historyForListsS(cluster) <= maxListS(cluster)) return [];
+  const { kind } = timeLists(cluster)[0]!;
+  const omission = cluster.slowLists?.includes(kind) ? ', and the plan has no vCPUs for them' : '';
+  return [
+    `A compaction may abort paged lists of all ${kind} before they finish${omission}. Store fewer ${kind}, or list one namespace at a time.`,
+  ];
 }

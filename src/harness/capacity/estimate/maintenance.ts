@@ -7,7 +7,7 @@ import { ASSUMED_DISK, MAINTENANCE_ERROR, maintenanceSeconds, type Operation } f
 import type { DiskSpeed, MaintainedDatabase, Maintenance } from '../../results/run/maintenance.ts';
 import { sum } from '../../stats/index.ts';
 import { type Cluster, keptCount } from './cluster.ts';
-import type { SizedDisk } from '../order/disks.ts';
+import type { SizedDisk } from '../disks/disks.ts';
 import { estimate, measured, type Read, readValue } from './estimate.ts';
 import { withoutSlack } from './file-parts.ts';
 import { modelDatabaseSize, type Overhead } from './needs.ts';

@@ -1,21 +1,15 @@
-/** The recommended memory for a member, and the database size up to which it is sufficient. */
+/** What a member holds in memory, and what it may hold if unmeasured data turns out badly. */
 import { oldestVersion } from '../../judge/cluster.ts';
-import type { MemoryUse } from '../../judge/plan/gauges.ts';
-import { instanceSize, memoryToReserve, peakMemoryBytes, SYSTEM_BYTES } from '../../judge/plan/instance.ts';
-import { DATABASE_COPIES } from '../../judge/sizing.ts';
+import type { Demand, MemoryUse } from '../../judge/plan/check.ts';
+import { SYSTEM_BYTES } from '../../judge/plan/instance.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { isBefore36 } from '../../judge/wal.ts';
-import type { ClusterNeeds, Needs } from '../../results/plan.ts';
-import { isFromBackup, scaleAll, type Cluster } from './cluster.ts';
+import type { Needs } from '../../results/plan.ts';
+import { worstDatabaseBytes } from './assumed-size.ts';
+import { isFromBackup, type Cluster } from './cluster.ts';
 import { pointEstimate, readValue } from './estimate.ts';
 import { withoutSlack } from './file-parts.ts';
-import { estimateUsage, KEY_BYTES, logMemoryBytes, type Overhead } from './needs.ts';
-
-interface Memory {
-  readonly sizes: Pick<ClusterNeeds, 'machineMemoryBytes'> & Pick<ClusterNeeds['order'], 'newerMemoryBytes'>;
-  /** The database size at which etcd reaches this limit. */
-  readonly maxDatabaseBytesWith: (limitBytes: number) => number;
-}
+import { hasAssumedSizes } from './job-objects.ts';
+import { estimateUsage, expectedDatabaseBytes, KEY_BYTES, logMemoryBytes, type Overhead } from './needs.ts';
 
 /** The largest response that etcd sends. Source: `maxSendBytes` in etcd's server/etcdserver/api/v3rpc/grpc.go. */
 const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
@@ -33,34 +27,10 @@ function fullListBytes({ count, valueBytes }: Needs['kinds'][number]): number {
   return count * (valueBytes + LIST_ENTRY_BYTES);
 }
 
-/** Marks the resource types that no working client lists in one response. `cluster` has today's size. */
-export function withPagedKinds(cluster: Cluster, overhead: Overhead): Cluster {
-  const { kinds } = estimateUsage(cluster, overhead, pointEstimate);
-  const paged = kinds.filter((kind) => fullListBytes(kind) > MAX_RESPONSE_BYTES);
-  return { ...cluster, pagedKinds: paged.map(({ name }) => name) };
-}
-
-/**
- * The largest list that a client may request in one response. A list that outgrows a response later counts up to that limit, because the
- * member must serve it until then.
- */
-function largestLists(
-  needs: Needs,
-  cluster: Cluster,
-  maxListBytes: number,
-): Pick<MemoryUse, 'listBytes' | 'worstListBytes'> {
-  const { pagedKinds = [], unexplained } = cluster;
-  const listed = needs.kinds.filter(({ name }) => !pagedKinds.includes(name));
-  // One namespace can decide the mean of a sample. That others resemble it is only the worst case.
+/** One namespace can decide the mean of a sample. That others resemble it is only the worst case. */
+function largestListBytes({ kinds }: Needs, cluster: Cluster): number {
   const likelyShare = (name: string): number => cluster.kinds.find((kind) => kind.name === name)?.likelyShare ?? 1;
-  const listBytes = Math.max(0, ...listed.map((kind) => likelyShare(kind.name) * fullListBytes(kind)));
-  // A sample can miss one type's large objects, while its estimates of other types or of the history fill their space.
-  const isSampled = cluster.kinds.some((kind) => kind.likelyShare !== undefined);
-  const seenBytes = isSampled ? needs.liveBytes.value + needs.historyBytes.value : listBytes;
-  return {
-    listBytes: Math.min(maxListBytes, listBytes),
-    worstListBytes: Math.min(maxListBytes, seenBytes + (unexplained?.unseenBytes ?? 0)),
-  };
+  return Math.max(0, ...kinds.map((kind) => likelyShare(kind.name) * fullListBytes(kind)));
 }
 
 /**
@@ -75,21 +45,47 @@ function unseenLogBytes(logBytes: number, { historyBytes }: Needs, cluster: Clus
   return logBytes * Math.min(MAX_UNSEEN_HISTORY_FACTOR, unseenBytes / historyBytes.value);
 }
 
-/** An unknown version counts as etcd 3.5, which needs the most memory. */
-export function memoryUsage(cluster: Cluster, overhead: Overhead, maxListBytes = MAX_RESPONSE_BYTES): MemoryUse {
-  const versioned = { ...cluster, version: cluster.version ?? '3.5' };
-  const needs = estimateUsage(versioned, overhead, pointEstimate);
-  const logBytes = logMemoryBytes(versioned, readValue);
-  const recommended = { ...versioned, settings: { snapshotCount: DEFAULT_THRESHOLDS.snapshotCount.value } };
+/** etcd rejects writes at its quota, so its database is at most `maxBytes`. Growth in bytes belongs to no known list. */
+export function memoryUsage(cluster: Cluster, overhead: Overhead, maxBytes = Infinity): MemoryUse {
+  const needs = estimateUsage(cluster, overhead, pointEstimate);
+  const contentBytes = expectedDatabaseBytes(withoutSlack(cluster), overhead);
+  const databaseBytes = Math.min(maxBytes, needs.databaseBytes.value);
   return {
-    databaseBytes: needs.databaseBytes.value,
-    liveBytes: needs.liveBytes.value,
-    usedBytes: needs.memoryBytes.value,
-    longLogBytes: Math.max(0, logBytes - logMemoryBytes(recommended, readValue)),
-    unseenLogBytes: unseenLogBytes(logBytes, needs, cluster),
+    databaseBytes,
+    liveBytes: Math.min(maxBytes, needs.liveBytes.value),
+    usedBytes: needs.memoryBytes.value - (needs.databaseBytes.value - databaseBytes) / overhead.file.value,
+    logBytes: logMemoryBytes(cluster, readValue),
+    listBytes: Math.min(largestListBytes(needs, cluster), contentBytes, maxBytes, MAX_RESPONSE_BYTES),
     excess: cluster.unexplainedHeap,
-    ...largestLists(needs, cluster, maxListBytes),
   };
+}
+
+/** Unless the source has the size of every resource type, one type may be all that a measured file holds. */
+export function highMemoryUsage(
+  cluster: Cluster,
+  overhead: Overhead,
+  usual: MemoryUse,
+  maxBytes: number,
+): ReturnType<Demand['highMemory']> {
+  const { measured, unexplained } = cluster;
+  const withList = (bytes: number): MemoryUse => ({
+    ...usual,
+    listBytes: Math.max(usual.listBytes, Math.min(bytes, maxBytes, MAX_RESPONSE_BYTES)),
+  });
+  if (unexplained !== undefined) {
+    const isUnsized = measured !== undefined && !measured.hasAllTypes && !isFromBackup(cluster);
+    const listBytes = isUnsized
+      ? expectedDatabaseBytes(withoutSlack(cluster), overhead)
+      : usual.listBytes + unexplained.unseenBytes;
+    const addedBytes = unseenLogBytes(usual.logBytes, estimateUsage(cluster, overhead, pointEstimate), cluster);
+    const logged = { ...usual, logBytes: usual.logBytes + addedBytes, usedBytes: usual.usedBytes + addedBytes };
+    return [withList(listBytes), logged].map((use) => ({ use, measure: 'contents' }));
+  }
+  if (!hasAssumedSizes(cluster)) return [];
+  const needs = estimateUsage(cluster, overhead);
+  const factor = worstDatabaseBytes(cluster, needs) / needs.databaseBytes.value;
+  const databaseBytes = Math.min(maxBytes, factor * usual.databaseBytes);
+  return [{ use: { ...withList(factor * usual.listBytes), databaseBytes }, measure: 'database' }];
 }
 
 /**
@@ -105,29 +101,4 @@ export function withUnexplainedHeap(cluster: Cluster, overhead: Overhead): Clust
   const latestBytes = Math.max(0, cluster.heap.latestBytes - estimatedBytes);
   const peakBytes = Math.max(0, cluster.heap.peakBytes - estimatedBytes);
   return { ...cluster, unexplainedHeap: { latestBytes, peakBytes } };
-}
-
-/** `cluster` has its size at the plan's horizon. */
-export function planMemory(cluster: Cluster, overhead: Overhead): Memory {
-  const hostBytesFor = (usage: MemoryUse): number => instanceSize(memoryToReserve(usage) + SYSTEM_BYTES);
-  const planned = memoryUsage(cluster, overhead);
-  // Programs expect these fields in the plan of any backup.
-  const hasNewerSizes = isBefore36(cluster.version) || isFromBackup(cluster);
-  // Memory rises linearly with more of the same objects. The current file is left out, because it hides their growth.
-  // So is the limit on a list, which would understate the rise before that limit.
-  const usageAt = (factor: number): MemoryUse =>
-    memoryUsage(scaleAll({ ...withoutSlack(cluster), unexplainedHeap: undefined }, factor), overhead, Infinity);
-  const single = usageAt(1);
-  const double = usageAt(2);
-  const slope = (peakMemoryBytes(double) - peakMemoryBytes(single)) / (double.databaseBytes - single.databaseBytes);
-  return {
-    sizes: {
-      machineMemoryBytes: hostBytesFor(planned),
-      ...(hasNewerSizes && { newerMemoryBytes: hostBytesFor(memoryUsage({ ...cluster, version: '3.6' }, overhead)) }),
-    },
-    maxDatabaseBytesWith(bytes) {
-      const spareBytes = bytes - peakMemoryBytes(planned);
-      return planned.databaseBytes + spareBytes / Math.max(DATABASE_COPIES, slope || 0);
-    },
-  };
 }

@@ -143,12 +143,12 @@ export function modelSizes(cluster: Cluster, overhead: Overhead): Sizes {
 /** The database file size. The file never shrinks, so this is at least its current size. */
 export function modelDatabaseSize(cluster: Cluster, overhead: Overhead): Quantity {
   const { database } = modelSizes(cluster, overhead);
-  const { sizeFactor = () => 1, sparseBytes = 0, fileBytes = 0, unexplained } = cluster;
+  const { sizeFactor = () => 1, sparseBytes = 0, fileBytes = 0, grownBytes = 0, unexplained } = cluster;
   const { bytes = 0, nodeBytes = 0, nodeFactor = 1 } = unexplained ?? {};
   const addedBytes = nodeBytes * Math.max(0, nodeFactor - 1);
   const other: Quantity = (read) =>
     bytes && read(UNEXPLAINED_IS_LIVE) * (bytes + addedBytes * read(UNEXPLAINED_PER_NODE));
-  return (read) => Math.max(fileBytes, sizeFactor(read) * database(read) + sparseBytes + other(read));
+  return (read) => Math.max(fileBytes, sizeFactor(read) * database(read) + sparseBytes + other(read) + grownBytes);
 }
 
 /** The expected size alone, which is much faster to compute than its range. */

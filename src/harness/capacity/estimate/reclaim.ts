@@ -1,7 +1,8 @@
 /** What a compaction and a defragmentation free in an existing file. */
 import { isWorthwhile, type Remedy } from '../../judge/plan/remedies.ts';
-import { type Cluster, scaleAll } from './cluster.ts';
+import type { Cluster } from './cluster.ts';
 import { splitFile } from './file-parts.ts';
+import { grow, type Horizon, scaleAt } from './growth.ts';
 import { estimateUsage, expectedDatabaseBytes, type Overhead } from './needs.ts';
 
 export interface Reclaimable {
@@ -14,11 +15,11 @@ export interface Reclaimable {
   readonly unexplainedBytes: number;
 }
 
-/** The file when the cluster has grown by `dueGrowth`. `dropsHistory` is true if the steps replace its compaction. */
+/** The file when the steps are `due`. `dropsHistory` is true if the steps replace its compaction. */
 export function findReclaimable(
   cluster: Cluster,
   overhead: Overhead,
-  dueGrowth: number,
+  due: Horizon,
   dropsHistory: boolean,
 ): Reclaimable {
   if (cluster.measured === undefined) return { fileBytes: 0, freeBytes: 0, historyBytes: 0, unexplainedBytes: 0 };
@@ -27,10 +28,10 @@ export function findReclaimable(
   // Users of a managed service cannot compact.
   const compactable = (bytes: number): number =>
     !cluster.present?.managed && isWorthwhile(bytes, parts.fileBytes) ? bytes : 0;
-  const unexplainedBytes = dueGrowth * compactable(parts.unexplainedBytes);
-  if (dueGrowth > 1) {
+  const unexplainedBytes = scaleAt(due) * compactable(parts.unexplainedBytes);
+  if (due.months > 0) {
     // A file grows only after it has reused its free space.
-    const fileBytes = expectedDatabaseBytes(scaleAll(cluster, dueGrowth), overhead);
+    const fileBytes = expectedDatabaseBytes(grow(cluster, due), overhead);
     return { fileBytes, freeBytes: 0, historyBytes: 0, unexplainedBytes };
   }
   const historyBytes = compactable(parts.historyBytes - (dropsHistory ? 0 : usage.historyBytes.value));

@@ -190,7 +190,15 @@ export function observeMetrics(metrics: Metrics, atMs: number | undefined): Obse
   const present = { fileBytes: main.fileBytes };
   if (counts.size + requests.size === 0 && present.fileBytes > 0) {
     const source = 'kube-apiserver’s database size metric';
-    return { present, source, sizeSpread: 1, rateSpread: 1, kinds: [], warnings: main.warnings };
+    return {
+      present,
+      otherEtcdBytes: main.otherEtcdBytes,
+      source,
+      sizeSpread: 1,
+      rateSpread: 1,
+      kinds: [],
+      warnings: main.warnings,
+    };
   }
   const starts = metrics.get(STARTED) ?? [];
   assertUsable(counts, requests, starts.length);
@@ -209,6 +217,7 @@ export function observeMetrics(metrics: Metrics, atMs: number | undefined): Obse
     present,
     source: `kube-apiserver metrics${isDated ? ` covering ${formatSeconds(uptimeS)} of uptime` : ''}`,
     hasAllTypes: true,
+    otherEtcdBytes: main.otherEtcdBytes,
     countedS: uptimeS,
     sizeSpread: SIZE_SPREAD,
     rateSpread: sinceStartS >= MIN_UPTIME_S ? RATE_SPREAD.usual : RATE_SPREAD.rough,

@@ -10,16 +10,16 @@ import type { CurrentDatabase } from '../../judge/sizing.ts';
 import { formatSeconds } from '../../format/figures.ts';
 import { largest, sum } from '../../stats/index.ts';
 import { EVENTS } from '../estimate/cluster.ts';
+import { MIN_GROWTH_DAYS, MONTH_S } from '../estimate/growth.ts';
 import { type KnownRates, type Requests, scaleRequests } from '../estimate/requests.ts';
+import type { Plan } from '../../results/plan.ts';
 import type { MemberState } from '../../results/run/index.ts';
 import { type CompactionEvidence, isCompactionStopped } from './compaction-interval.ts';
 import { membersFromHistory, recentMembers } from './history-members.ts';
 import type { Observed, ObservedKind } from './observed.ts';
 
 const DAY_MS = 86_400_000;
-const DAYS_PER_MONTH = 365.25 / 12;
-/** Assumed: with less than a week of data, the weekday cycle looks like growth. */
-const MIN_DAYS = 7;
+const DAYS_PER_MONTH = MONTH_S / 86_400;
 
 export interface Trend {
   readonly source: string;
@@ -29,7 +29,9 @@ export interface Trend {
   /** Undefined if Prometheus does not store the gRPC metrics. */
   readonly requests?: Requests | undefined;
   /** Undefined if the history is too short. */
-  readonly growthPerMonth: number | undefined;
+  readonly growthBytesPerMonth: number | undefined;
+  /** The peak usage of each day, oldest first. */
+  readonly history: NonNullable<Plan['history']>;
   readonly heap: NonNullable<Observed['heap']>;
   readonly compaction: CompactionEvidence;
   readonly keys: number | undefined;
@@ -50,8 +52,9 @@ export function computeTrend(history: History): Trend {
     );
   }
   const span = formatSeconds((endMs - readings[0]!.atMs) / 1000);
-  const growthPerMonth = fitMonthlyGrowth(readings, endMs);
-  const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${MIN_DAYS} days.`;
+  const peaks = listDailyPeaks(readings, endMs);
+  const growthBytesPerMonth = fitMonthlyGrowth(peaks);
+  const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${MIN_GROWTH_DAYS} days.`;
   const states = membersFromHistory(history);
   return {
     source: `${span} of Prometheus data at ${formatSeconds(total('seconds') / steps.length)} resolution`,
@@ -59,14 +62,15 @@ export function computeTrend(history: History): Trend {
     writesPerS: total('writes') / total('seconds'),
     peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
     requests: measureRequests(steps, Math.max(1, countVoters(states))),
-    growthPerMonth,
+    growthBytesPerMonth,
+    history: peaks.map(([age, bytes]) => ({ day: new Date(endMs - age * DAY_MS).toISOString().slice(0, 10), bytes })),
     heap: { latestBytes: largestHeapBytes(latest), peakBytes: largestHeapBytes(readings.map(({ values }) => values)) },
     compaction: observeCompactions(history, latest, endMs),
     keys: Math.max(...latest.map(({ keys = 0 }) => keys)) || undefined,
     bytesPerWrite: total('bytes') / Math.max(1, total('writes')) || undefined,
     warnings: [
       ...warnings.map((text) => `Prometheus warning: ${text}`),
-      ...(growthPerMonth === undefined ? [tooShort] : []),
+      ...(growthBytesPerMonth === undefined ? [tooShort] : []),
     ],
   };
 }
@@ -140,25 +144,29 @@ function listIntervals(readings: readonly Reading[]): Interval[] {
   });
 }
 
-/**
- * Fits growth to each day's peak usage, which compaction and defragmentation do not affect. The Theil-Sen estimator (the median slope
- * between all pairs of days) ignores single incidents. A shrinking database counts as zero growth.
- */
-function fitMonthlyGrowth(readings: readonly Reading[], endMs: number): number | undefined {
+type DailyPeak = readonly [ageDays: number, bytes: number];
+
+/** Each day's peak usage, which compaction and defragmentation do not affect. Oldest first. */
+function listDailyPeaks(readings: readonly Reading[], endMs: number): DailyPeak[] {
   const highest = new Map<number, number>();
   for (const { atMs, values } of readings) {
     const age = Math.floor((endMs - atMs) / DAY_MS);
     const bytes = values.dbInUseBytes ?? values.dbSizeBytes;
     if (bytes) highest.set(age, Math.max(bytes, highest.get(age) ?? 0));
   }
-  if (highest.size < MIN_DAYS) return undefined;
-  const days = [...highest];
+  return [...highest];
+}
+
+/**
+ * Fits a straight line. The Theil-Sen estimator (the median slope between all pairs of days) ignores single incidents. A shrinking
+ * database counts as zero growth.
+ */
+function fitMonthlyGrowth(days: readonly DailyPeak[]): number | undefined {
+  if (days.length < MIN_GROWTH_DAYS) return undefined;
   const slopes = days
-    .flatMap(([age, bytes], i) =>
-      days.slice(i + 1).map(([laterAge, later]) => Math.log(later / bytes) / (age - laterAge)),
-    )
+    .flatMap(([age, bytes], i) => days.slice(i + 1).map(([laterAge, later]) => (later - bytes) / (age - laterAge)))
     .sort((a, b) => a - b);
-  return Math.max(0, Math.expm1(DAYS_PER_MONTH * slopes[slopes.length >> 1]!));
+  return Math.max(0, DAYS_PER_MONTH * slopes[slopes.length >> 1]!);
 }
 
 /** etcd's metrics have no resource types. If another source supplies them, its rates are scaled to match the measured total. */
@@ -204,6 +212,7 @@ export function withTrend(
     contents: observed?.contents,
     accumulations: observed?.accumulations,
     hasAllTypes: observed?.hasAllTypes,
+    otherEtcdBytes: observed?.otherEtcdBytes,
     countedS: trend.compaction.idleS === undefined ? observed?.countedS : undefined,
     compactEveryS: observed?.compactEveryS,
     isCompactionStopped: observed?.isCompactionStopped ?? (observed?.retention === undefined && isIdle),

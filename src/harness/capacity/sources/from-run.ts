@@ -8,8 +8,8 @@ import { measured } from '../estimate/estimate.ts';
 import { observedLoad } from './from-profile.ts';
 import { databaseSize, computeOverhead } from '../estimate/needs.ts';
 import { observedCluster, resolveCompaction, type Observed, type StatedCompaction } from './observed.ts';
-import { resolveSpace } from '../order/space.ts';
-import { sizeCluster, DEFAULT_GROWTH_FACTOR, withRetention, withShorterRetention } from '../order/sizing.ts';
+import { resolveSpace } from '../space/space.ts';
+import { sizeCluster, withRetention, withShorterRetention } from '../space/sizing.ts';
 import { DEFAULT_HORIZON } from '../defaults.ts';
 import { UNSEEN_RETENTION } from './store.ts';
 
@@ -76,13 +76,13 @@ function measuredGrowth({ samples = [], events = [] }: Run): Cluster['measuredGr
 
 /** The sizing for this workload if it ran continuously, merged with that of the `described` cluster. */
 export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing): Facts {
-  const current = withRetention(clusterFromRun(run, objects), DEFAULT_GROWTH_FACTOR);
+  const current = withRetention(clusterFromRun(run, objects), DEFAULT_HORIZON);
   const overhead = computeOverhead(current);
   // Of a plan's steps, a run recommends only those that are etcd settings.
-  const { due } = resolveSpace(current, overhead, DEFAULT_GROWTH_FACTOR, 0);
+  const { due } = resolveSpace(current, overhead, DEFAULT_HORIZON);
   const isTooLong = due?.steps.some(({ id }) => id === 'shorter-retention');
-  const cluster = isTooLong ? withShorterRetention(current, overhead, DEFAULT_GROWTH_FACTOR) : current;
-  const sizing = sizeCluster(cluster, overhead, DEFAULT_GROWTH_FACTOR);
+  const cluster = isTooLong ? withShorterRetention(current, overhead, DEFAULT_HORIZON) : current;
+  const sizing = sizeCluster(cluster, overhead, DEFAULT_HORIZON);
   return {
     objects,
     expectedDbBytes: databaseSize(cluster, overhead).value,

@@ -59,6 +59,7 @@ export interface Observed extends Pick<
   readonly compactEveryS?: number | undefined;
   /** `kinds` has all objects that clients can list, rather than a sample or a model of them. */
   readonly hasAllTypes?: boolean | undefined;
+  readonly otherEtcdBytes?: Cluster['otherEtcdBytes'];
   /** How long the source has counted writes, if it cannot see compactions. */
   readonly countedS?: number | undefined;
   /** A running etcd still has its first revision. */
@@ -222,6 +223,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
       : undefined,
     ...(observed.settings && { settings: observed.settings }),
     heap: observed.heap,
+    otherEtcdBytes: observed.otherEtcdBytes,
     burstFactor,
     warnings: [...compactionWarnings(observed, settings.compaction), ...warnings, ...rateWarnings],
     hasKubernetes: observed.retention === undefined,

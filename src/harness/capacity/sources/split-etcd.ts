@@ -2,9 +2,7 @@
  * Tells apart the etcd clusters of a control plane with --etcd-servers-overrides. kube-apiserver reports the size of each, but not which
  * resource types it stores there.
  */
-import { formatBytes, formatPercent } from '../../format/figures.ts';
-import { isNearQuota } from '../../judge/sizing.ts';
-import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import { formatBytes } from '../../format/figures.ts';
 import { largest } from '../../stats/index.ts';
 
 /** Source: kube-apiserver numbers its storage configurations, starting with --etcd-servers (`Configs` in pkg/server/storage). */
@@ -18,6 +16,8 @@ interface SizeSample {
 export interface MainEtcd {
   /** Zero if unknown. */
   readonly fileBytes: number;
+  /** The largest file of the other clusters. */
+  readonly otherEtcdBytes?: number;
   readonly hasEvents: boolean;
   readonly warnings: readonly string[];
 }
@@ -37,12 +37,8 @@ export function findMainEtcd(sizes: readonly SizeSample[], eventBytes = 0): Main
   // Events are what operators move, unless they would not fit into any of the other files.
   const hasEvents = eventBytes > otherBytes;
   const others = otherSizes.size === 1 ? 'The other one has' : 'The largest of the others has';
-  const { value: defaultBytes } = DEFAULT_THRESHOLDS.quotaDefault;
-  const share = isNearQuota(otherBytes, defaultBytes)
-    ? `, which is ${formatPercent(otherBytes / defaultBytes)} of etcd’s default quota`
-    : '';
   const warning =
     `This control plane has ${otherSizes.size + 1} etcd clusters. The plan describes only the main one (${MAIN_CLUSTER_ID}), and assumes that it stores ${hasEvents ? 'all objects' : 'all objects except events'}. ` +
-    `${others} a ${formatBytes(otherBytes)} database file${share}: plan it with --endpoints or --snapshot.`;
-  return { fileBytes: mainBytes, hasEvents, warnings: [warning] };
+    `${others} a ${formatBytes(otherBytes)} database file: plan it with --endpoints or --snapshot.`;
+  return { fileBytes: mainBytes, otherEtcdBytes: otherBytes, hasEvents, warnings: [warning] };
 }

@@ -21,6 +21,11 @@ export function worstState(states: readonly State[]): State {
   return states.reduce((worst, state) => (isAtLeast(worst, state) ? worst : state), 'fits');
 }
 
+/** Whether a row is known to lack something that no setting provides. */
+export function isLacking({ state, needsOnlySetting }: Pick<AnswerRow, 'state' | 'needsOnlySetting'>): boolean {
+  return isAtLeast(state, 'tight') && !needsOnlySetting;
+}
+
 /** The worst state of the rows. A row that only needs a setting does not keep a plan from passing. */
 export function answerState(rows: readonly AnswerRow[]): State {
   return worstState(rows.map(({ state, needsOnlySetting }) => (needsOnlySetting ? 'fits' : state)));
@@ -41,18 +46,9 @@ export type Step =
   | Ruling<'probe', { ruling: FitRuling; diskName: string; isProbed: boolean; isGiven: boolean }>
   | Ruling<'probe-new-volume', { diskName: string }>
   | Ruling<'set-quota', { needed: number }>
+  | Ruling<'larger-host', { lacks: readonly AnswerResource[]; to: HostChoice; addedPrice: number | undefined }>
+  | Ruling<'no-host', { to: HostChoice }>
   | Ruling<
-      'larger-host',
-      {
-        /** The host is large enough for the cluster's own snapshot count, and comes before that matters. */
-        replacesSnapshotCount: boolean;
-        lacks: readonly AnswerResource[];
-        to: HostChoice;
-        addedPrice: number | undefined;
-      }
-    >
-  | Ruling<
-      | 'shrink-file'
       | 'measure-contents'
       | 'measure-control-plane'
       | 'check-durability'
@@ -60,10 +56,8 @@ export type Step =
       | 'test-load'
       | 'split-cluster'
     >
-  | Ruling<
-      'smaller-lists',
-      { kind: string; retentionS: number | undefined; eventTtlS: number | undefined; managed: Remedy['managed'] }
-    >
+  | Ruling<'measure-other-etcd', { measured: number; needed: number }>
+  | Ruling<'check-new-keys', { bytesPerS: number; fillsInS: number }>
   | Ruling<'read-quota', { members: readonly string[] }>
   | Ruling<'test-network' | 'closer-members', { measured: number }>;
 

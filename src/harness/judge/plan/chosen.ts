@@ -34,12 +34,6 @@ export function shownDisk<Plan extends PlanWithOrder>(plan: Plan): DiskOptionIn<
   return currentVolume(plan) ?? recommendedDisk(plan) ?? (disks.length === 1 ? disks[0] : undefined);
 }
 
-/** The verdict of the current volume or the recommended disk. Without either, the plan fails only if every disk fails. */
-export function planDiskVerdict(plan: PlanWithOrder): Verdict {
-  const allFail = (plan.target ?? plan).disks.every(({ verdict }) => verdict === 'fail');
-  return (currentVolume(plan) ?? recommendedDisk(plan))?.verdict ?? (allFail ? 'fail' : 'inconclusive');
-}
-
 type PricedDisk = DiskJudgement & Pick<DiskModel, 'name' | 'confidence'> & { readonly pricePerMonth: number | null };
 
 /**

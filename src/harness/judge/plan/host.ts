@@ -1,19 +1,12 @@
 /** Decides whether a host is large enough for etcd, and for the control plane that shares it. */
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
-import type { State } from '../../results/plan-terms.ts';
+import { findInstanceType } from '../../../common/disk-models/instance-types.ts';
+import { type Check, compareAmounts, type Demand, type Rule, type Setup, type Sharing } from './check.ts';
 import { APISERVER_SHARE, controlPlaneBytes, controlPlaneCpus } from './control-plane.ts';
-import type { Gauge, Use } from './gauges.ts';
 import { instanceSize, memoryToReserve, MIN_RECOMMENDED_CPUS, SYSTEM_BYTES } from './instance.ts';
 import { isSufficient, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
-import { hasOwnSizing, publishedSizing } from './published-sizings.ts';
-
-/** What is known about the rest of the control plane. */
-export interface Sharing {
-  readonly distribution?: string | undefined;
-  /** kube-apiserver's resident memory, and the size of the cluster at which it was measured. */
-  readonly apiserver?: Readonly<Record<'bytes' | 'nodes' | 'liveBytes', number>> | undefined;
-}
+import { hasOwnSizing, type PublishedSizing, publishedSizing } from './published-sizings.ts';
 
 /** Assumed: the measured control plane has no operators and no real kubelets, so a cluster needs this many times its memory. */
 const CONTROL_PLANE_MARGIN = 2;
@@ -29,92 +22,98 @@ function nominalBytes(hostBytes: number): number {
 }
 
 /** The memory of the rest of the control plane. */
-function sharedMemory(use: Use, sharing: Sharing | undefined): Record<'minBytes' | 'neededBytes', number> {
+function sharedMemory(demand: Demand, sharing: Sharing | undefined): Record<'minBytes' | 'neededBytes', number> {
   if (sharing?.apiserver) {
     const { bytes, nodes, liveBytes } = sharing.apiserver;
     // Assumed: it grows with the nodes or the live data, whichever grows more. An assumption alone must not fail a host.
-    const growth = Math.max(1, use.nodes / (nodes || Infinity), use.memory().liveBytes / (liveBytes || Infinity));
+    const growth = Math.max(1, demand.nodes / (nodes || Infinity), demand.memory().liveBytes / (liveBytes || Infinity));
     return { minBytes: bytes, neededBytes: (bytes * growth) / APISERVER_SHARE };
   }
   // k3s runs its components in one process, which only its own table describes.
-  const minBytes = sharing === undefined || sharing.distribution === 'k3s' ? 0 : controlPlaneBytes(use.pods());
+  const minBytes = sharing === undefined || sharing.distribution === 'k3s' ? 0 : controlPlaneBytes(demand.pods());
   return { minBytes, neededBytes: CONTROL_PLANE_MARGIN * minBytes };
 }
 
-/** The memory with the recommended margin. A host of `hostBytes` meets a published size that it is sold as. */
-export function memoryNeed(use: Use, sharing: Sharing | undefined, hostBytes = Infinity): number {
-  const sharedBytes = MEMORY_STEP_BYTES * Math.ceil(sharedMemory(use, sharing).neededBytes / MEMORY_STEP_BYTES);
-  const hasTable = sharing && !sharing.apiserver && hasOwnSizing(sharing.distribution);
-  const tableBytes = hasTable ? publishedSizing(use.nodes, sharing.distribution).memoryBytes : 0;
-  return Math.max(
-    memoryToReserve(use.memory()) + SYSTEM_BYTES + sharedBytes,
-    nominalBytes(hostBytes) >= tableBytes ? Math.min(tableBytes, hostBytes) : tableBytes,
-  );
+/** A vendor's table is a need only for that vendor's distribution. */
+function ownTable({ nodes }: Demand, sharing: Sharing | undefined): PublishedSizing | undefined {
+  return hasOwnSizing(sharing?.distribution) ? publishedSizing(nodes, sharing!.distribution) : undefined;
 }
 
-/** The same with the cluster's own snapshot count. */
-export function untunedMemoryNeed(use: Use, sharing: Sharing | undefined, hostBytes: number): number {
-  return memoryNeed({ ...use, memory: use.untuned.memory }, sharing, hostBytes);
+/** A measured kube-apiserver replaces the table. */
+function memoryTable(demand: Demand, sharing: Sharing | undefined): PublishedSizing | undefined {
+  return sharing?.apiserver ? undefined : ownTable(demand, sharing);
+}
+
+function estimatedMemory(demand: Demand, sharing: Sharing | undefined, use = demand.memory()): number {
+  const sharedBytes = MEMORY_STEP_BYTES * Math.ceil(sharedMemory(demand, sharing).neededBytes / MEMORY_STEP_BYTES);
+  return memoryToReserve(use) + SYSTEM_BYTES + sharedBytes;
+}
+
+/** The memory with the recommended margin. A host of `hostBytes` meets a published size that it is sold as. */
+export function memoryNeed(demand: Demand, sharing: Sharing | undefined, hostBytes = Infinity): number {
+  const tableBytes = memoryTable(demand, sharing)?.memoryBytes ?? 0;
+  const publishedBytes = nominalBytes(hostBytes) >= tableBytes ? Math.min(tableBytes, hostBytes) : tableBytes;
+  return Math.max(estimatedMemory(demand, sharing), publishedBytes);
+}
+
+function estimatedCpus(demand: Demand, sharing: Sharing | undefined): number {
+  const sharedCpus = sharing ? controlPlaneCpus(demand.writes().writesPerS) : 0;
+  return Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(demand.cpu().targetCpus + sharedCpus));
 }
 
 /** The vCPUs with the recommended margin. */
-export function cpuNeed(use: Use, sharing: Sharing | undefined): number {
-  const publishedCpus = sharing ? publishedSizing(use.nodes, sharing.distribution).cpus : 0;
-  return Math.max(estimatedCpus(use, sharing), publishedCpus);
+export function cpuNeed(demand: Demand, sharing: Sharing | undefined): number {
+  return Math.max(estimatedCpus(demand, sharing), ownTable(demand, sharing)?.cpus ?? 0);
 }
 
-/** A published sizing follows the nodes, but CI jobs can keep a small cluster's control plane just as busy. */
-function estimatedCpus(use: Use, sharing: Sharing | undefined): number {
-  const sharedCpus = sharing ? controlPlaneCpus(use.writes().writesPerS) : 0;
-  return Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(use.cpu().targetCpus + sharedCpus));
+/** Whether a need is that of the distribution's table, rather than one that is estimated from the load. */
+export function restsOnTable(resource: Check['resource'], demand: Demand, sharing: Sharing | undefined): boolean {
+  if (resource === 'cpus') return cpuNeed(demand, sharing) > estimatedCpus(demand, sharing);
+  return resource === 'memoryBytes' && memoryTable(demand, sharing)?.memoryBytes === memoryNeed(demand, sharing);
 }
 
-/** Whether the need of a shared host is that of a published sizing, rather than one that is estimated from the load. */
-export function restsOnSizing(resource: 'cpus' | 'memoryBytes', use: Use, sharing: Sharing): boolean {
-  const published = publishedSizing(use.nodes, sharing.distribution);
-  if (resource === 'cpus') return published.cpus > estimatedCpus(use, sharing);
-  return hasOwnSizing(sharing.distribution) && !sharing.apiserver && published.memoryBytes === memoryNeed(use, sharing);
+export function memoryRule({ host }: Setup, demand: Demand): Check | undefined {
+  if (host === undefined) return undefined;
+  const { memoryBytes: has, basis, sharing } = host;
+  const { usedBytes, excess } = demand.memory();
+  // The assumed system memory alone must not fail a host.
+  const otherBytes = Math.max(sharedMemory(demand, sharing).minBytes, Math.min(SYSTEM_BYTES, has / 2));
+  const need = memoryNeed(demand, sharing, has);
+  const [high] = demand
+    .highMemory()
+    .map(({ use, measure }) => ({ need: estimatedMemory(demand, sharing, use), measure }))
+    .sort((a, b) => b.need - a.need);
+  const amounts = compareAmounts(has, usedBytes + (excess?.latestBytes ?? 0) + otherBytes, need);
+  const check = { resource: 'memoryBytes', basis, ...amounts, high } as const;
+  if (host.isUnlisted) return { ...check, has: null, fault: { state: 'short' } };
+  // The last row of a table is only a lower bound for a larger cluster.
+  const isUnproven = amounts.hasMargin && memoryTable(demand, sharing)?.isBeyondTable;
+  return isUnproven ? { ...check, fault: { state: 'unknown', measure: 'control-plane' } } : check;
 }
 
-/** Whether the distribution's sizing ends below this cluster, and no measurement replaces it. */
-export function lacksEvidence({ nodes }: Use, { apiserver, distribution }: Sharing): boolean {
-  return !apiserver && hasOwnSizing(distribution) && publishedSizing(nodes, distribution).isBeyondTable;
+export function cpuRule({ host }: Setup, demand: Demand): Check | undefined {
+  if (host === undefined) return undefined;
+  const amounts = compareAmounts(host.cpus, demand.cpu().usedCpus, cpuNeed(demand, host.sharing));
+  const check = { resource: 'cpus', basis: host.basis, ...amounts } as const;
+  return host.isUnlisted ? { ...check, has: null, fault: { state: 'short' } } : check;
 }
 
-export function memoryGauge(hostBytes: number, sharing: Sharing | undefined): Gauge {
-  const need = (use: Use): number => memoryNeed(use, sharing, hostBytes);
-  const minimum = (use: Use): number => {
-    // The assumed system memory alone must not fail a host.
-    const otherBytes = Math.max(sharedMemory(use, sharing).minBytes, Math.min(SYSTEM_BYTES, hostBytes / 2));
-    const { usedBytes, excess } = use.memory();
-    return usedBytes + (excess?.latestBytes ?? 0) + otherBytes;
+/** An instance's sustained disk limits, which apply only to network volumes. */
+export function instanceSpeed(type: string | undefined, diskName: string | undefined): Partial<Speed> {
+  const instance = type && !diskName?.startsWith('instance-nvme') && findInstanceType(type, diskName);
+  return instance ? { iops: instance.iops, mibPerS: instance.mibPerS } : {};
+}
+
+/** An instance can burst, so its limit is compared with the sustained need. One to order is chosen for its volume. */
+function instanceRule(resource: keyof Speed): Rule {
+  return ({ host, volume }, demand) => {
+    const has = host?.basis === 'current' ? instanceSpeed(host.type, volume?.model.name)[resource] : undefined;
+    if (has === undefined) return undefined;
+    const hasMargin = isSufficient(resource, has, demand.disk(), MAX_BURST_BUCKET_S, true);
+    const hasMinimum = hasMargin || isSufficient(resource, has, demand.disk(), MAX_BURST_BUCKET_S, false);
+    const need = (): number => speedNeed(demand.disk(), MAX_BURST_BUCKET_S)[resource];
+    return { resource, basis: 'instance', has, hasMinimum, hasMargin, need };
   };
-  const state = (use: Use): State => {
-    if (hostBytes < minimum(use)) return 'short';
-    if (hostBytes < need(use)) return 'tight';
-    return sharing && lacksEvidence(use, sharing) ? 'unknown' : 'fits';
-  };
-  return { resource: 'memoryBytes', has: hostBytes, need, state };
 }
 
-export function cpuGauge(cpus: number, sharing: Sharing | undefined): Gauge {
-  const need = (use: Use): number => cpuNeed(use, sharing);
-  const state = (use: Use): State => {
-    if (cpus < use.cpu().usedCpus) return 'short';
-    return cpus < need(use) ? 'tight' : 'fits';
-  };
-  return { resource: 'cpus', has: cpus, need, state };
-}
-
-/** An instance's sustained disk limits. An instance can burst, so they are compared with the sustained need. */
-export function instanceDiskGauges(speed: Partial<Speed>): Gauge[] {
-  return (['iops', 'mibPerS'] as const).flatMap((resource) => {
-    const has = speed[resource];
-    if (has === undefined) return [];
-    const state = (use: Use): State => {
-      if (isSufficient(resource, has, use.disk(), MAX_BURST_BUCKET_S, true)) return 'fits';
-      return isSufficient(resource, has, use.disk(), MAX_BURST_BUCKET_S, false) ? 'tight' : 'short';
-    };
-    return { resource, has, need: (use) => speedNeed(use.disk(), MAX_BURST_BUCKET_S)[resource], state };
-  });
-}
+export const HOST_RULES = [memoryRule, cpuRule, instanceRule('iops'), instanceRule('mibPerS')];

@@ -43,8 +43,8 @@ export function hasOwnSizing(distribution = ''): boolean {
 }
 
 /**
- * The distribution's sizing, or else that of RKE2, which runs the upstream components. It is interpolated between the table's rows, so that
- * one more node does not double the need.
+ * The distribution's sizing, or else that of RKE2, whose vCPUs are a floor for any order. It is interpolated between the table's rows, so
+ * that one more node does not double the need.
  */
 export function publishedSizing(nodes: number, distribution?: string): PublishedSizing {
   const { name, source, rows } = TABLES[hasOwnSizing(distribution) ? distribution! : 'rke2']!;

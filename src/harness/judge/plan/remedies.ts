@@ -84,6 +84,11 @@ export function removalRemedy(name: string, writer = '', isKubernetes = true): R
     : (REMEDY_BY_RESOURCE.get(name) ?? 'fewer-objects');
 }
 
+/** Whether a remedy is a setting or a routine operation. The others remove objects, or need another cluster. */
+export function canBeSet({ id, share }: Remedy): boolean {
+  return share === undefined && id !== 'find-objects' && id !== 'split-data' && id !== 'move-events';
+}
+
 /** Users of a managed service can delete their own objects, but set only what the service exposes. */
 export function canChange(id: Remedy['id'], managed: ManagedProvider | undefined): boolean {
   return (

@@ -1,57 +1,76 @@
-/** The gauges of a volume: its size, its IOPS, its throughput, and its health. */
+/** The rules of a volume: its size, its IOPS, its throughput, and its health. */
 import { type DiskModel, isUnlisted, modelQuantileMs, type Speed } from '../../../common/disk-models/index.ts';
-import type { State } from '../../results/plan-terms.ts';
 import { worstFirst } from '../../results/run/index.ts';
-import { maxDatabaseBytes } from '../sizing.ts';
+import { type Check, compareAmounts, type Demand, type Fault, NO_AMOUNTS, type Rule, type Setup } from './check.ts';
 import { diskState } from './disk-state.ts';
 import { diskSpeed, type FitRuling, isProbablySlow, judgeFit, judgeRevocations, shortfalls } from './fit.ts';
-import type { Gauge, Use } from './gauges.ts';
 import type { DiskLoad } from './load.ts';
 import { isSufficient, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
 
-export type VolumeGauges = Readonly<Record<'size' | keyof Speed | 'health', Gauge>>;
+const NEEDS_PROBE = { state: 'unknown', measure: 'disk' } as const;
 
-/** `sizeBytes` is Infinity if the size is unknown. */
-export function volumeGauges(model: DiskModel, sizeBytes: number): VolumeGauges {
-  return {
-    size: sizeGauge(model, sizeBytes),
-    iops: speedGauge(model, 'iops'),
-    mibPerS: speedGauge(model, 'mibPerS'),
-    health: { resource: 'disk', has: Infinity, state: (use) => faultState(findFault(model, use.disk())) },
-  };
-}
-
-function sizeGauge({ confidence }: DiskModel, has: number): Gauge {
+export function sizeRule({ volume }: Setup, demand: Demand): Check | undefined {
+  if (volume === undefined || volume.sizeBytes === Infinity) return undefined;
+  const { minVolumeBytes, volumeBytes } = demand.disk().sizing;
   // A probe measures free space, which needs no allowance for the filesystem.
-  const need = (use: Use): number => use.disk().sizing[confidence === 'measured' ? 'minVolumeBytes' : 'volumeBytes'];
-  const state = (use: Use): State => {
-    if (has >= need(use)) return 'fits';
-    return has >= use.disk().sizing.minVolumeBytes ? 'tight' : 'short';
-  };
-  return { resource: 'sizeBytes', has, need, state };
+  const need = volume.model.confidence === 'measured' ? minVolumeBytes : volumeBytes;
+  return { resource: 'sizeBytes', basis: volume.basis, ...compareAmounts(volume.sizeBytes, minVolumeBytes, need) };
 }
 
-function speedGauge(model: DiskModel, resource: keyof Speed): Gauge {
-  return {
-    resource,
-    has: diskSpeed(model)[resource],
-    need: (use) => speedNeed(use.disk(), model.savedS ?? MAX_BURST_BUCKET_S)[resource],
-    state: (use) => speedState(model, resource, use.disk()),
+function speedRule(resource: keyof Speed): Rule {
+  return ({ volume }, demand) => {
+    if (volume === undefined) return undefined;
+    const { model, basis } = volume;
+    const has = diskSpeed(model)[resource];
+    return {
+      ...NO_AMOUNTS,
+      resource,
+      basis,
+      has: has === Infinity ? null : has,
+      need: () => speedNeed(demand.disk(), model.savedS ?? MAX_BURST_BUCKET_S)[resource],
+      ...findShortfall(model, resource, demand.disk()),
+    };
   };
 }
 
-function speedState(model: DiskModel, resource: keyof Speed, load: DiskLoad): State {
+function findShortfall(model: DiskModel, resource: keyof Speed, load: DiskLoad): Partial<Check> {
   const shortfall = shortfalls(model, load, Infinity).find((each) => each.resource === resource);
-  if (shortfall === undefined) return 'fits';
-  if (shortfall.isAssumed) return 'unknown';
+  if (shortfall === undefined) return {};
+  if (shortfall.isAssumed) return { fault: NEEDS_PROBE };
   const { basis, ruling } = diskState(model, load);
-  if (basis === 'measured') return ruling.verdict === 'fail' ? 'short' : 'tight';
+  if (basis === 'measured') return { hasMargin: false, hasMinimum: ruling.verdict !== 'fail' };
   const hasMinimum = isSufficient(resource, shortfall.has, load, model.savedS ?? MAX_BURST_BUCKET_S, false);
   // A product's limits are exact, but a probe may have measured too little.
-  if (!hasMinimum && (model.confidence !== 'measured' || judgeSpeed(model, load).verdict === 'fail')) return 'short';
+  if (!hasMinimum && (model.confidence !== 'measured' || judgeSpeed(model, load).verdict === 'fail'))
+    return { hasMargin: false, hasMinimum };
   // Above a search that ended early, the disk may carry more than its estimate.
-  return model.volume?.limit?.isStrict === Boolean(load.isStrict) ? 'unknown' : 'tight';
+  return model.volume?.limit?.isStrict === Boolean(load.isStrict) ? { fault: NEEDS_PROBE } : { hasMargin: false };
 }
+
+export function healthRule({ volume }: Setup, demand: Demand): Check | undefined {
+  return volume && healthCheck(toFault(findFault(volume.model, demand.disk())));
+}
+
+/** The same, provided that a probe confirms a plausible model. */
+function confirmedHealthRule({ volume }: Setup, demand: Demand): Check | undefined {
+  if (volume === undefined) return undefined;
+  const ruling = findFault(volume.model, demand.disk());
+  if (ruling === undefined || !onlyLacksProbe(volume.model, ruling)) return healthCheck(toFault(ruling));
+  return healthCheck(judgeRevocations(volume.model, demand.disk()).length > 0 ? NEEDS_PROBE : undefined);
+}
+
+function healthCheck(fault: Fault | undefined): Check {
+  return { ...NO_AMOUNTS, resource: 'disk', basis: 'current', fault };
+}
+
+function toFault(ruling: FitRuling | undefined): Fault | undefined {
+  return ruling && (ruling.verdict === 'fail' ? { state: 'short' } : NEEDS_PROBE);
+}
+
+export const SPEED_RULES = [speedRule('iops'), speedRule('mibPerS')];
+export const VOLUME_RULES = [sizeRule, ...SPEED_RULES, healthRule];
+/** What limits the load on a disk of any size. */
+export const CAPACITY_RULES = [...SPEED_RULES, confirmedHealthRule];
 
 /** Judges a probed volume as if it were large enough. */
 function judgeSpeed(model: DiskModel, load: DiskLoad): FitRuling {
@@ -76,33 +95,6 @@ function findMissingFigure(model: DiskModel, load: DiskLoad): FitRuling[] {
   if (model.confidence !== 'measured' || figures.every(Number.isFinite)) return [];
   const { ruling } = judgeFit(model, load);
   return ruling.id === 'undecided' && ruling.check.measured === undefined ? [ruling] : [];
-}
-
-function faultState(fault: FitRuling | undefined): State {
-  if (fault === undefined) return 'fits';
-  return fault.verdict === 'fail' ? 'short' : 'unknown';
-}
-
-/** The gauges that limit the load on a disk, provided that a probe confirms a plausible model. */
-export function capacityGauges(model: DiskModel, { size, iops, mibPerS, health }: VolumeGauges): Gauge[] {
-  const doubt = (use: Use): State => {
-    const fault = findFault(model, use.disk());
-    if (fault && !onlyLacksProbe(model, fault)) return faultState(fault);
-    return fault && judgeRevocations(model, use.disk()).length > 0 ? 'unknown' : 'fits';
-  };
-  // A drive class has no IOPS limit to reach, so its estimate ends at the largest database.
-  const range = (use: Use): State => {
-    const load = use.disk();
-    const isOpenEnded = iops.has === Infinity && diskState(model, load).basis === 'estimated';
-    return isOpenEnded && load.databaseBytes > maxDatabaseBytes(load.sizing) ? 'unknown' : 'fits';
-  };
-  return [
-    size,
-    iops,
-    mibPerS,
-    { ...health, state: doubt },
-    { resource: 'diskDatabaseBytes', has: Infinity, state: range },
-  ];
 }
 
 function onlyLacksProbe(model: DiskModel, { id: reason, verdict }: FitRuling): boolean {

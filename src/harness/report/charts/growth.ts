@@ -14,6 +14,22 @@ const MIN_RECOMMENDED_SHARE = 0.5;
 
 const ALERT_DASH = [7, 4];
 const RECOMMENDED_DASH = [2, 3];
+const PREVIOUS_DASH = [5, 3];
+const MONTH_MS = (365.25 / 12) * 86_400_000;
+
+type Size = Readonly<Record<'at' | 'bytes', number>>;
+
+/** The measured history, and the forecast of the plan that --plan checked. `at` is in months from this plan's date. */
+function earlierCurves({ history = [], previous, horizon }: Plan): Record<'measured' | 'planned', Size[]> {
+  const monthsTo = (day: string): number => (Date.parse(day) - Date.parse(horizon.from)) / MONTH_MS;
+  const planned = previous?.byMonth.map(({ bytes }, i) => ({ at: monthsTo(previous.day) + i, bytes })) ?? [];
+  return {
+    measured: history.map(({ day, bytes }) => ({ at: monthsTo(day), bytes })),
+    planned: planned
+      .filter(({ at }) => at < horizon.months + 1)
+      .map((size) => ({ ...size, at: Math.min(size.at, horizon.months) })),
+  };
+}
 
 /** The first day of the steps for the quota, or else the horizon. */
 function dateMark({ horizon, answer, byMonth }: Plan): TimeMark {
@@ -42,6 +58,7 @@ export function monthsChart(plan: Plan): Chart {
   const isLogScale =
     byMonth.at(-1)!.bytes < MIN_LINEAR_SHARE * quotaBytes &&
     [...curve!, ...after!].every(({ lowBytes }) => lowBytes > 0);
+  const earlier = earlierCurves(plan);
   const afterEntry = { label: 'after the steps', mark: 'line', colorName: 'third' } as const;
   const recommendedEntry = {
     label: `recommended ${formatBytes(advisedBytes)} quota`,
@@ -59,6 +76,17 @@ export function monthsChart(plan: Plan): Chart {
     legend: [
       { label: 'database size', mark: 'line', colorName: 'accent' },
       ...(outlook.byMonth ? [afterEntry] : []),
+      ...(earlier.measured.length > 0 ? [{ label: 'measured', mark: 'line', colorName: 'text' } as const] : []),
+      ...(plan.previous
+        ? [
+            {
+              label: `plan of ${formatMonth(plan.previous.day)}`,
+              mark: 'line',
+              colorName: 'text',
+              dash: PREVIOUS_DASH,
+            } as const,
+          ]
+        : []),
       {
         label: `alert at ${formatPercent(alertShare)} of the quota`,
         mark: 'line',
@@ -76,6 +104,7 @@ export function monthsChart(plan: Plan): Chart {
         quotaBytes,
         recommendedBytes,
         after: after!,
+        ...earlier,
         isLogScale,
         alerts: [alertShare * quotaBytes],
         axis: axisWith(width === 'wide' ? 8 : 2),
@@ -107,6 +136,8 @@ interface LayerOptions {
   readonly quotaBytes: number;
   readonly recommendedBytes?: number | undefined;
   readonly after?: readonly Point[];
+  readonly measured?: readonly Size[];
+  readonly planned?: readonly Size[];
   readonly alerts?: readonly number[];
   readonly axis: object;
   readonly isLogScale?: boolean;
@@ -129,10 +160,23 @@ function logSizeY(field: string, [lowest, top]: readonly [number, number], unitB
 
 function layers(
   curve: readonly Point[],
-  { quotaBytes, recommendedBytes, after = [], alerts = [], axis, isLogScale }: LayerOptions,
+  {
+    quotaBytes,
+    recommendedBytes,
+    after = [],
+    measured = [],
+    planned = [],
+    alerts = [],
+    axis,
+    isLogScale,
+  }: LayerOptions,
 ): object[] {
   const maxX = curve.at(-1)!.at;
-  const maxBytes = Math.max(quotaBytes, recommendedBytes ?? 0, ...curve.map(({ bytes }) => bytes));
+  const maxBytes = Math.max(
+    quotaBytes,
+    recommendedBytes ?? 0,
+    ...[...curve, ...measured, ...planned].map(({ bytes }) => bytes),
+  );
   const [unit, unitBytes] = maxBytes < GIB ? (['MiB', MIB] as const) : (['GiB', GIB] as const);
   const top = linearTop([maxBytes / unitBytes]);
   const valuesOf = (sizes: readonly Point[]): object[] =>
@@ -143,8 +187,17 @@ function layers(
       high: Math.min(top, highBytes / unitBytes),
     }));
   const values = valuesOf(curve);
-  const x = scaled('at', [0, maxX], { ...axis, labelFlush: true }, { nice: false });
-  const lowest = Math.min(...[...curve, ...after].map(({ lowBytes }) => lowBytes)) / unitBytes;
+  const x = scaled(
+    'at',
+    [Math.min(0, ...[...measured, ...planned].map((size) => size.at)), maxX],
+    { ...axis, labelFlush: true },
+    { nice: false },
+  );
+  const lowest =
+    Math.min(
+      ...[...curve, ...after].map(({ lowBytes }) => lowBytes),
+      ...[...measured, ...planned].map(({ bytes }) => bytes),
+    ) / unitBytes;
   const y = (field: string): object =>
     isLogScale
       ? logSizeY(field, [lowest, top], unitBytes)
@@ -155,7 +208,15 @@ function layers(
   };
   const color = COLOR.accent;
   const at = { x, y: y('size') };
+  const line = (sizes: readonly Size[], style: object = {}): object[] => {
+    const points = sizes.map((size) => ({ at: size.at, size: size.bytes / unitBytes }));
+    return points.length > 0
+      ? [layer(points, { type: 'line', color: COLOR.text, strokeWidth: 1.5, ...style }, at)]
+      : [];
+  };
   return [
+    ...line(measured),
+    ...line(planned, { strokeDash: PREVIOUS_DASH }),
     layer(values, { type: 'area', color, fillOpacity: 0.18 }, { x, y: y('low'), y2: { field: 'high' } }),
     rules([quotaBytes], { color: COLOR.fail }),
     rules(recommendedBytes ? [recommendedBytes] : [], { color: COLOR.fail, strokeDash: RECOMMENDED_DASH }),

@@ -1,4 +1,4 @@
-/** Reads the file of --plan, for the commands that verify a volume. */
+/** Reads the file of --plan. */
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
 import { profileText } from '../../profiles/load.ts';
@@ -7,7 +7,7 @@ import type { StoredPlan } from '../../results/plan.ts';
 import { parseResult } from '../../store/parse-result.ts';
 import type { TaskContext } from '../context.ts';
 
-export function readPlan(name: string, { results }: TaskContext): StoredPlan {
+export function readStoredPlan(name: string, { results }: TaskContext): StoredPlan {
   const result = results?.get(name) ?? readPlanFile(name);
   if (result.kind !== 'plan') {
     throw new UsageError(
@@ -19,6 +19,12 @@ export function readPlan(name: string, { results }: TaskContext): StoredPlan {
       `--plan ${name} is from an earlier release that did not size for bursts: regenerate it with etcdmark plan --json`,
     );
   }
+  return result;
+}
+
+/** A plan that has a volume to verify. */
+export function readPlan(name: string, context: TaskContext): StoredPlan {
+  const result = readStoredPlan(name, context);
   if (result.managed !== undefined) {
     throw new UsageError(
       `--plan ${name} is for a managed cluster, which has no volume to check: plan again without --provider ${result.managed}`,

@@ -11,6 +11,7 @@ import {
   type Observed,
   type PlanOptions,
   type StatedCompaction,
+  type Trend,
 } from '../../capacity/index.ts';
 import type { StatedCluster } from '../../results/run/index.ts';
 import type { PlanArguments } from './options.ts';
@@ -25,7 +26,7 @@ export interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'sourc
   readonly apiserverBytes?: number | undefined;
   readonly stated?: StatedCluster | undefined;
   readonly version?: string | undefined;
-  readonly growthPerMonth?: number | undefined;
+  readonly trend?: Trend | undefined;
   readonly disk?: DiskModel | undefined;
 }
 
@@ -73,12 +74,15 @@ export function assumedCluster(
 /** Models a managed cluster of which only the database size, and possibly some --object types, are known. */
 export function clusterFromFileSize(seen: Observed | undefined, stated: StatedCompaction): ClusterDescription {
   const { cluster } = assumedCluster({ pods: 0 }, 0, stated);
-  const { present } = seen ?? {};
+  const { present, otherEtcdBytes } = seen ?? {};
   // Only the Leases of a typical cluster exist without nodes and pods.
   const kinds = cluster.kinds.filter(({ name }) => name !== 'leases');
   return {
     source: seen ? `From ${seen.source}` : 'From the command line',
-    cluster: withGivenSize({ ...cluster, kinds, present, inputs: [], leftOut: 'all-but-load' }, present?.fileBytes),
+    cluster: withGivenSize(
+      { ...cluster, kinds, present, otherEtcdBytes, inputs: [], leftOut: 'all-but-load' },
+      present?.fileBytes,
+    ),
   };
 }
 

@@ -84,7 +84,7 @@ export async function describeCluster(
     version,
     apiserverBytes: seen?.apiserverBytes,
     commandTarget: seen?.commandTarget,
-    growthPerMonth: trend?.growthPerMonth,
+    trend: trend || undefined,
   };
 }
 

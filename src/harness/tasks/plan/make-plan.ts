@@ -1,17 +1,17 @@
 /** Computes a plan and adds its messages. */
 import { planResult } from '../../assemble/plan.ts';
 import { computePlan, type PlanOptions } from '../../capacity/index.ts';
-import type { Hardware } from '../../capacity/limits/hardware.ts';
+import type { Setups } from '../../capacity/solve.ts';
 import type { CommandTarget } from '../../results/commands.ts';
 import type { Version2Plan } from '../../results/plan.ts';
 
 interface MadePlan {
   readonly plan: Version2Plan;
   /** What a comparison of the plan's disks is computed from. */
-  readonly hardware: Hardware;
+  readonly setups: Setups;
 }
 
 export function makePlan(options: PlanOptions & { readonly commandTarget?: CommandTarget | undefined }): MadePlan {
-  const { plan, parts } = computePlan(options);
-  return { plan: planResult(plan, options.commandTarget), hardware: parts.hardware };
+  const { plan, solution } = computePlan(options);
+  return { plan: planResult(plan, options.commandTarget), setups: solution };
 }

@@ -4,6 +4,7 @@ import { splitList } from '../../../common/base/units.ts';
 import { PROVIDER_NAMES } from '../../../common/disk-models/index.ts';
 import { DEFAULT_HORIZON, type GivenObjects, type Size } from '../../capacity/index.ts';
 import { MANAGED_PROVIDERS } from '../../results/kinds.ts';
+import type { Plan } from '../../results/plan.ts';
 import { label } from '../options/label-option.ts';
 import {
   grouped,
@@ -146,18 +147,23 @@ const version: ValueKind<string> = {
   },
 };
 
-/** `2%`, `2%/month` or `30%/year` */
-const growth: ValueKind<{ readonly perMonth: number; readonly perYear?: number }> = {
-  placeholder: 'N%[/year]',
+/** `2%`, `2%/month`, `30%/year` or `100MB/month` */
+const growth: ValueKind<Pick<Plan, 'growthPerMonth' | 'growthPerYear' | 'growthBytesPerMonth'>> = {
+  placeholder: 'N%|SIZE[/year]',
   parse: (value, flag) => {
-    const [share = '', period = 'month', ...rest] = value.split(/\/|\bper\b/i).map((part) => part.trim());
+    const [amount = '', period = 'month', ...rest] = value.split(/\/|\bper\b/i).map((part) => part.trim());
     const isYearly = /^y(r|ear)?$/i.test(period);
-    assertPercentSign(share, flag, isYearly ? '/year' : '');
-    if (rest.length === 0 && /^mo(nth)?$/i.test(period)) return { perMonth: percent.parse(share, flag) };
-    const perYear = rest.length === 0 && isYearly ? parsePercentage(share, flag) : undefined;
-    if (perYear === undefined)
-      throw new UsageError(`${flag}: '${value}' is not a growth rate: write 2%/month or 30%/year`);
-    return { perMonth: (1 + perYear) ** (1 / 12) - 1, perYear };
+    const isMonthly = /^mo(nth)?$/i.test(period);
+    const mistake = (): UsageError =>
+      new UsageError(`${flag}: '${value}' is not a growth rate: write 2%/month, 30%/year or 100MB/month`);
+    assertPercentSign(amount, flag, isYearly ? '/year' : '');
+    if (rest.length > 0 || !(isMonthly || isYearly)) throw mistake();
+    if (/^[\d.]+\s*([kmgt]i?b?|b)$/i.test(amount))
+      return { growthPerMonth: 0, growthBytesPerMonth: bytesSuchAs('100MB').parse(amount, flag) / (isYearly ? 12 : 1) };
+    if (isMonthly) return { growthPerMonth: percent.parse(amount, flag) };
+    const growthPerYear = parsePercentage(amount, flag);
+    if (growthPerYear === undefined) throw mistake();
+    return { growthPerMonth: (1 + growthPerYear) ** (1 / 12) - 1, growthPerYear };
   },
 };
 
@@ -242,13 +248,13 @@ export const PLAN_OPTIONS = {
   growth: option(
     '--growth',
     growth,
-    `Growth per month, or per year such as 30%/year (default: measured with --prometheus, otherwise ${100 * DEFAULT_HORIZON.growthPerMonth}%)`,
+    `Growth, such as 2%, 30%/year or 100MB/month (default: measured with --prometheus, otherwise ${100 * DEFAULT_HORIZON.growthPerMonth}%)`,
   ),
-  months: option('--months', wholeNumber(0, 120), 'Planning horizon in months', `${DEFAULT_HORIZON.months}`),
+  months: option('--months', wholeNumber(0, 120), `Planning horizon in months (default: ${DEFAULT_HORIZON.months})`),
   etcdVersion: option(
     '--etcd-version',
     version,
-    'Size memory and WAL for this etcd version (default: the running version)',
+    'Size memory and WAL for this etcd version (default: the running version, or 3.6)',
   ),
   members: option('--members', memberCount, 'Number of etcd members (default: the current number, or 3)'),
   compactionInterval: option(

@@ -5,7 +5,6 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
 import {
   PODS_PER_NODE,
-  DEFAULT_HORIZON,
   type Observed,
   isWorkloadOnly,
   maxBy,
@@ -25,11 +24,11 @@ import type { ManagedProvider, Plan, Version2Plan } from '../../results/plan.ts'
 import { formatBytes, formatMs } from '../../format/figures.ts';
 import { clusterField, type StatedCluster } from '../../results/run/index.ts';
 import { largeQuotaText } from '../../wording/maintenance.ts';
-import { growthText } from '../../wording/sizing.ts';
 import type { Pace } from '../../workload/index.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
 import { HOST_OPTIONS, type PlanArguments } from './options.ts';
+import { growthInput, selectGrowth } from './growth.ts';
 import { makePlan } from './make-plan.ts';
 import { planMemberWarnings } from './member-warnings.ts';
 import { describeCluster, hasProfile, resolveInputSource } from './cluster.ts';
@@ -42,23 +41,20 @@ import { type Platform, selectPlatform, defaultDisks } from './platform.ts';
 const LOWER_SNAPSHOT_COUNT = new Set<PlanArguments['distribution']>(['kubeadm', 'k3s', 'rke2']);
 
 export async function planTask(given: PlanArguments, context: TaskContext): Promise<Version2Plan> {
-  const args = resolveInputSource(given, context);
-  const platform = await selectPlatform(args, context);
+  const asked = resolveInputSource(given, context);
+  const platform = await selectPlatform(asked, context);
   const { managed, provider, named, prices } = platform;
-  const { loads, warnings } = hasProfile(args)
-    ? (await import('./from-profiles.ts')).selectPlannedProfiles(args, context)
+  const { loads, warnings } = hasProfile(asked)
+    ? (await import('./from-profiles.ts')).selectPlannedProfiles(asked, context)
     : { loads: [], warnings: [] };
   const profiles = loads.map(({ profile }) => profile);
-  const { disk, apiserverBytes, ...known } = await describeCluster(args, loads[0]?.observed, context);
+  const { disk, apiserverBytes, trend, ...known } = await describeCluster(asked, loads[0]?.observed, context);
+  const args = asked;
   const others = await Promise.all(loads.slice(1).map(({ observed }) => describeCluster(args, observed, context)));
   const stated = { ...known.stated, ...definedOf(statedCluster(args, profiles)) };
-  const growthPerMonth = args.growth?.perMonth ?? known.growthPerMonth ?? DEFAULT_HORIZON.growthPerMonth;
-  const growthPerYear = args.growth?.perYear;
-  const growthOrigin = inputOrigin(args.growth, known.growthPerMonth);
-  const inputs: Input[] = [
-    { name: `growth of ${growthText({ growthPerMonth, growthPerYear })}`, origin: growthOrigin },
-    ...(managed ? [] : [versionInput(args.etcdVersion, known.version)]),
-  ];
+  const growth = selectGrowth(args.growth, trend?.growthBytesPerMonth);
+  const { growthPerMonth, growthBytesPerMonth, growthPerYear } = growth;
+  const inputs: Input[] = [growthInput(growth), ...(managed ? [] : [versionInput(args.etcdVersion, known.version)])];
   const toClusters = (descriptions: readonly { cluster: Cluster }[]): Cluster[] =>
     descriptions
       .map(({ cluster }) => withNodes(cluster, args))
@@ -79,14 +75,15 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     managed,
     prices,
     growthPerMonth,
-    months: args.months,
+    growthBytesPerMonth,
+    ...definedOf({ months: args.months }),
     isStrict: args.strictCommits,
     peerRttMs: args.peerRttMs ?? known.peerRttMs,
     nowMs: context.clock.wallMs(),
     target: resolveWhatIf(clusters, args.whatIf, stated),
     givenParameters,
     arePodsGiven: (stated.pods ?? args.whatIf?.pods) !== undefined,
-    isGrowthAssumed: growthOrigin === 'assumed',
+    isGrowthAssumed: growth.origin === 'assumed',
   };
   const variant = (descriptions: readonly ClusterDescription[]): (() => PlanOptions) | undefined => {
     if (descriptions.length === 0) return undefined;
@@ -94,17 +91,23 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     return () => ({ ...options, cluster: cluster!, otherWorkloads });
   };
   const variants = { withLongJobs: variant(longJobs), withJobsSet: variant(jobsSet) };
-  const { plan, hardware } = makePlan({ ...known, ...options, ...variants });
+  const { plan, setups } = makePlan({ ...known, ...options, ...variants });
   const load = plan.workloads ? maxBy(plan.workloads, ({ walBytesPerS }) => walBytesPerS) : loads[0];
   const diskLabels = managed || args.disk === undefined ? [] : splitList(args.disk);
   const diskComparison =
     diskLabels.length > 1
-      ? (await import('../../capacity/compare-disks.ts')).compareDisks(hardware, diskLabels)
+      ? (await import('../../capacity/disks/compare-disks.ts')).compareDisks(setups, diskLabels)
       : undefined;
   return {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
-    ...definedOf({ growthPerYear, diskComparison }),
+    ...definedOf({ growthPerYear, history: trend?.history, diskComparison }),
+    options: definedOf({
+      disk: managed ? undefined : args.disk,
+      distribution: args.distribution,
+      etcdVersion: args.etcdVersion,
+      strictCommits: args.strictCommits || undefined,
+    }),
     warnings: [
       ...warnings,
       ...(platform.managed ? [] : planMemberWarnings(known.cluster.present?.members ?? [], args)),
@@ -138,8 +141,7 @@ function givenHost({ instance, cpus, memory }: PlanArguments): NonNullable<PlanO
 }
 
 function versionInput(given: string | undefined, measured: string | undefined): Input {
-  const version =
-    given ?? measured ?? '3.5 or later (the recommended memory and WAL size are for 3.5, which needs the most)';
+  const version = given ?? measured ?? '3.6 or later';
   return { name: `etcd ${version}`, origin: inputOrigin(given, measured) };
 }
 

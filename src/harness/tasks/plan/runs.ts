@@ -6,7 +6,7 @@ import {
   clusterFromRun,
   type StatedCompaction,
 } from '../../capacity/index.ts';
-import { compareDisks } from '../../capacity/compare-disks.ts';
+import { compareDisks } from '../../capacity/disks/compare-disks.ts';
 import { highestTestedQuota } from '../../judge/sizing.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import type { Run } from '../../results/run/index.ts';
@@ -37,7 +37,7 @@ export function planForRuns(
     return { ...clusterFromLoad(load, databaseBytes), members, testedQuotaBytes, workload: run.profile.name };
   });
   if (cluster === undefined) return undefined;
-  const { plan, hardware } = makePlan({
+  const { plan, setups } = makePlan({
     ...DEFAULT_HORIZON,
     cluster,
     otherWorkloads,
@@ -49,7 +49,7 @@ export function planForRuns(
   const skipped = recorded.filter((run) => !planned.includes(run)).map(({ profile }) => unplannedWarning(profile.name));
   return {
     ...plan,
-    diskComparison: compareDisks(hardware, labels),
+    diskComparison: compareDisks(setups, labels),
     warnings: [...skipped, ...plan.warnings],
   };
 }

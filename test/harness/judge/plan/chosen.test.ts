@@ -1,13 +1,5 @@
 import { expect, it } from 'vitest';
-import { downgradePass, planDiskVerdict } from '../../../../src/harness/judge/plan/chosen.ts';
-
-it.each([
-  [['fail', 'fail'], 'fail'],
-  [['fail', 'inconclusive'], 'inconclusive'],
-])('gives a capacity plan with no recommended disk and the disk verdicts %j the verdict %s', (verdicts, verdict) => {
-  const disks = verdicts.map((own, i) => ({ name: `disk-${i}`, verdict: own }));
-  expect(planDiskVerdict({ disks, order: {} })).toBe(verdict);
-});
+import { downgradePass } from '../../../../src/harness/judge/plan/chosen.ts';
 
 it.each([
   ['pass', 'inconclusive'],

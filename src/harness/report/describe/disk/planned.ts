@@ -1,7 +1,7 @@
 /** What the report of an assessment or a disk comparison takes from the plan within it. */
 import { formatBytes, formatCount, formatMs } from '../../../format/figures.ts';
 import { plannedSize } from '../../../judge/plan/chosen.ts';
-import { configuredQuota, highestTestedQuota, keepTestedQuota } from '../../../judge/sizing.ts';
+import { configuredQuota, highestTestedQuota, keepTestedQuota, runSizing } from '../../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';
 import type { Run } from '../../../results/run/index.ts';
@@ -11,17 +11,18 @@ import { planSnippets, settingsCard, settingsText, slowNetworkText } from '../pl
 import { moneyText } from '../plan/words.ts';
 import { roundTripText, SETTINGS_TITLE } from '../settings/setting-rows.ts';
 
-/** Keeps a tested quota that exceeds the planned one, because the plan predates the test or is from an earlier release. */
+/** Keeps a quota that the runs tested or need if it exceeds the planned one, so that a report recommends only one. */
 export function withTestedQuota<Of extends Plan>(plan: Of, runs: readonly Run[]): Of {
   const { sizing } = plannedSize(plan as Plan).order;
+  const testedBytes = configuredQuota(highestTestedQuota(runs));
   const { quotaBytes, volumeBytes } = keepTestedQuota(
     sizing,
-    configuredQuota(highestTestedQuota(runs)) ?? plan.presentQuotaBytes,
+    testedBytes ? Math.max(testedBytes, ...runs.map((run) => runSizing(run)?.quotaBytes ?? 0)) : plan.presentQuotaBytes,
   );
   const isLower = ({ setting, recommended }: Plan['settings'][number]): boolean =>
     setting === 'quota-backend-bytes' && Number(recommended) < quotaBytes;
   if (quotaBytes <= sizing.quotaBytes || !plan.settings.some(isLower)) return plan;
-  const warning = `The tested quota is ${formatBytes(quotaBytes)}. This quota needs a ${formatBytes(volumeBytes)} volume. The rest of the plan assumes a quota of ${formatBytes(sizing.quotaBytes)}.`;
+  const warning = `The tests call for a quota of ${formatBytes(quotaBytes)}. This quota needs a ${formatBytes(volumeBytes)} volume. The rest of the plan assumes a quota of ${formatBytes(sizing.quotaBytes)}.`;
   return {
     ...plan,
     settings: plan.settings.map((advised) => (isLower(advised) ? { ...advised, recommended: quotaBytes } : advised)),

@@ -14,6 +14,9 @@ import { hostsText, loadText, moneyText } from './words.ts';
 export function basisText(plan: AnsweredPlan): string {
   const { guess } = plan.answer;
   const load = clusterName(plan) && loadText(plan);
+  const { previous } = plan;
+  const expected =
+    previous && `The plan of ${formatMonth(previous.day)} expected ${formatBytes(previous.expectedBytes)} today.`;
   const isModeled = asksWhichDisk(plan) && plannedSize(plan).disks.every(({ confidence }) => confidence !== 'measured');
   return joined(
     [
@@ -21,7 +24,7 @@ export function basisText(plan: AnsweredPlan): string {
       isModeled && 'The disks are modeled.',
       databaseText(plan),
       shortageText(plan),
-      guess && guessText(plan, guess),
+      expected ?? (guess && guessText(plan, guess)),
     ],
     ' ',
   );
@@ -40,12 +43,14 @@ function todayText({ order, file, databaseBytes }: Plan): string {
 
 /** `Database: 393 MiB, growing by 30% per year to 664 MiB.` An assumed growth is among the assumptions. */
 export function databaseText(plan: Plan): string {
-  const { target, byMonth, outlook, answer, growthPerMonth, order } = plan;
+  const { target, byMonth, outlook, answer, growthPerMonth, growthBytesPerMonth = 0, order, inputs } = plan;
   const today = todayText(plan);
   const changed = target && formatBytes(target.databaseBytes.value);
   const later = formatBytes(byMonth.at(-1)!.bytes);
   const isAssumed = answer?.assumptions.some(({ flags }) => flags.startsWith('--growth'));
-  const rate = growthPerMonth > 0 && !isAssumed ? ` by ${growthText(plan)}` : '';
+  const isMeasured = inputs.some(({ name, origin }) => name.startsWith('growth of') && origin === 'measured');
+  const isNamed = growthPerMonth + growthBytesPerMonth > 0 && !isAssumed;
+  const rate = isNamed ? ` by ${isMeasured ? 'a measured ' : ''}${growthText(plan)}` : '';
   const isCompacted = order.sizing.isMeasured && order.sizing.autoCompaction !== undefined;
   const after = isCompacted ? later : outlook.byMonth && formatBytes(outlook.byMonth.at(-1)!.bytes);
   const sizes = [

@@ -15,6 +15,7 @@ import {
   findRow,
   grows,
   isLacking,
+  isNewCluster,
   orderedHost,
   orderedVolume,
   orderPricePerMonth,
@@ -65,6 +66,9 @@ function emergencyText(plan: AnsweredPlan): string | undefined {
   if (alarms.length > 0)
     return `${name ?? 'etcd'} rejects writes, because ${file?.member ?? 'it'} has raised a NOSPACE alarm.`;
   const quota = findRow(plan, 'quotaBytes')!;
+  const { newKeys } = plan.outlook;
+  if (newKeys && quota.state === 'unknown' && !plan.answer.rows.some(({ state }) => state === 'short'))
+    return `${name ?? 'etcd'} may fill its quota in about ${fillTimeText(newKeys.fillsInS)}: it gains more keys than it loses.`;
   if (!isLacking(quota) || orderedHost(plan)) return undefined;
   const { isMeasured, autoCompaction, quotaBytes, currentQuotaBytes } = plannedSize(plan).order.sizing;
   const share = isMeasured && file && quota.has ? file.fileBytes / quota.has : 0;
@@ -98,12 +102,15 @@ const REMEDIES: Readonly<Partial<Record<string, string>>> = {
   'fewer-writes': 'less load',
 };
 
-function needText({ answer }: AnsweredPlan, { resource, basis, needsOnlySetting }: AnswerRow): string {
+function needText(plan: AnsweredPlan, row: AnswerRow): string {
+  const { answer } = plan;
+  const { resource, basis, needsOnlySetting } = row;
   // A new cluster starts with the quota of its row.
   const isRemedy = ({ id, kind }: AnswerAction): boolean =>
     kind !== 'measurement' && !(id === 'raise-quota' && basis === 'recommended');
   const step = answer.actions.find((action) => action.resource === resource && isRemedy(action));
   if (step?.id === 'snapshot-count' && needsOnlySetting) return 'a lower snapshot count';
+  if (findAction(plan, 'no-host') && partOf(row) === 'hosts') return 'larger hosts than any listed';
   if (basis === 'instance') return 'larger instances';
   // Freeing space may or may not be enough.
   if (resource === 'quotaBytes' && answer.actions.some(({ isConditional }) => isConditional)) return 'more free quota';
@@ -120,6 +127,12 @@ function needsText(needs: readonly string[]): string {
   return listText([...needs.filter((need) => !need.startsWith('more ')), ...amounts]);
 }
 
+/** Whether the growth since the plan that --plan checks is a measured one, and leads above that plan's forecast. */
+function outgrowsPlan({ previous, growthBytesPerMonth, file, byMonth }: AnsweredPlan): boolean {
+  if (previous === undefined || !growthBytesPerMonth) return false;
+  return (file?.fileBytes ?? 0) > previous.expectedBytes && byMonth.at(-1)!.bytes > previous.byMonth.at(-1)!.bytes;
+}
+
 function lacksText(plan: AnsweredPlan): string {
   const dueMonth = ({ dueDay, day }: AnswerRow): string => (dueDay ?? day ?? plan.horizon.from).slice(0, 7);
   const rows = plan.answer.rows
@@ -132,8 +145,12 @@ function lacksText(plan: AnsweredPlan): string {
     [...new Set(some.map((row) => needText(plan, row)))].slice(0, MAX_NEEDS);
   const first = needsOf(rows.filter((row) => dueMonth(row) === month));
   const later = needsOf(rows).slice(first.length);
-  const atOnce = waitsForChange(plan) ? 'before the change' : orderedHost(plan) ? 'from the start' : 'now';
+  const atOnce = waitsForChange(plan) ? 'before the change' : isNewCluster(plan) ? 'from the start' : 'now';
   const when = isFirstMonth(plan, month) ? atOnce : `by ${formatMonth(month)}`;
+  if (outgrowsPlan(plan)) {
+    const start = subjectWith(plan, 'grow faster than planned, and need', 'grows faster than planned, and needs');
+    return `${start} ${needsText(first)} ${when}.`;
+  }
   return `${subjectWith(plan, 'need', 'needs')} ${needsText(first)} ${when}${later.length > 0 ? `, then ${needsText(later)}` : ''}.`;
 }
 
@@ -160,7 +177,10 @@ function fitsText(plan: AnsweredPlan): string {
   const unknown = listUnknown(plan);
   if (unknown.length > 0) {
     const nounOf = (row: AnswerRow): string => (partOf(row) === 'disk' ? 'disk' : RESOURCE_WORDS[row.resource].noun);
-    const nouns = [...new Set(unknown.map((row) => (row.resource === 'quotaBytes' ? 'database' : nounOf(row))))];
+    if (findAction(plan, 'read-quota'))
+      return `${subjectWith(plan, 'may fit', 'may fit')} ${until}: look up the quota first.`;
+    const database = findAction(plan, 'measure-other-etcd') ? 'other etcd' : 'database';
+    const nouns = [...new Set(unknown.map((row) => (row.resource === 'quotaBytes' ? database : nounOf(row))))];
     return `${subjectWith(plan, 'may fit', 'may fit')} ${until}: measure the ${listText(nouns.slice(0, 2))} first.`;
   }
   const parts = [...new Set(plan.answer.rows.map(partOf))].filter((part) => part !== 'cluster');

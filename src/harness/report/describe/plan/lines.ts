@@ -12,7 +12,16 @@ import { listDoubts } from './disks.ts';
 import { orderedText, type PlanHeadline } from './headline.ts';
 import { RESOURCE_WORDS } from './rows.ts';
 import { settingsText } from './settings.ts';
-import { asksWhichDisk, findAction, findRow, isOrder, orderedVolume, plannedSize, shownDisk } from './stored.ts';
+import {
+  asksWhichDisk,
+  findAction,
+  findRow,
+  isOrder,
+  orderedHost,
+  orderedVolume,
+  plannedSize,
+  shownDisk,
+} from './stored.ts';
 import { throughputOf } from './words.ts';
 
 export function listLines(plan: AnsweredPlan, { template }: PlanHeadline): Fact[] {
@@ -86,7 +95,7 @@ function listAssumptions(plan: AnsweredPlan): { text: string; isDeciding?: boole
     isDeciding: isDeciding === true || id === 'growth',
   }));
   const ofHost = [
-    isOrder(plan) && order.sizing.isKubernetes && !answer.sharedHost && 'The hosts run only etcd',
+    orderedHost(plan) && order.sizing.isKubernetes && !answer.sharedHost && 'The hosts run only etcd',
     findInstanceType(host?.type ?? '')?.isBurstable && 'Unlimited CPU credits',
   ].flatMap((text) => (text ? { text, isDeciding: true } : []));
   return [...stored, ...ofHost]

@@ -13,7 +13,7 @@ import type { State } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import type { Blocks, Mark, NeedRow } from '../../blocks.ts';
 import { fractionOf, joined, rangeText } from '../phrases.ts';
-import { grows, isLacking, isOrder } from './stored.ts';
+import { grows, isLacking, isNewCluster } from './stored.ts';
 import { isFirstMonth, throughputOf } from './words.ts';
 
 export const BADGES: Readonly<Record<State, { readonly mark: Mark; readonly word: string }>> = {
@@ -68,7 +68,7 @@ function amountText(plan: AnsweredPlan, resource: AnswerResource, value: number,
 
 function hasText(plan: AnsweredPlan, { resource, state, has, basis }: AnswerRow): string {
   if (has === null) return resource === 'disk' && state === 'short' ? 'failed' : 'unknown';
-  const labels = { current: '', recommended: isOrder(plan) ? '' : 'new', limit: 'maximum' };
+  const labels = { current: '', recommended: isNewCluster(plan) ? '' : 'new', limit: 'maximum' };
   const label = basis in labels ? labels[basis as keyof typeof labels] : basis;
   return joined([amountText(plan, resource, has, true), label && `(${label})`], ' ');
 }
@@ -114,7 +114,7 @@ function needRow(plan: AnsweredPlan, row: AnswerRow): NeedRow {
 
 export function rowsTable(plan: AnsweredPlan, rows: readonly AnswerRow[]): Blocks {
   const columns = [
-    isOrder(plan) ? 'Order' : 'You have',
+    isNewCluster(plan) ? 'Order' : 'You have',
     plan.target ? 'After change' : 'Needed now',
     ...(grows(plan) ? [`By ${formatMonth(plan.horizon.until)}`] : []),
   ];

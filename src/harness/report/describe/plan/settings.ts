@@ -10,7 +10,7 @@ import { isTimeout } from '../../settings-text.ts';
 import { joined } from '../phrases.ts';
 import { SETTINGS_TITLE } from '../settings/setting-rows.ts';
 import { type Snippets, snippetsSection, snippetText } from '../settings/snippets.ts';
-import { findAction, findRow, isOrder, plannedSize, shownDisk } from './stored.ts';
+import { findAction, findRow, isNewCluster, plannedSize, shownDisk } from './stored.ts';
 
 type Setting = Plan['settings'][number];
 
@@ -42,11 +42,11 @@ function isStep({ answer }: Plan, { setting, recommended }: Setting): boolean {
 export function settingsText(plan: Plan): string {
   const verbs: Partial<Record<Setting['answer'], string>> = { change: 'Set ', set: 'At least ' };
   // Beside steps, timeouts that stay need no figures.
-  const hasSteps = !isOrder(plan) && Boolean(plan.answer?.actions.length);
+  const hasSteps = !isNewCluster(plan) && Boolean(plan.answer?.actions.length);
   const keepsTimeouts = hasSteps && plan.settings.filter(isTimeout).every(isKept);
   const groups = Map.groupBy(
     plan.settings.filter((setting) => !isStep(plan, setting) && !(keepsTimeouts && isTimeout(setting))),
-    ({ answer }) => (isOrder(plan) ? '' : (verbs[answer] ?? 'Keep ')),
+    ({ answer }) => (isNewCluster(plan) ? '' : (verbs[answer] ?? 'Keep ')),
   );
   const sentences = [...groups].map(([verb, settings]) => {
     const values = settings.map(wordsOf).map(({ value, noun }) => `${value} ${noun}`);
@@ -77,7 +77,7 @@ export function settingsCard(plan: Plan, note = settingsNote(plan)): FigurePanel
   const notes: Partial<Record<Setting['answer'], string>> = { change: 'change', set: 'or yours, if higher' };
   const figures = plan.settings.map((setting): Figure => {
     const { label, value } = wordsOf(setting);
-    return { label, value, note: isOrder(plan) ? '' : (notes[setting.answer] ?? 'keep') };
+    return { label, value, note: isNewCluster(plan) ? '' : (notes[setting.answer] ?? 'keep') };
   });
   return { title: SETTINGS_TITLE, figures, note };
 }

@@ -5,12 +5,12 @@ import type { AnsweredPlan } from '../../../results/plan.ts';
 import { sum } from '../../../stats/index.ts';
 import type { Blocks } from '../../blocks.ts';
 import { partOf } from './rows.ts';
-import { isLacking, isOrder } from './stored.ts';
+import { isLacking, isNewCluster } from './stored.ts';
 import { isFirstMonth, moneyText, waitsForChange } from './words.ts';
 
 export function whenText(plan: AnsweredPlan, { day, kind }: AnswerAction): string {
   if (!isFirstMonth(plan, day)) return formatMonth(day);
-  if (isOrder(plan) && kind !== 'measurement') return 'At setup';
+  if (isNewCluster(plan) && kind !== 'measurement') return 'At setup';
   return waitsForChange(plan) ? 'Before' : 'Now';
 }
 

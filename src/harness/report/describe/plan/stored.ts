@@ -26,6 +26,11 @@ export function isOrder(plan: Plan): boolean {
   return findRow(plan, 'memoryBytes')?.basis === 'recommended';
 }
 
+/** Whether the plan is an order that also starts with its settings, rather than one for a cluster that has a quota. */
+export function isNewCluster(plan: Plan): boolean {
+  return isOrder(plan) && findRow(plan, 'quotaBytes')?.basis === 'recommended';
+}
+
 export type ComparingPlan<Of extends Plan = Plan> = Of & { readonly diskComparison: DiskComparison };
 
 /** Whether the plan's question is which of several named disks to use. */
@@ -33,13 +38,13 @@ export function asksWhichDisk<Of extends Plan>(plan: Of): plan is ComparingPlan<
   return plan.diskComparison !== undefined;
 }
 
-export function grows({ growthPerMonth, horizon, byMonth }: Plan): boolean {
-  return horizon.months > 0 && (growthPerMonth > 0 || byMonth.at(-1)!.bytes > byMonth[0]!.bytes);
+export function grows({ growthPerMonth, growthBytesPerMonth = 0, horizon, byMonth }: Plan): boolean {
+  return horizon.months > 0 && (growthPerMonth + growthBytesPerMonth > 0 || byMonth.at(-1)!.bytes > byMonth[0]!.bytes);
 }
 
-/** One host for the whole control plane, or else one for etcd alone. Undefined unless the plan is an order. */
+/** One host for the whole control plane, or else one for etcd alone. Undefined unless the plan orders one. */
 export function orderedHost(plan: AnsweredPlan): HostChoice | undefined {
-  if (!isOrder(plan)) return undefined;
+  if (!isOrder(plan) || findAction(plan, 'no-host')) return undefined;
   const price = plannedSize(plan).order.machine?.instance?.pricePerMonth;
   return plan.answer.sharedHost ?? { ...plan.host!, ...(typeof price === 'number' && { pricePerMonth: price }) };
 }
@@ -47,7 +52,7 @@ export function orderedHost(plan: AnsweredPlan): HostChoice | undefined {
 /** The volume that the plan chose, if the user has none. */
 export function orderedVolume(plan: AnsweredPlan): DiskOption | undefined {
   const isChosen = isOrder(plan) || findRow(plan, 'sizeBytes')?.basis === 'recommended';
-  return isChosen ? (recommendedDisk(plan) ?? currentVolume(plan)) : undefined;
+  return isChosen && !findAction(plan, 'no-host') ? (recommendedDisk(plan) ?? currentVolume(plan)) : undefined;
 }
 
 /** The monthly price of the ordered hosts and volumes. Undefined if either is unknown. */

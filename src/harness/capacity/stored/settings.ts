@@ -1,0 +1,36 @@
+/** The etcd settings of a plan's target. */
+import { formatRetention } from '../../format/figures.ts';
+import { isQuotaRead } from '../../judge/current-database.ts';
+import { longestPlannedSyncMs } from '../../judge/plan/chosen.ts';
+import type { ComputedNeeds } from '../../judge/plan/computed.ts';
+import { plannedTimeouts } from '../../judge/timeouts.ts';
+import type { Known } from '../../results/current-state.ts';
+import type { Plan } from '../../results/plan.ts';
+import type { Cluster } from '../estimate/cluster.ts';
+import { currentState } from '../estimate/current-state.ts';
+
+type Setting = Plan['settings'][number];
+
+/** `ownBytes` is the current quota. */
+export function recommendSettings(cluster: Cluster, ownBytes: number, needs: ComputedNeeds, rttMs: number): Setting[] {
+  const { present, settings = {} } = cluster;
+  const { quotaBytes, snapshotCount, replacedSnapshotCount, autoCompaction } = needs.order.sizing;
+  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longestPlannedSyncMs(needs), settings);
+  const current = currentState(cluster);
+  const compare = (setting: string, recommended: number, { value }: Known<number>, isKnown: boolean): Setting => {
+    // A new cluster has the defaults, but an existing one may have any value.
+    if (present !== undefined && !isKnown) return { setting, recommended, answer: 'set' };
+    return { setting, recommended, answer: recommended > value ? 'change' : 'keep' };
+  };
+  const advised = [
+    compare('heartbeat-interval', heartbeatMs, current.heartbeatMs, settings.heartbeatIntervalMs !== undefined),
+    compare('election-timeout', electionMs, current.electionMs, settings.electionTimeoutMs !== undefined),
+    compare('quota-backend-bytes', quotaBytes, { ...current.quotaBytes, value: ownBytes }, isQuotaRead(present)),
+  ];
+  if (autoCompaction && !autoCompaction.isByApiserver) {
+    const recommended = formatRetention(autoCompaction.retentionS);
+    advised.push({ setting: 'auto-compaction-retention', recommended, answer: 'change' });
+  }
+  if (replacedSnapshotCount) advised.push({ setting: 'snapshot-count', recommended: snapshotCount, answer: 'change' });
+  return advised;
+}
