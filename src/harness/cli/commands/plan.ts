@@ -3,7 +3,7 @@ import { EXIT } from '../../../common/platform/process.ts';
 import { planSettingsText, settingsWarning } from '../../report/index.ts';
 import { renderPlanSummary } from '../../report/plan-summary.ts';
 import { planTask } from '../../tasks/plan/plan.ts';
-import { defineCommand } from '../command.ts';
+import { defineCommand, verdictExitCode } from '../command.ts';
 import { wholeOrNothing } from '../../../common/platform/interrupt.ts';
 import { PLAN_USAGE } from '../usage/plan.ts';
 
@@ -12,16 +12,17 @@ export const planCommand = defineCommand({
   run: async (args, context) => {
     const { stdout } = context;
     const plan = await wholeOrNothing(await planTask(args, context), context.signal);
+    const exitCode = args.plan === undefined ? EXIT.done : verdictExitCode(plan.verdict!);
     const { json, details, format, output, junit, markdown, report } = args;
     if (![json, details, format, output, junit, markdown, ...report].some(Boolean)) {
       stdout.write(renderPlanSummary(plan, context.textOptions));
-      return EXIT.done;
+      return exitCode;
     }
     const { detailOptions, print, printOrSave, printPath, saveReport, saveReports } = await import('../print.ts');
     if (args.format === 'markdown' || args.format === 'csv') {
       await printOrSave(plan, { ...args, format: args.format }, context);
       await saveReports(plan, args, context);
-      return EXIT.done;
+      return exitCode;
     }
     if (args.format === undefined || args.json) await print(plan, args, context, detailOptions(args));
     else stdout.write(planSettingsText(plan, args.format));
@@ -34,6 +35,6 @@ export const planCommand = defineCommand({
       });
     }
     await saveReports(plan, args, context);
-    return EXIT.done;
+    return exitCode;
   },
 });

@@ -24,6 +24,7 @@ export const PLAN_USAGE = defineUsage({
       'Add known objects and compare two disks',
     ],
     ['plan --prometheus http://prometheus:9090', 'Use growth and peak rates from the last 30 days'],
+    ['plan --plan plan.json --snapshot backup.db', 'Check a saved plan against today’s cluster'],
     ['plan --profile ci-200-jobs --disk gp3,io2 --report plan.html', 'Compare disks and prices for a workload'],
   ],
   options: {

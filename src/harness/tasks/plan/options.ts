@@ -238,6 +238,15 @@ export const PLAN_OPTIONS = {
     'Object count, size per object and total write rate of a resource type; used alone, plans an etcd without Kubernetes',
   ),
   label: listOption('--label', clusterLabel, 'Cluster name for the report, or a label such as team=ci'),
+  // A `plan` that is configured for `probe` must not turn every plan into a check.
+  plan: {
+    ...option(
+      '--plan',
+      inputFile,
+      'Check this output of plan --json against today’s cluster, and exit with the verdict’s code',
+    ),
+    isUnshared: true,
+  },
   whatIf: option('--what-if', target, 'Plan for the same cluster at this size'),
   quota: option('--quota', bytesSuchAs('8GiB'), 'Current quota, such as 2GiB or 2147483648; shows when it fills up'),
   databaseInUse: option(

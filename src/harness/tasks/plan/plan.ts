@@ -27,7 +27,8 @@ import { largeQuotaText } from '../../wording/maintenance.ts';
 import type { Pace } from '../../workload/index.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
-import { HOST_OPTIONS, type PlanArguments } from './options.ts';
+import { resolveConflicts } from '../options/conflicts.ts';
+import { HOST_OPTIONS, PLAN_OPTIONS, type PlanArguments } from './options.ts';
 import { growthInput, selectGrowth } from './growth.ts';
 import { makePlan } from './make-plan.ts';
 import { planMemberWarnings } from './member-warnings.ts';
@@ -41,7 +42,15 @@ import { type Platform, selectPlatform, defaultDisks } from './platform.ts';
 const LOWER_SNAPSHOT_COUNT = new Set<PlanArguments['distribution']>(['kubeadm', 'k3s', 'rke2']);
 
 export async function planTask(given: PlanArguments, context: TaskContext): Promise<Version2Plan> {
-  const asked = resolveInputSource(given, context);
+  const saved =
+    given.plan === undefined
+      ? undefined
+      : (await import('./saved-plan.ts')).readSavedPlan(
+          given.plan,
+          resolveConflicts(PLAN_OPTIONS, given, context),
+          context,
+        );
+  const asked = resolveInputSource(saved?.args ?? given, context);
   const platform = await selectPlatform(asked, context);
   const { managed, provider, named, prices } = platform;
   const { loads, warnings } = hasProfile(asked)
@@ -49,10 +58,14 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     : { loads: [], warnings: [] };
   const profiles = loads.map(({ profile }) => profile);
   const { disk, apiserverBytes, trend, ...known } = await describeCluster(asked, loads[0]?.observed, context);
-  const args = asked;
+  const args = saved?.complete(asked, known.cluster) ?? asked;
   const others = await Promise.all(loads.slice(1).map(({ observed }) => describeCluster(args, observed, context)));
   const stated = { ...known.stated, ...definedOf(statedCluster(args, profiles)) };
-  const growth = selectGrowth(args.growth, trend?.growthBytesPerMonth);
+  const growth = selectGrowth(
+    args.growth,
+    trend?.growthBytesPerMonth ?? saved?.measureGrowth(args, known.cluster),
+    saved?.growth,
+  );
   const { growthPerMonth, growthBytesPerMonth, growthPerYear } = growth;
   const inputs: Input[] = [growthInput(growth), ...(managed ? [] : [versionInput(args.etcdVersion, known.version)])];
   const toClusters = (descriptions: readonly { cluster: Cluster }[]): Cluster[] =>
@@ -101,7 +114,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   return {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
-    ...definedOf({ growthPerYear, history: trend?.history, diskComparison }),
+    ...definedOf({ growthPerYear, history: trend?.history, previous: saved?.previous, diskComparison }),
     options: definedOf({
       disk: managed ? undefined : args.disk,
       distribution: args.distribution,
@@ -110,6 +123,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     }),
     warnings: [
       ...warnings,
+      ...(saved?.warnings ?? []),
       ...(platform.managed ? [] : planMemberWarnings(known.cluster.present?.members ?? [], args)),
       ...planWarnings(plan, args, platform),
     ],
