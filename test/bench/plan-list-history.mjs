@@ -2,8 +2,8 @@
 //
 //   npm run bench -- plan-list-history
 //
-// For each database, tries a retention that the plan calls short, a tight one, and the shortest one that fits. Fails if a compaction
-// aborts a list with a retention that fits, or none with a short one.
+// For each database, tries a retention below the estimated time of a list, one above it, and the shortest one without a warning.
+// Fails if a compaction aborts a list without a warning, or none below the estimated time.
 // Needs Linux, `npm run peers` (or ETCD=path), and ten minutes.
 import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { clearInterval, setInterval } from 'node:timers';
 import { withControl } from '../../dist/harness/cluster/control/index.js';
+import { LIST_MARGIN, listDurationS } from '../../dist/harness/judge/plan/cpu.js';
 import { etcdmark, scratch } from './support/etcdmark.mjs';
 import { startMember, timeS } from './support/lone-member.mjs';
 
@@ -44,7 +45,8 @@ async function planLists({ keys, pageKeys }, retentionS) {
   };
   writeFileSync(join(scratch, 'lists.yaml'), JSON.stringify(profile));
   const flags = ['--profile=lists.yaml', '--growth=0%', `--auto-compaction-retention=${retentionS}s`];
-  return (await etcdmark('plan', ...flags)).answer.rows.find(({ resource }) => resource === 'listS');
+  const warning = (await etcdmark('plan', ...flags)).warnings.find((text) => text.includes('paged lists'));
+  return warning === undefined ? 'fits' : warning.includes('no vCPUs') ? 'short' : 'tight';
 }
 
 async function fill(control, keys) {
@@ -97,9 +99,9 @@ async function measure({ keys, pageKeys }, retentionS) {
 
 console.log('| keys | page | retention | plan | aborted | finished in |\n|-|-|-|-|-|-|');
 for (const each of CASES) {
-  const neededS = (await planLists(each, 1)).today;
+  const neededS = LIST_MARGIN * listDurationS(each.keys, each.pageKeys);
   for (const retentionS of SHARES.map((share) => Math.ceil(share * neededS))) {
-    const state = (await planLists(each, retentionS))?.state ?? 'fits';
+    const state = await planLists(each, retentionS);
     const timesS = await measure(each, retentionS);
     const aborted = LISTS - timesS.length;
     const times = timesS.map((seconds) => seconds.toFixed(1)).join(', ');
