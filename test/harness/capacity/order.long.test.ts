@@ -30,7 +30,8 @@ it('projects growth over the planning period, and fails if the cluster outgrows 
   expect(plan.byMonth.at(-1)!.bytes / plan.databaseBytes.value / 1.1 ** 36).toBeCloseTo(1, 1);
   expect(plan.outlook.day! < plan.horizon.until).toBe(true);
   expect(plan.order.databaseBytes.value).toBeLessThanOrEqual(plan.order.sizing.quotaBytes);
-  expect([plan.verdict, plan.reason]).toEqual(['fail', 'beyond-limits']);
+  // No listed host has the memory for it, which decides before the quota does.
+  expect([plan.verdict, plan.reason, plan.beyond !== undefined]).toEqual(['fail', 'raise-host', true]);
 });
 
 it.each([
@@ -87,7 +88,8 @@ it('plans more memory for etcd 3.5, which keeps its Raft log until a snapshot', 
     const { host } = await planned('--nodes=500', '--pods=20000', '--etcd-version', version);
     return host.untunedReserveBytes ?? host.reserveBytes;
   };
-  expect((await memoryOf('3.5')) / (await memoryOf('3.6'))).toBeGreaterThan(1.8);
+  // 90,000 more entries of about 5 kB, unless the snapshot count is lowered.
+  expect((await memoryOf('3.5')) - (await memoryOf('3.6'))).toBeGreaterThan(450e6);
 });
 
 it('sizes the volume for the database, its defragmentation copy and a snapshot', async () => {
