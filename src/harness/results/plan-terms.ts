@@ -24,6 +24,3 @@ export const RESOURCES = [
   'runLoad',
   'networkMs',
 ] as const;
-
-/** A forecast beyond this many months after the horizon means little, so reports give it no date. */
-export const MAX_MONTHS_PAST_HORIZON = 36;

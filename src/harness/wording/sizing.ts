@@ -7,9 +7,6 @@ import type { Sizing } from '../results/run/index.ts';
 
 const { quotaMax } = DEFAULT_THRESHOLDS;
 
-export const CUSTOM_RESOURCES_SOURCE =
-  'Custom resources can be most of a database: published clusters outgrew 2 GB with 36 nodes (rancher/rancher#18741), and reached 8 GB with 100 (k3s-io/k3s#11122).';
-
 /** The reason for the recommended quota. */
 export const QUOTA_REASONS: Readonly<Record<Sizing['quotaReason'], string>> = {
   database: 'The estimated database fits, with room to grow',

@@ -58,7 +58,10 @@ export function describeHostAnswer(
   const { subject, timeline, current, target } = solution;
   const { host, volume } = target;
   // A host must hold today's database until the steps are done, and no step lowers its snapshot count.
-  const demands = [...timeline.demands(current, 0), ...timeline.peaks({ ...target, snapshotCount: current.snapshotCount })];
+  const demands = [
+    ...timeline.demands(current, 0),
+    ...timeline.peaks({ ...target, snapshotCount: current.snapshotCount }),
+  ];
   const size = host ? undefined : neededHost(demands, orderedSharing(subject));
   const iops = volume
     ? undefined
