@@ -118,7 +118,7 @@ const TABLE: Record<StateName, Row> = {
     load: LIGHT,
     dryRun: ['stops', 'member M3 has no room'],
     run: ['inconclusive', 'database of member M3 is almost full'],
-    plan: ['fail', 'database file of member M3 is at 8.*% of the 16 MiB quota'],
+    plan: ['fail', 'database of member M3 is at 8.*% of the 16 MiB quota'],
     diagnose: PROXY,
   },
   learner: {
