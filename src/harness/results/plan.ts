@@ -396,12 +396,14 @@ const Version1PlanSchema = SharedPlanSchema.extend({
   mainAssumption: text.optional(),
   target: Version1NeedsSchema.optional(),
 });
+// eslint-disable-next-line @typescript-eslint/no-empty-object-type -- a named type keeps the declarations small
 export interface Version1Plan extends z.infer<typeof Version1PlanSchema> {}
 
 const Version2PlanSchema = SharedPlanSchema.extend({
   schemaVersion: z.literal(PLAN_SCHEMA_VERSION),
   answer: AnswerSchema.describe('Whether the cluster fits, and what to do.'),
 });
+// eslint-disable-next-line @typescript-eslint/no-empty-object-type -- a named type keeps the declarations small
 export interface Version2Plan extends z.infer<typeof Version2PlanSchema> {}
 
 /** A plan as the JSON has it. */
