@@ -74,10 +74,15 @@ export function highMemoryUsage(
   });
   if (unexplained !== undefined) {
     const isUnsized = measured !== undefined && !measured.hasAllTypes && !isFromBackup(cluster);
-    const listBytes = isUnsized
-      ? expectedDatabaseBytes(withoutSlack(cluster), overhead)
-      : usual.listBytes + unexplained.unseenBytes;
-    const addedBytes = unseenLogBytes(usual.logBytes, estimateUsage(cluster, overhead, pointEstimate), cluster);
+    const needs = estimateUsage(cluster, overhead, pointEstimate);
+    // A sample can miss one type's large objects, while its estimates of other types or of the history fill their space.
+    const isSampled = cluster.kinds.some((kind) => kind.likelyShare !== undefined);
+    const seenBytes = isSampled ? needs.liveBytes.value + needs.historyBytes.value : usual.listBytes;
+    const contentBytes = expectedDatabaseBytes(withoutSlack(cluster), overhead);
+    const sampledFileBytes = isSampled ? (measured?.inUseBytes ?? measured?.fileBytes ?? 0) : 0;
+    const listBytes =
+      isUnsized && !isSampled ? contentBytes : Math.max(sampledFileBytes, seenBytes + unexplained.unseenBytes);
+    const addedBytes = unseenLogBytes(usual.logBytes, needs, cluster);
     const logged = { ...usual, logBytes: usual.logBytes + addedBytes, usedBytes: usual.usedBytes + addedBytes };
     return [withList(listBytes), logged].map((use) => ({ use, measure: 'contents' }));
   }
