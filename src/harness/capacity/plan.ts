@@ -49,7 +49,7 @@ export function computePlan(options: PlanOptions): { plan: ComputedPlan; solutio
     ...needsNow,
     horizon: { from: forecast.today, until: forecast.horizonDay, months: horizon.months },
     byMonth: sizesByMonth(subject, workloads[0]!.cluster, workloads[0]!.overhead),
-    settings: managed ? [] : recommendSettings(cluster, solution.current.quota.bytes, needs, peerRttMs),
+    settings: managed ? [] : recommendSettings(cluster, solution.current.quota, needs, peerRttMs),
     prices: { currency: prices.currency, region: prices.region, asOf: prices.asOf, sources: prices.sources },
     inputs: mergeInputs(now),
     warnings: listWarnings(subject),

@@ -35,14 +35,15 @@ function defaultsOf(format: SettingFormat): typeof NEVER_LOWERED_DEFAULTS {
 
 /**
  * Adapts recommendations to a cluster with unknown settings. Many clusters already use etcd's maximum quota, so a smaller quota is
- * only a comment.
+ * only a comment. So is a larger one that is only a minimum.
  */
 export function aboveDefaults(recommendations: readonly AdvisedSetting[], format: SettingFormat): AdvisedSetting[] {
   return recommendations.map((recommendation) => {
-    const { setting, recommended } = recommendation;
+    const { setting, recommended, answer } = recommendation;
     if (!(setting in NEVER_LOWERED_DEFAULTS)) return recommendation;
     const isAbove = Number(recommended) > defaultsOf(format)[setting]!;
-    const mayLower = setting === QUOTA && Number(recommended) < DEFAULT_THRESHOLDS.quotaMax.value;
+    const excessBytes = Number(recommended) - DEFAULT_THRESHOLDS.quotaMax.value;
+    const mayLower = setting === QUOTA && (excessBytes < 0 || (excessBytes > 0 && answer === 'set'));
     return { setting, recommended, answer: !isAbove ? 'keep' : mayLower ? 'set' : 'change' };
   });
 }

@@ -249,7 +249,7 @@ const OutlookSchema = object({
   /** `uncertain`: only the high estimate is too large. `outgrows`: the estimate is too large on `day`. `full`: the quota is in danger now, or an alarm is active. */
   state: z.enum(['fits', 'uncertain', 'outgrows', 'full']),
   verdict,
-  /** The quota of the answer's row. */
+  /** The quota of the answer's row, or the recommended one if that is unknown. */
   quotaBytes: number,
   /** The day on which the steps are due. Their amounts are for that day. */
   day: text.optional(),
@@ -341,9 +341,13 @@ const SharedPlanSchema = documentSchema('plan', {
   })
     .optional()
     .describe('The date and the forecast of the plan that --plan checked.'),
-  options: object({ ...fields(text.optional(), 'disk', 'distribution', 'etcdVersion'), strictCommits: flag.optional() })
+  options: object({
+    ...fields(text.optional(), 'disk', 'distribution', 'etcdVersion'),
+    ...fields(flag.optional(), 'strictCommits', 'hasObjects'),
+    inUseBytes: number.optional(),
+  })
     .optional()
-    .describe('The options that `plan --plan` takes over, and that no other field has.'),
+    .describe('The inputs that `plan --plan` needs, and that no other field has.'),
   /** The service that runs this etcd. Such a plan has no disks and no settings, and its verdict is about the quota. */
   managed: z.enum(MANAGED_PROVIDERS).optional(),
   /** The current quota of the existing etcd, or of the members that a run started. Null if unknown. */

@@ -5,6 +5,7 @@ import { GIB, MIB } from '../../../src/common/base/byte-units.ts';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { computeTrend, typicalCluster } from '../../../src/harness/capacity/index.ts';
+import { formatBytes } from '../../../src/harness/format/figures.ts';
 import { render } from '../../../src/harness/index.ts';
 import { currentDatabase } from '../../../src/harness/judge/current-database.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
@@ -240,6 +241,46 @@ it('shows the lower of two limits that are both too low', async () => {
   expect(rowOf(result, 'iops')).toMatchObject({ has: 3000, basis: 'current' });
 });
 
+it.each(['1900MiB', '3GiB', '9GiB'])('gives only a minimum for the unknown quota of a file of %s', async (size) => {
+  const result = await plan(`--nodes 100 --database-size ${size} --growth 0`);
+  expect(settingOf(result, 'quota-backend-bytes').answer).toBe('set');
+  expect(await render(result, 'kubeadm-v1beta4')).not.toMatch(/^[^#]*quota-backend-bytes/m);
+});
+
+it.each([
+  ['2GiB', 'short'],
+  ['600MiB', 'tight'],
+])('counts a shortage that a raise prevents as short only within 30 days: %s per month', async (growth, state) => {
+  const result = await plan(`--nodes 20 --database-size 1GiB --quota 2GiB --growth ${growth}/month --months 2`);
+  expect(rowOf(result, 'quotaBytes').state).toBe(state);
+});
+
+it('frees space before it measures the disk if the quota is full', async () => {
+  const steps = stepsOf(await plan('--nodes 100 --database-size 1.9GiB --quota 2GiB --disk nvme --growth 0'));
+  expect([steps.length > 1, steps.at(-1)]).toEqual([true, 'probe']);
+});
+
+it('lowers no member’s quota', () => {
+  const members = [2, 6].map((quotaGiB, i) => ({
+    name: `m${i}`,
+    role: 'voter',
+    database: { fileBytes: 30 * MIB, inUseBytes: 30 * MIB, quotaBytes: quotaGiB * GIB },
+  }));
+  const result = runningPlan({ present: currentDatabase(members) });
+  expect(settingOf(result, 'quota-backend-bytes').recommended).toBe(6 * GIB);
+});
+
+it('restores writes before it splits the data', async () => {
+  const steps = stepsOf(await plan('--nodes 100 --database-size 2040MiB --quota 2GiB --growth 400MB/month'));
+  expect(steps.at(-1), String(steps)).toBe('split-data');
+});
+
+it('gives the size after the steps that its outlook has', async () => {
+  const flags = '--object routes=50000:2kB:50/s --database-size 300MiB --quota 2GiB --auto-compaction-retention 1h';
+  const result = await plan(flags);
+  expect(result.text).toContain(`or ${formatBytes(result.outlook.byMonth.at(-1).bytes)} after the steps`);
+});
+
 describe('plan --plan', () => {
   const at = (day: string) => ({ clock: { ...realClock(), wallMs: () => Date.parse(day) } });
   const run = async (flags: string, day: string) => {
@@ -296,6 +337,41 @@ describe('plan --plan', () => {
       expect(result.previous?.expectedBytes, stderr).toBeGreaterThan(0);
     },
   );
+
+  it.each(['--nodes 50 --jobs 600', '--jobs 600', '--nodes 50 --profile event-flood'])(
+    'keeps the load of %s if only a size is given',
+    async (load) => {
+      const before = await run(`${load} --database-size 3GiB --quota 8GiB --disk gp3:50GiB:3000iops`, '2027-01-09');
+      const { result, stderr } = await run(
+        `--plan ${save('load.json', before.stdout)} --database-size 3GiB`,
+        '2027-01-09',
+      );
+      expect(result.answer?.rows, stderr).toEqual(before.result.answer.rows);
+    },
+  );
+
+  it('asks for the objects again', async () => {
+    const before = await run('--object routes=5000:2kB:10/s --database-size 300MiB', '2027-01-09');
+    const { exitCode, stderr } = await run(
+      `--plan ${save('objects.json', before.stdout)} --database-size 1GiB`,
+      '2027-02-09',
+    );
+    expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--object: give them again')]);
+  });
+
+  it.each([
+    ['', 600],
+    [' --database-in-use 580MiB', 300],
+  ])('compares like sizes: saved with 900 MiB%s', async (inUse, grownMiB) => {
+    const before = await run(`--nodes 100 --quota 2GiB --database-size 900MiB${inUse}`, '2027-01-09');
+    const now = `--plan ${save('sizes.json', before.stdout)} --database-size 1500MiB --database-in-use 880MiB`;
+    expect((3 * (await run(now, '2027-04-10')).result.growthBytesPerMonth) / MIB).toBeCloseTo(grownMiB, -1);
+  });
+
+  it('keeps the saved quota for a file that has just filled it', async () => {
+    const { result } = await run(`--plan ${await saved()} --database-size 2050MiB`, '2027-01-12');
+    expect(rowOf(result, 'quotaBytes')).toMatchObject({ has: 2 * GIB, state: 'short' });
+  });
 
   it('needs a measured source', async () => {
     const { exitCode, stderr } = await run(`--plan ${await saved()} --nodes 120`, '2027-04-09');

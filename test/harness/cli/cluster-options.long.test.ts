@@ -64,7 +64,7 @@ describe('a plan', () => {
       leastWriteMs: expect.closeTo(42, -0.6) as number,
     });
     const { stdout } = await runCli(['plan', '--disk=gp3', '--details'], { env: DESCRIBED });
-    expect(stdout.replace(/\s+/g, ' ')).toMatch(/Database: 3.73 GiB now.* 300 nodes growing .* at least 4\d/);
+    expect(stdout.replace(/\s+/g, ' ')).toMatch(/300 nodes .* Database: 3.73 GiB,.* at least 4\d/);
   });
 
   it('scales the part of --database-size that objects do not account for only in the upper estimate', async () => {
@@ -106,8 +106,8 @@ describe('the quota and minimum volume size derived from the cluster options', (
     ['--nodes=1000', { nodes: 1000 }],
     ['--nodes=100 --pods=30000', { nodes: 100, pods: 30_000 }],
     ['--nodes=300 --database-size=3GB', { nodes: 300, databaseBytes: 3e9 }],
-  ])('match the plan for %s', async (flags, cluster) => {
-    const { quotaBytes, minVolumeBytes } = (await planned(...flags.split(' '), '--disk=gp3')).order.sizing;
+  ])('match the order for %s', async (flags, cluster) => {
+    const { quotaBytes, minVolumeBytes } = (await planned(...flags.split(' '), '--provider=aws')).order.sizing;
     const none = { nodes: undefined, pods: undefined, databaseBytes: undefined, peerRttMs: undefined };
     expect(describedSizing({ ...none, profile: [], set: [], ...cluster }, [])).toMatchObject({
       quotaBytes,

@@ -111,7 +111,7 @@ describe.each(released.map((one) => [one['kind'] ?? 'profile', one] as const))(
     it('is rejected if it is truncated, empty, too new or of an unknown kind', () => {
       const read = (fields: object) => () => parseResult(JSON.stringify(fields), 'x.json');
       expect(() => parseResult(json.slice(0, -9), 'x.json')).toThrow('x.json is truncated');
-      expect(read({ ...document, schemaVersion: 2 })).toThrow('x.json has version 2');
+      expect(read({ ...document, schemaVersion: 3 })).toThrow('x.json has version 3');
       expect(read({ ...document, kind: 'constructor' })).toThrow('x.json has the unknown kind');
       expect(read({ schemaVersion: 1, kind: document['kind'], verdict: 'pass' })).toThrow('x.json is not a');
     });

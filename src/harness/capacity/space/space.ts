@@ -105,8 +105,10 @@ function chooseSteps(cluster: Cluster, overhead: Overhead, problem: Problem): Re
     isConditional: true,
     repeatsFirst: needsChanges && i === all.length - 1,
   }));
+  // Splitting the data takes weeks, so the file's step cannot wait for it.
+  const isSplit = ({ id }: Remedy): boolean => id === 'split-data';
   const ordered = needsChanges
-    ? [...raise, ...enable, ...shrink, ...steps]
+    ? [...raise, ...enable, ...shrink.filter((step) => !isSplit(step)), ...steps, ...shrink.filter(isSplit)]
     : [...steps, ...enable, ...shrink, ...raise];
   const [first = reclaim, ...rest] = maySuffice ? [reclaim, ...enable, ...fallback] : ordered;
   return { tuned, after, due: { months: problem.due.months, steps: [first, ...rest], ...sizes } };

@@ -24,7 +24,8 @@ export function describeOutlook(solution: Solution): ComputedPlan['outlook'] {
   const { fullest, isNew, horizon } = subject;
   const { cluster, overhead, space } = fullest;
   const row = rows[0]!;
-  const { bytes: quotaBytes, fault } = (isNew ? target : current).quota;
+  // A file above the assumed quota disproves it, so the steps are for the recommended one.
+  const { bytes: quotaBytes, fault } = (isNew || row.has === null ? target : current).quota;
   const assumption = actions.find((action) => action.id === 'measure-database')?.assumption;
   const newKeys = actions.find((action) => action.id === 'check-new-keys');
   const outlook = {

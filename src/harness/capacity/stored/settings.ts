@@ -1,6 +1,7 @@
 /** The etcd settings of a plan's target. */
 import { formatRetention } from '../../format/figures.ts';
 import { isQuotaRead } from '../../judge/current-database.ts';
+import type { Quota } from '../../judge/plan/check.ts';
 import { longestPlannedSyncMs } from '../../judge/plan/chosen.ts';
 import type { ComputedNeeds } from '../../judge/plan/computed.ts';
 import { plannedTimeouts } from '../../judge/timeouts.ts';
@@ -11,8 +12,7 @@ import { currentState } from '../estimate/current-state.ts';
 
 type Setting = Plan['settings'][number];
 
-/** `ownBytes` is the current quota. */
-export function recommendSettings(cluster: Cluster, ownBytes: number, needs: ComputedNeeds, rttMs: number): Setting[] {
+export function recommendSettings(cluster: Cluster, own: Quota, needs: ComputedNeeds, rttMs: number): Setting[] {
   const { present, settings = {} } = cluster;
   const { quotaBytes, snapshotCount, replacedSnapshotCount, autoCompaction } = needs.order.sizing;
   const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longestPlannedSyncMs(needs), settings);
@@ -25,7 +25,10 @@ export function recommendSettings(cluster: Cluster, ownBytes: number, needs: Com
   const advised = [
     compare('heartbeat-interval', heartbeatMs, current.heartbeatMs, settings.heartbeatIntervalMs !== undefined),
     compare('election-timeout', electionMs, current.electionMs, settings.electionTimeoutMs !== undefined),
-    compare('quota-backend-bytes', quotaBytes, { ...current.quotaBytes, value: ownBytes }, isQuotaRead(present)),
+    // A file that casts doubt on the assumed quota may have a larger one.
+    own.atMostBytes === undefined
+      ? compare('quota-backend-bytes', quotaBytes, { ...current.quotaBytes, value: own.bytes }, isQuotaRead(present))
+      : ({ setting: 'quota-backend-bytes', recommended: quotaBytes, answer: 'set' } as const),
   ];
   if (autoCompaction && !autoCompaction.isByApiserver) {
     const recommended = formatRetention(autoCompaction.retentionS);

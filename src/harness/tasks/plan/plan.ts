@@ -120,6 +120,8 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
       distribution: args.distribution,
       etcdVersion: args.etcdVersion,
       strictCommits: args.strictCommits || undefined,
+      hasObjects: args.object.length > 0 || undefined,
+      inUseBytes: args.databaseBytes ? args.databaseInUse : known.cluster.measured?.inUseBytes,
     }),
     warnings: [
       ...warnings,

@@ -41,11 +41,9 @@ export function readSavedPlan(name: string, given: PlanArguments, context: TaskC
   const monthsLeft = monthNumber(until) - monthNumber(today);
   const disk = savedDisk(saved);
   const hasPlatform = (given.disk ?? given.provider) !== undefined;
-  const isDescribed =
-    isObserved || given.nodes !== undefined || given.object.length + given.profile.length + given.set.length > 0;
   const args: PlanArguments = {
     ...given,
-    ...(!isDescribed && { nodes: saved.answer?.question.nodes, pods: given.pods ?? saved.cluster?.pods }),
+    ...(!isObserved && savedLoad(saved, given)),
     ...(!hasPlatform && { disk, provider: saved.managed }),
     ...((given.instance ?? given.cpus) === undefined && savedHost(saved, given)),
     distribution: given.distribution ?? DISTRIBUTION_IDS.find((id) => id === saved.options?.distribution),
@@ -79,6 +77,21 @@ export function readSavedPlan(name: string, given: PlanArguments, context: TaskC
   };
 }
 
+/** A size alone says nothing about the writes, so the saved load continues unless the options replace it. */
+function savedLoad(
+  { answer, cluster, profile, profiles, options }: Plan,
+  given: PlanArguments,
+): Partial<PlanArguments> {
+  if (options?.hasObjects && given.object.length === 0)
+    throw new UsageError('the saved plan has objects from --object: give them again, or add --endpoints or --snapshot');
+  const names = profiles ?? (profile === undefined ? [] : [profile]);
+  const kept = Object.entries(cluster?.parameters ?? {}).filter(([name]) => given.set.every(([own]) => own !== name));
+  return {
+    ...(given.nodes === undefined && { nodes: answer?.question.nodes, pods: given.pods ?? cluster?.pods }),
+    ...(given.profile.length === 0 && { profile: names, set: [...kept, ...given.set] }),
+  };
+}
+
 function monthNumber(day: string): number {
   return 12 * Number(day.slice(0, 4)) + Number(day.slice(5, 7));
 }
@@ -91,13 +104,13 @@ function expectedBytes({ outlook, byMonth: unchanged }: Plan, elapsedMonths: num
   return bytesAt(month) + (elapsedMonths - month) * (bytesAt(month + 1) - bytesAt(month));
 }
 
-/** An estimate's error is no growth. The used part counts if it is known, because a defragmentation does not change it. */
-function sizeChange({ file, order }: Plan, args: PlanArguments, { measured }: Cluster): number | undefined {
+/** An estimate's error is no growth. The used part counts if both plans measured it, because a defragmentation does not change it. */
+function sizeChange({ file, order, options }: Plan, args: PlanArguments, { measured }: Cluster): number | undefined {
   const { fileBytes, inUseBytes } = args.databaseBytes
     ? { fileBytes: args.databaseBytes, inUseBytes: args.databaseInUse }
     : (measured ?? {});
   if (file === undefined || file.isProjected || !order.sizing.isMeasured || fileBytes === undefined) return undefined;
-  return inUseBytes === undefined ? fileBytes - file.fileBytes : inUseBytes - (file.fileBytes - file.freeBytes);
+  return inUseBytes && options?.inUseBytes ? inUseBytes - options.inUseBytes : fileBytes - file.fileBytes;
 }
 
 function hasRow(saved: Plan, basis: string, ...resources: string[]): boolean {

@@ -52,7 +52,7 @@ export function databaseText(plan: Plan): string {
   const isNamed = growthPerMonth + growthBytesPerMonth > 0 && !isAssumed;
   const rate = isNamed ? ` by ${isMeasured ? 'a measured ' : ''}${growthText(plan)}` : '';
   const isCompacted = order.sizing.isMeasured && order.sizing.autoCompaction !== undefined;
-  const after = isCompacted ? later : outlook.byMonth && formatBytes(outlook.byMonth.at(-1)!.bytes);
+  const after = outlook.byMonth ? formatBytes(outlook.byMonth.at(-1)!.bytes) : isCompacted && later;
   const sizes = [
     today,
     changed && `${changed} after the change`,
