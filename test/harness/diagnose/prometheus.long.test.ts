@@ -100,7 +100,7 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
     ['full', 'fail', ['NOSPACE']],
     ['disarmed', 'pass', []],
   ])('fails a capacity plan only while a NOSPACE alarm is active (cluster "%s")', async (name, verdict, alarms) => {
-    const result = await plan({ ...access, since: '2h', selector: `cluster=${name}`, disk: 'gp3' });
+    const result = await plan({ ...access, since: '2h', selector: `cluster=${name}`, disk: 'gp3', quota: '2GiB' });
     expect([result.verdict, result.current!.alarms.value]).toEqual([verdict, alarms]);
   });
 
