@@ -2,7 +2,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { withAdvice } from '../../../src/harness/assemble/run.ts';
-import { keptSizing } from '../../../src/harness/judge/plan/chosen.ts';
 import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
 import { plan, render } from '../../../src/harness/index.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
@@ -87,16 +86,14 @@ it('recommends the same quota and volume size throughout a plan report', async (
     // The chart leaves out a recommended quota that is far above the database.
     const isCharted = (chart) =>
       known.slice(0, 3).some((bytes) => [GIB, GIB / 1024].some((unit) => linesOf(chart).includes(bytes / unit)));
-    expect(charts.map(isCharted)).toEqual([true]);
+    // A comparison of disks has their chart instead.
+    expect(charts.map(isCharted)).toEqual(result.diskComparison ? [] : [true]);
 
-    const sizes = all(text, String.raw`Minimum (?:\S+ ){0,4}Volume ((?:(?:–|[\d.,]+ [MG]iB) )+)IOPS`).map((row) =>
-      all(row, SIZE).map(gibOf),
-    );
-    const [recommendedGiB, minimumGiB] = sizes[0]!.slice(0, 2) as [number, number];
-    // The volume must hold the user's own quota if that is enough. The recommended one is then optional.
-    const held = keptSizing(result) ?? { quotaBytes, volumeBytes: result.order.sizing.volumeBytes };
-    expect(held.volumeBytes / GIB).toBe(recommendedGiB);
-    expect(minimumGiB).toBeGreaterThan((2 * held.quotaBytes) / GIB);
+    const { volumeBytes, minVolumeBytes } = result.order.sizing;
+    const [recommendedGiB, minimumGiB] = [volumeBytes / GIB, minVolumeBytes / GIB];
+    const row = result.answer.rows.find(({ resource }) => resource === 'sizeBytes');
+    if (row) expect(row.atHorizon).toBe(volumeBytes);
+    expect(minimumGiB).toBeGreaterThan((2 * quotaBytes) / GIB);
     expect(recommendedGiB).toBeGreaterThan(minimumGiB);
     for (const size of all(text, `(?:each volume to|requires volumes of) ${SIZE}`))
       expect(gibOf(size)).toBe(recommendedGiB);

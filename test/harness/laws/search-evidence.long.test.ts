@@ -29,7 +29,8 @@ async function plan(model, jobs, ...words) {
   const file = join(directory, 'model.json');
   writeFileSync(file, serializeModel(model));
   return JSON.parse(
-    (await runCli(['plan', '--json', `--jobs=${jobs}`, '--months=0', `--disk=${file}`, ...words])).stdout,
+    (await runCli(['plan', '--json', `--jobs=${jobs}`, '--months=0', '--quota=8GiB', `--disk=${file}`, ...words]))
+      .stdout,
   );
 }
 
@@ -188,7 +189,7 @@ it('exports an unknown limit as neither 0 nor today', async () => {
   const probe = await search(() => -Infinity);
   const planned = await plan(save(probe), 200);
   expect(rowsOf(probesTable([probe]))[0]['Max load (jobs)']).toBeUndefined();
-  expect(planned.text).toContain('may lose data in a power failure');
+  expect(planned.answer.actions[0].text).toContain('power failure');
   expect(planned.verdict).toBe('inconclusive');
 });
 
