@@ -10,7 +10,6 @@ const action = ({ answer }, name) => answer.actions.find(({ id }) => id === name
 const deciding = ({ answer }) => answer.assumptions.filter(({ isDeciding }) => isDeciding).map(({ text }) => text);
 
 const MORE_JOBS = '--nodes 150 --jobs 60 --what-if jobs=200 --instance m5.xlarge --disk gp3 --quota 2GiB';
-const SHORT = '--nodes 800 --jobs 400 --instance m5.large --disk gp2 --quota 2GiB';
 
 describe('the rows', () => {
   it('warn of a dated step, although the plan passes', async () => {

@@ -11,7 +11,6 @@ import { buildRun } from '../../support/run-builder.ts';
 import { fileSaver } from '../capacity/planned.ts';
 
 const save = fileSaver();
-const GIB = 2 ** 30;
 const SYSTEMS: Record<string, string>[] = [
   {},
   { 'job-duration': '10m' },
