@@ -41,8 +41,7 @@ const PROVISIONAL: DiskState = { basis: 'untested', ruling: { id: 'provisional',
 type Load = WriteLoad & Partial<Pick<DiskLoad, 'databaseBytes'>>;
 
 export function diskState(model: DiskModel, load: Load): DiskState {
-  const general = judgeModel(model);
-  const own = general.id === 'hiccups' ? judgeModel(model, wasProbedFor(model, load)) : general;
+  const own = judgeModel(model, wasProbedFor(model, load));
   const searched = compareWithSearch(model, load);
   // Without an objection, the model's latencies are those of a load that the search has judged.
   const dependsOnLoad = model.objection ? model.objection.kind === 'load' : own.id !== 'stall';

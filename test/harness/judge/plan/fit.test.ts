@@ -5,6 +5,7 @@ import { judgeFit, isRecommendable, growthFactor } from '../../../../src/harness
 import { judgeModel } from '../../../../src/harness/judge/disk-models.ts';
 import { judgeRunOnModel } from '../../../../src/harness/judge/run-on-model.ts';
 import { chooseBestDisks } from '../../../../src/harness/judge/plan/chosen.ts';
+import { diskState } from '../../../../src/harness/judge/plan/disk-state.ts';
 import { diskNeed } from '../../../../src/harness/judge/plan/need.ts';
 import { IDLE_CLUSTER } from '../../../../src/harness/judge/plan/load.ts';
 import { member, RUN } from '../gate/runs.ts';
@@ -123,6 +124,16 @@ it.each<[DiskModel, string, object]>([
   [findDiskModel('nvme-consumer'), 'inconclusive', { id: 'objection' }],
 ])('derives a disk model’s verdict from its latency, stalls and confidence level (%#)', (model, verdict, ruling) => {
   expect(judgeModel(model)).toMatchObject({ verdict, ...ruling });
+});
+
+it.each([
+  [LEAST, 'pass', 'p99'],
+  [{ ...LEAST, iops: 400 }, 'inconclusive', 'hiccups'],
+])('accepts latency spikes only under a load that the probe covered (%#)', (probedFor, verdict, id) => {
+  const { limits } = limited(10 * NEED.iops, 10 * NEED.mibPerS);
+  const model = { ...probed(2, 100), limits, volume: { sizeBytes: 100 * GIB, iops: 10 * NEED.iops, probedFor } };
+  expect(judgeFit(model, LOAD).verdict).toBe(verdict);
+  expect(diskState(model, LOAD).ruling).toMatchObject({ verdict, id });
 });
 
 it.each([
