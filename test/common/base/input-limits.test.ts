@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { assertWithin, INPUT_LIMITS, limitText } from '../../../src/common/base/input-limits.ts';
 
-it('has the same limits in the code and in docs/reference/input-limits.md', () => {
-  const page = readFileSync(new URL('../../../docs/reference/input-limits.md', import.meta.url), 'utf8');
+it('has the same limits in the code and in docs/reference/configuration.md', () => {
+  const page = readFileSync(new URL('../../../docs/reference/configuration.md', import.meta.url), 'utf8');
   const rows = [...page.matchAll(/^\| (.*?) +\| (\d.*?) +\|$/gm)].map(([, what, limit]) => `${what}: ${limit}`);
   const limits = Object.values(INPUT_LIMITS).map((limit) => `${limit.what}: ${limitText(limit)}`);
   expect(rows.sort()).toEqual(limits.sort());
