@@ -1,4 +1,4 @@
-/** The error rates of whole gates, which look at their metrics again and again. The tables in docs/internals/gate.md come from here. */
+/** The error rates of whole gates, which look at their metrics again and again. The tables in docs/internals/methods.md come from here. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
@@ -6,7 +6,7 @@ import { findClearChanges } from '../../../src/harness/judge/gate/clear-changes.
 import { defaultRules, type Rule } from '../../../src/harness/judge/gate/metrics.ts';
 import { BUSY, IDLE, RECORDED_METRICS, simulateGate, type Candidate, type Machine } from './simulated-gate.ts';
 
-const MANUAL = readFileSync(new URL('../../../docs/internals/gate.md', import.meta.url), 'utf8');
+const MANUAL = readFileSync(new URL('../../../docs/internals/methods.md', import.meta.url), 'utf8');
 const RULES = defaultRules();
 /** As in a rules file that sets only `smallestEffect`. With no gap between the two, repeated looks do the most harm. */
 const oneLimit = (metric: string, limit: number): Rule[] => [
