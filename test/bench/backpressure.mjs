@@ -3,6 +3,9 @@
 //   npm run bench -- backpressure [CASE...]
 //
 // Each case starts a new member. Exits with 99 if a reader fails or the member's RSS reaches 1 GiB.
+//
+// The readers fetch the list 100 times concurrently. The stalled calls ask for the same list, so they share its values in the server's
+// cache. Calls that stall on different values hold one value each.
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

@@ -9,6 +9,8 @@
 // recordings again, and also as if their members ran on other machines.
 //
 // Needs an idle machine, root, cgroup v1, an etcd 3.6 (ETCD=path), and what support/slow-disk/README.md lists.
+//
+// The rules were developed on these cases, and on the recordings in test/harness/laws/cases/.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';

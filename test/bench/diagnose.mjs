@@ -10,6 +10,8 @@
 //
 // Needs root, loop devices, cgroup v1, prometheus and an etcd 3.6 (ETCD=path, ETCDCTL=path). Every try has a new cluster of three members under a
 // light load, each with a disk of its own in memory, so that only the planted cause disturbs it.
+//
+// Only a live diagnosis sees other processes on the disk, so `disk` counts as correct for that case from the logs and Prometheus.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, readdirSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

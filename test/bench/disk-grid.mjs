@@ -4,6 +4,9 @@
 //
 // Takes about 12 minutes, and needs what `stacks` needs. Saves the three results in DIRECTORY. No cell may pass in one grid and fail in
 // that of etcd.
+//
+// Each grid has the three 10 s workloads of `assess`, and each model comes from a 30 s probe. The simulation of rate limits was designed
+// on the two QEMU volumes.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';

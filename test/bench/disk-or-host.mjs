@@ -3,6 +3,8 @@
 //   npm run bench -- disk-or-host [--etcd PATH] [--cases image-pull,sleepy] [--record FILE.json.gz]
 //
 // Needs root, and what support/slow-disk/README.md and support/stacks/README.md list.
+//
+// Each probe takes 30 s. The probe's rules were developed on these cases.
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -6,6 +6,11 @@
 // The judge is one member under ci-200-jobs, whose steady part lasts for at least two periods of a stall.
 // --rows 2,3 measures only these volumes.
 // With --record, every trial is stored, and a second call measures only what is missing. --replay prints what is stored.
+//
+// etcd's limits are 10 ms for WAL fsync p99, 150 ms for request p99, and 900 ms for the slowest request. etcd is unhealthy at 1.5 times
+// any limit, and healthy below two thirds of every limit with a commit p99 under 67 ms. fio runs for five seconds, with 2,300-byte
+// writes. recorded-volumes.test.ts applies the current rules to 56 recordings: 48 with random faults, and 8 with selected faults and an
+// aged database. The rules were developed on them. In 24, etcd competed for CPU with three other recordings.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -4,6 +4,8 @@
 //
 // Needs `npm run peers` (or ETCD=path), cgroup v1's memory controller, and what support/stacks/README.md lists. Takes five minutes.
 // One cgroup stands for the host or the container. Another process in it allocates memory or reads a large file before the compaction.
+//
+// The database has 176 MiB, on a volume with 3,000 IOPS, under 20 writes/s.
 import { join } from 'node:path';
 import process from 'node:process';
 import { scratch } from './support/etcdmark.mjs';

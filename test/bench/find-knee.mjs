@@ -4,6 +4,10 @@
 //
 // A search takes up to ten minutes, and each etcd six. --run adds `run --find-knee` with etcd, which takes up to 30.
 // Needs root, etcd 3.6 or later, and what support/stacks/README.md lists.
+//
+// etcd's load includes the probe's write bursts and a compaction of 290 s of history. Its p99 limits are 10 ms for WAL fsyncs, 100 ms
+// for commits and 150 ms for requests. It runs with --memory-mlock, because a host that evicts the history delays requests by seconds.
+// The probe compacts like an aged database, which takes longer than in this new etcd.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -5,6 +5,9 @@
 //
 // Each history draws 21 different runs of one recording in test/golden/gate/nights.json, and judges the last as compare --history does.
 // `record` first measures such a recording, with $ETCD or the etcd 3.6.16 of npm run peers. Exits with 99 above 1 % of false alarms.
+//
+// The recordings are runs of event-flood, minutes apart, and each gives 1,000 histories. The rules are tuned on the 25 development runs,
+// and the other 22 are held out. A step is 20% more CPU time.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -3,6 +3,9 @@
 //   npm run bench -- host-noise [--duration 30s] [--disks healthy,slow] [--hosts pauses,cpu-quota] [--record FOLDER]
 //
 // Needs what support/slow-disk/README.md lists. No bad disk may pass, no healthy one may fail, and at most three may be inconclusive.
+//
+// The published result is from --duration 15s --disks healthy,slow --hosts freezes,busy-cpus,cpu-quota: freezes of 20 ms, busy CPUs, and
+// a quota of 0.1 CPUs. On the slow disk, 2% of the flushes take 15 ms.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';

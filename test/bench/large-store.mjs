@@ -4,6 +4,9 @@
 // Fills one member each with 100,000 keys, 1,000,000 keys and 2 GiB of large values, and deletes its data afterward. Prints etcd's CPU
 // time and the values that it loaded, also for another build if one is given. Takes five minutes, 3 GiB of disk space and Linux. Fails if
 // this build refuses a database, or makes etcd load more than 64 MiB.
+//
+// The keys are numbered, in one directory. Random names cost more: up to 40 visits per key for 100,000 hexadecimal names. A relay counts
+// the values that etcd loads: those of each Range response, even if it has only keys, and one more if the range continues.
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';

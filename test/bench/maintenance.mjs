@@ -5,6 +5,9 @@
 // Needs `npm run peers` (or ETCD=path), and what support/stacks/README.md lists. A case takes about two minutes. The estimates use
 // the volume's configured throughput. Fails if one is off by more than a factor of 1.5 and by more than 2 s.
 // With --record, the databases and results are stored, and a second call measures only what is missing.
+//
+// A member restarts with an empty page cache, is defragmented, gets a learner over the loopback interface, and is restored from a
+// backup. The leader and the backup are in memory. The formulas were developed on all cases but the one with 800,000 keys.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';

@@ -5,6 +5,8 @@
 // Fills one member step by step, and reads all its keys at each size. `scanWeight` in src/harness/judge/plan/cpu.ts is fitted to the
 // lists in pages of 500. Fails if an estimate is off by more than a factor of 1.5.
 // Needs Linux, `npm run peers` (or ETCD=path), 2 GiB of disk space, and an idle host for eight minutes.
+//
+// The keys are written in random order, as events are, and have one revision each. One request runs at a time, without TLS.
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import process from 'node:process';

@@ -5,6 +5,10 @@
 // Prints the fitted costs for src/harness/judge/plan/cpu.ts, and checks the plan's current costs on workloads that the fit does not see.
 // FILE keeps the measurements, and a workload that it already has is not run again.
 // Needs `npm run peers` (or ETCD=path), and an idle host for about five minutes.
+//
+// Each of the 16 fitted workloads runs for 5 s on three members. The fit minimizes the squared relative error of the leader's median CPU
+// use. A held-out workload should be within a factor of 1.5. The clients share eight connections, without authentication. The cost per
+// request falls as the rate rises, because etcd batches more.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';

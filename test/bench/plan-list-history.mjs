@@ -5,6 +5,9 @@
 // For each database, tries a retention below the estimated time of a list, one above it, and the shortest one without a warning.
 // Fails if a compaction aborts a list without a warning, or none below the estimated time.
 // Needs Linux, `npm run peers` (or ETCD=path), and ten minutes.
+//
+// Each retention gets six lists in a row, beside 20 writes/s. The plan's margin of two was chosen on the database with 200,000 keys, and
+// the other two are held out.
 import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

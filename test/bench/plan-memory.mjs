@@ -5,6 +5,8 @@
 // Writes until both the Raft log and the history are at their longest. Two clients then list all objects, while a third one watches from
 // the oldest revision. Fails if a peak exceeds its reservation, or if the lower count saves over twice or under half of what the plan says.
 // Needs Linux, `npm run peers -- 3.5.35` (or ETCD=path), 8 GiB of memory, and five minutes per case.
+//
+// The rule was chosen after the cases with 20,000, 5,000 and 10,000 objects, so only the other two test it independently.
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

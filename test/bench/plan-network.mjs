@@ -1,6 +1,9 @@
 // Compares the latency that a plan predicts from the peer RTT with that of three etcd members behind delayed links.
 //
 //   npm run bench -- plan-network [--etcd PATH] [--rtts-ms 20,33,45,65,80,140]
+//
+// 50 CI jobs run for 15 s at each RTT, with the plan's timeouts. The plan predicts two round trips for a write, and four for the slowest
+// read. The rule for reads was derived from these runs, except those at 33 and 45 ms.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -9,6 +9,10 @@
 // would show is 10 ms for WAL syncs or 100 ms for commits, or if a sync takes over a second. A second call measures only what is missing.
 // --planned takes the volumes from the plan for a disk that saves up a second: its recommendation, and that with half the minimum of IOPS.
 // --trace counts with strace what etcd writes to its database instead, and prints it beside the pattern of the probe.
+//
+// The published results are for Kubernetes 1.34.3, with 30 rollouts and 20 Jobs per minute (10 and 10 for 50 nodes). The probe gets the
+// same --nodes and --pods. Its compaction model is fitted to traces of this control plane, so this is not an independent test of that
+// model.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { join } from 'node:path';

@@ -5,6 +5,9 @@
 // Needs fio, `npm run peers` (or ETCD=path), and what support/stacks/README.md lists. A volume takes two to four minutes.
 // The judge is one member under ci-200-jobs for 40 s, with the limits of disk-verdicts. Each trial gets a new volume.
 // With --record, every trial is stored, and a second call measures only what is missing.
+//
+// The probe also runs for 40 s, and again after its worst-case remedy, which assumes no burst allowance. fio writes 22 MiB in 2,300-byte
+// writes, each with an fdatasync, and passes with a p99 below 10 ms. The rules that name a cause were tuned on these volumes.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';

@@ -4,6 +4,9 @@
 //
 // Needs fio, and what support/stacks/README.md lists. Each limit (default: 30, 125 and 250) takes three minutes.
 // Each trial gets a new volume. Exits with 1 if a figure is more than 15% from fio's.
+//
+// A 10 s probe is compared with fio's direct 1 MiB writes and reads, on memory-backed QEMU volumes with 3,000 IOPS. The size of the
+// probe's reads was chosen on these volumes.
 import process from 'node:process';
 import { etcdmarkOnStack, onStack } from './support/stacks.mjs';
 
