@@ -1,4 +1,4 @@
-// Finds the baseline's version of a configuration file. See base-config.sh for the usage, and docs/reference/ci-reference.md for the rules.
+// Finds the baseline's version of a configuration file. See base-config.sh for the usage, and docs/reference/gate.md#github-and-gitlab for the rules.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';

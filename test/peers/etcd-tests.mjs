@@ -3,7 +3,7 @@
  *
  *     node test/peers/etcd-tests.mjs [NAME...]
  *
- * Without names it runs all of them. docs/internals/benchmarks.md says which ones fail, and why.
+ * Without names it runs all of them. docs/internals/validation.md says which ones fail, and why.
  * Needs Go, and the etcds that `npm run peers` builds. The output of each test is beside the tests in dist/peers/.
  */
 import { execFileSync, spawnSync } from 'node:child_process';

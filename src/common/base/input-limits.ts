@@ -3,7 +3,7 @@ import { GIB, KIB, MIB } from './byte-units.ts';
 import { UsageError } from './errors.ts';
 
 export interface InputLimit {
-  /** A description of the limited input, as shown in the first column of the table in docs/reference/input-limits.md. */
+  /** A description of the limited input, as shown in the first column of the table in docs/reference/configuration.md#input-limits. */
   readonly what: string;
   readonly max: number;
   /** The unit that `max` is in: `bytes`, `seconds`, or a word for what is counted. */
