@@ -1,6 +1,6 @@
 // Runs gates between releases of etcd that are known to differ, and prints whether each difference was found.
 //
-//   npm run peers -- 3.5.15 3.5.16 3.5.19 3.5.35 3.6.5 3.6.16 3.7.3
+//   npm run peers -- 3.5.15 3.5.16 3.5.19 3.5.35 3.6.5 3.6.16 3.7.2 3.7.3
 //   npm run bench -- known-regressions [CASE...] [--gates N] [--keep FOLDER] [--narrow]
 //
 // A gate has no option but its sides, and takes up to eight minutes. With --narrow it runs only the profile of the difference.
@@ -24,6 +24,12 @@ const CASES = {
     metrics: ['keysOnlyP50Ms', 'allocationsPerPage'],
     profile: 'gate/reads',
     source: 21791,
+  },
+  replication: {
+    sides: ['3.7.3', '3.7.2'],
+    metrics: ['clusterPeerBytesPerWrite'],
+    profile: 'gate/replication',
+    source: 22483,
   },
   memory: { sides: ['3.6.16', '3.5.35'], metrics: ['memoryBytes'], profile: 'gate/reads', source: 15408 },
   lagging: { sides: ['3.5.35', '3.6.5'], ...LAGGING },

@@ -26,7 +26,7 @@ import {
 } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import { countWalFsyncs } from './figures.ts';
-import type { GatePlan } from './scenarios.ts';
+import { CLUSTER_STAGE_MEMBERS, type GatePlan } from './scenarios.ts';
 import { admit } from '../cluster/admission.ts';
 
 export const GATE_PREFIX = '/etcdmark/gate';
@@ -41,6 +41,20 @@ export interface SideOptions extends Readonly<Record<Side, TargetSpec>> {
   readonly signal: AbortSignal;
   /** Called whenever both sides are up, before a workload runs. */
   readonly onOpen?: (versions: SideLog['versions']) => void;
+}
+
+/** The same sides as empty clusters of at least three members, with `moreFlags`. */
+export function asClusters(options: SideOptions, moreFlags: readonly string[] = []): SideOptions {
+  const grow = (spec: TargetSpec): TargetSpec =>
+    spec.kind === 'endpoints'
+      ? spec
+      : {
+          ...spec,
+          members: Math.max(CLUSTER_STAGE_MEMBERS, spec.members),
+          flags: [...(spec.flags ?? []), ...moreFlags],
+        };
+  const { baseline, candidate, plan } = options;
+  return { ...options, baseline: grow(baseline), candidate: grow(candidate), plan: { ...plan, backup: undefined } };
 }
 
 /** A fault on one side that aborts the current pair or round. */

@@ -5,7 +5,7 @@ import { pause } from '../../common/platform/clock.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { SIDES, type Explanation, type Side } from '../results/gate.ts';
 import { diffProfiles, memoryGrowth, timeGrowth, type Growth, type Stacks } from '../judge/gate/growth.ts';
-import { isAllocation, isMemory, isClusterMetric, type MetricName } from '../judge/gate/metrics.ts';
+import { isAllocation, isMemory, isPeerTraffic, isClusterMetric, type MetricName } from '../judge/gate/metrics.ts';
 import { hasCompaction, hasLaggingWatches, type Slice } from '../runner/index.ts';
 import { measuredMs } from '../workload/index.ts';
 import type { ObserverFactory } from './both-sides.ts';
@@ -61,7 +61,8 @@ export function explainPairs(
       );
     }
     const scenario = extendScenario(given);
-    if (isAllocation(metric)) {
+    // Every message to a peer is allocated, so the allocations show which code sends more.
+    if (isAllocation(metric) || isPeerTraffic(metric)) {
       return diffAllocations(
         await record((createObserver) => meter.repeat(scenario, createObserver), heapRecorder, options),
       );

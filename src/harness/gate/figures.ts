@@ -93,6 +93,13 @@ export const DEFAULT_EXTRACTORS: ReadonlyMap<string, MetricExtractor> = new Map<
       laggingWriteMeanMs: operations['update pods']?.responseMs.mean,
     }),
   ],
+  [
+    'gate/replication',
+    (slice) => ({
+      clusterPeerBytesPerWrite: per(slice.use.peerBytes, slice.total.completed),
+      ...throughput('clusterRatePerS', slice, DUTY_CYCLE),
+    }),
+  ],
 ]);
 
 export type Probe = (

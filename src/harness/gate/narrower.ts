@@ -7,7 +7,7 @@ import { likelyRegressions } from '../judge/gate/ranking.ts';
 import type { GateDocument } from '../results/gate.ts';
 import { sum } from '../stats/index.ts';
 import { isBuiltInScenario, type GatePlan, type Scenario } from './scenarios.ts';
-import { groupByStart } from './schedule.ts';
+import { groupByProcess } from './schedule.ts';
 
 /** The latest duration of each step of a pair, for both sides together. */
 export interface PairTimes {
@@ -55,7 +55,7 @@ function pairsInBudget(plan: GatePlan, { scenarioS, restartS, prefillS = 0, fail
   if (scenarios.length === 0) return 0;
   const names = profileNames(plan);
   const loadS = sum([...scenarioS], ([{ name }, seconds]) => (names.includes(name) ? seconds : 0));
-  const startsS = sum(groupByStart(scenarios), ([first]) => restartS[first!.isOnEmpty ? 'empty' : 'filled']);
+  const startsS = sum(groupByProcess(scenarios), ([first]) => restartS[first!.isOnEmpty ? 'empty' : 'filled']);
   const setupS = scenarios.every(({ isOnEmpty }) => isOnEmpty) ? 0 : prefillS;
   return (budgetS - (stage?.budgetS ?? 0) - setupS) / (loadS + startsS + failoverS);
 }

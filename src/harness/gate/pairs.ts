@@ -6,12 +6,12 @@ import type { Random } from '../../common/base/random.ts';
 import { SIDES, type Pair, type Side } from '../results/gate.ts';
 import type { MetricName } from '../judge/gate/metrics.ts';
 import { SLICE_START_AFTER_MS, SliceLoads, type Observer, type Slice } from '../runner/index.ts';
-import { BothSides, type ObserverFactory, type SideLog, type SideOptions } from './both-sides.ts';
+import { asClusters, BothSides, type ObserverFactory, type SideLog, type SideOptions } from './both-sides.ts';
 import { dropIncomparable, DISK_HISTOGRAMS, slowestMember, type MetricValues } from './figures.ts';
 import type { PairTimes } from './narrower.ts';
 import { PROFILER_FLAG } from './profiler.ts';
 import { measuresDisk, type Scenario } from './scenarios.ts';
-import { groupByStart } from './schedule.ts';
+import { groupByProcess } from './schedule.ts';
 import { splitIntoTurns, takesTurns } from './turns.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { median } from '../stats/index.ts';
@@ -32,13 +32,16 @@ export class PairRunner {
   /** Two sets of load generators, assigned to the sides at random so that a generator cannot bias the comparison. */
   private readonly loads: readonly [SliceLoads, SliceLoads];
   private readonly sides: BothSides;
+  /** Open only while they are measured, because the heartbeats of six members would disturb the other scenarios. */
+  private readonly clusters: BothSides;
   /** Whether both sides support RangeStream. Undefined until a scenario needs to know. */
   private canStream: boolean | undefined;
-  private readonly onAbort = (): void => [...this.loads, this.sides].forEach((part) => part.interrupt());
+  private readonly onAbort = (): void => [...this.loads, this.sides, this.clusters].forEach((part) => part.interrupt());
 
   constructor(options: PairOptions, log: SideLog) {
     this.options = options;
     this.sides = new BothSides(options, log);
+    this.clusters = new BothSides(asClusters(options), log);
     const { clock, generators: workers } = options;
     this.loads = [new SliceLoads(clock, { workers }), new SliceLoads(clock, { workers })];
     options.signal.addEventListener('abort', this.onAbort);
@@ -49,18 +52,22 @@ export class PairRunner {
     this.options.signal.removeEventListener('abort', this.onAbort);
     await Promise.all(this.loads.map((loads) => loads.quit()));
     await this.sides.close();
+    await this.clusters.close();
   }
 
   /**
    * Measures one pair on freshly started processes. Two processes of the same binary can differ by a few percent for their whole
    * lifetime, for example because of memory layout. Reusing them would make that difference look like a regression.
    */
-  async measure(scenarios: readonly Scenario[], seed: number, withFailover: boolean): Promise<Pair> {
-    const { sides, times } = this;
+  measure(scenarios: readonly Scenario[], seed: number, withFailover: boolean): Promise<Pair> {
+    return this.measureGroups(scenarios, seed, withFailover).finally(() => this.clusters.close());
+  }
+
+  private async measureGroups(scenarios: readonly Scenario[], seed: number, withFailover: boolean): Promise<Pair> {
+    const { times } = this;
     const { clock, random, plan } = this.options;
     const order = random.below(2) === 0 ? SIDES : SIDES.toReversed();
-    sides.order = order;
-    await sides.open();
+    this.sides.order = this.clusters.order = order;
     const loads = random.below(2) === 0 ? this.loads : this.loads.toReversed();
     const figures: Record<Side, Record<MetricName, number>> = { baseline: {}, candidate: {} };
     const hasRunningSide = SIDES.some((side) => this.options[side].kind === 'endpoints');
@@ -77,10 +84,11 @@ export class PairRunner {
       return (lapStartMs - fromMs) / 1_000;
     };
     let diskMs: number | undefined;
-    for (const group of groupByStart(scenarios)) {
+    for (const group of groupByProcess(scenarios)) {
       const first = group[0]!;
-      const startMs = await sides.each((side) => this.restart(side, first));
-      if (!hasRunningSide) for (const side of SIDES) keep(side, first, { startMs: startMs[side] });
+      const sides = this.sidesFor(first);
+      const startMs = await this.start(first);
+      if (!hasRunningSide) for (const side of SIDES) keep(side, first, { startMs: startMs?.[side] });
       const dir = sides.sharedDirectory();
       if (dir !== undefined) diskMs ??= await measureFsyncMs(clock, dir);
       times.restartS[first.isOnEmpty ? 'empty' : 'filled'] = lapS();
@@ -106,6 +114,7 @@ export class PairRunner {
     }
     // A p99 over only some of the write scenarios would not be comparable with other pairs.
     const hasAllWrites = writing.baseline.length === plan.scenarios.filter(measuresDisk).length;
+    const sides = this.sidesFor(scenarios.at(-1)!);
     for (const side of order) {
       for (const [metric, histogram] of hasAllWrites ? DISK_HISTOGRAMS : []) {
         const slowest = slowestMember(writing[side], histogram);
@@ -121,22 +130,34 @@ export class PairRunner {
 
   /** Restarts both sides with the profiler enabled, and sends one slice that does not count toward the verdict. */
   async repeat(scenario: Scenario, createObserver: ObserverFactory): Promise<Record<Side, Slice>> {
-    const { sides } = this;
+    const sides = this.sidesFor(scenario);
     await sides.open();
     for (const side of SIDES) sides.of(side).target.data?.addFlags([PROFILER_FLAG]);
-    await sides.each((side) => this.restart(side, { isOnEmpty: scenario.isOnEmpty ?? false }));
+    await sides.each((side) => this.restart(sides, side, { isOnEmpty: scenario.isOnEmpty ?? false }));
     const observe = await sides.each((side) => createObserver(sides.of(side), side));
     return this.measureSlices({ ...scenario, launcher: undefined }, SIDES, this.loads, 0, (side, startMs) =>
       observe[side](startMs),
     );
   }
 
+  private sidesFor({ isOnClusters }: Scenario): BothSides {
+    return isOnClusters ? this.clusters : this.sides;
+  }
+
+  /** Brings both sides into the scenario's initial state. New clusters are in that state already. */
+  private async start(scenario: Scenario): Promise<Record<Side, number | undefined> | undefined> {
+    const sides = this.sidesFor(scenario);
+    await this.clusters.close();
+    await sides.open();
+    return scenario.isOnClusters ? undefined : sides.each((side) => this.restart(sides, side, scenario));
+  }
+
   /** Resets a side to the scenario's initial state. Resolves with the start time if the database is prefilled. */
   private async restart(
+    sides: BothSides,
     side: Side,
     { isOnEmpty, launcher }: Pick<Scenario, 'isOnEmpty' | 'launcher'>,
   ): Promise<number | undefined> {
-    const { sides } = this;
     const { plan, signal } = this.options;
     if (isOnEmpty) {
       await sides.attributeFailure(side, () => sides.of(side).clear(launcher));
@@ -167,7 +188,7 @@ export class PairRunner {
     seed: number,
     observe?: (side: Side, startMs: number) => Observer,
   ): Promise<Record<Side, Slice>> {
-    const { sides } = this;
+    const sides = this.sidesFor(scenario);
     const { clock, signal } = this.options;
     const { profile, launcher } = scenario;
     const streamsLists = await this.streamsLists(scenario);

@@ -1,13 +1,20 @@
 /** Measures the cluster stage. In each round, two new clusters get the same workload at the same time. */
-import type { Target, TargetSpec } from '../cluster/index.ts';
+import type { Target } from '../cluster/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 import { SIDES, type Round, type Side } from '../results/gate.ts';
 import { SLICE_START_AFTER_MS, SliceLoads, type SecondRecord, type Slice } from '../runner/index.ts';
 import { measuredMs, type Profile } from '../workload/index.ts';
-import { BothSides, extractSideFailures, type ObserverFactory, type SideLog, type SideOptions } from './both-sides.ts';
+import {
+  asClusters,
+  BothSides,
+  extractSideFailures,
+  type ObserverFactory,
+  type SideLog,
+  type SideOptions,
+} from './both-sides.ts';
 import { measureLiveHeap, PROFILER_FLAG, type Heap } from './profiler.ts';
 import { summarizeRound, type RoundRecording } from './round-figures.ts';
-import { CLUSTER_STAGE_MEMBERS, type ClusterStage, withLoadTime } from './scenarios.ts';
+import { type ClusterStage, withLoadTime } from './scenarios.ts';
 
 export class RoundRunner {
   readonly stage: ClusterStage;
@@ -94,9 +101,7 @@ export class RoundRunner {
   }
 
   private async start(order: readonly Side[]): Promise<BothSides> {
-    const { baseline, candidate, plan } = this.options;
-    const specs = { baseline: this.asCluster(baseline), candidate: this.asCluster(candidate) };
-    const sides = new BothSides({ ...this.options, ...specs, plan: { ...plan, backup: undefined } }, this.log, order);
+    const sides = new BothSides(asClusters(this.options, this.hasProfiler ? [PROFILER_FLAG] : []), this.log, order);
     try {
       await sides.open();
       return sides;
@@ -109,12 +114,6 @@ export class RoundRunner {
       this.hasProfiler = false;
       return this.start(order);
     }
-  }
-
-  private asCluster(spec: TargetSpec): TargetSpec {
-    if (spec.kind === 'endpoints') return spec;
-    const flags = [...(spec.flags ?? []), ...(this.hasProfiler ? [PROFILER_FLAG] : [])];
-    return { ...spec, members: Math.max(CLUSTER_STAGE_MEMBERS, spec.members), flags };
   }
 
   /** Returns an empty list without a profiler, or if a member does not respond. Memory is then reported as not covered. */

@@ -33,6 +33,8 @@ export interface Scenario {
   readonly isOnEmpty?: boolean;
   /** Whether both sides restart first, for example to be pinned to a CPU or to reset their peak memory. */
   readonly isOnFresh?: boolean;
+  /** Whether the scenario runs on two new clusters of at least three members, instead of the sides as they were given. */
+  readonly isOnClusters?: boolean;
   /** A command prefix that pins both sides to the same CPU. They are then loaded simultaneously instead of in turns. */
   readonly launcher?: readonly string[] | undefined;
   /**
@@ -85,6 +87,7 @@ const WRITERS = 'gate/many-writers';
 const READS = 'gate/reads';
 const WATCHES = 'gate/watches';
 const COMPACTION = 'gate/compaction';
+const REPLICATION = 'gate/replication';
 
 export const CLUSTER_PROFILE = 'gate/cluster';
 /** The smallest cluster that survives a member failure, and the usual size for a control plane. */
@@ -98,13 +101,10 @@ export function isBuiltInScenario(name: string): boolean {
 
 /** Plans the gate. A scenario that cannot run is skipped, or rejected with UsageError if the user asked for it explicitly. */
 export function planGate(request: GateRequest, sides: readonly TargetSpec[]): GatePlan {
-  const pairs = planPairs(
-    request,
-    sides.some(({ kind }) => kind === 'endpoints'),
-  );
+  const pairs = planPairs(request, sides);
   const whole = loadProfile(CLUSTER_PROFILE);
   const subject = whole.description;
-  const obstacle = findClusterSkipReason(request, sides);
+  const obstacle = findClusterObstacle(sides) ?? findStageSkipReason(request);
   if (obstacle !== undefined) {
     if (request.profile.includes(CLUSTER_PROFILE)) throw new UsageError(`--profile ${CLUSTER_PROFILE}: ${obstacle}`);
     const leftOut = [...pairs.leftOut, `${subject} (${obstacle})`];
@@ -127,25 +127,28 @@ export function withLoadTime(profile: Profile, loadS: number): Profile {
   return { ...profile, phases: profile.phases.map((phase) => ({ ...phase, duration: 1_000 * loadS })) };
 }
 
-function findClusterSkipReason(
-  { profile, budgetS = Infinity }: GateRequest,
-  sides: readonly TargetSpec[],
-): string | undefined {
+/** Returns why the gate cannot start clusters of these sides. */
+function findClusterObstacle(sides: readonly TargetSpec[]): string | undefined {
   if (sides.some(({ kind }) => kind === 'endpoints'))
     return 'the gate must start its own members, so neither side can be host:port';
   const flag = sides
     .flatMap((side) => (side.kind === 'endpoints' ? [] : admit(side).flags))
     .find((word) => PER_MEMBER_FLAG.test(word));
-  if (flag !== undefined) return `three members cannot share ${flag.split('=')[0]}`;
+  return flag && `three members cannot share ${flag.split('=')[0]}`;
+}
+
+function findStageSkipReason({ profile, budgetS = Infinity }: GateRequest): string | undefined {
   if (profile.includes(CLUSTER_PROFILE)) return undefined;
   if (profile.length > 0) return `add --profile ${CLUSTER_PROFILE}`;
   return budgetS < DEFAULT_BUDGET_S ? `needs --time-budget ${DEFAULT_BUDGET_S / 60}m or more` : undefined;
 }
 
-function planPairs(request: GateRequest, hasRunningSide: boolean): Omit<GatePlan, 'budgetS' | 'stage'> {
+function planPairs(request: GateRequest, sides: readonly TargetSpec[]): Omit<GatePlan, 'budgetS' | 'stage'> {
+  const hasRunningSide = sides.some(({ kind }) => kind === 'endpoints');
   const mayFill = !hasRunningSide || request.allowFill;
   const { databaseBytes = mayFill ? DEFAULT_DATABASE_BYTES : 0 } = request;
   const findSkipReason = ({ name, profile }: Scenario): string | undefined => {
+    if (name === REPLICATION) return findClusterObstacle(sides);
     if (name === LAGGING && hasRunningSide) return 'slow watchers would stall writes on a running cluster';
     if (hasLargePreload(profile) && !mayFill) return 'a running cluster needs --allow-fill';
     if (!hasCompaction(profile)) return undefined;
@@ -158,11 +161,13 @@ function planPairs(request: GateRequest, hasRunningSide: boolean): Omit<GatePlan
   for (const [name, scenario] of collectScenarios(request)) {
     const obstacle = findSkipReason(scenario);
     const wantsData = request.backup ? request.profile.includes(name) : request.databaseBytes !== undefined;
-    const isOnFresh = name === LAGGING;
+    const isOnClusters = name === REPLICATION && obstacle === undefined;
+    const isOnFresh = name === LAGGING || isOnClusters;
     if (!hasRunningSide && (isOnFresh || (EMPTY_DATABASE_SCENARIOS.includes(name) && !wantsData))) {
-      scenarios.push({ ...scenario, subject: `${scenario.subject} (empty database)`, isOnEmpty: true, isOnFresh });
+      const subject = `${scenario.subject} (empty database)`;
+      scenarios.push({ ...scenario, subject, isOnEmpty: true, isOnFresh, isOnClusters });
     } else if (obstacle === undefined) {
-      // Restart after the reads. Each extra pair of a scenario repeats the earlier ones in its group, and the reads would triple that time.
+      // Begin a new group after the reads. Each extra pair of a scenario repeats the earlier ones in its group, and the reads would triple that time.
       const followsReads = !hasRunningSide && scenarios.at(-1)?.name === READS;
       scenarios.push(...(name === READS ? splitBySource(scenario) : [{ ...scenario, isOnFresh: followsReads }]));
       if (name === WATCHES) scenarios.push(watchTail(scenario));
@@ -200,9 +205,9 @@ function addPinnedWriters(scenarios: readonly Scenario[], launcher: Scenario['la
   return [...inTurns, { ...writers, subject, profile, figuresOf: writeCosts, isOnFresh: true, launcher }];
 }
 
-/** Whether a scenario's disk latency is meaningful. With pinning, fsync time includes waiting for the CPU. */
-export function measuresDisk({ profile, launcher }: Scenario): boolean {
-  return mayWrite(profile) && launcher === undefined;
+/** Whether a scenario's disk latency is meaningful. With pinning or saturated clusters, fsync time includes waiting for the CPU. */
+export function measuresDisk({ profile, launcher, isOnClusters }: Scenario): boolean {
+  return mayWrite(profile) && launcher === undefined && !isOnClusters;
 }
 
 /** Assumed: tail latency needs a few hundred reads, while a few dozen are enough for a median. */

@@ -4,6 +4,7 @@ import type { MetricName, Rule } from '../judge/gate/metrics.ts';
 import { metricStatuses, nextPair, type MetricStatus, type NextPair } from '../judge/gate/next-pair.ts';
 import { nextRoundLoadS } from '../judge/gate/rounds.ts';
 import type { Pair } from '../results/gate.ts';
+import { mayWrite } from '../runner/index.ts';
 import { measuredMs } from '../workload/index.ts';
 import { DISK_HISTOGRAMS } from './figures.ts';
 import { measuresDisk, type ClusterStage, type Scenario } from './scenarios.ts';
@@ -98,8 +99,22 @@ function withPredecessors(wanted: readonly Scenario[], all: readonly Scenario[])
   );
 }
 
-/** Splits scenarios into groups that run one after the other on the same etcd processes. */
-export function groupByStart(scenarios: readonly Scenario[]): Scenario[][] {
+/**
+ * Splits a pair's scenarios by the etcd processes that serve them. A group that only reads leaves the prefilled database as it was,
+ * so the next group continues on it without a copy and a restart.
+ */
+export function groupByProcess(scenarios: readonly Scenario[]): Scenario[][] {
+  const groups: Scenario[][] = [];
+  for (const group of groupByStart(scenarios)) {
+    const last = groups.at(-1);
+    if (last && !group[0]!.isOnEmpty && last.every(({ profile }) => !mayWrite(profile))) last.push(...group);
+    else groups.push(group);
+  }
+  return groups;
+}
+
+/** Splits scenarios into groups that each begin from an initial state. */
+function groupByStart(scenarios: readonly Scenario[]): Scenario[][] {
   const groups: Scenario[][] = [];
   for (const scenario of scenarios) {
     const group = groups.at(-1);

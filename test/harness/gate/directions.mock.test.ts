@@ -49,7 +49,7 @@ async function runGate(metric: string, worseSide: 'baseline' | 'candidate') {
     verdict,
     failed: results.filter((one) => one.verdict === 'fail').map((one) => one.metric),
     metricVerdict: result!.verdict,
-    betterSide: isHigher === (metric === 'maxRatePerS') ? 'candidate' : 'baseline',
+    betterSide: isHigher === ['maxRatePerS', 'clusterRatePerS'].includes(metric) ? 'candidate' : 'baseline',
   };
 }
 

@@ -5,6 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { Backup } from '../../../src/harness/backup/for-workload.ts';
 import { coverageNotes } from '../../../src/harness/gate/coverage.ts';
 import { planGate, type GatePlan } from '../../../src/harness/gate/scenarios.ts';
+import { groupByProcess } from '../../../src/harness/gate/schedule.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
 import { condenseProfile, splitIntoTurns } from '../../../src/harness/gate/turns.ts';
 import { loadProfile, withQuotaFor } from '../../../src/harness/runner/index.ts';
@@ -33,9 +34,32 @@ describe('the benchmark scenarios that a regression gate selects', () => {
     [{ ...naming('gate/compaction'), allowFill: true }, '--allow-compaction'],
     [{ ...naming('gate/lagging-watches'), allowFill: true }, 'stall writes'],
     [naming('gate/cluster'), 'must start its own members'],
+    [naming('gate/replication'), 'must start its own members'],
     [naming('leader-loss'), 'cannot run the action "kill-leader"'],
   ])('reject an unsafe or unsupported profile on a running cluster (%#)', (wishes, message) => {
     expect(() => planGate({ ...WISHES, ...wishes }, RUNNING)).toThrow(message);
+  });
+
+  it('restart etcd for each initial state, except after scenarios that only read', () => {
+    const groups = (wishes: object) =>
+      groupByProcess(planGate({ ...WISHES, ...wishes }, STARTED).scenarios).map((group) => [
+        ...new Set(group.map(({ profile }) => profile.name)),
+      ]);
+    const onEmpty = [['one-writer', 'many-writers', 'many-readers'], ['lagging-watches'], ['replication']];
+    expect(groups({})).toEqual([['reads', 'watches', 'compaction'], ...onEmpty]);
+    expect(groups({ loads: [loadProfile('event-flood')] })).toEqual([
+      ['event-flood', 'reads'],
+      ['watches', 'compaction'],
+      ...onEmpty,
+    ]);
+  });
+
+  it('start clusters only for gate/replication, and skip it if members cannot share a flag', () => {
+    const onClusters = ({ scenarios }: GatePlan) => scenarios.filter((one) => one.isOnClusters).map(({ name }) => name);
+    expect(onClusters(planGate(WISHES, STARTED))).toEqual(['gate/replication']);
+    const plan = planGate(WISHES, sidesOf('etcd', 'etcd --listen-metrics-urls=http://127.0.0.1:2381'));
+    expect(names(plan)).not.toContain('replication');
+    expect(plan.leftOut[0]).toContain('three members cannot share');
   });
 
   it('run the write workloads on an empty database, unless a database size is given', () => {
@@ -44,8 +68,8 @@ describe('the benchmark scenarios that a regression gate selects', () => {
         .scenarios.filter(({ isOnEmpty }) => isOnEmpty)
         .map(({ profile }) => profile.name);
     expect([onEmpty(), onEmpty(2 ** 30)]).toEqual([
-      ['one-writer', 'many-writers', 'many-readers', 'lagging-watches'],
-      ['lagging-watches'],
+      ['one-writer', 'many-writers', 'many-readers', 'lagging-watches', 'replication'],
+      ['lagging-watches', 'replication'],
     ]);
   });
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Random } from '../../../src/common/base/random.ts';
 import { DISK_HISTOGRAMS } from '../../../src/harness/gate/figures.ts';
 import { measuresDisk, planGate, type Scenario } from '../../../src/harness/gate/scenarios.ts';
-import { groupByStart, measurePairs, measureRounds } from '../../../src/harness/gate/schedule.ts';
+import { groupByProcess, measurePairs, measureRounds } from '../../../src/harness/gate/schedule.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
 import { decide, type Decision } from '../../../src/harness/judge/gate/decide.ts';
 import { isClusterMetric, type Rule } from '../../../src/harness/judge/gate/metrics.ts';
@@ -111,7 +111,7 @@ export async function simulateGate(
   let elapsedS = PREFILL_S;
   const measurePair = async (scenarios: readonly Scenario[]) => {
     const pair: Pair = { baseline: {}, candidate: {} };
-    for (const group of groupByStart(scenarios)) {
+    for (const group of groupByProcess(scenarios)) {
       elapsedS += restartS;
       const luck = random.float();
       for (const [i, scenario] of group.entries()) {

@@ -62,6 +62,10 @@ const SCENARIOS: Readonly<Record<string, { classes: Causes; values?: Causes }>> 
     classes: { 'update pods': '' },
     values: { peakRss: 'peakMemoryBytes', mean: 'laggingWriteMeanMs' },
   },
+  replication: {
+    classes: { 'update pods': '' },
+    values: { peerBytes: 'clusterPeerBytesPerWrite', rate: 'clusterRatePerS' },
+  },
   cluster: {
     classes: {
       'update deployments': 'replicatedWriteP50Ms',

@@ -87,6 +87,9 @@ export const METRICS = {
   cpuMsPerRead: cost('CPU time per read', 0.25),
   peakMemoryBytes: cost('Peak memory', 0.2, { unit: 'bytes' }),
   laggingWriteMeanMs: cost('Write with slow watches', 1, { dependsOnDisk: true }),
+  // Batching varies under saturation, and six members share the host, so these two are wider than those of one member.
+  clusterPeerBytesPerWrite: cost('Peer bytes under load', 0.2, { unit: 'bytes' }),
+  clusterRatePerS: cost('Cluster max throughput', 0.2, { better: 'higher', dependsOnDisk: true, unit: 'perS' }),
   // A slow follower does not delay responses and performs fewer fsyncs, so only these metrics reveal it.
   walFsyncP99Ms: diskCost('WAL fsync p99', DEFAULT_THRESHOLDS.walFsyncHealthyP99),
   backendCommitP99Ms: diskCost('Backend commit p99', DEFAULT_THRESHOLDS.backendCommitP99),
@@ -167,15 +170,16 @@ export function isKeyMetric(key: MetricName): boolean {
 /** The name under which a pair stores the load generator's CPU use during a throughput metric. Undefined for other metrics. */
 export function generatorFigure(key: MetricName): string | undefined {
   if (key === 'maxRatePerS') return 'generatorCpuShare';
+  if (key === 'clusterRatePerS') return 'clusterGeneratorCpuShare';
   return key.endsWith('.ratePerS') ? `generatorCpuShare:${key.split('.')[0]}` : undefined;
 }
 
 /** Counters of etcd's internal work. */
-const WORK_COUNTS = ['syncsPerWrite', 'commitsPerS', 'diskBytesPerWrite', 'writeCallsPerWrite', 'peerBytesPerWrite'];
+const WORK_COUNTS = ['syncsPerWrite', 'commitsPerS', 'diskBytesPerWrite', 'writeCallsPerWrite'];
 
 /** True for latency, throughput, stalls, start time, memory and storage. The other metrics affect users only through these. */
 export function isUserVisible(key: MetricName): boolean {
-  return !isAllocation(key) && !isCpuTime(key) && !WORK_COUNTS.includes(key);
+  return !isAllocation(key) && !isCpuTime(key) && !isPeerTraffic(key) && !WORK_COUNTS.includes(key);
 }
 
 /** The metrics by which candidates are compared with each other: latency, throughput, CPU time and memory. */
@@ -189,6 +193,10 @@ export function isMemory(key: MetricName): boolean {
 
 export function isAllocation(key: MetricName): boolean {
   return /(^|\.)(allocations|allocatedBytes)Per\w+$/.test(key);
+}
+
+export function isPeerTraffic(key: MetricName): boolean {
+  return /peerBytesPerWrite$/i.test(key);
 }
 
 export function isCpuTime(key: MetricName): boolean {

@@ -2,12 +2,12 @@
 import type { Pair } from '../../results/gate.ts';
 import { measuredRules, testMetric, type TestOutcome } from './decide.ts';
 import { MIN_PAIRS, SCREENING_PAIRS } from './levels.ts';
-import type { MetricName, Rule } from './metrics.ts';
-import { judgeOutliers, meanExcess, minPValue, pWorse } from './regression-test.ts';
+import { isKeyMetric, type MetricName, type Rule } from './metrics.ts';
+import { excesses, judgeOutliers, meanExcess, minPValue, pWorse } from './regression-test.ts';
 
 /** A metric is a suspect if all screening pairs exceeded its threshold, or if more pairs give equally strong evidence. */
 const SUSPECT_ALPHA = minPValue(SCREENING_PAIRS);
-/** Assumed: twice the pairs that a clear regression needs. A suspect that stays near its threshold must not starve the other metrics. */
+/** Assumed: twice the pairs that a clear regression needs are enough to confirm a noisy one, or to see a slow start recur. */
 const MAX_PRIORITY_PAIRS = SCREENING_PAIRS + 2 * (MIN_PAIRS.fail - SCREENING_PAIRS);
 /** Assumed: after this share of the time budget, ruling out the margin is enough. The rest is a reserve for noisy hosts. */
 const NARROWING_SHARE = 0.5;
@@ -22,6 +22,8 @@ export interface MetricStatus extends Pick<Rule, 'metric' | 'action'>, TestOutco
   readonly isSuspect: boolean;
   /** Whether more than one start of the candidate was far slower. */
   readonly isRecurring: boolean;
+  /** Whether every pair so far exceeded the threshold. Such a metric fails within `MIN_PAIRS.fail` pairs, or stops being one. */
+  readonly isAlwaysWorse: boolean;
   /** Whether the metric has passed and more pairs would not tighten its bound. */
   readonly isSettled: boolean;
   /** The change as a multiple of the threshold, or zero if it is within the margin. */
@@ -40,6 +42,7 @@ export function metricStatuses(pairs: readonly Pair[], rules: readonly Rule[]): 
       action,
       isSuspect: pWorse(rule) <= SUSPECT_ALPHA,
       isRecurring: outliers.verdict !== 'pass',
+      isAlwaysWorse: tested.count < MIN_PAIRS.fail && excesses(rule).worseIn === tested.count,
       isSettled: tested.ruledOut === smallestEffect && !mayRecur,
       severity: change > Math.log1p(margin) ? change / Math.log1p(smallestEffect) : 0,
       ...tested,
@@ -66,12 +69,15 @@ export function nextPair(
 
   const open = all.filter(({ obstacle, verdict }) => obstacle === undefined && verdict !== 'fail');
   const deciding = open.filter(({ action }) => action === 'fail');
-  const newSuspects = deciding.filter((state) => state.isSuspect && state.count < MAX_PRIORITY_PAIRS);
+  const likely = deciding.filter(({ isAlwaysWorse }) => isAlwaysWorse);
   // One confirmed regression ends the gate, so the clearest goes first.
-  const maxSeverity = isExhaustive ? 0 : Math.max(...newSuspects.map(({ severity }) => severity));
-  const clearest = newSuspects.filter(({ severity }) => severity >= maxSeverity);
-  // The gate cannot pass while a slowdown recurs, so the other metrics can wait.
-  const recurring = deciding.filter(({ isRecurring }) => isRecurring && !isExhaustive);
+  const maxSeverity = isExhaustive ? 0 : Math.max(...likely.map(({ severity }) => severity));
+  const clearest = likely.filter(({ severity }) => severity >= maxSeverity);
+  const noisy = deciding.filter(
+    ({ isSuspect, isRecurring, count }) => (isSuspect && count < MAX_PRIORITY_PAIRS) || (isRecurring && !isExhaustive),
+  );
+  // A noisy suspect can take all the time, so it shares its pairs with the main metrics until they have enough for a verdict.
+  const waiting = deciding.filter(({ metric, count }) => isKeyMetric(metric) && count < MIN_PAIRS.pass);
   const undecided = deciding.filter((state) => state.isSuspect || state.verdict === 'inconclusive');
   // Warn-only metrics get spare time if they are suspects or have too few pairs.
   const unsettled = open.filter((state) =>
@@ -79,7 +85,7 @@ export function nextPair(
   );
   return (
     choose('confirming', clearest) ??
-    choose('confirming', recurring) ??
+    choose('confirming', noisy.length === 0 ? [] : [...new Set([...noisy, ...waiting])]) ??
     choose('measuring', undecided) ??
     choose('measuring', timeShare <= NARROWING_SHARE ? unsettled : [])
   );

@@ -53,6 +53,8 @@ const GATE_METRICS: Readonly<Record<keyof typeof METRICS, string>> = {
   cpuMsPerRead: 'CPU time per read',
   peakMemoryBytes: 'Peak memory',
   laggingWriteMeanMs: 'Write with slow watches',
+  clusterPeerBytesPerWrite: 'Peer bytes under load',
+  clusterRatePerS: 'Cluster max throughput',
   walFsyncP99Ms: 'WAL fsync p99',
   backendCommitP99Ms: 'Backend commit p99',
   replicatedWriteP50Ms: 'Cluster write p50',

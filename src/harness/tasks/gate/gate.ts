@@ -322,11 +322,10 @@ function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
   for (const side of sides.filter((each) => each.kind !== 'endpoints')) {
     const dir = admit(side).dataRoot;
     const { dev } = statSync(dir);
-    const stageBytes =
-      stageWrittenBytes === undefined
-        ? 0
-        : Math.max(CLUSTER_STAGE_MEMBERS, side.members) * memberDiskBytes(stageWrittenBytes);
-    const pairsBytes = side.members * memberDiskBytes(2 * contentBytes(plan));
+    const members = Math.max(CLUSTER_STAGE_MEMBERS, side.members);
+    const stageBytes = stageWrittenBytes === undefined ? 0 : members * memberDiskBytes(stageWrittenBytes);
+    const clusterBytes = plan.scenarios.some(({ isOnClusters }) => isOnClusters) ? members * memberDiskBytes(0) : 0;
+    const pairsBytes = side.members * memberDiskBytes(2 * contentBytes(plan)) + clusterBytes;
     const neededBytes = (devices.get(dev) ?? 0) + Math.max(stageBytes, pairsBytes);
     devices.set(dev, neededBytes);
     if (neededBytes <= readFreeBytes(dir)) continue;
