@@ -1,6 +1,6 @@
 /**
  * Warms up newly started members. Otherwise a short run would mostly measure V8 compiling the bundled server, which
- * keeps the CPUs busy for the first 30 s. etcd gets the same warm-up, so that the results are comparable.
+ * keeps the CPUs busy for the first 30 s. etcd is compiled ahead of time, and needs only the profile's own warm-up.
  */
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage } from '../../common/base/errors.ts';

@@ -8,8 +8,8 @@ import type { Profile } from '../../workload/index.ts';
 import { runDurationS } from './knee.ts';
 import type { WithBackup } from '../targets/started-members.ts';
 
-/** Cluster startup, including the warm-up. */
-const START_S = 7;
+/** Cluster startup. That of the bundled server includes its warm-up. */
+const START_S = { bundled: 7, etcd: 2 };
 /** Overhead of starting the load generators and running the final consistency check. */
 export const WORKLOAD_OVERHEAD_S = 2;
 /** The rate at which objects are preloaded, checked and deleted. Source: 100 clients reached 18,877 puts/s with etcd 3.6 on an idle host. */
@@ -32,14 +32,14 @@ interface LoadSize extends WithBackup {
 export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size: LoadSize): LoadSteps {
   const { durationS, databaseBytes = 0, backup } = size;
   const members = spec.kind === 'endpoints' ? 0 : spec.members;
-  const startS = START_S + (backup === undefined ? 0 : members * estimateBackupPassS(backup.bytes));
+  const restoreS = backup === undefined ? 0 : members * estimateBackupPassS(backup.bytes);
   const preloadS = sum(Object.values(profile.objects), ({ preload }) => preload) / PRELOAD_OBJECTS_PER_S;
   return {
     name,
     start:
-      members === 0
+      spec.kind === 'endpoints'
         ? { phase: `${name}: connecting`, aboutS: 1 }
-        : { phase: `${name}: starting the cluster`, aboutS: startS },
+        : { phase: `${name}: starting the cluster`, aboutS: START_S[spec.kind] + restoreS },
     fill:
       databaseBytes > 0 && backup === undefined
         ? { phase: 'filling the database', aboutS: databaseBytes / FILL_BYTES_PER_S }

@@ -53,7 +53,7 @@ export function specForProfile(
   return { ...spec, flags, isQuotaRaised };
 }
 
-/** Starts the target, warms up new members, and attaches the noisy neighbor, if any. */
+/** Starts the target, warms up new members of the bundled server, and attaches the noisy neighbor, if any. */
 export async function startTargetFor(
   profile: Profile,
   given: TargetSpec,
@@ -76,8 +76,7 @@ export async function startTargetFor(
     return { ...target, membersAtStart, settings: { ...settings, ...toSettings(givenTimeouts(args)) } };
   }
   try {
-    // Real etcd needs no warm-up, and a warm-up would consume the backup's free pages.
-    if (backup === undefined || kind === 'bundled') {
+    if (kind === 'bundled') {
       progress.update({ phase: 'warming up the members', elapsedS: 0 });
       const failure = await warmUp(target, { clock, signal, warmUpS });
       log.info('warmed up the members', { failure });
