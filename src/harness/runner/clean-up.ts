@@ -125,9 +125,13 @@ async function removeKeys(control: ControlClient['forCleanup'], prefix: ByteStri
   const range = prefixRange(`${prefix}/`);
   const leases = new Set<bigint>();
   // The pages have values, because etcd 3.7 omits the leases from a keys-only response.
-  for await (const kvs of readPages(control, range, { clock, signal: UNINTERRUPTIBLE, maxKeys: DELETE_BATCH_KEYS })) {
+  const pages = readPages(control, range, { clock, signal: UNINTERRUPTIBLE, maxKeys: DELETE_BATCH_KEYS });
+  for (let page = await pages.next(); page.done !== true;) {
+    const kvs = page.value;
     for (const { lease } of kvs) leases.add(lease);
-    await retried(() => control.deleteRange({ key: kvs[0]!.key, rangeEnd: `${kvs.at(-1)!.key}\0` }));
+    const deleted = { key: kvs[0]!.key, rangeEnd: `${kvs.at(-1)!.key}\0` };
+    // The next page is read while this one is deleted.
+    [page] = await Promise.all([pages.next(), retried(() => control.deleteRange(deleted))]);
   }
   // A write may have arrived behind the pages. Only one request covers them all, because etcd visits deleted keys too.
   await retried(() => control.deleteRange(range));

@@ -171,8 +171,8 @@ class ProfileRun {
   private onPartial: OnPartial | undefined;
   private partials = 0;
   private pendingPartial: Promise<void> | undefined;
-  /** Undefined until the run can have written keys. */
   private generators: Generators | undefined;
+  private mayHaveWritten = false;
   private sampler: Sampler | undefined;
   private stopReason: string | undefined;
   private hasLostGenerator = false;
@@ -194,6 +194,8 @@ class ProfileRun {
     const { target, clock, signal } = this.options;
     signal?.throwIfAborted();
     assertActionsAllowed(this.profile, target.faults !== undefined);
+    // The processes load their code during the checks, and connect only after them.
+    const generators = (this.generators = this.startGenerators());
     if (target.cluster) await assertSafe(this.control, target.cluster, this.options.allowKubernetes ?? false);
     const others =
       target.kind === 'endpoints'
@@ -203,8 +205,8 @@ class ProfileRun {
             this.options,
           )
         : [];
-    const generators = await this.prepareOrExplain();
-    if (!(generators instanceof Generators)) return { ...generators, warnings: [...generators.warnings, ...others] };
+    const explained = await this.prepareOrExplain(generators);
+    if (explained !== undefined) return { ...explained, warnings: [...explained.warnings, ...others] };
     const status = this.profile.actions.length > 0 ? await this.control.status({}) : undefined;
     const startMs = clock.nowMs() + (this.options.remote === undefined ? START_AFTER_MS : REMOTE_START_AFTER_MS);
     this.sampler = await this.startSampler(startMs, this.createMonitor(startMs));
@@ -295,8 +297,8 @@ class ProfileRun {
   /** Stops the generators and deletes the keys. Returns a warning if the cluster does not respond. */
   async close(): Promise<Warning | undefined> {
     await this.stopSampling();
-    if (this.generators === undefined) return undefined;
-    await this.generators.quit();
+    await this.generators?.quit();
+    if (!this.mayHaveWritten) return undefined;
     // If members that etcdmark started have failed, their data is deleted along with them.
     if (this.options.leaveKeys === true || this.options.target.failure() !== undefined) return undefined;
     if (hasStandingLeases(this.profile)) this.options.onRevoking?.();
@@ -306,17 +308,17 @@ class ProfileRun {
   /** Compacts a running cluster after the cleanup if that is allowed. Otherwise, says how much history remains. */
   async settleHistory(): Promise<HistoryLeft | undefined> {
     const { target, allowCompaction = false } = this.options;
-    return this.generators && settleHistory(target, allowCompaction);
+    return this.mayHaveWritten ? settleHistory(target, allowCompaction) : undefined;
   }
 
   /** If its quota, a lost quorum, elections or stalls keep a running cluster from accepting the preload, resolves with a result that shows them. */
-  private async prepareOrExplain(): Promise<Generators | RunParts> {
+  private async prepareOrExplain(generators: Generators): Promise<RunParts | undefined> {
     const { target, clock } = this.options;
-    if (target.kind !== 'endpoints') return this.prepare();
+    if (target.kind !== 'endpoints') return this.prepare(generators);
     const startMs = clock.nowMs();
     const sampler = (this.sampler = await this.startSampler(startMs, () => undefined));
     try {
-      return await this.prepare().finally(() => sampler.stop());
+      return await this.prepare(generators).finally(() => sampler.stop());
     } catch (error) {
       const trouble = sampler.log.events().find(({ kind }) => kind === 'leader-change' || kind === 'slow-fsync');
       if (this.options.signal?.aborted) throw error;
@@ -336,13 +338,9 @@ class ProfileRun {
     }
   }
 
-  private async prepare(): Promise<Generators> {
-    const { options, control, profile, prefix } = this;
-    const { target, seed, clock, client, signal, preloadRetryMs, duringPreload } = options;
-    const connect = { ...(await buildConnectOptions(target, control, client)), streamsLists: true };
-    const mayCompact = options.allowCompaction ?? target.kind !== 'endpoints';
-    const { remote, workers = remote ? undefined : chooseGeneratorCount([profile]) } = options;
-    this.generators = new Generators(
+  private startGenerators(): Generators {
+    const { clock, remote, workers = remote ? undefined : chooseGeneratorCount([this.profile]) } = this.options;
+    return new Generators(
       clock,
       { workers, remote },
       {
@@ -353,15 +351,22 @@ class ProfileRun {
         },
       },
     );
+  }
+
+  private async prepare(generators: Generators): Promise<undefined> {
+    const { options, control, profile, prefix } = this;
+    const { target, seed, clock, client, signal, preloadRetryMs, duringPreload } = options;
+    const connect = { ...(await buildConnectOptions(target, control, client)), streamsLists: true };
+    const mayCompact = options.allowCompaction ?? target.kind !== 'endpoints';
+    this.mayHaveWritten = true;
     const guard = guardQuota(target, control, prefix, { clock, mayCompact });
     // The preload is part of the warm-up of members that etcdmark started.
     const preload = { preloadRetryMs, duringPreload, batchesPreload: target.kind === 'endpoints' };
-    await this.generators.prepareLoad(
+    await generators.prepareLoad(
       { connect, profile, seed, prefix, guard, mayCompact, ...preload, mostInFlight: MAX_IN_FLIGHT },
       signal,
     );
-    await this.generators.openWatches(control, target.version, signal);
-    return this.generators;
+    await generators.openWatches(control, target.version, signal);
   }
 
   /** Returns a function that checks the members after each round of samples, and stops the run if it must not continue. */

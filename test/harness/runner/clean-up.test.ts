@@ -33,6 +33,22 @@ describe('cleanUp', () => {
     expect({ keys, revoked }).toEqual({ keys: [], revoked: [ownId(1)] });
   });
 
+  it('reads the next page while it deletes the previous one, and deletes one page at a time', async () => {
+    const unread = ['/p/a', '/p/b', '/p/c'];
+    const events: string[] = [];
+    const range = () => {
+      const key = unread.shift();
+      events.push(`read ${key}`);
+      return Promise.resolve({ kvs: [{ key, value: Buffer.from('1'), lease: 0n }], more: unread.length > 0 });
+    };
+    const deleteRange = async ({ key }: { key: string }) => {
+      await new Promise(setImmediate);
+      if (key !== '/p/') events.push(`deleted ${key}`);
+    };
+    expect(await cleanUp(clusterOf([], [], { range, deleteRange }).control, '/p', { endpoints: [] })).toBeUndefined();
+    expect(events).toEqual(['read /p/a', 'read /p/b', 'deleted /p/a', 'read /p/c', 'deleted /p/b', 'deleted /p/c']);
+  });
+
   it('revokes the leases of its keys if the user may not list leases', async () => {
     const leaseLeases = () => Promise.reject(apiError('permissionDenied'));
     const { control, revoked } = clusterOf(['/p/a', '/p/b'], [ownId(1)], { leaseLeases });

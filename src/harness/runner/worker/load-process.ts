@@ -149,6 +149,10 @@ class LoadTask {
   }
 
   async prepare(): Promise<void> {
+    await Promise.all([this.openPacer(), this.preloadAndPlan()]);
+  }
+
+  private async preloadAndPlan(): Promise<void> {
     const {
       profile,
       seed,
@@ -168,6 +172,9 @@ class LoadTask {
     } else for (const report of preloaded) adoptPreload(report, this.context.ledger, isMine);
     // Plan before the start, because planning a large rollout takes seconds.
     this.plan = selectShard(planOperations(profile, this.config.planSeed ?? seed), profile, shard, shards);
+  }
+
+  private async openPacer(): Promise<void> {
     const pacer = await startPacer(clock);
     // `close` may have been called in the meantime, and an open pacer thread would keep the process alive.
     if (this.closing.signal.aborted) pacer.close();

@@ -105,6 +105,18 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
     await expect(control.range({ key: PREFIX, revision: (await revision()) - 1 })).rejects.toThrow('compacted');
   });
 
+  it('stops its generators and writes nothing if a safety check fails', async () => {
+    const quit = vi.spyOn(Generators.prototype, 'quit');
+    onTestFinished(() => quit.mockRestore());
+    await control.put({ key: '/registry/namespaces/default', value: Buffer.from('1') });
+    onTestFinished(async () => void (await control.deleteRange({ key: '/registry/namespaces/default' })));
+    const running = await startTarget({ kind: 'endpoints', connection: target.connection }, { clock });
+    const { header } = await control.status({});
+    await expect(run('event-flood', { target: running, allowCompaction: true })).rejects.toThrow(/Kubernetes/);
+    expect(quit.mock.contexts.map(({ isRunning }) => isRunning)).toEqual([false]);
+    expect((await control.status({})).header.revision).toBe(header.revision);
+  });
+
   it('does not warm up members after an interruption', async () => {
     const { header } = await control.range({ key: 'none' });
     expect(await warmUp(target, { clock, signal: AbortSignal.abort() })).toContain('aborted');
