@@ -5,37 +5,28 @@
 // The backup has one directory of 40 B keys with 1 kB values, written in random order. Each round runs etcd's tools, then the check
 // with --etcd, then the check with the bundled server. Needs `npm run peers -- 3.6.16`, an idle host, and three times the backup's
 // size in the temporary directory.
-import { createHash, randomBytes } from 'node:crypto';
 import { rmdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
 import { execa } from 'execa';
-import { withControl } from '../../dist/harness/cluster/control/index.js';
 import { startTarget } from '../../dist/harness/cluster/index.js';
 import { ETCD, scratch } from './support/etcdmark.mjs';
+import { putKeys } from './support/inputs.mjs';
 import { clock } from './support/load.mjs';
 import { printRatios, timed } from './support/timed.mjs';
 
 const [SIZE = '200', ROUNDS = 3, MAIN = `${import.meta.dirname}/../../dist/main.js`] = process.argv.slice(2);
 /** Three keys share a page of 4 KiB. */
 const KEYS_PER_MIB = 760;
-const KEYS_PER_TXN = 100;
 const MEMBER = { kind: 'etcd', binary: ETCD, members: 1, flags: [`--quota-backend-bytes=${16 * 2 ** 30}`] };
 
 const tool = (name, ...words) => execa(join(dirname(ETCD), name), words);
 
 async function createBackup(keys) {
   const path = join(scratch, 'backup.db');
-  const put = (n) => {
-    const key = `/data/${createHash('sha256').update(String(n)).digest('hex').slice(0, 34)}`;
-    return { requestPut: { key, value: randomBytes(1_000) } };
-  };
   const target = await startTarget({ ...MEMBER, flags: [...MEMBER.flags, '--unsafe-no-fsync'] }, { clock });
   try {
-    await withControl({ ...target.connection, timeoutMs: 60_000 }, async (control) => {
-      for (let first = 0; first < keys; first += KEYS_PER_TXN)
-        await control.txn({ success: Array.from({ length: KEYS_PER_TXN }, (_, i) => put(first + i)) });
-    });
+    await putKeys(target.connection, '/data/', keys);
     await tool('etcdctl', `--endpoints=${target.endpoints[0]}`, 'snapshot', 'save', path);
   } finally {
     await target.stop();

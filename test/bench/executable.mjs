@@ -1,11 +1,10 @@
-// Compares the standalone executable with the npm installation: the time to print the help, and the throughput of `run`.
+// Compares the throughput of `run` in the standalone executable and in the npm installation.
 //
 //   npm run build:executable && npm run bench -- executable [pairs of runs, 8]
 //
 // The two take turns at going first. Needs `npm run peers -- 3.6.16`.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import { ETCD, scratch } from './support/etcdmark.mjs';
 import { median } from './support/load.mjs';
@@ -13,19 +12,12 @@ import { median } from './support/load.mjs';
 const DIST = join(import.meta.dirname, '../../dist');
 const PROGRAMS = { npm: [process.execPath, join(DIST, 'main.js')], executable: [join(DIST, 'etcdmark')] };
 const RUN = 'run mixed-read-write --members=1 --duration=4s --json --quiet'.split(' ');
-const HELP_PAIRS = 41;
 const runPairs = Number(process.argv[2] ?? 8);
 
 function call([file, ...leading], args) {
   const { stdout, stderr, error } = spawnSync(file, [...leading, ...args], { cwd: scratch, encoding: 'utf8' });
   if (!stdout) throw error ?? new Error(stderr);
   return stdout;
-}
-
-function timeMs(program, args) {
-  const startMs = performance.now();
-  call(program, args);
-  return performance.now() - startMs;
 }
 
 function compare(title, count, measure) {
@@ -43,7 +35,6 @@ function compare(title, count, measure) {
   );
 }
 
-for (const line of ['-h', 'run -h']) compare(`${line}, ms`, HELP_PAIRS, (program) => timeMs(program, line.split(' ')));
 for (const [server, flags] of [
   ['etcd', [`--etcd=${ETCD}`]],
   ['the bundled server', []],

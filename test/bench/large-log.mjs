@@ -5,32 +5,18 @@
 // Every line is a slow request with its own time and duration, so none can be skipped. Needs Linux.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
+import { writeSlowRequestLog } from './support/inputs.mjs';
 
 const megabytes = Number(process.argv[2] ?? 1_000);
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-large-log-'));
 process.once('exit', () => rmSync(folder, { recursive: true }));
 process.once('SIGINT', () => process.exit(130));
 const file = join(folder, 'etcd.log');
-
-function line(i) {
-  const ts = new Date(Date.UTC(2025, 2, 4) + i * 37).toISOString();
-  return (
-    `{"level":"warn","ts":"${ts}","caller":"etcdserver/util.go:170","msg":"apply request took too long",` +
-    `"took":"${100 + ((i * 7_919) % 900)}.${i % 999_983}ms","expected-duration":"100ms","prefix":"read-only range ",` +
-    `"request":"key:\\"/registry/pods/shop/web-${i}\\" ","response":"range_response_count:1 size:${i % 9_000}"}\n`
-  );
-}
-
-let lines = 0;
-for (let bytes = 0; bytes < megabytes * 1e6;) {
-  const text = Array.from({ length: 2_000 }, () => line(lines++)).join('');
-  appendFileSync(file, text);
-  bytes += text.length;
-}
+const lines = writeSlowRequestLog(file, megabytes);
 
 async function diagnose(isInterrupted) {
   const child = spawn(process.execPath, ['dist/main.js', 'diagnose', '--offline', '--json', '--log', file]);
