@@ -5,17 +5,13 @@ import { worstProbe } from './assemble/probe.ts';
 import type { Diagnosis } from './results/diagnosis/schema.ts';
 import { UsageError } from '../common/base/errors.ts';
 import { SETTING_FORMATS, type SettingFormat } from './report/setting-formats.ts';
-import {
-  withHeadline,
-  render as renderOne,
-  renderCsv,
-  renderJUnit,
-  type Format,
-  type RenderOptions,
-  type Result,
-  type ResultOf,
-  planSettingsText,
-} from './report/index.ts';
+import { withHeadline } from './report/answer.ts';
+import { render as renderOne, type RenderOptions } from './report/render.ts';
+import { renderCsv } from './report/csv/render.ts';
+import { renderJUnit } from './report/junit.ts';
+import type { Format } from './report/blocks.ts';
+import type { Result, ResultOf } from './results/result.ts';
+import { planSettingsText } from './report/describe/plan/settings.ts';
 import type { Probe, Run } from './results/run/index.ts';
 import { combineResults } from './store/bundles.ts';
 import { writeAssessmentDirectory, writeRunDirectory } from './store/run-directory.ts';
@@ -49,7 +45,8 @@ import { runTask } from './tasks/run/run.ts';
 import { RUN_OPTIONS } from './tasks/run/options.ts';
 
 export { OperationError, UsageError } from '../common/base/errors.ts';
-export { type RenderOptions, type Format as ReportFormat } from './report/index.ts';
+export type { RenderOptions } from './report/render.ts';
+export type { Format as ReportFormat } from './report/blocks.ts';
 export type { Verdict } from './results/run/index.ts';
 export { readResult } from './store/read-result.ts';
 export type * from './tasks/options/api-options.ts';

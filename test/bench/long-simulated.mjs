@@ -6,7 +6,7 @@
 import { statSync } from 'node:fs';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { render } from '../../dist/harness/report/index.js';
+import { render } from '../../dist/harness/report/render.js';
 import { readResult } from '../../dist/harness/store/read-result.js';
 import { writeRunDirectory } from '../../dist/harness/store/run-directory.js';
 import { simulatedRun } from '../support/simulated-run.ts';

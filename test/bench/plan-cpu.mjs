@@ -13,7 +13,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { sumRates } from '../../dist/harness/capacity/estimate/requests.js';
-import { deriveObjects } from '../../dist/harness/capacity/index.js';
+import { deriveObjects } from '../../dist/harness/capacity/sources/from-profile.js';
 import { cpuUse, leaderLoad } from '../../dist/harness/judge/plan/cpu.js';
 import { sum } from '../../dist/harness/stats/index.js';
 import { composeProfile, parseProfile } from '../../dist/harness/workload/index.js';

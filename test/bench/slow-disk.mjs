@@ -13,7 +13,7 @@ import { loadProfile } from '../../dist/harness/runner/index.js';
 import { measureRun } from '../../dist/harness/tasks/run/measure-run.js';
 import { startTarget } from '../../dist/harness/cluster/index.js';
 import { realClock } from '../../dist/common/platform/clock.js';
-import { render } from '../../dist/harness/report/index.js';
+import { render } from '../../dist/harness/report/render.js';
 import { writeRunDirectory } from '../../dist/harness/store/run-directory.js';
 
 const seconds = process.argv[2] === undefined ? undefined : Number(process.argv[2]);

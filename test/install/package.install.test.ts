@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ResultOf } from '../../src/harness/report/index.ts';
+import type { ResultOf } from '../../src/harness/results/result.ts';
 import { startSshHosts, type SshHosts } from '../support/ssh-hosts.ts';
 import { typeErrors } from '../support/type-errors.ts';
 import { expectAssessment, ROOT, SHORT_ASSESSMENT, VERDICT_EXIT_CODES } from './support.ts';

@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
-import { render, type ResultOf } from '../../src/harness/report/index.ts';
+import { render } from '../../src/harness/report/render.ts';
+import type { ResultOf } from '../../src/harness/results/result.ts';
 import type { Verdict } from '../../src/harness/results/run/index.ts';
 import { parseResult } from '../../src/harness/store/parse-result.ts';
 import { runCli } from './cli.ts';

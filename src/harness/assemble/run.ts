@@ -9,6 +9,7 @@ import { BOTTLENECKS, judgeFindings } from '../judge/findings.ts';
 import { explainMiss } from '../judge/run/cause.ts';
 import { judgeByThresholds, isMiss, judgeRun } from '../judge/run/reasons.ts';
 import { formatMs } from '../format/figures.ts';
+import { INTERRUPTED, stoppedEarlyText } from '../results/run/faults.ts';
 import {
   volumeFaultText,
   type Bottleneck,
@@ -89,4 +90,12 @@ function bottleneckEvidence({ responseMs: { p99: value } }: Run['total'], cause:
 
 export function assessmentDecision(runs: readonly Run[]): Decision {
   return decidingReason(runs) ?? { metric: 'not-measured', verdict: 'inconclusive', text: NOTHING_MEASURED };
+}
+
+/** Judges a finished run again as part of a command that stopped early. */
+export function stoppedRun(run: Run, stopReason: string): Run {
+  // The judge adds its own warnings again.
+  const kept = (run.warnings ?? []).filter(({ code }) => code !== 'not-judged');
+  const warnings = [{ code: 'cut-short', text: stoppedEarlyText(stopReason) }, ...kept];
+  return runResult({ ...run, partial: true, ...(stopReason === INTERRUPTED && { isInterrupted: true }), warnings });
 }

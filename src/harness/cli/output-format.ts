@@ -1,6 +1,6 @@
 /** Relates the name of a report file to its format. */
 import { extname } from 'node:path';
-import type { Format } from '../report/index.ts';
+import type { Format } from '../report/blocks.ts';
 
 export type OutputFormat = Format | 'csv' | 'json';
 

@@ -1,7 +1,11 @@
 /** Prints results and writes report files. */
 import { dirname, join, relative } from 'node:path';
 import { printable } from '../report/formats/characters.ts';
-import { withHeadline, render, renderCsv, renderJUnit, type RenderOptions, type Result } from '../report/index.ts';
+import { withHeadline } from '../report/answer.ts';
+import { render, type RenderOptions } from '../report/render.ts';
+import { renderCsv } from '../report/csv/render.ts';
+import { renderJUnit } from '../report/junit.ts';
+import type { Result } from '../results/result.ts';
 import { runDirectoriesIn } from '../store/read-result.ts';
 import { jsonText, type CommandContext } from './command.ts';
 import { formatForFile, misnamedFileWarning, type OutputFormat } from './output-format.ts';

@@ -3,7 +3,8 @@
  * write are kept, never keys, names or values.
  */
 import type { Random } from '../../common/base/random.ts';
-import { COMPACT_EVERY_S, type Observed } from '../capacity/index.ts';
+import { COMPACT_EVERY_S } from '../capacity/estimate/cluster.ts';
+import type { Observed } from '../capacity/sources/observed.ts';
 import { sum } from '../stats/index.ts';
 import { splitGrantedTtl } from '../workload/index.ts';
 import { anonymizeResourceTypes } from './neutral-names.ts';

@@ -3,15 +3,11 @@ import { ApiError } from '../../common/api/index.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Random } from '../../common/base/random.ts';
 import { UNINTERRUPTIBLE, withGracePeriod } from '../../common/platform/interrupt.ts';
-import {
-  apiserverRequests,
-  findStore,
-  LISTED_OBJECTS,
-  type Observed,
-  observeEtcd,
-  unknownOperationWarnings,
-  watchWrites,
-} from '../capacity/index.ts';
+import { apiserverRequests, LISTED_OBJECTS, unknownOperationWarnings } from '../capacity/sources/apiserver.ts';
+import { findStore } from '../capacity/sources/store.ts';
+import type { Observed } from '../capacity/sources/observed.ts';
+import { observeEtcd } from '../capacity/sources/database.ts';
+import { watchWrites } from '../capacity/sources/watch-writes.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import { decodeKey } from '../cluster/resources.ts';
 import { Learner, type ReadRates } from './learner.ts';

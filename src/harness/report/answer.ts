@@ -4,23 +4,16 @@ import { buildGrid } from '../judge/disk-grid.ts';
 import { workloadReasons } from '../judge/assessment.ts';
 import { planReason } from '../judge/plan/reason.ts';
 import { findSweeps, judgeSweeps } from '../judge/run/sweep.ts';
-import { type Probe, type Run, worstFirst } from '../results/run/index.ts';
-import { flat, headlineText } from './blocks.ts';
+import { type Run, worstFirst } from '../results/run/index.ts';
+import { addHeadline, OK, probeReason } from './headline.ts';
 import { describe } from './render.ts';
 import type { Result } from '../results/result.ts';
 
 /** Keeps a stored `text` or `reason`. Profiles are printed in their file format and get neither. */
 export function withHeadline<Of extends Result>(result: Of): Of {
   if (result.kind === 'profile') return result;
-  const { text, reason } = result as Pick<Probe, 'text' | 'reason'>;
-  const headline = (): string | undefined => {
-    const head = flat(describe(result, {})).find((block) => block.type === 'answer');
-    return head && headlineText(head);
-  };
-  return { ...result, text: text ?? headline(), reason: reason ?? decidingReasonCode(result) };
+  return addHeadline<Of>(result, (own) => describe(own, {}), decidingReasonCode);
 }
-
-const OK = 'ok';
 
 function decidingReasonCode(result: Result): string {
   if (!('verdict' in result) || result.verdict === undefined || result.verdict === 'pass') return OK;
@@ -65,10 +58,6 @@ function decidingReasonCode(result: Result): string {
     case 'backup':
       return result.verdict === 'fail' ? 'bad-backup' : 'not-checked';
   }
-}
-
-function probeReason({ warnings, decidedBy = 'wal-fsync' }: Probe): string {
-  return warnings.find(({ rulesOutVerdict }) => rulesOutVerdict)?.code ?? decidedBy;
 }
 
 function runReason(run: Run): string {

@@ -5,7 +5,7 @@ import { withSizing, worstProbe } from '../assemble/probe.ts';
 import { assessmentDecision } from '../assemble/run.ts';
 import { combineRunSizings } from '../judge/assessment.ts';
 import { findSweeps, judgeSweeps } from '../judge/run/sweep.ts';
-import type { Result, ResultOf } from '../report/index.ts';
+import type { Result, ResultOf } from '../results/result.ts';
 import type { StoredPlan, Plan } from '../results/plan.ts';
 import { plannedNeeds } from './capacity-inputs.ts';
 import { worstVerdict, type Probe, type Run, type Verdict } from '../results/run/index.ts';

@@ -1,6 +1,6 @@
 /** Reads the inputs for sizing from a stored plan or run. */
 import { definedOf } from '../../common/base/defined.ts';
-import { capacityFacts } from '../capacity/index.ts';
+import { capacityFacts } from '../capacity/sources/from-run.ts';
 import type { Run, Facts, PlannedNeeds } from '../results/run/index.ts';
 import { sizingWithoutWorkload } from '../judge/capacity.ts';
 import { keptSizing, plannedSize } from '../judge/plan/chosen.ts';

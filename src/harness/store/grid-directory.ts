@@ -1,6 +1,6 @@
 /** Stores a disk comparison while it is being measured, so that a crash or kill -9 keeps the finished disks. */
 import { errorMessage } from '../../common/base/errors.ts';
-import type { ResultOf } from '../report/index.ts';
+import type { ResultOf } from '../results/result.ts';
 import { createResultDirectory, writeComparisonFile } from './run-directory.ts';
 
 interface GridWriter {

@@ -7,7 +7,7 @@ import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { readUserBytes } from '../../common/platform/user-file.ts';
 import { historyLine, type GateDocument } from '../results/gate.ts';
 import type { HistoryResult } from '../report/history.ts';
-import type { Result } from '../report/index.ts';
+import type { Result } from '../results/result.ts';
 import { runsIn } from './bundles.ts';
 import { appendLine } from './new-file.ts';
 import { parseResult } from './parse-result.ts';

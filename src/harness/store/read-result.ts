@@ -7,7 +7,7 @@ import { MIB } from '../../common/base/byte-units.ts';
 import { errorCode, OperationError, UsageError } from '../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { assertJsonWithinLimits, decodeText } from '../../common/platform/user-file.ts';
-import type { Result } from '../report/index.ts';
+import type { Result } from '../results/result.ts';
 import type { Run } from '../results/run/index.ts';
 import { bundleAssessment, bundleProbes, runsIn } from './bundles.ts';
 import { describeFileError } from './new-file.ts';

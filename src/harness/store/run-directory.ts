@@ -4,14 +4,17 @@ import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { isModelFile } from '../../common/disk-models/volume-names.ts';
 import { makeDirectories } from '../../common/platform/node-disk.ts';
 import { removeIfUnused } from '../host/temp-directory.ts';
-import { withHeadline, render, renderJUnit, type ResultOf } from '../report/index.ts';
+import { withHeadline } from '../report/answer.ts';
+import { render } from '../report/render.ts';
+import { renderJUnit } from '../report/junit.ts';
+import type { ResultOf } from '../results/result.ts';
 import { renderIntervalLog } from '../report/interval-log.ts';
 import { renderPrometheusText } from '../report/prometheus-text.ts';
 import { serializeRun, type Run } from '../results/run/index.ts';
-import { describeFileError, assertDirectoryWritable, replaceFile } from './new-file.ts';
+import { describeFileError, replaceFile } from './new-file.ts';
 import { runsIn } from './bundles.ts';
-import { partialWriter } from './partial.ts';
 import { COMPARISON_FILE, PLAN_FILE } from './read-result.ts';
+import { directoryName, partialRunPath } from './run-root.ts';
 
 export interface RunPaths {
   readonly directory: string;
@@ -101,36 +104,8 @@ export async function writeAssessmentDirectory(
   return report;
 }
 
-/** Returns a writer for partial runs. `writeRunDirectory` removes the partial file once the final run is stored. */
-export function partialRunWriter(root: string, notify: (text: string) => void): (run: Run) => Promise<void> {
-  const write = partialWriter(notify);
-  return (run) => write(partialRunPath(run, root), serializeRun(run));
-}
-
-function partialRunPath({ startedAt, profile }: Run, root: string): string {
-  return join(root, `${directoryName(startedAt, profile.name)}-partial-${process.pid}`, 'run.json');
-}
-
 function modelLabel(name: string = ''): string {
   return isModelFile(name) ? basename(name) : name;
-}
-
-function directoryName(startedAt: string, title: string): string {
-  const time = new Date(startedAt).toISOString().slice(0, 19).replaceAll(':', '-');
-  const name = title.replaceAll(/[^A-Za-z0-9._-]+/g, '-').replaceAll(/^[-.]+|[-.]+$/g, '');
-  return `${time}Z-${name.slice(0, 60) || 'run'}`;
-}
-
-/** Checks before a measurement that its result can be stored. Creates the directory if it does not exist. */
-export async function prepareRunRoot(root: string): Promise<void> {
-  try {
-    makeDirectories(root);
-    await assertDirectoryWritable(root);
-  } catch (error) {
-    throw new OperationError(
-      `cannot store runs under ${root}: ${describeFileError(error)}; choose another directory with --output`,
-    );
-  }
 }
 
 /** Creates `<root>/<name>`, or the same name with a suffix if it exists. */

@@ -4,7 +4,7 @@
  */
 import { UsageError } from '../../common/base/errors.ts';
 import { COUNT, parseQuantity } from '../../common/base/units.ts';
-import { deriveObjects, hasKnownRates } from '../capacity/index.ts';
+import { deriveObjects, hasKnownRates } from '../capacity/sources/from-profile.ts';
 import { loadProfile, loadProfiles, profileNames } from '../profiles/load.ts';
 import type { LoadObjects, Run } from '../results/run/index.ts';
 import { fitProfile } from '../workload/index.ts';

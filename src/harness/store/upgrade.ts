@@ -6,7 +6,7 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { assessmentDecision } from '../assemble/run.ts';
 import { isProbeReason, workloadReasons } from '../judge/assessment.ts';
-import type { Result, ResultOf } from '../report/index.ts';
+import type { Result, ResultOf } from '../results/result.ts';
 import type { Answer } from '../results/diagnosis/schema.ts';
 import type { FleetHost } from '../results/fleet.ts';
 import type { GateDocument } from '../results/gate.ts';

@@ -6,7 +6,7 @@ import { nearest, UsageError } from '../../common/base/errors.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { silentLogger } from '../../common/platform/log.ts';
 import { projectVersion } from '../../common/platform/process.ts';
-import type { Result } from '../report/index.ts';
+import type { Result } from '../results/result.ts';
 import { trackSteps } from '../progress/progress.ts';
 import type { TaskOptions, TaskProgress } from './options/api-options.ts';
 import type { TaskContext } from './context.ts';

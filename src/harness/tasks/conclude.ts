@@ -1,10 +1,10 @@
 /** Decides what an interrupt does to a task's result: the measurements stay, and the verdict is never a pass. */
 import { pollSignals } from '../../common/platform/interrupt.ts';
 import { markInterrupted } from '../assemble/probe.ts';
-import { runResult } from '../assemble/run.ts';
+import { stoppedRun } from '../assemble/run.ts';
 import type { ResultOf } from '../results/result.ts';
 import type { Run } from '../results/run/index.ts';
-import { INTERRUPTED, stoppedEarlyText } from '../results/run/faults.ts';
+import { INTERRUPTED } from '../results/run/faults.ts';
 import { bundleAssessment, bundleProbes } from '../store/bundles.ts';
 import { describeFault } from '../wording/gate.ts';
 import type { TaskContext } from './context.ts';
@@ -70,14 +70,6 @@ function mapLast<T>(items: readonly T[], change: (item: T) => NoInfer<T>): T[] {
 
 function interruptedRun(run: Run): Run {
   return stoppedRun(run, INTERRUPTED);
-}
-
-/** Judges a finished run again as part of a command that stopped early. */
-export function stoppedRun(run: Run, stopReason: string): Run {
-  // The judge adds its own warnings again.
-  const kept = (run.warnings ?? []).filter(({ code }) => code !== 'not-judged');
-  const warnings = [{ code: 'cut-short', text: stoppedEarlyText(stopReason) }, ...kept];
-  return runResult({ ...run, partial: true, ...(stopReason === INTERRUPTED && { isInterrupted: true }), warnings });
 }
 
 function interruptedGate<Gate extends ResultOf<'gate'>>(gate: Gate): Gate {

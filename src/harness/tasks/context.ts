@@ -5,7 +5,7 @@ import { shellWord, withOptions } from '../../common/base/shell.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import type { CliContext } from '../../common/platform/process.ts';
 import type { ProbeEnvironment } from '../probe/index.ts';
-import type { Result } from '../report/index.ts';
+import type { Result } from '../results/result.ts';
 import type { LiveMetrics } from '../report/live-metrics.ts';
 import type { ProgressReporter } from '../progress/progress.ts';
 import type { MemberState, Probe, Run, SuiteTimes } from '../results/run/index.ts';

@@ -14,7 +14,7 @@ import { withBackup } from '../../../src/harness/backup/for-workload.ts';
 import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { httpGet, type StartedSpec } from '../../../src/harness/cluster/index.ts';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { startRestored, type MaintenanceTimes } from '../../../src/harness/runner/index.ts';
 import { runCli } from '../../support/cli.ts';

@@ -12,7 +12,7 @@ import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { plan as planOf, probe as probeOf, render } from '../../../src/harness/index.ts';
 import { assertOwnMount } from '../../../src/harness/probe/own-mount.ts';
 import { plannedChains } from '../../../src/harness/probe/recipes/member.ts';
-import { withHeadline } from '../../../src/harness/report/index.ts';
+import { withHeadline } from '../../../src/harness/report/answer.ts';
 import { sum } from '../../../src/harness/stats/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';

@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { it } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
-import { observedCluster, observeEtcd, resolveCompaction } from '../../../src/harness/capacity/index.ts';
+import { observedCluster, resolveCompaction } from '../../../src/harness/capacity/sources/observed.ts';
+import { observeEtcd } from '../../../src/harness/capacity/sources/database.ts';
 import { type ControlClient, withControl } from '../../../src/harness/cluster/control/index.ts';
 import { controlPlaneKeys } from '../../support/metered-etcd.ts';
 import { describeWithPeers } from '../../support/peers.ts';

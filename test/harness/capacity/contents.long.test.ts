@@ -5,7 +5,7 @@ import { encodeRevision, writeRevisionKey } from '../../../src/common/api/revisi
 import { writeBolt } from '../../../src/common/bolt/writer.ts';
 import { KeyTable } from '../../../src/harness/capacity/sources/contents/key-table.ts';
 import { Writers } from '../../../src/harness/capacity/sources/contents/writer.ts';
-import { observeEtcd } from '../../../src/harness/capacity/index.ts';
+import { observeEtcd } from '../../../src/harness/capacity/sources/database.ts';
 import { render } from '../../../src/harness/index.ts';
 import { remediesForFile } from '../../../src/harness/judge/plan/remedies.ts';
 import { ManualClock } from '../../support/manual-clock.ts';

@@ -3,13 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { type Cluster, scaleAll, scaleJobs } from '../../../src/harness/capacity/estimate/cluster.ts';
 import { mergeRequests } from '../../../src/harness/capacity/estimate/requests.ts';
 import { listAssumedRequests } from '../../../src/harness/capacity/estimate/burst-requests.ts';
-import {
-  computeTrend,
-  deriveObjects,
-  observedLoad,
-  observeProfile,
-  withTrend,
-} from '../../../src/harness/capacity/index.ts';
+import { computeTrend, withTrend } from '../../../src/harness/capacity/sources/from-history.ts';
+import { deriveObjects, observedLoad, observeProfile } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { computeCpuUse } from '../../../src/harness/capacity/estimate/load.ts';
 import { observeMetrics } from '../../../src/harness/capacity/sources/apiserver.ts';
 import { withObjects } from '../../../src/harness/capacity/sources/given-objects.ts';

@@ -1,7 +1,8 @@
 /** Growth and rates from the history of an etcd. */
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
-import { observedCluster, computeTrend, withTrend } from '../../../src/harness/capacity/index.ts';
+import { observedCluster } from '../../../src/harness/capacity/sources/observed.ts';
+import { computeTrend, withTrend } from '../../../src/harness/capacity/sources/from-history.ts';
 import { withMeasuredFile } from '../../../src/harness/capacity/estimate/file-parts.ts';
 import { computeOverhead } from '../../../src/harness/capacity/estimate/needs.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';

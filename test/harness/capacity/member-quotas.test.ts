@@ -2,7 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { GIB, MIB } from '../../../src/common/base/byte-units.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { capacityFacts, computeTrend, deriveObjects, withTrend } from '../../../src/harness/capacity/index.ts';
+import { capacityFacts } from '../../../src/harness/capacity/sources/from-run.ts';
+import { computeTrend, withTrend } from '../../../src/harness/capacity/sources/from-history.ts';
+import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { currentDatabase } from '../../../src/harness/judge/current-database.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { withTestedQuota } from '../../../src/harness/report/describe/disk/planned.ts';

@@ -7,12 +7,15 @@ import { writeBolt } from '../../../src/common/bolt/writer.ts';
 import { observeMetrics } from '../../../src/harness/capacity/sources/apiserver.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import { isCompactionStopped, observeCompaction } from '../../../src/harness/capacity/sources/compaction-interval.ts';
-import { observeBackup, observeEtcd, observedCluster, observeProfile } from '../../../src/harness/capacity/index.ts';
+import { observeBackup } from '../../../src/harness/capacity/sources/from-backup.ts';
+import { observeEtcd } from '../../../src/harness/capacity/sources/database.ts';
 import {
+  observedCluster,
   sampledRateSpread,
   mergeSmallKinds,
   resolveCompaction,
 } from '../../../src/harness/capacity/sources/observed.ts';
+import { observeProfile } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';

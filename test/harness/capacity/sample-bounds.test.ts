@@ -1,7 +1,7 @@
 /** A sample whose objects are far larger than the rest of their resource type. */
 import { expect, it } from 'vitest';
 import { GIB, MIB } from '../../../src/common/base/byte-units.ts';
-import { observedCluster } from '../../../src/harness/capacity/index.ts';
+import { observedCluster } from '../../../src/harness/capacity/sources/observed.ts';
 import { highMemoryUsage, memoryUsage } from '../../../src/harness/capacity/estimate/memory.ts';
 import { computeOverhead } from '../../../src/harness/capacity/estimate/needs.ts';
 import { observeEtcd } from '../../../src/harness/capacity/sources/database.ts';

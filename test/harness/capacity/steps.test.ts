@@ -1,7 +1,11 @@
 /** A plan starts from the cluster's current state, and its steps and limits agree with each other. */
 import { describe, expect, it } from 'vitest';
-import { type Observed, observedCluster, resolveCompaction } from '../../../src/harness/capacity/index.ts';
-import { mergeSmallKinds } from '../../../src/harness/capacity/sources/observed.ts';
+import {
+  type Observed,
+  observedCluster,
+  resolveCompaction,
+  mergeSmallKinds,
+} from '../../../src/harness/capacity/sources/observed.ts';
 import { render } from '../../../src/harness/index.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
 import { storedPlan, planned } from './planned.ts';

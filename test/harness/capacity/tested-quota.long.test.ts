@@ -1,7 +1,8 @@
 /** Advice keeps a quota that the user gave to the members of a run. */
 import { describe, expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
+import { capacityFacts } from '../../../src/harness/capacity/sources/from-run.ts';
+import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { render } from '../../../src/harness/index.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { SETTING_FORMATS } from '../../../src/harness/report/setting-formats.ts';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { deriveObjects } from '../../../src/harness/capacity/index.ts';
+import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';

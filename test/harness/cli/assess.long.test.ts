@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { verdictExitCode } from '../../../src/harness/cli/command.ts';
 import { assessmentDecision, runResult } from '../../../src/harness/assemble/run.ts';
-import type { ResultOf } from '../../../src/harness/report/index.ts';
+import type { ResultOf } from '../../../src/harness/results/result.ts';
 import type { Run, Verdict } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildProbe, buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { OperationError } from '../../../src/common/base/errors.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import type { ResultOf } from '../../../src/harness/report/index.ts';
+import type { ResultOf } from '../../../src/harness/results/result.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
 import { runCli } from '../../support/cli.ts';

@@ -5,7 +5,7 @@ import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
 import { withOptions } from '../../../src/common/base/shell.ts';
 import { nextStep, STEPS } from '../../../src/harness/wording/run/next-steps.ts';
-import { renderText } from '../../../src/harness/report/index.ts';
+import { renderText } from '../../../src/harness/report/render.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { formatCommandLine, type TaskContext } from '../../../src/harness/tasks/context.ts';
 import { resolveWorkload, type RunArguments } from '../../../src/harness/tasks/run/run.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import type { ResultOf } from '../../../src/harness/report/index.ts';
+import type { ResultOf } from '../../../src/harness/results/result.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
 import type { Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';

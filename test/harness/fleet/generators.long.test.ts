@@ -7,7 +7,7 @@ import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
 import { CHANNEL_OPTIONS, connectAgent, type Agent } from '../../../src/harness/fleet/channel.ts';
-import { placeGenerators } from '../../../src/harness/fleet/index.ts';
+import { placeGenerators } from '../../../src/harness/fleet/generators.ts';
 import { loadProfile, type RemoteGenerators } from '../../../src/harness/runner/index.ts';
 import { runProfile } from '../../../src/harness/runner/run-profile.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';

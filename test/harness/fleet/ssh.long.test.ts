@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import type { Fleet } from '../../../src/harness/results/fleet.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';

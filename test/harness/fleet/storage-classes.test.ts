@@ -4,9 +4,10 @@ import { buildStorageClassResult } from '../../../src/harness/assemble/fleet.ts'
 import type { Agent } from '../../../src/harness/fleet/channel.ts';
 import { pendingReason, volumeLeftover, type WaitingPod } from '../../../src/harness/fleet/claims.ts';
 import { classJob, formatQuantity } from '../../../src/harness/fleet/class-manifest.ts';
-import { parseNodeSelector, probeClasses } from '../../../src/harness/fleet/index.ts';
+import { parseNodeSelector } from '../../../src/harness/fleet/nodes.ts';
+import { probeClasses } from '../../../src/harness/fleet/probe-classes.ts';
 import type { Kubectl, KubernetesEvent } from '../../../src/harness/fleet/kubectl.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { runCli } from '../../support/cli.ts';
 import { ManualClock } from '../../support/manual-clock.ts';

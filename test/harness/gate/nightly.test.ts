@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { withoutSecrets } from '../../../src/common/base/secrets.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { addToGateHistory, checkGateHistory, readHistory } from '../../../src/harness/store/history.ts';
 import { formatCommandLine } from '../../../src/harness/tasks/context.ts';
 import { runCli } from '../../support/cli.ts';

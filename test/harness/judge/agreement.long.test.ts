@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withPeers } from '../../../src/harness/assemble/advice.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
-import { observedCluster } from '../../../src/harness/capacity/index.ts';
+import { observedCluster } from '../../../src/harness/capacity/sources/observed.ts';
 import { buildFleetResult } from '../../../src/harness/assemble/fleet.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
 import { causeVerdict } from '../../../src/harness/judge/diagnosis/cause.ts';
@@ -12,7 +12,7 @@ import { strictestRecommendations } from '../../../src/harness/judge/assessment.
 import { withAdvice as readvised, assessmentDecision, runResult } from '../../../src/harness/assemble/run.ts';
 import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { readLiveEtcd } from '../../../src/harness/probe/live-etcd.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { addBuckets } from '../../../src/harness/results/run/buckets.ts';
 import {

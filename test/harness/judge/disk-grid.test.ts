@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { runResult } from '../../../src/harness/assemble/run.ts';
-import { deriveObjects } from '../../../src/harness/capacity/index.ts';
+import { runResult, stoppedRun } from '../../../src/harness/assemble/run.ts';
+import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
-import { render, renderJUnit, renderText } from '../../../src/harness/report/index.ts';
+import { render, renderText } from '../../../src/harness/report/render.ts';
+import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
-import { stoppedRun } from '../../../src/harness/tasks/conclude.ts';
 import { asDiskGrid, diskComparison, diskResult } from '../../../src/harness/tasks/disk/grid.ts';
 import { judged } from './disk/observations.ts';
 import { bucketed, cpuSamples, exactly, loaded, timed } from './loaded.ts';

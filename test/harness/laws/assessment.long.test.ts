@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { renderText } from '../../../src/harness/report/index.ts';
+import { renderText } from '../../../src/harness/report/render.ts';
 import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { schemaWarning, VERDICTS } from '../../../src/harness/results/run/index.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';

@@ -6,7 +6,7 @@ import { type Reading, parseReading } from '../../../src/harness/cluster/metrics
 import { sampleBetween } from '../../../src/harness/diagnose/changes.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
 import { WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
-import type { ResultOf } from '../../../src/harness/report/index.ts';
+import type { ResultOf } from '../../../src/harness/results/result.ts';
 import { diagnose } from '../../../src/harness/assemble/diagnosis.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';

@@ -7,7 +7,7 @@ import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules, metricOf } from '../../../src/harness/judge/gate/metrics.ts';
 import { likelyRegressions } from '../../../src/harness/judge/gate/ranking.ts';
 import { withHeadline } from '../../../src/harness/report/answer.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { describeDecision } from '../../../src/harness/assemble/gate.ts';
 import type { GateDocument, Pair } from '../../../src/harness/results/gate.ts';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';

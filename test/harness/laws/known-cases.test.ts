@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { renderText } from '../../../src/harness/report/index.ts';
+import { renderText } from '../../../src/harness/report/render.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import type { MeasuredRun } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';

@@ -1,7 +1,8 @@
 /** A plan's headline and summary are short, and every format has the same settings. */
 import { expect, it } from 'vitest';
 import { formatBytes, formatCount, formatMs } from '../../../src/harness/format/figures.ts';
-import { planSettingsText, render } from '../../../src/harness/report/index.ts';
+import { planSettingsText } from '../../../src/harness/report/describe/plan/settings.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import type { Version2Plan } from '../../../src/harness/results/plan.ts';
 import { planned } from '../capacity/planned.ts';
 import { seededPlans } from '../report/seeded-plans.ts';

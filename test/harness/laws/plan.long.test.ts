@@ -1,7 +1,8 @@
 /** What must hold for the plan of every cluster, through the public functions. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { capacityFacts, deriveObjects } from '../../../src/harness/capacity/index.ts';
+import { capacityFacts } from '../../../src/harness/capacity/sources/from-run.ts';
+import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { plan, type PlanOptions } from '../../../src/harness/index.ts';
 import { plannedSize } from '../../../src/harness/judge/plan/chosen.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';

@@ -5,7 +5,7 @@ import { findDiskModel } from '../../../src/common/disk-models/index.ts';
 import { serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { deriveObjects } from '../../../src/harness/capacity/index.ts';
+import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { canBeNamedVolume } from '../../../src/harness/judge/disk/credits.ts';
 import { findNamedVolume } from '../../../src/harness/judge/plan/named-volume.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';

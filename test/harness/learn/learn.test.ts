@@ -1,7 +1,9 @@
 /** What is learned from a cluster: its load, and nothing of what its objects are called or contain. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import { type Observed, observeProfile, unknownOperationWarnings } from '../../../src/harness/capacity/index.ts';
+import type { Observed } from '../../../src/harness/capacity/sources/observed.ts';
+import { observeProfile } from '../../../src/harness/capacity/sources/from-profile.ts';
+import { unknownOperationWarnings } from '../../../src/harness/capacity/sources/apiserver.ts';
 import { type LearnerInput, Learner } from '../../../src/harness/learn/learner.ts';
 import { learnProfile, type LearnOptions, computeReadRates } from '../../../src/harness/learn/watch-cluster.ts';
 import { buildKeyspace, parseProfile, type Profile } from '../../../src/harness/workload/index.ts';

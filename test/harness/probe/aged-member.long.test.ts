@@ -10,7 +10,7 @@ import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
 import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
 import { estimateCompaction } from '../../../src/harness/judge/disk/writes.ts';
 import { slowCount } from '../../../src/harness/judge/disk/bounds.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { schemaWarning, type Probe } from '../../../src/harness/results/run/index.ts';
 import { RECIPES } from '../../../src/harness/probe/recipes/index.ts';
 import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/disk/run-probe.ts';

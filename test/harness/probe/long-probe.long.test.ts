@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
 import { addToHistory, historyWith, partialProbeWriter } from '../../../src/harness/store/probe-history.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';

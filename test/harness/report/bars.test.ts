@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { runChecks } from '../../../src/harness/report/describe/run/checks.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 
 const GIB = 2 ** 30;

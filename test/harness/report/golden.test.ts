@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { HistogramLogReader } from 'hdr-histogram-js';
 import { describe, expect, it } from 'vitest';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { renderIntervalLog } from '../../../src/harness/report/interval-log.ts';
 import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { renderPrometheusText } from '../../../src/harness/report/prometheus-text.ts';

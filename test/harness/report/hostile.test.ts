@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { renderPrometheusText } from '../../../src/harness/report/prometheus-text.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { markdownOf, pageOf, runsOf } from '../../support/reports.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { RUN } from '../judge/gate/runs.ts';
 

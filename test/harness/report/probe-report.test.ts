@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { recipeView } from '../../../src/harness/report/describe/disk/probe-recipes.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { emptyLatency, type Probe } from '../../../src/harness/results/run/index.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { pageOf, probesOf } from '../../support/reports.ts';
 import { downsampleSeconds, probeLatencyChart } from '../../../src/harness/report/charts/probe-over-time.ts';
 import { fsyncChart } from '../../../src/harness/report/charts/distribution.ts';

@@ -1,15 +1,15 @@
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { runResult, stoppedRun } from '../../../src/harness/assemble/run.ts';
 import { isGenericBenchmark } from '../../../src/harness/judge/run/benchmark.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { runChecks } from '../../../src/harness/report/describe/run/checks.ts';
 import { runFigures } from '../../../src/harness/report/describe/run/figures.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
-import { stoppedRun } from '../../../src/harness/tasks/conclude.ts';
 import { INTERRUPTED } from '../../../src/harness/results/run/faults.ts';
-import { buildSnippets, combineAdvice, render } from '../../../src/harness/report/index.ts';
+import { buildSnippets, combineAdvice } from '../../../src/harness/report/describe/settings/settings.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { actionDurations } from '../../../src/harness/results/run/actions.ts';
 import { withSlo } from '../../../src/harness/runner/objective.ts';
 import { parseSlo } from '../../../src/harness/workload/slo.ts';

@@ -4,7 +4,7 @@ import { runResult } from '../../../src/harness/assemble/run.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
 import { combineAdvice, settingsSummary } from '../../../src/harness/report/describe/settings/settings.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import type { Facts, Run, Settings } from '../../../src/harness/results/run/index.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { buildProbe } from '../../support/run-builder.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { createSlicer } from '../../../src/harness/report/charts/run-over-time.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { spanEndS, MAX_SERIES_POINTS } from '../../../src/harness/results/merged-series.ts';
 import { parseRun, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { simulatedRun, SYNCS_PER_S } from '../../support/simulated-run.ts';

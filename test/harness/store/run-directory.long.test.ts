@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { OperationError, UsageError } from '../../../src/common/base/errors.ts';
 import { withHeadline } from '../../../src/harness/report/answer.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { loadRun } from '../../../src/harness/store/read-result.ts';
 import { writeRunDirectory } from '../../../src/harness/store/run-directory.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';

@@ -3,7 +3,7 @@ import { historyComparison, pairComparison } from '../../../src/harness/assemble
 import { compareStored } from '../../../src/harness/judge/gate/compare.ts';
 import { compareWithHistory } from '../../../src/harness/judge/gate/newest.ts';
 import { buildHistory } from '../../../src/harness/report/history.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { noiseText } from '../../../src/harness/wording/comparison.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { markdownOf, pageOf } from '../../support/reports.ts';

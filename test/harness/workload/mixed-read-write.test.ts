@@ -1,7 +1,7 @@
 /** The parameters with which mixed-read-write replaces etcd's benchmark tool. */
 import { describe, expect, it } from 'vitest';
 import { loadProfile, loadProfiles } from '../../../src/harness/profiles/load.ts';
-import { render } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/render.ts';
 import { profileValues } from '../../../src/harness/runner/profile-values.ts';
 import { planWrites } from '../../../src/harness/runner/quota/cost.ts';
 import { putBytes } from '../../../src/harness/workload/stored-bytes.ts';

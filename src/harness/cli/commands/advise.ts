@@ -5,7 +5,8 @@ import { strictestRecommendations, combineRunSizings } from '../../judge/assessm
 import { buildGrid, chooseAdvisedDisks } from '../../judge/disk-grid.ts';
 import { commonFindings } from '../../wording/run/findings.ts';
 import { withAdvice } from '../../assemble/run.ts';
-import { combineAdvice, buildSnippets, resolveRecommendations, snippetText } from '../../report/index.ts';
+import { combineAdvice, buildSnippets, resolveRecommendations } from '../../report/describe/settings/settings.ts';
+import { snippetText } from '../../report/describe/settings/snippets.ts';
 import { bundleAssessment, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';
 import { protectLiveEtcd } from '../../tasks/targets/live-etcd.ts';

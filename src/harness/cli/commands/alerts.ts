@@ -3,7 +3,7 @@ import { EXIT } from '../../../common/platform/process.ts';
 import { alerts } from '../../diagnose/alerts.ts';
 import { dashboard } from '../../diagnose/dashboard.ts';
 import { prometheusRuleText, rulesText } from '../../report/formats/prometheus-rules.ts';
-import { withHeadline } from '../../report/index.ts';
+import { withHeadline } from '../../report/answer.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { ALERTS_USAGE } from '../usage/alerts.ts';
 

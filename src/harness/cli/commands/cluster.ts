@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { EXIT } from '../../../common/platform/process.ts';
 import { clusterTask } from '../../tasks/targets/cluster.ts';
-import { withHeadline } from '../../report/index.ts';
+import { withHeadline } from '../../report/answer.ts';
 import { defineCommand } from '../command.ts';
 import { print } from '../print.ts';
 import { CLUSTER_USAGE } from '../usage/cluster.ts';

@@ -1,6 +1,7 @@
 /** `etcdmark diagnose`: finds out why a cluster is slow or changes its leader. Read-only. */
 import { EXIT } from '../../../common/platform/process.ts';
-import { withHeadline, renderText } from '../../report/index.ts';
+import { withHeadline } from '../../report/answer.ts';
+import { renderText } from '../../report/render.ts';
 import { diagnoseTask, watchCauses } from '../../tasks/diagnosis/diagnose.ts';
 import { defineCommand, verdictExitCode, type Command } from '../command.ts';
 import { detailOptions, print, saveReports } from '../print.ts';

@@ -2,19 +2,13 @@
 import { GIB } from '../../../common/base/byte-units.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { buildStorageClassResult, buildFleetResult, type FleetLimits } from '../../assemble/fleet.ts';
-import {
-  admissionText,
-  MOUNT,
-  parseNodeSelector,
-  renderClassJobs,
-  probeClasses,
-  probeFleet,
-  standaloneJob,
-  startOnNodes,
-  renderManifests,
-  type FleetEnvironment,
-  type StartedAgents,
-} from '../../fleet/index.ts';
+import { admissionText, MOUNT, standaloneJob } from '../../fleet/manifest.ts';
+import { parseNodeSelector } from '../../fleet/nodes.ts';
+import { renderClassJobs, renderManifests } from '../../fleet/class-manifest.ts';
+import { probeClasses } from '../../fleet/probe-classes.ts';
+import { probeFleet } from '../../fleet/probe-fleet.ts';
+import { startOnNodes } from '../../fleet/kubernetes.ts';
+import type { FleetEnvironment, StartedAgents } from '../../fleet/channel.ts';
 import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import type { ProbeOptions } from '../../probe/index.ts';
 import type { Fleet } from '../../results/fleet.ts';

@@ -1,6 +1,6 @@
 /** `etcdmark plan`: sizes etcd for a cluster and compares disks. */
 import { EXIT } from '../../../common/platform/process.ts';
-import { planSettingsText, settingsWarning } from '../../report/index.ts';
+import { planSettingsText, settingsWarning } from '../../report/describe/plan/settings.ts';
 import { renderPlanSummary } from '../../report/plan-summary.ts';
 import { planTask } from '../../tasks/plan/plan.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';

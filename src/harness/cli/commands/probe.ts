@@ -7,7 +7,7 @@ import { modelFromProbe } from '../../assemble/disk-model.ts';
 import { markInterrupted } from '../../assemble/probe.ts';
 import { attempt } from '../../host/tree.ts';
 import { hostTree, probedDirectory, recordFacts } from '../../probe/index.ts';
-import { withHeadline } from '../../report/index.ts';
+import { withHeadline } from '../../report/answer.ts';
 import { schemaWarning, type Probe } from '../../results/run/index.ts';
 import { bundleProbes } from '../../store/bundles.ts';
 import { addToHistory, historyWith } from '../../store/probe-history.ts';

@@ -1,7 +1,7 @@
 /** `etcdmark profiles`: lists the workload profiles, shows one, or checks a file. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import type { ResultOf } from '../../report/index.ts';
+import type { ResultOf } from '../../results/result.ts';
 import {
   gateProfileNames,
   loadProfile,

@@ -4,7 +4,7 @@ import { attempt } from '../../host/tree.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { buildHistory, type HistoryResult } from '../../report/history.ts';
-import type { Result } from '../../report/index.ts';
+import type { Result } from '../../results/result.ts';
 import { sweepsToShow } from '../../report/sweeps.ts';
 import { combineResults } from '../../store/bundles.ts';
 import { isHistory, readHistory } from '../../store/history.ts';

@@ -18,7 +18,7 @@ import { runSteps } from '../../runbook/run.ts';
 import { usesVendorProcedure, runbookToRun, writeRunbook, type Snapshot } from '../../runbook/runbooks.ts';
 import { RUNBOOKS } from '../../runbook/catalog.ts';
 import { clusterSettings } from '../../tasks/targets/target-options.ts';
-import { withHeadline } from '../../report/index.ts';
+import { withHeadline } from '../../report/answer.ts';
 import { defineCommand, jsonText, type CommandContext } from '../command.ts';
 import { defineGroup, subcommandName } from '../group.ts';
 import { print } from '../print.ts';

@@ -1,5 +1,4 @@
 /** Parts that several reports have in common. */
-import { cpuNoise } from '../../judge/gate/host-speed.ts';
 import { canBurst } from '../../judge/disk/credits.ts';
 import { formatBytes, formatMs } from '../../format/figures.ts';
 import type { Environment, Latency, Probe, Run } from '../../results/run/index.ts';
@@ -17,7 +16,6 @@ import {
 } from '../blocks.ts';
 import { type LabelledLatency, percentileChart } from '../charts/distribution.ts';
 import { SERIES } from '../charts/draw.ts';
-import { noiseText } from '../../wording/comparison.ts';
 import { joined, ifKnown } from './phrases.ts';
 
 type Statistic = 'p50' | 'p90' | 'p99' | 'p999' | 'max' | 'mean';
@@ -79,14 +77,6 @@ export function hostFactRows(machine: Environment | undefined): Fact[] {
     ['etcdmark', etcdmark],
     ['Node.js', node],
   ];
-}
-
-/** Describes the host's CPU speed, or returns undefined if the run did not measure it. */
-export function speedText(run: Run): string | undefined {
-  const noise = ifKnown(cpuNoise(run), (noise) => `noisy: ${noiseText(noise)}`);
-  return ifKnown(run.cpuSuite, ({ p50Ms }) =>
-    joined([`${formatMs(p50Ms)} per round of the CPU benchmark`, noise], '; '),
-  );
 }
 
 export function throughputText(

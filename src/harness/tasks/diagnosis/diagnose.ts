@@ -16,7 +16,7 @@ import { diagnose, findCause } from '../../assemble/diagnosis.ts';
 import type { ClusterFacts } from '../../results/diagnosis/facts.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 import { progressFromFraction, type Step } from '../../progress/progress.ts';
-import type { Result } from '../../report/index.ts';
+import type { Result } from '../../results/result.ts';
 import { commandTarget } from '../../cluster/command-target.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
 import type { Values } from '../options/options.ts';

@@ -9,7 +9,7 @@ import { readFreeBytes } from '../../cluster/index.ts';
 import { parseFlags } from '../../host/config/command.ts';
 import { attempt } from '../../host/tree.ts';
 import { LONG_WORKLOAD_S } from '../../judge/thresholds.ts';
-import type { ResultOf } from '../../report/index.ts';
+import type { ResultOf } from '../../results/result.ts';
 import type { DiskResult } from '../../results/documents.ts';
 import type { Run } from '../../results/run/index.ts';
 import { type AssessArguments, type AssessedDisk, type Listeners, withAssessments } from './assess.ts';

@@ -7,7 +7,9 @@ import { needsMoreTime, needsWorkloadProbe, workloadReasons, WORKLOADS_MISSING }
 import { hidesPause, mayBeSinglePause, PAUSED } from '../../judge/pause.ts';
 import { overloadsSharedDisk } from '../../judge/run/disks.ts';
 import { LONG_WORKLOAD_S } from '../../judge/thresholds.ts';
-import { rerunLine, type ResultOf, workloadLine } from '../../report/index.ts';
+import { rerunLine } from '../../report/describe/disk/assessment-summary.ts';
+import type { ResultOf } from '../../results/result.ts';
+import { workloadLine } from '../../report/describe/run/answer.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import {
   type Facts,

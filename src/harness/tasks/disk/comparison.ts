@@ -2,7 +2,7 @@
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { DataDirectoryError } from '../../cluster/index.ts';
-import type { ResultOf } from '../../report/index.ts';
+import type { ResultOf } from '../../results/result.ts';
 import type { DiskResult } from '../../results/documents.ts';
 import { type Run, volumeFaultText } from '../../results/run/index.ts';
 import type { TaskContext } from '../context.ts';

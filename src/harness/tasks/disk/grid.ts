@@ -5,12 +5,12 @@ import { workloadVerdict } from '../../judge/assessment.ts';
 import { buildGrid, type GridInput, listDiskNames } from '../../judge/disk-grid.ts';
 import { judgeRunOnModel } from '../../judge/run-on-model.ts';
 import { nameComparedDisks } from '../../judge/disk-names.ts';
-import type { Result, ResultOf } from '../../report/index.ts';
+import type { Result, ResultOf } from '../../results/result.ts';
 import type { DiskResult } from '../../results/documents.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import { type Run, worstVerdict } from '../../results/run/index.ts';
 import { slowerDiskText } from '../../wording/disk-models.ts';
-import type { Candidate } from '../../capacity/index.ts';
+import type { Candidate } from '../../capacity/disks/disks.ts';
 import { planForRuns } from '../plan/runs.ts';
 import { parseCandidateDisk } from '../plan/candidate-disks.ts';
 

@@ -2,7 +2,7 @@
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
 import { profileText } from '../../profiles/load.ts';
-import type { Result } from '../../report/index.ts';
+import type { Result } from '../../results/result.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import { parseResult } from '../../store/parse-result.ts';
 import type { TaskContext } from '../context.ts';

@@ -15,7 +15,8 @@ import {
   WAL_BUDGETS,
   type ProbeProgress,
 } from '../../probe/index.ts';
-import { withHeadline } from '../../report/index.ts';
+import { describeProbe } from '../../report/describe/disk/probe.ts';
+import { addHeadline, probeReason } from '../../report/headline.ts';
 import type { ProgressReporter, Step } from '../../progress/progress.ts';
 import { schemaWarning, type Probe } from '../../results/run/index.ts';
 import { formatCommandLine, type TaskContext } from '../context.ts';
@@ -47,7 +48,8 @@ export async function probeTask(
   const completed = (result: Probe): Probe => {
     const command = formatCommandLine(context.argv);
     const environment = collectEnvironment(context.version, args.label);
-    const probe = withHeadline(withPeers({ ...withMemoryWarning(result, environment), command, environment }, peers));
+    const whole = withPeers({ ...withMemoryWarning(result, environment), command, environment }, peers);
+    const probe = addHeadline(whole, (own) => describeProbe(own, {}), probeReason);
     const fault = schemaWarning(probe);
     if (fault === undefined) return probe;
     return { ...probe, warnings: [...probe.warnings, fault] };

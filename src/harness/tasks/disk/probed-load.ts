@@ -1,15 +1,9 @@
 /** Derives a probe's workload and space requirement, so that the same cluster description gives the same test in every command. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
-import {
-  hasKnownRates,
-  type Cluster,
-  defaultSizing,
-  growingLoad,
-  type GrowingLoad,
-  jobLoadOf,
-  observeProfile,
-} from '../../capacity/index.ts';
+import { hasKnownRates, observeProfile } from '../../capacity/sources/from-profile.ts';
+import type { Cluster } from '../../capacity/estimate/cluster.ts';
+import { defaultSizing, growingLoad, type GrowingLoad, jobLoadOf } from '../../capacity/growing-load.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import { type DiskLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
 import { findNamedVolume } from '../../judge/plan/named-volume.ts';

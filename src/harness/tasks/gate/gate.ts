@@ -33,7 +33,7 @@ import { bothRefusedText, correctFileText } from '../../wording/gate-differences
 import { dryRun, type Profile } from '../../workload/index.ts';
 import { formatCommandLine, type TaskContext } from '../context.ts';
 import { protectLiveEtcd } from '../targets/live-etcd.ts';
-import { assertFlagsAccepted, assertOpenFileLimit, memberDiskBytes } from '../run/load-checks.ts';
+import { assertFlagsAccepted, assertOpenFileLimit, memberDiskBytes } from '../targets/member-checks.ts';
 import type { Values } from '../options/options.ts';
 import { assertStartable, resolveMemberArguments, withSnapshot, type WithBackup } from '../targets/started-members.ts';
 import { memberSpec } from '../targets/target-options.ts';

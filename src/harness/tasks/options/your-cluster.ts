@@ -1,12 +1,11 @@
 /** The options that describe the user's cluster, shared by all commands. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { PODS_PER_NODE } from '../../capacity/index.ts';
+import { PODS_PER_NODE, type Profile } from '../../workload/index.ts';
 import { pairs } from './label-option.ts';
 import { grouped, listOption, option, shorthand, type ValueKind, type Values } from './options.ts';
 import { bytes, wholeNumber, profileName } from './value-kinds.ts';
 import { PEER_OPTIONS } from '../targets/options.ts';
 import type { StatedCluster } from '../../results/run/index.ts';
-import type { Profile } from '../../workload/index.ts';
 
 export const objectCount = wholeNumber(1, 10_000_000);
 const parameter = { ...pairs('jobs=500'), pairsOf: 'quantities' } as const;

@@ -1,5 +1,5 @@
 /** Reads the disks that a plan compares. */
-import type { Candidate } from '../../capacity/index.ts';
+import type { Candidate } from '../../capacity/disks/disks.ts';
 import { parseVolumeName, findProvider, PROVIDERS, type ProviderName } from '../../../common/disk-models/index.ts';
 import { isModelFile } from '../../../common/disk-models/volume-names.ts';
 import { readModel } from '../../cluster/read-model.ts';

@@ -2,17 +2,15 @@
 import type { DiskModel } from '../../../common/disk-models/index.ts';
 import {
   resolveCompaction,
-  EVENT_TTL_S,
-  UNSEEN_RETENTION,
   observedCluster,
-  PODS_PER_NODE,
-  typicalCluster,
-  type Cluster,
   type Observed,
-  type PlanOptions,
   type StatedCompaction,
-  type Trend,
-} from '../../capacity/index.ts';
+} from '../../capacity/sources/observed.ts';
+import { EVENT_TTL_S, typicalCluster, type Cluster } from '../../capacity/estimate/cluster.ts';
+import { UNSEEN_RETENTION } from '../../capacity/sources/store.ts';
+import { PODS_PER_NODE } from '../../workload/index.ts';
+import type { PlanOptions } from '../../capacity/subject.ts';
+import type { Trend } from '../../capacity/sources/from-history.ts';
 import type { StatedCluster } from '../../results/run/index.ts';
 import type { PlanArguments } from './options.ts';
 import { DEFAULT_MEMBERS } from '../targets/options.ts';

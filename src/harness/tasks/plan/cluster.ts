@@ -2,12 +2,12 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import {
   resolveCompaction,
-  UNSEEN_RETENTION,
   observedCluster,
-  withTrend,
   type Observed,
   type StatedCompaction,
-} from '../../capacity/index.ts';
+} from '../../capacity/sources/observed.ts';
+import { UNSEEN_RETENTION } from '../../capacity/sources/store.ts';
+import { withTrend } from '../../capacity/sources/from-history.ts';
 import type { TaskContext } from '../context.ts';
 import { assertNoPrometheusOptions } from '../diagnosis/prometheus-options.ts';
 import { givenFlags } from '../options/options.ts';

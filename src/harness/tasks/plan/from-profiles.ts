@@ -1,5 +1,7 @@
 /** Selects the profiles that a plan covers. */
-import { hasKnownRates, LONG_JOB_S, type Observed, observeProfile } from '../../capacity/index.ts';
+import { hasKnownRates, observeProfile } from '../../capacity/sources/from-profile.ts';
+import { LONG_JOB_S } from '../../capacity/defaults.ts';
+import type { Observed } from '../../capacity/sources/observed.ts';
 import { loadProfiles, parameterNames } from '../../profiles/load.ts';
 import { computePace, type Pace, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';

@@ -1,5 +1,7 @@
 /** Selects a plan's growth: the given one, a measured one, that of a saved plan, or the default. */
-import { DEFAULT_HORIZON, type Input, type PlanOptions } from '../../capacity/index.ts';
+import { DEFAULT_HORIZON } from '../../capacity/defaults.ts';
+import type { Input } from '../../capacity/estimate/estimate.ts';
+import type { PlanOptions } from '../../capacity/subject.ts';
 import type { Plan } from '../../results/plan.ts';
 import { growthText } from '../../wording/sizing.ts';
 import type { PlanArguments } from './options.ts';

@@ -1,6 +1,7 @@
 /** Computes a plan and adds its messages. */
 import { planResult } from '../../assemble/plan.ts';
-import { computePlan, type PlanOptions } from '../../capacity/index.ts';
+import { computePlan } from '../../capacity/plan.ts';
+import type { PlanOptions } from '../../capacity/subject.ts';
 import type { Setups } from '../../capacity/solve.ts';
 import type { CommandTarget } from '../../results/commands.ts';
 import type { Version2Plan } from '../../results/plan.ts';

@@ -3,16 +3,13 @@ import { errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { estimateFilePassS } from '../../backup/time-estimate.ts';
 import { withUnpacked } from '../../backup/unpack.ts';
-import {
-  findStore,
-  observeApiserver,
-  observeBackup,
-  observeEtcd,
-  withMetricAlarms,
-  computeTrend,
-  type Observed,
-  type Trend,
-} from '../../capacity/index.ts';
+import { findStore } from '../../capacity/sources/store.ts';
+import { observeApiserver } from '../../capacity/sources/apiserver.ts';
+import { observeBackup } from '../../capacity/sources/from-backup.ts';
+import { observeEtcd } from '../../capacity/sources/database.ts';
+import { withMetricAlarms } from '../../capacity/sources/metric-alarms.ts';
+import { computeTrend, type Trend } from '../../capacity/sources/from-history.ts';
+import type { Observed } from '../../capacity/sources/observed.ts';
 import { type ControlClient, controlOptions, endpointsOf, withControl } from '../../cluster/control/index.ts';
 import type { RunningCluster } from '../../cluster/running/read-cluster.ts';
 import { namingLostQuorum } from '../../cluster/running/quorum.ts';

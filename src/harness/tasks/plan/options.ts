@@ -2,7 +2,9 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
 import { PROVIDER_NAMES } from '../../../common/disk-models/index.ts';
-import { DEFAULT_HORIZON, type GivenObjects, type Size } from '../../capacity/index.ts';
+import { DEFAULT_HORIZON } from '../../capacity/defaults.ts';
+import type { GivenObjects } from '../../capacity/sources/given-objects.ts';
+import type { Size } from '../../capacity/estimate/cluster.ts';
 import { MANAGED_PROVIDERS } from '../../results/kinds.ts';
 import type { Plan } from '../../results/plan.ts';
 import { label } from '../options/label-option.ts';

@@ -3,18 +3,14 @@ import { DEFAULT_MAX_REQUEST_BYTES } from '../../../common/api/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
-import {
-  PODS_PER_NODE,
-  type Observed,
-  isWorkloadOnly,
-  maxBy,
-  addToTypicalCluster,
-  type Candidate,
-  type Cluster,
-  type Input,
-  type PlanOptions,
-  type Size,
-} from '../../capacity/index.ts';
+import { PODS_PER_NODE, type Pace } from '../../workload/index.ts';
+import type { Observed } from '../../capacity/sources/observed.ts';
+import { isWorkloadOnly, type Cluster, type Size } from '../../capacity/estimate/cluster.ts';
+import { maxBy } from '../../capacity/disks/covering.ts';
+import { addToTypicalCluster } from '../../capacity/sources/loads.ts';
+import type { Candidate } from '../../capacity/disks/disks.ts';
+import type { Input } from '../../capacity/estimate/estimate.ts';
+import type { PlanOptions } from '../../capacity/subject.ts';
 import { currentDatabase } from '../../judge/current-database.ts';
 import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
@@ -24,7 +20,6 @@ import type { ManagedProvider, Plan, Version2Plan } from '../../results/plan.ts'
 import { formatBytes, formatMs } from '../../format/figures.ts';
 import { clusterField, type StatedCluster } from '../../results/run/index.ts';
 import { largeQuotaText } from '../../wording/maintenance.ts';
-import type { Pace } from '../../workload/index.ts';
 import { commandLineFor, type TaskContext } from '../context.ts';
 import { givenFlags } from '../options/options.ts';
 import { resolveConflicts } from '../options/conflicts.ts';

@@ -2,7 +2,7 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
 import { DISK_MODELS, findProvider, PROVIDERS, type ProviderName } from '../../../common/disk-models/index.ts';
-import type { Candidate } from '../../capacity/index.ts';
+import type { Candidate } from '../../capacity/disks/disks.ts';
 import { isManagedProvider } from '../../judge/plan/managed.ts';
 import type { ManagedProvider } from '../../results/plan.ts';
 import type { TaskContext } from '../context.ts';

@@ -1,11 +1,9 @@
 /** Plans from stored runs. */
-import {
-  type Candidate,
-  DEFAULT_HORIZON,
-  observedLoad,
-  clusterFromRun,
-  type StatedCompaction,
-} from '../../capacity/index.ts';
+import type { Candidate } from '../../capacity/disks/disks.ts';
+import { DEFAULT_HORIZON } from '../../capacity/defaults.ts';
+import { observedLoad } from '../../capacity/sources/from-profile.ts';
+import { clusterFromRun } from '../../capacity/sources/from-run.ts';
+import type { StatedCompaction } from '../../capacity/sources/observed.ts';
 import { compareDisks } from '../../capacity/disks/compare-disks.ts';
 import { highestTestedQuota } from '../../judge/sizing.ts';
 import type { StoredPlan } from '../../results/plan.ts';

@@ -2,7 +2,8 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { findInstanceType } from '../../../common/disk-models/instance-types.ts';
-import { type Cluster, MIN_GROWTH_DAYS, MONTH_S } from '../../capacity/index.ts';
+import type { Cluster } from '../../capacity/estimate/cluster.ts';
+import { MIN_GROWTH_DAYS, MONTH_S } from '../../capacity/estimate/growth.ts';
 import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
 import { currentVolume, plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';

@@ -1,11 +1,12 @@
 /** Measures one workload, with its search and its advice. */
 import { OperationError } from '../../../common/base/errors.ts';
-import { capacityFacts, deriveObjects } from '../../capacity/index.ts';
+import { capacityFacts } from '../../capacity/sources/from-run.ts';
+import { deriveObjects } from '../../capacity/sources/from-profile.ts';
 
 import { removalError, volumeFault, type Target, type TargetSpec } from '../../cluster/index.ts';
 import { collectEnvironment } from '../../host/environment.ts';
 import { withSizing } from '../../assemble/probe.ts';
-import { withAdvice } from '../../assemble/run.ts';
+import { withAdvice, stoppedRun } from '../../assemble/run.ts';
 import {
   clusterField,
   volumeFaultText,
@@ -25,7 +26,7 @@ import {
   type MaintenanceTimes,
 } from '../../runner/index.ts';
 import { timeCpuSuite } from '../../runner/cpu-suite.ts';
-import { partialRunWriter } from '../../store/run-directory.ts';
+import { partialRunWriter } from '../../store/run-root.ts';
 import {
   fitProfile,
   minJobsDurationS,
@@ -39,7 +40,6 @@ import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { statedCluster } from '../options/your-cluster.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { CleanupError } from '../../../common/platform/interrupt.ts';
-import { stoppedRun } from '../conclude.ts';
 import { LostGeneratorError, type SearchKneeOptions } from './knee.ts';
 import { INTERRUPTED } from '../../results/run/faults.ts';
 import { type LoadArguments } from './load-setup.ts';

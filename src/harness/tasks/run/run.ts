@@ -1,8 +1,10 @@
 /** Runs one workload against a target. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
-import { jobLoadOf } from '../../capacity/index.ts';
+import { jobLoadOf } from '../../capacity/growing-load.ts';
 import type { TargetSpec } from '../../cluster/index.ts';
-import { placeGenerators, startGeneratorPods, type StartedAgents } from '../../fleet/index.ts';
+import { placeGenerators } from '../../fleet/generators.ts';
+import { startGeneratorPods } from '../../fleet/kubernetes.ts';
+import type { StartedAgents } from '../../fleet/channel.ts';
 import type { Step } from '../../progress/progress.ts';
 import { loadChartLibrary } from '../../report/charts/draw.ts';
 import type { Facts, Run, Sizing } from '../../results/run/index.ts';

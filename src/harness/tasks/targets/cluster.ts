@@ -5,7 +5,7 @@ import { MemberExitError } from '../../cluster/http.ts';
 import { type KeptData, openKeptData, recordDetachment } from '../../cluster/kept-data.ts';
 import { isLocalFlag, withLocalFlags } from '../../cluster/local-cluster.ts';
 import { joinFlags, parseFlags } from '../../host/config/command.ts';
-import type { ResultOf } from '../../report/index.ts';
+import type { ResultOf } from '../../results/result.ts';
 import { pluralize } from '../../format/figures.ts';
 import type { TaskContext } from '../context.ts';
 import type { Values } from '../options/options.ts';

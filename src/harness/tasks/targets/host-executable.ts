@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
-import { readExecutable, type AgentExecutable } from '../../fleet/index.ts';
+import { readExecutable, type AgentExecutable } from '../../fleet/ssh.ts';
 import type { TaskContext } from '../context.ts';
 import { makeTempDirectory } from '../../host/temp-directory.ts';
 

@@ -1,7 +1,9 @@
 /** Options and agent startup for the commands that run on remote hosts, over ssh or in Kubernetes. */
 import { GIB } from '../../../common/base/byte-units.ts';
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
-import { startOverSsh, type Agent, type KubernetesOptions, type StartedAgents } from '../../fleet/index.ts';
+import { startOverSsh } from '../../fleet/ssh.ts';
+import type { Agent, StartedAgents } from '../../fleet/channel.ts';
+import type { KubernetesOptions } from '../../fleet/job.ts';
 import { minVolumeFor, USABLE_SHARE } from '../../judge/sizing.ts';
 import { WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
 import { profileNames } from '../../profiles/load.ts';

@@ -6,7 +6,7 @@ import { buildFleetResult, buildStorageClassResult } from '../../../../src/harne
 import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { hostCause, worstStealShare } from '../../../../src/harness/judge/disk/host.ts';
 import { watchCpuUse } from '../../../../src/harness/probe/cpu-use.ts';
-import { withHeadline } from '../../../../src/harness/report/index.ts';
+import { withHeadline } from '../../../../src/harness/report/answer.ts';
 import { hostDelayChart } from '../../../../src/harness/report/charts/host-delays.ts';
 import { probeLatencyChart } from '../../../../src/harness/report/charts/probe-over-time.ts';
 import { schemaWarning } from '../../../../src/harness/results/run/index.ts';

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { WINDOW_S, WINDOW_STEP_S } from '../../../../src/harness/judge/disk/windows.ts';
 import { renderJUnit } from '../../../../src/harness/report/junit.ts';
-import { render } from '../../../../src/harness/report/index.ts';
+import { render } from '../../../../src/harness/report/render.ts';
 import { type Probe, VERDICTS } from '../../../../src/harness/results/run/index.ts';
 import { assertWithDefaultCases } from '../../../support/property-seed.ts';
 import { buildRun } from '../../../support/run-builder.ts';

@@ -2,7 +2,7 @@
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { render } from '../../../../src/harness/report/index.ts';
+import { render } from '../../../../src/harness/report/render.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { planned } from '../../capacity/planned.ts';
 import { contentWidth, cutOffElements, labelFaults, squeezedTexts, tableWidths, unfold } from './in-page.ts';

@@ -7,7 +7,8 @@ import { startTarget } from '../../../../src/harness/cluster/index.ts';
 import { collectEnvironment } from '../../../../src/harness/host/environment.ts';
 import { loadProfile } from '../../../../src/harness/profiles/load.ts';
 import { loadRun } from '../../../../src/harness/store/read-result.ts';
-import { partialRunWriter, writeRunDirectory } from '../../../../src/harness/store/run-directory.ts';
+import { writeRunDirectory } from '../../../../src/harness/store/run-directory.ts';
+import { partialRunWriter } from '../../../../src/harness/store/run-root.ts';
 import { measureRun } from '../../../../src/harness/tasks/run/measure-run.ts';
 
 it('saves a partial run after one minute, and removes it when the final result is saved', async () => {
