@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { seededRandom } from '../../dist/common/base/random.js';
-import { compareWithHistory } from '../../dist/harness/judge/gate/newest.js';
+import { compareWithHistory } from '../../dist/harness/jobs/gate/rules/newest.js';
 
 const FILE = join(import.meta.dirname, '../golden/gate/nights.json');
 const DIST = join(import.meta.dirname, '../../dist');

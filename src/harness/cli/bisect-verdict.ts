@@ -1,5 +1,5 @@
 /** The exit code of `gate --bisect` for a gate that ran. */
-import { failedMetrics } from '../judge/gate/ranking.ts';
+import { failedMetrics } from '../jobs/gate/rules/ranking.ts';
 import type { GateDocument } from '../results/gate.ts';
 import { BISECT } from './bisect.ts';
 

@@ -1,5 +1,5 @@
 /** The exit codes of `gate --bisect`. Source: git-bisect(1), "Bisect run". */
-import { CandidateError } from '../tasks/gate/candidate-error.ts';
+import { CandidateError } from '../jobs/gate/candidate-error.ts';
 import { splitFlag } from './flag-word.ts';
 
 export const BISECT = { good: 0, bad: 1, skip: 125, abort: 128 } as const;

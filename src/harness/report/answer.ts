@@ -1,5 +1,5 @@
 /** Adds the top-level `text` (the headline) and `reason` (a code for what decided the verdict) to a result. */
-import { decidingResult } from '../judge/gate/ranking.ts';
+import { decidingResult } from '../jobs/gate/rules/ranking.ts';
 import { buildGrid } from '../judge/disk-grid.ts';
 import { workloadReasons } from '../judge/assessment.ts';
 import { planReason } from '../judge/plan/reason.ts';

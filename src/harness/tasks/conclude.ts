@@ -6,7 +6,7 @@ import type { ResultOf } from '../results/result.ts';
 import type { Run } from '../results/run/index.ts';
 import { INTERRUPTED } from '../results/run/faults.ts';
 import { bundleAssessment, bundleProbes } from '../store/bundles.ts';
-import { describeFault } from '../wording/gate.ts';
+import { describeFault } from '../jobs/gate/rules/decide.messages.ts';
 import type { TaskContext } from './context.ts';
 
 type Measured = ResultOf<

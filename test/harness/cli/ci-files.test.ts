@@ -8,7 +8,7 @@ import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { fileSaver } from '../capacity/planned.ts';
-import { member, RUN } from '../judge/gate/runs.ts';
+import { member, RUN } from '../jobs/gate/rules/runs.ts';
 
 const save = fileSaver();
 

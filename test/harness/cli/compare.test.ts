@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { serializeRun } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
-import { NIGHTS } from '../judge/gate/runs.ts';
+import { NIGHTS } from '../jobs/gate/rules/runs.ts';
 
 it.each([
   [0, 2, /RUN/i],

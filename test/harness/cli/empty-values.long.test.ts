@@ -6,7 +6,7 @@ import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { UsageError } from '../../../src/common/base/errors.ts';
 import { parseModel } from '../../../src/common/disk-models/model-file.ts';
-import { acceptRegressions, parseRules } from '../../../src/harness/gate/rules.ts';
+import { acceptRegressions, parseRules } from '../../../src/harness/jobs/gate/measure/rules-file.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { readPrices } from '../../../src/harness/tasks/plan/price-file.ts';
 import { parseProfile } from '../../../src/harness/workload/profile.ts';

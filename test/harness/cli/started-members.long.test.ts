@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { redactLogLine } from '../../../src/harness/cluster/safe-log.ts';
-import { parseSide } from '../../../src/harness/gate/side.ts';
+import { parseSide } from '../../../src/harness/jobs/gate/measure/side.ts';
 import { workloadDifferences } from '../../../src/harness/judge/gate/conditions.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
 import { specForProfile } from '../../../src/harness/tasks/run/workload-target.ts';

@@ -8,7 +8,7 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { judgeSweeps } from '../../../src/harness/judge/run/sweep.ts';
 import { placeLabels } from '../../../src/harness/report/charts/labels.ts';
-import { buildHistory } from '../../../src/harness/report/history.ts';
+import { buildHistory } from '../../../src/harness/jobs/gate/report/history-series.ts';
 import { withHeadline } from '../../../src/harness/report/answer.ts';
 import { render } from '../../../src/harness/report/render.ts';
 import { renderCsv } from '../../../src/harness/report/csv/render.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { admit } from '../../../src/harness/cluster/admission.ts';
 import { applyConfigFile, loadConfigFile } from '../../../src/harness/cluster/config-file.ts';
-import { listDifferences } from '../../../src/harness/gate/differences.ts';
+import { listDifferences } from '../../../src/harness/jobs/gate/measure/differences.ts';
 import { explicitSettings } from '../../../src/harness/host/config/settings.ts';
 import { parseImage, readConfigFile } from '../../../src/harness/host/config/read-file.ts';
 import { isSetting } from '../../../src/harness/host/config/setting-names.ts';
@@ -12,7 +12,7 @@ import { pasteText } from '../../../src/harness/report/settings-text.ts';
 import { SETTING_FORMATS } from '../../../src/harness/report/setting-formats.ts';
 import { ALIASES, FLAGS } from '../../../src/server/config/flags.ts';
 import { CONFIG_FORMATS } from '../../support/config-files.ts';
-import { candidateLabels } from '../../../src/harness/report/describe/gate/differences.ts';
+import { candidateLabels } from '../../../src/harness/jobs/gate/report/differences.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-config-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -6,7 +6,7 @@ import { latencyFromBuckets } from '../../../src/harness/results/run/buckets.ts'
 import type { Finding, Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { buildProbe, CLEAN_AUDIT } from '../../support/run-builder.ts';
 import { judged, observed } from './disk/observations.ts';
-import { bucketsOf } from './gate/runs.ts';
+import { bucketsOf } from '../jobs/gate/rules/runs.ts';
 import { bucketed, type Changes, cpuSamples, crowded, loaded, timed } from './loaded.ts';
 
 const disk = buildProbe({ samples: 100 });

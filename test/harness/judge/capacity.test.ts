@@ -4,7 +4,7 @@ import { quotaForRetry } from '../../../src/harness/judge/capacity.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
 import { isNearQuota, minQuotaFor } from '../../../src/harness/judge/sizing.ts';
 import { bundled, GIB, remote, setting } from './advised.ts';
-import { server } from './gate/runs.ts';
+import { server } from '../jobs/gate/rules/runs.ts';
 
 it.each([
   [1.59, 0, 0, 2],

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { findCause } from '../../../src/harness/assemble/diagnosis.ts';
 import { ElectionCounter } from '../../../src/harness/judge/elections.ts';
 import { isNetworkDelay } from '../../../src/harness/judge/peer-rtt.ts';
-import { bucketsOf } from './gate/runs.ts';
+import { bucketsOf } from '../jobs/gate/rules/runs.ts';
 
 it.each([
   ['a leader that is rediscovered in the same term', [1, 1], [2, 3], [0, 1]],

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { frozenLinks } from '../../../src/harness/judge/diagnosis/causes/network.ts';
 import { buildDiagnosisContext } from '../../../src/harness/judge/diagnosis/context.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
-import { bucketsOf } from './gate/runs.ts';
+import { bucketsOf } from '../jobs/gate/rules/runs.ts';
 
 /** Member a is deposed in second 3. `changes` apply to that second, and `always` to every second. */
 function causeWith(changes: Record<string, object>, always: Record<string, object> = {}) {

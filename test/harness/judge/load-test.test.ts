@@ -11,7 +11,7 @@ import { runCli } from '../../support/cli.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { fileSaver } from '../capacity/planned.ts';
 import { waitingSamples } from './advised.ts';
-import { bucketsOf, member, RUN, total } from './gate/runs.ts';
+import { bucketsOf, member, RUN, total } from '../jobs/gate/rules/runs.ts';
 import { judged } from './disk/observations.ts';
 
 const save = fileSaver();

@@ -2,7 +2,7 @@
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { latencyFromBuckets } from '../../../src/harness/results/run/buckets.ts';
 import type { Latency, RunSample, Run } from '../../../src/harness/results/run/index.ts';
-import { RUN } from './gate/runs.ts';
+import { RUN } from '../jobs/gate/rules/runs.ts';
 
 /** `count` timings of 1 ms, of which `slow` take `slowMs`. */
 export const timed = (count: number, slow: number, slowMs: number): Latency =>

@@ -14,7 +14,7 @@ import { probeSummary } from '../../../src/harness/report/describe/disk/probe-su
 import { runProbeWithKnee } from '../../../src/harness/tasks/disk/probe-knee.ts';
 import { describedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
 import { runCli } from '../../support/cli.ts';
-import { RUN } from '../judge/gate/runs.ts';
+import { RUN } from '../jobs/gate/rules/runs.ts';
 import { limitedTo, virtualProbe } from './virtual-probe.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'etcdmark-evidence-'));

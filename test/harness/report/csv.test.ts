@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { describeSkipped } from '../../../src/harness/assemble/gate.ts';
+import { describeSkipped } from '../../../src/harness/jobs/gate/rules/decide.result.ts';
 import { readResult, render } from '../../../src/harness/index.ts';
 import { toCsv } from '../../../src/harness/report/csv/table.ts';
 import { runCli } from '../../support/cli.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { render } from '../../../src/harness/report/render.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { RUN } from '../judge/gate/runs.ts';
+import { RUN } from '../jobs/gate/rules/runs.ts';
 
 it('does not show 0 ms for a wait that is attributed to another component', async () => {
   const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 1 }];

@@ -14,7 +14,7 @@ import { actionDurations } from '../../../src/harness/results/run/actions.ts';
 import { withSlo } from '../../../src/harness/runner/objective.ts';
 import { parseSlo } from '../../../src/harness/workload/slo.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
-import { RUN, total } from '../judge/gate/runs.ts';
+import { RUN, total } from '../jobs/gate/rules/runs.ts';
 
 const judged = (slos: string[], run = RUN) => {
   const { thresholds } = withSlo(loadProfile('mixed-read-write'), ...slos.map(parseSlo));

@@ -1,6 +1,6 @@
 /** The jobs of Tekton and Argo send the same in a run, a probe and a gate. */
 import { expect, it } from 'vitest';
-import { condenseProfile } from '../../../src/harness/gate/turns.ts';
+import { condenseProfile } from '../../../src/harness/jobs/gate/measure/turns.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { fitProfile, measuredMs, type Profile, writeChains } from '../../../src/harness/workload/index.ts';
 import { countsOf } from './sent.ts';

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
-import { condenseProfile } from '../../../src/harness/gate/turns.ts';
+import { condenseProfile } from '../../../src/harness/jobs/gate/measure/turns.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import {
   dryRun,

@@ -1,11 +1,11 @@
 /** `etcdmark compare`: shows stored runs side by side. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { historyComparison, pairComparison } from '../../assemble/comparison.ts';
-import { compareStored } from '../../judge/gate/compare.ts';
+import { historyComparison, pairComparison } from '../../jobs/gate/rules/compare.result.ts';
+import { compareStored } from '../../jobs/gate/rules/compare.ts';
 import type { Comparison } from '../../results/gate.ts';
-import { compareWithHistory } from '../../judge/gate/newest.ts';
+import { compareWithHistory } from '../../jobs/gate/rules/newest.ts';
 import type { Run } from '../../results/run/index.ts';
-import { readHistory } from '../../store/history.ts';
+import { readHistory } from '../../jobs/gate/history.ts';
 import { readResult } from '../../store/read-result.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { formatForFile } from '../output-format.ts';

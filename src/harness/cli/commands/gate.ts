@@ -1,9 +1,9 @@
 /** `etcdmark gate`: decides whether a candidate is worse than a baseline, from slices measured alternately on this host. */
 import { UsageError } from '../../../common/base/errors.ts';
 import type { GateDocument } from '../../results/gate.ts';
-import { addToGateHistory, checkGateHistory } from '../../store/history.ts';
-import { gateTask } from '../../tasks/gate/gate.ts';
-import { gateCandidates, selfTest } from '../../tasks/gate/series.ts';
+import { addToGateHistory, checkGateHistory } from '../../jobs/gate/history.ts';
+import { gateTask } from '../../jobs/gate/task.ts';
+import { gateCandidates, selfTest } from '../../jobs/gate/series.ts';
 import { bisectExitCode } from '../bisect-verdict.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { detailOptions, print, saveReports } from '../print.ts';

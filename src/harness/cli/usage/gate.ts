@@ -1,5 +1,5 @@
 /** The options and examples of `etcdmark gate`. */
-import { GATE_OPTIONS, gateSide } from '../../tasks/gate/options.ts';
+import { GATE_OPTIONS, gateSide } from '../../jobs/gate/options.ts';
 import { listOption, option, toggle } from '../../tasks/options/options.ts';
 import { text, wholeNumber } from '../../tasks/options/value-kinds.ts';
 import { defineUsage } from '../usage.ts';

@@ -10,7 +10,7 @@ import {
   profileTable,
   runbooksTable,
 } from './listings.ts';
-import { comparisonTable, gatesTable, historyTable } from './metrics.ts';
+import { comparisonTable, gatesTable, historyTable } from '../../jobs/gate/report/csv.ts';
 import { adviceTable, backupTable, clusterTable, diagnosisTable, runbookTable } from './operations.ts';
 import { planTable } from './plan.ts';
 import { fleetTable, probesTable } from './probes.ts';

@@ -8,7 +8,7 @@ import type { Probe } from '../../results/run/index.ts';
 import type { ASSESS_OPTIONS } from '../disk/assess-options.ts';
 import type { LOCAL_CLUSTER_OPTIONS } from '../targets/options.ts';
 import type { DIAGNOSE_OPTIONS } from '../diagnosis/options.ts';
-import type { GATE_OPTIONS } from '../gate/options.ts';
+import type { GATE_OPTIONS } from '../../jobs/gate/options.ts';
 import type { OptionTable, Values } from './options.ts';
 import type { PLAN_OPTIONS } from '../plan/options.ts';
 import type { PROBE_OPTIONS } from '../disk/probe-options.ts';

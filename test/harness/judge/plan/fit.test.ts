@@ -8,7 +8,7 @@ import { chooseBestDisks } from '../../../../src/harness/judge/plan/chosen.ts';
 import { diskState } from '../../../../src/harness/judge/plan/disk-state.ts';
 import { diskNeed } from '../../../../src/harness/judge/plan/need.ts';
 import { IDLE_CLUSTER } from '../../../../src/harness/judge/plan/load.ts';
-import { member, RUN } from '../gate/runs.ts';
+import { member, RUN } from '../../jobs/gate/rules/runs.ts';
 
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
 

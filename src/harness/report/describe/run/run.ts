@@ -25,7 +25,7 @@ import type { ReportOptions } from '../../options.ts';
 import { findingCard, infoNote } from '../settings/advice.ts';
 import { coverageText, notIncludedText, paceSummary, paceText } from './pace.ts';
 import { historyNotes, hostLabel, reproduceSection } from '../parts.ts';
-import { speedText } from '../gate/host-speed.ts';
+import { speedText } from '../../../jobs/gate/report/host-speed.ts';
 import { ifKnown, joined } from '../phrases.ts';
 import { isExplained, runHeadline, statedReason } from './answer.ts';
 import { runChecks } from './checks.ts';

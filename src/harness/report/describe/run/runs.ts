@@ -1,6 +1,6 @@
 /** Compares several runs, and includes the full report of each. */
 import { UsageError } from '../../../../common/base/errors.ts';
-import { buildHistory } from '../../history.ts';
+import { buildHistory } from '../../../jobs/gate/report/history-series.ts';
 import { sweepsToShow } from '../../sweeps.ts';
 import { nameByDifferences, runConditions } from '../../../results/run/conditions.ts';
 import { formatNumber, formatQuantity } from '../../../format/figures.ts';
@@ -21,7 +21,7 @@ import {
 import { SERIES } from '../../charts/draw.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../options.ts';
-import { describeHistory } from '../gate/history.ts';
+import { describeHistory } from '../../../jobs/gate/report/history.ts';
 import { byPercentile, formatLabels } from '../parts.ts';
 import { joined } from '../phrases.ts';
 import { runHeadline } from './answer.ts';

@@ -1,0 +1,218 @@
+/** Turns the sides of a gate into targets: reads their configuration files, downloads their binaries, and compares them. */
+import { isDeepStrictEqual } from 'node:util';
+import { definedOf } from '../../../common/base/defined.ts';
+import { OperationError, UsageError } from '../../../common/base/errors.ts';
+import {
+  applyConfigFile,
+  configure,
+  type ConfiguredSpec,
+  IMAGE_TAG,
+  type LoadedSpec,
+  splitConfigPath,
+} from '../../cluster/config-file.ts';
+import { checkStartedSpec, type StartedSpec, type TargetSpec } from '../../cluster/index.ts';
+import { trialSettings } from '../../cluster/trial-settings.ts';
+import { type Trial, tryConfigFile } from '../../cluster/trial-start.ts';
+import { listDifferences } from './measure/differences.ts';
+import { splitRepair } from './measure/repair.ts';
+import { FROM_IMAGE } from './measure/side.ts';
+import { BrokenFileError } from '../../host/config/config.ts';
+import { parseImage } from '../../host/config/read-file.ts';
+import type { Difference, Side } from '../../results/gate.ts';
+import {
+  BUNDLED_SYNTAX_TEXT,
+  differencesText,
+  ignoredSettingText,
+  notStartedText,
+  UNREADABLE_BASELINE_TEXT,
+  type VersionMismatch,
+} from './rules/differences.messages.ts';
+import { CandidateError } from './candidate-error.ts';
+import type { TaskContext } from '../../tasks/context.ts';
+import { releaseVersion, resolveEtcd } from '../../tasks/targets/released-etcd.ts';
+import { configureMembers, loadMemberSettings } from '../../tasks/targets/started-members.ts';
+
+export type LoadedSide = LoadedSpec | { readonly spec: Exclude<TargetSpec, StartedSpec>; readonly file?: undefined };
+type Downloads = Parameters<typeof resolveEtcd>[1];
+
+/** Returns the baseline, followed by the candidates. A change can correct a mistake in the baseline. */
+export function loadSides([baseline, ...others]: readonly TargetSpec[], context: TaskContext): TriedSide[] {
+  const loadCandidate = (given: TargetSpec): TriedSide => {
+    const side = loadSide(given, context);
+    assertNoMistake(side.file);
+    return { ...side, isEdit: differOnlyInFile(baseline!, given) };
+  };
+  const areEdits = others.every((other) => differOnlyInFile(baseline!, other));
+  let loaded: LoadedSide;
+  try {
+    loaded = loadSide(baseline!, context, areEdits);
+  } catch (error) {
+    if (!(error instanceof BrokenFileError) || !areEdits) throw error;
+    const candidates = others.map(loadCandidate);
+    const { spec, path } = splitConfigPath(baseline as StartedSpec);
+    return [{ spec, file: error.config && { ...error.config, path: path! }, refusal: error.message }, ...candidates];
+  }
+  return [loaded, ...others.map(loadCandidate)];
+}
+
+function differOnlyInFile(baseline: TargetSpec, candidate: TargetSpec): boolean {
+  if (baseline.kind === 'endpoints' || candidate.kind === 'endpoints') return false;
+  const [before, after] = [splitConfigPath(baseline), splitConfigPath(candidate)];
+  return Boolean(after.path) && before.path !== after.path && isDeepStrictEqual(before.spec, after.spec);
+}
+
+function loadSide(given: TargetSpec, context: TaskContext, isBaseline = false): LoadedSide {
+  if (given.kind === 'endpoints') return { spec: given };
+  const { spec, file } = loadMemberSettings(given, context, isBaseline);
+  if (spec.kind !== 'etcd' || spec.binary !== FROM_IMAGE) return { spec, file };
+  const { path, image } = file!;
+  const { version } = parseImage(image);
+  if (version !== undefined) return { spec: { ...spec, binary: version }, file };
+  assertNoMistake(file);
+  throw new UsageError(
+    `${path} has no image tag with an etcd version: name a version or a binary, as in '3.6.16 config=${path}'`,
+  );
+}
+
+/** A side after the trial start of its file. */
+export type TriedSide = LoadedSide &
+  Trial & {
+    /** Set for a candidate that differs from the baseline only in its file. */
+    readonly isEdit?: boolean;
+    /** Set instead if the side's etcd cannot be downloaded or run. */
+    readonly unavailable?: OperationError;
+  };
+
+export async function trySide(side: TriedSide, downloads: Downloads, context: TaskContext): Promise<TriedSide> {
+  if (!isStarted(side) || side.file === undefined || side.refusal) return side;
+  const resolved = await withBinary(side, downloads, context).catch((error: unknown) => {
+    if (error instanceof OperationError) return error;
+    throw error;
+  });
+  if (resolved instanceof OperationError) return { ...side, unavailable: resolved };
+  context.progress.update({ phase: 'checking that etcd starts', elapsedS: 0 });
+  return { ...side, ...(await tryConfigFile(resolved.spec, side.file, context)) };
+}
+
+function assertNoMistake(file: LoadedSide['file']): void {
+  if (file?.mistake !== undefined) throw new UsageError(`${file.path}: ${file.mistake}`);
+}
+
+export interface SideComparison {
+  /** Undefined unless the gate starts both sides, and they have a configuration file or differ in an ignored flag. */
+  readonly differences?: readonly Difference[];
+  /** etcd's message for each side that does not start. */
+  readonly refusals: Readonly<Partial<Record<Side, string>>>;
+  readonly notes: readonly string[];
+}
+
+export async function compareSides(
+  { baseline, candidate }: Readonly<Record<Side, TriedSide>>,
+  downloads: Downloads,
+  context: TaskContext,
+): Promise<SideComparison> {
+  const files = [baseline, candidate].flatMap(({ file }) => file ?? []);
+  const unread = new Set(files.flatMap(({ path, unread = [] }) => unread.map((text) => `${path}: ${text}.`)));
+  const refusals = definedOf({ baseline: baseline.refusal, candidate: candidate.refusal });
+  const unavailable = baseline.unavailable ?? candidate.unavailable;
+  if (
+    unavailable &&
+    !baseline.refusal &&
+    isStarted(baseline) &&
+    isStarted(candidate) &&
+    startAlike(baseline, candidate)
+  ) {
+    const notes = [notStartedText(unavailable.message), ...unread];
+    return { differences: listDifferences(applyConfigFile(baseline), applyConfigFile(candidate)), refusals, notes };
+  }
+  if (baseline.unavailable) throw baseline.unavailable;
+  if (candidate.unavailable) blameCandidate(candidate.unavailable);
+  if (!isStarted(baseline) || !isStarted(candidate) || candidate.refusal) return { refusals, notes: [] };
+  if (baseline.refusal)
+    return {
+      refusals,
+      ...(mayRepair(baseline, candidate) ? compareRepair(baseline, candidate, baseline.refusal) : { notes: [] }),
+    };
+  const configured = async (side: LoadedSpec): Promise<ConfiguredSpec> => {
+    const { spec, ...others } = await configure(side.file ? await withBinary(side, downloads, context) : side);
+    // A release is listed by its version, and not by its path in the cache.
+    return { spec: side.spec.kind === 'etcd' ? { ...spec, kind: 'etcd', binary: side.spec.binary } : spec, ...others };
+  };
+  const [before, after] = [startedImageVersion(baseline), startedImageVersion(candidate)];
+  const isImageTested = before !== undefined && after !== undefined && before !== after;
+  const sides = [await configured(baseline), await configured(candidate)] as const;
+  const differences = listDifferences(...sides).filter(({ name }) => name !== IMAGE_TAG || !isImageTested);
+  const isListed = (baseline.file ?? candidate.file) !== undefined || differences.some(({ isTested }) => !isTested);
+  const notes = [
+    ...unread,
+    ...(sides[1].ignored ?? []).map(ignoredSettingText),
+    ...(candidate.file && candidate.spec.kind === 'bundled' ? [BUNDLED_SYNTAX_TEXT] : []),
+  ];
+  return { ...(isListed && { differences }), refusals, notes };
+}
+
+/** A file that another minor version of etcd refuses need not be broken, so an edit of it is no repair. */
+export function mayRepair(baseline: TriedSide, candidate: TriedSide): boolean {
+  const isRefusedByEtcd = baseline.refusal !== baseline.file?.refusal;
+  return candidate.isEdit === true && !(isRefusedByEtcd && findVersionMismatch(baseline));
+}
+
+export function findVersionMismatch({ spec, file, version }: TriedSide): VersionMismatch | undefined {
+  const tested = spec.kind === 'etcd' ? (version ?? releaseVersion(spec.binary)) : undefined;
+  if (file === undefined || tested === undefined) return undefined;
+  const { tag, version: release } = parseImage(file.image);
+  const minorOf = (text: string): string | undefined => /^v?(3\.\d+)/.exec(text)?.[1];
+  const minor = minorOf(tag);
+  if (minor === undefined || minor === minorOf(tested)) return undefined;
+  return { path: file.path, image: release ?? minor, tested, isRelease: release !== undefined };
+}
+
+function compareRepair(baseline: LoadedSpec, candidate: LoadedSpec, refusal: string): Omit<SideComparison, 'refusals'> {
+  if (baseline.file === undefined) return { notes: [UNREADABLE_BASELINE_TEXT] };
+  const { repair, others } = splitRepair(baseline, candidate, refusal);
+  const notes = repair.length === 0 ? [] : [differencesText('Changed by the repair, and not measured', repair)];
+  return { differences: others, notes: [...notes, ...repair.flatMap(({ warning }) => warning ?? [])] };
+}
+
+/** Whether an edit cannot have changed how a release starts. A job that cannot download that release still gets its verdict then. */
+function startAlike(baseline: LoadedSpec, candidate: LoadedSpec): boolean {
+  const input = ({ spec, file }: LoadedSpec): unknown => {
+    const { flags, ...others } = trialSettings(file ?? {}, [], new Map());
+    return [applyConfigFile({ spec, file }).spec, flags.toSorted(), others, file?.refusal];
+  };
+  const isRelease = baseline.spec.kind === 'etcd' && releaseVersion(baseline.spec.binary) !== undefined;
+  return (
+    isRelease && baseline.file?.path !== candidate.file?.path && isDeepStrictEqual(input(baseline), input(candidate))
+  );
+}
+
+/** The version in the file's image tag, if that is the one that the side starts. */
+function startedImageVersion({ spec, file, version }: TriedSide): string | undefined {
+  const started = spec.kind === 'etcd' ? (releaseVersion(spec.binary) ?? version) : undefined;
+  return started === parseImage(file?.image).version ? started : undefined;
+}
+
+/** Returns members to start that are known to be usable, or a running cluster unchanged. */
+export async function resolveSide(side: LoadedSide, downloads: Downloads, context: TaskContext): Promise<TargetSpec> {
+  return isStarted(side) ? configureMembers(await withBinary(side, downloads, context), context) : side.spec;
+}
+
+export function blameCandidate(error: unknown): never {
+  throw error instanceof OperationError ? new CandidateError(error.message, { cause: error.cause }) : error;
+}
+
+function isStarted(side: LoadedSide): side is LoadedSpec {
+  return side.spec.kind !== 'endpoints';
+}
+
+/** Downloads etcd if the side names a version. */
+async function withBinary(
+  { spec: given, file }: LoadedSpec,
+  downloads: Downloads,
+  context: TaskContext,
+): Promise<LoadedSpec> {
+  const spec =
+    given.kind === 'etcd' ? { ...given, binary: await resolveEtcd(given.binary, downloads, context) } : given;
+  await checkStartedSpec(spec);
+  return { spec, file };
+}

@@ -1,0 +1,34 @@
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { findClearChanges } from '../../../../../src/harness/jobs/gate/rules/clear-changes.ts';
+import { decide } from '../../../../../src/harness/jobs/gate/rules/decide.ts';
+import { defaultRules } from '../../../../../src/harness/jobs/gate/rules/metrics.ts';
+import type { Pair } from '../../../../../src/harness/results/gate.ts';
+
+const changesIn = (evidence: { pairs: Pair[] }): string[] =>
+  findClearChanges(decide(evidence, defaultRules()).results).map(({ metric }) => metric);
+
+it.each([
+  ['a steady change within the threshold', 'readP50Ms', [1.09, 1.1, 1.11, 1.1, 1.08, 1.12], true],
+  ['an improvement', 'memoryBytes', [0.88, 0.89, 0.87, 0.88, 0.9, 0.88], true],
+  ['noise', 'readP50Ms', [1.01, 1.3, 1.02, 1.01, 1.2, 1.01], false],
+  ['too few pairs', 'readP50Ms', [2, 2, 2], false],
+  ['a tiny change', 'readP50Ms', [1.01, 1.01, 1.01, 1.01, 1.01, 1.01], false],
+  ['internal work', 'allocationsPerWrite', [2, 2, 2, 2, 2, 2], false],
+  ['an fsync that stays within its limit', 'walFsyncP99Ms', [2, 2, 2, 2, 2, 2], false],
+])('tells whether %s is a clear change', (_, metric, ratios, isClear) => {
+  const pairs = ratios.map((ratio) => ({ baseline: { [metric]: 1 }, candidate: { [metric]: ratio } }));
+  expect(changesIn({ pairs })).toEqual(isClear ? [metric] : []);
+});
+
+it('names no change whose confidence interval includes zero', () => {
+  const pairs = Array.from({ length: 8 }, () => ({ baseline: { readP50Ms: 1 }, candidate: { readP50Ms: 1.1 } }));
+  const [result] = decide({ pairs }, defaultRules(['readP50Ms'])).results;
+  expect([1.01, 0.99].map((low) => findClearChanges([{ ...result, interval: [low, 1.2] }]).length)).toEqual([1, 0]);
+});
+
+it('names a change in at most one in ten recorded gates of etcd against itself', () => {
+  const recordings = readFileSync(new URL('../../../../golden/gate/noise.json', import.meta.url), 'utf8');
+  const gates = Object.values(JSON.parse(recordings) as Record<string, { pairs: Pair[] }[]>).flat();
+  expect(gates.filter((gate) => changesIn(gate).length > 0).length / gates.length).toBeLessThanOrEqual(0.1);
+});
