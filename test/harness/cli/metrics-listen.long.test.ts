@@ -6,7 +6,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { dashboard } from '../../../src/harness/diagnose/dashboard.ts';
+import { dashboard } from '../../../src/harness/jobs/operations/diagnose/dashboard.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { finalWaitMs } from '../../../src/harness/tasks/run/metrics-listen.ts';
 import { runCli, TextStream } from '../../support/cli.ts';

@@ -6,7 +6,7 @@ import { splitShellWords } from '../../../src/common/base/shell.ts';
 import { runCli } from '../../support/cli.ts';
 import { pauseMember } from '../../support/pause-member.ts';
 import { describeWithPeers } from '../../support/peers.ts';
-import { withOperator } from '../runbook/operator.ts';
+import { withOperator } from '../jobs/operations/runbook/operator.ts';
 
 describeWithPeers(['etcd', 'etcdctl', 'bash'], 'an unhealthy cluster', () => {
   it('accepts writes again after running each suggested command for clearing its NOSPACE alarm', ({ expect }) =>

@@ -5,7 +5,7 @@ import { findLocalCluster } from '../../../src/harness/diagnose/local-cluster.ts
 import { parseSettingsFile } from '../../../src/harness/host/etcd-settings.ts';
 import { installationAt, localInstallations } from '../../../src/harness/host/installation.ts';
 import { runbookText } from '../../../src/harness/results/runbook.ts';
-import { writeRunbook } from '../../../src/harness/runbook/runbooks.ts';
+import { writeRunbook } from '../../../src/harness/jobs/operations/runbook/runbooks.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 
 const POD = readFileSync(new URL('kubeadm-pod.txt', import.meta.url), 'utf8');

@@ -1,6 +1,6 @@
 /** Which leader changes and restarts count, and which delays are the network's. */
 import { describe, expect, it } from 'vitest';
-import { findCause } from '../../../src/harness/assemble/diagnosis.ts';
+import { findCause } from '../../../src/harness/jobs/operations/rules/diagnosis.result.ts';
 import { ElectionCounter } from '../../../src/harness/judge/elections.ts';
 import { isNetworkDelay } from '../../../src/harness/judge/peer-rtt.ts';
 import { bucketsOf } from '../jobs/gate/rules/runs.ts';

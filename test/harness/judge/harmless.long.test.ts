@@ -13,14 +13,14 @@ import { currentDatabase } from '../../../src/harness/judge/current-database.ts'
 import { planSettingsText } from '../../../src/harness/report/describe/plan/settings.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { buildFleetResult } from '../../../src/harness/assemble/fleet.ts';
-import { findCause } from '../../../src/harness/assemble/diagnosis.ts';
+import { findCause } from '../../../src/harness/jobs/operations/rules/diagnosis.result.ts';
 import { strictestRecommendations } from '../../../src/harness/judge/assessment.ts';
 import { runbookText } from '../../../src/harness/results/runbook.ts';
 import { pasteText } from '../../../src/harness/report/settings-text.ts';
 import { SETTING_FORMATS } from '../../../src/harness/report/setting-formats.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { type Run, serializeRun } from '../../../src/harness/results/run/index.ts';
-import { writeRunbook } from '../../../src/harness/runbook/runbooks.ts';
+import { writeRunbook } from '../../../src/harness/jobs/operations/runbook/runbooks.ts';
 import { storedPlan } from '../capacity/planned.ts';
 import { runCli } from '../../support/cli.ts';
 import { timeline } from './diagnosis/support.ts';

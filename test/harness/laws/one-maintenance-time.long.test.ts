@@ -6,7 +6,7 @@ import { afterAll, expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { render } from '../../../src/harness/index.ts';
 import { runbookText } from '../../../src/harness/results/runbook.ts';
-import { writeRunbook } from '../../../src/harness/runbook/runbooks.ts';
+import { writeRunbook } from '../../../src/harness/jobs/operations/runbook/runbooks.ts';
 import { roughTimeText } from '../../../src/harness/results/run/describe.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';

@@ -154,7 +154,7 @@ it.each([
 });
 
 it('fits the diagnosis of each sample log and metrics file on one screen', async () => {
-  const cases = join(import.meta.dirname, '../diagnose/cases');
+  const cases = join(import.meta.dirname, '../jobs/operations/diagnose/cases');
   for (const name of readdirSync(cases).filter((one) => /^(log|metrics)-/.test(one))) {
     const { stdout } = await runCli(['diagnose', '--offline', `--${name.split('-')[0]}`, join(cases, name)]);
     expectOneScreen(stdout);

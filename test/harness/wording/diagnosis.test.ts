@@ -4,14 +4,14 @@ import { addBuckets } from '../../../src/harness/results/run/buckets.ts';
 import { buildDiagnosisContext } from '../../../src/harness/judge/diagnosis/context.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
 import { causeWords } from '../../../src/harness/wording/diagnosis/answer.ts';
-import { wordCheck } from '../../../src/harness/wording/diagnosis/checks.ts';
-import { diagnose, findCause } from '../../../src/harness/assemble/diagnosis.ts';
+import { wordCheck } from '../../../src/harness/jobs/operations/rules/checks.messages.ts';
+import { diagnose, findCause } from '../../../src/harness/jobs/operations/rules/diagnosis.result.ts';
 import { isNoCause } from '../../../src/harness/wording/diagnosis/without-cause.ts';
 import type { Obstacle, Wait } from '../../../src/harness/results/diagnosis/events.ts';
 import type { ClusterFacts, EndpointFacts } from '../../../src/harness/results/diagnosis/facts.ts';
 import type { Timeline } from '../../../src/harness/results/diagnosis/timeline.ts';
 import { expectGolden } from '../../support/golden.ts';
-import { A, B, fromFiles, histogram } from '../diagnose/support.ts';
+import { A, B, fromFiles, histogram } from '../jobs/operations/diagnose/support.ts';
 import { event, type Figures, logs, MEMBERS, watch } from '../judge/diagnosis/short-watch.ts';
 import {
   checksOf,

@@ -1,7 +1,7 @@
 /** `etcdmark alerts`: prints Prometheus rules or a Grafana dashboard with etcdmark's limits. */
 import { EXIT } from '../../../common/platform/process.ts';
-import { alerts } from '../../diagnose/alerts.ts';
-import { dashboard } from '../../diagnose/dashboard.ts';
+import { alerts } from '../../jobs/operations/diagnose/alerts.ts';
+import { dashboard } from '../../jobs/operations/diagnose/dashboard.ts';
 import { prometheusRuleText, rulesText } from '../../report/formats/prometheus-rules.ts';
 import { withHeadline } from '../../report/answer.ts';
 import { defineCommand, jsonText } from '../command.ts';

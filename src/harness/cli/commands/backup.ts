@@ -1,7 +1,7 @@
 /** `etcdmark backup check`: verifies a backup with a timed test restore. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
-import { buildBackupResult } from '../../assemble/backup.ts';
+import { buildBackupResult } from '../../jobs/operations/rules/backup.result.ts';
 import { checkBackups } from '../../backup/index.ts';
 import { controlOptions } from '../../cluster/control/index.ts';
 import { findAffectedEtcds } from '../../tasks/targets/live-etcd.ts';

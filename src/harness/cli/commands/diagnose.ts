@@ -2,7 +2,7 @@
 import { EXIT } from '../../../common/platform/process.ts';
 import { withHeadline } from '../../report/answer.ts';
 import { renderText } from '../../report/render.ts';
-import { diagnoseTask, watchCauses } from '../../tasks/diagnosis/diagnose.ts';
+import { diagnoseTask, watchCauses } from '../../jobs/operations/task.ts';
 import { defineCommand, verdictExitCode, type Command } from '../command.ts';
 import { detailOptions, print, saveReports } from '../print.ts';
 import { conclude } from '../../tasks/conclude.ts';

@@ -13,10 +13,10 @@ import { assertOneCluster, TwoClustersError } from '../../cluster/running/target
 import { clusterWarnings } from '../../cluster/running/warnings.ts';
 import { storedMembers, type StoredMember } from '../../cluster/stored-members.ts';
 import { pasteable } from '../../report/formats/characters.ts';
-import { readClusterState, stoppedCluster } from '../../runbook/cluster-state.ts';
-import { runSteps } from '../../runbook/run.ts';
-import { usesVendorProcedure, runbookToRun, writeRunbook, type Snapshot } from '../../runbook/runbooks.ts';
-import { RUNBOOKS } from '../../runbook/catalog.ts';
+import { readClusterState, stoppedCluster } from '../../jobs/operations/runbook/cluster-state.ts';
+import { runSteps } from '../../jobs/operations/runbook/run.ts';
+import { usesVendorProcedure, runbookToRun, writeRunbook, type Snapshot } from '../../jobs/operations/runbook/runbooks.ts';
+import { RUNBOOKS } from '../../jobs/operations/runbook/catalog.ts';
 import { clusterSettings } from '../../tasks/targets/target-options.ts';
 import { withHeadline } from '../../report/answer.ts';
 import { defineCommand, jsonText, type CommandContext } from '../command.ts';

@@ -1,5 +1,5 @@
 /** The options and examples of `etcdmark diagnose`. */
-import { DIAGNOSE_OPTIONS } from '../../tasks/diagnosis/options.ts';
+import { DIAGNOSE_OPTIONS } from '../../jobs/operations/options.ts';
 import { toggle } from '../../tasks/options/options.ts';
 import { defineUsage } from '../usage.ts';
 import { DETAILS_OPTION, REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';

@@ -1,8 +1,8 @@
 /** The options and examples of `etcdmark runbook`. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
-import type { NewMember } from '../../runbook/runbooks.ts';
-import { RUNBOOKS } from '../../runbook/catalog.ts';
+import type { NewMember } from '../../jobs/operations/runbook/runbooks.ts';
+import { RUNBOOKS } from '../../jobs/operations/runbook/catalog.ts';
 import { listOption, option, toggle, type ValueKind, type Values } from '../../tasks/options/options.ts';
 import { oneOf, text, inputFile } from '../../tasks/options/value-kinds.ts';
 import { CLUSTER_OPTIONS } from '../../tasks/targets/options.ts';

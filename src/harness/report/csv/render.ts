@@ -11,7 +11,7 @@ import {
   runbooksTable,
 } from './listings.ts';
 import { comparisonTable, gatesTable, historyTable } from '../../jobs/gate/report/csv.ts';
-import { adviceTable, backupTable, clusterTable, diagnosisTable, runbookTable } from './operations.ts';
+import { adviceTable, backupTable, clusterTable, diagnosisTable, runbookTable } from '../../jobs/operations/report/csv.ts';
 import { planTable } from './plan.ts';
 import { fleetTable, probesTable } from './probes.ts';
 import { assessmentTable, gridTable, runsTable, runTable } from './runs.ts';

@@ -7,7 +7,7 @@ import type { ResultOf } from '../../results/result.ts';
 import type { Probe } from '../../results/run/index.ts';
 import type { ASSESS_OPTIONS } from '../disk/assess-options.ts';
 import type { LOCAL_CLUSTER_OPTIONS } from '../targets/options.ts';
-import type { DIAGNOSE_OPTIONS } from '../diagnosis/options.ts';
+import type { DIAGNOSE_OPTIONS } from '../../jobs/operations/options.ts';
 import type { GATE_OPTIONS } from '../../jobs/gate/options.ts';
 import type { OptionTable, Values } from './options.ts';
 import type { PLAN_OPTIONS } from '../plan/options.ts';

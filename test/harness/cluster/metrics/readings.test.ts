@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseReading, type Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
-import { sampleBetween } from '../../../../src/harness/diagnose/changes.ts';
+import { sampleBetween } from '../../../../src/harness/jobs/operations/diagnose/changes.ts';
 import { serverStats } from '../../../../src/harness/runner/metrics/changes.ts';
 
 function reading(startedAtS: number, cpuSeconds: number, count: number): Reading {

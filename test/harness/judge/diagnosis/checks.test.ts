@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { CheckRuling } from '../../../../src/harness/judge/diagnosis/checks.ts';
+import type { CheckRuling } from '../../../../src/harness/jobs/operations/rules/checks.ts';
 import type { ClusterFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
 import { checksOf, durations, MIB, timeline } from './support.ts';
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { alerts } from '../../../../src/harness/diagnose/alerts.ts';
+import { alerts } from '../../../../src/harness/jobs/operations/diagnose/alerts.ts';
 import { DEFAULT_THRESHOLDS, LIMIT_NAMES } from '../../../../src/harness/judge/thresholds.ts';
 import { limitOption } from '../../../../src/harness/tasks/diagnosis/limit-option.ts';
 import { runCli } from '../../../support/cli.ts';

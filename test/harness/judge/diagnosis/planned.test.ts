@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { splitIntoEpisodes } from '../../../../src/harness/judge/diagnosis/episodes.ts';
 import type { EventKind, MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
-import { withoutPlanned } from '../../../../src/harness/judge/diagnosis/planned.ts';
+import { withoutPlanned } from '../../../../src/harness/jobs/operations/rules/planned.ts';
 import { event, logs } from './short-watch.ts';
 
 const stop = [event('stop', 1000)];

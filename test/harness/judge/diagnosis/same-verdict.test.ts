@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseReading, type Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
-import { sampleBetween } from '../../../../src/harness/diagnose/changes.ts';
+import { sampleBetween } from '../../../../src/harness/jobs/operations/diagnose/changes.ts';
 import { buildDiagnosisContext } from '../../../../src/harness/judge/diagnosis/context.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/thresholds.ts';
 import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';

@@ -1,5 +1,5 @@
 /** Timelines that are small enough for a test to build hundreds. They start at the time 0 of 1970. */
-import { extractDetails } from '../../../../src/harness/diagnose/log/details.ts';
+import { extractDetails } from '../../../../src/harness/jobs/operations/diagnose/log/details.ts';
 import type { EventKind, MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
 import type { MachineSample, MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../../../../src/harness/results/diagnosis/schema.ts';

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { buildDiagnosisContext } from '../../../../src/harness/judge/diagnosis/context.ts';
 import type { MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
-import { buildIncident } from '../../../../src/harness/judge/diagnosis/incident.ts';
-import { mergeTimelines } from '../../../../src/harness/judge/diagnosis/merge.ts';
+import { buildIncident } from '../../../../src/harness/jobs/operations/rules/incident.ts';
+import { mergeTimelines } from '../../../../src/harness/jobs/operations/rules/merge.ts';
 import type { MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/thresholds.ts';
 import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';

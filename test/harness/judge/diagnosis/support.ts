@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { buildDiagnosisContext } from '../../../../src/harness/judge/diagnosis/context.ts';
 import { findCauses, isDiskTheCause, type Explanation } from '../../../../src/harness/judge/diagnosis/cause.ts';
-import { checkCluster, type CheckRuling } from '../../../../src/harness/judge/diagnosis/checks.ts';
+import { checkCluster, type CheckRuling } from '../../../../src/harness/jobs/operations/rules/checks.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/thresholds.ts';
 import type { ClusterFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
 import type { Buckets } from '../../../../src/harness/results/run/buckets.ts';

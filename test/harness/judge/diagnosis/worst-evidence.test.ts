@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { MemberSample } from '../../../../src/harness/results/diagnosis/timeline.ts';
-import { fromFiles, histogram } from '../../diagnose/support.ts';
+import { fromFiles, histogram } from '../../jobs/operations/diagnose/support.ts';
 import { durations, findCause, MIB, timeline, UNDECIDED_SYNCS } from './support.ts';
 
 type Fault = (member: string, t: number) => Partial<MemberSample>;

@@ -1,0 +1,158 @@
+/** Describes a diagnosis: the cause, next steps, evidence and health checks. */
+import { isWatched } from '../../../judge/diagnosis/context.ts';
+import type { Check, Diagnosis } from '../../../results/diagnosis/schema.ts';
+import { OBJECTS } from '../rules/checks/database.ts';
+import {
+  uncapitalize,
+  pluralize,
+  formatBytes,
+  formatMs,
+  formatSeconds,
+  formatPercent,
+  capitalize,
+} from '../../../format/figures.ts';
+import { VERDICTS } from '../../../results/run/index.ts';
+import {
+  answer,
+  type Blocks,
+  chart,
+  type CheckRow,
+  type DataTable,
+  reportOnly,
+  collapsed,
+  terminalOnly,
+  type Item,
+  line,
+  list,
+  MARKS,
+  section,
+  table,
+  facts,
+  flat,
+} from '../../../report/blocks.ts';
+import { incidentChart } from './charts/incident.ts';
+import { syncChart } from './charts/member-syncs.ts';
+import type { ResultOf } from '../../../results/result.ts';
+import type { ReportOptions } from '../../../report/options.ts';
+import { checkLabel } from '../rules/checks.messages.ts';
+import { reproduceSection, nextStepsSection } from '../../../report/describe/parts.ts';
+import { timeoutsRow, SETTINGS_TITLE } from '../../../report/describe/settings/setting-rows.ts';
+import { verifyResultRow } from '../../../report/describe/settings/verify-row.ts';
+import { timeoutValues } from '../../../judge/settings.ts';
+
+export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: ReportOptions): Blocks {
+  const { verdict, text, headline, detail, steps, evidence } = diagnosis;
+  const head = { subject: 'Diagnosis', verdict, text: headline, detail };
+  const toDo = nextStepsSection(steps);
+  // `--watch` prints one such result whenever the cause changes.
+  if ('at' in diagnosis) {
+    return [
+      terminalOnly(line(`${diagnosis.at.slice(11, 19)} ${MARKS[verdict].sign} ${text}`)),
+      reportOnly(answer({ ...head, startedAt: diagnosis.at }), toDo, section('Evidence', list(evidence))),
+    ];
+  }
+  const { checks, members, partial, startedAt, durationS, sources = [], memberFigures = [] } = diagnosis;
+  const live = members.filter(isWatched).length;
+  const learners = members.filter((member) => isWatched(member) && member.isLearner).length;
+  const counted = `${pluralize(live - learners, 'member')}${learners > 0 ? ` and ${pluralize(learners, 'learner')}` : ''}`;
+  const watched = live === 0 ? [] : [`${counted}, watched for ${formatSeconds(Math.round(durationS))}`];
+  const about = [...watched, ...sources].join('; ');
+  if (options.summary) {
+    const notes = evidence.map((sentence) => ({ text: sentence }));
+    const next = steps.slice(0, 1).map((step) => `Next: ${uncapitalize(step)}`);
+    return answer({
+      ...head,
+      partial,
+      about,
+      checks: checkRows(checks),
+      settings: flat(timeoutsSection(diagnosis, options)),
+      notes,
+      next,
+    });
+  }
+  // The object counts are shown even though that check always passes.
+  const passed = checks.filter(
+    (check) => check.verdict === 'pass' && check.name !== OBJECTS && check.isLimited !== true,
+  );
+  return [
+    answer({ ...head, partial, about, checks: checkRows(checks, 0), startedAt }),
+    toDo,
+    timeoutsSection(diagnosis, options),
+    section(
+      'Evidence',
+      chart('incident', () => incidentChart(diagnosis)),
+      list(evidence),
+      chart('syncs', () => syncChart(diagnosis)),
+      memberFigures.some(({ role, syncs }) => role !== 'unknown' || syncs !== undefined) &&
+        table(memberTable(diagnosis)),
+    ),
+    section(
+      'Checks',
+      list(checks.filter((check) => !passed.includes(check)).map(checkItem)),
+      passed.length > 0 &&
+        terminalOnly(
+          list([{ mark: 'pass', text: `Passed: ${passed.map(({ name }) => checkLabel(name)).join(', ')}` }]),
+        ),
+      collapsed(`${pluralize(passed.length, 'check')} passed`, list(passed.map(checkItem))),
+    ),
+    reproduceSection(diagnosis.command, diagnosis.environment),
+  ];
+}
+
+function timeoutsSection({ timeouts, command }: Diagnosis, options: ReportOptions): Blocks {
+  if (timeouts?.because === undefined) return undefined;
+  const { recommended, because, state } = timeouts;
+  const current = timeouts.current ?? (state && { ...timeoutValues(state), isAssumed: true });
+  const rows = [timeoutsRow(recommended, current, `${capitalize(because)}.`), verifyResultRow(options, command)];
+  return section(SETTINGS_TITLE, facts(rows));
+}
+
+/** Returns a row for each of the first failed checks, and one summary row per verdict for the rest. */
+function checkRows(checks: readonly Check[], maxFailed = 3): CheckRow[] {
+  const failed = checks.filter(({ verdict }) => verdict === 'fail').slice(0, maxFailed);
+  const rest = VERDICTS.flatMap((verdict) => {
+    const names = checks
+      .filter((check) => check.verdict === verdict && !failed.includes(check))
+      .map(({ name }) => checkLabel(name));
+    return names.length === 0
+      ? []
+      : {
+          mark: verdict,
+          name: pluralize(names.length, failed.length > 0 && verdict === 'fail' ? 'more check' : 'check'),
+          value: '',
+          limit: {
+            pass: 'passed',
+            fail: `failed: ${names.join(', ')}`,
+            inconclusive: `inconclusive: ${names.join(', ')}`,
+          }[verdict],
+        };
+  });
+  return [
+    ...failed.map(({ name, verdict, text }) => ({ mark: verdict, name: checkLabel(name), value: '', limit: text })),
+    ...rest,
+  ];
+}
+
+function checkItem({ name, verdict, text, source }: Check): Item {
+  return { mark: verdict, title: `${checkLabel(name)}:`, text, aside: `Source: ${source}` };
+}
+
+function memberTable({ memberFigures = [] }: Diagnosis): DataTable {
+  const cell = (value: number | undefined, format: (value: number) => string): string =>
+    value === undefined ? '–' : format(value);
+  const under = (ms: number): string => `under ${formatMs(ms)}`;
+  const rows = memberFigures.map((member) => [
+    member.name,
+    member.role === 'no answer' ? 'no response' : member.role,
+    member.version ?? '–',
+    cell(member.slowestAnswerMs, formatMs),
+    member.syncs === 0 ? 'no writes' : cell(member.syncP99UnderMs, under),
+    cell(member.longestSyncOverMs, (ms) => (ms === 0 ? under(member.syncP99UnderMs ?? 1) : `over ${formatMs(ms)}`)),
+    cell(member.databaseBytes, formatBytes),
+    cell(member.quotaShare, formatPercent),
+  ]);
+  return {
+    columns: ['Member', 'Role', 'Version', 'Max response', 'WAL fsync p99', 'Max fsync', 'DB size', 'Quota used'],
+    rows,
+  };
+}

@@ -1,0 +1,24 @@
+/** Messages for backup verdicts. */
+import type { BackupRuling } from '../../../judge/backup.ts';
+import { pluralize, formatBytes, formatCount, formatSeconds, formatPercent } from '../../../format/figures.ts';
+import type { Verdict } from '../../../results/run/index.ts';
+import { lookUpWording, type Wording } from '../../../wording/wording.ts';
+
+const BACKUP: Wording<BackupRuling, string> = {
+  damaged: ({ why }) => `The backup cannot be restored: ${why}.`,
+  unread: ({ why }) => `The backup could not be checked: ${why}.`,
+  empty: () => 'The backup is empty: it contains no keys.',
+  differs: ({ why }) => `The restored data does not match the backup: ${why}.`,
+  'few-keys': ({ keys, maxKeys, minShare }) =>
+    `The backup has only ${pluralize(keys, 'key')}, but another backup has ${formatCount(maxKeys)}. If this is expected, lower --min-share (currently ${formatPercent(minShare)}).`,
+  locked: ({ restoreS }) =>
+    `Backup restored in ${formatSeconds(restoreS)}, but the keys were not verified because authentication is enabled. Add --user root:PASSWORD.`,
+  'previous-unread': ({ restoreS, file, why }) =>
+    `Backup restored in ${formatSeconds(restoreS)}, but --previous ${file} could not be read: ${why}.`,
+  restores: ({ restoreS, keys, bytes }) =>
+    `Backup restored in ${formatSeconds(restoreS)}: ${pluralize(keys, 'key')}, ${formatBytes(bytes)}.`,
+};
+
+export function describeBackupRuling(ruling: BackupRuling): { verdict: Verdict; text: string } {
+  return { verdict: ruling.verdict, text: lookUpWording(BACKUP, ruling, undefined) };
+}
