@@ -5,7 +5,7 @@
 // The folder has kube-apiserver, kube-controller-manager, kube-scheduler, kubectl and kwok. Needs Linux, `npm run peers` (or ETCD=path),
 // and an idle host for five minutes. Each load creates objects at a steady rate on 200 nodes. The CPU time of the three components is
 // divided by the growth of etcd's revision. The cost under Jobs must predict each other load within a factor of 1.5.
-// The constant of src/harness/judge/plan/control-plane.ts is that cost.
+// The constant of src/harness/jobs/plan/rules/control-plane.ts is that cost.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';

@@ -5,7 +5,7 @@
 // The folder has kube-apiserver, kube-controller-manager, kube-scheduler, kubectl and kwok. Needs Linux and `npm run peers` (or ETCD=path).
 // One cluster grows in steps, with 30 pods of about 8 kB per node, in Deployments of ten. When all pods of a step are available, and
 // 20 s more have passed, the peak resident memory of each component is read. The line must predict the last size within 20 %.
-// The constants of src/harness/judge/plan/control-plane.ts come from this line.
+// The constants of src/harness/jobs/plan/rules/control-plane.ts come from this line.
 import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { controlPlaneBytes } from '../../dist/harness/judge/plan/control-plane.js';
+import { controlPlaneBytes } from '../../dist/harness/jobs/plan/rules/control-plane.js';
 import { scratch } from './support/etcdmark.mjs';
 import { CONTROL_PLANE, limitsOf, nthKeptJob, nthNode, peakMiBOf, withApiserver } from './support/real-cluster.mjs';
 

@@ -11,7 +11,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { realClock } from '../../src/common/platform/clock.ts';
 import { withControl } from '../../src/harness/cluster/control/index.ts';
 import { startTarget } from '../../src/harness/cluster/index.ts';
-import { planned } from '../harness/capacity/planned.ts';
+import { planned } from '../harness/jobs/plan/planned.ts';
 import { runCli } from '../support/cli.ts';
 import { describeWithNewEtcd, peerPath } from '../support/peers.ts';
 import { ControlPlane } from './control-plane.ts';

@@ -2,7 +2,7 @@
 import { decidingResult } from '../jobs/gate/rules/ranking.ts';
 import { buildGrid } from '../judge/disk-grid.ts';
 import { workloadReasons } from '../judge/assessment.ts';
-import { planReason } from '../judge/plan/reason.ts';
+import { planReason } from '../jobs/plan/rules/reason.ts';
 import { findSweeps, judgeSweeps } from '../judge/run/sweep.ts';
 import { type Run, worstFirst } from '../results/run/index.ts';
 import { addHeadline, OK, probeReason } from './headline.ts';

@@ -15,7 +15,7 @@ import { describeFleet } from './describe/disk/fleet.ts';
 import { describeGate, describeSelfTest } from '../jobs/gate/report/report.ts';
 import { describeGates } from '../jobs/gate/report/gates.ts';
 import { describeHistory } from '../jobs/gate/report/history.ts';
-import { describePlan } from './describe/plan/plan.ts';
+import { describePlan } from '../jobs/plan/report/report.ts';
 import { describeProbe } from './describe/disk/probe.ts';
 import { describeProbes } from './describe/disk/probes.ts';
 import { describeProfile, describeProfileCheck, describeProfiles } from './describe/run/profiles.ts';

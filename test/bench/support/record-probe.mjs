@@ -4,7 +4,7 @@ import { seededRandom } from '../../../dist/common/base/random.js';
 import { realClock } from '../../../dist/common/platform/clock.js';
 import { measureProbe } from '../../../dist/harness/probe/index.js';
 import { parseBudget } from '../../../dist/harness/probe/recipes/budgets.js';
-import { probedLoad } from '../../../dist/harness/tasks/disk/probed-load.js';
+import { probedLoad } from '../../../dist/harness/jobs/plan/probed-load.js';
 
 const { durationS, nodes, budgetMs } = JSON.parse(process.argv[2]);
 const budget = budgetMs && parseBudget(`${budgetMs}ms`);

@@ -7,7 +7,7 @@ import { serializeProbe, serializeRun } from '../../../src/harness/results/run/i
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 import { buildProbe } from '../../support/run-builder.ts';
-import { fileSaver } from '../capacity/planned.ts';
+import { fileSaver } from '../jobs/plan/planned.ts';
 import { member, RUN } from '../jobs/gate/rules/runs.ts';
 
 const save = fileSaver();

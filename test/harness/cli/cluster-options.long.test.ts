@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
-import { describedSizing } from '../../../src/harness/tasks/disk/probed-load.ts';
+import { describedSizing } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { YOUR_CLUSTER } from '../../../src/harness/tasks/options/your-cluster.ts';
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
-import { planned } from '../capacity/planned.ts';
+import { planned } from '../jobs/plan/planned.ts';
 import { plannedNeeds } from '../../../src/harness/store/capacity-inputs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-your-cluster-'));

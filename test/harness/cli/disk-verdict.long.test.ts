@@ -11,7 +11,7 @@ import { readResult } from '../../../src/harness/store/read-result.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, type SimulatedMember, simulatedRun } from '../../support/simulated-run.ts';
-import { planned } from '../capacity/planned.ts';
+import { planned } from '../jobs/plan/planned.ts';
 import { type FormulaDisk, freezing, formulaRunner } from '../judge/disk/formula-disk.ts';
 import { plannedNeeds } from '../../../src/harness/store/capacity-inputs.ts';
 

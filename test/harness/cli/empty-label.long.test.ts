@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { fileSaver } from '../capacity/planned.ts';
+import { fileSaver } from '../jobs/plan/planned.ts';
 
 const save = fileSaver();
 const main = join(import.meta.dirname, '../../../dist/main.js');

@@ -8,7 +8,7 @@ import { UsageError } from '../../../src/common/base/errors.ts';
 import { parseModel } from '../../../src/common/disk-models/model-file.ts';
 import { acceptRegressions, parseRules } from '../../../src/harness/jobs/gate/measure/rules-file.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
-import { readPrices } from '../../../src/harness/tasks/plan/price-file.ts';
+import { readPrices } from '../../../src/harness/jobs/plan/price-file.ts';
 import { parseProfile } from '../../../src/harness/workload/profile.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-empty-'));

@@ -7,7 +7,7 @@ import type { ResultOf } from '../../../src/harness/results/result.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
 import type { Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
-import { planned } from '../capacity/planned.ts';
+import { planned } from '../jobs/plan/planned.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-your-cluster-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:f
 import { dirname, join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { runCli } from '../../support/cli.ts';
-import { fileSaver } from '../capacity/planned.ts';
+import { fileSaver } from '../jobs/plan/planned.ts';
 
 const save = fileSaver();
 

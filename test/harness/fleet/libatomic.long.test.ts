@@ -5,7 +5,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { readExecutable, startOverSsh } from '../../../src/harness/fleet/ssh.ts';
-import { fileSaver } from '../capacity/planned.ts';
+import { fileSaver } from '../jobs/plan/planned.ts';
 
 const save = fileSaver();
 const hasLibatomic = process.platform === 'linux' && readFileSync('/proc/self/maps', 'utf8').includes('/libatomic.so');

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { runCli } from '../../support/cli.ts';
-import { fileSaver, planned } from '../capacity/planned.ts';
+import { fileSaver, planned } from '../jobs/plan/planned.ts';
 
 const save = fileSaver();
 const KUBECTL = `#!/bin/sh

@@ -13,7 +13,7 @@ import type { Run } from '../../../src/harness/results/run/index.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { mountRefusal, SmallVolume } from '../../support/small-volume.ts';
 import { hasSshd, startSshHosts, type SshHosts } from '../../support/ssh-hosts.ts';
-import { planned } from '../capacity/planned.ts';
+import { planned } from '../jobs/plan/planned.ts';
 import { plannedNeeds } from '../../../src/harness/store/capacity-inputs.ts';
 
 const MAIN = fileURLToPath(compiledEntry('main.js'));

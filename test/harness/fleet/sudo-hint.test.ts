@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { startOverSsh } from '../../../src/harness/fleet/ssh.ts';
-import { fileSaver } from '../capacity/planned.ts';
+import { fileSaver } from '../jobs/plan/planned.ts';
 
 const save = fileSaver();
 

@@ -22,7 +22,7 @@ import {
   serializeRun,
   type Verdict,
 } from '../../../src/harness/results/run/index.ts';
-import { storedPlan } from '../capacity/planned.ts';
+import { storedPlan } from '../jobs/plan/planned.ts';
 import { GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
 import { checksOf, durations, findCause, timeline } from './diagnosis/support.ts';
 

@@ -6,7 +6,7 @@ import { DISK_METRICS } from '../../../src/harness/judge/run/disks.ts';
 import { metricAt, type Probe, type Run } from '../../../src/harness/results/run/index.ts';
 import { buildProbe, CLEAN_AUDIT } from '../../support/run-builder.ts';
 import { HEALTHY_MEMBER, type SimulatedMember, simulatedRun } from '../../support/simulated-run.ts';
-import { NEEDS, probed } from '../capacity/probed-volume.ts';
+import { NEEDS, probed } from '../jobs/plan/probed-volume.ts';
 import { type Formula, probeOf } from './disk/formula-disk.ts';
 import { type Changes, loaded } from './loaded.ts';
 

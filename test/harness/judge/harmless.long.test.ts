@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { probeTimeouts } from '../../../src/harness/assemble/advice.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
-import { observeMetrics } from '../../../src/harness/capacity/sources/apiserver.ts';
+import { observeMetrics } from '../../../src/harness/jobs/plan/measure/apiserver.ts';
 import { observedCluster } from '../../../src/harness/capacity/sources/observed.ts';
 import { readCluster } from '../../../src/harness/cluster/running/read-cluster.ts';
 import { currentDatabase } from '../../../src/harness/judge/current-database.ts';
@@ -21,7 +21,7 @@ import { SETTING_FORMATS } from '../../../src/harness/report/setting-formats.ts'
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { type Run, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { writeRunbook } from '../../../src/harness/jobs/operations/runbook/runbooks.ts';
-import { storedPlan } from '../capacity/planned.ts';
+import { storedPlan } from '../jobs/plan/planned.ts';
 import { runCli } from '../../support/cli.ts';
 import { timeline } from './diagnosis/support.ts';
 import { advise, GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';

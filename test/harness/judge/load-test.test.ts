@@ -9,7 +9,7 @@ import { addBuckets, latencyFromBuckets } from '../../../src/harness/results/run
 import { metricAt, serializeRun, type Headroom, type Run } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildProbe } from '../../support/run-builder.ts';
-import { fileSaver } from '../capacity/planned.ts';
+import { fileSaver } from '../jobs/plan/planned.ts';
 import { waitingSamples } from './advised.ts';
 import { bucketsOf, member, RUN, total } from '../jobs/gate/rules/runs.ts';
 import { judged } from './disk/observations.ts';

@@ -1,8 +1,8 @@
 /** The chart of a disk comparison against `probe --find-knee`, on virtual volumes with a burst allowance of one second. */
 import { expect, it } from 'vitest';
 import { runProbeWithKnee } from '../../../src/harness/tasks/disk/probe-knee.ts';
-import { describedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
-import { planned } from '../capacity/planned.ts';
+import { describedLoad } from '../../../src/harness/jobs/plan/probed-load.ts';
+import { planned } from '../jobs/plan/planned.ts';
 import { limitedTo, virtualProbe } from './virtual-probe.ts';
 
 /** A search ends at the largest quota, which is before a volume with 3,000 IOPS reaches its limit. */

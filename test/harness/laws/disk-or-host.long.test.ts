@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { probeNotes } from '../../../src/harness/report/describe/disk/probe-summary.ts';
-import { describedLoad, probedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
+import { describedLoad, probedLoad } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { assertWithDefaultCases } from '../../support/property-seed.ts';
 import { freezing } from '../judge/disk/formula-disk.ts';
 import { during, freezingWhile, limitedTo, onTime, slowWhile, virtualProbe } from './virtual-probe.ts';

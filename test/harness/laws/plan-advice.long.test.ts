@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { assertWithDefaultCases } from '../../support/property-seed.ts';
-import { planned } from '../capacity/planned.ts';
+import { planned } from '../jobs/plan/planned.ts';
 
 const PIPELINE_SIZES = { tasks: 5, 'pod-size': '20kB', 'run-size': '40kB', 'task-size': '15kB' };
 

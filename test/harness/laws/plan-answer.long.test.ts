@@ -7,8 +7,8 @@ import { serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { render } from '../../../src/harness/index.ts';
 import { STATES } from '../../../src/harness/results/plan-terms.ts';
-import { describedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
-import { fileSaver, planned } from '../capacity/planned.ts';
+import { describedLoad } from '../../../src/harness/jobs/plan/probed-load.ts';
+import { fileSaver, planned } from '../jobs/plan/planned.ts';
 import { limitedTo, virtualProbe } from './virtual-probe.ts';
 
 const save = fileSaver();

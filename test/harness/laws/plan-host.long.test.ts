@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { plan as planApi, render } from '../../../src/harness/index.ts';
 import { runCli } from '../../support/cli.ts';
-import { fileSaver, planned } from '../capacity/planned.ts';
+import { fileSaver, planned } from '../jobs/plan/planned.ts';
 
 const GIB = 2 ** 30;
 const save = fileSaver();
@@ -85,7 +85,7 @@ it.each([
   [1, 'pass'],
   [7, 'inconclusive'],
 ])('counts a kube-apiserver that uses %i GiB', async (gib, verdict) => {
-  const metrics = readFileSync(new URL('../capacity/cases/apiserver-small-cluster.txt', import.meta.url), 'utf8');
+  const metrics = readFileSync(new URL('../jobs/plan/cases/apiserver-small-cluster.txt', import.meta.url), 'utf8');
   const apiserver = save('metrics.txt', `${metrics}\nprocess_resident_memory_bytes ${gib * GIB}\n`);
   const { host } = await planApi({ apiserver, cpus: 2, memory: '8GiB', disk: 'gp3' });
   expect(host).toMatchObject({ verdict, controlPlane: { apiserverBytes: gib * GIB } });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { runCli } from '../../support/cli.ts';
-import { planned } from '../capacity/planned.ts';
+import { planned } from '../jobs/plan/planned.ts';
 const GIB = 2 ** 30;
 const plan = (flags) => planned(...flags.split(' '));
 const random = seededRandom(7);

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { MONTH_S } from '../../../src/harness/capacity/estimate/growth.ts';
 import { render } from '../../../src/harness/index.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
-import { planned } from '../capacity/planned.ts';
+import { planned } from '../jobs/plan/planned.ts';
 
 const GIB = 2 ** 30;
 const optional = <Value>(...values: Value[]) => fc.constantFrom<Value | undefined>(undefined, ...values);

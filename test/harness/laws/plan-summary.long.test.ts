@@ -4,8 +4,8 @@ import { formatBytes, formatCount, formatMs } from '../../../src/harness/format/
 import { planSettingsText } from '../../../src/harness/report/describe/plan/settings.ts';
 import { render } from '../../../src/harness/report/render.ts';
 import type { Version2Plan } from '../../../src/harness/results/plan.ts';
-import { planned } from '../capacity/planned.ts';
-import { seededPlans } from '../report/seeded-plans.ts';
+import { planned } from '../jobs/plan/planned.ts';
+import { seededPlans } from '../jobs/plan/report/seeded-plans.ts';
 
 const MAX_HEADLINE_WORDS = 25;
 const MAX_SUMMARY_LINES = 30;

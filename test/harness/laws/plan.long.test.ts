@@ -9,7 +9,7 @@ import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { withAdvice } from '../../../src/harness/assemble/run.ts';
 import { serializeRun, type Run } from '../../../src/harness/results/run/index.ts';
 import { buildRun } from '../../support/run-builder.ts';
-import { fileSaver } from '../capacity/planned.ts';
+import { fileSaver } from '../jobs/plan/planned.ts';
 
 const save = fileSaver();
 const SYSTEMS: Record<string, string>[] = [

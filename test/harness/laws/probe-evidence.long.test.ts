@@ -3,8 +3,8 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { isCoveredByProbe } from '../../../src/harness/judge/plan/fit.ts';
-import { describedLoad } from '../../../src/harness/tasks/disk/probed-load.ts';
-import { fileSaver, planned } from '../capacity/planned.ts';
+import { describedLoad } from '../../../src/harness/jobs/plan/probed-load.ts';
+import { fileSaver, planned } from '../jobs/plan/planned.ts';
 import { limitedTo, virtualProbe } from './virtual-probe.ts';
 
 const save = fileSaver();

@@ -7,13 +7,13 @@ import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
 import { canBeNamedVolume } from '../../../src/harness/judge/disk/credits.ts';
-import { findNamedVolume } from '../../../src/harness/judge/plan/named-volume.ts';
+import { findNamedVolume } from '../../../src/harness/jobs/plan/rules/named-volume.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { runProbeWithKnee } from '../../../src/harness/tasks/disk/probe-knee.ts';
-import { describedLoad, workloadFromPlan } from '../../../src/harness/tasks/disk/probed-load.ts';
+import { describedLoad, workloadFromPlan } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { withShortBaseline } from '../../../src/harness/tasks/run/short-baseline.ts';
 import { HEALTHY_MEMBER, simulatedRun } from '../../support/simulated-run.ts';
-import { fileSaver, planned } from '../capacity/planned.ts';
+import { fileSaver, planned } from '../jobs/plan/planned.ts';
 import { during, limitedTo, virtualProbe } from './virtual-probe.ts';
 
 const save = fileSaver();

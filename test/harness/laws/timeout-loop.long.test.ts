@@ -6,7 +6,7 @@ import type { Diagnosis } from '../../../src/harness/results/diagnosis/schema.ts
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun } from '../../support/run-builder.ts';
-import { fileSaver } from '../capacity/planned.ts';
+import { fileSaver } from '../jobs/plan/planned.ts';
 
 const save = fileSaver();
 const IDS = ['a1', 'b2', 'c3'].map((pair) => pair.repeat(8));

@@ -11,7 +11,7 @@ import { bundleAssessment, bundleProbes } from '../../../src/harness/store/bundl
 import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
-import { planned } from '../capacity/planned.ts';
+import { planned } from '../jobs/plan/planned.ts';
 import { judged } from '../judge/disk/observations.ts';
 import { timed } from '../judge/loaded.ts';
 

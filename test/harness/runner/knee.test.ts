@@ -7,9 +7,9 @@ import { emptyOperationStats } from '../../support/run-builder.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { loadProfile, loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { fullTrialProfile, shortTrialProfile } from '../../../src/harness/tasks/run/knee-trials.ts';
-import { growingLoad, jobLoadOf } from '../../../src/harness/capacity/growing-load.ts';
+import { growingLoad, jobLoadOf } from '../../../src/harness/jobs/plan/solve/growing-load.ts';
 import { sum } from '../../../src/harness/stats/index.ts';
-import { clusterWithJobs } from '../../../src/harness/tasks/disk/probed-load.ts';
+import { clusterWithJobs } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { fitProfile, measuredMs, writeChains } from '../../../src/harness/workload/index.ts';
 
 const BASE_PER_S = 100;

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { gridTable } from '../../../src/harness/report/csv/runs.ts';
 import * as replaced from '../../../src/harness/results/plan-replaced.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
-import { planned } from '../capacity/planned.ts';
+import { planned } from '../jobs/plan/planned.ts';
 
 const golden = (name: string) => JSON.parse(readFileSync(join(import.meta.dirname, '../../golden', name), 'utf8'));
 const reread = (document: object) => parseResult(JSON.stringify(document), 'plan.json');

@@ -4,7 +4,7 @@ import { profileValues } from '../../../src/harness/runner/profile-values.ts';
 import { parseProfile } from '../../../src/harness/workload/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun } from '../../support/run-builder.ts';
-import { fileSaver } from '../capacity/planned.ts';
+import { fileSaver } from '../jobs/plan/planned.ts';
 
 const save = fileSaver();
 

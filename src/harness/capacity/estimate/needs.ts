@@ -67,7 +67,7 @@ export interface Overhead {
 const cachedOverhead = newCache<Overhead>({ maxEntries: 1_000 });
 
 /**
- * The precomputed simulation result for typical objects and the default compaction interval. test/harness/capacity/pages.test.ts verifies
+ * The precomputed simulation result for typical objects and the default compaction interval. test/harness/jobs/plan/pages.test.ts verifies
  * it.
  */
 const TYPICAL_PAGE_USE = { used: 1.2270521228082056, file: 1.279676490440075 };

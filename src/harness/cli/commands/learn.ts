@@ -14,7 +14,7 @@ import { COUNTERS } from '../../cluster/metrics/names.ts';
 import { fetchMemberMetrics } from '../../cluster/metrics/source.ts';
 import { parseMetrics } from '../../cluster/metrics/text.ts';
 import { currentDatabase } from '../../judge/current-database.ts';
-import { learnProfile } from '../../learn/watch-cluster.ts';
+import { learnProfile } from '../../jobs/plan/learn/watch-cluster.ts';
 import { printable } from '../../report/formats/characters.ts';
 import { formatBytes } from '../../format/figures.ts';
 import { parseProfile } from '../../workload/index.ts';

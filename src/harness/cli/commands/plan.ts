@@ -1,8 +1,8 @@
 /** `etcdmark plan`: sizes etcd for a cluster and compares disks. */
 import { EXIT } from '../../../common/platform/process.ts';
 import { planSettingsText, settingsWarning } from '../../report/describe/plan/settings.ts';
-import { renderPlanSummary } from '../../report/plan-summary.ts';
-import { planTask } from '../../tasks/plan/plan.ts';
+import { renderPlanSummary } from '../../jobs/plan/report/plan-summary.ts';
+import { planTask } from '../../jobs/plan/task.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { wholeOrNothing } from '../../../common/platform/interrupt.ts';
 import { PLAN_USAGE } from '../usage/plan.ts';

@@ -12,7 +12,7 @@ import {
 } from './listings.ts';
 import { comparisonTable, gatesTable, historyTable } from '../../jobs/gate/report/csv.ts';
 import { adviceTable, backupTable, clusterTable, diagnosisTable, runbookTable } from '../../jobs/operations/report/csv.ts';
-import { planTable } from './plan.ts';
+import { planTable } from '../../jobs/plan/report/csv.ts';
 import { fleetTable, probesTable } from './probes.ts';
 import { assessmentTable, gridTable, runsTable, runTable } from './runs.ts';
 import { type CsvTable, toCsv } from './table.ts';

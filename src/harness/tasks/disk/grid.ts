@@ -10,9 +10,9 @@ import type { DiskResult } from '../../results/documents.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import { type Run, worstVerdict } from '../../results/run/index.ts';
 import { slowerDiskText } from '../../wording/disk-models.ts';
-import type { Candidate } from '../../capacity/disks/disks.ts';
-import { planForRuns } from '../plan/runs.ts';
-import { parseCandidateDisk } from '../plan/candidate-disks.ts';
+import type { Candidate } from '../../jobs/plan/solve/disks/disks.ts';
+import { planForRuns } from '../../jobs/plan/runs.ts';
+import { parseCandidateDisk } from '../../jobs/plan/candidate-disks.ts';
 
 type Comparison = ResultOf<'disk-comparison'>;
 /** Returns the model of a simulated disk, if it is known. */

@@ -11,7 +11,7 @@ import { expectedProbeS, liveEtcdAt, MIN_COMPLETE_PROBE_S, type ProbeOptions } f
 import type { Probe } from '../../results/run/index.ts';
 import { loadText, trialText } from '../../wording/probe-knee.ts';
 import { fitProfile, MAX_CHAINS } from '../../workload/index.ts';
-import { plannedWrites, type ProbedLoad } from './probed-load.ts';
+import { plannedWrites, type ProbedLoad } from '../../jobs/plan/probed-load.ts';
 import { type JudgedEnvironment, runProbe } from './run-probe.ts';
 import { runSearch } from '../search.ts';
 import { DEFAULT_BUDGET_S } from './probe-options.ts';

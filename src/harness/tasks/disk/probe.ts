@@ -23,7 +23,7 @@ import { formatCommandLine, type TaskContext } from '../context.ts';
 import type { Values } from '../options/options.ts';
 import { withLiveMetrics } from '../run/metrics-listen.ts';
 import { assertMaySaturate, expectedSearchS, runProbeWithKnee } from './probe-knee.ts';
-import { describedLoad } from './probed-load.ts';
+import { describedLoad } from '../../jobs/plan/probed-load.ts';
 import { runProbes } from './run-probe.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { resolveConflicts } from '../options/conflicts.ts';

@@ -10,7 +10,7 @@ import type { LOCAL_CLUSTER_OPTIONS } from '../targets/options.ts';
 import type { DIAGNOSE_OPTIONS } from '../../jobs/operations/options.ts';
 import type { GATE_OPTIONS } from '../../jobs/gate/options.ts';
 import type { OptionTable, Values } from './options.ts';
-import type { PLAN_OPTIONS } from '../plan/options.ts';
+import type { PLAN_OPTIONS } from '../../jobs/plan/options.ts';
 import type { PROBE_OPTIONS } from '../disk/probe-options.ts';
 import type { RUN_OPTIONS } from '../run/options.ts';
 

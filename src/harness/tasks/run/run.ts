@@ -1,6 +1,6 @@
 /** Runs one workload against a target. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
-import { jobLoadOf } from '../../capacity/growing-load.ts';
+import { jobLoadOf } from '../../jobs/plan/solve/growing-load.ts';
 import type { TargetSpec } from '../../cluster/index.ts';
 import { placeGenerators } from '../../fleet/generators.ts';
 import { startGeneratorPods } from '../../fleet/kubernetes.ts';
@@ -18,7 +18,7 @@ import { runPreflightChecks } from './load-checks.ts';
 import { measureWorkload, publishRequests, type FindKnee } from './measure-workload.ts';
 import { withLoadSetup, type LoadArguments } from './load-setup.ts';
 import { WORKLOAD_OVERHEAD_S, orderSteps, loadSteps } from './load-steps.ts';
-import { clusterWithJobs, describedSizing } from '../disk/probed-load.ts';
+import { clusterWithJobs, describedSizing } from '../../jobs/plan/probed-load.ts';
 import { kubernetesOptions, startOnHosts } from '../targets/remote-hosts.ts';
 import { withSnapshot, resolveMemberArguments } from '../targets/started-members.ts';
 import { peerFacts, targetSpec } from '../targets/target-options.ts';

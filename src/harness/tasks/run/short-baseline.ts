@@ -2,8 +2,8 @@
 import { runResult } from '../../assemble/run.ts';
 import { creditLimits } from '../../judge/disk/credits.ts';
 import type { Run } from '../../results/run/index.ts';
-import { parseCandidateDisk } from '../plan/candidate-disks.ts';
-import { planForRuns } from '../plan/runs.ts';
+import { parseCandidateDisk } from '../../jobs/plan/candidate-disks.ts';
+import { planForRuns } from '../../jobs/plan/runs.ts';
 
 /** Fails a run on `diskModel` if its workload uses up the credits, and the volume is then below the minimum. */
 export function withShortBaseline(run: Run, diskModel: string): Run {

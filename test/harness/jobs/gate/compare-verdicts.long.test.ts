@@ -4,7 +4,7 @@ import { describe } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { emptyLatency } from '../../../../src/harness/results/run/index.ts';
 import { CLEAN_AUDIT } from '../../../support/run-builder.ts';
-import { fileSaver } from '../../capacity/planned.ts';
+import { fileSaver } from '../plan/planned.ts';
 import { type Change, errors, lists, member, night, RUN, server, total } from './rules/runs.ts';
 import { type Case, itKeepsBadEvidence } from './verdicts.ts';
 

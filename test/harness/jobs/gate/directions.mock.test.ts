@@ -5,7 +5,7 @@ import { METRIC_NAMES } from '../../../../src/harness/jobs/gate/rules/metrics.ts
 import type { ResultOf } from '../../../../src/harness/results/result.ts';
 import { SliceTarget } from '../../../../src/harness/runner/index.ts';
 import { runCli } from '../../../support/cli.ts';
-import { fileSaver } from '../../capacity/planned.ts';
+import { fileSaver } from '../plan/planned.ts';
 import { CUSTOM_METRICS, SimulatedServer } from './simulated-server.ts';
 import { DataDirectoryError } from '../../../../src/harness/cluster/spawned.ts';
 

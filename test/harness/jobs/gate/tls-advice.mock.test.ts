@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { UsageError } from '../../../../src/common/base/errors.ts';
 import { runCli } from '../../../support/cli.ts';
 import { describeWithPeers, findPeer } from '../../../support/peers.ts';
-import { fileSaver } from '../../capacity/planned.ts';
+import { fileSaver } from '../plan/planned.ts';
 
 vi.mock('../../../../src/harness/jobs/gate/measure/measure.ts', async (original) => ({
   ...(await original()),

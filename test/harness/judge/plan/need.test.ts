@@ -1,7 +1,7 @@
 /** What a load needs of a volume. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { growingLoad } from '../../../../src/harness/capacity/growing-load.ts';
+import { growingLoad } from '../../../../src/harness/jobs/plan/solve/growing-load.ts';
 import { typicalCluster } from '../../../../src/harness/capacity/estimate/cluster.ts';
 import { APISERVER_COMPACTION } from '../../../../src/harness/judge/plan/compaction.ts';
 import { diskNeed, isSufficient, speedNeed } from '../../../../src/harness/judge/plan/need.ts';

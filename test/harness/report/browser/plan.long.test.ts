@@ -4,7 +4,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { render } from '../../../../src/harness/report/render.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
-import { planned } from '../../capacity/planned.ts';
+import { planned } from '../../jobs/plan/planned.ts';
 import { contentWidth, cutOffElements, labelFaults, squeezedTexts, tableWidths, unfold } from './in-page.ts';
 
 const LAPTOP = { width: 1280, height: 900 };

@@ -42,7 +42,7 @@ import { undersizedWorkloads } from './assessment-summary.ts';
 import { diskChoice, rowMark } from './choice.ts';
 import { byPercentile, hostLabel, reproduceSection } from '../parts.ts';
 import { joined, midSentence, roughly } from '../phrases.ts';
-import { namedDisksChart, namedDisksTable } from '../plan/disks.ts';
+import { namedDisksChart, namedDisksTable } from '../../../jobs/plan/report/disks.ts';
 import { asksWhichDisk, type ComparingPlan } from '../plan/stored.ts';
 import { pricesText } from '../plan/words.ts';
 import { offersTable, plannedSettingsPanel, plannedSettingsSection, withTestedQuota } from './planned.ts';

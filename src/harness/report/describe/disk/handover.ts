@@ -7,7 +7,7 @@ import { formatCheck, type Probe, type Run } from '../../../results/run/index.ts
 import { type Blocks, type Cell, collapsed, htmlOnly, paragraph, section, table } from '../../blocks.ts';
 import { ifKnown, joined } from '../phrases.ts';
 import { withTestedQuota } from './planned.ts';
-import { describePlan } from '../plan/plan.ts';
+import { describePlan } from '../../../jobs/plan/report/report.ts';
 import { checkMark } from './probe-answer.ts';
 import { speedCaveat } from './probe-summary.ts';
 import { mainCharts, runEvidence } from '../run/evidence.ts';

@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, it } from 'vitest';
-import { fileSaver } from '../../../capacity/planned.ts';
+import { fileSaver } from '../../plan/planned.ts';
 import { countEvents, offline } from './support.ts';
 
 const PEERS = join(import.meta.dirname, '../../../../../dist/peers');

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Diagnosis } from '../../../../../src/harness/results/diagnosis/schema.ts';
 import { runCli } from '../../../../support/cli.ts';
-import { fileSaver } from '../../../capacity/planned.ts';
+import { fileSaver } from '../../plan/planned.ts';
 
 const save = fileSaver();
 const LOG = `2026-03-03 10:14:02.118201 W | etcdserver: failed to send out heartbeat on time (exceeded the 100ms timeout for 61.2ms, to 8c2f41d07a95be13)

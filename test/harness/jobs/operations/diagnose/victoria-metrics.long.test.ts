@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { freePorts } from '../../../../../src/harness/cluster/ports.ts';
 import { describeWithPeers, peerPath } from '../../../../support/peers.ts';
-import { planned } from '../../../capacity/planned.ts';
+import { planned } from '../../plan/planned.ts';
 import { histogram, offline } from './support.ts';
 
 const SCRAPES = 240;

@@ -1,0 +1,116 @@
+/** Observes the cluster to plan for: through kube-apiserver, a backup, etcd or Prometheus. */
+import { errorMessage, OperationError } from '../../../common/base/errors.ts';
+import { nodeDisk } from '../../../common/platform/node-disk.ts';
+import { estimateFilePassS } from '../../backup/time-estimate.ts';
+import { withUnpacked } from '../../backup/unpack.ts';
+import { findStore } from '../../capacity/sources/store.ts';
+import { observeApiserver } from './measure/apiserver.ts';
+import { observeBackup } from './measure/from-backup.ts';
+import { observeEtcd } from './measure/database.ts';
+import { withMetricAlarms } from './measure/metric-alarms.ts';
+import { computeTrend, type Trend } from './measure/from-history.ts';
+import type { Observed } from '../../capacity/sources/observed.ts';
+import { type ControlClient, controlOptions, endpointsOf, withControl } from '../../cluster/control/index.ts';
+import type { RunningCluster } from '../../cluster/running/read-cluster.ts';
+import { namingLostQuorum } from '../../cluster/running/quorum.ts';
+import { localSettings, readBusyCluster } from '../../cluster/running/target.ts';
+import { urlOf } from '../../cluster/running/urls.ts';
+import { endpointWarnings } from '../../cluster/running/warnings.ts';
+import { currentDatabase } from '../../judge/current-database.ts';
+import { type CommandTarget, etcdmarkCommand } from '../../results/commands.ts';
+import { commandTarget } from '../../cluster/command-target.ts';
+import { withoutCache } from '../../cluster/non-members.ts';
+import { progressFromFraction } from '../../progress/progress.ts';
+import type { TaskContext } from '../../tasks/context.ts';
+import { activeCompactionS, type PlanArguments } from './options.ts';
+import { prometheusServer, readPrometheusHistory } from '../../tasks/diagnosis/prometheus-history.ts';
+import { connectionSettings } from '../../tasks/targets/connection-options.ts';
+import { throwIfInterrupted } from '../../../common/platform/interrupt.ts';
+
+const HISTORY_S = 30 * 86_400;
+
+export async function readTrend(args: PlanArguments, context: TaskContext): Promise<Trend | undefined> {
+  const history = await readPrometheusHistory(args, context, HISTORY_S);
+  if (history === undefined) return undefined;
+  const trend = computeTrend(history);
+  // etcd itself knows its alarms better than its metrics do.
+  if (args.endpoints !== undefined) return trend;
+  const server = prometheusServer(args.prometheus!, args, context.signal);
+  return { ...trend, members: await withMetricAlarms(trend.members, server, args.selector ?? '', history.toMs) };
+}
+
+export type ObservedEtcd = Observed & {
+  /** A proxy may hide some of the members. */
+  readonly mayLackMembers?: boolean;
+  readonly commandTarget?: CommandTarget | undefined;
+};
+
+export async function observe(args: PlanArguments, context: TaskContext): Promise<ObservedEtcd | undefined> {
+  const { clock, progress, signal } = context;
+  const { apiserver, snapshot } = args;
+  const compactEveryS = activeCompactionS(args);
+  if (apiserver !== undefined) return observeApiserver(apiserver, clock.wallMs(), { context: args.context, signal });
+  if (snapshot !== undefined) {
+    const phase = 'reading the backup';
+    progress.update({ phase, elapsedS: 0, leftS: estimateFilePassS(snapshot) });
+    const read = async (path: string): Promise<Observed> => {
+      const startMs = clock.nowMs();
+      const onRead = async (share: number): Promise<void> => {
+        progress.update(progressFromFraction(phase, (clock.nowMs() - startMs) / 1_000, share));
+        await throwIfInterrupted(signal);
+      };
+      const file = nodeDisk().open(path, 'read');
+      try {
+        return await observeBackup(file, connectionSettings(args, {}).keyPrefix, compactEveryS, onRead);
+      } finally {
+        file.close();
+      }
+    };
+    return withUnpacked(snapshot, read, { signal }).catch((error: unknown) => {
+      signal.throwIfAborted();
+      throw new OperationError(`--snapshot ${snapshot}: ${errorMessage(error)}`);
+    });
+  }
+  return args.endpoints === undefined ? undefined : observeRunning(args, context);
+}
+
+async function observeRunning(args: PlanArguments, context: TaskContext): Promise<ObservedEtcd> {
+  const { clock, env, progress, signal } = context;
+  progress.update({ phase: 'counting objects', elapsedS: 0 });
+  const settings = connectionSettings(args, env);
+  const cluster = await readBusyCluster({
+    ...controlOptions(settings, signal),
+    commandTarget: commandTarget(settings, context),
+  });
+  const { connection, endpoints, members, isListComplete } = cluster;
+  const proxy = endpoints.find(({ kind }) => kind === 'proxy');
+  if (!isListComplete)
+    progress.note(`${proxy!.address} is an etcd grpc-proxy, which hides the member count: add --members N`);
+  const present = currentDatabase(members, args.quota);
+  const { fileBytes = 0, inUseBytes, alarms } = present;
+  const heapBytes = Math.max(...members.map((member) => member.heapBytes ?? 0));
+  const observe = async (control: ControlClient): Promise<ObservedEtcd> => {
+    const reader = proxy === undefined ? control : withoutCache(control);
+    const store = await findStore(reader, connection.keyPrefix).catch((error: unknown) => {
+      if (!alarms?.length || signal.aborted) throw error;
+      const command = etcdmarkCommand('diagnose', connection.commandTarget);
+      throw new OperationError(`${errorMessage(error)}. A ${alarms[0]} alarm is active, so first run: ${command}`);
+    });
+    const file = inUseBytes ? { fileBytes, inUseBytes } : undefined;
+    const observed = await observeEtcd(reader, clock, { store, file, compactEveryS: activeCompactionS(args) });
+    return {
+      ...observed,
+      warnings: [...endpointWarnings(cluster).map(({ text }) => text), ...(observed.warnings ?? [])],
+      present,
+      heap: { latestBytes: heapBytes, peakBytes: heapBytes },
+      settings: localSettings(givenUrls(cluster)),
+      mayLackMembers: !isListComplete,
+      commandTarget: connection.commandTarget,
+    };
+  };
+  return namingLostQuorum(cluster, () => withControl(connection, observe));
+}
+
+function givenUrls({ connection }: RunningCluster): string[] {
+  return endpointsOf(connection).flatMap((endpoint) => urlOf(endpoint, connection.tls !== undefined) ?? []);
+}

@@ -1,0 +1,164 @@
+/** What --details and the report add to a plan's summary. */
+import { publishedMeasurements } from '../../../../common/disk-models/index.ts';
+import { formatBytes, formatCount, formatMonth, formatMs, formatRate, pluralize } from '../../../format/figures.ts';
+import { VALIDATED_SIZES } from '../../../judge/plan/limits.ts';
+import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
+import type { DiskOption, Plan } from '../../../results/plan.ts';
+import { publishedLatencyText } from '../../../wording/disk-models.ts';
+import { headroomText } from '../../../wording/load.ts';
+import {
+  type Blocks,
+  collapsed,
+  type Fact,
+  facts,
+  type Item,
+  list,
+  note,
+  paste,
+  section,
+  table,
+} from '../../../report/blocks.ts';
+import { maintenanceSection } from '../../../report/describe/maintenance.ts';
+import { ifKnown, joined } from '../../../report/describe/phrases.ts';
+import { paceText } from '../../../report/describe/run/pace.ts';
+import { databaseContentsSection } from './contents.ts';
+import { listNamedDisks } from './disks.ts';
+import { resourceTypeTable, usageTable, workloadTable } from './estimates.ts';
+import { partOf } from './rows.ts';
+import { planSnippets } from '../../../report/describe/plan/settings.ts';
+import { asksWhichDisk, ownVerdict, plannedSize, shownDisk } from '../../../report/describe/plan/stored.ts';
+import { pricesText, speedText } from '../../../report/describe/plan/words.ts';
+
+export function planDetails(plan: Plan): Blocks {
+  const isOwn = plan.managed === undefined;
+  return [
+    isOwn && [planSnippets(plan), hardwareSection(plan)],
+    section(
+      'Database',
+      facts([fileFact(plan)]),
+      resourceTypeTable(plan),
+      isOwn && collapsed('All estimates', usageTable(plan)),
+    ),
+    plan.contents && databaseContentsSection(plan.contents),
+    isOwn && maintenanceTimes(plan),
+    assumptionsSection(plan),
+  ];
+}
+
+/** The disks that the plan judged for the user. Empty if its rows have none. */
+function listDisks(plan: Plan): (DiskOption & { readonly label?: string })[] {
+  if (asksWhichDisk(plan)) return listNamedDisks(plan);
+  if (plan.answer?.rows.every((row) => partOf(row) !== 'disk')) return [];
+  return [shownDisk(plan) ?? []].flat();
+}
+
+function diskItem(disk: DiskOption & { readonly label?: string }): Item {
+  const { name, label = name, text, confidence } = disk;
+  const evidence = confidence !== 'measured' && [publishedLatencyText(publishedMeasurements(name)), disk.note];
+  return { mark: ownVerdict(disk), title: `${label}:`, text: joined([`${text}.`, ...(evidence || [])], ' ') };
+}
+
+function hardwareSection(plan: Plan): Blocks {
+  const { order, writesPerS } = plannedSize(plan);
+  const { minimum, sustained, headroom, burstWritesPerS, sizing } = order;
+  const { measuredLimit, cluster } = plan;
+  const disks = listDisks(plan);
+  return section(
+    'Hardware',
+    list(disks.map(diskItem)),
+    facts([
+      [
+        'Sized for',
+        `Bursts of ${formatCount(burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full lists, compaction, defragmentation and a snapshot transfer.`,
+      ],
+      [
+        'Disk space',
+        `A full quota, a second copy during defragmentation, ${formatBytes(sizing.walBytes)} of WAL, and room for a backup.`,
+      ],
+      [
+        'Minimum speed',
+        minimum && `${speedText(plan, minimum)}, without any margin. A probe fails a volume with less.`,
+      ],
+      [
+        'Instance limits',
+        sustained && `At least ${speedText(plan, sustained)} without burst credits, for fast maintenance.`,
+      ],
+      ['Tested', headroom && `The run sustained ${headroomText(headroom)}`],
+      ['Probed limit', measuredLimit?.growthFactor ? `The volume sustains ${measuredLimit.text}.` : undefined],
+      ['Peer RTT', ifKnown(cluster?.leastWriteMs, (ms) => `Each write takes at least ${formatMs(ms)}.`)],
+      ['Cost', disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? pricesText(plan) : undefined],
+    ]),
+    workloadTable(plan),
+  );
+}
+
+/** The contents have the same parts for a database that was read. */
+function fileFact({ file, order, contents }: Plan): Fact {
+  if (file === undefined || !order.sizing.isMeasured || contents) return ['File', undefined];
+  const parts = [
+    [file.liveBytes, 'of live data'],
+    [file.historyBytes, 'of history'],
+    [file.freeBytes, 'of free pages'],
+    [file.unexplainedBytes, 'unexplained'],
+  ] as const;
+  const named = parts.map(([bytes, name]) => bytes >= 1 && `${formatBytes(bytes)} ${name}`);
+  return [file.member ? `File of ${file.member}` : 'File', `About ${joined(named, ', ')}.`];
+}
+
+function maintenanceTimes(plan: Plan): Blocks {
+  const { maintenance, order } = plannedSize(plan);
+  const later = order.maintenance && { label: formatMonth(plan.horizon.until), times: order.maintenance };
+  const hasChanged = later?.times.database.fileBytes !== maintenance?.database.fileBytes;
+  return maintenanceSection(maintenance, order.sizing, hasChanged ? later : undefined);
+}
+
+function assumptionsSection(plan: Plan): Blocks {
+  const { nodes, databaseBytes, writesPerS } = VALIDATED_SIZES;
+  const rows = (plan.answer?.assumptions ?? []).map(({ text, flags }) => [text, flags]);
+  return section(
+    'Assumptions',
+    table({ columns: ['Assumes', 'If not'], rows, words: true }),
+    facts([['Jobs', plan.target ? undefined : paceText(plan)], ...inputFacts(plan)]),
+    note(
+      `Estimates are extrapolated above ${pluralize(nodes, 'node')}, a database of ${formatBytes(databaseBytes)} or ${formatCount(writesPerS)} writes/s.`,
+    ),
+    collapsed('Sources', list(listSources(plan).map(linkItem))),
+    plan.command !== undefined && collapsed('Reproduce this plan', paste(plan.command)),
+  );
+}
+
+/** The inputs that the assumptions repeat: the option that replaces each, and how the input's name begins. */
+const REPEATED_INPUTS = [
+  ['--growth', 'growth of'],
+  ['--pods', 'number of pods'],
+  ['job-duration', 'the default job-duration'],
+] as const;
+
+function inputFacts({ inputs, answer, managed }: Plan): Fact[] {
+  const isRepeated = (name: string): boolean =>
+    REPEATED_INPUTS.some(
+      ([option, prefix]) => name.startsWith(prefix) && answer?.assumptions.some(({ flags }) => flags.includes(option)),
+    );
+  // Only the inputs about the network have an id, and a provider runs that.
+  const shown = inputs.filter(({ name, id }) => !isRepeated(name) && !(managed && id));
+  return Object.entries({ measured: 'Measured', given: 'Given', assumed: 'Defaults' }).map(([origin, label]) => [
+    label,
+    shown.flatMap((input) => (input.origin === origin ? input.name : [])).join('; '),
+  ]);
+}
+
+function listSources(plan: Plan): string[] {
+  if (plan.managed) return [MANAGED_SERVICES[plan.managed].source];
+  const disks = listDisks(plan);
+  const sources = [
+    disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [],
+    plan.host?.controlPlane?.published.map(({ source }) => source) ?? [],
+    disks.flatMap((disk) => disk.sources),
+  ];
+  return [...new Set(sources.flat())];
+}
+
+function linkItem(source: string): Item {
+  const [, text = source, href] = /^(.*): (https?:\/\/\S+)$/.exec(source) ?? [];
+  return { text, href };
+}

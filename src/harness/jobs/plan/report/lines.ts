@@ -1,0 +1,156 @@
+/** The labeled lines that end a plan's summary. */
+import { findInstanceType } from '../../../../common/disk-models/instance-types.ts';
+import { formatBytes, formatCount, formatNumber, pluralize } from '../../../format/figures.ts';
+import type { AnswerResource } from '../../../results/plan-answer.ts';
+import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
+import { listText } from '../../../wording/wording.ts';
+import type { Fact } from '../../../report/blocks.ts';
+import { slowRestartText } from '../../../report/describe/maintenance.ts';
+import { ifKnown, joined, midSentence, roughly } from '../../../report/describe/phrases.ts';
+import { largestFact } from './contents.ts';
+import { listDoubts } from './disks.ts';
+import { orderedText, type PlanHeadline } from './headline.ts';
+import { RESOURCE_WORDS } from './rows.ts';
+import { settingsText } from '../../../report/describe/plan/settings.ts';
+import {
+  asksWhichDisk,
+  findAction,
+  findRow,
+  isOrder,
+  orderedHost,
+  orderedVolume,
+  plannedSize,
+  shownDisk,
+} from '../../../report/describe/plan/stored.ts';
+import { throughputOf } from '../../../report/describe/plan/words.ts';
+
+export function listLines(plan: AnsweredPlan, { template }: PlanHeadline): Fact[] {
+  const disk = shownDisk(plan);
+  const workloads = plannedSize(plan).workloads?.map(({ name }) => name);
+  return [
+    ['Needs', asksWhichDisk(plan) ? diskNeedsText(plan) : undefined],
+    ['Order', template === 'order' ? undefined : ifKnown(orderedText(plan) || undefined, (text) => `${text}.`)],
+    ['Drive', driveText(plan)],
+    ['Unchecked', uncheckedText(plan)],
+    ['Probe', disk?.confidence === 'measured' ? disk.note : undefined],
+    ['Covers', workloads && `${listText(workloads)}, one at a time.`],
+    ['Jobs', jobLimitText(plan)],
+    largestFact(plan),
+    ['Settings', plan.managed ? undefined : settingsText(plan)],
+    ['Assumes', assumesText(plan)],
+    ...(asksWhichDisk(plan) ? listDoubts(plan) : []).map((text): Fact => ['Doubt', text]),
+    ...listWarnings(plan),
+    ['Next', nextText(plan)],
+  ];
+}
+
+function diskNeedsText(plan: AnsweredPlan): string | undefined {
+  const needOf = (resource: AnswerResource): number | null | undefined => findRow(plan, resource)?.atHorizon;
+  const needs = [
+    ifKnown(needOf('sizeBytes'), formatBytes),
+    ifKnown(needOf('iops'), (iops) => `${formatCount(iops)} IOPS`),
+    ifKnown(needOf('mibPerS'), (mibPerS) => throughputOf(plan, mibPerS)),
+  ].filter((need) => need !== undefined);
+  return needs.length > 0 ? `${listText(needs)} per member.` : undefined;
+}
+
+/** A cloud provider replaces worn drives. */
+function driveText(plan: AnsweredPlan): string | undefined {
+  const bytes = orderedVolume(plan) && plannedSize(plan).order.machine?.enduranceBytes;
+  return bytes ? `With power-loss protection, rated for ${formatNumber(roughly(bytes / 1e12))} TBW.` : undefined;
+}
+
+function uncheckedText(plan: AnsweredPlan): string | undefined {
+  const needOf = (resource: AnswerResource): number | undefined =>
+    plan.answer.notChecked?.find((each) => each.resource === resource)?.need;
+  const { volumeBytes } = plannedSize(plan).order.sizing;
+  const disk = ifKnown(needOf('iops'), (iops) => `${formatBytes(volumeBytes)}, ${formatCount(iops)} IOPS (--disk)`);
+  const size = [
+    ifKnown(needOf('cpus'), (cpus) => pluralize(cpus, 'vCPU')),
+    ifKnown(needOf('memoryBytes'), formatBytes),
+  ];
+  const host = joined(size, ', ');
+  return joined([disk && `The disk needs ${disk}.`, host && `The hosts need ${host} (--instance).`], ' ');
+}
+
+function jobLimitText(plan: AnsweredPlan): string | undefined {
+  const { jobLimit, question } = plan.answer;
+  // A probed disk's row has its number of jobs, and so has the table of disks.
+  if (!jobLimit || jobLimit.resource === 'diskLoad' || asksWhichDisk(plan)) return undefined;
+  const [count, isFewer] = [formatCount(jobLimit.jobs), jobLimit.jobs < question.jobs!];
+  if (jobLimit.isLowerBound && isFewer) return `Only ${count} are certain to fit.`;
+  if (isOrder(plan)) return undefined;
+  if (jobLimit.isLowerBound) return `At least ${count} fit.`;
+  return `Up to ${count} fit${isFewer ? ' without the steps' : ''}, limited by ${RESOURCE_WORDS[jobLimit.resource].noun}.`;
+}
+
+/** Two lines of a terminal, and three for the assumptions that decide. */
+const MAX_ASSUMES_CHARS = { other: 120, deciding: 165 };
+
+/** Those that decide come first. Beside steps, the others are left to --details. */
+function listAssumptions(plan: AnsweredPlan): { text: string; isDeciding?: boolean | undefined }[] {
+  const { answer, host, order } = plan;
+  const stored = answer.assumptions.map(({ id, text, isDeciding }) => ({
+    text: id === 'keep-finished' ? `${text} (off by default)` : text,
+    isDeciding: isDeciding === true || id === 'growth',
+  }));
+  const ofHost = [
+    orderedHost(plan) && order.sizing.isKubernetes && !answer.sharedHost && 'The hosts run only etcd',
+    findInstanceType(host?.type ?? '')?.isBurstable && 'Unlimited CPU credits',
+  ].flatMap((text) => (text ? { text, isDeciding: true } : []));
+  return [...stored, ...ofHost]
+    .filter(({ isDeciding }) => isDeciding || answer.actions.length === 0)
+    .sort((a, b) => Number(b.isDeciding) - Number(a.isDeciding));
+}
+
+function assumesText(plan: AnsweredPlan): string | undefined {
+  const all = listAssumptions(plan);
+  const texts = all.map(({ text }, i) => (i === 0 ? text : midSentence(text)));
+  const end = all.findIndex(
+    ({ isDeciding }, i) =>
+      i > 0 && texts.slice(0, i + 1).join('; ').length > MAX_ASSUMES_CHARS[isDeciding ? 'deciding' : 'other'],
+  );
+  if (end === -1) return texts.length > 0 ? `${texts.join('; ')}.` : undefined;
+  return `${texts.slice(0, end).join('; ')}${all[end]!.isDeciding ? '; more in --details' : ''}.`;
+}
+
+export function listWarnings(plan: Plan): Fact[] {
+  const { maintenance, order } = plannedSize(plan);
+  const { rows = [], observedMemoryBytes } = plan.answer ?? {};
+  const short = rows.filter(({ unmetNeedBeforeChange }) => unmetNeedBeforeChange !== undefined);
+  const nouns = [...new Set(short.map(({ resource }) => RESOURCE_WORDS[resource].noun))];
+  // The step that measures the objects says the same as the warning about their sizes.
+  const isMeasuring = findAction(plan, 'measure-database')?.command?.startsWith('--set');
+  const texts = [
+    nouns.length > 0 &&
+      `Today’s cluster is already short of ${listText(nouns)}. For its steps, plan without --what-if.`,
+    observedMemoryBytes !== undefined &&
+      `A member has used ${formatBytes(observedMemoryBytes)} of memory, more than its data and load explain. Before you buy hosts, look for large lists and slow watchers.`,
+    !plan.managed && slowRestartText([maintenance, order.maintenance], order.sizing),
+    ...plan.warnings.filter((text) => !(isMeasuring && text.startsWith('Object sizes are assumed'))),
+  ];
+  return texts.flatMap((text): Fact[] => (text ? [['Warning', text]] : []));
+}
+
+/** How to replace the plan's weakest evidence, unless a step does that. */
+function nextText(plan: AnsweredPlan): string | undefined {
+  const { answer, order, managed, command = '' } = plan;
+  if (answer.actions.some((action) => action.command?.includes('plan.json')))
+    return 'For the probe, save this plan: add --json > plan.json';
+  if (answer.actions.some(({ kind }) => kind === 'measurement')) return undefined;
+  const exists =
+    managed ??
+    plan.target ??
+    (['quotaBytes', 'memoryBytes'] as const).some((resource) => findRow(plan, resource)?.basis === 'current');
+  const { isMeasured, isKubernetes } = order.sizing;
+  if (exists && isKubernetes && !isMeasured && !command.includes('--apiserver')) {
+    const buys = answer.actions.some(({ kind }) => kind === 'purchase');
+    return `${buys ? 'Before you buy, measure' : 'To confirm, measure'} the cluster: --apiserver ~/.kube/config`;
+  }
+  const disk = shownDisk(plan);
+  if (disk?.verdict !== 'pass' || findRow(plan, 'iops')?.state !== 'fits' || disk.confidence === 'measured')
+    return undefined;
+  return (exists || isMeasured) && !orderedVolume(plan)
+    ? 'The disk is modeled. Check it on a member’s host: etcdmark diagnose'
+    : 'Add --json > plan.json, and run etcdmark probe DIR --plan plan.json';
+}

@@ -1,0 +1,54 @@
+/** A plan's steps, with their dates and costs. */
+import { formatMonth } from '../../../format/figures.ts';
+import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnsweredPlan } from '../../../results/plan.ts';
+import { sum } from '../../../stats/index.ts';
+import type { Blocks } from '../../../report/blocks.ts';
+import { partOf } from './rows.ts';
+import { isLacking, isNewCluster } from '../../../report/describe/plan/stored.ts';
+import { isFirstMonth, moneyText, waitsForChange } from '../../../report/describe/plan/words.ts';
+
+export function whenText(plan: AnsweredPlan, { day, kind }: AnswerAction): string {
+  if (!isFirstMonth(plan, day)) return formatMonth(day);
+  if (isNewCluster(plan) && kind !== 'measurement') return 'At setup';
+  return waitsForChange(plan) ? 'Before' : 'Now';
+}
+
+/** A smaller database can replace a move that is only for memory, if etcd's share exceeds what the hosts lack. */
+export function changeText(plan: AnsweredPlan, { id, text }: AnswerAction): string {
+  const lacking = plan.answer.rows.filter((row) => partOf(row) === 'hosts' && isLacking(row));
+  const isEtcds = ({ resource, has, atHorizon }: AnswerRow): boolean =>
+    resource === 'memoryBytes' && atHorizon! - has! < (plan.host?.reserveBytes ?? 0);
+  const mayShrink = id === 'larger-host' && lacking.length > 0 && lacking.every(isEtcds);
+  return mayShrink ? `${text} A smaller database may avoid this.` : text;
+}
+
+function addedText(plan: AnsweredPlan, amount: number): string {
+  return `${amount < 0 ? '-' : amount > 0 ? '+' : ''}${moneyText(plan, Math.abs(amount))}`;
+}
+
+/** The prices are whole, so that they add up to the total. */
+export function stepsTable(plan: AnsweredPlan): Blocks {
+  const { actions } = plan.answer;
+  const prices = actions.flatMap(({ addedPricePerMonth: price }) => (price === undefined ? [] : Math.round(price)));
+  const isUnpriced = ({ kind, addedPricePerMonth }: AnswerAction): boolean =>
+    kind === 'purchase' && addedPricePerMonth === undefined;
+  const costText = (action: AnswerAction): string => {
+    if (action.addedPricePerMonth !== undefined) return addedText(plan, Math.round(action.addedPricePerMonth));
+    return isUnpriced(action) && prices.length > 0 ? 'unknown' : '';
+  };
+  const steps = actions.map((action) => ({
+    when: whenText(plan, action),
+    text: changeText(plan, action),
+    code: action.command,
+    cost: costText(action),
+  }));
+  const hasTotal = prices.length > 1 && !actions.some(isUnpriced);
+  const total = hasTotal
+    ? addedText(
+        plan,
+        sum(prices, (price) => price),
+      )
+    : undefined;
+  return steps.length > 0 && { type: 'schedule', steps, total };
+}

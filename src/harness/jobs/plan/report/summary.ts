@@ -1,0 +1,51 @@
+/** The one layout of a plan's answer: headline, basis, rows, steps and labeled lines. */
+import { STATES } from '../../../results/plan-terms.ts';
+import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
+import { answer, type AnswerBlock, type Blocks, type Fact, facts, flat, htmlOnly, only, table } from '../../../report/blocks.ts';
+import { joined } from '../../../report/describe/phrases.ts';
+import { basisText } from './basis.ts';
+import { namedDisksTable } from './disks.ts';
+import { planHeadline } from './headline.ts';
+import { listLines } from './lines.ts';
+import { BADGES, partOf, rowsTable } from './rows.ts';
+import { settingsCard } from '../../../report/describe/plan/settings.ts';
+import { stepsTable } from './steps.ts';
+import { asksWhichDisk } from '../../../report/describe/plan/stored.ts';
+import { nameText } from '../../../report/describe/plan/words.ts';
+
+export function describePlanSummary(plan: AnsweredPlan): Blocks {
+  const { rows } = plan.answer;
+  const headline = planHeadline(plan);
+  const worst = STATES.findLast((state) => rows.some((row) => row.state === state))!;
+  // The table of disks stands for the rows of the disk.
+  const tables = asksWhichDisk(plan)
+    ? [
+        table(namedDisksTable(plan)),
+        rowsTable(
+          plan,
+          rows.filter((row) => partOf(row) !== 'disk' && row.state !== 'fits'),
+        ),
+      ]
+    : rowsTable(plan, rows);
+  const head = { badge: BADGES[worst], text: headline.text, detail: basisText(plan) };
+  return layOut(plan, head, [tables, stepsTable(plan)], listLines(plan, headline));
+}
+
+/** A page has the settings on a card beside the tables, and not among the lines. */
+export function layOut(plan: Plan, head: Omit<AnswerBlock, 'subject'>, tables: Blocks, lines: readonly Fact[]): Blocks {
+  const shared = {
+    subject: joined(['Capacity plan', nameText(plan)]),
+    verdict: plan.verdict,
+    isEstimate: true,
+    ...head,
+  };
+  const page = {
+    body: flat([tables, facts(lines.filter(([label]) => label !== 'Settings'))]),
+    panel: plan.managed ? undefined : settingsCard(plan),
+    about: joined([plan.source, `planned on ${plan.horizon.from}`]),
+  };
+  return [
+    only(['text', 'markdown'], answer({ ...shared, body: flat([tables, facts(lines)]) })),
+    htmlOnly(answer({ ...shared, ...page })),
+  ];
+}

@@ -1,0 +1,155 @@
+/** `plan --plan SAVED`: plans again for a saved plan's setup and horizon, and measures the growth since then. */
+import { definedOf } from '../../../common/base/defined.ts';
+import { UsageError } from '../../../common/base/errors.ts';
+import { findInstanceType } from '../../../common/disk-models/instance-types.ts';
+import type { Cluster } from '../../capacity/estimate/cluster.ts';
+import { MIN_GROWTH_DAYS, MONTH_S } from '../../capacity/estimate/growth.ts';
+import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
+import { currentVolume, plannedSize } from '../../judge/plan/chosen.ts';
+import type { Plan } from '../../results/plan.ts';
+import type { TaskContext } from '../../tasks/context.ts';
+import { readStoredPlan } from './plan-file.ts';
+import type { Growth } from './growth.ts';
+import type { PlanArguments } from './options.ts';
+
+const DAY_MS = 86_400_000;
+
+export interface SavedPlan {
+  /** The given options, completed by the saved setup. */
+  readonly args: PlanArguments;
+  readonly warnings: readonly string[];
+  /** Adds the saved values that today's source has not read. */
+  readonly complete: (args: PlanArguments, cluster: Cluster) => PlanArguments;
+  /** Undefined unless both sizes were measured, at least a week apart. */
+  readonly measureGrowth: (args: PlanArguments, cluster: Cluster) => number | undefined;
+  readonly growth: Growth;
+  readonly previous: NonNullable<Plan['previous']>;
+}
+
+export function readSavedPlan(name: string, given: PlanArguments, context: TaskContext): SavedPlan {
+  const { apiserver, snapshot, endpoints, prometheus, databaseBytes } = given;
+  const isObserved = (apiserver ?? snapshot ?? endpoints ?? prometheus) !== undefined;
+  if (!isObserved && !databaseBytes) {
+    throw new UsageError(
+      '--plan checks a saved plan against today’s cluster: add --apiserver, --endpoints, --snapshot, --prometheus or --database-size',
+    );
+  }
+  const saved = readStoredPlan(name, context);
+  const today = new Date(context.clock.wallMs()).toISOString().slice(0, 10);
+  const { from, until, months } = saved.horizon;
+  const elapsedDays = Math.max(0, (Date.parse(today) - Date.parse(from)) / DAY_MS);
+  const elapsedMonths = (elapsedDays * DAY_MS) / 1000 / MONTH_S;
+  const monthsLeft = monthNumber(until) - monthNumber(today);
+  const disk = savedDisk(saved);
+  const hasPlatform = (given.disk ?? given.provider) !== undefined;
+  const args: PlanArguments = {
+    ...given,
+    ...(!isObserved && savedLoad(saved, given)),
+    ...(!hasPlatform && { disk, provider: saved.managed }),
+    ...((given.instance ?? given.cpus) === undefined && savedHost(saved, given)),
+    distribution: given.distribution ?? DISTRIBUTION_IDS.find((id) => id === saved.options?.distribution),
+    strictCommits: given.strictCommits || saved.options?.strictCommits === true,
+    peerRttMs: given.peerRttMs ?? saved.cluster?.peerRttMs,
+    label: [...Object.entries(saved.labels ?? {}), ...given.label],
+    // A plan whose horizon has come starts another one of the same length.
+    months: given.months ?? (monthsLeft > 0 ? Math.min(months, monthsLeft) : months),
+  };
+  const hasLostDisk = !hasPlatform && disk === undefined && currentVolume(saved) !== undefined;
+  const { growthPerMonth, growthPerYear, growthBytesPerMonth } = saved;
+  const origin = saved.inputs.find((input) => input.name.startsWith('growth of'))?.origin ?? 'assumed';
+  return {
+    args,
+    warnings: hasLostDisk
+      ? ['The saved plan does not name the file of its probed disk, so the disk is not checked. Add --disk.']
+      : [],
+    complete: (each, cluster) => withUnreadValues(each, cluster, saved),
+    measureGrowth(each, cluster) {
+      const grownBytes = sizeChange(saved, each, cluster);
+      return grownBytes === undefined || elapsedDays < MIN_GROWTH_DAYS
+        ? undefined
+        : Math.max(0, grownBytes) / elapsedMonths;
+    },
+    growth: { growthPerMonth, origin, ...definedOf({ growthPerYear, growthBytesPerMonth }) },
+    previous: {
+      day: from,
+      expectedBytes: expectedBytes(saved, elapsedMonths),
+      byMonth: saved.outlook.byMonth ?? saved.byMonth,
+    },
+  };
+}
+
+/** A size alone says nothing about the writes, so the saved load continues unless the options replace it. */
+function savedLoad(
+  { answer, cluster, profile, profiles, options }: Plan,
+  given: PlanArguments,
+): Partial<PlanArguments> {
+  if (options?.hasObjects && given.object.length === 0)
+    throw new UsageError('the saved plan has objects from --object: give them again, or add --endpoints or --snapshot');
+  const names = profiles ?? (profile === undefined ? [] : [profile]);
+  const kept = Object.entries(cluster?.parameters ?? {}).filter(([name]) => given.set.every(([own]) => own !== name));
+  return {
+    ...(given.nodes === undefined && { nodes: answer?.question.nodes, pods: given.pods ?? cluster?.pods }),
+    ...(given.profile.length === 0 && { profile: names, set: [...kept, ...given.set] }),
+  };
+}
+
+function monthNumber(day: string): number {
+  return 12 * Number(day.slice(0, 4)) + Number(day.slice(5, 7));
+}
+
+/** The saved forecast between its two nearest months, with its steps taken. */
+function expectedBytes({ outlook, byMonth: unchanged }: Plan, elapsedMonths: number): number {
+  const { byMonth = unchanged } = outlook;
+  const bytesAt = (month: number): number => byMonth[Math.min(month, byMonth.length - 1)]!.bytes;
+  const month = Math.floor(elapsedMonths);
+  return bytesAt(month) + (elapsedMonths - month) * (bytesAt(month + 1) - bytesAt(month));
+}
+
+/** An estimate's error is no growth. The used part counts if both plans measured it, because a defragmentation does not change it. */
+function sizeChange({ file, order, options }: Plan, args: PlanArguments, { measured }: Cluster): number | undefined {
+  const { fileBytes, inUseBytes } = args.databaseBytes
+    ? { fileBytes: args.databaseBytes, inUseBytes: args.databaseInUse }
+    : (measured ?? {});
+  if (file === undefined || file.isProjected || !order.sizing.isMeasured || fileBytes === undefined) return undefined;
+  return inUseBytes && options?.inUseBytes ? inUseBytes - options.inUseBytes : fileBytes - file.fileBytes;
+}
+
+function hasRow(saved: Plan, basis: string, ...resources: string[]): boolean {
+  return saved.answer?.rows.some((row) => row.basis === basis && resources.includes(row.resource)) ?? false;
+}
+
+/** The volume that the user had, or the one that the plan ordered. */
+function savedDisk(saved: Plan): string | undefined {
+  const { disk: typed } = saved.options ?? {};
+  const current = currentVolume(saved);
+  if (current) return typed ?? (current.confidence === 'measured' ? undefined : current.name);
+  return hasRow(saved, 'recommended', 'sizeBytes', 'iops') ? plannedSize(saved).order.volume : typed;
+}
+
+/** The host that the user had, or the one that the plan ordered. */
+function savedHost(saved: Plan, { dedicatedHost }: PlanArguments): Partial<PlanArguments> {
+  const { host, answer } = saved;
+  if (host === undefined || !(host.isGiven || hasRow(saved, 'recommended', 'memoryBytes'))) return {};
+  const { type, cpus, memoryBytes } = (host.isGiven ? undefined : answer?.sharedHost) ?? host;
+  const instance = type === undefined ? undefined : findInstanceType(type);
+  const isShared = host.isGiven ? host.isShared : answer?.sharedHost !== undefined;
+  return { ...(instance ? { instance } : { cpus, memory: memoryBytes }), dedicatedHost: dedicatedHost || !isShared };
+}
+
+/** What is read today replaces what was saved. A file above the saved quota shows that it has been raised. */
+function withUnreadValues(args: PlanArguments, { present, measured, version }: Cluster, saved: Plan): PlanArguments {
+  const isOrdered = hasRow(saved, 'recommended', 'quotaBytes');
+  const { value, origin = 'assumed' } = saved.current?.quotaBytes ?? {};
+  const quotaBytes = isOrdered ? plannedSize(saved).order.sizing.quotaBytes : origin === 'assumed' ? undefined : value;
+  const fileBytes = args.databaseBytes ?? measured?.fileBytes ?? 0;
+  const isListed = present?.members !== undefined;
+  return {
+    ...args,
+    quota: args.quota ?? (isListed || fileBytes > RAISED_QUOTA_FACTOR * (quotaBytes ?? 0) ? undefined : quotaBytes),
+    members: args.members ?? (isListed ? undefined : saved.members),
+    etcdVersion: args.etcdVersion ?? (version === undefined ? saved.options?.etcdVersion : undefined),
+  };
+}
+
+/** Assumed: a full file exceeds its quota by less than this, because it grows in steps. */
+const RAISED_QUOTA_FACTOR = 1.05;

@@ -1,0 +1,115 @@
+/** The setup that a cluster has. What was not read is a default, and is unknown if that default could decide. */
+import type { Fault, Quota, Setup, Sharing } from '../../../judge/plan/check.ts';
+import { judgeNetwork } from '../rules/network.ts';
+import { IMMINENT_S } from '../../../judge/plan/quota.ts';
+import { configuredQuota, isNearQuota } from '../../../judge/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { defaultSnapshotCount } from '../../../judge/wal.ts';
+import type { ClusterNeeds } from '../../../results/plan.ts';
+import type { Cluster } from '../../../capacity/estimate/cluster.ts';
+import { currentState } from '../../../capacity/estimate/current-state.ts';
+import { pointEstimate, readValue } from '../../../capacity/estimate/estimate.ts';
+import { MONTH_S, scaleAt } from '../../../capacity/estimate/growth.ts';
+import { estimateUsage, expectedDatabaseBytes, modelWalWrites } from '../../../capacity/estimate/needs.ts';
+import { secondsUntilUsed } from '../../../capacity/space/sizing.ts';
+import { isUncompacted } from '../../../capacity/space/space.ts';
+import type { Subject, Workload } from './subject.ts';
+
+/** The volume is added once it is sized, because its name can leave out its size. */
+export function currentSetup(subject: Subject): Setup {
+  const { options, today } = subject;
+  const { settings, version, members } = today.cluster;
+  const { given } = options.host ?? {};
+  const headroom = scaleHeadroom(subject);
+  return {
+    quota: currentQuota(subject),
+    snapshotCount: settings?.snapshotCount ?? defaultSnapshotCount(version),
+    host:
+      given && !options.managed
+        ? {
+            cpus: given.cpus,
+            memoryBytes: given.memoryBytes,
+            type: given.type,
+            basis: 'current',
+            sharing: describeSharing(subject),
+          }
+        : undefined,
+    network: options.managed ? undefined : judgeNetwork(options.peerRttMs, members),
+    testedLoad: headroom?.isShort ? headroom.factor : undefined,
+  };
+}
+
+/** The rest of the control plane. Undefined if etcd is known to run alone. */
+export function describeSharing({ options, today, workloads }: Subject): Sharing | undefined {
+  const { isDedicated, distribution, apiserverBytes: bytes } = options.host ?? {};
+  if (isDedicated || workloads.every(({ cluster }) => cluster.hasKubernetes === false)) return undefined;
+  if (!bytes) return { distribution };
+  const liveBytes = estimateUsage(today.cluster, today.overhead, pointEstimate).liveBytes.value;
+  return { distribution, apiserver: { bytes, nodes: today.cluster.nodes, liveBytes } };
+}
+
+/** Whether the database is at the alert of a known quota, or has a NOSPACE alarm. */
+export function isQuotaFull({ cluster, overhead }: Workload): boolean {
+  const isBlocked = currentState(cluster).alarms.value.includes('NOSPACE');
+  return isBlocked || isNearQuota(expectedDatabaseBytes(cluster, overhead), cluster.present?.quotaBytes ?? 0);
+}
+
+function currentQuota(subject: Subject): Quota {
+  const { cluster, overhead } = subject.today;
+  const { quotaBytes: readBytes, unread } = cluster.present ?? {};
+  const { alarms, quotaBytes: assumed } = currentState(cluster);
+  const fillsInS = readBytes && isUncompacted(cluster) ? secondsUntilUsed(cluster, overhead, readBytes) : undefined;
+  if (alarms.value.length > 0 || isQuotaFull(subject.today) || (fillsInS ?? Infinity) < IMMINENT_S) {
+    const basis = readBytes && !unread ? 'current' : 'assumed';
+    return { bytes: readBytes ?? assumed.value, basis, fault: { state: 'short' } };
+  }
+  const knownBytes = unread ? undefined : (readBytes ?? configuredQuota(cluster.testedQuotaBytes));
+  const bytes = knownBytes ?? assumed.value;
+  const fileBytes = Math.max(cluster.measured?.fileBytes ?? 0, cluster.fileBytes ?? 0);
+  if (unread || (!knownBytes && isNearQuota(fileBytes, bytes)))
+    return {
+      bytes,
+      basis: 'assumed',
+      atMostBytes: readBytes ?? Infinity,
+      fault: { state: 'unknown', measure: 'quota' },
+    };
+  return { bytes, basis: knownBytes ? 'current' : 'default', fault: findDoubt(subject, bytes) };
+}
+
+function findDoubt({ today, horizon }: Subject, quotaBytes: number): Fault | undefined {
+  const { fillsInS = Infinity } = describeAccumulation(today, quotaBytes) ?? {};
+  if (fillsInS <= Math.max(1, horizon.months) * MONTH_S) return { state: 'unknown', measure: 'new-keys' };
+  const isOtherFull = isNearQuota(today.cluster.otherEtcdBytes ?? 0, otherEtcdQuotaBytes(today.cluster));
+  return isOtherFull ? { state: 'unknown', measure: 'other-etcd' } : undefined;
+}
+
+/** No source reads the quota of a control plane's other etcd clusters, so --quota stands for theirs too. */
+export function otherEtcdQuotaBytes({ given }: Cluster): number {
+  return given?.quotaBytes ?? DEFAULT_THRESHOLDS.quotaDefault.value;
+}
+
+/** How fast new keys fill the quota. Undefined unless a live sample shows them accumulating. */
+export function describeAccumulation(
+  { cluster, overhead }: Workload,
+  quotaBytes: number,
+): Record<'bytesPerS' | 'fillsInS', number> | undefined {
+  const { accumulatingBytesPerS: bytesPerS, measured } = cluster;
+  if (!bytesPerS) return undefined;
+  const usedBytes = measured?.inUseBytes ?? measured?.fileBytes ?? expectedDatabaseBytes(cluster, overhead);
+  return { bytesPerS, fillsInS: Math.max(0, quotaBytes - usedBytes) / bytesPerS };
+}
+
+/** Scales a run's headroom to the planned cluster. Without a clear failure above it, a lower bound is no evidence against further growth. */
+export function scaleHeadroom({ options, today, workloads, horizon }: Subject): ClusterNeeds['order']['headroom'] {
+  if (options.headroom === undefined) return undefined;
+  const { isLowerBound, missedFactor, failedFactor } = options.headroom;
+  const writesPerS = ({ cluster }: Workload): number => modelWalWrites(cluster).writes(readValue);
+  const share = writesPerS(today) / writesPerS(workloads[0]!) || 1;
+  const factor = share * options.headroom.factor;
+  return {
+    factor,
+    missedFactor: missedFactor && share * missedFactor,
+    isLowerBound,
+    isShort: factor < (isLowerBound && failedFactor === undefined ? 1 : scaleAt(horizon)),
+  };
+}

@@ -1,0 +1,79 @@
+/** The disk load of a number of jobs or nodes, which probes, plans and searches share. */
+import { memoryToReserve } from '../../../judge/plan/instance.ts';
+import { KUBERNETES_LIMITS } from '../../../judge/plan/limits.ts';
+import type { DiskLoad, WriteLoad } from '../../../judge/plan/load.ts';
+import { MAX_DATABASE_BYTES } from '../../../judge/sizing.ts';
+import type { JobLoad, ProbeKnee, Sizing } from '../../../results/run/index.ts';
+import type { PlannedDatabase } from '../../../results/run/maintenance.ts';
+import { DEFAULT_HORIZON } from '../../../capacity/defaults.ts';
+import { assertPlannable } from './estimate/bounds.ts';
+import { type Cluster, scaleJobs, scaleNodes } from '../../../capacity/estimate/cluster.ts';
+import { readValue } from '../../../capacity/estimate/estimate.ts';
+import { withMeasuredFile } from '../../../capacity/estimate/file-parts.ts';
+import { expectedGrowthUntil, TODAY } from '../../../capacity/estimate/growth.ts';
+import { computeWriteLoad } from './estimate/load.ts';
+import { modelDatabase } from './estimate/maintenance.ts';
+import { memoryUsage } from './estimate/memory.ts';
+import { computeOverhead, expectedDatabaseBytes, type Overhead } from '../../../capacity/estimate/needs.ts';
+import { sizeCluster, withRetention } from '../../../capacity/space/sizing.ts';
+
+/** A factor multiplies the cluster's jobs, or its nodes and pods if it has none. */
+export interface GrowingLoad {
+  readonly size: NonNullable<ProbeKnee['size']>;
+  readonly database: () => PlannedDatabase;
+  readonly loadAt: (factor: number) => DiskLoad;
+  readonly writesAt: (factor: number) => WriteLoad;
+  /** The largest cluster that etcd's quota and Kubernetes allow. */
+  readonly largest: () => { readonly factor: number; readonly limit: 'quota' | 'kubernetes' };
+}
+
+export function growingLoad(given: Cluster): GrowingLoad {
+  assertPlannable({ cluster: given, disks: [], growthPerMonth: 0 });
+  const overhead = computeOverhead(given);
+  const cluster = withMeasuredFile(given, overhead);
+  const { jobs, nodes, pods } = cluster;
+  const resize = jobs ? scaleJobs : scaleNodes;
+  return {
+    size: jobs ? { unit: 'jobs', count: jobs.atOnce, jobDurationS: jobs.durationS } : { unit: 'nodes', count: nodes },
+    database: () => ({
+      ...modelDatabase(cluster, overhead)(readValue),
+      reserveBytes: memoryToReserve(
+        memoryUsage(
+          { ...cluster, settings: { snapshotCount: computeDiskLoad(cluster, overhead).sizing.snapshotCount } },
+          overhead,
+        ),
+      ),
+    }),
+    loadAt: (factor) => computeDiskLoad(resize(cluster, factor), overhead),
+    writesAt: (factor) => computeWriteLoad(resize(cluster, factor)),
+    largest() {
+      const byQuota = expectedGrowthUntil(cluster, overhead, MAX_DATABASE_BYTES, resize);
+      const byKubernetes = jobs
+        ? KUBERNETES_LIMITS.pods / jobs.atOnce
+        : Math.min(KUBERNETES_LIMITS.nodes / nodes, KUBERNETES_LIMITS.pods / pods);
+      return byQuota < byKubernetes
+        ? { factor: byQuota, limit: 'quota' }
+        : { factor: byKubernetes, limit: 'kubernetes' };
+    },
+  };
+}
+
+function computeDiskLoad(cluster: Cluster, overhead: Overhead): DiskLoad {
+  const sizing = sizeCluster(cluster, overhead, TODAY);
+  return { sizing, databaseBytes: expectedDatabaseBytes(cluster, overhead), ...computeWriteLoad(cluster) };
+}
+
+/** Sizes the cluster for the default horizon and growth rate. */
+export function defaultSizing(given: Cluster): Sizing {
+  const cluster = withRetention(given, DEFAULT_HORIZON);
+  const overhead = computeOverhead(cluster);
+  return sizeCluster(withMeasuredFile(cluster, overhead), overhead, DEFAULT_HORIZON);
+}
+
+/** Returns undefined for a cluster without jobs. */
+export function jobLoadOf(cluster: Cluster): JobLoad | undefined {
+  const { jobs } = cluster;
+  return (
+    jobs && { jobs: jobs.atOnce, jobDurationS: jobs.durationS, burstFactor: computeWriteLoad(cluster).burstFactor }
+  );
+}

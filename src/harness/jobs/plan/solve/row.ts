@@ -1,0 +1,70 @@
+/** Reads a rule from today to the horizon, which gives a row of the answer. */
+import { definedOf } from '../../../../common/base/defined.ts';
+import { isAtLeast, worstState } from '../../../judge/plan/answer.ts';
+import { type Check, lacksMargin, type Rule, type Setup, stateOf } from '../../../judge/plan/check.ts';
+import { canBeSet } from '../../../judge/plan/remedies.ts';
+import type { AnswerRow } from '../../../results/plan-answer.ts';
+import type { Timeline } from './demand.ts';
+import { MONTH_S } from '../../../capacity/estimate/growth.ts';
+
+/** Assumed: the time that a team needs to notice a plan and roll out a setting. */
+const NOTICE_MONTHS = (30 * 86_400) / MONTH_S;
+
+/** Returns undefined if the rule does not check this setup. */
+export function readRow(
+  timeline: Timeline,
+  rules: readonly Rule[],
+  setup: Setup,
+  target: Setup,
+): AnswerRow | undefined {
+  const { horizon } = timeline.subject;
+  const checks = timeline.checks(rules, setup);
+  const last = checks.at(-1);
+  if (last === undefined) return undefined;
+  const { quota, snapshotCount, remedies } = target;
+  const raised = { ...setup, quota, snapshotCount };
+  const isAvoided = (other: Setup, month?: number): boolean => timeline.state(rules, other, month) !== 'short';
+  // A shortage that a setting prevents is tight, unless it comes too soon for that.
+  const isPrevented =
+    checks.some(({ hasMinimum }) => !hasMinimum) &&
+    [0, Math.min(NOTICE_MONTHS, horizon.months)].every((month) => isAvoided(setup, month)) &&
+    (isAvoided(raised) || (remedies!.every(canBeSet) && isAvoided({ ...raised, remedies })));
+  const shownState = (check: Check): AnswerRow['state'] =>
+    stateOf(isPrevented ? { ...check, hasMinimum: true } : check);
+  const state = worstState(checks.map(shownState));
+  const day =
+    state === 'fits' ? null : timeline.firstDay(rules, setup, (check) => isAtLeast(shownState(check), state))!;
+  const dueDay = state === 'short' ? timeline.firstDay(rules, setup, lacksMargin) : undefined;
+  const [now, later] = [timeline.checks(rules, setup, 0), timeline.checks(rules, setup, horizon.months)];
+  const isOpen = checks.some(
+    (check) => shownState(check) === 'unknown' && check.high && check.high.need > (check.has ?? 0),
+  );
+  const isOnlyRaised =
+    now.every((check) => stateOf(check) === 'fits') && remedies!.every(({ id }) => id === 'raise-quota');
+  // A quota passes only if it can wait for its raise, and needs nothing else.
+  const canWait = last.resource === 'quotaBytes' ? isOnlyRaised : now.every((check) => stateOf(check) !== 'unknown');
+  const needsOnlySetting = state === 'tight' && canWait && timeline.state(rules, raised) === 'fits';
+  return {
+    resource: last.resource,
+    state,
+    has: last.has,
+    basis: last.basis,
+    today: highestNeed(now),
+    atHorizon: highestNeed(later),
+    day,
+    ...definedOf({
+      worstCase: isOpen ? { today: worstNeed(now), atHorizon: worstNeed(later) } : undefined,
+      dueDay: dueDay !== undefined && dueDay < day! ? dueDay : undefined,
+      needsOnlySetting: needsOnlySetting || undefined,
+    }),
+  };
+}
+
+function highestNeed(checks: readonly Check[]): number | null {
+  const needs = checks.flatMap(({ need }) => need() ?? []);
+  return needs.length > 0 ? Math.max(...needs) : null;
+}
+
+function worstNeed(checks: readonly Check[]): number {
+  return Math.max(highestNeed(checks) ?? 0, ...checks.map(({ high }) => high?.need ?? 0));
+}

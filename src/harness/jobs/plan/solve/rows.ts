@@ -1,0 +1,49 @@
+/** Judges a setup: one row per resource of a member. Every verdict in the stored plan follows from these rows. */
+import { isAtLeast } from '../../../judge/plan/answer.ts';
+import type { Rule, Setup } from '../../../judge/plan/check.ts';
+import { HOST_RULES } from '../rules/host.ts';
+import { OTHER_RULES } from '../rules/other-rules.ts';
+import { quotaRule } from '../../../judge/plan/quota.ts';
+import type { AnswerRow } from '../../../results/plan-answer.ts';
+import { RESOURCES } from '../../../results/plan-terms.ts';
+import type { Choice } from './choose-setup.ts';
+import type { Timeline } from './demand.ts';
+import { readVolumeRows } from './disks/volume-rows.ts';
+import { readRow } from './row.ts';
+import { isMeasured } from './subject.ts';
+
+/** The rows are for the current setup. What the user has yet to order is judged as part of the target. */
+export function judgeSetup(timeline: Timeline, current: Setup, { target, disks }: Choice): AnswerRow[] {
+  const { isNew, today } = timeline.subject;
+  const read = (rules: readonly Rule[], setup: Setup): AnswerRow[] =>
+    rules.flatMap((rule) => readRow(timeline, [rule], setup, target) ?? []);
+  const [quota] = read([quotaRule], isNew ? target : current);
+  const volumeSetup = isNew ? target : current.volume ? current : target;
+  const volume = volumeSetup.volume ? readVolumeRows(timeline, volumeSetup, target, disks.judged!) : [];
+  const host = read(HOST_RULES, current.host ? current : target);
+  const others = read(OTHER_RULES, current).filter(({ state }) => state !== 'fits');
+  // The owner of a full database has hardware, and needs no order.
+  const isEmergency = current.quota.fault?.state === 'short' && isMeasured(today.cluster);
+  return [
+    withoutDisprovedQuota(quota!, today.cluster.measured?.fileBytes ?? 0),
+    ...mergeSpeeds(volume, host),
+    ...others,
+  ]
+    .filter(({ basis, state }) => !isEmergency || basis !== 'recommended' || state !== 'fits')
+    .sort((a, b) => RESOURCES.indexOf(a.resource) - RESOURCES.indexOf(b.resource));
+}
+
+/** A file that is larger than the assumed quota proves that assumption wrong. */
+function withoutDisprovedQuota(row: AnswerRow, fileBytes: number): AnswerRow {
+  return row.state === 'unknown' && fileBytes > row.has! ? { ...row, has: null } : row;
+}
+
+/** The volume and the instance both limit the speed. The worse state is shown, or else the lower limit. */
+function mergeSpeeds(volume: readonly AnswerRow[], host: readonly AnswerRow[]): AnswerRow[] {
+  const shown = host.filter((row) => {
+    const rival = volume.find(({ resource }) => resource === row.resource);
+    if (rival === undefined) return row.basis !== 'instance' || row.state !== 'fits';
+    return row.state === rival.state ? row.has! < (rival.has ?? Infinity) : isAtLeast(row.state, rival.state);
+  });
+  return [...volume.filter((row) => shown.every(({ resource }) => resource !== row.resource)), ...shown];
+}

@@ -1,0 +1,127 @@
+/** The stored estimates of today's cluster, its `disks`, and the `order` for the horizon. */
+import { definedOf } from '../../../../../common/base/defined.ts';
+import { PAGE_BYTES } from '../../../../judge/disk/writes.ts';
+import { ASSUMED_DISK, maintenanceSeconds } from '../../../../judge/maintenance.ts';
+import { downgradePass } from '../../../../judge/plan/chosen.ts';
+import type { ComputedNeeds, JudgedDiskOption } from '../../../../judge/plan/computed.ts';
+import { instanceSpeed, memoryNeed } from '../../rules/host.ts';
+import { chooseInstance, cpusFor, instanceSize } from '../../../../judge/plan/instance.ts';
+import { revocationRates } from '../../../../judge/plan/load.ts';
+import { diskNeed } from '../../../../judge/plan/need.ts';
+import { maxDatabaseBytes } from '../../../../judge/sizing.ts';
+import type { WorkloadNeeds } from '../../../../results/plan.ts';
+import type { DiskSpeed } from '../../../../results/run/maintenance.ts';
+import { scaleHeadroom } from '../current-setup.ts';
+import { afterRemedies, type WorkloadDemand } from '../demand.ts';
+import { coveringUsage, maxBy, maxOfEach } from '../disks/covering.ts';
+import { provisionVolume, type SizedDisk } from '../disks/disks.ts';
+import { checkAssumedSizes } from '../../../../capacity/estimate/assumed-size.ts';
+import { type Cluster, scaleAll } from '../../../../capacity/estimate/cluster.ts';
+import { readValue } from '../../../../capacity/estimate/estimate.ts';
+import { expectedGrowthUntil, grow, monthsUntil, scaleAt } from '../../../../capacity/estimate/growth.ts';
+import {
+  maintenanceFields,
+  modelDatabase,
+  type ModeledDatabase,
+  planMaintenance,
+  volumeSpeed,
+} from '../estimate/maintenance.ts';
+import { estimateUsage, expectedDatabaseBytes } from '../../../../capacity/estimate/needs.ts';
+import type { Setups } from '../solve.ts';
+import type { Workload } from '../subject.ts';
+import { findExceededLimit } from './limits.ts';
+
+const YEAR_S = 365.25 * 86_400;
+
+type Modeled = Omit<Workload, 'space'>;
+
+export function describeNeeds(setups: Setups): ComputedNeeds {
+  const { subject, timeline, target, sizing, disks, dedicated } = setups;
+  const { workloads, horizon, options } = subject;
+  const { chosen, sizedFor, present, priced, diskName } = disks;
+  const withCount = (cluster: Cluster): Cluster => ({
+    ...cluster,
+    settings: { ...cluster.settings, snapshotCount: target.snapshotCount },
+  });
+  const today = workloads.map(({ cluster, overhead }) => ({ cluster: withCount(cluster), overhead }));
+  const later = workloads.map((each) => ({ ...each, cluster: withCount(storedAtHorizon(setups, each)) }));
+  const usagesLater = later.map(({ cluster, overhead }) => estimateUsage(cluster, overhead));
+  const largest = maxBy(today, ({ cluster, overhead }) => expectedDatabaseBytes(cluster, overhead));
+  const database = largestDatabase(today);
+  const speedOf = (disk: SizedDisk): DiskSpeed =>
+    volumeSpeed(disk, instanceSpeed(options.host?.given?.type, disk.name));
+  // The times are those of the volume that the user has or named, even if it falls short.
+  const maintained = options.disks.length === 1 ? disks.all[0]!.model : sizedFor;
+  const speed = maintained ? speedOf(maintained) : ASSUMED_DISK;
+  const sizeChecks = today.map(({ cluster, overhead }, i) => {
+    const usage = workloads[i]!.space.due ? estimateUsage(grow(cluster, horizon), overhead) : usagesLater[i]!;
+    return checkAssumedSizes(cluster, usage, maxDatabaseBytes(sizing));
+  });
+  const sizes = sizeChecks.find(({ restsOnSizes }) => restsOnSizes) ?? sizeChecks[today.indexOf(largest)]!;
+  const headroom = scaleHeadroom(subject);
+  const isInDoubt = findExceededLimit(setups) !== undefined || (sizes.restsOnSizes ?? headroom?.isShort);
+  const offers = disks.all.map(({ offer, model }): JudgedDiskOption => ({
+    ...(isInDoubt ? downgradePass(offer) : offer),
+    ...(!speedOf(model).isAssumed && {
+      defragmentPauseS: maintenanceSeconds(database(readValue), speedOf(model)).defragmentS,
+    }),
+  }));
+  const demands = timeline.demands(target);
+  const { sizeBytes, ...need } = disks.need;
+  // Each fsync rewrites the last page of the WAL.
+  const writtenBytesPerYear =
+    YEAR_S * Math.max(...usagesLater.map((uses) => uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES));
+  const machine =
+    dedicated.provider &&
+    chooseInstance(dedicated.provider, dedicated.need, { ...priced[0]!, diskName, writtenBytesPerYear });
+  return {
+    nodes: largest.cluster.nodes,
+    pods: largest.cluster.pods,
+    ...coveringUsage(today.map(({ cluster, overhead }) => estimateUsage(cluster, overhead))),
+    ...maintenanceFields(planMaintenance(database, speed)),
+    ...(workloads.length > 1 && { workloads: demands.map((demand) => summarizeWorkload(demand, sizedFor?.savedS)) }),
+    diskSizeBytes: sizeBytes,
+    machineMemoryBytes: dedicated.need.memoryBytes,
+    disks: offers,
+    order: {
+      ...need,
+      ...maxOfEach(priced.map(({ load }) => revocationRates(load))),
+      cpus: dedicated.need.cpus,
+      minimum: { ...need.minimum, cpus: Math.max(...demands.map((demand) => cpusFor(demand.cpu(), 0).minimum)) },
+      disk: chosen?.name ?? null,
+      volume: chosen && sizedFor && (provisionVolume(sizedFor, sizedFor.sized) ?? sizedFor).name,
+      sizing,
+      sustained: { iops: need.iops, mibPerS: need.mibPerS },
+      ...sizes,
+      ...definedOf({ present, headroom, machine }),
+      databaseBytes: coveringUsage(usagesLater).databaseBytes,
+      ...maintenanceFields(planMaintenance(largestDatabase(later), speed)),
+    },
+  };
+}
+
+/** etcd rejects writes at the quota, so the database never grows beyond it. */
+function storedAtHorizon({ subject, target }: Setups, workload: Workload): Cluster {
+  const { horizon } = subject;
+  const cluster = afterRemedies(subject, workload);
+  const fullScale = expectedGrowthUntil(cluster, workload.overhead, target.quota.bytes, scaleAll);
+  if (fullScale < scaleAt(horizon)) return scaleAll(cluster, fullScale);
+  return grow(
+    cluster,
+    horizon,
+    Math.min(horizon.months, monthsUntil(cluster, workload.overhead, horizon, target.quota.bytes)),
+  );
+}
+
+function largestDatabase(all: readonly Modeled[]): ModeledDatabase {
+  const databases = all.map(({ cluster, overhead }) => modelDatabase(cluster, overhead));
+  return maxBy(databases, (database) => database(readValue).fileBytes);
+}
+
+function summarizeWorkload(demand: WorkloadDemand, savedS: number | undefined): WorkloadNeeds {
+  const { databaseBytes, walBytesPerS } = demand.disk();
+  const { iops, mibPerS } = diskNeed(demand.disk(), savedS);
+  const machineMemoryBytes = instanceSize(memoryNeed(demand, undefined));
+  const cpus = cpusFor(demand.cpu(), machineMemoryBytes).recommended;
+  return { name: demand.cluster.workload!, databaseBytes, walBytesPerS, iops, mibPerS, cpus, machineMemoryBytes };
+}

@@ -1,0 +1,39 @@
+/** The etcd settings of a plan's target. */
+import { formatRetention } from '../../../../format/figures.ts';
+import { isQuotaRead } from '../../../../judge/current-database.ts';
+import type { Quota } from '../../../../judge/plan/check.ts';
+import { longestPlannedSyncMs } from '../../../../judge/plan/chosen.ts';
+import type { ComputedNeeds } from '../../../../judge/plan/computed.ts';
+import { plannedTimeouts } from '../../../../judge/timeouts.ts';
+import type { Known } from '../../../../results/current-state.ts';
+import type { Plan } from '../../../../results/plan.ts';
+import type { Cluster } from '../../../../capacity/estimate/cluster.ts';
+import { currentState } from '../../../../capacity/estimate/current-state.ts';
+
+type Setting = Plan['settings'][number];
+
+export function recommendSettings(cluster: Cluster, own: Quota, needs: ComputedNeeds, rttMs: number): Setting[] {
+  const { present, settings = {} } = cluster;
+  const { quotaBytes, snapshotCount, replacedSnapshotCount, autoCompaction } = needs.order.sizing;
+  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longestPlannedSyncMs(needs), settings);
+  const current = currentState(cluster);
+  const compare = (setting: string, recommended: number, { value }: Known<number>, isKnown: boolean): Setting => {
+    // A new cluster has the defaults, but an existing one may have any value.
+    if (present !== undefined && !isKnown) return { setting, recommended, answer: 'set' };
+    return { setting, recommended, answer: recommended > value ? 'change' : 'keep' };
+  };
+  const advised = [
+    compare('heartbeat-interval', heartbeatMs, current.heartbeatMs, settings.heartbeatIntervalMs !== undefined),
+    compare('election-timeout', electionMs, current.electionMs, settings.electionTimeoutMs !== undefined),
+    // A file that casts doubt on the assumed quota may have a larger one.
+    own.atMostBytes === undefined
+      ? compare('quota-backend-bytes', quotaBytes, { ...current.quotaBytes, value: own.bytes }, isQuotaRead(present))
+      : ({ setting: 'quota-backend-bytes', recommended: quotaBytes, answer: 'set' } as const),
+  ];
+  if (autoCompaction && !autoCompaction.isByApiserver) {
+    const recommended = formatRetention(autoCompaction.retentionS);
+    advised.push({ setting: 'auto-compaction-retention', recommended, answer: 'change' });
+  }
+  if (replacedSnapshotCount) advised.push({ setting: 'snapshot-count', recommended: snapshotCount, answer: 'change' });
+  return advised;
+}

@@ -1,9 +1,0 @@
-/** Renders the summary of a new plan, without loading the reports of other results. */
-import type { AnsweredPlan } from '../results/plan.ts';
-import { blocksForFormat } from './blocks.ts';
-import { describePlanSummary } from './describe/plan/summary.ts';
-import { type TextOptions, toText } from './formats/text.ts';
-
-export function renderPlanSummary(plan: AnsweredPlan, options: Partial<TextOptions>): string {
-  return toText(blocksForFormat('text', describePlanSummary(plan)), { ...options, summary: true });
-}
