@@ -29,20 +29,20 @@ import type {
 import { assessTask } from './tasks/disk/assess.ts';
 import { ASSESS_OPTIONS } from './tasks/disk/assess-options.ts';
 import { callTask } from './tasks/call.ts';
-import { clusterTask, type LocalCluster } from './tasks/targets/cluster.ts';
+import { clusterTask, type LocalCluster } from './jobs/benchmark/cluster-task.ts';
 import { LOCAL_CLUSTER_OPTIONS } from './tasks/targets/options.ts';
 import { diagnoseTask } from './jobs/operations/task.ts';
 import { DIAGNOSE_OPTIONS } from './jobs/operations/options.ts';
 import { asDiskGrid } from './tasks/disk/grid.ts';
 import { gateTask } from './jobs/gate/task.ts';
 import { GATE_OPTIONS } from './jobs/gate/options.ts';
-import { assertNoVolumeFault } from './tasks/run/measure-workload.ts';
+import { assertNoVolumeFault } from './jobs/benchmark/measure-workload.ts';
 import { PLAN_OPTIONS } from './jobs/plan/options.ts';
 import { planTask } from './jobs/plan/task.ts';
 import { probeTask } from './tasks/disk/probe.ts';
 import { PROBE_OPTIONS } from './tasks/disk/probe-options.ts';
-import { runTask } from './tasks/run/run.ts';
-import { RUN_OPTIONS } from './tasks/run/options.ts';
+import { runTask } from './jobs/benchmark/task.ts';
+import { RUN_OPTIONS } from './jobs/benchmark/options.ts';
 
 export { OperationError, UsageError } from '../common/base/errors.ts';
 export type { RenderOptions } from './report/render.ts';

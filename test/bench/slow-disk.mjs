@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { collectEnvironment } from '../../dist/harness/host/environment.js';
 import { loadProfile } from '../../dist/harness/runner/index.js';
-import { measureRun } from '../../dist/harness/tasks/run/measure-run.js';
+import { measureRun } from '../../dist/harness/jobs/benchmark/measure-run.js';
 import { startTarget } from '../../dist/harness/cluster/index.js';
 import { realClock } from '../../dist/common/platform/clock.js';
 import { render } from '../../dist/harness/report/render.js';

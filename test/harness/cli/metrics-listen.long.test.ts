@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { dashboard } from '../../../src/harness/jobs/operations/diagnose/dashboard.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { finalWaitMs } from '../../../src/harness/tasks/run/metrics-listen.ts';
+import { finalWaitMs } from '../../../src/harness/jobs/benchmark/metrics-listen.ts';
 import { runCli, TextStream } from '../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 

@@ -5,7 +5,7 @@ import { afterAll, expect, it, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { startNeighbour } from '../../../src/harness/tasks/run/neighbour.ts';
+import { startNeighbour } from '../../../src/harness/jobs/benchmark/neighbour.ts';
 import { runCli } from '../../support/cli.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'etcdmark-neighbour-'));

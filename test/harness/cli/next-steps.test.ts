@@ -8,7 +8,7 @@ import { nextStep, STEPS } from '../../../src/harness/wording/run/next-steps.ts'
 import { renderText } from '../../../src/harness/report/render.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { formatCommandLine, type TaskContext } from '../../../src/harness/tasks/context.ts';
-import { resolveWorkload, type RunArguments } from '../../../src/harness/tasks/run/run.ts';
+import { resolveWorkload, type RunArguments } from '../../../src/harness/jobs/benchmark/task.ts';
 import { runCli } from '../../support/cli.ts';
 import { optionsOf, parseOptions, wordsOf } from '../../support/command-lines.ts';
 import { COMMANDS } from '../../support/commands.ts';

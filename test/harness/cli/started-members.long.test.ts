@@ -8,13 +8,13 @@ import { redactLogLine } from '../../../src/harness/cluster/safe-log.ts';
 import { parseSide } from '../../../src/harness/jobs/gate/measure/side.ts';
 import { workloadDifferences } from '../../../src/harness/judge/gate/conditions.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
-import { specForProfile } from '../../../src/harness/tasks/run/workload-target.ts';
-import { type LoadArguments } from '../../../src/harness/tasks/run/load-setup.ts';
+import { specForProfile } from '../../../src/harness/jobs/benchmark/workload-target.ts';
+import { type LoadArguments } from '../../../src/harness/jobs/benchmark/load-setup.ts';
 import type { TaskContext } from '../../../src/harness/tasks/context.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun } from '../../support/run-builder.ts';
 import { resolveMemberArguments } from '../../../src/harness/tasks/targets/started-members.ts';
-import { RUN_OPTIONS } from '../../../src/harness/tasks/run/options.ts';
+import { RUN_OPTIONS } from '../../../src/harness/jobs/benchmark/options.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-members-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -12,12 +12,12 @@ import { buildHistory } from '../../../src/harness/jobs/gate/report/history-seri
 import { withHeadline } from '../../../src/harness/report/answer.ts';
 import { render } from '../../../src/harness/report/render.ts';
 import { renderCsv } from '../../../src/harness/report/csv/render.ts';
-import { sweepsToShow } from '../../../src/harness/report/sweeps.ts';
+import { sweepsToShow } from '../../../src/harness/jobs/benchmark/report/sweeps.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { GENERATOR_LOST } from '../../../src/harness/results/run/faults.ts';
 import { withSlo } from '../../../src/harness/runner/objective.ts';
 import { parseSlo } from '../../../src/harness/workload/slo.ts';
-import { parseSweep } from '../../../src/harness/tasks/run/sweep-option.ts';
+import { parseSweep } from '../../../src/harness/jobs/benchmark/sweep-option.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';
 

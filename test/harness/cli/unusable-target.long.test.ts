@@ -12,7 +12,7 @@ import { realClock } from '../../../src/common/platform/clock.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
 import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { fullVolumeError } from '../../../src/harness/cluster/spawned.ts';
-import { runHeadline } from '../../../src/harness/report/describe/run/answer.ts';
+import { runHeadline } from '../../../src/harness/jobs/benchmark/report/answer.ts';
 import { parseRun } from '../../../src/harness/results/run/index.ts';
 import { runCli, TextStream } from '../../support/cli.ts';
 import { describeWithPeers } from '../../support/peers.ts';

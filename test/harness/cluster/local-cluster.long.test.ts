@@ -8,7 +8,7 @@ import { makeCertificates } from '../../../src/harness/cluster/certificates.ts';
 import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { httpGet } from '../../../src/harness/cluster/index.ts';
 import { freePorts } from '../../../src/harness/cluster/ports.ts';
-import { clusterTask } from '../../../src/harness/tasks/targets/cluster.ts';
+import { clusterTask } from '../../../src/harness/jobs/benchmark/cluster-task.ts';
 import { type BenchMember, ready, Workbench } from '../../server/e2e/clusters/support/workbench.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { plan } from '../../../src/harness/index.ts';
 import { plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
-import { observedIn } from '../../../src/harness/tasks/run/verify-timeouts.ts';
+import { observedIn } from '../../../src/harness/jobs/benchmark/verify-timeouts.ts';
 
 it('derives the timeouts to verify from the peer RTT of a plan, matching the plan’s advice', async () => {
   const planned = await plan({ nodes: 10, peerRttMs: 230 });

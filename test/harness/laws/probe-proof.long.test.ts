@@ -11,7 +11,7 @@ import { findNamedVolume } from '../../../src/harness/jobs/plan/rules/named-volu
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
 import { runProbeWithKnee } from '../../../src/harness/tasks/disk/probe-knee.ts';
 import { describedLoad, workloadFromPlan } from '../../../src/harness/jobs/plan/probed-load.ts';
-import { withShortBaseline } from '../../../src/harness/tasks/run/short-baseline.ts';
+import { withShortBaseline } from '../../../src/harness/jobs/benchmark/short-baseline.ts';
 import { HEALTHY_MEMBER, simulatedRun } from '../../support/simulated-run.ts';
 import { fileSaver, planned } from '../jobs/plan/planned.ts';
 import { during, limitedTo, virtualProbe } from './virtual-probe.ts';

@@ -1,7 +1,7 @@
 /** The bars beside a report's checks: one that passes its tick is always a miss. */
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
-import { runChecks } from '../../../src/harness/report/describe/run/checks.ts';
+import { runChecks } from '../../../src/harness/jobs/benchmark/report/checks.ts';
 import { render } from '../../../src/harness/report/render.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { blocksForFormat } from '../../../src/harness/report/blocks.ts';
-import { describeRun } from '../../../src/harness/report/describe/run/run.ts';
+import { describeRun } from '../../../src/harness/jobs/benchmark/report/report.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
 import { buildCleanupCommand, buildRevokeCommand } from '../../../src/harness/runner/clean-up.ts';
 import { buildRun } from '../../support/run-builder.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { workloadLine } from '../../../src/harness/report/describe/run/answer.ts';
+import { workloadLine } from '../../../src/harness/jobs/benchmark/report/answer.ts';
 import { render } from '../../../src/harness/report/render.ts';
 import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { markdownOf, pageOf, runsOf } from '../../support/reports.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { gridTable } from '../../../src/harness/report/csv/runs.ts';
+import { gridTable } from '../../../src/harness/jobs/benchmark/report/csv.ts';
 import * as replaced from '../../../src/harness/results/plan-replaced.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { planned } from '../jobs/plan/planned.ts';

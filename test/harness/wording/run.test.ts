@@ -1,6 +1,6 @@
 /** The sentences of a run. The tests of its rules know only codes and figures. */
 import { describe, expect, it } from 'vitest';
-import { runHeadline } from '../../../src/harness/report/describe/run/answer.ts';
+import { runHeadline } from '../../../src/harness/jobs/benchmark/report/answer.ts';
 import { render, renderText } from '../../../src/harness/report/render.ts';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { type Run, type Threshold, VOLUME_FULL } from '../../../src/harness/results/run/index.ts';

@@ -17,7 +17,7 @@ import {
   observedIn,
   withGivenTimeouts,
   type Observation,
-} from '../../tasks/run/verify-timeouts.ts';
+} from '../../jobs/benchmark/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
 import { print, saveReports } from '../print.ts';
 import type { ResultOf } from '../../results/result.ts';

@@ -12,7 +12,7 @@ import { createGridWriter } from '../../store/grid-directory.ts';
 import { createResultDirectory, writeAssessmentDirectory } from '../../store/run-directory.ts';
 import { assessDisks, listComparedDisks } from '../../tasks/disk/assess-disks.ts';
 import { assessTask } from '../../tasks/disk/assess.ts';
-import { assertNoVolumeFault } from '../../tasks/run/measure-workload.ts';
+import { assertNoVolumeFault } from '../../jobs/benchmark/measure-workload.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { detailOptions, print, printPath, saveReports } from '../print.ts';
 import { createProbeAutosaver } from '../probe-autosave.ts';

@@ -1,7 +1,7 @@
 /** `etcdmark cluster`: runs a local cluster of bundled members until it is interrupted. */
 import { once } from 'node:events';
 import { EXIT } from '../../../common/platform/process.ts';
-import { clusterTask } from '../../tasks/targets/cluster.ts';
+import { clusterTask } from '../../jobs/benchmark/cluster-task.ts';
 import { withHeadline } from '../../report/answer.ts';
 import { defineCommand } from '../command.ts';
 import { print } from '../print.ts';

@@ -17,7 +17,7 @@ import { formatCommandLine } from '../../tasks/context.ts';
 import type { Values } from '../../tasks/options/options.ts';
 import { readPlan } from '../../jobs/plan/plan-file.ts';
 import { describedLoad } from '../../jobs/plan/probed-load.ts';
-import { kubernetesOptions, probeFlags, startOnHosts, defaultVolumeBytes } from '../../tasks/targets/remote-hosts.ts';
+import { kubernetesOptions, probeFlags, startOnHosts, defaultVolumeBytes } from '../../jobs/benchmark/remote-hosts.ts';
 import { defineCommand, verdictExitCode, type CommandContext } from '../command.ts';
 import type { GLOBAL_OPTIONS } from '../global-options.ts';
 import { print, saveReports } from '../print.ts';

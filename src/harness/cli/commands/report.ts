@@ -5,7 +5,7 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { buildHistory, type HistoryResult } from '../../jobs/gate/report/history-series.ts';
 import type { Result } from '../../results/result.ts';
-import { sweepsToShow } from '../../report/sweeps.ts';
+import { sweepsToShow } from '../../jobs/benchmark/report/sweeps.ts';
 import { combineResults } from '../../store/bundles.ts';
 import { isHistory, readHistory } from '../../jobs/gate/history.ts';
 import { resultJsonSchema } from '../../store/json-schema.ts';

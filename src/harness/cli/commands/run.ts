@@ -11,10 +11,10 @@ import {
   writeRunDirectory,
 } from '../../store/run-directory.ts';
 import { compareDisks } from '../../tasks/disk/comparison.ts';
-import { assertNoVolumeFault } from '../../tasks/run/measure-workload.ts';
-import { dryRunSweepTask, dryRunTask } from '../../tasks/run/dry-run.ts';
-import { runTask } from '../../tasks/run/run.ts';
-import { sweepTask } from '../../tasks/run/sweep.ts';
+import { assertNoVolumeFault } from '../../jobs/benchmark/measure-workload.ts';
+import { dryRunSweepTask, dryRunTask } from '../../jobs/benchmark/dry-run.ts';
+import { runTask } from '../../jobs/benchmark/task.ts';
+import { sweepTask } from '../../jobs/benchmark/sweep.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { detailOptions, print, printPath, saveReports } from '../print.ts';
 import { conclude } from '../../tasks/conclude.ts';

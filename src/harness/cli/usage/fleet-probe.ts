@@ -19,7 +19,7 @@ import {
   KUBERNETES_OPTIONS,
   DEFAULT_PEER_PORT,
   NEEDS_KUBERNETES,
-} from '../../tasks/targets/remote-options.ts';
+} from '../../jobs/benchmark/remote-options.ts';
 import { defineUsage } from '../usage.ts';
 import { DETAILS_OPTION, REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';

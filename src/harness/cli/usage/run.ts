@@ -1,7 +1,7 @@
 /** The options and examples of `etcdmark run`. */
 import { toggle } from '../../tasks/options/options.ts';
-import { RUN_OPTIONS } from '../../tasks/run/options.ts';
-import { SWEEP_OPTION } from '../../tasks/run/sweep-option.ts';
+import { RUN_OPTIONS } from '../../jobs/benchmark/options.ts';
+import { SWEEP_OPTION } from '../../jobs/benchmark/sweep-option.ts';
 import { CONNECTION_OPTIONS } from '../../tasks/targets/options.ts';
 import { defineUsage } from '../usage.ts';
 import { DETAILS_OPTION, UNSHARED_REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';

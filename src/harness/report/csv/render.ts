@@ -14,7 +14,7 @@ import { comparisonTable, gatesTable, historyTable } from '../../jobs/gate/repor
 import { adviceTable, backupTable, clusterTable, diagnosisTable, runbookTable } from '../../jobs/operations/report/csv.ts';
 import { planTable } from '../../jobs/plan/report/csv.ts';
 import { fleetTable, probesTable } from './probes.ts';
-import { assessmentTable, gridTable, runsTable, runTable } from './runs.ts';
+import { assessmentTable, gridTable, runsTable, runTable } from '../../jobs/benchmark/report/csv.ts';
 import { type CsvTable, toCsv } from './table.ts';
 
 export const MAIN_TABLES: { readonly [Kind in Result['kind']]: (result: ResultOf<Kind>) => CsvTable } = {

@@ -15,7 +15,7 @@ import type { Run } from '../../results/run/index.ts';
 import { type AssessArguments, type AssessedDisk, type Listeners, withAssessments } from './assess.ts';
 import type { TaskContext } from '../context.ts';
 import { diskComparison, diskResult } from './grid.ts';
-import { assertNoVolumeFault } from '../run/measure-workload.ts';
+import { assertNoVolumeFault } from '../../jobs/benchmark/measure-workload.ts';
 
 type ComparedDisk = AssessedDisk & { readonly name: string };
 

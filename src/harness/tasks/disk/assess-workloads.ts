@@ -9,7 +9,7 @@ import { overloadsSharedDisk } from '../../judge/run/disks.ts';
 import { LONG_WORKLOAD_S } from '../../judge/thresholds.ts';
 import { rerunLine } from '../../report/describe/disk/assessment-summary.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { workloadLine } from '../../report/describe/run/answer.ts';
+import { workloadLine } from '../../jobs/benchmark/report/answer.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import {
   type Facts,
@@ -22,9 +22,9 @@ import {
 import { bundleAssessment } from '../../store/bundles.ts';
 import type { Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
-import { measureWorkload } from '../run/measure-workload.ts';
-import { type LoadArguments } from '../run/load-setup.ts';
-import type { LoadSteps } from '../run/load-steps.ts';
+import { measureWorkload } from '../../jobs/benchmark/measure-workload.ts';
+import { type LoadArguments } from '../../jobs/benchmark/load-setup.ts';
+import type { LoadSteps } from '../../jobs/benchmark/load-steps.ts';
 import { DEFAULT_WORKLOAD_S } from './assess-options.ts';
 
 /**

@@ -8,12 +8,12 @@ import { type Run, volumeFaultText } from '../../results/run/index.ts';
 import type { TaskContext } from '../context.ts';
 import { diskComparison, diskResult } from './grid.ts';
 import { protectLiveEtcd } from '../targets/live-etcd.ts';
-import { runPreflightChecks } from '../run/load-checks.ts';
-import { measureWorkload } from '../run/measure-workload.ts';
-import { withLoadSetup } from '../run/load-setup.ts';
-import { orderSteps, loadSteps } from '../run/load-steps.ts';
-import { resolveWorkload, type RunArguments } from '../run/run.ts';
-import { RUN_OPTIONS } from '../run/options.ts';
+import { runPreflightChecks } from '../../jobs/benchmark/load-checks.ts';
+import { measureWorkload } from '../../jobs/benchmark/measure-workload.ts';
+import { withLoadSetup } from '../../jobs/benchmark/load-setup.ts';
+import { orderSteps, loadSteps } from '../../jobs/benchmark/load-steps.ts';
+import { resolveWorkload, type RunArguments } from '../../jobs/benchmark/task.ts';
+import { RUN_OPTIONS } from '../../jobs/benchmark/options.ts';
 import { withSnapshot, resolveMemberArguments } from '../targets/started-members.ts';
 import { peerFacts, targetSpec } from '../targets/target-options.ts';
 

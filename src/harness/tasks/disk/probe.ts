@@ -21,7 +21,7 @@ import type { ProgressReporter, Step } from '../../progress/progress.ts';
 import { schemaWarning, type Probe } from '../../results/run/index.ts';
 import { formatCommandLine, type TaskContext } from '../context.ts';
 import type { Values } from '../options/options.ts';
-import { withLiveMetrics } from '../run/metrics-listen.ts';
+import { withLiveMetrics } from '../../jobs/benchmark/metrics-listen.ts';
 import { assertMaySaturate, expectedSearchS, runProbeWithKnee } from './probe-knee.ts';
 import { describedLoad } from '../../jobs/plan/probed-load.ts';
 import { runProbes } from './run-probe.ts';

@@ -12,7 +12,7 @@ import type { GATE_OPTIONS } from '../../jobs/gate/options.ts';
 import type { OptionTable, Values } from './options.ts';
 import type { PLAN_OPTIONS } from '../../jobs/plan/options.ts';
 import type { PROBE_OPTIONS } from '../disk/probe-options.ts';
-import type { RUN_OPTIONS } from '../run/options.ts';
+import type { RUN_OPTIONS } from '../../jobs/benchmark/options.ts';
 
 type Optional<Fields> = { readonly [Name in keyof Fields]?: Fields[Name] | undefined };
 type OneOrMore = string | readonly string[];

@@ -9,7 +9,7 @@ import { loadProfile } from '../../../../src/harness/profiles/load.ts';
 import { loadRun } from '../../../../src/harness/store/read-result.ts';
 import { writeRunDirectory } from '../../../../src/harness/store/run-directory.ts';
 import { partialRunWriter } from '../../../../src/harness/store/run-root.ts';
-import { measureRun } from '../../../../src/harness/tasks/run/measure-run.ts';
+import { measureRun } from '../../../../src/harness/jobs/benchmark/measure-run.ts';
 
 it('saves a partial run after one minute, and removes it when the final result is saved', async () => {
   const root = mkdtempSync(join(tmpdir(), 'partial-run-'));

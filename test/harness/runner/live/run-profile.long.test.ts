@@ -6,7 +6,7 @@ import { UsageError } from '../../../../src/common/base/errors.ts';
 import { loadProfile, warmUp, type RunParts, type RunProfileOptions } from '../../../../src/harness/runner/index.ts';
 import { Generators } from '../../../../src/harness/runner/generators.ts';
 import { collectEnvironment } from '../../../../src/harness/host/environment.ts';
-import { runTrial } from '../../../../src/harness/tasks/run/knee.ts';
+import { runTrial } from '../../../../src/harness/jobs/benchmark/knee.ts';
 import { runProfile } from '../../../../src/harness/runner/run-profile.ts';
 import { compactHistory } from '../../../../src/harness/runner/compact-history.ts';
 import { connectControl, type ControlClient } from '../../../../src/harness/cluster/control/index.ts';
@@ -18,7 +18,7 @@ import { RunSchema } from '../../../../src/harness/results/run/run.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { pauseMember } from '../../../support/pause-member.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
-import { fullTrialProfile } from '../../../../src/harness/tasks/run/knee-trials.ts';
+import { fullTrialProfile } from '../../../../src/harness/jobs/benchmark/knee-trials.ts';
 import { CLEAN_AUDIT } from '../../../support/run-builder.ts';
 
 const clock = realClock();

@@ -11,7 +11,7 @@ import { historyNotes } from '../parts.ts';
 import { joined, midSentence } from '../phrases.ts';
 import { kneeTexts } from './probe-knee.ts';
 import { nextLines, probeNotes, probeRowsByGroup, probeSentence, rowNotes, testedText } from './probe-summary.ts';
-import { conditionsText, workloadName, OUTCOMES } from '../run/answer.ts';
+import { conditionsText, workloadName, OUTCOMES } from '../../../jobs/benchmark/report/answer.ts';
 import { type Advice, sizingWarnings } from '../settings/settings.ts';
 import { waiverNote, workloadNotes, workloadRow } from './workload-rows.ts';
 import { maintenanceNote } from '../maintenance.ts';

@@ -49,8 +49,8 @@ import { offersTable, plannedSettingsPanel, plannedSettingsSection, withTestedQu
 import { kneeSection } from './probe-knee.ts';
 import { probeOutcome } from './probe-summary.ts';
 import { describeProbe } from './probe.ts';
-import { markCell, responseLimitMs, workloadMark } from '../run/answer.ts';
-import { latencyCells, PERCENTILES } from '../run/figures.ts';
+import { markCell, responseLimitMs, workloadMark } from '../../../jobs/benchmark/report/answer.ts';
+import { latencyCells, PERCENTILES } from '../../../jobs/benchmark/report/figures.ts';
 import { combineAdvice, settingsPanel, settingsSection } from '../settings/settings.ts';
 import { waiverNote } from './workload-rows.ts';
 import { roughTimeText } from '../../../results/run/describe.ts';

@@ -10,7 +10,7 @@ import { withTestedQuota } from './planned.ts';
 import { describePlan } from '../../../jobs/plan/report/report.ts';
 import { checkMark } from './probe-answer.ts';
 import { speedCaveat } from './probe-summary.ts';
-import { mainCharts, runEvidence } from '../run/evidence.ts';
+import { mainCharts, runEvidence } from '../../../jobs/benchmark/report/evidence.ts';
 
 export function orderSection(plan: StoredPlan, probe: Probe, host: Run['environment']): Blocks {
   const { order, diskSizeBytes } = plannedSize(plan);

@@ -9,7 +9,7 @@ import type { CheckRow, Item } from '../../blocks.ts';
 import { fractionOf, joined, midSentence } from '../phrases.ts';
 import { listText } from '../../../wording/wording.ts';
 import { checkMark } from './probe-answer.ts';
-import { markedReason, workloadMark } from '../run/answer.ts';
+import { markedReason, workloadMark } from '../../../jobs/benchmark/report/answer.ts';
 
 const isWalFsync = ({ metric }: Reason): boolean => metric === DISK_METRICS['wal-fsync'];
 

@@ -1,0 +1,85 @@
+/** Preflight checks that run before a workload starts, while the host is still idle. */
+import { OperationError } from '../../../common/base/errors.ts';
+import { checkStartedSpec, readFreeBytes, type TargetSpec } from '../../cluster/index.ts';
+import { parseMemberSettings } from '../../cluster/spawned.ts';
+import { formatBytes } from '../../format/figures.ts';
+import {
+  checkRunningCluster,
+  DEFAULT_PREFIX,
+  assertWatchesFit,
+  chooseGeneratorCount,
+  assertActionsAllowed,
+} from '../../runner/index.ts';
+import { prepareRunRoot } from '../../store/run-root.ts';
+import { dryRun, fitProfile, type Profile } from '../../workload/index.ts';
+import { specForProfile } from './workload-target.ts';
+import { type LoadArguments } from './load-setup.ts';
+import { checkNeighbour } from './neighbour.ts';
+import { formatChoices } from '../../tasks/options/options.ts';
+import { assertStartable } from '../../tasks/targets/started-members.ts';
+import { admit } from '../../cluster/admission.ts';
+import { assertOpenFileLimit, memberDiskBytes } from '../../tasks/targets/member-checks.ts';
+
+/** Remote load generators, whose memory is unknown here. */
+interface RemoteGenerators {
+  readonly hosts?: string | undefined;
+  readonly kubernetes?: boolean;
+}
+
+/**
+ * Throws if the watches do not fit in memory, the results cannot be stored, or the target is unusable, unsafe to load
+ * or short of space. Returns what the user must know about a running cluster before the first write.
+ */
+export async function runPreflightChecks(
+  profiles: readonly Profile[],
+  spec: TargetSpec,
+  load: LoadArguments & RemoteGenerators & { readonly path?: string | undefined; readonly prefix?: string | undefined },
+): Promise<readonly string[]> {
+  const { databaseBytes = 0 } = load;
+  for (const profile of profiles) assertActionsAllowed(profile, spec.kind !== 'endpoints');
+  if (load.hosts === undefined && load.kubernetes !== true) {
+    for (const profile of profiles) assertWatchesFit(profile);
+    assertOpenFileLimit(load.generators ?? chooseGeneratorCount(profiles.map((profile) => fitProfile(profile, load))));
+  }
+  const neighbourBytes = checkNeighbour(spec, load);
+  if (load.output !== undefined) await prepareRunRoot(load.output);
+  if (spec.kind === 'endpoints') {
+    const { allowKubernetes, allowCompaction, prefix = DEFAULT_PREFIX } = load;
+    const intent = { allowKubernetes, allowCompaction, prefix, canSetPrefix: 'prefix' in load };
+    return (await checkRunningCluster(spec.connection, intent)).warnings;
+  }
+  await checkStartedSpec(spec);
+  const directory = admit(spec).dataRoot;
+  const freeBytes = readFreeBytes(directory);
+  // Reserve two copies per member: a fill can finish before etcd purges old WAL segments, and the bundled server
+  // imports a backup from a copy. Real etcd needs a second copy of a backup only to defragment, which a single member
+  // does on its own.
+  const copies = load.backup && spec.kind === 'etcd' ? Math.max(2, spec.members) : 2 * spec.members;
+  const shrinkHint = load.backup
+    ? 'a smaller backup'
+    : databaseBytes > 0
+      ? 'a smaller --database-size'
+      : 'a shorter --duration';
+  const remedies = [
+    // Members on another volume would not test an assessed path.
+    directory === load.path ? 'a larger volume' : 'another --data-root',
+    ...(spec.members > 1 ? ['fewer --members'] : []),
+    shrinkHint,
+  ];
+  for (const profile of profiles) {
+    const own = specForProfile(profile, spec, load);
+    await assertStartable(own, load, '--members 3');
+    const plan = dryRun({ ...load, profile });
+    const writtenBytes = plan.sources.reduce((sum, source) => sum + (source.writtenBytes ?? 0), plan.preloadedBytes);
+    const { quotaBackendBytes = 0 } = parseMemberSettings(own.flags ?? [], '');
+    // etcd stops accepting writes at its quota, however long the run is. A negative quota means no limit.
+    const storedBytes = quotaBackendBytes > 0 ? Math.min(writtenBytes, quotaBackendBytes) : writtenBytes;
+    const neededBytes = copies * databaseBytes + neighbourBytes + spec.members * memberDiskBytes(storedBytes);
+    if (neededBytes <= freeBytes) continue;
+    throw new OperationError(
+      `${directory} has ${formatBytes(freeBytes)} free, but ${profile.name} needs about ${formatBytes(neededBytes)} ` +
+        `with ${spec.members === 1 ? '1 member' : `${spec.members} members`}: free up space, or use ${formatChoices(remedies)}`,
+    );
+  }
+  return [];
+}

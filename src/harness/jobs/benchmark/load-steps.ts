@@ -1,0 +1,57 @@
+/** The progress steps of a workload, with estimated durations. The estimates are assumed, based on runs on two CPUs. */
+import { MIB } from '../../../common/base/byte-units.ts';
+import { estimateBackupPassS } from '../../backup/time-estimate.ts';
+import type { TargetSpec } from '../../cluster/index.ts';
+import type { Step } from '../../progress/progress.ts';
+import { sum } from '../../stats/index.ts';
+import type { Profile } from '../../workload/index.ts';
+import { runDurationS } from './knee.ts';
+import type { WithBackup } from '../../tasks/targets/started-members.ts';
+
+/** Cluster startup. That of the bundled server includes its warm-up. */
+const START_S = { bundled: 7, etcd: 2 };
+/** Overhead of starting the load generators and running the final consistency check. */
+export const WORKLOAD_OVERHEAD_S = 2;
+/** The rate at which objects are preloaded, checked and deleted. Source: 100 clients reached 18,877 puts/s with etcd 3.6 on an idle host. */
+const PRELOAD_OBJECTS_PER_S = 18_000;
+const FILL_BYTES_PER_S = 20 * MIB;
+
+export interface LoadSteps {
+  readonly name: string;
+  readonly start: Step;
+  readonly fill: Step | undefined;
+  readonly load: Step;
+}
+
+interface LoadSize extends WithBackup {
+  readonly durationS: number | undefined;
+  readonly databaseBytes: number | undefined;
+}
+
+/** Builds a workload's steps. `name` distinguishes it from the command's other workloads. */
+export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size: LoadSize): LoadSteps {
+  const { durationS, databaseBytes = 0, backup } = size;
+  const members = spec.kind === 'endpoints' ? 0 : spec.members;
+  const restoreS = backup === undefined ? 0 : members * estimateBackupPassS(backup.bytes);
+  const preloadS = sum(Object.values(profile.objects), ({ preload }) => preload) / PRELOAD_OBJECTS_PER_S;
+  return {
+    name,
+    start:
+      spec.kind === 'endpoints'
+        ? { phase: `${name}: connecting`, aboutS: 1 }
+        : { phase: `${name}: starting the cluster`, aboutS: START_S[spec.kind] + restoreS },
+    fill:
+      databaseBytes > 0 && backup === undefined
+        ? { phase: 'filling the database', aboutS: databaseBytes / FILL_BYTES_PER_S }
+        : undefined,
+    load: {
+      phase: `${name}: sending the load`,
+      aboutS: preloadS + runDurationS(profile, durationS) + WORKLOAD_OVERHEAD_S,
+    },
+  };
+}
+
+/** The steps in execution order. `search` is the optional max throughput search. */
+export function orderSteps({ start, fill, load }: LoadSteps, search?: Step): Step[] {
+  return [start, fill, search, load].filter((step) => step !== undefined);
+}

@@ -1,0 +1,117 @@
+/** Options and agent startup for the commands that run on remote hosts, over ssh or in Kubernetes. */
+import { GIB } from '../../../common/base/byte-units.ts';
+import { errorMessage, UsageError } from '../../../common/base/errors.ts';
+import { startOverSsh } from '../../fleet/ssh.ts';
+import type { Agent, StartedAgents } from '../../fleet/channel.ts';
+import type { KubernetesOptions } from '../../fleet/job.ts';
+import { minVolumeFor, USABLE_SHARE } from '../../judge/sizing.ts';
+import { WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
+import { profileNames } from '../../profiles/load.ts';
+import type { TaskContext } from '../../tasks/context.ts';
+import { hostExecutable } from './host-executable.ts';
+import type { Values } from '../../tasks/options/options.ts';
+import type { ClusterArguments } from '../../tasks/options/your-cluster.ts';
+import type { KUBERNETES_OPTIONS } from './remote-options.ts';
+import { splitNames, DEFAULT_VOLUME_GIB } from './remote-options.ts';
+
+interface HostArguments {
+  readonly hosts: string | undefined;
+  readonly executable: string | undefined;
+  readonly sudo?: boolean;
+}
+
+export function kubernetesOptions(
+  { context, kubeconfig, namespace, image }: Values<typeof KUBERNETES_OPTIONS>,
+  { clock, signal, progress }: TaskContext,
+): KubernetesOptions {
+  const flags = Object.entries({ '--context': context, '--kubeconfig': kubeconfig });
+  return {
+    flags: flags.flatMap(([flag, value]) => (value === undefined ? [] : [`${flag}=${value}`])),
+    namespace,
+    image,
+    clock,
+    signal,
+    onNotice: (notice) => progress.note(notice),
+  };
+}
+
+/** Starts the agents on all hosts at the same time. */
+export async function startOnHosts(
+  { hosts: list, executable, sudo = false }: HostArguments,
+  context: TaskContext,
+): Promise<StartedAgents> {
+  const { clock, signal, progress } = context;
+  const hosts = parseHosts(list);
+  const program = await hostExecutable(executable, context);
+  progress.update({ phase: `connecting to ${hosts.join(', ')}`, elapsedS: 0 });
+  const agents: Agent[] = [];
+  const failed: { host: string; error: string }[] = [];
+  await Promise.all(
+    hosts.map(async (host) => {
+      try {
+        agents.push(await startOverSsh(host, { program, clock, signal, sudo }));
+      } catch (error) {
+        failed.push({ host, error: errorMessage(error) });
+        progress.note(`${host}: ${errorMessage(error)}`);
+      }
+    }),
+  );
+  const inOrder = (a: { host: string }, b: { host: string }): number => hosts.indexOf(a.host) - hosts.indexOf(b.host);
+  const close = async (): Promise<void> => void (await Promise.all(agents.map((agent) => agent.close())));
+  return { agents: agents.sort(inOrder), failed: failed.sort(inOrder), close };
+}
+
+function parseHosts(list: string | undefined): string[] {
+  if (list === undefined) throw new UsageError('no hosts given: add --hosts node-1,node-2,node-3 or --kubernetes');
+  const hosts = splitNames(list);
+  if (hosts.includes(''))
+    throw new UsageError('--hosts contains an empty name: use a list such as node-1,node-2,node-3');
+  const twice = hosts.find((host, i) => hosts.indexOf(host) !== i);
+  if (twice !== undefined) throw new UsageError(`--hosts lists ${twice} twice: remove the duplicate`);
+  return hosts;
+}
+
+/** The default PVC size, large enough that no class fails because of a size that the user did not choose. */
+export function defaultVolumeBytes(quotaBytes: number = 0): number {
+  return Math.max(DEFAULT_VOLUME_GIB, Math.ceil(minVolumeFor(quotaBytes) / USABLE_SHARE / GIB)) * GIB;
+}
+
+interface ProbeArguments extends ClusterArguments {
+  readonly budget: NonNullable<ProbeOptions['budget']>;
+  readonly durationS: number | undefined;
+  readonly strictCommits: boolean;
+  readonly strictHost: boolean;
+}
+
+/** Converts the options to `etcdmark probe` flags for a pod. Throws UsageError for a profile that is not in the image. */
+export function probeFlags({
+  profile,
+  set,
+  nodes,
+  pods,
+  databaseBytes,
+  budget,
+  durationS,
+  strictCommits,
+  strictHost,
+}: ProbeArguments): string[] {
+  const file = profile.find((name) => !profileNames().includes(name));
+  if (file !== undefined) {
+    throw new UsageError(
+      `the printed Jobs cannot read --profile ${file}: use a built-in profile (see etcdmark profiles), or remove --print-yaml`,
+    );
+  }
+  const flag = (name: string, value: number | undefined, unit: string = ''): string[] =>
+    value === undefined ? [] : [`${name}=${value}${unit}`];
+  return [
+    ...profile.map((name) => `--profile=${name}`),
+    ...set.map(([name, value]) => `--set=${name}=${value}`),
+    ...flag('--nodes', nodes),
+    ...flag('--pods', pods),
+    ...flag('--database-size', databaseBytes && Math.round(databaseBytes), 'B'),
+    `--budget=${budget.name in WAL_BUDGETS ? budget.name : `${budget.p99Ms}ms`}`,
+    ...flag('--duration', durationS, 's'),
+    ...(strictCommits ? ['--strict-commits'] : []),
+    ...(strictHost ? ['--strict-host'] : []),
+  ];
+}
