@@ -26,21 +26,21 @@ import type {
   ProbeOptions,
   RunOptions,
 } from './tasks/options/api-options.ts';
-import { assessTask } from './tasks/disk/assess.ts';
-import { ASSESS_OPTIONS } from './tasks/disk/assess-options.ts';
+import { assessTask } from './jobs/disk/assess-task.ts';
+import { ASSESS_OPTIONS } from './jobs/disk/assess-options.ts';
 import { callTask } from './tasks/call.ts';
 import { clusterTask, type LocalCluster } from './jobs/benchmark/cluster-task.ts';
 import { LOCAL_CLUSTER_OPTIONS } from './tasks/targets/options.ts';
 import { diagnoseTask } from './jobs/operations/task.ts';
 import { DIAGNOSE_OPTIONS } from './jobs/operations/options.ts';
-import { asDiskGrid } from './tasks/disk/grid.ts';
+import { asDiskGrid } from './jobs/disk/grid.ts';
 import { gateTask } from './jobs/gate/task.ts';
 import { GATE_OPTIONS } from './jobs/gate/options.ts';
 import { assertNoVolumeFault } from './jobs/benchmark/measure-workload.ts';
 import { PLAN_OPTIONS } from './jobs/plan/options.ts';
 import { planTask } from './jobs/plan/task.ts';
-import { probeTask } from './tasks/disk/probe.ts';
-import { PROBE_OPTIONS } from './tasks/disk/probe-options.ts';
+import { probeTask } from './jobs/disk/probe-task.ts';
+import { PROBE_OPTIONS } from './jobs/disk/probe-options.ts';
 import { runTask } from './jobs/benchmark/task.ts';
 import { RUN_OPTIONS } from './jobs/benchmark/options.ts';
 

@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { realClock } from '../../dist/common/platform/clock.js';
 import { CHANNEL_OPTIONS, connectAgent } from '../../dist/harness/fleet/channel.js';
-import { findSharedStorage } from '../../dist/harness/fleet/shared-storage.js';
+import { findSharedStorage } from '../../dist/harness/jobs/disk/fleet/shared-storage.js';
 
 const { values } = parseArgs({
   options: {

@@ -1,4 +1,4 @@
-import { nameDisk } from '../judge/disk-names.ts';
+import { nameDisk } from '../jobs/disk/rules/disk-names.ts';
 import { isMeasured, type Latency, type Run } from '../results/run/index.ts';
 import { family, seconds, type Labels, type Sample } from './formats/exposition.ts';
 

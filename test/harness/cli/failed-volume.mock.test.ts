@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
 import { runResult } from '../../../src/harness/assemble/run.ts';
 import { findVolumeFault } from '../../../src/harness/cluster/spawned.ts';
-import { assessmentSummary } from '../../../src/harness/report/describe/disk/assessment-summary.ts';
+import { assessmentSummary } from '../../../src/harness/jobs/disk/report/assessment-summary.ts';
 import { combineAdvice } from '../../../src/harness/report/describe/settings/settings.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { runCli } from '../../support/cli.ts';

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { withPeers } from '../../../src/harness/assemble/advice.ts';
 import { APISERVER_COMPACTION } from '../../../src/harness/judge/plan/compaction.ts';
 import { observedCluster } from '../../../src/harness/capacity/sources/observed.ts';
-import { buildFleetResult } from '../../../src/harness/assemble/fleet.ts';
+import { buildFleetResult } from '../../../src/harness/jobs/disk/rules/fleet.result.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
 import { causeVerdict } from '../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';

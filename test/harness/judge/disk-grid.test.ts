@@ -6,7 +6,7 @@ import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { render, renderText } from '../../../src/harness/report/render.ts';
 import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
-import { asDiskGrid, diskComparison, diskResult } from '../../../src/harness/tasks/disk/grid.ts';
+import { asDiskGrid, diskComparison, diskResult } from '../../../src/harness/jobs/disk/grid.ts';
 import { judged } from './disk/observations.ts';
 import { bucketed, cpuSamples, exactly, loaded, timed } from './loaded.ts';
 

@@ -12,7 +12,7 @@ import { readCluster } from '../../../src/harness/cluster/running/read-cluster.t
 import { currentDatabase } from '../../../src/harness/judge/current-database.ts';
 import { planSettingsText } from '../../../src/harness/report/describe/plan/settings.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
-import { buildFleetResult } from '../../../src/harness/assemble/fleet.ts';
+import { buildFleetResult } from '../../../src/harness/jobs/disk/rules/fleet.result.ts';
 import { findCause } from '../../../src/harness/jobs/operations/rules/diagnosis.result.ts';
 import { strictestRecommendations } from '../../../src/harness/judge/assessment.ts';
 import { runbookText } from '../../../src/harness/results/runbook.ts';

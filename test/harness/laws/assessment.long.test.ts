@@ -10,7 +10,7 @@ import { renderText } from '../../../src/harness/report/render.ts';
 import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { schemaWarning, VERDICTS } from '../../../src/harness/results/run/index.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
-import { diskComparison, diskResult } from '../../../src/harness/tasks/disk/grid.ts';
+import { diskComparison, diskResult } from '../../../src/harness/jobs/disk/grid.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { formulaRunner, freezing } from '../judge/disk/formula-disk.ts';

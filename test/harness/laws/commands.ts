@@ -1,5 +1,5 @@
 /** Shows one disk to each command, in the form in which that command gets its evidence. */
-import { fioResults } from '../../../src/harness/assemble/fio.ts';
+import { fioResults } from '../../../src/harness/jobs/disk/rules/fio.result.ts';
 import { probeResult } from '../../../src/harness/assemble/probe.ts';
 import { parseFioOutput } from '../../../src/harness/probe/fio-output.ts';
 import { type Reading, parseReading } from '../../../src/harness/cluster/metrics/readings.ts';

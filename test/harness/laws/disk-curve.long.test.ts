@@ -1,6 +1,6 @@
 /** The chart of a disk comparison against `probe --find-knee`, on virtual volumes with a burst allowance of one second. */
 import { expect, it } from 'vitest';
-import { runProbeWithKnee } from '../../../src/harness/tasks/disk/probe-knee.ts';
+import { runProbeWithKnee } from '../../../src/harness/jobs/disk/probe-knee.ts';
 import { describedLoad } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { planned } from '../jobs/plan/planned.ts';
 import { limitedTo, virtualProbe } from './virtual-probe.ts';

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
-import { probeNotes } from '../../../src/harness/report/describe/disk/probe-summary.ts';
+import { probeNotes } from '../../../src/harness/jobs/disk/report/probe-summary.ts';
 import { describedLoad, probedLoad } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { assertWithDefaultCases } from '../../support/property-seed.ts';
 import { freezing } from '../judge/disk/formula-disk.ts';

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serializeModel } from '../../../src/common/disk-models/index.ts';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { serializeProbe } from '../../../src/harness/results/run/index.ts';
-import { runProbeWithKnee } from '../../../src/harness/tasks/disk/probe-knee.ts';
+import { runProbeWithKnee } from '../../../src/harness/jobs/disk/probe-knee.ts';
 import { describedLoad, plannedWrites } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { runCli } from '../../support/cli.ts';
 import { limitedTo, virtualProbe } from './virtual-probe.ts';

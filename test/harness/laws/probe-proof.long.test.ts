@@ -9,7 +9,7 @@ import { deriveObjects } from '../../../src/harness/capacity/sources/from-profil
 import { canBeNamedVolume } from '../../../src/harness/judge/disk/credits.ts';
 import { findNamedVolume } from '../../../src/harness/jobs/plan/rules/named-volume.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
-import { runProbeWithKnee } from '../../../src/harness/tasks/disk/probe-knee.ts';
+import { runProbeWithKnee } from '../../../src/harness/jobs/disk/probe-knee.ts';
 import { describedLoad, workloadFromPlan } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { withShortBaseline } from '../../../src/harness/jobs/benchmark/short-baseline.ts';
 import { HEALTHY_MEMBER, simulatedRun } from '../../support/simulated-run.ts';

@@ -8,7 +8,7 @@ import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
 import { commitsLoad, databaseLoad } from '../../../src/harness/probe/load/database-load.ts';
 import { COMMITTING } from '../../../src/harness/probe/load/load.ts';
 import { appendLoad } from '../../../src/harness/probe/load/member-load.ts';
-import { runProbe } from '../../../src/harness/tasks/disk/run-probe.ts';
+import { runProbe } from '../../../src/harness/jobs/disk/run-probe.ts';
 import { freezing } from '../judge/disk/formula-disk.ts';
 
 export const onTime = (atMs) => atMs;

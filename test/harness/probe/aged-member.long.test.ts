@@ -13,7 +13,7 @@ import { slowCount } from '../../../src/harness/judge/disk/bounds.ts';
 import { render } from '../../../src/harness/report/render.ts';
 import { schemaWarning, type Probe } from '../../../src/harness/results/run/index.ts';
 import { RECIPES } from '../../../src/harness/probe/recipes/index.ts';
-import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/disk/run-probe.ts';
+import { runProbe, type JudgedEnvironment } from '../../../src/harness/jobs/disk/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { type AgedDisk, agedDisk, committing } from './support/aged-disk.ts';
 

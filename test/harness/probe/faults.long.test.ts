@@ -12,7 +12,7 @@ import { OperationError } from '../../../src/common/base/errors.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
-import { runProbe, runProbes } from '../../../src/harness/tasks/disk/run-probe.ts';
+import { runProbe, runProbes } from '../../../src/harness/jobs/disk/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { mountRefusal } from '../../support/small-volume.ts';
 import { simulatedRunner } from './support/simulated-runner.ts';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { fioResults } from '../../../src/harness/assemble/fio.ts';
+import { fioResults } from '../../../src/harness/jobs/disk/rules/fio.result.ts';
 import { parseFioOutput } from '../../../src/harness/probe/index.ts';
 
 const read = (name: string): Buffer => readFileSync(join(import.meta.dirname, 'fio-reports', name));

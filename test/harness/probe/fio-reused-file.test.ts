@@ -1,7 +1,7 @@
 /** fio 3.33 printed both files for the same command in the same ext4 directory. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { fioResults } from '../../../src/harness/assemble/fio.ts';
+import { fioResults } from '../../../src/harness/jobs/disk/rules/fio.result.ts';
 import { parseFioOutput } from '../../../src/harness/probe/index.ts';
 
 const read = (name: string) =>

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { fioResults } from '../../../src/harness/assemble/fio.ts';
+import { fioResults } from '../../../src/harness/jobs/disk/rules/fio.result.ts';
 import { parseFioOutput } from '../../../src/harness/probe/index.ts';
 import { schemaWarning, type Probe } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { fioResults } from '../../../src/harness/assemble/fio.ts';
+import { fioResults } from '../../../src/harness/jobs/disk/rules/fio.result.ts';
 import { fioText } from '../../../src/harness/report/describe/disk/probe-recipes.ts';
 import { serializeProbe } from '../../../src/harness/results/run/index.ts';
 import { compareWithFio, parseFioOutput, WAL_BUDGETS } from '../../../src/harness/probe/index.ts';

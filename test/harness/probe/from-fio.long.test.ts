@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
-import { fioResults } from '../../../src/harness/assemble/fio.ts';
+import { fioResults } from '../../../src/harness/jobs/disk/rules/fio.result.ts';
 import { parseFioOutput, WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
 import { serializeProbe, worstVerdict, type Probe } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';

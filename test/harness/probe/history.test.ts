@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { volumeHistory } from '../../../src/harness/report/probe-history.ts';
+import { volumeHistory } from '../../../src/harness/jobs/disk/report/probe-history.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 

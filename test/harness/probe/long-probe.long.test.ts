@@ -7,9 +7,9 @@ import { realClock } from '../../../src/common/platform/clock.ts';
 import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
 import { render } from '../../../src/harness/report/render.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
-import { addToHistory, historyWith, partialProbeWriter } from '../../../src/harness/store/probe-history.ts';
+import { addToHistory, historyWith, partialProbeWriter } from '../../../src/harness/jobs/disk/probe-history.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
-import { runProbe } from '../../../src/harness/tasks/disk/run-probe.ts';
+import { runProbe } from '../../../src/harness/jobs/disk/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { simulatedRunner } from './support/simulated-runner.ts';
 

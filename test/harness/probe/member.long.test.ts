@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
-import { fsyncHistogram } from '../../../src/harness/fleet/watch-disk.ts';
+import { fsyncHistogram } from '../../../src/harness/jobs/disk/fleet/watch-disk.ts';
 import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
 import type { WorkerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
-import { probeText, probeVerdictLine } from '../../../src/harness/report/describe/disk/probe-line.ts';
+import { probeText, probeVerdictLine } from '../../../src/harness/jobs/disk/report/probe-line.ts';
 import { schemaWarning, type Probe } from '../../../src/harness/results/run/index.ts';
-import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/disk/run-probe.ts';
+import { runProbe, type JudgedEnvironment } from '../../../src/harness/jobs/disk/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { simulatedRunner } from './support/simulated-runner.ts';
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { formatMs } from '../../../src/harness/format/figures.ts';
 import { quietCallsNote } from '../../../src/harness/report/describe/disk/probe-host.ts';
-import { probeRowsByGroup, probeSummary } from '../../../src/harness/report/describe/disk/probe-summary.ts';
+import { probeRowsByGroup, probeSummary } from '../../../src/harness/jobs/disk/report/probe-summary.ts';
 import { freezing } from '../judge/disk/formula-disk.ts';
 import { virtualProbe } from '../laws/virtual-probe.ts';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { sustainedThroughput } from '../../../src/harness/probe/recipes/throughput.ts';
-import { capacityParts } from '../../../src/harness/report/describe/disk/probe-capacity.ts';
-import { probeRows } from '../../../src/harness/report/describe/disk/probe-summary.ts';
+import { capacityParts } from '../../../src/harness/jobs/disk/report/probe-capacity.ts';
+import { probeRows } from '../../../src/harness/jobs/disk/report/probe-summary.ts';
 import { virtualProbe } from '../laws/virtual-probe.ts';
 
 const MIB = 2 ** 20;

@@ -84,7 +84,7 @@ describe('etcdmark report', () => {
     const others = COMMANDS.map(({ name }) => name).filter(
       (name) => !lines.some((line) => line.split(' ')[0] === name),
     );
-    // fleet needs hosts, so test/harness/fleet/ssh.long.test.ts opens its result. The last two print none.
+    // fleet needs hosts, so test/harness/jobs/disk/fleet/ssh.long.test.ts opens its result. The last two print none.
     expect(others).toEqual(['fleet', 'cluster', 'completion', 'serve']);
   });
 });

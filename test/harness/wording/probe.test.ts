@@ -1,6 +1,6 @@
 /** The sentences of a probe and of its checks. */
 import { expect, it } from 'vitest';
-import { fioResults } from '../../../src/harness/assemble/fio.ts';
+import { fioResults } from '../../../src/harness/jobs/disk/rules/fio.result.ts';
 import { worstProbe } from '../../../src/harness/assemble/probe.ts';
 import { judgeDisk } from '../../../src/harness/judge/disk/checks.ts';
 import { sizeDatabase } from '../../../src/harness/judge/sizing.ts';

@@ -12,7 +12,7 @@ import { IDLE_CLUSTER } from '../../judge/plan/load.ts';
 import { judgeFit } from '../../judge/plan/fit.ts';
 import { fitText } from '../../wording/disk-models.ts';
 import type { KnownDisk } from '../../results/documents.ts';
-import { describeDisks } from '../../report/describe/disk/disks.ts';
+import { describeDisks } from '../../jobs/disk/report/disks.ts';
 import { blocksForFormat } from '../../report/blocks.ts';
 import { toText } from '../../report/formats/text.ts';
 import { defineCommand } from '../command.ts';

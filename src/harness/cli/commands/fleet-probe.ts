@@ -1,12 +1,12 @@
 /** `etcdmark fleet probe`: probes the disk on each host of a cluster. */
 import { GIB } from '../../../common/base/byte-units.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { buildStorageClassResult, buildFleetResult, type FleetLimits } from '../../assemble/fleet.ts';
+import { buildStorageClassResult, buildFleetResult, type FleetLimits } from '../../jobs/disk/rules/fleet.result.ts';
 import { admissionText, MOUNT, standaloneJob } from '../../fleet/manifest.ts';
 import { parseNodeSelector } from '../../fleet/nodes.ts';
-import { renderClassJobs, renderManifests } from '../../fleet/class-manifest.ts';
-import { probeClasses } from '../../fleet/probe-classes.ts';
-import { probeFleet } from '../../fleet/probe-fleet.ts';
+import { renderClassJobs, renderManifests } from '../../jobs/disk/fleet/class-manifest.ts';
+import { probeClasses } from '../../jobs/disk/fleet/probe-classes.ts';
+import { probeFleet } from '../../jobs/disk/fleet/probe-fleet.ts';
 import { startOnNodes } from '../../fleet/kubernetes.ts';
 import type { FleetEnvironment, StartedAgents } from '../../fleet/channel.ts';
 import { recommendedDisk, plannedSize } from '../../judge/plan/chosen.ts';

@@ -7,7 +7,7 @@ import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { probeResult, withMemoryWarning } from '../../assemble/probe.ts';
 import { serveAgent } from '../../fleet/agent.ts';
-import { watchDisk } from '../../fleet/watch-disk.ts';
+import { watchDisk } from '../../jobs/disk/fleet/watch-disk.ts';
 import { collectEnvironment } from '../../host/environment.ts';
 import { removeStaleDirectories, removeIfUnused } from '../../host/temp-directory.ts';
 import { defineCommand } from '../command.ts';

@@ -10,7 +10,7 @@ import { combineResults } from '../../store/bundles.ts';
 import { isHistory, readHistory } from '../../jobs/gate/history.ts';
 import { resultJsonSchema } from '../../store/json-schema.ts';
 import { readResult } from '../../store/read-result.ts';
-import { asDiskGrid } from '../../tasks/disk/grid.ts';
+import { asDiskGrid } from '../../jobs/disk/grid.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { formatForFile } from '../output-format.ts';
 import { linksToRuns, printOrSave, saveReports } from '../print.ts';

@@ -10,7 +10,7 @@ import {
   writeComparisonPage,
   writeRunDirectory,
 } from '../../store/run-directory.ts';
-import { compareDisks } from '../../tasks/disk/comparison.ts';
+import { compareDisks } from '../../jobs/disk/comparison.ts';
 import { assertNoVolumeFault } from '../../jobs/benchmark/measure-workload.ts';
 import { dryRunSweepTask, dryRunTask } from '../../jobs/benchmark/dry-run.ts';
 import { runTask } from '../../jobs/benchmark/task.ts';

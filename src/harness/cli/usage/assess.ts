@@ -1,5 +1,5 @@
 /** The options and examples of `etcdmark assess`. */
-import { ASSESS_OPTIONS } from '../../tasks/disk/assess-options.ts';
+import { ASSESS_OPTIONS } from '../../jobs/disk/assess-options.ts';
 import { listOption } from '../../tasks/options/options.ts';
 import { existingDirectory } from '../../tasks/options/value-kinds.ts';
 import { defineUsage } from '../usage.ts';

@@ -10,7 +10,7 @@ import {
   wholeNumber,
   commaSeparated,
 } from '../../tasks/options/value-kinds.ts';
-import { ACCEPTANCE_OPTIONS, PROBED_CLUSTER } from '../../tasks/disk/probe-options.ts';
+import { ACCEPTANCE_OPTIONS, PROBED_CLUSTER } from '../../jobs/disk/probe-options.ts';
 import { STRICT_HOST_OPTION, STRICT_OPTION } from '../../tasks/diagnosis/limit-option.ts';
 import { CLUSTER_FLAGS } from '../../tasks/options/your-cluster.ts';
 import {

@@ -1,7 +1,7 @@
 /** The options and examples of `etcdmark probe`. */
 import { option } from '../../tasks/options/options.ts';
 import { text, wholeNumber } from '../../tasks/options/value-kinds.ts';
-import { PROBE_OPTIONS } from '../../tasks/disk/probe-options.ts';
+import { PROBE_OPTIONS } from '../../jobs/disk/probe-options.ts';
 import { defineUsage } from '../usage.ts';
 import { writes, outputFile, DETAILS_OPTION, REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';

@@ -5,13 +5,13 @@
 import type { JobProgress } from '../../progress/progress.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { Probe } from '../../results/run/index.ts';
-import type { ASSESS_OPTIONS } from '../disk/assess-options.ts';
+import type { ASSESS_OPTIONS } from '../../jobs/disk/assess-options.ts';
 import type { LOCAL_CLUSTER_OPTIONS } from '../targets/options.ts';
 import type { DIAGNOSE_OPTIONS } from '../../jobs/operations/options.ts';
 import type { GATE_OPTIONS } from '../../jobs/gate/options.ts';
 import type { OptionTable, Values } from './options.ts';
 import type { PLAN_OPTIONS } from '../../jobs/plan/options.ts';
-import type { PROBE_OPTIONS } from '../disk/probe-options.ts';
+import type { PROBE_OPTIONS } from '../../jobs/disk/probe-options.ts';
 import type { RUN_OPTIONS } from '../../jobs/benchmark/options.ts';
 
 type Optional<Fields> = { readonly [Name in keyof Fields]?: Fields[Name] | undefined };

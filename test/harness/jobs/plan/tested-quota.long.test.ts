@@ -8,7 +8,7 @@ import { loadProfile } from '../../../../src/harness/profiles/load.ts';
 import { SETTING_FORMATS } from '../../../../src/harness/report/setting-formats.ts';
 import type { Run, Sizing } from '../../../../src/harness/results/run/index.ts';
 import { bundleAssessment } from '../../../../src/harness/store/bundles.ts';
-import { diskComparison } from '../../../../src/harness/tasks/disk/grid.ts';
+import { diskComparison } from '../../../../src/harness/jobs/disk/grid.ts';
 import { runCli } from '../../../support/cli.ts';
 import { buildRun } from '../../../support/run-builder.ts';
 import { fileSaver, planned } from './planned.ts';

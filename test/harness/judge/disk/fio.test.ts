@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { fioResults } from '../../../../src/harness/assemble/fio.ts';
+import { fioResults } from '../../../../src/harness/jobs/disk/rules/fio.result.ts';
 import type { FioJob } from '../../../../src/harness/judge/disk/fio.ts';
 
 interface Changes {

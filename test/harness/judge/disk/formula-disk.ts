@@ -10,7 +10,7 @@ import type { ProbeOptions } from '../../../../src/harness/probe/index.ts';
 import type { TimedSample } from '../../../../src/harness/probe/load/load.ts';
 import type { WorkerRunner } from '../../../../src/harness/probe/load/worker-runner.ts';
 import type { Probe } from '../../../../src/harness/results/run/index.ts';
-import { runProbe } from '../../../../src/harness/tasks/disk/run-probe.ts';
+import { runProbe } from '../../../../src/harness/jobs/disk/run-probe.ts';
 import { recordedTree } from '../../../support/recorded-tree.ts';
 import { simulatedRunner } from '../../probe/support/simulated-runner.ts';
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { modelFromProbe } from '../../../../src/harness/assemble/disk-model.ts';
-import { buildFleetResult, buildStorageClassResult } from '../../../../src/harness/assemble/fleet.ts';
+import { buildFleetResult, buildStorageClassResult } from '../../../../src/harness/jobs/disk/rules/fleet.result.ts';
 import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { hostCause, worstStealShare } from '../../../../src/harness/judge/disk/host.ts';
 import { watchCpuUse } from '../../../../src/harness/probe/cpu-use.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findDiskMiss } from '../../../../src/harness/judge/disk/knee-trial.ts';
+import { findDiskMiss } from '../../../../src/harness/jobs/disk/rules/knee-trial.ts';
 
 const nearLimit = (measured) => ({
   checks: [{ id: 'wal-fsync', verdict: 'inconclusive', doubt: 'near-limit', unit: 'ms', measured, needed: 10 }],

@@ -1,0 +1,117 @@
+/** The summary of an assessment: headline, disk checks, one row per workload, and next steps. */
+import { isProbeReason, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
+import { PAUSED } from '../rules/pause.ts';
+import { fellBehind } from '../../../judge/run/schedule.ts';
+import { pluralize, formatMs, formatRate } from '../../../format/figures.ts';
+import { type Probe, type Run, targetText, type Verdict } from '../../../results/run/index.ts';
+import { causeText } from '../../../wording/run/findings.ts';
+import { type AnswerBlock, checkGroups, type Item } from '../../../report/blocks.ts';
+import type { ResultOf } from '../../../results/result.ts';
+import { historyNotes } from '../../../report/describe/parts.ts';
+import { joined, midSentence } from '../../../report/describe/phrases.ts';
+import { kneeTexts } from './probe-knee.ts';
+import { nextLines, probeNotes, probeRowsByGroup, probeSentence, rowNotes, testedText } from './probe-summary.ts';
+import { conditionsText, workloadName, OUTCOMES } from '../../benchmark/report/answer.ts';
+import { type Advice, sizingWarnings } from '../../../report/describe/settings/settings.ts';
+import { waiverNote, workloadNotes, workloadRow } from './workload-rows.ts';
+import { maintenanceNote } from '../../../report/describe/maintenance.ts';
+
+export function assessmentSummary(
+  { verdict, runs, disk, decision }: ResultOf<'assessment'>,
+  advice: Advice,
+): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'groups' | 'notes' | 'next'>> {
+  const probe = disk ?? runs.find((run) => run.disk !== undefined)?.disk;
+  const isByProbe = probe?.verdict === verdict && isProbeReason(decision);
+  const isSettled = verdict === 'pass' && probe?.verdict === 'inconclusive';
+  const undecided = verdict === 'pass' ? runs.filter((run) => workloadVerdict(run) !== 'pass') : [];
+  const settled = [
+    undecided.length > 0 &&
+      `The verdict is based on the disk probe, because this host could not evaluate ${pluralize(undecided.length, 'workload')}.`,
+    isSettled && 'The disk probe alone was inconclusive, but all workloads passed on this disk.',
+  ];
+  // The row or note of a workload that did not pass already shows the value.
+  const explanation = verdict !== 'pass' && decision.row ? decision.note : decision.text;
+  const decided = isByProbe || isSettled ? undefined : explanation;
+  const deciding = runs.find(({ profile }) => profile.name === decision.load);
+  const notes: Item[] = [
+    ...(probe?.knee ? [{ text: kneeTexts(probe, 'The volume').join(' ') }] : []),
+    ...workloadNotes(runs, decided),
+    ...(decided ? [{ mark: verdict, text: decided }] : []),
+    ...(verdict === 'fail' ? diskWaitNote(deciding) : []),
+    ...waiverNote(runs),
+    ...pauseNotes(runs),
+    ...undersizedWorkloads(runs),
+    ...historyNotes(runs),
+    ...sizingWarnings(advice),
+    ...(probe ? [...probeNotes(probe), ...rowNotes(probe), ...maintenanceNote(probe)] : []),
+    ...settled.flatMap((text) => (text ? { text } : [])),
+  ];
+  const tested = joined(
+    [probe && testedText(probe, 'The disk probe ran'), conditionsText(runs[0]!, isByProbe || isSettled)],
+    ' ',
+  );
+  return {
+    verdict,
+    text:
+      isByProbe || isSettled
+        ? probeSentence(probe, verdict)
+        : workloadHeadline(verdict, deciding, probe, decision.doubt),
+    groups: checkGroups({
+      ...(probe && probeRowsByGroup(probe, isSettled)),
+      Workloads: runs.map(workloadRow),
+    }),
+    notes,
+    next: [serverText(runs.at(-1)!), ...nextLines(verdict, tested, decision.next)],
+  };
+}
+
+function serverText(run: Run): string {
+  return run.target.kind === 'bundled'
+    ? 'The workloads ran on etcdmark’s bundled server, so their latencies are not etcd’s. To measure etcd, add --etcd VERSION.'
+    : `The workloads ran on ${targetText(run)}.`;
+}
+
+/** No row shows a wait for the disk that fails no check. */
+function diskWaitNote(run: Run | undefined): Item[] {
+  return run?.cause?.code === 'long-syncs' ? [{ text: `${causeText(run.cause)}. ${run.cause.evidence[0]}` }] : [];
+}
+
+function pauseNotes(runs: readonly Run[]): Item[] {
+  const warnings = runs.flatMap(({ warnings = [] }) => warnings.filter(({ code }) => code === PAUSED));
+  return warnings.map(({ text }) => ({ mark: 'warning', text }));
+}
+
+/** Warns about each workload that was smaller or slower than its profile specifies. */
+export function undersizedWorkloads(runs: readonly Run[]): Item[] {
+  const texts = runs.flatMap((run) => {
+    const { warnings = [], profile, total, schedule } = run;
+    const short = warnings
+      .filter(({ code }) => ['fewer-jobs', 'silent-source', 'missing-objects'].includes(code))
+      .map(({ text }) => text);
+    if (!fellBehind(run)) return short;
+    return [
+      ...short,
+      `${profile.name} reached only ${formatRate(total.ratePerS)} of the planned ${formatRate(schedule!.plannedPerS)}.`,
+    ];
+  });
+  return texts.map((text) => ({ mark: 'warning', text }));
+}
+
+function workloadHeadline(verdict: Verdict, run: Run | undefined, probe: Probe | undefined, doubt = ''): string {
+  if (run === undefined)
+    return probe ? 'Inconclusive: not all workloads were measured' : 'Inconclusive: the disk was not measured';
+  const load = workloadName(run);
+  if (probe?.verdict === 'pass' && verdict === 'fail' && run.cause?.cause === 'etcd')
+    return `${probe.path} passed the disk probe, but workload ${load} failed on it`;
+  if (probe?.verdict === 'pass' && HOST_DOUBTS.includes(doubt))
+    return `${probe.path} passed the disk probe, but the host delayed workload ${load}`;
+  return `Workload ${load} ${OUTCOMES[verdict]}${probe === undefined ? '' : ` on ${probe.path}`}`;
+}
+
+const HOST_DOUBTS = ['cpu', 'cpu-stall', 'generator'];
+
+/** Tells the progress display which limit a workload is rerun for. */
+export function rerunLine(run: Run, durationS: number): string {
+  const { metric, name = metric, needed = 0 } = workloadReasons(run)[0]!;
+  return `${run.profile.name} is close to the ${formatMs(needed)} limit for ${midSentence(name)}. Rerunning it for ${durationS} s.`;
+}

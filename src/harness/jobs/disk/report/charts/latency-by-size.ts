@@ -1,0 +1,84 @@
+/** Plots one check of the trials of `probe --find-knee` against the cluster's size. */
+import { capitalize, formatMs } from '../../../../format/figures.ts';
+import type { ProbeKnee } from '../../../../results/run/index.ts';
+import { checkNames } from '../../../../wording/disk-checks.ts';
+import { carriedText, loadText } from '../../../../wording/probe-knee.ts';
+import { byValue, LABEL, latencyLines, layer, linearTop, linesLegend, numeric, scaled, verticalLines } from '../../../../report/charts/axes.ts';
+import type { Chart, WidthName } from '../../../../report/charts/draw.ts';
+
+export interface KneeLine {
+  readonly label: string;
+  readonly knee: ProbeKnee;
+}
+
+const LABEL_HEIGHT_PX = 15;
+const AXES = { jobs: 'concurrent CI jobs', nodes: 'nodes', factor: 'load' };
+
+/** All lines must have the same unit. */
+export function latencyBySizeChart(lines: readonly KneeLine[], check: string, limitMs: number): Chart | undefined {
+  const unit = lines[0]!.knee.size?.unit ?? 'factor';
+  const name = capitalize(checkNames(check).name);
+  const trials = lines
+    .flatMap(({ label, knee: { points, size } }) =>
+      points.flatMap(({ factor, isFull, verdict, measuredMs, check: missed }) => {
+        const ms = measuredMs[check];
+        if (ms === undefined) return [];
+        const result = missed ? `${verdict}: ${checkNames(missed).name}` : verdict;
+        const cells = [loadText(factor, size), label, isFull ? 'full' : 'range finding', formatMs(ms), result];
+        return { x: factor * (size?.count ?? 1), series: label, ms, held: verdict === 'pass', isFull, cells };
+      }),
+    )
+    .sort((a, b) => a.x - b.x);
+  if (trials.length < 2) return undefined;
+  const labels = lines.map(({ label }) => label);
+  const marks = [
+    { x: lines[0]!.knee.size?.count ?? 1, label: 'given load' },
+    ...lines
+      .filter(({ knee }) => knee.headroom.factor > 0)
+      .map(({ knee }) => ({
+        x: knee.headroom.factor * (knee.size?.count ?? 1),
+        label: `capacity: ${carriedText(knee)}`,
+      })),
+  ];
+  const spec = (width: WidthName): object => {
+    const top = linearTop(trials.map(({ x }) => x));
+    const labelExpr = `format(datum.value, ',')${unit === 'factor' ? " + '×'" : ''}`;
+    const x = scaled('x', [0, top], { tickCount: width === 'wide' ? 10 : 4, labelExpr, labelFlush: true });
+    const points = {
+      shape: byValue('held', [true, false], ['circle', 'cross']),
+      size: { ...byValue('isFull', [true, false], [130, 40]), type: 'ordinal' },
+    };
+    const values = trials.map(({ cells: _cells, ...value }) => value);
+    const texts = marks.map((mark, i) => {
+      const style = {
+        ...LABEL,
+        baseline: 'bottom',
+        dy: -3 - i * LABEL_HEIGHT_PX,
+        align: mark.x > top / 2 ? 'right' : 'left',
+      };
+      return layer([mark], style, { x: numeric('x'), y: { value: 0 }, text: { field: 'label' } });
+    });
+    return {
+      layer: [
+        ...latencyLines({ labels, values, x, budgetMs: limitMs, points, isOnLine: (i) => trials[i]!.isFull }),
+        verticalLines(
+          'x',
+          marks.map((mark) => mark.x),
+        ),
+        ...texts,
+      ],
+    };
+  };
+  return {
+    title: `${name} by ${AXES[unit]}`,
+    caption:
+      'Each mark is one trial: a circle passed all checks, and a red cross missed one, which the data table names. The line joins the full trials that decide the capacity.',
+    legend: linesLegend(labels, limitMs),
+    description: lines.map(({ label, knee }) => `${label}: ${carriedText(knee)}.`).join(' '),
+    height: 240,
+    top: 6 + marks.length * LABEL_HEIGHT_PX,
+    spec,
+    points: () => trials.map(({ x, cells }) => ({ x, cells })),
+    table: { columns: ['Load', 'Disk', 'Trial', name, 'Result'], rows: trials.map(({ cells }) => cells) },
+  };
+}

@@ -1,0 +1,56 @@
+/** The chart that shows why a disk failed. */
+import { type Check, isMeasured, type Latency, type Probe } from '../../../results/run/index.ts';
+import { type Blocks, chart } from '../../../report/blocks.ts';
+import { fsyncChart } from '../../../report/charts/distribution.ts';
+import type { Chart } from '../../../report/charts/draw.ts';
+import { hostDelayChart } from '../../../report/charts/host-delays.ts';
+import { stallChart } from '../../../report/charts/probe-over-time.ts';
+import { periodText } from '../../../report/describe/disk/probe-answer.ts';
+
+/** Draws the first latency check that failed. WAL fsync needs no chart here, because its own charts follow. */
+export function failureChart(probe: Probe): Blocks {
+  const failed = probe.checks.find(({ verdict, unit }) => verdict === 'fail' && unit === 'ms');
+  return failed && chart('failure', () => checkChart(probe, failed));
+}
+
+function checkChart(probe: Probe, check: Check): Chart | undefined {
+  const { id, measured, needed, fromS } = check;
+  if (measured === undefined || needed === undefined) return undefined;
+  const distribution = (
+    latency: Latency | undefined,
+    title: string,
+    calls: string,
+    whileCompacting?: Latency,
+  ): Chart | undefined => {
+    // A long probe fails by its worst period, even if its overall p99 is within the limit.
+    const drawn = isMeasured(latency)
+      ? fsyncChart({ ...latency, p99: measured }, needed, { title, calls, whileCompacting })
+      : undefined;
+    if (drawn === undefined || fromS === undefined) return drawn;
+    return {
+      ...drawn,
+      caption: `${drawn.caption} The bars cover the whole probe, and the p99 its worst period, ${periodText(check)}.`,
+    };
+  };
+  switch (id) {
+    case 'stall':
+      return stallChart(probe, measured, needed);
+    case 'host-backend-commit':
+    case 'backend-commit':
+      return distribution(
+        probe.backendCommitMs,
+        'Backend commit latency distribution',
+        'commits',
+        probe.compaction?.backendCommitMs,
+      );
+    case 'host-write-wait':
+    case 'write-wait':
+      return distribution(probe.writeWaitMs, 'Write latency distribution (with queueing)', 'writes');
+    case 'host-pause':
+      return hostDelayChart(probe, needed);
+    case 'host-delay':
+      return distribution(probe.hostDelays?.wakeUpMs, 'Scheduling delay distribution', 'samples');
+    default:
+      return undefined;
+  }
+}
