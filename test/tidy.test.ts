@@ -33,7 +33,7 @@ describe('the repository', () => {
   it('deletes files in only one module of the harness', () => {
     const deleting = /\b(rm|unlink)(Sync)?\(|\brm -/;
     const found = sources.filter((file) => file.startsWith('src/harness/') && deleting.test(textOf(file)));
-    expect(found).toEqual(['src/harness/host/temp-directory.ts']);
+    expect(found).toEqual(['src/harness/measure/host/temp-directory.ts']);
   });
 
   it('has no to-do markers, suppressed type checks or focused tests', () => {

@@ -13,11 +13,11 @@ const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 /** The modules from which processes and threads start. */
 const ENTRIES = [
   'harness/cli/own-process',
-  'harness/cluster/link-worker',
-  'harness/host/control-worker',
-  'harness/probe/load/load-worker',
-  'harness/runner/worker/load-process',
-  'harness/runner/worker/pacer-worker',
+  'harness/measure/cluster/link-worker',
+  'harness/measure/host/control-worker',
+  'harness/measure/probe/load/load-worker',
+  'harness/measure/runner/worker/load-process',
+  'harness/measure/runner/worker/pacer-worker',
   'server/serve-process',
   'server/auth/password-worker',
   'server/disk/backend/backup-worker',
@@ -63,7 +63,7 @@ const code = {
 write('code.json', JSON.stringify(code));
 const licenses = [
   readLicenses(modules),
-  readFileSync(at('dist/harness/vendor/LICENSES'), 'utf8'),
+  readFileSync(at('dist/harness/base/vendor/LICENSES'), 'utf8'),
   ...Object.entries(ADDON_LICENSES).map(([name, files]) => {
     const texts = files.map((file) => readFileSync(at(`node_modules/lmdb/dependencies/${file}`), 'utf8'));
     return `== ${name} ==\n\n${texts.join('\n').trim()}\n`;

@@ -22,9 +22,9 @@ async function bundle(program, entries, { type, ...options }) {
 }
 
 // stdlib is only a development dependency, so its bundle replaces the compiled file.
-const stdlib = await rolldown({ input: at('src/harness/vendor/stdlib.ts'), platform: 'node', tsconfig: false });
-const { output } = await stdlib.write({ file: at('dist/harness/vendor/stdlib.js'), comments: false });
-writeFileSync(at('dist/harness/vendor/LICENSES'), readLicenses(output));
+const stdlib = await rolldown({ input: at('src/harness/base/vendor/stdlib.ts'), platform: 'node', tsconfig: false });
+const { output } = await stdlib.write({ file: at('dist/harness/base/vendor/stdlib.js'), comments: false });
+writeFileSync(at('dist/harness/base/vendor/LICENSES'), readLicenses(output));
 
 rmSync(at('dist/bundle'), { recursive: true, force: true });
 await bundle('harness', ['cli/own-process', 'runner/worker/load-process'], {

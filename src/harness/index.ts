@@ -1,20 +1,20 @@
 /** The public API, documented in docs/reference/api.md. test/golden/interface/exports.txt lists its names. */
 /// <reference types="node" preserve="true" />
 import '../common/platform/require-node.ts';
-import { worstProbe } from './assemble/probe.ts';
+import { worstProbe } from './rules/disk/probe.result.ts';
 import type { Diagnosis } from './results/diagnosis/schema.ts';
 import { UsageError } from '../common/base/errors.ts';
 import { SETTING_FORMATS, type SettingFormat } from './report/setting-formats.ts';
-import { withHeadline } from './report/answer.ts';
-import { render as renderOne, type RenderOptions } from './report/render.ts';
-import { renderCsv } from './report/csv/render.ts';
-import { renderJUnit } from './report/junit.ts';
+import { withHeadline } from './jobs/headline.ts';
+import { render as renderOne, type RenderOptions } from './jobs/reports.ts';
+import { renderCsv } from './jobs/csv.ts';
+import { renderJUnit } from './jobs/junit.ts';
 import type { Format } from './report/blocks.ts';
 import type { Result, ResultOf } from './results/result.ts';
-import { planSettingsText } from './report/describe/plan/settings.ts';
+import { planSettingsText } from './report/parts/plan-settings.ts';
 import type { Probe, Run } from './results/run/index.ts';
 import { combineResults } from './store/bundles.ts';
-import { writeAssessmentDirectory, writeRunDirectory } from './store/run-directory.ts';
+import { writeAssessmentDirectory, writeRunDirectory } from './jobs/run-directory.ts';
 import type { Version2Plan } from './results/plan.ts';
 import { upgradeResult } from './store/upgrade.ts';
 import type {
@@ -25,12 +25,12 @@ import type {
   PlanOptions,
   ProbeOptions,
   RunOptions,
-} from './tasks/options/api-options.ts';
+} from './jobs/api-options.ts';
 import { assessTask } from './jobs/disk/assess-task.ts';
 import { ASSESS_OPTIONS } from './jobs/disk/assess-options.ts';
-import { callTask } from './tasks/call.ts';
+import { callTask } from './jobs/call.ts';
 import { clusterTask, type LocalCluster } from './jobs/benchmark/cluster-task.ts';
-import { LOCAL_CLUSTER_OPTIONS } from './tasks/targets/options.ts';
+import { LOCAL_CLUSTER_OPTIONS } from './measure/setup/targets/options.ts';
 import { diagnoseTask } from './jobs/operations/task.ts';
 import { DIAGNOSE_OPTIONS } from './jobs/operations/options.ts';
 import { asDiskGrid } from './jobs/disk/grid.ts';
@@ -45,11 +45,11 @@ import { runTask } from './jobs/benchmark/task.ts';
 import { RUN_OPTIONS } from './jobs/benchmark/options.ts';
 
 export { OperationError, UsageError } from '../common/base/errors.ts';
-export type { RenderOptions } from './report/render.ts';
+export type { RenderOptions } from './jobs/reports.ts';
 export type { Format as ReportFormat } from './report/blocks.ts';
 export type { Verdict } from './results/run/index.ts';
 export { readResult } from './store/read-result.ts';
-export type * from './tasks/options/api-options.ts';
+export type * from './jobs/api-options.ts';
 export type { LocalCluster };
 
 export type ProbeResult = Probe;

@@ -14,8 +14,8 @@ import { connect } from 'node:http2';
 import process from 'node:process';
 import { realClock } from '../../dist/common/platform/clock.js';
 import { codecs } from '../../dist/common/wire/messages/index.js';
-import { withControl } from '../../dist/harness/cluster/control/index.js';
-import { startTarget } from '../../dist/harness/cluster/index.js';
+import { withControl } from '../../dist/harness/measure/cluster/control/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
 
 const LIST_BYTES = 20_000_000;
 const TXN_BYTES = 200_000;

@@ -9,7 +9,7 @@ import { rmdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import process from 'node:process';
 import { execa } from 'execa';
-import { startTarget } from '../../dist/harness/cluster/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
 import { ETCD, scratch } from './support/etcdmark.mjs';
 import { putKeys } from './support/inputs.mjs';
 import { clock } from './support/load.mjs';

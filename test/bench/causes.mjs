@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { runResult } from '../../dist/harness/assemble/run.js';
+import { runResult } from '../../dist/harness/rules/run/run.result.js';
 import { etcdmark } from './support/etcdmark.mjs';
 import { ETCD, MEMORY, startCluster, stopCluster } from './support/planted-cluster.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';

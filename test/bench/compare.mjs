@@ -19,11 +19,11 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
 import { realClock } from '../../dist/common/platform/clock.js';
-import { connectControl } from '../../dist/harness/cluster/control/index.js';
-import { startTarget } from '../../dist/harness/cluster/index.js';
-import { ascending, median, quantileRanks } from '../../dist/harness/stats/index.js';
-import { loadProfile, warmUp } from '../../dist/harness/runner/index.js';
-import { runProfile } from '../../dist/harness/runner/run-profile.js';
+import { connectControl } from '../../dist/harness/measure/cluster/control/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
+import { ascending, median, quantileRanks } from '../../dist/harness/base/stats/index.js';
+import { loadProfile, warmUp } from '../../dist/harness/measure/runner/index.js';
+import { runProfile } from '../../dist/harness/measure/runner/run-profile.js';
 import { etcdOf, LOAD_TOOL } from '../peers/peers.mjs';
 import { cpuSecondsOf, leaderOf, memoryOf } from './support/server-target.mjs';
 

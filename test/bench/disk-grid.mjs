@@ -10,7 +10,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { modelFromProbe } from '../../dist/harness/assemble/disk-model.js';
+import { modelFromProbe } from '../../dist/harness/rules/disk/model.result.js';
 import { serializeModel } from '../../dist/common/disk-models/model-file.js';
 import { ETCD, etcdmark, scratch } from './support/etcdmark.mjs';
 import { etcdmarkOnStacks, STACKS } from './support/stacks.mjs';

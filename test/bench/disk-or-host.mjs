@@ -13,7 +13,7 @@ import { clearInterval, setInterval } from 'node:timers';
 import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { execa } from 'execa';
-import { probeResult } from '../../dist/harness/assemble/probe.js';
+import { probeResult } from '../../dist/harness/rules/disk/probe.result.js';
 import { etcdHealth } from './support/etcd-health.mjs';
 import { freezing, HOSTS } from './support/noisy-host.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';

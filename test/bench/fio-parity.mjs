@@ -5,9 +5,9 @@
 // Needs fio. Each side runs as a whole command in a new process. The target is a median ratio within 5% at p50 and within 10% at p99.
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { runFio } from '../../dist/harness/probe/fio.js';
-import { fio2300 } from '../../dist/harness/probe/recipes/fio.js';
-import { median } from '../../dist/harness/stats/index.js';
+import { runFio } from '../../dist/harness/measure/probe/fio.js';
+import { fio2300 } from '../../dist/harness/measure/probe/recipes/fio.js';
+import { median } from '../../dist/harness/base/stats/index.js';
 import { etcdmark, scratch } from './support/etcdmark.mjs';
 
 const { values: args, positionals } = parseArgs({

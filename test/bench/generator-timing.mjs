@@ -16,7 +16,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
-import { startTarget } from '../../dist/harness/cluster/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
 import { CALLERS, clock, drive, median, nullServer, puts } from './support/load.mjs';
 
 const ROUNDS = Number(process.argv[2] ?? 3);

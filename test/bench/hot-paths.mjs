@@ -14,7 +14,7 @@ import process from 'node:process';
 import { setImmediate } from 'node:timers';
 import { fileURLToPath, pathToFileURL, URL } from 'node:url';
 import { Bench } from 'tinybench';
-import { holmAdjusted, pAboveZero, ratioOf } from '../../dist/harness/stats/index.js';
+import { holmAdjusted, pAboveZero, ratioOf } from '../../dist/harness/base/stats/index.js';
 
 const SMALLEST_EFFECT = 0.1;
 const FALSE_ALARMS = 0.01;

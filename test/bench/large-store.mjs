@@ -15,8 +15,8 @@ import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
-import { withControl } from '../../dist/harness/cluster/control/index.js';
-import { formatBytes } from '../../dist/harness/format/figures.js';
+import { withControl } from '../../dist/harness/measure/cluster/control/index.js';
+import { formatBytes } from '../../dist/harness/base/format/figures.js';
 import { scratch } from './support/etcdmark.mjs';
 import { measureCpuS, startMember } from './support/lone-member.mjs';
 import { startRangeMeter } from './support/range-meter.mjs';
@@ -40,7 +40,7 @@ const TASKS = {
   },
   // A run checks once before it starts anything, and again before its workload.
   checks: async (main, endpoint) => {
-    const load = (file) => import(pathToFileURL(join(dirname(main), 'harness/runner', file)));
+    const load = (file) => import(pathToFileURL(join(dirname(main), 'harness/measure/runner', file)));
     const [{ assertSafe }, { findLeftoverKeys }] = await Promise.all(['safety.js', 'other-runs.js'].map(load));
     const connection = { endpoints: [endpoint] };
     try {

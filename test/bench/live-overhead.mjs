@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { clearInterval, setInterval } from 'node:timers';
-import { startTarget } from '../../dist/harness/cluster/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
 import { etcdOf } from '../peers/peers.mjs';
 import { clock, median } from './support/load.mjs';
 

@@ -6,9 +6,9 @@
 import { statSync } from 'node:fs';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { render } from '../../dist/harness/report/render.js';
+import { render } from '../../dist/harness/jobs/reports.js';
 import { readResult } from '../../dist/harness/store/read-result.js';
-import { writeRunDirectory } from '../../dist/harness/store/run-directory.js';
+import { writeRunDirectory } from '../../dist/harness/jobs/run-directory.js';
 import { simulatedRun } from '../support/simulated-run.ts';
 
 const { values } = parseArgs({

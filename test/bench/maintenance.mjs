@@ -12,8 +12,8 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { maintenanceSeconds } from '../../dist/harness/judge/maintenance.js';
-import { formatBytes } from '../../dist/harness/format/figures.js';
+import { maintenanceSeconds } from '../../dist/harness/rules/maintenance.js';
+import { formatBytes } from '../../dist/harness/base/format/figures.js';
 import { scratch } from './support/etcdmark.mjs';
 import { onStack, STACKS } from './support/stacks.mjs';
 

@@ -9,11 +9,11 @@ import { rmSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
-import { loadProfile } from '../../dist/harness/runner/index.js';
-import { connectControl } from '../../dist/harness/cluster/control/index.js';
-import { startTarget } from '../../dist/harness/cluster/index.js';
+import { loadProfile } from '../../dist/harness/measure/runner/index.js';
+import { connectControl } from '../../dist/harness/measure/cluster/control/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
 import { realClock } from '../../dist/common/platform/clock.js';
-import { runProfile } from '../../dist/harness/runner/run-profile.js';
+import { runProfile } from '../../dist/harness/measure/runner/run-profile.js';
 import { appliedRequests, keysUnder, shortened, violationsIn } from './support/outcome.mjs';
 
 const seconds = Number(process.argv[2] ?? 12);

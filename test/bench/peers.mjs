@@ -11,11 +11,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import process from 'node:process';
 import { setTimeout } from 'node:timers/promises';
-import { withControl } from '../../dist/harness/cluster/control/index.js';
-import { startTarget } from '../../dist/harness/cluster/index.js';
-import { hostTree } from '../../dist/harness/host/index.js';
-import { processFigures } from '../../dist/harness/host/processes.js';
-import { warmUp } from '../../dist/harness/runner/index.js';
+import { withControl } from '../../dist/harness/measure/cluster/control/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
+import { hostTree } from '../../dist/harness/measure/host/index.js';
+import { processFigures } from '../../dist/harness/measure/host/processes.js';
+import { warmUp } from '../../dist/harness/measure/runner/index.js';
 import { etcdOf, LOAD_TOOL } from '../peers/peers.mjs';
 import { clock, CONNECTIONS, median, puts, warmGenerator } from './support/load.mjs';
 

@@ -2,7 +2,7 @@
 //
 //   npm run bench -- plan-cpu-list
 //
-// Fills one member step by step, and reads all its keys at each size. `scanWeight` in src/harness/judge/plan/cpu.ts is fitted to the
+// Fills one member step by step, and reads all its keys at each size. `scanWeight` in src/harness/rules/planning/cpu.ts is fitted to the
 // lists in pages of 500. Fails if an estimate is off by more than a factor of 1.5.
 // Needs Linux, `npm run peers` (or ETCD=path), 2 GiB of disk space, and an idle host for eight minutes.
 //
@@ -10,9 +10,9 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import process from 'node:process';
-import { buildRates } from '../../dist/harness/capacity/estimate/requests.js';
-import { withControl } from '../../dist/harness/cluster/control/index.js';
-import { cpuUse, scannedKeys, scanWeight } from '../../dist/harness/judge/plan/cpu.js';
+import { buildRates } from '../../dist/harness/measure/capacity/estimate/requests.js';
+import { withControl } from '../../dist/harness/measure/cluster/control/index.js';
+import { cpuUse, scannedKeys, scanWeight } from '../../dist/harness/rules/planning/cpu.js';
 import { scratch } from './support/etcdmark.mjs';
 import { measureCpuS, startMember } from './support/lone-member.mjs';
 

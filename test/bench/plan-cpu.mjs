@@ -2,7 +2,7 @@
 //
 //   npm run bench -- plan-cpu [FILE]
 //
-// Prints the fitted costs for src/harness/judge/plan/cpu.ts, and checks the plan's current costs on workloads that the fit does not see.
+// Prints the fitted costs for src/harness/rules/planning/cpu.ts, and checks the plan's current costs on workloads that the fit does not see.
 // FILE keeps the measurements, and a workload that it already has is not run again.
 // Needs `npm run peers` (or ETCD=path), and an idle host for about five minutes.
 //
@@ -12,11 +12,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { sumRates } from '../../dist/harness/capacity/estimate/requests.js';
-import { deriveObjects } from '../../dist/harness/capacity/sources/from-profile.js';
-import { cpuUse, leaderLoad } from '../../dist/harness/judge/plan/cpu.js';
-import { sum } from '../../dist/harness/stats/index.js';
-import { composeProfile, parseProfile } from '../../dist/harness/workload/index.js';
+import { sumRates } from '../../dist/harness/measure/capacity/estimate/requests.js';
+import { deriveObjects } from '../../dist/harness/measure/capacity/sources/from-profile.js';
+import { cpuUse, leaderLoad } from '../../dist/harness/rules/planning/cpu.js';
+import { sum } from '../../dist/harness/base/stats/index.js';
+import { composeProfile, parseProfile } from '../../dist/harness/base/workload/index.js';
 import { FITTED, HELD_OUT } from './support/cpu-workloads.mjs';
 import { ETCD, etcdmark, scratch } from './support/etcdmark.mjs';
 import { median } from './support/load.mjs';

@@ -6,9 +6,9 @@
 import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { changeBetween } from '../../dist/harness/cluster/metrics/readings.js';
+import { changeBetween } from '../../dist/harness/measure/cluster/metrics/readings.js';
 import { latencyFromBuckets } from '../../dist/harness/results/run/buckets.js';
-import { formatBytes } from '../../dist/harness/format/figures.js';
+import { formatBytes } from '../../dist/harness/base/format/figures.js';
 import { etcdmark } from './support/etcdmark.mjs';
 import { fillCluster, limitsOf, withPlane } from './support/real-cluster.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';

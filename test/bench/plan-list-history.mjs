@@ -13,8 +13,8 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { clearInterval, setInterval } from 'node:timers';
-import { withControl } from '../../dist/harness/cluster/control/index.js';
-import { LIST_MARGIN, listDurationS } from '../../dist/harness/judge/plan/cpu.js';
+import { withControl } from '../../dist/harness/measure/cluster/control/index.js';
+import { LIST_MARGIN, listDurationS } from '../../dist/harness/rules/planning/cpu.js';
 import { etcdmark, scratch } from './support/etcdmark.mjs';
 import { startMember, timeS } from './support/lone-member.mjs';
 

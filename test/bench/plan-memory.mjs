@@ -12,7 +12,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { withControl } from '../../dist/harness/cluster/control/index.js';
+import { withControl } from '../../dist/harness/measure/cluster/control/index.js';
 import { etcdmark, scratch } from './support/etcdmark.mjs';
 import { startMember } from './support/lone-member.mjs';
 

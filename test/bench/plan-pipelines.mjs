@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
-import { formatBytes } from '../../dist/harness/format/figures.js';
+import { formatBytes } from '../../dist/harness/base/format/figures.js';
 import { ETCD, etcdmark, scratch } from './support/etcdmark.mjs';
 import { withApiserver } from './support/real-cluster.mjs';
 

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { parse, stringify } from 'yaml';
 import { plan, run } from '../../dist/harness/index.js';
-import { formatBytes } from '../../dist/harness/format/figures.js';
+import { formatBytes } from '../../dist/harness/base/format/figures.js';
 
 const SHORTER = 30;
 const COMPACT_EVERY_S = 300 / SHORTER;

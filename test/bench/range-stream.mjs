@@ -6,10 +6,10 @@
 import { randomBytes } from 'node:crypto';
 import process from 'node:process';
 import { realClock } from '../../dist/common/platform/clock.js';
-import { withControl } from '../../dist/harness/cluster/control/index.js';
-import { startTarget } from '../../dist/harness/cluster/index.js';
-import { median } from '../../dist/harness/stats/index.js';
-import { connectLoadClient } from '../../dist/harness/runner/client/index.js';
+import { withControl } from '../../dist/harness/measure/cluster/control/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
+import { median } from '../../dist/harness/base/stats/index.js';
+import { connectLoadClient } from '../../dist/harness/measure/runner/client/index.js';
 import { etcdOf } from '../peers/peers.mjs';
 
 const KEYS = 10_000;

@@ -7,7 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { gzipSync } from 'node:zlib';
-import { probeResult } from '../../dist/harness/assemble/probe.js';
+import { probeResult } from '../../dist/harness/rules/disk/probe.result.js';
 import { applyRemedy, CLEAR_FAULTS, onStack } from './support/stacks.mjs';
 
 const RECORD = join(import.meta.dirname, 'support/record-probe.mjs');

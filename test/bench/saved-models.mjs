@@ -6,7 +6,7 @@
 // of --members bundled ones a model of it. --duration is that of the probe and of both loads.
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { formatMs } from '../../dist/harness/format/figures.js';
+import { formatMs } from '../../dist/harness/base/format/figures.js';
 import { ETCD, etcdmark } from './support/etcdmark.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';
 

@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { realClock } from '../../dist/common/platform/clock.js';
-import { CHANNEL_OPTIONS, connectAgent } from '../../dist/harness/fleet/channel.js';
+import { CHANNEL_OPTIONS, connectAgent } from '../../dist/harness/measure/remote/channel.js';
 import { findSharedStorage } from '../../dist/harness/jobs/disk/fleet/shared-storage.js';
 
 const { values } = parseArgs({

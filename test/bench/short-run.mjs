@@ -7,7 +7,7 @@
 import { resolve } from 'node:path';
 import process from 'node:process';
 import { execa } from 'execa';
-import { startTarget } from '../../dist/harness/cluster/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
 import { ETCD, scratch } from './support/etcdmark.mjs';
 import { clock } from './support/load.mjs';
 import { printMedian, timed } from './support/timed.mjs';

@@ -8,13 +8,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
-import { collectEnvironment } from '../../dist/harness/host/environment.js';
-import { loadProfile } from '../../dist/harness/runner/index.js';
+import { collectEnvironment } from '../../dist/harness/measure/host/environment.js';
+import { loadProfile } from '../../dist/harness/measure/runner/index.js';
 import { measureRun } from '../../dist/harness/jobs/benchmark/measure-run.js';
-import { startTarget } from '../../dist/harness/cluster/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
 import { realClock } from '../../dist/common/platform/clock.js';
-import { render } from '../../dist/harness/report/render.js';
-import { writeRunDirectory } from '../../dist/harness/store/run-directory.js';
+import { render } from '../../dist/harness/jobs/reports.js';
+import { writeRunDirectory } from '../../dist/harness/jobs/run-directory.js';
 
 const seconds = process.argv[2] === undefined ? undefined : Number(process.argv[2]);
 const output = process.argv[3] ?? 'reports/runs';

@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { realClock } from '../../dist/common/platform/clock.js';
-import { connectControl } from '../../dist/harness/cluster/control/index.js';
-import { startTarget } from '../../dist/harness/cluster/index.js';
+import { connectControl } from '../../dist/harness/measure/cluster/control/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
 import { memoryOf } from './support/server-target.mjs';
 
 const megabytes = Number(process.argv[2] ?? 1000);

@@ -10,9 +10,9 @@
 import { resolve } from 'node:path';
 import process from 'node:process';
 import { execa } from 'execa';
-import { withControl } from '../../dist/harness/cluster/control/index.js';
-import { startTarget } from '../../dist/harness/cluster/index.js';
-import { CONNECT_DEFAULTS } from '../../dist/harness/runner/index.js';
+import { withControl } from '../../dist/harness/measure/cluster/control/index.js';
+import { startTarget } from '../../dist/harness/measure/cluster/index.js';
+import { CONNECT_DEFAULTS } from '../../dist/harness/measure/runner/index.js';
 import { LOAD_TOOL } from '../peers/peers.mjs';
 import { ETCD, scratch } from './support/etcdmark.mjs';
 import { clock } from './support/load.mjs';

@@ -15,7 +15,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers';
-import { ratioOf } from '../../dist/harness/stats/index.js';
+import { ratioOf } from '../../dist/harness/base/stats/index.js';
 
 const ROUNDS = Number(process.env.ETCDMARK_BENCH_ROUNDS ?? 8);
 const GROWTH_PUTS = Number(process.env.ETCDMARK_BENCH_PUTS ?? 0);

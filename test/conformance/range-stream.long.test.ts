@@ -15,10 +15,10 @@ import { realClock } from '../../src/common/platform/clock.ts';
 import { compiledEntry } from '../../src/common/platform/process.ts';
 import { ClientPool, Metadata, PreparedMethod, tcpNetwork } from '../../src/common/wire/index.ts';
 import { codecs } from '../../src/common/wire/messages/index.ts';
-import { connectControl, type ControlClient } from '../../src/harness/cluster/control/index.ts';
-import { httpGet, type Target } from '../../src/harness/cluster/index.ts';
-import { connectLoadClient } from '../../src/harness/runner/client/index.ts';
-import { parseAddress } from '../../src/harness/runner/client/lean.ts';
+import { connectControl, type ControlClient } from '../../src/harness/measure/cluster/control/index.ts';
+import { httpGet, type Target } from '../../src/harness/measure/cluster/index.ts';
+import { connectLoadClient } from '../../src/harness/measure/runner/client/index.ts';
+import { parseAddress } from '../../src/harness/measure/runner/client/lean.ts';
 import { from, versionOfBinary } from '../support/peer-version.ts';
 import { startServers, type ServerPair } from './servers.ts';
 

@@ -1,8 +1,8 @@
 /** Starts a bundled server and a real etcd, with one member each. */
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { spawnCluster } from '../../src/harness/cluster/spawned.ts';
-import type { Target } from '../../src/harness/cluster/target.ts';
+import { spawnCluster } from '../../src/harness/measure/cluster/spawned.ts';
+import type { Target } from '../../src/harness/measure/cluster/target.ts';
 import { realClock } from '../../src/common/platform/clock.ts';
 
 /** The data is kept in memory if possible, because this test does not depend on disks. */

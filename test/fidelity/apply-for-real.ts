@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../src/harness/measure/cluster/ports.ts';
 import type { Case, Counted } from './apply-cases.ts';
 import { type Binaries, ControlPlane } from './control-plane.ts';
 import { deployment, job, node } from './manifests.ts';

@@ -7,7 +7,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../src/harness/measure/cluster/ports.ts';
 import { ApiClient } from './api-client.ts';
 
 export interface Binaries {

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { generatorJob, standaloneJob } from '../../src/harness/fleet/manifest.ts';
+import { generatorJob, standaloneJob } from '../../src/harness/measure/remote/manifest.ts';
 import { hashesOf, leaderOf } from '../server/e2e/clusters/support/cluster-state.ts';
 import { ready, Workbench } from '../server/e2e/clusters/support/workbench.ts';
 import { ControlPlane } from './control-plane.ts';

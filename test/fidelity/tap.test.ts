@@ -1,9 +1,9 @@
 /** Checks that the tap forwards and reads everything, and that the load client sends the same metadata as an apiserver. */
 import { expect, it, onTestFinished } from 'vitest';
 import { METHODS } from '../../src/common/api/index.ts';
-import { leanLoadClient } from '../../src/harness/runner/client/lean.ts';
-import type { LoadRequest, Reply } from '../../src/harness/workload/index.ts';
-import { watchRequest } from '../../src/harness/workload/index.ts';
+import { leanLoadClient } from '../../src/harness/measure/runner/client/lean.ts';
+import type { LoadRequest, Reply } from '../../src/harness/base/workload/index.ts';
+import { watchRequest } from '../../src/harness/base/workload/index.ts';
 import { realClock } from '../../src/common/platform/clock.ts';
 import { GrpcServer, tcpNetwork } from '../../src/common/wire/index.ts';
 import { listen } from '../../src/common/wire/transport/port.ts';

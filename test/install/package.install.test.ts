@@ -105,7 +105,7 @@ describe.each([
     expect(modules.filter((file) => !files.has(file.replace(/js$/, 'd.ts')))).toEqual([]);
     for (const bundle of ['bundle/harness', 'executable'])
       expect(readFileSync(join(dist, bundle, 'LICENSES'), 'utf8')).toMatch(/^== .*\bvega\b[^]*^== .*\bzod\b/m);
-    expect(readFileSync(join(dist, 'harness/vendor/LICENSES'), 'utf8')).toContain('@stdlib/');
+    expect(readFileSync(join(dist, 'harness/base/vendor/LICENSES'), 'utf8')).toContain('@stdlib/');
   });
 
   it('can be imported', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { render } from '../../src/harness/report/render.ts';
+import { render } from '../../src/harness/jobs/reports.ts';
 import type { ResultOf } from '../../src/harness/results/result.ts';
 import type { Verdict } from '../../src/harness/results/run/index.ts';
 import { parseResult } from '../../src/harness/store/parse-result.ts';

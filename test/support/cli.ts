@@ -2,7 +2,7 @@
 import { Writable } from 'node:stream';
 import type { CommandLoaders } from '../../src/harness/cli/load-command.ts';
 import { runProgram } from '../../src/harness/cli/program.ts';
-import type { Substitutes } from '../../src/harness/tasks/context.ts';
+import type { Substitutes } from '../../src/harness/measure/setup/context.ts';
 
 export interface CliOutcome {
   readonly exitCode: number;

@@ -1,8 +1,8 @@
 /** Reads printed command lines as a shell and etcdmark would. */
 import { parseRawValues, parseValues } from '../../src/harness/cli/command-line.ts';
 import { GLOBAL_OPTIONS } from '../../src/harness/cli/global-options.ts';
-import type { OptionTable, Values } from '../../src/harness/tasks/options/options.ts';
-import { existingDirectory } from '../../src/harness/tasks/options/value-kinds.ts';
+import type { OptionTable, Values } from '../../src/harness/measure/setup/options/options.ts';
+import { existingDirectory } from '../../src/harness/measure/setup/options/value-kinds.ts';
 import { COMMANDS } from './commands.ts';
 
 /** The words up to a comment, a redirection or the next command. */

@@ -2,7 +2,7 @@
 import { chmodSync, copyFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { makeTempDirectory } from '../../src/harness/host/temp-directory.ts';
+import { makeTempDirectory } from '../../src/harness/measure/host/temp-directory.ts';
 
 export function setup(): () => void {
   // etcdmark does not protect an etcd in a directory of this kind, so a test can put load on the disk of its own members.

@@ -1,6 +1,6 @@
 /** Answers Range requests over a list of keys, and adds up what they would cost etcd 3.6. */
 import { createHash } from 'node:crypto';
-import type { Ranges } from '../../src/harness/cluster/key-ranges.ts';
+import type { Ranges } from '../../src/harness/measure/cluster/key-ranges.ts';
 
 const ZEROS = new Uint8Array(2 ** 21);
 

@@ -1,4 +1,4 @@
-import type { ProgressReporter } from '../../src/harness/progress/progress.ts';
+import type { ProgressReporter } from '../../src/harness/base/progress/progress.ts';
 
 const ignore = (): void => undefined;
 

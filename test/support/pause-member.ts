@@ -1,7 +1,7 @@
 import { vi } from 'vitest';
-import type { Target } from '../../src/harness/cluster/index.ts';
-import { isStopped } from '../../src/harness/host/processes.ts';
-import { hostTree } from '../../src/harness/host/tree.ts';
+import type { Target } from '../../src/harness/measure/cluster/index.ts';
+import { isStopped } from '../../src/harness/measure/host/processes.ts';
+import { hostTree } from '../../src/harness/measure/host/tree.ts';
 
 const STOP_TIMEOUT_MS = 60_000;
 

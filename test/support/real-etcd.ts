@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../src/harness/measure/cluster/ports.ts';
 import { peerPath } from './peers.ts';
 
 export interface RealEtcd {

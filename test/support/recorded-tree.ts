@@ -1,5 +1,5 @@
 /** The /proc and /sys of another machine. */
-import type { RecordedTree, Tree } from '../../src/harness/host/tree.ts';
+import type { RecordedTree, Tree } from '../../src/harness/measure/host/tree.ts';
 
 export function recordedTree({ files, links }: Pick<RecordedTree, 'files' | 'links'>): Tree {
   const paths = [...Object.keys(files), ...Object.keys(links)];

@@ -1,6 +1,6 @@
 /** Reports as a reader sees them: without the markup and the spaces that only keep words on one line. */
 import { projectText } from '../../src/common/platform/process.ts';
-import { render } from '../../src/harness/report/render.ts';
+import { render } from '../../src/harness/jobs/reports.ts';
 import type { Result } from '../../src/harness/results/result.ts';
 import type { Probe, Run } from '../../src/harness/results/run/index.ts';
 

@@ -6,8 +6,8 @@ import { connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { withControl } from '../../src/harness/cluster/control/index.ts';
-import { memberFlags, planMembers } from '../../src/harness/cluster/spawned.ts';
+import { withControl } from '../../src/harness/measure/cluster/control/index.ts';
+import { memberFlags, planMembers } from '../../src/harness/measure/cluster/spawned.ts';
 
 export type Stall = 'pause' | 'freeze';
 export type StallingCluster = Awaited<ReturnType<typeof startStallingCluster>>;

@@ -7,7 +7,7 @@ import {
   type Option,
   type OptionTable,
   type Values,
-} from '../tasks/options/options.ts';
+} from '../measure/setup/options/options.ts';
 import { splitFlag, suggestOption } from './flag-word.ts';
 
 export const ADDRESS = /^(?!-)(https?:\/\/)?[^/\s]+:\d+\/?,?$/;

@@ -10,15 +10,15 @@ import type { TextOptions } from '../report/formats/text.ts';
 import { type Progress, showProgress } from '../report/progress.ts';
 import type { Verdict } from '../results/run/index.ts';
 import { writeNewFile } from '../store/new-file.ts';
-import { formatCommandLine, type Substitutes, type TaskContext } from '../tasks/context.ts';
-import type { OptionTable, Values } from '../tasks/options/options.ts';
+import { formatCommandLine, type Substitutes, type TaskContext } from '../measure/setup/context.ts';
+import type { OptionTable, Values } from '../measure/setup/options/options.ts';
 import { parseRawValues, parseValues } from './command-line.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import { assertNotAnInput, collectInputs, type Input } from './inputs.ts';
 import { prepareOutputs } from './outputs.ts';
 import type { Usage } from './usage.ts';
 import { SETTINGS_FILE } from './settings-file.ts';
-import { type Presets, repeatedNameWarnings, unusedOptionWarnings } from '../tasks/options/conflicts.ts';
+import { type Presets, repeatedNameWarnings, unusedOptionWarnings } from '../measure/setup/options/conflicts.ts';
 
 /** An `etcdmark` command. Register it in summaries.ts, load-command.ts and program-help.ts. */
 export interface Command extends Usage {

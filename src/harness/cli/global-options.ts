@@ -1,5 +1,5 @@
 /** Options that every command accepts. */
-import { grouped, toggle } from '../tasks/options/options.ts';
+import { grouped, toggle } from '../measure/setup/options/options.ts';
 
 export const GLOBAL_OPTIONS = grouped('Global options', {
   json: { ...toggle('--json', 'Print the result as JSON'), rules: [{ ignores: ['--details', '--format'] }] },

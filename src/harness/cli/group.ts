@@ -1,5 +1,5 @@
 /** A command with subcommands, such as `fleet probe`. Each has its own options and its own help. */
-import { isPositional } from '../tasks/options/options.ts';
+import { isPositional } from '../measure/setup/options/options.ts';
 import { parseRawValues } from './command-line.ts';
 import { splitFlag } from './flag-word.ts';
 import type { Command } from './command.ts';

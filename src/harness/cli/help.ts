@@ -1,6 +1,6 @@
 /** The help of a command, which yargs lays out. */
 import type { Argv } from 'yargs';
-import { isPositional, formatChoices, type Option, type OptionTable } from '../tasks/options/options.ts';
+import { isPositional, formatChoices, type Option, type OptionTable } from '../measure/setup/options/options.ts';
 import { newYargs, usage } from './command-line.ts';
 import type { Usage } from './usage.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';

@@ -1,8 +1,8 @@
 /** Improves the error of a wrong call with what the profiles know. Only a wrong call loads this module. */
 import { existsSync } from 'node:fs';
 import { nearest, UsageError } from '../../common/base/errors.ts';
-import { parameterNames, profileNames, profileText } from '../profiles/load.ts';
-import { isPositional, type Option } from '../tasks/options/options.ts';
+import { parameterNames, profileNames, profileText } from '../base/profiles/load.ts';
+import { isPositional, type Option } from '../measure/setup/options/options.ts';
 import {
   BENCHMARK_FLAG_HINTS,
   benchmarkCommandHint,

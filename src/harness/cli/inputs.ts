@@ -3,8 +3,8 @@ import { readdirSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
 import type { CliContext } from '../../common/platform/process.ts';
-import { attempt } from '../host/tree.ts';
-import type { Option } from '../tasks/options/options.ts';
+import { attempt } from '../measure/host/tree.ts';
+import type { Option } from '../measure/setup/options/options.ts';
 
 export interface Input {
   readonly path: string;

@@ -1,6 +1,6 @@
 /** Options that name an output. */
-import { type Option, option, listOption, toggle } from '../tasks/options/options.ts';
-import { text } from '../tasks/options/value-kinds.ts';
+import { type Option, option, listOption, toggle } from '../measure/setup/options/options.ts';
+import { text } from '../measure/setup/options/value-kinds.ts';
 
 /**
  * Marks an option as an output. A `file` is written once with `context.save`, `lines` are appended, and a `directory`

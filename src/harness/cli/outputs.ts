@@ -3,7 +3,7 @@ import { realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
 import { prepareAppending, prepareDirectory, prepareNewFile } from '../store/new-file.ts';
-import type { OptionTable } from '../tasks/options/options.ts';
+import type { OptionTable } from '../measure/setup/options/options.ts';
 import { assertNotAnInput, type Input } from './inputs.ts';
 
 export async function prepareOutputs(

@@ -9,7 +9,7 @@ import { asError, errorCode } from '../../common/base/errors.ts';
 import { EXIT, processContext, projectVersion } from '../../common/platform/process.ts';
 import { describeFileError } from '../store/new-file.ts';
 import { runProgram } from './program.ts';
-import { hostTree, attempt } from '../host/tree.ts';
+import { hostTree, attempt } from '../measure/host/tree.ts';
 
 /** Runs the program and sets the exit code. Call it only once, because it installs signal handlers. */
 export async function runAsProcess(): Promise<void> {

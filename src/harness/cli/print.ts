@@ -1,10 +1,10 @@
 /** Prints results and writes report files. */
 import { dirname, join, relative } from 'node:path';
 import { printable } from '../report/formats/characters.ts';
-import { withHeadline } from '../report/answer.ts';
-import { render, type RenderOptions } from '../report/render.ts';
-import { renderCsv } from '../report/csv/render.ts';
-import { renderJUnit } from '../report/junit.ts';
+import { withHeadline } from '../jobs/headline.ts';
+import { render, type RenderOptions } from '../jobs/reports.ts';
+import { renderCsv } from '../jobs/csv.ts';
+import { renderJUnit } from '../jobs/junit.ts';
 import type { Result } from '../results/result.ts';
 import { runDirectoriesIn } from '../store/read-result.ts';
 import { jsonText, type CommandContext } from './command.ts';

@@ -1,7 +1,7 @@
 /** Saves the results of probes that may finish unattended: long probes, and those whose terminal has closed. */
 import type { Probe } from '../results/run/index.ts';
 import { addToHistory, partialProbeWriter } from '../jobs/disk/probe-history.ts';
-import type { TaskContext } from '../tasks/context.ts';
+import type { TaskContext } from '../measure/setup/context.ts';
 
 const AUTOSAVE_DIRECTORY = 'reports/probes';
 

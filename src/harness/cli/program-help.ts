@@ -1,5 +1,5 @@
 /** The help of the program. */
-import type { Option } from '../tasks/options/options.ts';
+import type { Option } from '../measure/setup/options/options.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 import { type CommandName, SUMMARIES } from './summaries.ts';
 

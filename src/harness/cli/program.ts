@@ -5,8 +5,8 @@ import { benchmarkCommandHint, isBenchmarkCommand } from './benchmark-tool.ts';
 import { bisectErrorExitCode, isBisecting } from './bisect.ts';
 import type { Command } from './command.ts';
 import { programHelp } from './program-help.ts';
-import type { Substitutes } from '../tasks/context.ts';
-import { formatChoices } from '../tasks/options/options.ts';
+import type { Substitutes } from '../measure/setup/context.ts';
+import { formatChoices } from '../measure/setup/options/options.ts';
 import { loadCommands, COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
 
 /** Runs one command line. Never throws and never exits the process. */

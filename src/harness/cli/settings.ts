@@ -5,7 +5,7 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { mayBeThousands } from '../../common/base/units.ts';
 import { parseYamlAsText } from '../../common/platform/user-yaml.ts';
-import { isPositional, notBooleanText, type Option, type OptionTable } from '../tasks/options/options.ts';
+import { isPositional, notBooleanText, type Option, type OptionTable } from '../measure/setup/options/options.ts';
 import { splitFlag, suggestOption } from './flag-word.ts';
 import { isRecord } from '../../common/base/defined.ts';
 import { SETTINGS_FILE } from './settings-file.ts';

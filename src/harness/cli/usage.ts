@@ -1,5 +1,5 @@
 /** What the help, the completion and the settings know about a command. It loads none of the code that the command runs. */
-import { type Option, type OptionTable, toggle } from '../tasks/options/options.ts';
+import { type Option, type OptionTable, toggle } from '../measure/setup/options/options.ts';
 
 export interface Usage<Table extends OptionTable = OptionTable> {
   readonly name: string;

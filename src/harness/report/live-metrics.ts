@@ -1,5 +1,5 @@
 /** The Prometheus metrics that `--metrics-listen` serves while a workload or a probe runs. */
-import type { LiveFigures, RequestCounts } from '../progress/progress.ts';
+import type { LiveFigures, RequestCounts } from '../base/progress/progress.ts';
 import { family, seconds, type Labels, type Sample } from './formats/exposition.ts';
 
 /** Six buckets per decade from 0.1 ms to 75 s. They include the usual limits of 10, 50 and 150 ms. */

@@ -1,8 +1,8 @@
 /** Shows the progress of a command: a bar with live figures on a terminal, and plain lines in a log. */
 import type { Clock, Timer } from '../../common/base/clock.ts';
 import type { Logger } from '../../common/platform/log.ts';
-import { trackSteps, type LiveFigures, type Position, type ProgressReporter } from '../progress/progress.ts';
-import { pluralize, formatCount, formatMs, formatSeconds } from '../format/figures.ts';
+import { trackSteps, type LiveFigures, type Position, type ProgressReporter } from '../base/progress/progress.ts';
+import { pluralize, formatCount, formatMs, formatSeconds } from '../base/format/figures.ts';
 import { displayWidth, printable, truncate } from './formats/characters.ts';
 
 interface ProgressOptions {

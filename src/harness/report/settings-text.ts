@@ -1,10 +1,10 @@
 /** Formats etcd settings as configuration snippets for each distribution. */
 import { GIB } from '../../common/base/byte-units.ts';
-import { OPENSHIFT_QUOTA_BYTES } from '../judge/sizing.ts';
+import { OPENSHIFT_QUOTA_BYTES } from '../rules/sizing.ts';
 import type { Recommendation } from '../results/run/index.ts';
-import { NEVER_LOWERED_DEFAULTS, resolveTimeouts } from '../judge/settings.ts';
-import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { withDefaults } from '../judge/timeouts.ts';
+import { NEVER_LOWERED_DEFAULTS, resolveTimeouts } from '../rules/settings.ts';
+import { DEFAULT_THRESHOLDS } from '../rules/thresholds.ts';
+import { withDefaults } from '../rules/timeouts.ts';
 import { type SettingFormat, KUBERNETES_FORMATS } from './setting-formats.ts';
 
 const HEARTBEAT = 'heartbeat-interval';

@@ -13,7 +13,7 @@ import { OperationError, assert, errorMessage } from '../../common/base/errors.t
 import { bucketIndex, bucketLowerBoundUs } from './histogram-layout.ts';
 import type { Latency } from './run/latency.ts';
 import { emptyLatency, isMeasured } from './run/latency-values.ts';
-import { largest, smallest, sum } from '../stats/index.ts';
+import { largest, smallest, sum } from '../base/stats/index.ts';
 
 export type { Histogram } from 'hdr-histogram-js';
 

@@ -1,6 +1,6 @@
 /** Downsamples a time series, so that its size is bounded however long a measurement runs. */
 import type { Probe } from './run/index.ts';
-import { largest, sum } from '../stats/index.ts';
+import { largest, sum } from '../base/stats/index.ts';
 
 /** Twelve minutes at one-second resolution, which is three times what a chart can show. */
 export const MAX_SERIES_POINTS = 720;

@@ -1,10 +1,10 @@
 /** Builds and unpacks results that contain several runs or probes. */
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../common/base/errors.ts';
-import { withSizing, worstProbe } from '../assemble/probe.ts';
-import { assessmentDecision } from '../assemble/run.ts';
-import { combineRunSizings } from '../judge/assessment.ts';
-import { findSweeps, judgeSweeps } from '../judge/run/sweep.ts';
+import { withSizing, worstProbe } from '../rules/disk/probe.result.ts';
+import { assessmentDecision } from '../rules/run/run.result.ts';
+import { combineRunSizings } from '../rules/assessment.ts';
+import { findSweeps, judgeSweeps } from '../rules/run/sweep.ts';
 import type { Result, ResultOf } from '../results/result.ts';
 import type { StoredPlan, Plan } from '../results/plan.ts';
 import { plannedNeeds } from './capacity-inputs.ts';

@@ -1,10 +1,10 @@
 /** Reads the inputs for sizing from a stored plan or run. */
 import { definedOf } from '../../common/base/defined.ts';
-import { capacityFacts } from '../capacity/sources/from-run.ts';
+import { capacityFacts } from '../measure/capacity/sources/from-run.ts';
 import type { Run, Facts, PlannedNeeds } from '../results/run/index.ts';
-import { sizingWithoutWorkload } from '../judge/capacity.ts';
-import { keptSizing, plannedSize } from '../judge/plan/chosen.ts';
-import { diskNeed } from '../judge/plan/need.ts';
+import { sizingWithoutWorkload } from '../rules/capacity.ts';
+import { keptSizing, plannedSize } from '../rules/planning/chosen.ts';
+import { diskNeed } from '../rules/planning/need.ts';
 import type { Plan } from '../results/plan.ts';
 
 /** The load and the minimum at the horizon. Plans from earlier releases have no minimum, so it is computed from their load. */

@@ -4,7 +4,7 @@ import { appendFile, chmod, chown, lstat, rename, writeFile } from 'node:fs/prom
 import { dirname, join } from 'node:path';
 import { errorCode, errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
 import { makeDirectories } from '../../common/platform/node-disk.ts';
-import { makeTempDirectory } from '../host/temp-directory.ts';
+import { makeTempDirectory } from '../measure/host/temp-directory.ts';
 
 type Content = string | Uint8Array;
 

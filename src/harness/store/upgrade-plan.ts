@@ -1,10 +1,10 @@
 /** Adds what a report shows to a plan of version 1. It keeps all its fields, and is not judged again. */
 import { definedOf } from '../../common/base/defined.ts';
-import { plannedSize } from '../judge/plan/chosen.ts';
-import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, minVolumeFor, withVolumeSizes } from '../judge/sizing.ts';
-import { SNAPSHOT_COUNT_BEFORE_3_6 } from '../judge/wal.ts';
+import { plannedSize } from '../rules/planning/chosen.ts';
+import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, minVolumeFor, withVolumeSizes } from '../rules/sizing.ts';
+import { SNAPSHOT_COUNT_BEFORE_3_6 } from '../rules/wal.ts';
 import type { Version1Needs, Outlook, Version1Plan } from '../results/plan.ts';
-import { formatBytes } from '../format/figures.ts';
+import { formatBytes } from '../base/format/figures.ts';
 import type { Sizing } from '../results/run/index.ts';
 
 export function upgradePlan(stored: Version1Plan): Version1Plan {

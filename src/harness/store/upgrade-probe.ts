@@ -1,14 +1,14 @@
 /** Upgrades a probe from an earlier release. */
 import { definedOf } from '../../common/base/defined.ts';
-import { withChecks, withDoubt } from '../assemble/probe.ts';
-import { CHECKS, judgeDisk, thresholdsFor } from '../judge/disk/checks.ts';
-import type { CheckId, DoubtCode } from '../judge/disk/types.ts';
-import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
-import { isStall } from '../judge/disk/stalls.ts';
-import { judgedRung } from '../judge/disk/steps.ts';
-import { WINDOW_S } from '../judge/disk/windows.ts';
-import { doubtText, NO_HEADROOM, remedyText, toStoredCheck } from '../wording/disk-checks.ts';
-import { notMeasuredText } from '../wording/probe.ts';
+import { withChecks, withDoubt } from '../rules/disk/probe.result.ts';
+import { CHECKS, judgeDisk, thresholdsFor } from '../rules/disk/checks.ts';
+import type { CheckId, DoubtCode } from '../rules/disk/types.ts';
+import { DEFAULT_THRESHOLDS } from '../rules/thresholds.ts';
+import { isStall } from '../rules/disk/stalls.ts';
+import { judgedRung } from '../rules/disk/steps.ts';
+import { WINDOW_S } from '../rules/disk/windows.ts';
+import { doubtText, NO_HEADROOM, remedyText, toStoredCheck } from '../rules/disk/checks.messages.ts';
+import { notMeasuredText } from '../rules/disk/probe.messages.ts';
 import { CheckSchema } from '../results/run/check.ts';
 import { type Check, isMeasured, type Probe } from '../results/run/index.ts';
 import { type Lacking, supersede } from './superseded.ts';

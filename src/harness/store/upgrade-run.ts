@@ -1,11 +1,11 @@
 /** Upgrades a run from an earlier release. Its verdict never changes. */
 import { definedOf } from '../../common/base/defined.ts';
 import { splitShellWords } from '../../common/base/shell.ts';
-import { isKubernetesResource } from '../capacity/sources/from-profile.ts';
-import { judgeRun } from '../judge/run/reasons.ts';
-import { NEVER_LOWERED_DEFAULTS } from '../judge/settings.ts';
-import { describeReason } from '../wording/run/reasons.ts';
-import { withAdvice } from '../assemble/run.ts';
+import { isKubernetesResource } from '../measure/capacity/sources/from-profile.ts';
+import { judgeRun } from '../rules/run/reasons.ts';
+import { NEVER_LOWERED_DEFAULTS } from '../rules/settings.ts';
+import { describeReason } from '../rules/run/reasons.messages.ts';
+import { withAdvice } from '../rules/run/run.result.ts';
 import type { LoadObjects, Reason, Run } from '../results/run/index.ts';
 import { flagValues } from '../results/run/member-flags.ts';
 import { type Lacking, supersede } from './superseded.ts';

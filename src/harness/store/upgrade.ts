@@ -4,8 +4,8 @@
  * Current results are unchanged.
  */
 import { definedOf } from '../../common/base/defined.ts';
-import { assessmentDecision } from '../assemble/run.ts';
-import { isProbeReason, workloadReasons } from '../judge/assessment.ts';
+import { assessmentDecision } from '../rules/run/run.result.ts';
+import { isProbeReason, workloadReasons } from '../rules/assessment.ts';
 import type { Result, ResultOf } from '../results/result.ts';
 import type { Answer } from '../results/diagnosis/schema.ts';
 import type { FleetHost } from '../results/fleet.ts';

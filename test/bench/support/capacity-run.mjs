@@ -5,10 +5,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { normalQuantile } from '../../../dist/common/base/normal-quantile.js';
 import { CompareResult, CompareTarget } from '../../../dist/common/api/index.js';
-import { connectControl } from '../../../dist/harness/cluster/control/index.js';
-import { httpGet, startTarget } from '../../../dist/harness/cluster/index.js';
-import { parseMetrics, sumMetric } from '../../../dist/harness/cluster/metrics/text.js';
-import { connectLoadClient } from '../../../dist/harness/runner/client/index.js';
+import { connectControl } from '../../../dist/harness/measure/cluster/control/index.js';
+import { httpGet, startTarget } from '../../../dist/harness/measure/cluster/index.js';
+import { parseMetrics, sumMetric } from '../../../dist/harness/measure/cluster/metrics/text.js';
+import { connectLoadClient } from '../../../dist/harness/measure/runner/client/index.js';
 import { realClock } from '../../../dist/common/platform/clock.js';
 
 const clock = realClock();

@@ -1,7 +1,7 @@
 // Creates inputs of any size: logs and keys.
 import { createHash, randomBytes } from 'node:crypto';
 import { appendFileSync } from 'node:fs';
-import { withControl } from '../../../dist/harness/cluster/control/index.js';
+import { withControl } from '../../../dist/harness/measure/cluster/control/index.js';
 
 const KEYS_PER_TXN = 100;
 

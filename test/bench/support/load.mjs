@@ -3,9 +3,9 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import process from 'node:process';
-import { Generator } from '../../../dist/harness/runner/worker/generator.js';
-import { latencyFromCounts } from '../../../dist/harness/runner/collect.js';
-import { composeProfile, parseProfile } from '../../../dist/harness/workload/index.js';
+import { Generator } from '../../../dist/harness/measure/runner/worker/generator.js';
+import { latencyFromCounts } from '../../../dist/harness/measure/runner/collect.js';
+import { composeProfile, parseProfile } from '../../../dist/harness/base/workload/index.js';
 import { realClock } from '../../../dist/common/platform/clock.js';
 
 export const CONNECTIONS = 10;

@@ -6,9 +6,9 @@ import { createConnection, createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connectControl } from '../../../dist/harness/cluster/control/index.js';
-import { httpGet } from '../../../dist/harness/cluster/index.js';
-import { freePorts } from '../../../dist/harness/cluster/ports.js';
+import { connectControl } from '../../../dist/harness/measure/cluster/control/index.js';
+import { httpGet } from '../../../dist/harness/measure/cluster/index.js';
+import { freePorts } from '../../../dist/harness/measure/cluster/ports.js';
 
 const newest = (name) => {
   const built = resolve(`dist/peers/3.6.16/${name}`);

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
-import { connectControl } from '../../../dist/harness/cluster/control/index.js';
-import { parseReading } from '../../../dist/harness/cluster/metrics/readings.js';
-import { freePorts } from '../../../dist/harness/cluster/ports.js';
+import { connectControl } from '../../../dist/harness/measure/cluster/control/index.js';
+import { parseReading } from '../../../dist/harness/measure/cluster/metrics/readings.js';
+import { freePorts } from '../../../dist/harness/measure/cluster/ports.js';
 import { ControlPlane, deployment, job, node } from '../../fidelity/apply-for-real.ts';
 import { ETCD, scratch } from './etcdmark.mjs';
 

@@ -2,8 +2,8 @@
 import process from 'node:process';
 import { seededRandom } from '../../../dist/common/base/random.js';
 import { realClock } from '../../../dist/common/platform/clock.js';
-import { measureProbe } from '../../../dist/harness/probe/index.js';
-import { parseBudget } from '../../../dist/harness/probe/recipes/budgets.js';
+import { measureProbe } from '../../../dist/harness/measure/probe/index.js';
+import { parseBudget } from '../../../dist/harness/measure/probe/recipes/budgets.js';
 import { probedLoad } from '../../../dist/harness/jobs/plan/probed-load.js';
 
 const { durationS, nodes, budgetMs } = JSON.parse(process.argv[2]);

@@ -1,6 +1,6 @@
 // For server.mjs: measures both servers in turn and prints the ratio of their figures.
 import { parseArgs } from 'node:util';
-import { ratioOf } from '../../../dist/harness/stats/index.js';
+import { ratioOf } from '../../../dist/harness/base/stats/index.js';
 import { KINDS, startServer } from './server-target.mjs';
 
 const { values } = parseArgs({

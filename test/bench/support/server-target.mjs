@@ -4,8 +4,8 @@ import { fork } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
-import { connectControl } from '../../../dist/harness/cluster/control/index.js';
-import { httpGet, startTarget } from '../../../dist/harness/cluster/index.js';
+import { connectControl } from '../../../dist/harness/measure/cluster/control/index.js';
+import { httpGet, startTarget } from '../../../dist/harness/measure/cluster/index.js';
 import { realClock } from '../../../dist/common/platform/clock.js';
 
 const clock = realClock();

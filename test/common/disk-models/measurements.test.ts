@@ -7,7 +7,7 @@ import {
   publishedMeasurements,
   withoutOverwrites,
 } from '../../../src/common/disk-models/index.ts';
-import { nearestRank } from '../../../src/harness/stats/index.ts';
+import { nearestRank } from '../../../src/harness/base/stats/index.ts';
 
 const MODELS = ALL_DISK_MODELS.map((model) => {
   const all = publishedMeasurements(model.name);

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import { nearestRank } from '../../../src/harness/stats/index.ts';
+import { nearestRank } from '../../../src/harness/base/stats/index.ts';
 import { readDiskModel, parseModel } from '../../../src/common/disk-models/model-file.ts';
 import {
   DISK_MODELS,

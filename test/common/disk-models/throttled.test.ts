@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { modelledVolume } from '../../../src/common/disk-models/modelled-volume.ts';
-import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
-import { judged, traitsOf } from '../../harness/judge/disk/observations.ts';
-import { timed } from '../../harness/judge/loaded.ts';
+import { modelFromProbe } from '../../../src/harness/rules/disk/model.result.ts';
+import { judged, traitsOf } from '../../harness/rules/disk/observations.ts';
+import { timed } from '../../harness/rules/loaded.ts';
 
 /** The p99 of 100 fsyncs/s on the saved model of a 6 MiB/s volume whose probe had a p99 of 80 ms. */
 function simulatedP99Ms(causeCode, bytes) {

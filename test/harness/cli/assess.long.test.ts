@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { verdictExitCode } from '../../../src/harness/cli/command.ts';
-import { assessmentDecision, runResult } from '../../../src/harness/assemble/run.ts';
+import { assessmentDecision, runResult } from '../../../src/harness/rules/run/run.result.ts';
 import type { ResultOf } from '../../../src/harness/results/result.ts';
 import type { Run, Verdict } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { runResult } from '../../../src/harness/assemble/run.ts';
-import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
+import { deriveObjects } from '../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { runCli } from '../../support/cli.ts';
 import { HEALTHY_MEMBER, simulatedRun } from '../../support/simulated-run.ts';
 

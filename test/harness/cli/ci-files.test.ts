@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { serializeProbe, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';

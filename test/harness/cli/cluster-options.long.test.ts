@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
 import { describedSizing } from '../../../src/harness/jobs/plan/probed-load.ts';
-import { YOUR_CLUSTER } from '../../../src/harness/tasks/options/your-cluster.ts';
+import { YOUR_CLUSTER } from '../../../src/harness/measure/setup/options/your-cluster.ts';
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 import { planned } from '../jobs/plan/planned.ts';

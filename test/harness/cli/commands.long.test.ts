@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { ALL_DISK_MODELS } from '../../../src/common/disk-models/index.ts';
 import { parseRun, serializeProbe, serializeRun } from '../../../src/harness/results/run/index.ts';
-import { writeRunDirectory } from '../../../src/harness/store/run-directory.ts';
+import { writeRunDirectory } from '../../../src/harness/jobs/run-directory.ts';
 import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';

@@ -2,12 +2,12 @@
 import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { splitShellWords } from '../../../src/common/base/shell.ts';
-import { settingsFromEnvironment } from '../../../src/harness/cluster/control/index.ts';
-import { verifyResultRow } from '../../../src/harness/report/describe/settings/verify-row.ts';
+import { settingsFromEnvironment } from '../../../src/harness/measure/cluster/control/index.ts';
+import { verifyResultRow } from '../../../src/harness/report/settings/verify-row.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
 import { etcdctlCommand, etcdmarkCommand } from '../../../src/harness/results/commands.ts';
-import { commandTarget } from '../../../src/harness/cluster/command-target.ts';
-import { commandLineFor } from '../../../src/harness/tasks/context.ts';
+import { commandTarget } from '../../../src/harness/measure/cluster/command-target.ts';
+import { commandLineFor } from '../../../src/harness/measure/setup/context.ts';
 import { runCli } from '../../support/cli.ts';
 
 const env = { ETCDCTL_ENDPOINTS: 'a:1,b:2', ETCDCTL_CACERT: "/Dr. O'Neil: ca.pem", ETCDCTL_USER: 'root:secret' };

@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { wholeOrNothing } from '../../../src/common/platform/interrupt.ts';
-import { runResult } from '../../../src/harness/assemble/run.ts';
-import { withHeadline } from '../../../src/harness/report/answer.ts';
-import { renderJUnit } from '../../../src/harness/report/junit.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
+import { withHeadline } from '../../../src/harness/jobs/headline.ts';
+import { renderJUnit } from '../../../src/harness/jobs/junit.ts';
 import { bundleAssessment, bundleProbes } from '../../../src/harness/store/bundles.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
-import { conclude } from '../../../src/harness/tasks/conclude.ts';
+import { conclude } from '../../../src/harness/jobs/conclude.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 
 const interrupted = { signal: AbortSignal.abort('SIGINT') };

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
 import { GLOBAL_OPTIONS } from '../../../src/harness/cli/global-options.ts';
-import { resolveConflicts } from '../../../src/harness/tasks/options/conflicts.ts';
-import { toggle, withRules, type Option, type Rule } from '../../../src/harness/tasks/options/options.ts';
+import { resolveConflicts } from '../../../src/harness/measure/setup/options/conflicts.ts';
+import { toggle, withRules, type Option, type Rule } from '../../../src/harness/measure/setup/options/options.ts';
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { OperationError } from '../../../src/common/base/errors.ts';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import type { ResultOf } from '../../../src/harness/results/result.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
@@ -12,7 +12,7 @@ import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, type SimulatedMember, simulatedRun } from '../../support/simulated-run.ts';
 import { planned } from '../jobs/plan/planned.ts';
-import { type FormulaDisk, freezing, formulaRunner } from '../judge/disk/formula-disk.ts';
+import { type FormulaDisk, freezing, formulaRunner } from '../rules/disk/formula-disk.ts';
 import { plannedNeeds } from '../../../src/harness/store/capacity-inputs.ts';
 
 const tree = recordedTree({ files: {}, links: {} });

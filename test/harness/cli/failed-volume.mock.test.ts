@@ -3,18 +3,18 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
-import { runResult } from '../../../src/harness/assemble/run.ts';
-import { findVolumeFault } from '../../../src/harness/cluster/spawned.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
+import { findVolumeFault } from '../../../src/harness/measure/cluster/spawned.ts';
 import { assessmentSummary } from '../../../src/harness/jobs/disk/report/assessment-summary.ts';
-import { combineAdvice } from '../../../src/harness/report/describe/settings/settings.ts';
+import { combineAdvice } from '../../../src/harness/report/settings/settings.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { runCli } from '../../support/cli.ts';
-import { judged } from '../judge/disk/observations.ts';
-import { loaded, timed } from '../judge/loaded.ts';
+import { judged } from '../rules/disk/observations.ts';
+import { loaded, timed } from '../rules/loaded.ts';
 
 const writeFileSync = vi.hoisted(() => vi.fn());
 vi.mock('node:fs', async (original) => ({ ...(await original<object>()), writeFileSync }));
-vi.mock('../../../src/harness/runner/warm-up.ts', async (original) => ({
+vi.mock('../../../src/harness/measure/runner/warm-up.ts', async (original) => ({
   ...(await original<object>()),
   warmUp: () => Promise.resolve('unavailable'),
 }));

@@ -8,7 +8,7 @@ import { parseYaml } from '../../../src/common/platform/user-yaml.ts';
 import { GLOBAL_OPTIONS } from '../../../src/harness/cli/global-options.ts';
 import { resolveSettings } from '../../../src/harness/cli/settings.ts';
 import { misnamedFileWarnings } from '../../../src/harness/cli/settings-file.ts';
-import { parseConfig } from '../../../src/harness/host/config/parse.ts';
+import { parseConfig } from '../../../src/harness/measure/host/config/parse.ts';
 import { type CliOutcome, runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 

@@ -6,8 +6,8 @@ import { readUserText } from '../../../src/common/platform/user-file.ts';
 import { defineUsage } from '../../../src/harness/cli/usage.ts';
 import { defineCommand } from '../../../src/harness/cli/command.ts';
 import { writes } from '../../../src/harness/cli/output-options.ts';
-import { option } from '../../../src/harness/tasks/options/options.ts';
-import { text } from '../../../src/harness/tasks/options/value-kinds.ts';
+import { option } from '../../../src/harness/measure/setup/options/options.ts';
+import { text } from '../../../src/harness/measure/setup/options/value-kinds.ts';
 import { runCli, TextStream } from '../../support/cli.ts';
 import { buildRun } from '../../support/run-builder.ts';
 

@@ -3,15 +3,15 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rm
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { buildGrid } from '../../../src/harness/judge/disk-grid.ts';
+import { buildGrid } from '../../../src/harness/rules/disk-grid.ts';
 import { runCli } from '../../support/cli.ts';
 
 const hooks = vi.hoisted(() => ({ onWarmUp: vi.fn(), onLoad: vi.fn(), afterLoad: vi.fn(), freeBytes: vi.fn() }));
-vi.mock('../../../src/harness/runner/warm-up.ts', async (original) => ({
+vi.mock('../../../src/harness/measure/runner/warm-up.ts', async (original) => ({
   ...(await original<object>()),
   warmUp: (target) => Promise.resolve(void hooks.onWarmUp(target)),
 }));
-vi.mock('../../../src/harness/runner/run-profile.ts', async (original) => {
+vi.mock('../../../src/harness/measure/runner/run-profile.ts', async (original) => {
   const real = await original();
   const runProfile = (options, ...rest) => {
     hooks.onLoad(options.target);

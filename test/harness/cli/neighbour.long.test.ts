@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
-import { startTarget } from '../../../src/harness/cluster/index.ts';
+import { startTarget } from '../../../src/harness/measure/cluster/index.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { startNeighbour } from '../../../src/harness/jobs/benchmark/neighbour.ts';
 import { runCli } from '../../support/cli.ts';

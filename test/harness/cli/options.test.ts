@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { nearest } from '../../../src/common/base/errors.ts';
 import { parseOptions } from '../../support/command-lines.ts';
-import { formatCommandLine } from '../../../src/harness/tasks/context.ts';
-import { listOption, option, required, toggle } from '../../../src/harness/tasks/options/options.ts';
-import { seconds, text } from '../../../src/harness/tasks/options/value-kinds.ts';
+import { formatCommandLine } from '../../../src/harness/measure/setup/context.ts';
+import { listOption, option, required, toggle } from '../../../src/harness/measure/setup/options/options.ts';
+import { seconds, text } from '../../../src/harness/measure/setup/options/value-kinds.ts';
 import { runCli } from '../../support/cli.ts';
 
 const TABLE = {

@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFile
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { profileText } from '../../../src/harness/profiles/load.ts';
-import { renderJUnit } from '../../../src/harness/report/junit.ts';
-import { renderPrometheusText } from '../../../src/harness/report/prometheus-text.ts';
+import { profileText } from '../../../src/harness/base/profiles/load.ts';
+import { renderJUnit } from '../../../src/harness/jobs/junit.ts';
+import { renderPrometheusText } from '../../../src/harness/jobs/prometheus-text.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun } from '../../support/run-builder.ts';
 

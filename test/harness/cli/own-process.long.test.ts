@@ -6,7 +6,7 @@ import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
-import { hostTree } from '../../../src/harness/host/tree.ts';
+import { hostTree } from '../../../src/harness/measure/host/tree.ts';
 import { runsIn } from '../../../src/harness/store/bundles.ts';
 import { loadRun, readResult } from '../../../src/harness/store/read-result.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';

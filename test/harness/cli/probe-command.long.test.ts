@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { freePorts } from '../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../src/harness/measure/cluster/ports.ts';
 import { parseProbe } from '../../../src/harness/results/run/index.ts';
 import { runCli, TextStream } from '../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { connectControl, controlOptions } from '../../../src/harness/cluster/control/index.ts';
+import { connectControl, controlOptions } from '../../../src/harness/measure/cluster/control/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 import { startRealEtcd, type RealEtcd } from '../../support/real-etcd.ts';

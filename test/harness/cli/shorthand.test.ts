@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { dropOverridden, resolveSettings } from '../../../src/harness/cli/settings.ts';
-import { callTask } from '../../../src/harness/tasks/call.ts';
-import { YOUR_CLUSTER } from '../../../src/harness/tasks/options/your-cluster.ts';
+import { callTask } from '../../../src/harness/jobs/call.ts';
+import { YOUR_CLUSTER } from '../../../src/harness/measure/setup/options/your-cluster.ts';
 
 const command = { name: 'plan', options: YOUR_CLUSTER };
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { formatCommandLine } from '../../../src/harness/tasks/context.ts';
+import { formatCommandLine } from '../../../src/harness/measure/setup/context.ts';
 
 it.each([
   '--etcd-flag=--initial-cluster-token=s3cret',

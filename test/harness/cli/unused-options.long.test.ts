@@ -15,8 +15,8 @@ import { parseRawValues } from '../../../src/harness/cli/command-line.ts';
 import { GLOBAL_OPTIONS } from '../../../src/harness/cli/global-options.ts';
 import { resolveSubcommand } from '../../../src/harness/cli/group.ts';
 import { runProgram } from '../../../src/harness/cli/program.ts';
-import { unusedOptionWarnings } from '../../../src/harness/tasks/options/conflicts.ts';
-import { isPositional, toggle, withRules, type Option } from '../../../src/harness/tasks/options/options.ts';
+import { unusedOptionWarnings } from '../../../src/harness/measure/setup/options/conflicts.ts';
+import { isPositional, toggle, withRules, type Option } from '../../../src/harness/measure/setup/options/options.ts';
 import { TextStream } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 

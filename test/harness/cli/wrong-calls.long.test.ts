@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { profileText } from '../../../src/harness/runner/index.ts';
+import { profileText } from '../../../src/harness/measure/runner/index.ts';
 import { runCli } from '../../support/cli.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'etcdmark-cli-'));

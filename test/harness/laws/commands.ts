@@ -1,22 +1,22 @@
 /** Shows one disk to each command, in the form in which that command gets its evidence. */
 import { fioResults } from '../../../src/harness/jobs/disk/rules/fio.result.ts';
-import { probeResult } from '../../../src/harness/assemble/probe.ts';
-import { parseFioOutput } from '../../../src/harness/probe/fio-output.ts';
-import { type Reading, parseReading } from '../../../src/harness/cluster/metrics/readings.ts';
+import { probeResult } from '../../../src/harness/rules/disk/probe.result.ts';
+import { parseFioOutput } from '../../../src/harness/measure/probe/fio-output.ts';
+import { type Reading, parseReading } from '../../../src/harness/measure/cluster/metrics/readings.ts';
 import { sampleBetween } from '../../../src/harness/jobs/operations/diagnose/changes.ts';
-import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
-import { WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
+import { DEFAULT_THRESHOLDS } from '../../../src/harness/rules/thresholds.ts';
+import { WAL_BUDGETS } from '../../../src/harness/measure/probe/index.ts';
 import type { ResultOf } from '../../../src/harness/results/result.ts';
 import { diagnose } from '../../../src/harness/jobs/operations/rules/diagnosis.result.ts';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
 import type { Probe, Run } from '../../../src/harness/results/run/index.ts';
-import { serverStats } from '../../../src/harness/runner/metrics/changes.ts';
-import { MemberLog } from '../../../src/harness/runner/metrics/member-log.ts';
+import { serverStats } from '../../../src/harness/measure/runner/metrics/changes.ts';
+import { MemberLog } from '../../../src/harness/measure/runner/metrics/member-log.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
-import { type Fault, faultyDisk, type Formula, probeOf } from '../judge/disk/formula-disk.ts';
-import { lateHost, observed } from '../judge/disk/observations.ts';
-import { loaded } from '../judge/loaded.ts';
+import { type Fault, faultyDisk, type Formula, probeOf } from '../rules/disk/formula-disk.ts';
+import { lateHost, observed } from '../rules/disk/observations.ts';
+import { loaded } from '../rules/loaded.ts';
 import { DURATION_S } from './disks.ts';
 
 type Calls = { endMs: number; ms: number }[];

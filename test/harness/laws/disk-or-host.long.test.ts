@@ -1,11 +1,11 @@
 /** Laws of the whole probe, with host delays that are independent of the disk's slow periods, coincide with them, or are caused by them. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
+import { modelFromProbe } from '../../../src/harness/rules/disk/model.result.ts';
 import { probeNotes } from '../../../src/harness/jobs/disk/report/probe-summary.ts';
 import { describedLoad, probedLoad } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { assertWithDefaultCases } from '../../support/property-seed.ts';
-import { freezing } from '../judge/disk/formula-disk.ts';
+import { freezing } from '../rules/disk/formula-disk.ts';
 import { during, freezingWhile, limitedTo, onTime, slowWhile, virtualProbe } from './virtual-probe.ts';
 
 const PERIODS = {

@@ -1,6 +1,6 @@
 /** Disks with one small fault, so that their verdicts lie on both sides of each limit. */
 import * as fc from 'fast-check';
-import { faultOf } from '../judge/disk/formula-disk.ts';
+import { faultOf } from '../rules/disk/formula-disk.ts';
 
 export const DURATION_S = 60;
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serializeModel } from '../../../src/common/disk-models/index.ts';
-import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
+import { modelFromProbe } from '../../../src/harness/rules/disk/model.result.ts';
 import { serializeProbe } from '../../../src/harness/results/run/index.ts';
 import { runProbeWithKnee } from '../../../src/harness/jobs/disk/probe-knee.ts';
 import { describedLoad, plannedWrites } from '../../../src/harness/jobs/plan/probed-load.ts';

@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { renderText } from '../../../src/harness/report/render.ts';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { renderText } from '../../../src/harness/jobs/reports.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import type { MeasuredRun } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
-import { judged, observed } from '../judge/disk/observations.ts';
-import { timed } from '../judge/loaded.ts';
+import { judged, observed } from '../rules/disk/observations.ts';
+import { timed } from '../rules/loaded.ts';
 
 const at = (name: string): string => join(import.meta.dirname, 'cases', name);
 const recorded = (name: string) =>

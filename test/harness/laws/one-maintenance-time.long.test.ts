@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { render } from '../../../src/harness/index.ts';
 import { runbookText } from '../../../src/harness/results/runbook.ts';
 import { writeRunbook } from '../../../src/harness/jobs/operations/runbook/runbooks.ts';
@@ -11,7 +11,7 @@ import { roughTimeText } from '../../../src/harness/results/run/describe.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, simulatedRun } from '../../support/simulated-run.ts';
-import { formulaRunner } from '../judge/disk/formula-disk.ts';
+import { formulaRunner } from '../rules/disk/formula-disk.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));

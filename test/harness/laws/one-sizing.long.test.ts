@@ -1,16 +1,16 @@
 /** The headline, tables, charts and snippets of a report name the same quota and volume. Only rendered output is compared. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { withAdvice } from '../../../src/harness/assemble/run.ts';
-import { capacityFacts } from '../../../src/harness/capacity/sources/from-run.ts';
-import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
+import { withAdvice } from '../../../src/harness/rules/run/run.result.ts';
+import { capacityFacts } from '../../../src/harness/measure/capacity/sources/from-run.ts';
+import { deriveObjects } from '../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { plan, render } from '../../../src/harness/index.ts';
-import { loadProfiles } from '../../../src/harness/profiles/load.ts';
+import { loadProfiles } from '../../../src/harness/base/profiles/load.ts';
 import { type Block, flat } from '../../../src/harness/report/blocks.ts';
 import type { Chart } from '../../../src/harness/report/charts/draw.ts';
 import type { Result } from '../../../src/harness/results/result.ts';
-import { describe } from '../../../src/harness/report/render.ts';
-import { formatBytes } from '../../../src/harness/format/figures.ts';
+import { describe } from '../../../src/harness/jobs/reports.ts';
+import { formatBytes } from '../../../src/harness/base/format/figures.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { buildRun } from '../../support/run-builder.ts';
 

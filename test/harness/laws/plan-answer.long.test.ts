@@ -4,7 +4,7 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { instancePricePerMonth, PROVIDERS } from '../../../src/common/disk-models/index.ts';
 import { findInstanceType } from '../../../src/common/disk-models/instance-types.ts';
 import { serializeModel } from '../../../src/common/disk-models/model-file.ts';
-import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
+import { modelFromProbe } from '../../../src/harness/rules/disk/model.result.ts';
 import { render } from '../../../src/harness/index.ts';
 import { STATES } from '../../../src/harness/results/plan-terms.ts';
 import { describedLoad } from '../../../src/harness/jobs/plan/probed-load.ts';

@@ -1,8 +1,8 @@
 /** A plan's headline and summary are short, and every format has the same settings. */
 import { expect, it } from 'vitest';
-import { formatBytes, formatCount, formatMs } from '../../../src/harness/format/figures.ts';
-import { planSettingsText } from '../../../src/harness/report/describe/plan/settings.ts';
-import { render } from '../../../src/harness/report/render.ts';
+import { formatBytes, formatCount, formatMs } from '../../../src/harness/base/format/figures.ts';
+import { planSettingsText } from '../../../src/harness/report/parts/plan-settings.ts';
+import { render } from '../../../src/harness/jobs/reports.ts';
 import type { Version2Plan } from '../../../src/harness/results/plan.ts';
 import { planned } from '../jobs/plan/planned.ts';
 import { seededPlans } from '../jobs/plan/report/seeded-plans.ts';

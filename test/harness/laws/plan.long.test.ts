@@ -1,12 +1,12 @@
 /** What must hold for the plan of every cluster, through the public functions. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { capacityFacts } from '../../../src/harness/capacity/sources/from-run.ts';
-import { deriveObjects } from '../../../src/harness/capacity/sources/from-profile.ts';
+import { capacityFacts } from '../../../src/harness/measure/capacity/sources/from-run.ts';
+import { deriveObjects } from '../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { plan, type PlanOptions } from '../../../src/harness/index.ts';
-import { plannedSize } from '../../../src/harness/judge/plan/chosen.ts';
-import { loadProfiles } from '../../../src/harness/profiles/load.ts';
-import { withAdvice } from '../../../src/harness/assemble/run.ts';
+import { plannedSize } from '../../../src/harness/rules/planning/chosen.ts';
+import { loadProfiles } from '../../../src/harness/base/profiles/load.ts';
+import { withAdvice } from '../../../src/harness/rules/run/run.result.ts';
 import { serializeRun, type Run } from '../../../src/harness/results/run/index.ts';
 import { buildRun } from '../../support/run-builder.ts';
 import { fileSaver } from '../jobs/plan/planned.ts';

@@ -1,8 +1,8 @@
 /** What a single probe proves to a plan, and that both quote the same needs. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
-import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
-import { isCoveredByProbe } from '../../../src/harness/judge/plan/fit.ts';
+import { modelFromProbe } from '../../../src/harness/rules/disk/model.result.ts';
+import { isCoveredByProbe } from '../../../src/harness/rules/planning/fit.ts';
 import { describedLoad } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { fileSaver, planned } from '../jobs/plan/planned.ts';
 import { limitedTo, virtualProbe } from './virtual-probe.ts';

@@ -1,7 +1,7 @@
 /** Following the timeout advice once is enough: the second answer asks for nothing more, and neither asks for less. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { Timeouts } from '../../../src/harness/judge/settings.ts';
+import type { Timeouts } from '../../../src/harness/rules/settings.ts';
 import type { Diagnosis } from '../../../src/harness/results/diagnosis/schema.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';

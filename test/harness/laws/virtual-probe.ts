@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
-import { commitsLoad, databaseLoad } from '../../../src/harness/probe/load/database-load.ts';
-import { COMMITTING } from '../../../src/harness/probe/load/load.ts';
-import { appendLoad } from '../../../src/harness/probe/load/member-load.ts';
+import { commitsLoad, databaseLoad } from '../../../src/harness/measure/probe/load/database-load.ts';
+import { COMMITTING } from '../../../src/harness/measure/probe/load/load.ts';
+import { appendLoad } from '../../../src/harness/measure/probe/load/member-load.ts';
 import { runProbe } from '../../../src/harness/jobs/disk/run-probe.ts';
-import { freezing } from '../judge/disk/formula-disk.ts';
+import { freezing } from '../rules/disk/formula-disk.ts';
 
 export const onTime = (atMs) => atMs;
 /** True for the last `lengthS` of each period. */

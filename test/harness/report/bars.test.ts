@@ -1,8 +1,8 @@
 /** The bars beside a report's checks: one that passes its tick is always a miss. */
 import { expect, it } from 'vitest';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { runChecks } from '../../../src/harness/jobs/benchmark/report/checks.ts';
-import { render } from '../../../src/harness/report/render.ts';
+import { render } from '../../../src/harness/jobs/reports.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 
 const GIB = 2 ** 30;

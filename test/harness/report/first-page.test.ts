@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { withPeers } from '../../../src/harness/assemble/advice.ts';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { withPeers } from '../../../src/harness/rules/advice.result.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { decidingText } from '../../../src/harness/jobs/disk/report/probe-summary.ts';
-import { render } from '../../../src/harness/report/render.ts';
+import { render } from '../../../src/harness/jobs/reports.ts';
 import { rerunLine } from '../../../src/harness/jobs/disk/report/assessment-summary.ts';
 import type { Result } from '../../../src/harness/results/result.ts';
 import type { Check, Probe, Run } from '../../../src/harness/results/run/index.ts';
@@ -13,8 +13,8 @@ import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { wal } from '../../support/probes.ts';
 import { markdownOf, pageOf } from '../../support/reports.ts';
 import { buildRun } from '../../support/run-builder.ts';
-import { judged } from '../judge/disk/observations.ts';
-import { exactly, timed } from '../judge/loaded.ts';
+import { judged } from '../rules/disk/observations.ts';
+import { exactly, timed } from '../rules/loaded.ts';
 
 const MEASURED_PROBE = new URL('../../golden/report/measured/probe.json.gz', import.meta.url);
 const BASE = { verdict: 'pass', text: 'Measured', source: 'a test', unit: 'ms', measured: 1.23, needed: 10 } as const;

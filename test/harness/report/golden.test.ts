@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { HistogramLogReader } from 'hdr-histogram-js';
 import { describe, expect, it } from 'vitest';
-import { render } from '../../../src/harness/report/render.ts';
+import { render } from '../../../src/harness/jobs/reports.ts';
 import { renderIntervalLog } from '../../../src/harness/report/interval-log.ts';
-import { renderJUnit } from '../../../src/harness/report/junit.ts';
-import { renderPrometheusText } from '../../../src/harness/report/prometheus-text.ts';
+import { renderJUnit } from '../../../src/harness/jobs/junit.ts';
+import { renderPrometheusText } from '../../../src/harness/jobs/prometheus-text.ts';
 import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { runsOf } from '../../support/reports.ts';
 import { expectGolden } from '../../support/golden.ts';

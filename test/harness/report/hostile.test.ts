@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { renderJUnit } from '../../../src/harness/report/junit.ts';
-import { renderPrometheusText } from '../../../src/harness/report/prometheus-text.ts';
+import { renderJUnit } from '../../../src/harness/jobs/junit.ts';
+import { renderPrometheusText } from '../../../src/harness/jobs/prometheus-text.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { render } from '../../../src/harness/report/render.ts';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { render } from '../../../src/harness/jobs/reports.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { markdownOf, pageOf, runsOf } from '../../support/reports.ts';
 import { buildProbe, buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';

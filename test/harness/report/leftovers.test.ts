@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { blocksForFormat } from '../../../src/harness/report/blocks.ts';
 import { describeRun } from '../../../src/harness/jobs/benchmark/report/report.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
-import { buildCleanupCommand, buildRevokeCommand } from '../../../src/harness/runner/clean-up.ts';
+import { buildCleanupCommand, buildRevokeCommand } from '../../../src/harness/measure/runner/clean-up.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 const TAG = 0x7e7c412345n;

@@ -1,7 +1,7 @@
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { showProgress } from '../../../src/harness/report/progress.ts';
-import { asRepetition, progressFromFraction } from '../../../src/harness/progress/progress.ts';
+import { asRepetition, progressFromFraction } from '../../../src/harness/base/progress/progress.ts';
 
 const CLEAR = '\r\u001b[2K';
 const UP = '\u001b[1A\u001b[2K';

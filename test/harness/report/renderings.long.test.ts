@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { workloadLine } from '../../../src/harness/jobs/benchmark/report/answer.ts';
-import { render } from '../../../src/harness/report/render.ts';
-import { renderJUnit } from '../../../src/harness/report/junit.ts';
+import { render } from '../../../src/harness/jobs/reports.ts';
+import { renderJUnit } from '../../../src/harness/jobs/junit.ts';
 import { markdownOf, pageOf, runsOf } from '../../support/reports.ts';
 import { html, type Html } from '../../../src/harness/report/html.ts';
 import { upgradeResult } from '../../../src/harness/store/upgrade.ts';

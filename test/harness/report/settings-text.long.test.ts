@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { withAdvice } from '../../../src/harness/assemble/run.ts';
+import { withAdvice } from '../../../src/harness/rules/run/run.result.ts';
 import { pasteText } from '../../../src/harness/report/settings-text.ts';
 import { type SettingFormat } from '../../../src/harness/report/setting-formats.ts';
-import { GIB, remote, rtt, withSettings } from '../judge/advised.ts';
-import { defaultsOf, merged, MERGED_FORMATS } from '../judge/merged-settings.ts';
+import { GIB, remote, rtt, withSettings } from '../rules/advised.ts';
+import { defaultsOf, merged, MERGED_FORMATS } from '../rules/merged-settings.ts';
 
 const textFor = (format: SettingFormat, rttMs: number, heartbeatIntervalMs = 100): string => {
   const settings = { heartbeatIntervalMs, electionTimeoutMs: 10 * heartbeatIntervalMs, quotaBackendBytes: 64 * GIB };

@@ -1,14 +1,14 @@
 /** Heartbeat, election timeout and quota on the first screen. */
 import { expect, it } from 'vitest';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
-import { combineAdvice, settingsSummary } from '../../../src/harness/report/describe/settings/settings.ts';
+import { combineAdvice, settingsSummary } from '../../../src/harness/report/settings/settings.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
-import { render } from '../../../src/harness/report/render.ts';
+import { render } from '../../../src/harness/jobs/reports.ts';
 import type { Facts, Run, Settings } from '../../../src/harness/results/run/index.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
 import { buildProbe } from '../../support/run-builder.ts';
-import { bundled, GIB, remote, sizingOf } from '../judge/advised.ts';
+import { bundled, GIB, remote, sizingOf } from '../rules/advised.ts';
 
 function runWith(settings: Settings, facts: Facts = {}, changes: Partial<Run> = {}): Run {
   const server = { ...remote.server, peerRttMs: undefined, dbSizeBytes: GIB };

@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import type { Run, Threshold } from '../../../src/harness/results/run/index.ts';
-import { runResult } from '../../../src/harness/assemble/run.ts';
-import { render } from '../../../src/harness/report/render.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
+import { render } from '../../../src/harness/jobs/reports.ts';
 import type { Result } from '../../../src/harness/results/result.ts';
 import { bundleAssessment, bundleProbes } from '../../../src/harness/store/bundles.ts';
 import { upgradeResult } from '../../../src/harness/store/upgrade.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 import { planned } from '../jobs/plan/planned.ts';
-import { judged } from '../judge/disk/observations.ts';
-import { timed } from '../judge/loaded.ts';
+import { judged } from '../rules/disk/observations.ts';
+import { timed } from '../rules/loaded.ts';
 
 const GATE = JSON.parse(
   readFileSync(join(import.meta.dirname, '../../golden/released/087bb78/gate.json'), 'utf8'),

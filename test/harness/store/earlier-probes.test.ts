@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { render } from '../../../src/harness/report/render.ts';
+import { render } from '../../../src/harness/jobs/reports.ts';
 import { parseStoredProbe } from '../../../src/harness/store/parse-result.ts';
 
 const probes = ['earlier-probes', '../../golden/released'].flatMap((folder) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { withHeadline } from '../../../src/harness/report/answer.ts';
+import { withHeadline } from '../../../src/harness/jobs/headline.ts';
 import { SCHEMA_KINDS } from '../../../src/harness/results/kinds.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { runCli } from '../../support/cli.ts';

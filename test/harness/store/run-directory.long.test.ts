@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { OperationError, UsageError } from '../../../src/common/base/errors.ts';
-import { withHeadline } from '../../../src/harness/report/answer.ts';
-import { render } from '../../../src/harness/report/render.ts';
+import { withHeadline } from '../../../src/harness/jobs/headline.ts';
+import { render } from '../../../src/harness/jobs/reports.ts';
 import { loadRun } from '../../../src/harness/store/read-result.ts';
-import { writeRunDirectory } from '../../../src/harness/store/run-directory.ts';
-import { runResult } from '../../../src/harness/assemble/run.ts';
+import { writeRunDirectory } from '../../../src/harness/jobs/run-directory.ts';
+import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 const top = mkdtempSync(join(tmpdir(), 'etcdmark-runs-'));

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { render } from '../../../src/harness/index.ts';
 import type { Result } from '../../../src/harness/results/result.ts';
-import { withHeadline } from '../../../src/harness/report/answer.ts';
+import { withHeadline } from '../../../src/harness/jobs/headline.ts';
 import { combineResults } from '../../../src/harness/store/bundles.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';

@@ -3,8 +3,8 @@
  * left out: before 3.5, etcd gives the lock to a waiting client whose key was deleted.
  */
 import { expect, it } from 'vitest';
-import { startTarget, type Target, type TargetSpec } from '../../../src/harness/cluster/index.ts';
-import { connectControl, type ControlClient } from '../../../src/harness/cluster/control/index.ts';
+import { startTarget, type Target, type TargetSpec } from '../../../src/harness/measure/cluster/index.ts';
+import { connectControl, type ControlClient } from '../../../src/harness/measure/cluster/control/index.ts';
 import { ApiError } from '../../../src/common/api/index.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';

@@ -1,7 +1,7 @@
 /** Cancels a watch that a compaction has already cancelled, on a real etcd and on the bundled server. */
 import { expect, it } from 'vitest';
-import { connectControl } from '../../../src/harness/cluster/control/index.ts';
-import { startTarget, type TargetSpec } from '../../../src/harness/cluster/index.ts';
+import { connectControl } from '../../../src/harness/measure/cluster/control/index.ts';
+import { startTarget, type TargetSpec } from '../../../src/harness/measure/cluster/index.ts';
 import { METHODS, type Message, type MessageInput } from '../../../src/common/api/index.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { ClientPool, PreparedMethod, tcpNetwork } from '../../../src/common/wire/index.ts';

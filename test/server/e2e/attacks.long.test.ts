@@ -1,8 +1,8 @@
 /** Requests that once ended a member. After each of them the member must still answer. */
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { connectControl } from '../../../src/harness/cluster/control/index.ts';
-import { freePorts } from '../../../src/harness/cluster/ports.ts';
+import { connectControl } from '../../../src/harness/measure/cluster/control/index.ts';
+import { freePorts } from '../../../src/harness/measure/cluster/ports.ts';
 import { Workbench, type BenchMember } from './clusters/support/workbench.ts';
 
 describe('a member', () => {

@@ -4,7 +4,7 @@ import { request, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePorts } from '../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../src/harness/measure/cluster/ports.ts';
 import { ready, Workbench, type BenchMember } from './clusters/support/workbench.ts';
 
 const SUITE = 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384';

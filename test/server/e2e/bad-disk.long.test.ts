@@ -2,7 +2,7 @@
 import { closeSync, openSync, readdirSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { connectControl } from '../../../src/harness/cluster/control/index.ts';
+import { connectControl } from '../../../src/harness/measure/cluster/control/index.ts';
 import { openEnvironment } from '../../../src/server/disk/backend/lmdb-environment.ts';
 import { ready, Workbench, type BenchMember } from './clusters/support/workbench.ts';
 import { itOnLinux } from '../../support/linux.ts';

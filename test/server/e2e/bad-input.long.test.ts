@@ -1,6 +1,6 @@
 /** Keys, values and requests around the size limits, compared with a real etcd. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { connectControl, type ControlClient } from '../../../src/harness/cluster/control/index.ts';
+import { connectControl, type ControlClient } from '../../../src/harness/measure/cluster/control/index.ts';
 import { Workbench } from './clusters/support/workbench.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 

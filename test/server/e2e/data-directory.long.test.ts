@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../src/harness/measure/cluster/ports.ts';
 
 const MAIN = join(import.meta.dirname, '../../../dist/main.js');
 

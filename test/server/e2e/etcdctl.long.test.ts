@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePorts } from '../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../src/harness/measure/cluster/ports.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 import { runOnFile, startEtcdctl, type CtlResult } from './clusters/support/etcdctl.ts';
 import { ready, Workbench, type BenchMember, type Program } from './clusters/support/workbench.ts';

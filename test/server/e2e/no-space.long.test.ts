@@ -1,6 +1,6 @@
 /** A full database and its repair: alarm, compact, defrag and disarm. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { connectControl } from '../../../src/harness/cluster/control/index.ts';
+import { connectControl } from '../../../src/harness/measure/cluster/control/index.ts';
 import { until } from './clusters/support/until.ts';
 import { Workbench } from './clusters/support/workbench.ts';
 import { describeWithPeers } from '../../support/peers.ts';

@@ -6,7 +6,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { freePorts } from '../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../src/harness/measure/cluster/ports.ts';
 import { runEtcdctl } from './clusters/support/etcdctl.ts';
 import { ready, Workbench, type BenchMember } from './clusters/support/workbench.ts';
 import { describeWithPeers } from '../../support/peers.ts';

@@ -1,16 +1,16 @@
 /** `etcdmark advise`: recomputes the recommendations for a stored run, using facts that were unknown when it was measured. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { strictestRecommendations, combineRunSizings } from '../../judge/assessment.ts';
-import { buildGrid, chooseAdvisedDisks } from '../../judge/disk-grid.ts';
-import { commonFindings } from '../../wording/run/findings.ts';
-import { withAdvice } from '../../assemble/run.ts';
-import { combineAdvice, buildSnippets, resolveRecommendations } from '../../report/describe/settings/settings.ts';
-import { snippetText } from '../../report/describe/settings/snippets.ts';
+import { strictestRecommendations, combineRunSizings } from '../../rules/assessment.ts';
+import { buildGrid, chooseAdvisedDisks } from '../../rules/disk-grid.ts';
+import { commonFindings } from '../../rules/findings.messages.ts';
+import { withAdvice } from '../../rules/run/run.result.ts';
+import { combineAdvice, buildSnippets, resolveRecommendations } from '../../report/settings/settings.ts';
+import { snippetText } from '../../report/settings/snippets.ts';
 import { bundleAssessment, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';
-import { protectLiveEtcd } from '../../tasks/targets/live-etcd.ts';
-import { peerFacts } from '../../tasks/targets/target-options.ts';
+import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';
+import { peerFacts } from '../../measure/setup/targets/target-options.ts';
 import {
   verifyTimeouts,
   observedInRuns,
@@ -21,10 +21,10 @@ import {
 import { defineCommand } from '../command.ts';
 import { print, saveReports } from '../print.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { resolveEtcd } from '../../tasks/targets/released-etcd.ts';
+import { resolveEtcd } from '../../measure/setup/targets/released-etcd.ts';
 import { wholeOrNothing } from '../../../common/platform/interrupt.ts';
 import { missingSizing } from '../../store/capacity-inputs.ts';
-import { givenTimeouts } from '../../tasks/options/timeout-options.ts';
+import { givenTimeouts } from '../../measure/setup/options/timeout-options.ts';
 import { ADVISE_USAGE } from '../usage/advise.ts';
 
 export const adviseCommand = defineCommand({

@@ -3,7 +3,7 @@ import { EXIT } from '../../../common/platform/process.ts';
 import { alerts } from '../../jobs/operations/diagnose/alerts.ts';
 import { dashboard } from '../../jobs/operations/diagnose/dashboard.ts';
 import { prometheusRuleText, rulesText } from '../../report/formats/prometheus-rules.ts';
-import { withHeadline } from '../../report/answer.ts';
+import { withHeadline } from '../../jobs/headline.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { ALERTS_USAGE } from '../usage/alerts.ts';
 

@@ -2,21 +2,21 @@
 import { dirname } from 'node:path';
 import { OperationError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { markInterrupted } from '../../assemble/probe.ts';
-import { VolumeFaultError } from '../../cluster/index.ts';
-import { withHeadline } from '../../report/answer.ts';
+import { markInterrupted } from '../../rules/disk/probe.result.ts';
+import { VolumeFaultError } from '../../measure/cluster/index.ts';
+import { withHeadline } from '../../jobs/headline.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { type Probe, VOLUME_FAILED } from '../../results/run/index.ts';
 import { runsIn } from '../../store/bundles.ts';
-import { createGridWriter } from '../../store/grid-directory.ts';
-import { createResultDirectory, writeAssessmentDirectory } from '../../store/run-directory.ts';
+import { createGridWriter } from '../../jobs/grid-directory.ts';
+import { createResultDirectory, writeAssessmentDirectory } from '../../jobs/run-directory.ts';
 import { assessDisks, listComparedDisks } from '../../jobs/disk/assess-disks.ts';
 import { assessTask } from '../../jobs/disk/assess-task.ts';
 import { assertNoVolumeFault } from '../../jobs/benchmark/measure-workload.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { detailOptions, print, printPath, saveReports } from '../print.ts';
 import { createProbeAutosaver } from '../probe-autosave.ts';
-import { conclude } from '../../tasks/conclude.ts';
+import { conclude } from '../../jobs/conclude.ts';
 import { ASSESS_USAGE } from '../usage/assess.ts';
 
 export const assessCommand = defineCommand({

@@ -2,9 +2,9 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { buildBackupResult } from '../../jobs/operations/rules/backup.result.ts';
-import { checkBackups } from '../../backup/index.ts';
-import { controlOptions } from '../../cluster/control/index.ts';
-import { findAffectedEtcds } from '../../tasks/targets/live-etcd.ts';
+import { checkBackups } from '../../measure/backup/index.ts';
+import { controlOptions } from '../../measure/cluster/control/index.ts';
+import { findAffectedEtcds } from '../../measure/setup/targets/live-etcd.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { print, saveReports } from '../print.ts';
 import { wholeOrNothing } from '../../../common/platform/interrupt.ts';

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { EXIT } from '../../../common/platform/process.ts';
 import { clusterTask } from '../../jobs/benchmark/cluster-task.ts';
-import { withHeadline } from '../../report/answer.ts';
+import { withHeadline } from '../../jobs/headline.ts';
 import { defineCommand } from '../command.ts';
 import { print } from '../print.ts';
 import { CLUSTER_USAGE } from '../usage/cluster.ts';

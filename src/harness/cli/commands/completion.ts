@@ -1,9 +1,9 @@
 /** `etcdmark completion`: prints a bash or zsh script that completes commands, options and values. */
 import { DISK_NAMES } from '../../../common/disk-models/index.ts';
 import { EXIT, type CliContext } from '../../../common/platform/process.ts';
-import { profileNames } from '../../runner/index.ts';
+import { profileNames } from '../../measure/runner/index.ts';
 import { defineCommand, type Command } from '../command.ts';
-import { isPositional, type Option } from '../../tasks/options/options.ts';
+import { isPositional, type Option } from '../../measure/setup/options/options.ts';
 import { newYargs } from '../command-line.ts';
 import { GLOBAL_OPTIONS } from '../global-options.ts';
 import { resolveSubcommand, subcommandName } from '../group.ts';

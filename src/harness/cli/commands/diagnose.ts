@@ -1,12 +1,12 @@
 /** `etcdmark diagnose`: finds out why a cluster is slow or changes its leader. Read-only. */
 import { EXIT } from '../../../common/platform/process.ts';
-import { withHeadline } from '../../report/answer.ts';
-import { renderText } from '../../report/render.ts';
+import { withHeadline } from '../../jobs/headline.ts';
+import { renderText } from '../../jobs/reports.ts';
 import { diagnoseTask, watchCauses } from '../../jobs/operations/task.ts';
 import { defineCommand, verdictExitCode, type Command } from '../command.ts';
 import { detailOptions, print, saveReports } from '../print.ts';
-import { conclude } from '../../tasks/conclude.ts';
-import { resolveConflicts } from '../../tasks/options/conflicts.ts';
+import { conclude } from '../../jobs/conclude.ts';
+import { resolveConflicts } from '../../measure/setup/options/conflicts.ts';
 import { DIAGNOSE_USAGE } from '../usage/diagnose.ts';
 
 export const diagnoseCommand: Command = defineCommand({

@@ -8,9 +8,9 @@ import {
   type DiskModel,
 } from '../../../common/disk-models/index.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { IDLE_CLUSTER } from '../../judge/plan/load.ts';
-import { judgeFit } from '../../judge/plan/fit.ts';
-import { fitText } from '../../wording/disk-models.ts';
+import { IDLE_CLUSTER } from '../../rules/planning/load.ts';
+import { judgeFit } from '../../rules/planning/fit.ts';
+import { fitText } from '../../rules/disk-models.messages.ts';
 import type { KnownDisk } from '../../results/documents.ts';
 import { describeDisks } from '../../jobs/disk/report/disks.ts';
 import { blocksForFormat } from '../../report/blocks.ts';

@@ -7,7 +7,7 @@ import { gateCandidates, selfTest } from '../../jobs/gate/series.ts';
 import { bisectExitCode } from '../bisect-verdict.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { detailOptions, print, saveReports } from '../print.ts';
-import { conclude } from '../../tasks/conclude.ts';
+import { conclude } from '../../jobs/conclude.ts';
 import { GATE_USAGE } from '../usage/gate.ts';
 
 export const gateCommand = defineCommand({

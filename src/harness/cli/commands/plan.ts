@@ -1,6 +1,6 @@
 /** `etcdmark plan`: sizes etcd for a cluster and compares disks. */
 import { EXIT } from '../../../common/platform/process.ts';
-import { planSettingsText, settingsWarning } from '../../report/describe/plan/settings.ts';
+import { planSettingsText, settingsWarning } from '../../report/parts/plan-settings.ts';
 import { renderPlanSummary } from '../../jobs/plan/report/plan-summary.ts';
 import { planTask } from '../../jobs/plan/task.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';

@@ -3,11 +3,11 @@ import { UsageError, type OperationError } from '../../../common/base/errors.ts'
 import { serializeModel } from '../../../common/disk-models/index.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { modelFromProbe } from '../../assemble/disk-model.ts';
-import { markInterrupted } from '../../assemble/probe.ts';
-import { attempt } from '../../host/tree.ts';
-import { hostTree, probedDirectory, recordFacts } from '../../probe/index.ts';
-import { withHeadline } from '../../report/answer.ts';
+import { modelFromProbe } from '../../rules/disk/model.result.ts';
+import { markInterrupted } from '../../rules/disk/probe.result.ts';
+import { attempt } from '../../measure/host/tree.ts';
+import { hostTree, probedDirectory, recordFacts } from '../../measure/probe/index.ts';
+import { withHeadline } from '../../jobs/headline.ts';
 import { schemaWarning, type Probe } from '../../results/run/index.ts';
 import { bundleProbes } from '../../store/bundles.ts';
 import { addToHistory, historyWith } from '../../jobs/disk/probe-history.ts';
@@ -15,7 +15,7 @@ import { probedPaths, probeTask } from '../../jobs/disk/probe-task.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { detailOptions, print, saveReports } from '../print.ts';
 import { createProbeAutosaver } from '../probe-autosave.ts';
-import { conclude } from '../../tasks/conclude.ts';
+import { conclude } from '../../jobs/conclude.ts';
 import { PROBE_USAGE } from '../usage/probe.ts';
 
 /** The duration of a default probe plus its startup time. */

@@ -9,8 +9,8 @@ import {
   listProfileErrors,
   profileNames,
   profileText,
-} from '../../runner/index.ts';
-import { formatChoices } from '../../tasks/options/options.ts';
+} from '../../measure/runner/index.ts';
+import { formatChoices } from '../../measure/setup/options/options.ts';
 import {
   dryRun,
   measuredMs,
@@ -18,7 +18,7 @@ import {
   profileJsonSchema,
   idleSourcesWarning,
   profileWarnings,
-} from '../../workload/index.ts';
+} from '../../base/workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { print } from '../print.ts';
 import { PROFILES_USAGE } from '../usage/profiles.ts';

@@ -1,6 +1,6 @@
 /** `etcdmark report`: renders stored results again, without measuring. */
 import { statSync } from 'node:fs';
-import { attempt } from '../../host/tree.ts';
+import { attempt } from '../../measure/host/tree.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { buildHistory, type HistoryResult } from '../../jobs/gate/report/history-series.ts';

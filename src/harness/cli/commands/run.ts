@@ -9,7 +9,7 @@ import {
   type RunPaths,
   writeComparisonPage,
   writeRunDirectory,
-} from '../../store/run-directory.ts';
+} from '../../jobs/run-directory.ts';
 import { compareDisks } from '../../jobs/disk/comparison.ts';
 import { assertNoVolumeFault } from '../../jobs/benchmark/measure-workload.ts';
 import { dryRunSweepTask, dryRunTask } from '../../jobs/benchmark/dry-run.ts';
@@ -17,7 +17,7 @@ import { runTask } from '../../jobs/benchmark/task.ts';
 import { sweepTask } from '../../jobs/benchmark/sweep.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
 import { detailOptions, print, printPath, saveReports } from '../print.ts';
-import { conclude } from '../../tasks/conclude.ts';
+import { conclude } from '../../jobs/conclude.ts';
 import { RUN_USAGE } from '../usage/run.ts';
 
 export const runCommand = defineCommand({

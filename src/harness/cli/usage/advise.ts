@@ -1,12 +1,12 @@
 /** The options and examples of `etcdmark advise`. */
 import { SETTING_FORMATS } from '../../report/setting-formats.ts';
-import { LIVE_ETCD_OPTION, PEER_OPTIONS, RELEASES_OPTION } from '../../tasks/targets/options.ts';
-import { option, required, toggle } from '../../tasks/options/options.ts';
-import { oneOf, storedResult, etcdBinary } from '../../tasks/options/value-kinds.ts';
+import { LIVE_ETCD_OPTION, PEER_OPTIONS, RELEASES_OPTION } from '../../measure/setup/targets/options.ts';
+import { option, required, toggle } from '../../measure/setup/options/options.ts';
+import { oneOf, storedResult, etcdBinary } from '../../measure/setup/options/value-kinds.ts';
 import { defineUsage } from '../usage.ts';
 import { UNSHARED_REPORT_OPTION } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';
-import { TIMEOUT_OPTIONS } from '../../tasks/options/timeout-options.ts';
+import { TIMEOUT_OPTIONS } from '../../measure/setup/options/timeout-options.ts';
 
 export const ADVISE_USAGE = defineUsage({
   name: 'advise',

@@ -1,10 +1,10 @@
 /** The options and examples of `etcdmark alerts`. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { defineUsage } from '../usage.ts';
-import { label } from '../../tasks/options/label-option.ts';
-import { limitOption } from '../../tasks/diagnosis/limit-option.ts';
-import { listOption, option, type ValueKind } from '../../tasks/options/options.ts';
-import { oneOf } from '../../tasks/options/value-kinds.ts';
+import { label } from '../../measure/setup/options/label-option.ts';
+import { limitOption } from '../../measure/setup/limit-option.ts';
+import { listOption, option, type ValueKind } from '../../measure/setup/options/options.ts';
+import { oneOf } from '../../measure/setup/options/value-kinds.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 /** Validates the pattern, because Prometheus rejects a whole rule file if one expression is invalid. */

@@ -1,7 +1,7 @@
 /** The options and examples of `etcdmark assess`. */
 import { ASSESS_OPTIONS } from '../../jobs/disk/assess-options.ts';
-import { listOption } from '../../tasks/options/options.ts';
-import { existingDirectory } from '../../tasks/options/value-kinds.ts';
+import { listOption } from '../../measure/setup/options/options.ts';
+import { existingDirectory } from '../../measure/setup/options/value-kinds.ts';
 import { defineUsage } from '../usage.ts';
 import { DETAILS_OPTION, UNSHARED_REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';

@@ -1,5 +1,5 @@
 /** The options and examples of `etcdmark cluster`. */
-import { LOCAL_CLUSTER_OPTIONS } from '../../tasks/targets/options.ts';
+import { LOCAL_CLUSTER_OPTIONS } from '../../measure/setup/targets/options.ts';
 import { defineUsage } from '../usage.ts';
 import { SUMMARIES } from '../summaries.ts';
 

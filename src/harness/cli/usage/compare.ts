@@ -1,6 +1,6 @@
 /** The options and examples of `etcdmark compare`. */
-import { listOption, option, required, toggle } from '../../tasks/options/options.ts';
-import { oneOf, text, storedResult } from '../../tasks/options/value-kinds.ts';
+import { listOption, option, required, toggle } from '../../measure/setup/options/options.ts';
+import { oneOf, text, storedResult } from '../../measure/setup/options/value-kinds.ts';
 import { defineUsage } from '../usage.ts';
 import { outputFile, UNSHARED_REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';

@@ -1,7 +1,7 @@
 /** The options and examples of `etcdmark completion`. */
 import { defineUsage } from '../usage.ts';
-import { option, required } from '../../tasks/options/options.ts';
-import { oneOf } from '../../tasks/options/value-kinds.ts';
+import { option, required } from '../../measure/setup/options/options.ts';
+import { oneOf } from '../../measure/setup/options/value-kinds.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const COMPLETION_USAGE = defineUsage({

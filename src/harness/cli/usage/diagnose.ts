@@ -1,6 +1,6 @@
 /** The options and examples of `etcdmark diagnose`. */
 import { DIAGNOSE_OPTIONS } from '../../jobs/operations/options.ts';
-import { toggle } from '../../tasks/options/options.ts';
+import { toggle } from '../../measure/setup/options/options.ts';
 import { defineUsage } from '../usage.ts';
 import { DETAILS_OPTION, REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';

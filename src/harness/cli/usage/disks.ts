@@ -1,6 +1,6 @@
 /** The options and examples of `etcdmark disks`. */
-import { listOption } from '../../tasks/options/options.ts';
-import { diskModelName } from '../../tasks/options/value-kinds.ts';
+import { listOption } from '../../measure/setup/options/options.ts';
+import { diskModelName } from '../../measure/setup/options/value-kinds.ts';
 import { defineUsage } from '../usage.ts';
 import { DETAILS_OPTION } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';

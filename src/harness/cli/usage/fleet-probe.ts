@@ -1,7 +1,7 @@
 /** The options and examples of `etcdmark fleet probe`. */
-import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
-import { parseBudget, WAL_BUDGETS } from '../../probe/index.ts';
-import { grouped, listOption, option, toggle, withRules } from '../../tasks/options/options.ts';
+import { DISTRIBUTION_IDS } from '../../measure/host/distributions.ts';
+import { parseBudget, WAL_BUDGETS } from '../../measure/probe/index.ts';
+import { grouped, listOption, option, toggle, withRules } from '../../measure/setup/options/options.ts';
 import {
   oneOf,
   milliseconds,
@@ -9,10 +9,10 @@ import {
   text,
   wholeNumber,
   commaSeparated,
-} from '../../tasks/options/value-kinds.ts';
+} from '../../measure/setup/options/value-kinds.ts';
 import { ACCEPTANCE_OPTIONS, PROBED_CLUSTER } from '../../jobs/disk/probe-options.ts';
-import { STRICT_HOST_OPTION, STRICT_OPTION } from '../../tasks/diagnosis/limit-option.ts';
-import { CLUSTER_FLAGS } from '../../tasks/options/your-cluster.ts';
+import { STRICT_HOST_OPTION, STRICT_OPTION } from '../../measure/setup/limit-option.ts';
+import { CLUSTER_FLAGS } from '../../measure/setup/options/your-cluster.ts';
 import {
   CLASS_OPTIONS,
   EXECUTABLE_OPTION,

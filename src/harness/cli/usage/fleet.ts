@@ -1,7 +1,7 @@
 /** The options and examples of `etcdmark fleet`. */
-import { DISTRIBUTIONS } from '../../host/distributions.ts';
-import { option, required } from '../../tasks/options/options.ts';
-import { text, wholeNumber, oneOf } from '../../tasks/options/value-kinds.ts';
+import { DISTRIBUTIONS } from '../../measure/host/distributions.ts';
+import { option, required } from '../../measure/setup/options/options.ts';
+import { text, wholeNumber, oneOf } from '../../measure/setup/options/value-kinds.ts';
 import { subcommandName } from '../group.ts';
 import { defineGroupUsage, defineUsage } from '../usage.ts';
 import { FLEET_PROBE_USAGE } from './fleet-probe.ts';

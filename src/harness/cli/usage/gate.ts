@@ -1,7 +1,7 @@
 /** The options and examples of `etcdmark gate`. */
 import { GATE_OPTIONS, gateSide } from '../../jobs/gate/options.ts';
-import { listOption, option, toggle } from '../../tasks/options/options.ts';
-import { text, wholeNumber } from '../../tasks/options/value-kinds.ts';
+import { listOption, option, toggle } from '../../measure/setup/options/options.ts';
+import { text, wholeNumber } from '../../measure/setup/options/value-kinds.ts';
 import { defineUsage } from '../usage.ts';
 import { writes, CI_OPTIONS, DETAILS_OPTION, REPORT_OPTION } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';

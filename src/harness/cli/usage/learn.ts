@@ -1,8 +1,8 @@
 /** The options and examples of `etcdmark learn`. */
 import { defineUsage } from '../usage.ts';
-import { option } from '../../tasks/options/options.ts';
-import { mibPerSecond, measuredSeconds, text } from '../../tasks/options/value-kinds.ts';
-import { CLUSTER_OPTIONS } from '../../tasks/targets/options.ts';
+import { option } from '../../measure/setup/options/options.ts';
+import { mibPerSecond, measuredSeconds, text } from '../../measure/setup/options/value-kinds.ts';
+import { CLUSTER_OPTIONS } from '../../measure/setup/targets/options.ts';
 import { writes } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';
 

@@ -1,7 +1,7 @@
 /** The options and examples of `etcdmark plan`. */
 import { SETTING_FORMATS } from '../../report/setting-formats.ts';
-import { option } from '../../tasks/options/options.ts';
-import { oneOf } from '../../tasks/options/value-kinds.ts';
+import { option } from '../../measure/setup/options/options.ts';
+import { oneOf } from '../../measure/setup/options/value-kinds.ts';
 import { PLAN_OPTIONS } from '../../jobs/plan/options.ts';
 import { defineUsage } from '../usage.ts';
 import { outputFile, DETAILS_OPTION, UNSHARED_REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';

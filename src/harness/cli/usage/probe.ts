@@ -1,6 +1,6 @@
 /** The options and examples of `etcdmark probe`. */
-import { option } from '../../tasks/options/options.ts';
-import { text, wholeNumber } from '../../tasks/options/value-kinds.ts';
+import { option } from '../../measure/setup/options/options.ts';
+import { text, wholeNumber } from '../../measure/setup/options/value-kinds.ts';
 import { PROBE_OPTIONS } from '../../jobs/disk/probe-options.ts';
 import { defineUsage } from '../usage.ts';
 import { writes, outputFile, DETAILS_OPTION, REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';

@@ -1,6 +1,6 @@
 /** The options and examples of `etcdmark profiles`. */
-import { option } from '../../tasks/options/options.ts';
-import { oneOf, profileName } from '../../tasks/options/value-kinds.ts';
+import { option } from '../../measure/setup/options/options.ts';
+import { oneOf, profileName } from '../../measure/setup/options/value-kinds.ts';
 import { defineUsage } from '../usage.ts';
 import { SUMMARIES } from '../summaries.ts';
 

@@ -1,7 +1,7 @@
 /** The options and examples of `etcdmark report`. */
 import { SCHEMA_KINDS } from '../../results/kinds.ts';
-import { listOption, option } from '../../tasks/options/options.ts';
-import { oneOf, storedResult } from '../../tasks/options/value-kinds.ts';
+import { listOption, option } from '../../measure/setup/options/options.ts';
+import { oneOf, storedResult } from '../../measure/setup/options/value-kinds.ts';
 import { defineUsage } from '../usage.ts';
 import { outputFile, DETAILS_OPTION, UNSHARED_REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';

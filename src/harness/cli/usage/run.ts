@@ -1,8 +1,8 @@
 /** The options and examples of `etcdmark run`. */
-import { toggle } from '../../tasks/options/options.ts';
+import { toggle } from '../../measure/setup/options/options.ts';
 import { RUN_OPTIONS } from '../../jobs/benchmark/options.ts';
 import { SWEEP_OPTION } from '../../jobs/benchmark/sweep-option.ts';
-import { CONNECTION_OPTIONS } from '../../tasks/targets/options.ts';
+import { CONNECTION_OPTIONS } from '../../measure/setup/targets/options.ts';
 import { defineUsage } from '../usage.ts';
 import { DETAILS_OPTION, UNSHARED_REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';

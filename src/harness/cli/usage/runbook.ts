@@ -1,11 +1,11 @@
 /** The options and examples of `etcdmark runbook`. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
+import { DISTRIBUTION_IDS } from '../../measure/host/distributions.ts';
 import type { NewMember } from '../../jobs/operations/runbook/runbooks.ts';
 import { RUNBOOKS } from '../../jobs/operations/runbook/catalog.ts';
-import { listOption, option, toggle, type ValueKind, type Values } from '../../tasks/options/options.ts';
-import { oneOf, text, inputFile } from '../../tasks/options/value-kinds.ts';
-import { CLUSTER_OPTIONS } from '../../tasks/targets/options.ts';
+import { listOption, option, toggle, type ValueKind, type Values } from '../../measure/setup/options/options.ts';
+import { oneOf, text, inputFile } from '../../measure/setup/options/value-kinds.ts';
+import { CLUSTER_OPTIONS } from '../../measure/setup/targets/options.ts';
 import type { GLOBAL_OPTIONS } from '../global-options.ts';
 import { defineGroupUsage, defineUsage } from '../usage.ts';
 import { SUMMARIES } from '../summaries.ts';

@@ -1,17 +1,17 @@
 /** Starts a local cluster of bundled members. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
-import { startTarget } from '../../cluster/index.ts';
-import { MemberExitError } from '../../cluster/http.ts';
-import { type KeptData, openKeptData, recordDetachment } from '../../cluster/kept-data.ts';
-import { isLocalFlag, withLocalFlags } from '../../cluster/local-cluster.ts';
-import { joinFlags, parseFlags } from '../../host/config/command.ts';
+import { startTarget } from '../../measure/cluster/index.ts';
+import { MemberExitError } from '../../measure/cluster/http.ts';
+import { type KeptData, openKeptData, recordDetachment } from '../../measure/cluster/kept-data.ts';
+import { isLocalFlag, withLocalFlags } from '../../measure/cluster/local-cluster.ts';
+import { joinFlags, parseFlags } from '../../measure/host/config/command.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { pluralize } from '../../format/figures.ts';
-import type { TaskContext } from '../../tasks/context.ts';
-import type { Values } from '../../tasks/options/options.ts';
-import type { LOCAL_CLUSTER_OPTIONS } from '../../tasks/targets/options.ts';
+import { pluralize } from '../../base/format/figures.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
+import type { Values } from '../../measure/setup/options/options.ts';
+import type { LOCAL_CLUSTER_OPTIONS } from '../../measure/setup/targets/options.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { configureMembers, loadMemberSettings } from '../../tasks/targets/started-members.ts';
+import { configureMembers, loadMemberSettings } from '../../measure/setup/targets/started-members.ts';
 
 export interface LocalCluster extends ResultOf<'cluster'> {
   /** Stops the members and removes their temporary data. A second call does nothing. */

@@ -1,18 +1,18 @@
 /** Shows what a run would send, and whether it fits a running cluster. Writes nothing. */
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../../common/api/index.ts';
 import { errorMessage, OperationError, UsageError } from '../../../common/base/errors.ts';
-import { startTarget, type TargetSpec } from '../../cluster/index.ts';
-import { type ControlOptions, withControl } from '../../cluster/control/index.ts';
-import { describeLostQuorum, LostQuorumError } from '../../cluster/running/quorum.ts';
-import { writeWarnings } from '../../cluster/running/warnings.ts';
-import { readAlarm } from '../../runner/alarms.ts';
-import { planWrites } from '../../runner/quota/cost.ts';
-import { noRoomWarning, roomText } from '../../runner/quota/messages.ts';
-import { assertNoKubernetes, assertQuotasKnown } from '../../runner/safety.ts';
-import { formatBytes, formatSeconds } from '../../format/figures.ts';
-import { sum } from '../../stats/index.ts';
-import { chooseRunPrefix, DEFAULT_PREFIX, measureRoom, NoRoomError, withCompaction } from '../../runner/index.ts';
-import type { DryRun } from '../../workload/estimate.ts';
+import { startTarget, type TargetSpec } from '../../measure/cluster/index.ts';
+import { type ControlOptions, withControl } from '../../measure/cluster/control/index.ts';
+import { describeLostQuorum, LostQuorumError } from '../../measure/cluster/running/quorum.ts';
+import { writeWarnings } from '../../measure/cluster/running/warnings.ts';
+import { readAlarm } from '../../measure/runner/alarms.ts';
+import { planWrites } from '../../measure/runner/quota/cost.ts';
+import { noRoomWarning, roomText } from '../../measure/runner/quota/messages.ts';
+import { assertNoKubernetes, assertQuotasKnown } from '../../measure/runner/safety.ts';
+import { formatBytes, formatSeconds } from '../../base/format/figures.ts';
+import { sum } from '../../base/stats/index.ts';
+import { chooseRunPrefix, DEFAULT_PREFIX, measureRoom, NoRoomError, withCompaction } from '../../measure/runner/index.ts';
+import type { DryRun } from '../../base/workload/estimate.ts';
 import {
   largestSize,
   dryRun,
@@ -20,9 +20,9 @@ import {
   fitProfile,
   keySizeWarnings,
   type Profile,
-} from '../../workload/index.ts';
-import type { TaskContext } from '../../tasks/context.ts';
-import { resolveMemberArguments, withSnapshot } from '../../tasks/targets/started-members.ts';
+} from '../../base/workload/index.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
+import { resolveMemberArguments, withSnapshot } from '../../measure/setup/targets/started-members.ts';
 import { resolveWorkload, type RunArguments } from './task.ts';
 import { RUN_OPTIONS } from './options.ts';
 import type { SweepRequest } from './sweep-option.ts';

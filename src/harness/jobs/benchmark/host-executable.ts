@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
-import { readExecutable, type AgentExecutable } from '../../fleet/ssh.ts';
-import type { TaskContext } from '../../tasks/context.ts';
-import { makeTempDirectory } from '../../host/temp-directory.ts';
+import { readExecutable, type AgentExecutable } from '../../measure/remote/ssh.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
+import { makeTempDirectory } from '../../measure/host/temp-directory.ts';
 
 /** The TypeScript projects whose code the executable contains. */
 const PROJECTS = ['common', 'harness', 'server', 'main'];

@@ -1,11 +1,11 @@
 /** The workloads of a run's search. A full trial has the history of one compaction interval, and compacts it. */
-import { readFreeBytes } from '../../cluster/index.ts';
-import { BURST } from '../../judge/disk/writes.ts';
-import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import { readFreeBytes } from '../../measure/cluster/index.ts';
+import { BURST } from '../../rules/disk/writes.ts';
+import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
 import type { JobLoad, Knee, Run } from '../../results/run/index.ts';
-import { sum } from '../../stats/index.ts';
-import { dryRun, fitProfile, measuredMs, type Profile, writeChains } from '../../workload/index.ts';
-import { ObjectSchema } from '../../workload/schema.ts';
+import { sum } from '../../base/stats/index.ts';
+import { dryRun, fitProfile, measuredMs, type Profile, writeChains } from '../../base/workload/index.ts';
+import { ObjectSchema } from '../../base/workload/schema.ts';
 import type { MeasureRunOptions } from './measure-run.ts';
 
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;

@@ -1,24 +1,24 @@
 /** Preflight checks that run before a workload starts, while the host is still idle. */
 import { OperationError } from '../../../common/base/errors.ts';
-import { checkStartedSpec, readFreeBytes, type TargetSpec } from '../../cluster/index.ts';
-import { parseMemberSettings } from '../../cluster/spawned.ts';
-import { formatBytes } from '../../format/figures.ts';
+import { checkStartedSpec, readFreeBytes, type TargetSpec } from '../../measure/cluster/index.ts';
+import { parseMemberSettings } from '../../measure/cluster/spawned.ts';
+import { formatBytes } from '../../base/format/figures.ts';
 import {
   checkRunningCluster,
   DEFAULT_PREFIX,
   assertWatchesFit,
   chooseGeneratorCount,
   assertActionsAllowed,
-} from '../../runner/index.ts';
+} from '../../measure/runner/index.ts';
 import { prepareRunRoot } from '../../store/run-root.ts';
-import { dryRun, fitProfile, type Profile } from '../../workload/index.ts';
+import { dryRun, fitProfile, type Profile } from '../../base/workload/index.ts';
 import { specForProfile } from './workload-target.ts';
 import { type LoadArguments } from './load-setup.ts';
 import { checkNeighbour } from './neighbour.ts';
-import { formatChoices } from '../../tasks/options/options.ts';
-import { assertStartable } from '../../tasks/targets/started-members.ts';
-import { admit } from '../../cluster/admission.ts';
-import { assertOpenFileLimit, memberDiskBytes } from '../../tasks/targets/member-checks.ts';
+import { formatChoices } from '../../measure/setup/options/options.ts';
+import { assertStartable } from '../../measure/setup/targets/started-members.ts';
+import { admit } from '../../measure/cluster/admission.ts';
+import { assertOpenFileLimit, memberDiskBytes } from '../../measure/setup/targets/member-checks.ts';
 
 /** Remote load generators, whose memory is unknown here. */
 interface RemoteGenerators {

@@ -1,14 +1,14 @@
 /** The arguments and the setup that all workloads of a command share. */
-import type { TaskContext } from '../../tasks/context.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import { withLiveMetrics } from './metrics-listen.ts';
-import type { LOAD_OPTIONS } from '../../tasks/run/load-options.ts';
-import type { OptionTable, Values } from '../../tasks/options/options.ts';
-import { resolveEtcd } from '../../tasks/targets/released-etcd.ts';
-import { configureMembers, loadMemberSettings, warnIfRefused, type WithBackup } from '../../tasks/targets/started-members.ts';
-import { targetSpec, type WithMemberEnv } from '../../tasks/targets/target-options.ts';
-import type { YOUR_CLUSTER } from '../../tasks/options/your-cluster.ts';
-import { parseImage } from '../../host/config/read-file.ts';
-import { givenTimeouts, timeoutFlags } from '../../tasks/options/timeout-options.ts';
+import type { LOAD_OPTIONS } from '../../measure/setup/load-options.ts';
+import type { OptionTable, Values } from '../../measure/setup/options/options.ts';
+import { resolveEtcd } from '../../measure/setup/targets/released-etcd.ts';
+import { configureMembers, loadMemberSettings, warnIfRefused, type WithBackup } from '../../measure/setup/targets/started-members.ts';
+import { targetSpec, type WithMemberEnv } from '../../measure/setup/targets/target-options.ts';
+import type { YOUR_CLUSTER } from '../../measure/setup/options/your-cluster.ts';
+import { parseImage } from '../../measure/host/config/read-file.ts';
+import { givenTimeouts, timeoutFlags } from '../../measure/setup/options/timeout-options.ts';
 
 /** Workload options. `output` is optional because the API, unlike the commands, stores runs only on request. */
 export type LoadArguments<Table extends OptionTable = typeof LOAD_OPTIONS & typeof YOUR_CLUSTER> = Omit<

@@ -1,12 +1,12 @@
 /** The progress steps of a workload, with estimated durations. The estimates are assumed, based on runs on two CPUs. */
 import { MIB } from '../../../common/base/byte-units.ts';
-import { estimateBackupPassS } from '../../backup/time-estimate.ts';
-import type { TargetSpec } from '../../cluster/index.ts';
-import type { Step } from '../../progress/progress.ts';
-import { sum } from '../../stats/index.ts';
-import type { Profile } from '../../workload/index.ts';
+import { estimateBackupPassS } from '../../measure/backup/time-estimate.ts';
+import type { TargetSpec } from '../../measure/cluster/index.ts';
+import type { Step } from '../../base/progress/progress.ts';
+import { sum } from '../../base/stats/index.ts';
+import type { Profile } from '../../base/workload/index.ts';
 import { runDurationS } from './knee.ts';
-import type { WithBackup } from '../../tasks/targets/started-members.ts';
+import type { WithBackup } from '../../measure/setup/targets/started-members.ts';
 
 /** Cluster startup. That of the bundled server includes its warm-up. */
 const START_S = { bundled: 7, etcd: 2 };

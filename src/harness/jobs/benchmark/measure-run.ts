@@ -1,9 +1,9 @@
 /** Runs a workload and builds the judged result. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { runResult } from '../../assemble/run.ts';
-import { removalError, volumeFault } from '../../cluster/index.ts';
-import { pauseCounter, startControl } from '../../host/control.ts';
-import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import { runResult } from '../../rules/run/run.result.ts';
+import { removalError, volumeFault } from '../../measure/cluster/index.ts';
+import { pauseCounter, startControl } from '../../measure/host/control.ts';
+import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
 import {
   type Facts,
   schemaWarning,
@@ -12,11 +12,11 @@ import {
   type Run,
   RUN_SCHEMA_VERSION,
 } from '../../results/run/index.ts';
-import { measuredPace } from '../../runner/measured-pace.ts';
-import { type RunProfileOptions, runProfile } from '../../runner/run-profile.ts';
-import type { RunParts } from '../../runner/summarize.ts';
-import { saturationEvidence } from '../../wording/load.ts';
-import { fitProfile } from '../../workload/index.ts';
+import { measuredPace } from '../../measure/runner/measured-pace.ts';
+import { type RunProfileOptions, runProfile } from '../../measure/runner/run-profile.ts';
+import type { RunParts } from '../../measure/runner/summarize.ts';
+import { saturationEvidence } from '../../rules/load.messages.ts';
+import { fitProfile } from '../../base/workload/index.ts';
 
 /** Run options, plus the metadata that the Run document stores with the measurement. */
 export interface MeasureRunOptions extends RunProfileOptions {

@@ -1,12 +1,12 @@
 /** Measures one workload, with its search and its advice. */
 import { OperationError } from '../../../common/base/errors.ts';
-import { capacityFacts } from '../../capacity/sources/from-run.ts';
-import { deriveObjects } from '../../capacity/sources/from-profile.ts';
+import { capacityFacts } from '../../measure/capacity/sources/from-run.ts';
+import { deriveObjects } from '../../measure/capacity/sources/from-profile.ts';
 
-import { removalError, volumeFault, type Target, type TargetSpec } from '../../cluster/index.ts';
-import { collectEnvironment } from '../../host/environment.ts';
-import { withSizing } from '../../assemble/probe.ts';
-import { withAdvice, stoppedRun } from '../../assemble/run.ts';
+import { removalError, volumeFault, type Target, type TargetSpec } from '../../measure/cluster/index.ts';
+import { collectEnvironment } from '../../measure/host/environment.ts';
+import { withSizing } from '../../rules/disk/probe.result.ts';
+import { withAdvice, stoppedRun } from '../../rules/run/run.result.ts';
 import {
   clusterField,
   volumeFaultText,
@@ -24,8 +24,8 @@ import {
   type Progress,
   type RunProfileOptions,
   type MaintenanceTimes,
-} from '../../runner/index.ts';
-import { timeCpuSuite } from '../../runner/cpu-suite.ts';
+} from '../../measure/runner/index.ts';
+import { timeCpuSuite } from '../../measure/runner/cpu-suite.ts';
 import { partialRunWriter } from '../../store/run-root.ts';
 import {
   fitProfile,
@@ -33,11 +33,11 @@ import {
   type Profile,
   idleSourcesWarning,
   profileWarnings,
-} from '../../workload/index.ts';
-import { commandLineFor, type TaskContext } from '../../tasks/context.ts';
+} from '../../base/workload/index.ts';
+import { commandLineFor, type TaskContext } from '../../measure/setup/context.ts';
 import type { LoadSteps } from './load-steps.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
-import { statedCluster } from '../../tasks/options/your-cluster.ts';
+import { statedCluster } from '../../measure/setup/options/your-cluster.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { CleanupError } from '../../../common/platform/interrupt.ts';
 import { LostGeneratorError, type SearchKneeOptions } from './knee.ts';

@@ -1,10 +1,10 @@
 /** `--metrics-listen`: serves live metrics for as long as a task runs. */
 import { errorCode, errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
-import { serveMetrics } from '../../host/metrics-server.ts';
+import { serveMetrics } from '../../measure/host/metrics-server.ts';
 import { LiveMetrics } from '../../report/live-metrics.ts';
-import type { TaskContext } from '../../tasks/context.ts';
-import { type ListenAddress } from '../../tasks/options/metrics-listen-option.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
+import { type ListenAddress } from '../../measure/setup/options/metrics-listen-option.ts';
 
 /** The scrape interval in Prometheus' example configuration. With a longer interval, the end of a run is not scraped. */
 const MAX_FINAL_WAIT_MS = 15_000;

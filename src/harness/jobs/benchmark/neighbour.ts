@@ -4,12 +4,12 @@ import { dirname, join } from 'node:path';
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { withNeighbour } from '../../../common/disk-models/neighbours.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
-import { type Target, type TargetSpec } from '../../cluster/index.ts';
-import { readModel } from '../../cluster/read-model.ts';
-import { NEIGHBOUR_FILE_BYTES, neighbourSpec } from '../../probe/load/neighbour-load.ts';
-import { workerRunner } from '../../probe/load/worker-runner.ts';
-import type { Values } from '../../tasks/options/options.ts';
-import type { NEIGHBOUR_OPTIONS } from '../../tasks/run/load-options.ts';
+import { type Target, type TargetSpec } from '../../measure/cluster/index.ts';
+import { readModel } from '../../measure/cluster/read-model.ts';
+import { NEIGHBOUR_FILE_BYTES, neighbourSpec } from '../../measure/probe/load/neighbour-load.ts';
+import { workerRunner } from '../../measure/probe/load/worker-runner.ts';
+import type { Values } from '../../measure/setup/options/options.ts';
+import type { NEIGHBOUR_OPTIONS } from '../../measure/setup/load-options.ts';
 
 type NeighbourArguments = Values<typeof NEIGHBOUR_OPTIONS>;
 

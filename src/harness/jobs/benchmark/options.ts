@@ -1,12 +1,12 @@
 /** The options of a run. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { LOAD_OPTIONS } from '../../tasks/run/load-options.ts';
-import { grouped, listOption, option, toggle, type ValueKind, withRules, type Rule } from '../../tasks/options/options.ts';
-import { commaSeparated } from '../../tasks/options/value-kinds.ts';
+import { LOAD_OPTIONS } from '../../measure/setup/load-options.ts';
+import { grouped, listOption, option, toggle, type ValueKind, withRules, type Rule } from '../../measure/setup/options/options.ts';
+import { commaSeparated } from '../../measure/setup/options/value-kinds.ts';
 import { EXECUTABLE_OPTION, KUBERNETES_OPTIONS } from './remote-options.ts';
-import { STEADY_PROFILE } from '../../profiles/names.ts';
-import { YOUR_CLUSTER } from '../../tasks/options/your-cluster.ts';
-import { parseSlo } from '../../workload/slo.ts';
+import { STEADY_PROFILE } from '../../base/profiles/names.ts';
+import { YOUR_CLUSTER } from '../../measure/setup/options/your-cluster.ts';
+import { parseSlo } from '../../base/workload/slo.ts';
 
 const keyPrefix: ValueKind<string> = {
   placeholder: 'PREFIX',

@@ -1,16 +1,16 @@
 /** Options and agent startup for the commands that run on remote hosts, over ssh or in Kubernetes. */
 import { GIB } from '../../../common/base/byte-units.ts';
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
-import { startOverSsh } from '../../fleet/ssh.ts';
-import type { Agent, StartedAgents } from '../../fleet/channel.ts';
-import type { KubernetesOptions } from '../../fleet/job.ts';
-import { minVolumeFor, USABLE_SHARE } from '../../judge/sizing.ts';
-import { WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
-import { profileNames } from '../../profiles/load.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import { startOverSsh } from '../../measure/remote/ssh.ts';
+import type { Agent, StartedAgents } from '../../measure/remote/channel.ts';
+import type { KubernetesOptions } from '../../measure/remote/job.ts';
+import { minVolumeFor, USABLE_SHARE } from '../../rules/sizing.ts';
+import { WAL_BUDGETS, type ProbeOptions } from '../../measure/probe/index.ts';
+import { profileNames } from '../../base/profiles/load.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import { hostExecutable } from './host-executable.ts';
-import type { Values } from '../../tasks/options/options.ts';
-import type { ClusterArguments } from '../../tasks/options/your-cluster.ts';
+import type { Values } from '../../measure/setup/options/options.ts';
+import type { ClusterArguments } from '../../measure/setup/options/your-cluster.ts';
 import type { KUBERNETES_OPTIONS } from './remote-options.ts';
 import { splitNames, DEFAULT_VOLUME_GIB } from './remote-options.ts';
 

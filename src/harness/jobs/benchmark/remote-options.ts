@@ -1,7 +1,7 @@
 /** The options that select remote hosts. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { listOption, option, type ValueKind, withRules, type Rule } from '../../tasks/options/options.ts';
-import { bytesSuchAs, text, inputFile, commaSeparated } from '../../tasks/options/value-kinds.ts';
+import { listOption, option, type ValueKind, withRules, type Rule } from '../../measure/setup/options/options.ts';
+import { bytesSuchAs, text, inputFile, commaSeparated } from '../../measure/setup/options/value-kinds.ts';
 
 export const EXECUTABLE_OPTION = {
   ...option(

@@ -1,6 +1,6 @@
 /** A simulated volume starts with full burst credits, and a workload is too short to use them up. The plan judges its baseline instead. */
-import { runResult } from '../../assemble/run.ts';
-import { creditLimits } from '../../judge/disk/credits.ts';
+import { runResult } from '../../rules/run/run.result.ts';
+import { creditLimits } from '../../rules/disk/credits.ts';
 import type { Run } from '../../results/run/index.ts';
 import { parseCandidateDisk } from '../plan/candidate-disks.ts';
 import { planForRuns } from '../plan/runs.ts';

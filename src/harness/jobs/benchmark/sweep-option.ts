@@ -1,7 +1,7 @@
 /** The --sweep option. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { parseAnyQuantity } from '../../../common/base/units.ts';
-import { option } from '../../tasks/options/options.ts';
+import { option } from '../../measure/setup/options/options.ts';
 
 export interface SweepRequest {
   readonly parameter: string;

@@ -1,28 +1,28 @@
 /** Runs one workload against a target. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { jobLoadOf } from '../plan/solve/growing-load.ts';
-import type { TargetSpec } from '../../cluster/index.ts';
-import { placeGenerators } from '../../fleet/generators.ts';
-import { startGeneratorPods } from '../../fleet/kubernetes.ts';
-import type { StartedAgents } from '../../fleet/channel.ts';
-import type { Step } from '../../progress/progress.ts';
+import type { TargetSpec } from '../../measure/cluster/index.ts';
+import { placeGenerators } from '../../measure/remote/generators.ts';
+import { startGeneratorPods } from '../../measure/remote/kubernetes.ts';
+import type { StartedAgents } from '../../measure/remote/channel.ts';
+import type { Step } from '../../base/progress/progress.ts';
 import { loadChartLibrary } from '../../report/charts/draw.ts';
 import type { Facts, Run, Sizing } from '../../results/run/index.ts';
-import { assertActionsAllowed, findLatencySlo, type RunProfileOptions, withSlo } from '../../runner/index.ts';
-import { fitProfile, type Profile } from '../../workload/index.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import { assertActionsAllowed, findLatencySlo, type RunProfileOptions, withSlo } from '../../measure/runner/index.ts';
+import { fitProfile, type Profile } from '../../base/workload/index.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import { runDurationS, searchBudgetS, searchKnee } from './knee.ts';
 import { FULL_TRIAL_S } from './knee-trials.ts';
-import { protectLiveEtcd } from '../../tasks/targets/live-etcd.ts';
+import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';
 import { runPreflightChecks } from './load-checks.ts';
 import { measureWorkload, publishRequests, type FindKnee } from './measure-workload.ts';
 import { withLoadSetup, type LoadArguments } from './load-setup.ts';
 import { WORKLOAD_OVERHEAD_S, orderSteps, loadSteps } from './load-steps.ts';
 import { clusterWithJobs, describedSizing } from '../plan/probed-load.ts';
 import { kubernetesOptions, startOnHosts } from './remote-hosts.ts';
-import { withSnapshot, resolveMemberArguments } from '../../tasks/targets/started-members.ts';
-import { peerFacts, targetSpec } from '../../tasks/targets/target-options.ts';
-import { loadSelectedProfiles } from '../../tasks/options/selected-profiles.ts';
+import { withSnapshot, resolveMemberArguments } from '../../measure/setup/targets/started-members.ts';
+import { peerFacts, targetSpec } from '../../measure/setup/targets/target-options.ts';
+import { loadSelectedProfiles } from '../../measure/setup/options/selected-profiles.ts';
 import { RUN_OPTIONS } from './options.ts';
 
 /** The default measured time of a short --find-knee trial. */

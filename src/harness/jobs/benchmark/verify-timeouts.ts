@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { serializeModel } from '../../../common/disk-models/index.ts';
-import { modelFromProbe } from '../../assemble/disk-model.ts';
-import type { StartedSpec } from '../../cluster/index.ts';
-import { makeTempDirectory } from '../../host/temp-directory.ts';
-import { currentSettings, longestFsync, longestProbedFsync, peerRtt } from '../../judge/evidence.ts';
-import { longestPlannedSyncMs } from '../../judge/plan/chosen.ts';
-import { decidingStallMs, isOutage, runSilences } from '../../judge/silences.ts';
-import { farthestPeer, plannedTimeouts, type TimeoutFacts } from '../../judge/timeouts.ts';
-import { chosenSettings, timeoutsOf, toSettings, type PartialTimeouts } from '../../judge/settings.ts';
+import { modelFromProbe } from '../../rules/disk/model.result.ts';
+import type { StartedSpec } from '../../measure/cluster/index.ts';
+import { makeTempDirectory } from '../../measure/host/temp-directory.ts';
+import { currentSettings, longestFsync, longestProbedFsync, peerRtt } from '../../rules/evidence.ts';
+import { longestPlannedSyncMs } from '../../rules/planning/chosen.ts';
+import { decidingStallMs, isOutage, runSilences } from '../../rules/silences.ts';
+import { farthestPeer, plannedTimeouts, type TimeoutFacts } from '../../rules/timeouts.ts';
+import { chosenSettings, timeoutsOf, toSettings, type PartialTimeouts } from '../../rules/settings.ts';
 import {
   alternativeTimeouts,
   isSilenceAssumed,
@@ -25,10 +25,10 @@ import type { Diagnosis } from '../../results/diagnosis/schema.ts';
 import { MAX_SILENCE_MS } from '../../results/diagnosis/timeline.ts';
 import type { Result, ResultOf } from '../../results/result.ts';
 import type { Probe, Run } from '../../results/run/index.ts';
-import { AFTER_PAUSE_MS, tryTimeouts } from '../../runner/try-timeouts.ts';
-import type { TaskContext } from '../../tasks/context.ts';
-import { sum } from '../../stats/index.ts';
-import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import { AFTER_PAUSE_MS, tryTimeouts } from '../../measure/runner/try-timeouts.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
+import { sum } from '../../base/stats/index.ts';
+import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
 
 /** What to replay. `probe` is the disk that bundled members simulate. */
 export interface Observation extends TimeoutFacts {

@@ -10,10 +10,10 @@ import {
   type StartedSpec,
   type Target,
   type TargetSpec,
-} from '../../cluster/index.ts';
-import { hostTree, volumeFacts } from '../../host/index.ts';
-import { describeVolume } from '../../probe/index.ts';
-import { progressFromFraction } from '../../progress/progress.ts';
+} from '../../measure/cluster/index.ts';
+import { hostTree, volumeFacts } from '../../measure/host/index.ts';
+import { describeVolume } from '../../measure/probe/index.ts';
+import { progressFromFraction } from '../../base/progress/progress.ts';
 import {
   fillDatabase,
   preloadedBytes,
@@ -23,14 +23,14 @@ import {
   warmUp,
   withQuotaFor,
   type MaintenanceTimes,
-} from '../../runner/index.ts';
+} from '../../measure/runner/index.ts';
 import { flagValues } from '../../results/run/member-flags.ts';
-import type { Profile } from '../../workload/index.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import type { Profile } from '../../base/workload/index.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import { startNeighbour, neighbourFlags } from './neighbour.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { toSettings } from '../../judge/settings.ts';
-import { givenTimeouts } from '../../tasks/options/timeout-options.ts';
+import { toSettings } from '../../rules/settings.ts';
+import { givenTimeouts } from '../../measure/setup/options/timeout-options.ts';
 import { type LoadArguments } from './load-setup.ts';
 
 /** Below this size, a preload and its workload fit in etcd's default 2 GiB quota, even if the preload doubles in size on disk. */

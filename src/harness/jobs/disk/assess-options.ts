@@ -1,12 +1,12 @@
 /** The options of an assessment. */
-import { LONG_WORKLOAD_S } from '../../judge/thresholds.ts';
-import { STRICT_HOST_OPTION } from '../../tasks/diagnosis/limit-option.ts';
-import { LOAD_OPTIONS } from '../../tasks/run/load-options.ts';
-import { option, withRules, type Rule } from '../../tasks/options/options.ts';
-import { existingDirectory, measuredSeconds } from '../../tasks/options/value-kinds.ts';
+import { LONG_WORKLOAD_S } from '../../rules/thresholds.ts';
+import { STRICT_HOST_OPTION } from '../../measure/setup/limit-option.ts';
+import { LOAD_OPTIONS } from '../../measure/setup/load-options.ts';
+import { option, withRules, type Rule } from '../../measure/setup/options/options.ts';
+import { existingDirectory, measuredSeconds } from '../../measure/setup/options/value-kinds.ts';
 import { ACCEPTANCE_OPTIONS, PLAN_RULE, ENDURANCE_OPTION, KNEE_OPTIONS } from './probe-options.ts';
-import { DEFAULT_MEMBERS } from '../../tasks/targets/options.ts';
-import { withDefaults, WORKLOAD_FLAGS } from '../../tasks/options/your-cluster.ts';
+import { DEFAULT_MEMBERS } from '../../measure/setup/targets/options.ts';
+import { withDefaults, WORKLOAD_FLAGS } from '../../measure/setup/options/your-cluster.ts';
 
 /**
  * Default workload duration: enough requests for a p99 per request class, and the minimum for ci-200-jobs to reach full

@@ -1,12 +1,12 @@
 /** Runs the workloads of an assessment, and measures again where one could not decide. */
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
-import { runResult } from '../../assemble/run.ts';
-import { type TargetSpec, VolumeFaultError } from '../../cluster/index.ts';
-import { formatMs } from '../../format/figures.ts';
-import { needsMoreTime, needsWorkloadProbe, workloadReasons, WORKLOADS_MISSING } from '../../judge/assessment.ts';
+import { runResult } from '../../rules/run/run.result.ts';
+import { type TargetSpec, VolumeFaultError } from '../../measure/cluster/index.ts';
+import { formatMs } from '../../base/format/figures.ts';
+import { needsMoreTime, needsWorkloadProbe, workloadReasons, WORKLOADS_MISSING } from '../../rules/assessment.ts';
 import { hidesPause, mayBeSinglePause, PAUSED } from './rules/pause.ts';
-import { overloadsSharedDisk } from '../../judge/run/disks.ts';
-import { LONG_WORKLOAD_S } from '../../judge/thresholds.ts';
+import { overloadsSharedDisk } from '../../rules/run/disks.ts';
+import { LONG_WORKLOAD_S } from '../../rules/thresholds.ts';
 import { rerunLine } from './report/assessment-summary.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { workloadLine } from '../benchmark/report/answer.ts';
@@ -20,8 +20,8 @@ import {
   type Warning,
 } from '../../results/run/index.ts';
 import { bundleAssessment } from '../../store/bundles.ts';
-import type { Profile } from '../../workload/index.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import type { Profile } from '../../base/workload/index.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import { measureWorkload } from '../benchmark/measure-workload.ts';
 import { type LoadArguments } from '../benchmark/load-setup.ts';
 import type { LoadSteps } from '../benchmark/load-steps.ts';

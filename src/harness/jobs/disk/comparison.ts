@@ -1,21 +1,21 @@
 /** Runs one profile on the bundled cluster with several disk models. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
-import { DataDirectoryError } from '../../cluster/index.ts';
+import { DataDirectoryError } from '../../measure/cluster/index.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { DiskResult } from '../../results/documents.ts';
 import { type Run, volumeFaultText } from '../../results/run/index.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import { diskComparison, diskResult } from './grid.ts';
-import { protectLiveEtcd } from '../../tasks/targets/live-etcd.ts';
+import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';
 import { runPreflightChecks } from '../benchmark/load-checks.ts';
 import { measureWorkload } from '../benchmark/measure-workload.ts';
 import { withLoadSetup } from '../benchmark/load-setup.ts';
 import { orderSteps, loadSteps } from '../benchmark/load-steps.ts';
 import { resolveWorkload, type RunArguments } from '../benchmark/task.ts';
 import { RUN_OPTIONS } from '../benchmark/options.ts';
-import { withSnapshot, resolveMemberArguments } from '../../tasks/targets/started-members.ts';
-import { peerFacts, targetSpec } from '../../tasks/targets/target-options.ts';
+import { withSnapshot, resolveMemberArguments } from '../../measure/setup/targets/started-members.ts';
+import { peerFacts, targetSpec } from '../../measure/setup/targets/target-options.ts';
 
 /** Receives a finished run before the next model starts. */
 type OnRun = (run: Run) => Promise<void>;

@@ -1,15 +1,15 @@
 /** Builds a disk comparison from new or stored runs. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { attempt } from '../../host/tree.ts';
-import { workloadVerdict } from '../../judge/assessment.ts';
-import { buildGrid, type GridInput, listDiskNames } from '../../judge/disk-grid.ts';
-import { judgeRunOnModel } from '../../judge/run-on-model.ts';
+import { attempt } from '../../measure/host/tree.ts';
+import { workloadVerdict } from '../../rules/assessment.ts';
+import { buildGrid, type GridInput, listDiskNames } from '../../rules/disk-grid.ts';
+import { judgeRunOnModel } from '../../rules/run-on-model.ts';
 import { nameComparedDisks } from './rules/disk-names.ts';
 import type { Result, ResultOf } from '../../results/result.ts';
 import type { DiskResult } from '../../results/documents.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import { type Run, worstVerdict } from '../../results/run/index.ts';
-import { slowerDiskText } from '../../wording/disk-models.ts';
+import { slowerDiskText } from '../../rules/disk-models.messages.ts';
 import type { Candidate } from '../plan/solve/disks/disks.ts';
 import { planForRuns } from '../plan/runs.ts';
 import { parseCandidateDisk } from '../plan/candidate-disks.ts';

@@ -1,19 +1,19 @@
 /** Finds the largest load under which a disk passes the probe's checks. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
-import { modelFromProbe } from '../../assemble/disk-model.ts';
+import { modelFromProbe } from '../../rules/disk/model.result.ts';
 import { type SearchEnd, searchedProbe } from './rules/probe-knee.result.ts';
 import { type DiskTrial, judgeTrial } from './rules/knee-trial.ts';
-import type { NextTrial, SearchPlan } from '../../judge/knee-search.ts';
-import { growthFactor } from '../../judge/plan/fit.ts';
-import { scaleWrites } from '../../judge/plan/need.ts';
-import { expectedProbeS, liveEtcdAt, MIN_COMPLETE_PROBE_S, type ProbeOptions } from '../../probe/index.ts';
+import type { NextTrial, SearchPlan } from '../../rules/knee-search.ts';
+import { growthFactor } from '../../rules/planning/fit.ts';
+import { scaleWrites } from '../../rules/planning/need.ts';
+import { expectedProbeS, liveEtcdAt, MIN_COMPLETE_PROBE_S, type ProbeOptions } from '../../measure/probe/index.ts';
 import type { Probe } from '../../results/run/index.ts';
-import { loadText, trialText } from '../../wording/probe-knee.ts';
-import { fitProfile, MAX_CHAINS } from '../../workload/index.ts';
+import { loadText, trialText } from '../../rules/disk/probe-knee.messages.ts';
+import { fitProfile, MAX_CHAINS } from '../../base/workload/index.ts';
 import { plannedWrites, type ProbedLoad } from '../plan/probed-load.ts';
 import { type JudgedEnvironment, runProbe } from './run-probe.ts';
-import { runSearch } from '../../tasks/search.ts';
+import { runSearch } from '../../measure/setup/search.ts';
 import { DEFAULT_BUDGET_S } from './probe-options.ts';
 
 /** Lengths as shares of a full trial. Assumed: ten minutes then have room for five short trials and five full ones. */

@@ -6,11 +6,11 @@ import {
   parseRecordSizes,
   WAL_BUDGETS,
   type RecipeOptions,
-} from '../../probe/index.ts';
-import { RECIPE_CATALOG, type RecipeEntry } from '../../probe/recipes/catalog.ts';
-import { LABEL_OPTION } from '../../tasks/options/label-option.ts';
-import { STRICT_HOST_OPTION, STRICT_OPTION } from '../../tasks/diagnosis/limit-option.ts';
-import { listOption, option, toggle, type Rule, withRules } from '../../tasks/options/options.ts';
+} from '../../measure/probe/index.ts';
+import { RECIPE_CATALOG, type RecipeEntry } from '../../measure/probe/recipes/catalog.ts';
+import { LABEL_OPTION } from '../../measure/setup/options/label-option.ts';
+import { STRICT_HOST_OPTION, STRICT_OPTION } from '../../measure/setup/limit-option.ts';
+import { listOption, option, toggle, type Rule, withRules } from '../../measure/setup/options/options.ts';
 import {
   bytesSuchAs,
   confidence,
@@ -20,10 +20,10 @@ import {
   seed,
   text,
   inputFile,
-} from '../../tasks/options/value-kinds.ts';
-import { METRICS_LISTEN_OPTION } from '../../tasks/options/metrics-listen-option.ts';
-import { PEER_OPTIONS } from '../../tasks/targets/options.ts';
-import { withDefaults, WORKLOAD_FLAGS, CLUSTER_FLAGS } from '../../tasks/options/your-cluster.ts';
+} from '../../measure/setup/options/value-kinds.ts';
+import { METRICS_LISTEN_OPTION } from '../../measure/setup/options/metrics-listen-option.ts';
+import { PEER_OPTIONS } from '../../measure/setup/targets/options.ts';
+import { withDefaults, WORKLOAD_FLAGS, CLUSTER_FLAGS } from '../../measure/setup/options/your-cluster.ts';
 
 export const DEFAULT_BUDGET_S = 600;
 

@@ -3,9 +3,9 @@ import type { OperationError } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
 import { readStandardInput } from '../../../common/platform/standard-input.ts';
-import { withPeers } from '../../assemble/advice.ts';
+import { withPeers } from '../../rules/advice.result.ts';
 import { fioResults } from './rules/fio.result.ts';
-import { collectEnvironment } from '../../host/environment.ts';
+import { collectEnvironment } from '../../measure/host/environment.ts';
 import {
   compareWithFio,
   FIO_PAIRS_S,
@@ -14,20 +14,20 @@ import {
   expectedProbeS,
   WAL_BUDGETS,
   type ProbeProgress,
-} from '../../probe/index.ts';
+} from '../../measure/probe/index.ts';
 import { describeProbe } from './report/probe.ts';
 import { addHeadline, probeReason } from '../../report/headline.ts';
-import type { ProgressReporter, Step } from '../../progress/progress.ts';
+import type { ProgressReporter, Step } from '../../base/progress/progress.ts';
 import { schemaWarning, type Probe } from '../../results/run/index.ts';
-import { formatCommandLine, type TaskContext } from '../../tasks/context.ts';
-import type { Values } from '../../tasks/options/options.ts';
+import { formatCommandLine, type TaskContext } from '../../measure/setup/context.ts';
+import type { Values } from '../../measure/setup/options/options.ts';
 import { withLiveMetrics } from '../benchmark/metrics-listen.ts';
 import { assertMaySaturate, expectedSearchS, runProbeWithKnee } from './probe-knee.ts';
 import { describedLoad } from '../plan/probed-load.ts';
 import { runProbes } from './run-probe.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { resolveConflicts } from '../../tasks/options/conflicts.ts';
-import { withMemoryWarning } from '../../assemble/probe.ts';
+import { resolveConflicts } from '../../measure/setup/options/conflicts.ts';
+import { withMemoryWarning } from '../../rules/disk/probe.result.ts';
 import { PROBE_OPTIONS } from './probe-options.ts';
 
 type ProbeArguments = Values<typeof PROBE_OPTIONS> & { readonly saveModel?: string | undefined };

@@ -1,14 +1,14 @@
 /** Measures a volume and judges the result. */
 import { existsSync } from 'node:fs';
 import { OperationError } from '../../../common/base/errors.ts';
-import { probeResult } from '../../assemble/probe.ts';
+import { probeResult } from '../../rules/disk/probe.result.ts';
 import {
   measureProbe,
   probedDirectory,
   type ProbeEnvironment,
   type ProbeOptions,
   type ProbeProgress,
-} from '../../probe/index.ts';
+} from '../../measure/probe/index.ts';
 import type { Probe } from '../../results/run/index.ts';
 
 export type JudgedEnvironment = Omit<ProbeEnvironment, 'onPartial'> & {

@@ -5,7 +5,7 @@ import { needsUpgradeRules, type UpgradeEvidence } from './rules/upgrade.ts';
 import { type Difference, type Side, untestedDifferences } from '../../results/gate.ts';
 import { tlsAdviceText, UPGRADE_ADVICE } from './rules/decide.messages.ts';
 import { versionMismatchText } from './rules/differences.messages.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import { findVersionMismatch, type SideComparison, type TriedSide } from './sides.ts';
 
 /** Returns a listener that advises the upgrade preset once, as soon as both sides have reported their versions. */

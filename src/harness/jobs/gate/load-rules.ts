@@ -14,7 +14,7 @@ import {
 import type { GatePlan } from './measure/scenarios.ts';
 import { defaultRules } from './rules/metrics.ts';
 import { upgradeRules } from './rules/upgrade.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import type { SideComparison } from './sides.ts';
 
 interface RuleArguments {

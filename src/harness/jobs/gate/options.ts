@@ -2,13 +2,13 @@
 import { DEFAULT_DATABASE_BYTES } from './measure/defaults.ts';
 import { DEFAULT_BUDGET_S } from './rules/rounds.ts';
 import { UPGRADE_PRESET } from './rules/upgrade.ts';
-import { formatBytes } from '../../format/figures.ts';
-import { LABEL_OPTION } from '../../tasks/options/label-option.ts';
-import { LIVE_ETCD_OPTION, RELEASES_OPTION, MEMBER_OPTIONS, QUOTA_OPTION } from '../../tasks/targets/options.ts';
-import { GENERATORS_OPTION } from '../../tasks/run/load-options.ts';
-import { option, toggle, type Option, withRules } from '../../tasks/options/options.ts';
-import { measuredSeconds, seed, text, inputFile } from '../../tasks/options/value-kinds.ts';
-import { withDefaults } from '../../tasks/options/your-cluster.ts';
+import { formatBytes } from '../../base/format/figures.ts';
+import { LABEL_OPTION } from '../../measure/setup/options/label-option.ts';
+import { LIVE_ETCD_OPTION, RELEASES_OPTION, MEMBER_OPTIONS, QUOTA_OPTION } from '../../measure/setup/targets/options.ts';
+import { GENERATORS_OPTION } from '../../measure/setup/load-options.ts';
+import { option, toggle, type Option, withRules } from '../../measure/setup/options/options.ts';
+import { measuredSeconds, seed, text, inputFile } from '../../measure/setup/options/value-kinds.ts';
+import { withDefaults } from '../../measure/setup/options/your-cluster.ts';
 
 const EXPLAIN = toggle('--explain', 'Profile a regression even on a running cluster; --no-explain disables profiling');
 /** Like a toggle, but undefined if the flag is not given. */

@@ -1,13 +1,13 @@
 /** Checks the sides of a gate that are running clusters. */
 import { UsageError } from '../../../common/base/errors.ts';
-import type { ControlOptions } from '../../cluster/control/index.ts';
-import type { TargetSpec } from '../../cluster/index.ts';
-import type { RunningCluster } from '../../cluster/running/read-cluster.ts';
-import { areOneCluster } from '../../cluster/running/same-cluster.ts';
-import { writeWarnings } from '../../cluster/running/warnings.ts';
-import { listText } from '../../format/lists.ts';
-import { takesRequests } from '../../judge/cluster.ts';
-import { type CheckedCluster, checkRunningCluster } from '../../runner/index.ts';
+import type { ControlOptions } from '../../measure/cluster/control/index.ts';
+import type { TargetSpec } from '../../measure/cluster/index.ts';
+import type { RunningCluster } from '../../measure/cluster/running/read-cluster.ts';
+import { areOneCluster } from '../../measure/cluster/running/same-cluster.ts';
+import { writeWarnings } from '../../measure/cluster/running/warnings.ts';
+import { listText } from '../../base/format/lists.ts';
+import { takesRequests } from '../../rules/cluster.ts';
+import { type CheckedCluster, checkRunningCluster } from '../../measure/runner/index.ts';
 import { GATE_PREFIX } from './measure/both-sides.ts';
 
 type RunningSpec = Extract<TargetSpec, { kind: 'endpoints' }>;

@@ -5,10 +5,10 @@ import { bestCandidates } from './rules/best.ts';
 import { selfTestVerdict } from './rules/decide.ts';
 import { decidingResult } from './rules/ranking.ts';
 import type { GateDocument } from '../../results/gate.ts';
-import { asRepetition } from '../../progress/progress.ts';
+import { asRepetition } from '../../base/progress/progress.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { type Verdict, worstVerdict } from '../../results/run/index.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import { type GateArgs, gateTask, type PreparedGate, withPreparedGates } from './task.ts';
 
 type SeriesArgs = Omit<GateArgs, 'candidate'> & { readonly candidate: readonly string[] };

@@ -9,15 +9,15 @@ import {
   IMAGE_TAG,
   type LoadedSpec,
   splitConfigPath,
-} from '../../cluster/config-file.ts';
-import { checkStartedSpec, type StartedSpec, type TargetSpec } from '../../cluster/index.ts';
-import { trialSettings } from '../../cluster/trial-settings.ts';
-import { type Trial, tryConfigFile } from '../../cluster/trial-start.ts';
+} from '../../measure/cluster/config-file.ts';
+import { checkStartedSpec, type StartedSpec, type TargetSpec } from '../../measure/cluster/index.ts';
+import { trialSettings } from '../../measure/cluster/trial-settings.ts';
+import { type Trial, tryConfigFile } from '../../measure/cluster/trial-start.ts';
 import { listDifferences } from './measure/differences.ts';
 import { splitRepair } from './measure/repair.ts';
 import { FROM_IMAGE } from './measure/side.ts';
-import { BrokenFileError } from '../../host/config/config.ts';
-import { parseImage } from '../../host/config/read-file.ts';
+import { BrokenFileError } from '../../measure/host/config/config.ts';
+import { parseImage } from '../../measure/host/config/read-file.ts';
 import type { Difference, Side } from '../../results/gate.ts';
 import {
   BUNDLED_SYNTAX_TEXT,
@@ -28,9 +28,9 @@ import {
   type VersionMismatch,
 } from './rules/differences.messages.ts';
 import { CandidateError } from './candidate-error.ts';
-import type { TaskContext } from '../../tasks/context.ts';
-import { releaseVersion, resolveEtcd } from '../../tasks/targets/released-etcd.ts';
-import { configureMembers, loadMemberSettings } from '../../tasks/targets/started-members.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
+import { releaseVersion, resolveEtcd } from '../../measure/setup/targets/released-etcd.ts';
+import { configureMembers, loadMemberSettings } from '../../measure/setup/targets/started-members.ts';
 
 export type LoadedSide = LoadedSpec | { readonly spec: Exclude<TargetSpec, StartedSpec>; readonly file?: undefined };
 type Downloads = Parameters<typeof resolveEtcd>[1];

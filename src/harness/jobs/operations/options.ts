@@ -1,10 +1,10 @@
 /** The options of a diagnosis. */
-import { limitOption, STRICT_OPTION } from '../../tasks/diagnosis/limit-option.ts';
-import { option, listOption, toggle } from '../../tasks/options/options.ts';
-import { measuredSeconds, inputFile } from '../../tasks/options/value-kinds.ts';
-import { PROMETHEUS_OPTIONS } from '../../tasks/diagnosis/prometheus-options.ts';
-import { CLUSTER_OPTIONS } from '../../tasks/targets/options.ts';
-import { TIMEOUT_OPTIONS } from '../../tasks/options/timeout-options.ts';
+import { limitOption, STRICT_OPTION } from '../../measure/setup/limit-option.ts';
+import { option, listOption, toggle } from '../../measure/setup/options/options.ts';
+import { measuredSeconds, inputFile } from '../../measure/setup/options/value-kinds.ts';
+import { PROMETHEUS_OPTIONS } from '../../measure/setup/prometheus-options.ts';
+import { CLUSTER_OPTIONS } from '../../measure/setup/targets/options.ts';
+import { TIMEOUT_OPTIONS } from '../../measure/setup/options/timeout-options.ts';
 
 export const DIAGNOSE_OPTIONS = {
   ...CLUSTER_OPTIONS,

@@ -2,10 +2,10 @@
 import type { Candidate } from './solve/disks/disks.ts';
 import { parseVolumeName, findProvider, PROVIDERS, type ProviderName } from '../../../common/disk-models/index.ts';
 import { isModelFile } from '../../../common/disk-models/volume-names.ts';
-import { readModel } from '../../cluster/read-model.ts';
+import { readModel } from '../../measure/cluster/read-model.ts';
 import { UsageError } from '../../../common/base/errors.ts';
-import { modelFromProbe } from '../../assemble/disk-model.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import { modelFromProbe } from '../../rules/disk/model.result.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 
 export function parseCandidateDisk(typed: string): Candidate {
   if (isModelFile(typed)) return readModel(typed);

@@ -5,17 +5,17 @@ import {
   observedCluster,
   type Observed,
   type StatedCompaction,
-} from '../../capacity/sources/observed.ts';
-import { EVENT_TTL_S, typicalCluster, type Cluster } from '../../capacity/estimate/cluster.ts';
-import { UNSEEN_RETENTION } from '../../capacity/sources/store.ts';
-import { PODS_PER_NODE } from '../../workload/index.ts';
+} from '../../measure/capacity/sources/observed.ts';
+import { EVENT_TTL_S, typicalCluster, type Cluster } from '../../measure/capacity/estimate/cluster.ts';
+import { UNSEEN_RETENTION } from '../../measure/capacity/sources/store.ts';
+import { PODS_PER_NODE } from '../../base/workload/index.ts';
 import type { PlanOptions } from './solve/subject.ts';
 import type { Trend } from './measure/from-history.ts';
 import type { StatedCluster } from '../../results/run/index.ts';
 import type { PlanArguments } from './options.ts';
-import { DEFAULT_MEMBERS } from '../../tasks/targets/options.ts';
+import { DEFAULT_MEMBERS } from '../../measure/setup/targets/options.ts';
 import type { CommandTarget } from '../../results/commands.ts';
-import type { ClusterArguments } from '../../tasks/options/your-cluster.ts';
+import type { ClusterArguments } from '../../measure/setup/options/your-cluster.ts';
 
 /** The cluster model, and any other measurements from its source. */
 export interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom'> {

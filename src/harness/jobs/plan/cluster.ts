@@ -5,19 +5,19 @@ import {
   observedCluster,
   type Observed,
   type StatedCompaction,
-} from '../../capacity/sources/observed.ts';
-import { UNSEEN_RETENTION } from '../../capacity/sources/store.ts';
+} from '../../measure/capacity/sources/observed.ts';
+import { UNSEEN_RETENTION } from '../../measure/capacity/sources/store.ts';
 import { withTrend } from './measure/from-history.ts';
-import type { TaskContext } from '../../tasks/context.ts';
-import { assertNoPrometheusOptions } from '../../tasks/diagnosis/prometheus-options.ts';
-import { givenFlags } from '../../tasks/options/options.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
+import { assertNoPrometheusOptions } from '../../measure/setup/prometheus-options.ts';
+import { givenFlags } from '../../measure/setup/options/options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './options.ts';
-import { DEFAULT_MEMBERS } from '../../tasks/targets/options.ts';
+import { DEFAULT_MEMBERS } from '../../measure/setup/targets/options.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { countVoters, oldestVersion } from '../../judge/cluster.ts';
-import { parseAutoCompaction } from '../../judge/plan/compaction.ts';
-import { isManagedProvider } from '../../judge/plan/managed.ts';
-import { resolveConflicts } from '../../tasks/options/conflicts.ts';
+import { countVoters, oldestVersion } from '../../rules/cluster.ts';
+import { parseAutoCompaction } from '../../rules/planning/compaction.ts';
+import { isManagedProvider } from '../../rules/planning/managed.ts';
+import { resolveConflicts } from '../../measure/setup/options/conflicts.ts';
 import type * as Observers from './observe.ts';
 import { type ClusterDescription, assumedCluster, clusterFromFileSize, clusterFromObjects } from './cluster-models.ts';
 

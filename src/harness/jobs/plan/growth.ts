@@ -1,9 +1,9 @@
 /** Selects a plan's growth: the given one, a measured one, that of a saved plan, or the default. */
-import { DEFAULT_HORIZON } from '../../capacity/defaults.ts';
-import type { Input } from '../../capacity/estimate/estimate.ts';
+import { DEFAULT_HORIZON } from '../../measure/capacity/defaults.ts';
+import type { Input } from '../../measure/capacity/estimate/estimate.ts';
 import type { PlanOptions } from './solve/subject.ts';
 import type { Plan } from '../../results/plan.ts';
-import { growthText } from '../../wording/sizing.ts';
+import { growthText } from '../../rules/sizing.messages.ts';
 import type { PlanArguments } from './options.ts';
 
 export interface Growth

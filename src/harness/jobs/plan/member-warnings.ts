@@ -1,9 +1,9 @@
 /** Says where the members differ from the one database that a plan is made for. */
-import { memberWarnings, unknownQuotasText, unreadText } from '../../cluster/running/warnings.ts';
-import { formatBytes } from '../../format/figures.ts';
-import { listText } from '../../format/lists.ts';
-import { assumedQuotaBytes, membersWithAlarm, readQuotas, storingMembers, unreadMembers } from '../../judge/cluster.ts';
-import { shownName } from '../../judge/run/members.ts';
+import { memberWarnings, unknownQuotasText, unreadText } from '../../measure/cluster/running/warnings.ts';
+import { formatBytes } from '../../base/format/figures.ts';
+import { listText } from '../../base/format/lists.ts';
+import { assumedQuotaBytes, membersWithAlarm, readQuotas, storingMembers, unreadMembers } from '../../rules/cluster.ts';
+import { shownName } from '../../rules/run/members.ts';
 import type { MemberState } from '../../results/run/index.ts';
 import type { PlanArguments } from './options.ts';
 

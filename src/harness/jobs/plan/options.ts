@@ -2,12 +2,12 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
 import { PROVIDER_NAMES } from '../../../common/disk-models/index.ts';
-import { DEFAULT_HORIZON } from '../../capacity/defaults.ts';
+import { DEFAULT_HORIZON } from '../../measure/capacity/defaults.ts';
 import type { GivenObjects } from './measure/given-objects.ts';
-import type { Size } from '../../capacity/estimate/cluster.ts';
+import type { Size } from '../../measure/capacity/estimate/cluster.ts';
 import { MANAGED_PROVIDERS } from '../../results/kinds.ts';
 import type { Plan } from '../../results/plan.ts';
-import { label } from '../../tasks/options/label-option.ts';
+import { label } from '../../measure/setup/options/label-option.ts';
 import {
   grouped,
   listOption,
@@ -18,7 +18,7 @@ import {
   type Option,
   type Rule,
   withRules,
-} from '../../tasks/options/options.ts';
+} from '../../measure/setup/options/options.ts';
 import {
   assertPercentSign,
   bytesSuchAs,
@@ -32,18 +32,18 @@ import {
   wholeNumber,
   inputFile,
   storedResult,
-} from '../../tasks/options/value-kinds.ts';
-import { PROMETHEUS_OPTIONS } from '../../tasks/diagnosis/prometheus-options.ts';
-import { CONNECTION_OPTIONS, memberCount, connectionOptions } from '../../tasks/targets/options.ts';
-import { TIMEOUT_OPTIONS } from '../../tasks/options/timeout-options.ts';
-import { objectCount, YOUR_CLUSTER } from '../../tasks/options/your-cluster.ts';
+} from '../../measure/setup/options/value-kinds.ts';
+import { PROMETHEUS_OPTIONS } from '../../measure/setup/prometheus-options.ts';
+import { CONNECTION_OPTIONS, memberCount, connectionOptions } from '../../measure/setup/targets/options.ts';
+import { TIMEOUT_OPTIONS } from '../../measure/setup/options/timeout-options.ts';
+import { objectCount, YOUR_CLUSTER } from '../../measure/setup/options/your-cluster.ts';
 import {
   findInstanceType,
   INSTANCE_FAMILIES,
   nearestInstanceType,
   type InstanceType,
 } from '../../../common/disk-models/instance-types.ts';
-import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
+import { DISTRIBUTION_IDS } from '../../measure/host/distributions.ts';
 
 const instanceType: ValueKind<InstanceType> = {
   placeholder: 'TYPE',

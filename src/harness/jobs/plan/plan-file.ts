@@ -1,11 +1,11 @@
 /** Reads the file of --plan. */
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
-import { profileText } from '../../profiles/load.ts';
+import { profileText } from '../../base/profiles/load.ts';
 import type { Result } from '../../results/result.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import { parseResult } from '../../store/parse-result.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 
 export function readStoredPlan(name: string, { results }: TaskContext): StoredPlan {
   const result = results?.get(name) ?? readPlanFile(name);

@@ -5,7 +5,7 @@ import { mistakeText } from '../../../common/base/schema-mistakes.ts';
 import { DISK_NAMES, resolveDiskAlias, type PriceList } from '../../../common/disk-models/index.ts';
 import { isModelFile } from '../../../common/disk-models/volume-names.ts';
 import { readUserYaml } from '../../../common/platform/user-yaml.ts';
-import { pluralize } from '../../format/figures.ts';
+import { pluralize } from '../../base/format/figures.ts';
 
 const AMOUNT_HINT = 'write a number such as 0.08';
 

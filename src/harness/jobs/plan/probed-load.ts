@@ -1,24 +1,24 @@
 /** Derives a probe's workload and space requirement, so that the same cluster description gives the same test in every command. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
-import { hasKnownRates, observeProfile } from '../../capacity/sources/from-profile.ts';
-import type { Cluster } from '../../capacity/estimate/cluster.ts';
+import { hasKnownRates, observeProfile } from '../../measure/capacity/sources/from-profile.ts';
+import type { Cluster } from '../../measure/capacity/estimate/cluster.ts';
 import { defaultSizing, growingLoad, type GrowingLoad, jobLoadOf } from './solve/growing-load.ts';
-import { plannedSize } from '../../judge/plan/chosen.ts';
-import { type DiskLoad, writeRatesWithBursts } from '../../judge/plan/load.ts';
+import { plannedSize } from '../../rules/planning/chosen.ts';
+import { type DiskLoad, writeRatesWithBursts } from '../../rules/planning/load.ts';
 import { findNamedVolume } from './rules/named-volume.ts';
-import { equalizedQuota, combineSizings, minQuotaFor, sizeDatabase } from '../../judge/sizing.ts';
-import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { DEFAULT_PROFILE, type ProbeOptions } from '../../probe/index.ts';
-import { loadProfiles } from '../../profiles/load.ts';
+import { equalizedQuota, combineSizings, minQuotaFor, sizeDatabase } from '../../rules/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
+import { DEFAULT_PROFILE, type ProbeOptions } from '../../measure/probe/index.ts';
+import { loadProfiles } from '../../base/profiles/load.ts';
 import type { Plan } from '../../results/plan.ts';
 import type { Sizing } from '../../results/run/index.ts';
-import { hasPacedWrites, type Profile, writeChains } from '../../workload/index.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import { hasPacedWrites, type Profile, writeChains } from '../../base/workload/index.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import { clusterFromLoad, clusterFromSize } from './cluster-models.ts';
 import { readPlan } from './plan-file.ts';
-import { loadSelectedProfiles } from '../../tasks/options/selected-profiles.ts';
-import { statedCluster, type ClusterArguments } from '../../tasks/options/your-cluster.ts';
+import { loadSelectedProfiles } from '../../measure/setup/options/selected-profiles.ts';
+import { statedCluster, type ClusterArguments } from '../../measure/setup/options/your-cluster.ts';
 import { plannedNeeds } from '../../store/capacity-inputs.ts';
 
 export interface ProbedLoad extends Pick<

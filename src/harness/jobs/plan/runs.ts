@@ -1,11 +1,11 @@
 /** Plans from stored runs. */
 import type { Candidate } from './solve/disks/disks.ts';
-import { DEFAULT_HORIZON } from '../../capacity/defaults.ts';
-import { observedLoad } from '../../capacity/sources/from-profile.ts';
-import { clusterFromRun } from '../../capacity/sources/from-run.ts';
-import type { StatedCompaction } from '../../capacity/sources/observed.ts';
+import { DEFAULT_HORIZON } from '../../measure/capacity/defaults.ts';
+import { observedLoad } from '../../measure/capacity/sources/from-profile.ts';
+import { clusterFromRun } from '../../measure/capacity/sources/from-run.ts';
+import type { StatedCompaction } from '../../measure/capacity/sources/observed.ts';
 import { compareDisks } from './solve/disks/compare-disks.ts';
-import { highestTestedQuota } from '../../judge/sizing.ts';
+import { highestTestedQuota } from '../../rules/sizing.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import type { Run } from '../../results/run/index.ts';
 import { hasFixedRates, storedObjects } from '../../store/upgrade-objects.ts';
@@ -13,8 +13,8 @@ import { loadRun } from '../../store/read-result.ts';
 import { makePlan } from './make-plan.ts';
 import { clusterFromLoad, profilesSource, type ClusterDescription, withGivenSize } from './cluster-models.ts';
 import { unplannedWarning } from './from-profiles.ts';
-import { DEFAULT_MEMBERS } from '../../tasks/targets/options.ts';
-import { modelFromProbe } from '../../assemble/disk-model.ts';
+import { DEFAULT_MEMBERS } from '../../measure/setup/targets/options.ts';
+import { modelFromProbe } from '../../rules/disk/model.result.ts';
 
 /**
  * Takes one run per workload. Uses nothing that the runs measured, unless no workload has fixed rates. Returns undefined if no run

@@ -2,12 +2,12 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { findInstanceType } from '../../../common/disk-models/instance-types.ts';
-import type { Cluster } from '../../capacity/estimate/cluster.ts';
-import { MIN_GROWTH_DAYS, MONTH_S } from '../../capacity/estimate/growth.ts';
-import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
-import { currentVolume, plannedSize } from '../../judge/plan/chosen.ts';
+import type { Cluster } from '../../measure/capacity/estimate/cluster.ts';
+import { MIN_GROWTH_DAYS, MONTH_S } from '../../measure/capacity/estimate/growth.ts';
+import { DISTRIBUTION_IDS } from '../../measure/host/distributions.ts';
+import { currentVolume, plannedSize } from '../../rules/planning/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
-import type { TaskContext } from '../../tasks/context.ts';
+import type { TaskContext } from '../../measure/setup/context.ts';
 import { readStoredPlan } from './plan-file.ts';
 import type { Growth } from './growth.ts';
 import type { PlanArguments } from './options.ts';

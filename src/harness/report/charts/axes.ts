@@ -1,6 +1,6 @@
 /** Axes, encodings and layers that several charts use. Domains and ticks are set here, so that both widths of a chart agree. */
-import { formatMs } from '../../format/figures.ts';
-import { largest, smallest } from '../../stats/index.ts';
+import { formatMs } from '../../base/format/figures.ts';
+import { largest, smallest } from '../../base/stats/index.ts';
 import { COLOR, type LegendEntry, SERIES, type WidthName } from './draw.ts';
 
 /** The smallest duration on a logarithmic axis. Histograms count whole microseconds. */

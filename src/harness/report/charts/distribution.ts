@@ -1,7 +1,7 @@
 import { nonEmptyBuckets, type Histogram, histogramFrom } from '../../results/histogram.ts';
-import { formatCount, formatMs, formatPercent } from '../../format/figures.ts';
+import { formatCount, formatMs, formatPercent } from '../../base/format/figures.ts';
 import { isMeasured, type Latency } from '../../results/run/index.ts';
-import { sum } from '../../stats/index.ts';
+import { sum } from '../../base/stats/index.ts';
 import { LABEL, OVER_LIMIT_COLOR, latencyLines, layer, linesLegend, logDomain, logX, numeric, scaled } from './axes.ts';
 import { type Chart, COLOR, SERIES, type WidthName } from './draw.ts';
 

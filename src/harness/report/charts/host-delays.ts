@@ -1,6 +1,6 @@
-import { formatMs, formatSeconds } from '../../format/figures.ts';
+import { formatMs, formatSeconds } from '../../base/format/figures.ts';
 import type { Probe } from '../../results/run/index.ts';
-import { largest } from '../../stats/index.ts';
+import { largest } from '../../base/stats/index.ts';
 import { latencyLines, linesLegend, timeX } from './axes.ts';
 import type { Chart } from './draw.ts';
 import { groupSeconds, intervalValues, MAX_POINTS, midpointS, spanOf, withMarks } from './time.ts';

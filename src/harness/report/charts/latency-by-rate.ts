@@ -1,4 +1,4 @@
-import { formatMs, formatNumber, formatRate } from '../../format/figures.ts';
+import { formatMs, formatNumber, formatRate } from '../../base/format/figures.ts';
 import { isMeasured, type Knee, type Probe } from '../../results/run/index.ts';
 import { byValue, latencyLines, linearTop, linesLegend, logDomain, logX, scaled } from './axes.ts';
 import { LABEL, layer, limitEntry, numeric, verticalLines } from './axes.ts';

@@ -1,4 +1,4 @@
-import { formatMs, formatPercent } from '../../format/figures.ts';
+import { formatMs, formatPercent } from '../../base/format/figures.ts';
 import { isMeasured, type Probe } from '../../results/run/index.ts';
 import { LABEL, OVER_LIMIT_COLOR, layer, MIN_AXIS_MS, logDomain, logX } from './axes.ts';
 import { type Chart, COLOR, type WidthName } from './draw.ts';

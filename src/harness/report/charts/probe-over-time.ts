@@ -1,9 +1,9 @@
-import { judgedLatency } from '../../judge/disk/stored.ts';
-import { BURST } from '../../judge/disk/writes.ts';
+import { judgedLatency } from '../../rules/disk/stored.ts';
+import { BURST } from '../../rules/disk/writes.ts';
 import { mergeFsyncStats } from '../../results/merged-series.ts';
-import { formatCount, formatMs, formatRate, formatSeconds } from '../../format/figures.ts';
+import { formatCount, formatMs, formatRate, formatSeconds } from '../../base/format/figures.ts';
 import { type Probe } from '../../results/run/index.ts';
-import { largest } from '../../stats/index.ts';
+import { largest } from '../../base/stats/index.ts';
 import { horizontalLine, latencyLines, linesLegend, rateArea, timeX } from './axes.ts';
 import { type Chart, COLOR } from './draw.ts';
 import {

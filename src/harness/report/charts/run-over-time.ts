@@ -1,6 +1,6 @@
 import { combineLatencies, histogramFrom } from '../../results/histogram.ts';
 import { spanEndS, MAX_SERIES_POINTS } from '../../results/merged-series.ts';
-import { formatCount, formatMs, formatNumber, formatSeconds } from '../../format/figures.ts';
+import { formatCount, formatMs, formatNumber, formatSeconds } from '../../base/format/figures.ts';
 import {
   firstResponseLimit,
   isMeasured,
@@ -37,7 +37,7 @@ import {
   spanOf,
   withMarks,
 } from './time.ts';
-import { largest, sum, sumIfKnown } from '../../stats/index.ts';
+import { largest, sum, sumIfKnown } from '../../base/stats/index.ts';
 
 /** One or more seconds of a run. */
 export interface Slice extends SeriesPoint {

@@ -1,6 +1,6 @@
 /** Plots each member's WAL fsync p99, on the same time axis as the run's other charts. */
-import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { formatMs } from '../../format/figures.ts';
+import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
+import { formatMs } from '../../base/format/figures.ts';
 import type { Run } from '../../results/run/index.ts';
 import { latencyLines, linesLegend, timeX } from './axes.ts';
 import { type Chart, SERIES } from './draw.ts';

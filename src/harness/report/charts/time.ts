@@ -1,6 +1,6 @@
 /** Helpers shared by time series charts: downsampling, tables, and marks for events and phases. */
 import { spanEndS, type Span } from '../../results/merged-series.ts';
-import { formatMs, formatNumber } from '../../format/figures.ts';
+import { formatMs, formatNumber } from '../../base/format/figures.ts';
 import type { Run, RunEvent } from '../../results/run/index.ts';
 import { layer, numeric, verticalLines } from './axes.ts';
 import { type Chart, COLOR, type ColorName, type LegendEntry, type WidthName } from './draw.ts';

@@ -1,6 +1,6 @@
 /** The tables of probes: one row per disk. */
 import { MIB } from '../../../common/base/byte-units.ts';
-import { diskFsyncMs } from '../../judge/disk/stored.ts';
+import { diskFsyncMs } from '../../rules/disk/stored.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { type Probe } from '../../results/run/index.ts';
 import type { Headroom } from '../../results/run/knee.ts';

@@ -1,5 +1,5 @@
 /** Tables in an HTML page. A phone shows every column without scrolling sideways. */
-import { largest, sum } from '../../stats/index.ts';
+import { largest, sum } from '../../base/stats/index.ts';
 import { type Cell, type DataTable, MARKS, toItem } from '../blocks.ts';
 import { html, type Html, type HtmlValue } from '../html.ts';
 import { printable, splitWords } from './characters.ts';

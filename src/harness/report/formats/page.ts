@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { projectText } from '../../../common/platform/process.ts';
 import { formatInstant } from '../../results/run/index.ts';
-import { sum } from '../../stats/index.ts';
+import { sum } from '../../base/stats/index.ts';
 import {
   type Answer,
   type Block,

@@ -18,7 +18,7 @@ import {
   panelSection,
 } from '../blocks.ts';
 import { displayWidth, pasteable, printable, splitWords, truncate } from './characters.ts';
-import { sum } from '../../stats/index.ts';
+import { sum } from '../../base/stats/index.ts';
 
 export interface TextOptions {
   readonly color: boolean;

@@ -1,5 +1,5 @@
 /** Timestamped events: log messages and failed scrapes. */
-import { sum } from '../../stats/index.ts';
+import { sum } from '../../base/stats/index.ts';
 import type { TraceStep } from './trace-steps.ts';
 
 /** The display name of each kind of problem, most significant first. */

@@ -1,5 +1,5 @@
 /** Calculations on a member's Prometheus histograms, which only bound each duration by its bucket. */
-import { sum } from '../../stats/index.ts';
+import { sum } from '../../base/stats/index.ts';
 import type { Latency } from './latency.ts';
 import { emptyLatency } from './latency-values.ts';
 

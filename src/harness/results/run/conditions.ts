@@ -1,5 +1,5 @@
 /** The conditions that tell runs apart. Reports name runs by those that differ. */
-import { formatBytes, formatMs, pluralize } from '../../format/figures.ts';
+import { formatBytes, formatMs, pluralize } from '../../base/format/figures.ts';
 import type { Run } from './run.ts';
 
 /** Maps each condition that is set to its text, such as `etcd 3.6.16` or `clients=100`. */

@@ -8,7 +8,7 @@ import {
   formatCount,
   formatQuantity,
   formatSeconds,
-} from '../../format/figures.ts';
+} from '../../base/format/figures.ts';
 import { isMeasured } from './latency-values.ts';
 import type { Probe } from './probe.ts';
 import type { Run, MeasuredRun } from './run.ts';

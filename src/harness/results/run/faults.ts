@@ -1,5 +1,5 @@
 /** What can spoil a run: failed consistency checks, faults of its volume, and early stops. */
-import { formatCount } from '../../format/figures.ts';
+import { formatCount } from '../../base/format/figures.ts';
 import type { Audit, Run } from './run.ts';
 
 /** Describes the violations, falling back to their counts. Empty if the consistency check passed. */

@@ -1,5 +1,5 @@
 /** Stores and formats the cluster that the options describe. */
-import { pluralize, formatMs, formatBytes } from '../../format/figures.ts';
+import { pluralize, formatMs, formatBytes } from '../../base/format/figures.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { StatedCluster } from './cluster.ts';
 

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments, stringify } from 'yaml';
 import { UsageError } from '../../../../src/common/base/errors.ts';
 import { describeSkipped } from '../../../../src/harness/jobs/gate/rules/decide.result.ts';
-import { applyConfigFile, loadConfigFile } from '../../../../src/harness/cluster/config-file.ts';
+import { applyConfigFile, loadConfigFile } from '../../../../src/harness/measure/cluster/config-file.ts';
 import { listDifferences } from '../../../../src/harness/jobs/gate/measure/differences.ts';
 import { acceptDifferences } from '../../../../src/harness/jobs/gate/measure/rules-file.ts';
 import { acceptedFile } from '../../../../src/harness/jobs/gate/report/cause.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { UsageError } from '../../../../src/common/base/errors.ts';
-import { applyConfigFile, loadConfigFile } from '../../../../src/harness/cluster/config-file.ts';
+import { applyConfigFile, loadConfigFile } from '../../../../src/harness/measure/cluster/config-file.ts';
 import { listDifferences } from '../../../../src/harness/jobs/gate/measure/differences.ts';
 import { runCli } from '../../../support/cli.ts';
 import { describeWithPeers, findPeer } from '../../../support/peers.ts';

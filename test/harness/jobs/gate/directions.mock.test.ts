@@ -3,19 +3,19 @@ import { describe, expect, it, vi } from 'vitest';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { METRIC_NAMES } from '../../../../src/harness/jobs/gate/rules/metrics.ts';
 import type { ResultOf } from '../../../../src/harness/results/result.ts';
-import { SliceTarget } from '../../../../src/harness/runner/index.ts';
+import { SliceTarget } from '../../../../src/harness/measure/runner/index.ts';
 import { runCli } from '../../../support/cli.ts';
 import { fileSaver } from '../plan/planned.ts';
 import { CUSTOM_METRICS, SimulatedServer } from './simulated-server.ts';
-import { DataDirectoryError } from '../../../../src/harness/cluster/spawned.ts';
+import { DataDirectoryError } from '../../../../src/harness/measure/cluster/spawned.ts';
 
 const time = { nowMs: 0 };
 const clock = { ...realClock(), nowMs: () => time.nowMs };
-vi.mock('../../../../src/harness/cluster/index.ts', async (load) => ({
+vi.mock('../../../../src/harness/measure/cluster/index.ts', async (load) => ({
   ...(await load<object>()),
   startTarget: () => ({}),
 }));
-vi.mock('../../../../src/harness/runner/slice-loads.ts', () => ({
+vi.mock('../../../../src/harness/measure/runner/slice-loads.ts', () => ({
   SliceLoads: class {
     readonly onSecond: unknown;
     constructor(_clock: unknown, _options: unknown, { onSecond }: { onSecond?: unknown } = {}) {

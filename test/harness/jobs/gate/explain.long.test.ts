@@ -2,8 +2,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
-import { withControl } from '../../../../src/harness/cluster/control/index.ts';
-import { startTarget } from '../../../../src/harness/cluster/index.ts';
+import { withControl } from '../../../../src/harness/measure/cluster/control/index.ts';
+import { startTarget } from '../../../../src/harness/measure/cluster/index.ts';
 import { SideLog } from '../../../../src/harness/jobs/gate/measure/both-sides.ts';
 import { explainPairs } from '../../../../src/harness/jobs/gate/measure/explain.ts';
 import { PairRunner } from '../../../../src/harness/jobs/gate/measure/pairs.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { applyConfigFile } from '../../../../src/harness/cluster/config-file.ts';
+import { applyConfigFile } from '../../../../src/harness/measure/cluster/config-file.ts';
 import { listDifferences } from '../../../../src/harness/jobs/gate/measure/differences.ts';
-import { parseConfig } from '../../../../src/harness/host/config/parse.ts';
+import { parseConfig } from '../../../../src/harness/measure/host/config/parse.ts';
 
 const side = (text: string, ignored: string[] = []) =>
   applyConfigFile(

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { realClock } from '../../../../src/common/platform/clock.ts';
-import { connectControl } from '../../../../src/harness/cluster/control/index.ts';
-import { startTarget } from '../../../../src/harness/cluster/index.ts';
+import { connectControl } from '../../../../src/harness/measure/cluster/control/index.ts';
+import { startTarget } from '../../../../src/harness/measure/cluster/index.ts';
 import type { GateDocument } from '../../../../src/harness/results/gate.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
-import { fillDatabase } from '../../../../src/harness/runner/index.ts';
+import { fillDatabase } from '../../../../src/harness/measure/runner/index.ts';
 import { runCli } from '../../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { splitShellWords } from '../../../../src/common/base/shell.ts';
 import { gate } from '../../../../src/harness/index.ts';
-import { SliceTarget, type Slice } from '../../../../src/harness/runner/index.ts';
+import { SliceTarget, type Slice } from '../../../../src/harness/measure/runner/index.ts';
 import { runCli, TextStream } from '../../../support/cli.ts';
 import { bucketsOf } from './rules/runs.ts';
 import { type Case, itKeepsBadEvidence } from './verdicts.ts';
@@ -16,11 +16,11 @@ vi.mock(import('../../../../src/common/platform/clock.ts'), async (load) => {
   const real = await load();
   return { ...real, realClock: () => ({ ...real.realClock(), nowMs: () => time.nowMs }) };
 });
-vi.mock('../../../../src/harness/cluster/index.ts', async (load) => ({
+vi.mock('../../../../src/harness/measure/cluster/index.ts', async (load) => ({
   ...(await load<object>()),
   startTarget: ({ flags = [] }) => ({ version: flags.includes('--max-wals=7') ? '3.7.3' : '3.6.16' }),
 }));
-vi.mock('../../../../src/harness/runner/slice-loads.ts', () => ({
+vi.mock('../../../../src/harness/measure/runner/slice-loads.ts', () => ({
   SliceLoads: class {
     interrupt(): void {}
     quit(): void {}

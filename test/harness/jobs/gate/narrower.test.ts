@@ -4,7 +4,7 @@ import { planGate } from '../../../../src/harness/jobs/gate/measure/scenarios.ts
 import { parseSide } from '../../../../src/harness/jobs/gate/measure/side.ts';
 import { decide } from '../../../../src/harness/jobs/gate/rules/decide.ts';
 import { defaultRules } from '../../../../src/harness/jobs/gate/rules/metrics.ts';
-import { loadProfile } from '../../../../src/harness/runner/index.ts';
+import { loadProfile } from '../../../../src/harness/measure/runner/index.ts';
 
 const SIDE = parseSide('etcd', '--baseline', {});
 const REQUEST = { databaseBytes: undefined, allowFill: false, allowCompaction: false };

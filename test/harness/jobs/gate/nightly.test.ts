@@ -5,9 +5,9 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { withoutSecrets } from '../../../../src/common/base/secrets.ts';
 import { parseSide } from '../../../../src/harness/jobs/gate/measure/side.ts';
 import type { GateDocument } from '../../../../src/harness/results/gate.ts';
-import { render } from '../../../../src/harness/report/render.ts';
+import { render } from '../../../../src/harness/jobs/reports.ts';
 import { addToGateHistory, checkGateHistory, readHistory } from '../../../../src/harness/jobs/gate/history.ts';
-import { formatCommandLine } from '../../../../src/harness/tasks/context.ts';
+import { formatCommandLine } from '../../../../src/harness/measure/setup/context.ts';
 import { runCli } from '../../../support/cli.ts';
 import { dateOf, night, NIGHTS, RUN } from './rules/runs.ts';
 

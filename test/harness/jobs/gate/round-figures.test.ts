@@ -1,7 +1,7 @@
 /** The figures of a round, from made-up seconds: 100 requests a second, and three members. */
 import { expect, it } from 'vitest';
 import { summarizeRound, type RoundRecording } from '../../../../src/harness/jobs/gate/measure/round-figures.ts';
-import { loadProfile, type Slice } from '../../../../src/harness/runner/index.ts';
+import { loadProfile, type Slice } from '../../../../src/harness/measure/runner/index.ts';
 
 const SECONDS = 30;
 const WARMUP_S = 2;

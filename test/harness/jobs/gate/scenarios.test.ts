@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Backup } from '../../../../src/harness/backup/for-workload.ts';
+import type { Backup } from '../../../../src/harness/measure/backup/for-workload.ts';
 import { coverageNotes } from '../../../../src/harness/jobs/gate/measure/coverage.ts';
 import { planGate, type GatePlan } from '../../../../src/harness/jobs/gate/measure/scenarios.ts';
 import { groupByProcess } from '../../../../src/harness/jobs/gate/measure/schedule.ts';
 import { parseSide } from '../../../../src/harness/jobs/gate/measure/side.ts';
 import { condenseProfile, splitIntoTurns } from '../../../../src/harness/jobs/gate/measure/turns.ts';
-import { loadProfile, withQuotaFor } from '../../../../src/harness/runner/index.ts';
-import { planOperations, type Operation, type Profile } from '../../../../src/harness/workload/index.ts';
+import { loadProfile, withQuotaFor } from '../../../../src/harness/measure/runner/index.ts';
+import { planOperations, type Operation, type Profile } from '../../../../src/harness/base/workload/index.ts';
 import { runCli } from '../../../support/cli.ts';
 
 const naming = (name: string) => ({ profile: [name], loads: name.startsWith('gate/') ? [] : [loadProfile(name)] });

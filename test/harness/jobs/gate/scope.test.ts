@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { applyConfigFile, loadConfigFile } from '../../../../src/harness/cluster/config-file.ts';
+import { applyConfigFile, loadConfigFile } from '../../../../src/harness/measure/cluster/config-file.ts';
 import { listDifferences } from '../../../../src/harness/jobs/gate/measure/differences.ts';
 import { acceptDifferences } from '../../../../src/harness/jobs/gate/measure/rules-file.ts';
-import { parseDocuments } from '../../../../src/harness/host/config/documents.ts';
+import { parseDocuments } from '../../../../src/harness/measure/host/config/documents.ts';
 import { untestedDifferences } from '../../../../src/harness/results/gate.ts';
 import { CONFIG_FORMATS } from '../../../support/config-files.ts';
 

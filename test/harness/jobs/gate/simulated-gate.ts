@@ -9,8 +9,8 @@ import { decide, type Decision } from '../../../../src/harness/jobs/gate/rules/d
 import { isClusterMetric, type Rule } from '../../../../src/harness/jobs/gate/rules/metrics.ts';
 import { DEFAULT_BUDGET_S } from '../../../../src/harness/jobs/gate/rules/rounds.ts';
 import type { Pair } from '../../../../src/harness/results/gate.ts';
-import { hasCompaction } from '../../../../src/harness/runner/index.ts';
-import { measuredMs } from '../../../../src/harness/workload/index.ts';
+import { hasCompaction } from '../../../../src/harness/measure/runner/index.ts';
+import { measuredMs } from '../../../../src/harness/base/workload/index.ts';
 
 /** Gates of etcd 3.6.16 against itself on two CPUs. */
 const RECORDINGS = JSON.parse(readFileSync(new URL('../../../golden/gate/noise.json', import.meta.url), 'utf8')) as Record<

@@ -1,9 +1,9 @@
 /** A stand-in for one side of a gate. It reports raw counters and latencies, which the real gate turns into metrics. */
 import { seededRandom } from '../../../../src/common/base/random.ts';
-import type { Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
+import type { Reading } from '../../../../src/harness/measure/cluster/metrics/readings.ts';
 import { DUTY_CYCLE } from '../../../../src/harness/jobs/gate/measure/turns.ts';
-import type { Observer, SecondRecord, Slice } from '../../../../src/harness/runner/index.ts';
-import { measuredMs, type Profile } from '../../../../src/harness/workload/index.ts';
+import type { Observer, SecondRecord, Slice } from '../../../../src/harness/measure/runner/index.ts';
+import { measuredMs, type Profile } from '../../../../src/harness/base/workload/index.ts';
 import { bucketsOf } from './rules/runs.ts';
 
 /** Beyond the margin of every metric. */

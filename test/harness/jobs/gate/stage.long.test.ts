@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { CLUSTER_METRICS } from '../../../../src/harness/jobs/gate/rules/metrics.ts';
-import { render } from '../../../../src/harness/report/render.ts';
+import { render } from '../../../../src/harness/jobs/reports.ts';
 import type { GateDocument } from '../../../../src/harness/results/gate.ts';
 import { parseResult } from '../../../../src/harness/store/parse-result.ts';
 import { runCli } from '../../../support/cli.ts';

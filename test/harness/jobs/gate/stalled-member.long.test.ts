@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { BothSides, SideLog } from '../../../../src/harness/jobs/gate/measure/both-sides.ts';
-import { connectTo } from '../../../../src/harness/runner/slice-connection.ts';
+import { connectTo } from '../../../../src/harness/measure/runner/slice-connection.ts';
 import { faultText } from '../../../../src/harness/jobs/gate/rules/decide.messages.ts';
 
 it('waits for a started member that stalls between measurements, and counts the stall against its side', async ({

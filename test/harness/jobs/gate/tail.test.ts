@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { slowShare } from '../../../../src/harness/jobs/gate/measure/figures.ts';
-import { ascending } from '../../../../src/harness/stats/index.ts';
+import { ascending } from '../../../../src/harness/base/stats/index.ts';
 
 /** 400 latencies, of which `slow` take `slowMs`. */
 const latencies = (usualMs: number, slow = 0, slowMs = 0): Float64Array =>

@@ -1,7 +1,7 @@
 /** What must hold for the verdicts of every comparison of two sides. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { render } from '../../../../src/harness/report/render.ts';
+import { render } from '../../../../src/harness/jobs/reports.ts';
 import type { ResultOf } from '../../../../src/harness/results/result.ts';
 import { VERDICTS, type Verdict } from '../../../../src/harness/results/run/index.ts';
 import { parseResult } from '../../../../src/harness/store/parse-result.ts';

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { it } from 'vitest';
 import { realClock } from '../../../../src/common/platform/clock.ts';
-import { observedCluster, resolveCompaction } from '../../../../src/harness/capacity/sources/observed.ts';
+import { observedCluster, resolveCompaction } from '../../../../src/harness/measure/capacity/sources/observed.ts';
 import { observeEtcd } from '../../../../src/harness/jobs/plan/measure/database.ts';
-import { type ControlClient, withControl } from '../../../../src/harness/cluster/control/index.ts';
+import { type ControlClient, withControl } from '../../../../src/harness/measure/cluster/control/index.ts';
 import { controlPlaneKeys } from '../../../support/metered-etcd.ts';
 import { describeWithPeers } from '../../../support/peers.ts';
 import { startRealEtcd } from '../../../support/real-etcd.ts';

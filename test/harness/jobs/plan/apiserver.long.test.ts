@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { observeMetrics } from '../../../../src/harness/jobs/plan/measure/apiserver.ts';
-import { resourceFromPath } from '../../../../src/harness/cluster/resources.ts';
-import { parseMetrics } from '../../../../src/harness/cluster/metrics/text.ts';
+import { resourceFromPath } from '../../../../src/harness/measure/cluster/resources.ts';
+import { parseMetrics } from '../../../../src/harness/measure/cluster/metrics/text.ts';
 import { runCli } from '../../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
 

@@ -1,17 +1,17 @@
 /** The request rates that each source supplies, and the CPU use that follows from them. */
 import { describe, expect, it } from 'vitest';
-import { type Cluster, scaleAll, scaleJobs } from '../../../../src/harness/capacity/estimate/cluster.ts';
-import { mergeRequests } from '../../../../src/harness/capacity/estimate/requests.ts';
+import { type Cluster, scaleAll, scaleJobs } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
+import { mergeRequests } from '../../../../src/harness/measure/capacity/estimate/requests.ts';
 import { listAssumedRequests } from '../../../../src/harness/jobs/plan/solve/estimate/burst-requests.ts';
 import { computeTrend, withTrend } from '../../../../src/harness/jobs/plan/measure/from-history.ts';
-import { deriveObjects, observedLoad, observeProfile } from '../../../../src/harness/capacity/sources/from-profile.ts';
+import { deriveObjects, observedLoad, observeProfile } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { computeCpuUse } from '../../../../src/harness/jobs/plan/solve/estimate/load.ts';
 import { observeMetrics } from '../../../../src/harness/jobs/plan/measure/apiserver.ts';
 import { withObjects } from '../../../../src/harness/jobs/plan/measure/given-objects.ts';
-import { parseMetrics } from '../../../../src/harness/cluster/metrics/text.ts';
-import { loadProfile } from '../../../../src/harness/profiles/load.ts';
+import { parseMetrics } from '../../../../src/harness/measure/cluster/metrics/text.ts';
+import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
 import { assumedCluster, clusterFromLoad } from '../../../../src/harness/jobs/plan/cluster-models.ts';
-import { composeProfile, parseProfile, type Profile } from '../../../../src/harness/workload/index.ts';
+import { composeProfile, parseProfile, type Profile } from '../../../../src/harness/base/workload/index.ts';
 
 /** 1,000 keys of 1 kB. Each source has 100 operations per second unless it says otherwise. */
 function profileOf(sources: object[], fields: object = {}): Profile {

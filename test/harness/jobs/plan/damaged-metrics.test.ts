@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { observeApiserver } from '../../../../src/harness/jobs/plan/measure/apiserver.ts';
-import type { Observed } from '../../../../src/harness/capacity/sources/observed.ts';
+import type { Observed } from '../../../../src/harness/measure/capacity/sources/observed.ts';
 import { UsageError } from '../../../../src/common/base/errors.ts';
 import { fileSaver } from './planned.ts';
 

@@ -1,6 +1,6 @@
 /** A watch that shows these writes, and then waits until it is cancelled. */
 import { EventType } from '../../../../src/common/api/index.ts';
-import type { ControlClient } from '../../../../src/harness/cluster/control/index.ts';
+import type { ControlClient } from '../../../../src/harness/measure/cluster/control/index.ts';
 
 export interface FakeWrites {
   readonly key: string;

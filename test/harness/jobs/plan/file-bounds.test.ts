@@ -1,13 +1,13 @@
 /** The measured file bounds the objects that its source has counted. */
 import { describe, expect, it } from 'vitest';
-import { hasCustomResources } from '../../../../src/harness/capacity/estimate/assumed-size.ts';
-import { scaleAll } from '../../../../src/harness/capacity/estimate/cluster.ts';
-import { withMeasuredFile } from '../../../../src/harness/capacity/estimate/file-parts.ts';
-import { computeOverhead, estimateUsage } from '../../../../src/harness/capacity/estimate/needs.ts';
+import { hasCustomResources } from '../../../../src/harness/measure/capacity/estimate/assumed-size.ts';
+import { scaleAll } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
+import { withMeasuredFile } from '../../../../src/harness/measure/capacity/estimate/file-parts.ts';
+import { computeOverhead, estimateUsage } from '../../../../src/harness/measure/capacity/estimate/needs.ts';
 import { observeMetrics } from '../../../../src/harness/jobs/plan/measure/apiserver.ts';
 import { type GivenObjects, withObjects } from '../../../../src/harness/jobs/plan/measure/given-objects.ts';
-import { observedCluster, resolveCompaction } from '../../../../src/harness/capacity/sources/observed.ts';
-import { parseMetrics } from '../../../../src/harness/cluster/metrics/text.ts';
+import { observedCluster, resolveCompaction } from '../../../../src/harness/measure/capacity/sources/observed.ts';
+import { parseMetrics } from '../../../../src/harness/measure/cluster/metrics/text.ts';
 import { assumedCluster } from '../../../../src/harness/jobs/plan/cluster-models.ts';
 
 const SESSIONS = 'sessions.example.org';

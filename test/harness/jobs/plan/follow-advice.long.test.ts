@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, it } from 'vitest';
 import { AlarmAction, AlarmType, ApiError } from '../../../../src/common/api/index.ts';
-import { withControl, type ControlClient } from '../../../../src/harness/cluster/control/index.ts';
+import { withControl, type ControlClient } from '../../../../src/harness/measure/cluster/control/index.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { runCli } from '../../../support/cli.ts';
 import { versionOfBinary } from '../../../support/peer-version.ts';

@@ -1,7 +1,7 @@
 /** A plan judges the quota, the compaction and the members that the user has, and gives steps that the user can follow. */
 import { describe, expect, it } from 'vitest';
 import { GIB } from '../../../../src/common/base/byte-units.ts';
-import { sizeEtcd, maxDatabaseBytes } from '../../../../src/harness/judge/sizing.ts';
+import { sizeEtcd, maxDatabaseBytes } from '../../../../src/harness/rules/sizing.ts';
 import type { StoredPlan } from '../../../../src/harness/results/plan.ts';
 import { runCli } from '../../../support/cli.ts';
 import { planned } from './planned.ts';

@@ -1,8 +1,8 @@
 /** The members of a cluster in Prometheus. The lines are those of etcd 3.4.23 and 3.6.16, with shorter IDs. */
 import { expect, it } from 'vitest';
 import { membersFromHistory } from '../../../../src/harness/jobs/plan/measure/history-members.ts';
-import { parseMembership } from '../../../../src/harness/cluster/metrics/membership.ts';
-import { parseReading } from '../../../../src/harness/cluster/metrics/readings.ts';
+import { parseMembership } from '../../../../src/harness/measure/cluster/metrics/membership.ts';
+import { parseReading } from '../../../../src/harness/measure/cluster/metrics/readings.ts';
 
 const rtt = (to, count) => `etcd_network_peer_round_trip_time_seconds_bucket{To="${to}",le="+Inf"} ${count}
 etcd_network_peer_round_trip_time_seconds_sum{To="${to}"} 0.002634761

@@ -1,12 +1,12 @@
 /** Growth and rates from the history of an etcd. */
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../../src/common/disk-models/index.ts';
-import { observedCluster } from '../../../../src/harness/capacity/sources/observed.ts';
+import { observedCluster } from '../../../../src/harness/measure/capacity/sources/observed.ts';
 import { computeTrend, withTrend } from '../../../../src/harness/jobs/plan/measure/from-history.ts';
-import { withMeasuredFile } from '../../../../src/harness/capacity/estimate/file-parts.ts';
-import { computeOverhead } from '../../../../src/harness/capacity/estimate/needs.ts';
-import { APISERVER_COMPACTION } from '../../../../src/harness/judge/plan/compaction.ts';
-import type { History } from '../../../../src/harness/cluster/metrics/history.ts';
+import { withMeasuredFile } from '../../../../src/harness/measure/capacity/estimate/file-parts.ts';
+import { computeOverhead } from '../../../../src/harness/measure/capacity/estimate/needs.ts';
+import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';
+import type { History } from '../../../../src/harness/measure/cluster/metrics/history.ts';
 import { storedPlan } from './planned.ts';
 
 /** 10 MB of growth a month and 100 writes a second, with a daily rhythm, a restart, and one hour of six times the writes and the size. */

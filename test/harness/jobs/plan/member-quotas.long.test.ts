@@ -2,8 +2,8 @@
 import { dirname } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { GIB, MIB } from '../../../../src/common/base/byte-units.ts';
-import { connectControl } from '../../../../src/harness/cluster/control/index.ts';
-import { freePorts } from '../../../../src/harness/cluster/ports.ts';
+import { connectControl } from '../../../../src/harness/measure/cluster/control/index.ts';
+import { freePorts } from '../../../../src/harness/measure/cluster/ports.ts';
 import { runCli } from '../../../support/cli.ts';
 import { describeWithPeers } from '../../../support/peers.ts';
 import { startRealEtcd } from '../../../support/real-etcd.ts';

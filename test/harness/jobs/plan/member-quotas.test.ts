@@ -1,14 +1,14 @@
 /** The smallest quota limits a cluster, and no advice lowers the largest. */
 import { describe, expect, it } from 'vitest';
 import { GIB, MIB } from '../../../../src/common/base/byte-units.ts';
-import { runResult } from '../../../../src/harness/assemble/run.ts';
-import { capacityFacts } from '../../../../src/harness/capacity/sources/from-run.ts';
+import { runResult } from '../../../../src/harness/rules/run/run.result.ts';
+import { capacityFacts } from '../../../../src/harness/measure/capacity/sources/from-run.ts';
 import { computeTrend, withTrend } from '../../../../src/harness/jobs/plan/measure/from-history.ts';
-import { deriveObjects } from '../../../../src/harness/capacity/sources/from-profile.ts';
-import { currentDatabase } from '../../../../src/harness/judge/current-database.ts';
-import { loadProfile } from '../../../../src/harness/profiles/load.ts';
-import { withTestedQuota } from '../../../../src/harness/report/describe/disk/planned.ts';
-import { planSettingsText } from '../../../../src/harness/report/describe/plan/settings.ts';
+import { deriveObjects } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
+import { currentDatabase } from '../../../../src/harness/rules/current-database.ts';
+import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
+import { withTestedQuota } from '../../../../src/harness/report/parts/planned.ts';
+import { planSettingsText } from '../../../../src/harness/report/parts/plan-settings.ts';
 import { workloadFromPlan } from '../../../../src/harness/jobs/plan/probed-load.ts';
 import { runCli } from '../../../support/cli.ts';
 import { buildRun } from '../../../support/run-builder.ts';

@@ -5,7 +5,7 @@ import { encodeKeyValue } from '../../../../src/common/api/key-value.ts';
 import { encodeRevision, writeRevisionKey } from '../../../../src/common/api/revision-key.ts';
 import { writeBolt } from '../../../../src/common/bolt/writer.ts';
 import { observeMetrics } from '../../../../src/harness/jobs/plan/measure/apiserver.ts';
-import { APISERVER_COMPACTION } from '../../../../src/harness/judge/plan/compaction.ts';
+import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';
 import { isCompactionStopped, observeCompaction } from '../../../../src/harness/jobs/plan/measure/compaction-interval.ts';
 import { observeBackup } from '../../../../src/harness/jobs/plan/measure/from-backup.ts';
 import { observeEtcd } from '../../../../src/harness/jobs/plan/measure/database.ts';
@@ -14,11 +14,11 @@ import {
   sampledRateSpread,
   mergeSmallKinds,
   resolveCompaction,
-} from '../../../../src/harness/capacity/sources/observed.ts';
-import { observeProfile } from '../../../../src/harness/capacity/sources/from-profile.ts';
-import { parseMetrics } from '../../../../src/harness/cluster/metrics/text.ts';
-import { loadProfiles } from '../../../../src/harness/profiles/load.ts';
-import { loadProfile } from '../../../../src/harness/runner/index.ts';
+} from '../../../../src/harness/measure/capacity/sources/observed.ts';
+import { observeProfile } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
+import { parseMetrics } from '../../../../src/harness/measure/cluster/metrics/text.ts';
+import { loadProfiles } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/measure/runner/index.ts';
 import { storedPlan } from './planned.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { fakeWatch, type FakeWrites } from './fake-watch.ts';

@@ -1,7 +1,7 @@
 /** What a plan orders, which disk it takes, and at what price. */
 import { expect, it } from 'vitest';
 import { DISK_MODELS, findDiskModel, serializeModel } from '../../../../src/common/disk-models/index.ts';
-import { diskSpeed } from '../../../../src/harness/judge/plan/fit.ts';
+import { diskSpeed } from '../../../../src/harness/rules/planning/fit.ts';
 import type { KnownDisk } from '../../../../src/harness/results/documents.ts';
 import { runCli } from '../../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../../src/common/disk-models/index.ts';
-import { typicalCluster, type Cluster, type ObjectKind } from '../../../../src/harness/capacity/estimate/cluster.ts';
-import { APISERVER_COMPACTION } from '../../../../src/harness/judge/plan/compaction.ts';
-import { assumed, estimate, measured } from '../../../../src/harness/capacity/estimate/estimate.ts';
-import { indexBytes, estimateUsage } from '../../../../src/harness/capacity/estimate/needs.ts';
-import { syncsPerS } from '../../../../src/harness/judge/disk/writes.ts';
+import { typicalCluster, type Cluster, type ObjectKind } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
+import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';
+import { assumed, estimate, measured } from '../../../../src/harness/measure/capacity/estimate/estimate.ts';
+import { indexBytes, estimateUsage } from '../../../../src/harness/measure/capacity/estimate/needs.ts';
+import { syncsPerS } from '../../../../src/harness/rules/disk/writes.ts';
 import { storedPlan } from './planned.ts';
 
 const BARE = { nodes: 1, pods: 1, members: 3, compaction: APISERVER_COMPACTION };

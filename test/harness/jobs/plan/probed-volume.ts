@@ -1,9 +1,9 @@
 /** A plan, and volumes that were probed against it. */
-import { probeResult } from '../../../../src/harness/assemble/probe.ts';
+import { probeResult } from '../../../../src/harness/rules/disk/probe.result.ts';
 import { latencyFromDurations } from '../../../../src/harness/results/histogram.ts';
 import type { Probe, Resources } from '../../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../../support/run-builder.ts';
-import { lateHost, observed } from '../../judge/disk/observations.ts';
+import { lateHost, observed } from '../../rules/disk/observations.ts';
 import { planned } from './planned.ts';
 import { plannedNeeds } from '../../../../src/harness/store/capacity-inputs.ts';
 

@@ -1,8 +1,8 @@
 /** The choice within one provider, and the machine that passes on the speed of the volume. */
 import { expect, it } from 'vitest';
 import { findInstanceTypes, PROVIDERS } from '../../../../src/common/disk-models/index.ts';
-import { cpusFor, chooseInstance } from '../../../../src/harness/judge/plan/instance.ts';
-import { chooseBestDisks } from '../../../../src/harness/judge/plan/chosen.ts';
+import { cpusFor, chooseInstance } from '../../../../src/harness/rules/planning/instance.ts';
+import { chooseBestDisks } from '../../../../src/harness/rules/planning/chosen.ts';
 import { readPrices } from '../../../../src/harness/jobs/plan/price-file.ts';
 import { runCli } from '../../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';

@@ -1,14 +1,14 @@
 /** The same cluster gets the same plan by any route, and a larger one never needs less. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { typicalObjects } from '../../../../src/harness/capacity/estimate/cluster.ts';
-import { readValue } from '../../../../src/harness/capacity/estimate/estimate.ts';
-import { capacityFacts } from '../../../../src/harness/capacity/sources/from-run.ts';
-import { deriveObjects } from '../../../../src/harness/capacity/sources/from-profile.ts';
-import { withAdvice } from '../../../../src/harness/assemble/run.ts';
+import { typicalObjects } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
+import { readValue } from '../../../../src/harness/measure/capacity/estimate/estimate.ts';
+import { capacityFacts } from '../../../../src/harness/measure/capacity/sources/from-run.ts';
+import { deriveObjects } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
+import { withAdvice } from '../../../../src/harness/rules/run/run.result.ts';
 import type { Plan } from '../../../../src/harness/results/plan.ts';
 import { serializeRun, type Run } from '../../../../src/harness/results/run/index.ts';
-import { loadProfile } from '../../../../src/harness/runner/index.ts';
+import { loadProfile } from '../../../../src/harness/measure/runner/index.ts';
 import { runCli } from '../../../support/cli.ts';
 import { buildRun } from '../../../support/run-builder.ts';
 import { fileSaver, planned as plannedForAnyDisk } from './planned.ts';

@@ -5,11 +5,11 @@ import { GIB, MIB } from '../../../../src/common/base/byte-units.ts';
 import { findDiskModel } from '../../../../src/common/disk-models/index.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { computeTrend } from '../../../../src/harness/jobs/plan/measure/from-history.ts';
-import { typicalCluster } from '../../../../src/harness/capacity/estimate/cluster.ts';
-import { formatBytes } from '../../../../src/harness/format/figures.ts';
+import { typicalCluster } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
+import { formatBytes } from '../../../../src/harness/base/format/figures.ts';
 import { render } from '../../../../src/harness/index.ts';
-import { currentDatabase } from '../../../../src/harness/judge/current-database.ts';
-import { APISERVER_COMPACTION } from '../../../../src/harness/judge/plan/compaction.ts';
+import { currentDatabase } from '../../../../src/harness/rules/current-database.ts';
+import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';
 import { runCli } from '../../../support/cli.ts';
 import { fileSaver, planned, storedPlan } from './planned.ts';
 

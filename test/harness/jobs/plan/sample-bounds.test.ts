@@ -1,13 +1,13 @@
 /** A sample whose objects are far larger than the rest of their resource type. */
 import { expect, it } from 'vitest';
 import { GIB, MIB } from '../../../../src/common/base/byte-units.ts';
-import { observedCluster } from '../../../../src/harness/capacity/sources/observed.ts';
+import { observedCluster } from '../../../../src/harness/measure/capacity/sources/observed.ts';
 import { highMemoryUsage, memoryUsage } from '../../../../src/harness/jobs/plan/solve/estimate/memory.ts';
-import { computeOverhead } from '../../../../src/harness/capacity/estimate/needs.ts';
+import { computeOverhead } from '../../../../src/harness/measure/capacity/estimate/needs.ts';
 import { observeEtcd } from '../../../../src/harness/jobs/plan/measure/database.ts';
-import { findStore } from '../../../../src/harness/capacity/sources/store.ts';
-import { APISERVER_COMPACTION } from '../../../../src/harness/judge/plan/compaction.ts';
-import { sum } from '../../../../src/harness/stats/index.ts';
+import { findStore } from '../../../../src/harness/measure/capacity/sources/store.ts';
+import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';
+import { sum } from '../../../../src/harness/base/stats/index.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { controlPlaneKeys, meteredEtcd, numbered } from '../../../support/metered-etcd.ts';
 import { fakeWatch } from './fake-watch.ts';

@@ -1,11 +1,11 @@
 /** The quota and the timeouts that plans and diagnoses advise, and the calls around them. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { plannedTimeouts } from '../../../../src/harness/judge/timeouts.ts';
+import { plannedTimeouts } from '../../../../src/harness/rules/timeouts.ts';
 import { pasteText } from '../../../../src/harness/report/settings-text.ts';
 import type { Diagnosis } from '../../../../src/harness/results/diagnosis/schema.ts';
 import { runCli } from '../../../support/cli.ts';
-import { merged } from '../../judge/merged-settings.ts';
+import { merged } from '../../rules/merged-settings.ts';
 import { fileSaver, planned } from './planned.ts';
 
 const save = fileSaver();

@@ -2,16 +2,16 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { withSizing } from '../../../../src/harness/assemble/probe.ts';
-import { withAdvice } from '../../../../src/harness/assemble/run.ts';
-import { capacityFacts } from '../../../../src/harness/capacity/sources/from-run.ts';
-import { deriveObjects } from '../../../../src/harness/capacity/sources/from-profile.ts';
+import { withSizing } from '../../../../src/harness/rules/disk/probe.result.ts';
+import { withAdvice } from '../../../../src/harness/rules/run/run.result.ts';
+import { capacityFacts } from '../../../../src/harness/measure/capacity/sources/from-run.ts';
+import { deriveObjects } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { render } from '../../../../src/harness/index.ts';
-import { loadProfile } from '../../../../src/harness/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
 import { type Run, serializeRun } from '../../../../src/harness/results/run/index.ts';
 import { runCli } from '../../../support/cli.ts';
 import { buildProbe } from '../../../support/run-builder.ts';
-import { GIB, remote, sizingOf } from '../../judge/advised.ts';
+import { GIB, remote, sizingOf } from '../../rules/advised.ts';
 import { fileSaver, planned } from './planned.ts';
 
 const save = fileSaver();

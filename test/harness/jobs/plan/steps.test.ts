@@ -5,12 +5,12 @@ import {
   observedCluster,
   resolveCompaction,
   mergeSmallKinds,
-} from '../../../../src/harness/capacity/sources/observed.ts';
+} from '../../../../src/harness/measure/capacity/sources/observed.ts';
 import { render } from '../../../../src/harness/index.ts';
 import type { Plan } from '../../../../src/harness/results/plan.ts';
 import { storedPlan, planned } from './planned.ts';
-import { bytes, percent } from '../../../../src/harness/tasks/options/value-kinds.ts';
-import { uncompactedText } from '../../../../src/harness/wording/sizing.ts';
+import { bytes, percent } from '../../../../src/harness/measure/setup/options/value-kinds.ts';
+import { uncompactedText } from '../../../../src/harness/rules/sizing.messages.ts';
 
 const GIB = 2 ** 30;
 const planOf = (line: string) => planned(...line.split(' '));

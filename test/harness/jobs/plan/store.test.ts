@@ -7,7 +7,7 @@ import {
   findStore,
   resourceTypeFromKey,
   resourceRoot,
-} from '../../../../src/harness/capacity/sources/store.ts';
+} from '../../../../src/harness/measure/capacity/sources/store.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { fakeWatch } from './fake-watch.ts';
 

@@ -1,10 +1,10 @@
 /** Advice keeps a quota that the user gave to the members of a run. */
 import { describe, expect, it } from 'vitest';
-import { runResult } from '../../../../src/harness/assemble/run.ts';
-import { capacityFacts } from '../../../../src/harness/capacity/sources/from-run.ts';
-import { deriveObjects } from '../../../../src/harness/capacity/sources/from-profile.ts';
+import { runResult } from '../../../../src/harness/rules/run/run.result.ts';
+import { capacityFacts } from '../../../../src/harness/measure/capacity/sources/from-run.ts';
+import { deriveObjects } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { render } from '../../../../src/harness/index.ts';
-import { loadProfile } from '../../../../src/harness/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
 import { SETTING_FORMATS } from '../../../../src/harness/report/setting-formats.ts';
 import type { Run, Sizing } from '../../../../src/harness/results/run/index.ts';
 import { bundleAssessment } from '../../../../src/harness/store/bundles.ts';

@@ -3,7 +3,7 @@ import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { flat, paragraph, table } from '../../../../src/harness/report/blocks.ts';
 import { toPage } from '../../../../src/harness/report/formats/page.ts';
-import { render } from '../../../../src/harness/report/render.ts';
+import { render } from '../../../../src/harness/jobs/reports.ts';
 import { upgradeResult } from '../../../../src/harness/store/upgrade.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { sustained } from '../../../support/probes.ts';

@@ -8,8 +8,8 @@ import { gunzipSync } from 'node:zlib';
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { plan, readResult } from '../../../../src/harness/index.ts';
-import { render } from '../../../../src/harness/report/render.ts';
-import { formatMs, formatNumber } from '../../../../src/harness/format/figures.ts';
+import { render } from '../../../../src/harness/jobs/reports.ts';
+import { formatMs, formatNumber } from '../../../../src/harness/base/format/figures.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { brokenIds, contentWidth, labelFaults, overflowingTables, unfold } from './in-page.ts';
 

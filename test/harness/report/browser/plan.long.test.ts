@@ -2,7 +2,7 @@
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { render } from '../../../../src/harness/report/render.ts';
+import { render } from '../../../../src/harness/jobs/reports.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { planned } from '../../jobs/plan/planned.ts';
 import { contentWidth, cutOffElements, labelFaults, squeezedTexts, tableWidths, unfold } from './in-page.ts';

@@ -8,7 +8,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { plan, readResult } from '../../../../src/harness/index.ts';
 import type { RunEvent } from '../../../../src/harness/results/run/index.ts';
-import { render } from '../../../../src/harness/report/render.ts';
+import { render } from '../../../../src/harness/jobs/reports.ts';
 import { probesOf, runsOf } from '../../../support/reports.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { ladder, sustained, together, wal } from '../../../support/probes.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { byteStringFrom, equalBytes } from '../../../../src/common/base/bytes.ts';
 import type { Entry } from '../../../../src/server/raft/types.ts';
-import { freePorts } from '../../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../../src/harness/measure/cluster/ports.ts';
 import { nodeDisk } from '../../../../src/common/platform/node-disk.ts';
 import { ByteArena, readEntry } from '../../../../src/server/disk/wal/messages.ts';
 import { RecordEncoder } from '../../../../src/server/disk/wal/encoder.ts';

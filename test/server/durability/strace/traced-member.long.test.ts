@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { connectControl } from '../../../../src/harness/cluster/control/index.ts';
+import { connectControl } from '../../../../src/harness/measure/cluster/control/index.ts';
 import { until } from '../../e2e/clusters/support/until.ts';
 import { Workbench } from '../../e2e/clusters/support/workbench.ts';
 import { describeWithPeers } from '../../../support/peers.ts';

@@ -1,6 +1,6 @@
 /** Members that join a cluster, and clients that connect too early. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { freePorts } from '../../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../../src/harness/measure/cluster/ports.ts';
 import { describeWithPeers } from '../../../support/peers.ts';
 import { until } from './support/until.ts';
 import { ready, Workbench, type BenchMember } from './support/workbench.ts';

@@ -1,6 +1,6 @@
 /** Adds and removes members with the real etcdctl, under load. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { freePorts } from '../../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../../src/harness/measure/cluster/ports.ts';
 import { describeWithPeers } from '../../../support/peers.ts';
 import { addMember, grow, idOf, listMembers } from './support/etcdctl.ts';
 import { hashesOf, leaderOf } from './support/cluster-state.ts';

@@ -1,8 +1,8 @@
 /** Describes findings and their next steps, for `advise` and as part of other reports. */
-import { isActionable } from '../../../judge/findings.ts';
-import { pluralize } from '../../../format/figures.ts';
+import { isActionable } from '../../../rules/findings.ts';
+import { pluralize } from '../../../base/format/figures.ts';
 import type { Finding, Probe } from '../../../results/run/index.ts';
-import { joinSentences } from '../../../wording/sentences.ts';
+import { joinSentences } from '../../../rules/sentences.messages.ts';
 import {
   answer,
   type Blocks,
@@ -18,9 +18,9 @@ import {
   section,
 } from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { listText } from '../../../wording/wording.ts';
-import { probeRemarks } from '../../../report/describe/disk/probe-answer.ts';
-import { settingsSection } from '../../../report/describe/settings/settings.ts';
+import { listText } from '../../../rules/look-up.messages.ts';
+import { probeRemarks } from '../../../report/parts/probe-answer.ts';
+import { settingsSection } from '../../../report/settings/settings.ts';
 import { describeTrials } from './timeout-trials.ts';
 
 export function describeAdvice(advice: ResultOf<'advice'>): Blocks {

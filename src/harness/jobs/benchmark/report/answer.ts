@@ -1,9 +1,9 @@
 /** The headline of a run. */
-import { isMiss } from '../../../judge/run/reasons.ts';
-import { waivedReasons, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
-import { headroomSentences } from '../../../wording/load.ts';
-import { NOTHING_MEASURED, withNext } from '../../../wording/run/reasons.ts';
-import { formatBytes, formatMs, formatSeconds, pluralize } from '../../../format/figures.ts';
+import { isMiss } from '../../../rules/run/reasons.ts';
+import { waivedReasons, workloadReasons, workloadVerdict } from '../../../rules/assessment.ts';
+import { headroomSentences } from '../../../rules/load.messages.ts';
+import { NOTHING_MEASURED, withNext } from '../../../rules/run/reasons.messages.ts';
+import { formatBytes, formatMs, formatSeconds, pluralize } from '../../../base/format/figures.ts';
 import {
   formatCluster,
   metricAt,
@@ -15,9 +15,9 @@ import {
   type RunCause,
   type Verdict,
 } from '../../../results/run/index.ts';
-import { joinSentences } from '../../../wording/sentences.ts';
+import { joinSentences } from '../../../rules/sentences.messages.ts';
 import { type Cell, type Headline, MARKS } from '../../../report/blocks.ts';
-import { joined } from '../../../report/describe/phrases.ts';
+import { joined } from '../../../report/parts/phrases.ts';
 
 const MODEL_BASIS = {
   measured: 'a disk probe',

@@ -1,11 +1,11 @@
 /** The check rows of a run: the thresholds of the user and the profile, then the built-in checks. */
-import { DISK_METRICS } from '../../../judge/run/disks.ts';
-import { isMetSoFar, isMiss } from '../../../judge/run/reasons.ts';
-import { pluralize } from '../../../format/figures.ts';
+import { DISK_METRICS } from '../../../rules/run/disks.ts';
+import { isMetSoFar, isMiss } from '../../../rules/run/reasons.ts';
+import { pluralize } from '../../../base/format/figures.ts';
 import { metricAt, type Reason, type Run } from '../../../results/run/index.ts';
 import { type CheckRow, type Item, type Mark, worstMarksFirst } from '../../../report/blocks.ts';
-import { usedShare } from '../../../report/describe/phrases.ts';
-import { checkMark } from '../../../report/describe/disk/probe-answer.ts';
+import { usedShare } from '../../../report/parts/phrases.ts';
+import { checkMark } from '../../../report/parts/probe-answer.ts';
 import { isExplained } from './answer.ts';
 import { FIGURE_METRICS } from './figures.ts';
 

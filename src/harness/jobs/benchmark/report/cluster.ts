@@ -2,7 +2,7 @@
 import { shellWord } from '../../../../common/base/shell.ts';
 import { answer, type Blocks, facts, line, paste } from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { pluralize } from '../../../format/figures.ts';
+import { pluralize } from '../../../base/format/figures.ts';
 
 export function describeCluster(cluster: ResultOf<'cluster'>): Blocks {
   const { members, endpoints } = cluster;

@@ -1,14 +1,14 @@
 /** The tables of runs, assessments and disk comparisons. */
-import { workloadVerdict } from '../../../judge/assessment.ts';
-import { buildGrid, type DiskRow } from '../../../judge/disk-grid.ts';
-import { KUBERNETES_LIMITS } from '../../../judge/plan/limits.ts';
+import { workloadVerdict } from '../../../rules/assessment.ts';
+import { buildGrid, type DiskRow } from '../../../rules/disk-grid.ts';
+import { KUBERNETES_LIMITS } from '../../../rules/planning/limits.ts';
 import type { DiskResult } from '../../../results/documents.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { nameByDifferences, runConditions } from '../../../results/run/conditions.ts';
 import { type Headroom, type OperationStats, type Run, worstFirst } from '../../../results/run/index.ts';
 import { percentileMs } from '../../../results/run/percentile.ts';
-import { rowMark } from '../../../report/describe/disk/choice.ts';
+import { rowMark } from '../../../report/parts/choice.ts';
 import { sweepsToShow } from './sweeps.ts';
 import { HEADROOM_COLUMNS, probedFsyncP99Ms } from '../../../report/csv/probes.ts';
 import { type Columns, columnsOfPart, type CsvTable, tabulate } from '../../../report/csv/table.ts';

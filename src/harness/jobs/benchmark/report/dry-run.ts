@@ -1,10 +1,10 @@
 /** Describes the output of `run --dry-run`. */
-import { pluralize, formatBytes, formatCount, formatRate, formatSeconds } from '../../../format/figures.ts';
-import { sum } from '../../../stats/index.ts';
+import { pluralize, formatBytes, formatCount, formatRate, formatSeconds } from '../../../base/format/figures.ts';
+import { sum } from '../../../base/stats/index.ts';
 import { answer, type Blocks, facts, list, note, paragraph, section, table } from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { coverageText, notIncludedText, paceText } from '../../../report/describe/run/pace.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
+import { coverageText, notIncludedText, paceText } from '../../../report/parts/pace.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 
 const upTo = (bytes: number): string => `up to ${formatBytes(bytes)}`;
 

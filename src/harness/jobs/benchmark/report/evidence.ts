@@ -7,7 +7,7 @@ import {
   formatNumber,
   formatRate,
   formatSeconds,
-} from '../../../format/figures.ts';
+} from '../../../base/format/figures.ts';
 import { isMeasured, type Latency, type OperationStats, type Run, type RunEvent } from '../../../results/run/index.ts';
 import {
   type Blocks,
@@ -25,10 +25,10 @@ import { kneeChart } from '../../../report/charts/latency-by-rate.ts';
 import { heatMapChart, latencyChart, createSlicer, throughputChart } from '../../../report/charts/run-over-time.ts';
 import { walFsyncChart } from '../../../report/charts/run-syncs.ts';
 import { eventMark, timeText } from '../../../report/charts/time.ts';
-import { byPercentile, orDash, percentiles } from '../../../report/describe/parts.ts';
-import { ifKnown } from '../../../report/describe/phrases.ts';
-import { probeEvidence } from '../../../report/describe/disk/probe-evidence.ts';
-import { snapshotTable } from '../../../report/describe/run/snapshot.ts';
+import { byPercentile, orDash, percentiles } from '../../../report/parts/common.ts';
+import { ifKnown } from '../../../report/parts/phrases.ts';
+import { probeEvidence } from '../../../report/parts/probe-evidence.ts';
+import { snapshotTable } from '../../../report/parts/snapshot.ts';
 
 /** The charts shown directly below the verdict. A headroom search shows its curve first. */
 export function mainCharts(run: Run): Blocks {

@@ -1,8 +1,8 @@
 /** What a run measured: throughput, latency, errors, reads, writes, watch events and the duration of its actions. */
-import { splitReadsAndWrites } from '../../../judge/run/request-mix.ts';
+import { splitReadsAndWrites } from '../../../rules/run/request-mix.ts';
 import { combineLatencies } from '../../../results/histogram.ts';
 import { ACTION_LABELS, actionDurations } from '../../../results/run/actions.ts';
-import { formatCount, formatMs, formatPercent, formatRate, pluralize } from '../../../format/figures.ts';
+import { formatCount, formatMs, formatPercent, formatRate, pluralize } from '../../../base/format/figures.ts';
 import {
   isMeasured,
   type Knee,
@@ -11,9 +11,9 @@ import {
   RESPONSE_METRIC,
   type Run,
 } from '../../../results/run/index.ts';
-import { sum } from '../../../stats/index.ts';
+import { sum } from '../../../base/stats/index.ts';
 import type { Figure } from '../../../report/blocks.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 
 export const PERCENTILES = ['p50', 'p95', 'p99', 'max'];
 

@@ -1,8 +1,8 @@
 /** Describes the output of `etcdmark profiles`: the list, a single profile, and a validation result. */
-import { pluralize, formatSeconds } from '../../../format/figures.ts';
+import { pluralize, formatSeconds } from '../../../base/format/figures.ts';
 import { answer, type Blocks, reportOnly, terminalOnly, line, list, paste, table } from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { joined } from '../../../report/describe/phrases.ts';
+import { joined } from '../../../report/parts/phrases.ts';
 
 export function describeProfiles({ profiles }: ResultOf<'profiles'>): Blocks {
   const width = Math.max(...profiles.map(({ name }) => name.length));

@@ -1,12 +1,12 @@
 /** The report of one run: verdict, cause, findings, settings and measurements. */
 import { LEFTOVERS, NO_ROOM } from '../../../results/run/faults.ts';
-import { isSecondaryFinding } from '../../../judge/findings.ts';
-import { fellBehind } from '../../../judge/run/schedule.ts';
-import { causeText } from '../../../wording/run/findings.ts';
-import { expiredLeasesText } from '../../../wording/run/leases.ts';
-import { uncapitalize, formatSeconds } from '../../../format/figures.ts';
+import { isSecondaryFinding } from '../../../rules/findings.ts';
+import { fellBehind } from '../../../rules/run/schedule.ts';
+import { causeText } from '../../../rules/findings.messages.ts';
+import { expiredLeasesText } from '../../../rules/run/leases.messages.ts';
+import { uncapitalize, formatSeconds } from '../../../base/format/figures.ts';
 import { type Run, targetText, volumeFaultCode } from '../../../results/run/index.ts';
-import { joinSentences } from '../../../wording/sentences.ts';
+import { joinSentences } from '../../../rules/sentences.messages.ts';
 import {
   answer,
   type Blocks,
@@ -23,10 +23,10 @@ import {
 import { latencyBreakdownChart } from './charts/time-spent.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { findingCard, infoNote } from './advice.ts';
-import { coverageText, notIncludedText, paceSummary, paceText } from '../../../report/describe/run/pace.ts';
-import { historyNotes, hostLabel, reproduceSection } from '../../../report/describe/parts.ts';
+import { coverageText, notIncludedText, paceSummary, paceText } from '../../../report/parts/pace.ts';
+import { historyNotes, hostLabel, reproduceSection } from '../../../report/parts/common.ts';
 import { speedText } from '../../gate/report/host-speed.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 import { isExplained, runHeadline, statedReason } from './answer.ts';
 import { runChecks } from './checks.ts';
 import { runFigures } from './figures.ts';
@@ -38,8 +38,8 @@ import {
   settingsSection,
   sizingWarnings,
   withoutTrialSizing,
-} from '../../../report/describe/settings/settings.ts';
-import { verifyResultRow } from '../../../report/describe/settings/verify-row.ts';
+} from '../../../report/settings/settings.ts';
+import { verifyResultRow } from '../../../report/settings/verify-row.ts';
 
 export function describeRun(run: Run, options: ReportOptions = {}, subject = run.profile.name): Blocks {
   const { verdict, reasons, cause, findings } = run;

@@ -3,7 +3,7 @@ import { UsageError } from '../../../../common/base/errors.ts';
 import { buildHistory } from '../../gate/report/history-series.ts';
 import { sweepsToShow } from './sweeps.ts';
 import { nameByDifferences, runConditions } from '../../../results/run/conditions.ts';
-import { formatNumber, formatQuantity } from '../../../format/figures.ts';
+import { formatNumber, formatQuantity } from '../../../base/format/figures.ts';
 import { metricAt, formatInstant, type Run, targetText, worstVerdict } from '../../../results/run/index.ts';
 import {
   answer,
@@ -22,8 +22,8 @@ import { SERIES } from '../../../report/charts/draw.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { describeHistory } from '../../gate/report/history.ts';
-import { byPercentile, formatLabels } from '../../../report/describe/parts.ts';
-import { joined } from '../../../report/describe/phrases.ts';
+import { byPercentile, formatLabels } from '../../../report/parts/common.ts';
+import { joined } from '../../../report/parts/phrases.ts';
 import { runHeadline } from './answer.ts';
 import { describeRun } from './report.ts';
 import { describeSweeps } from './sweep.ts';

@@ -1,7 +1,7 @@
 /** The answer of one or more sweeps: the highest load that passed, the peak, and the sweep that narrows the answer. */
 import { withOptions } from '../../../../common/base/shell.ts';
 import { parseAnyQuantity } from '../../../../common/base/units.ts';
-import { formatRate } from '../../../format/figures.ts';
+import { formatRate } from '../../../base/format/figures.ts';
 import {
   type Bracket,
   type FailedCheck,
@@ -15,11 +15,11 @@ import {
   missOnlySlo,
   type Point,
   setsThroughput,
-} from '../../../judge/run/sweep.ts';
+} from '../../../rules/run/sweep.ts';
 import { firstResponseLimit, parsePercentile, type Run } from '../../../results/run/index.ts';
-import { listText } from '../../../wording/wording.ts';
+import { listText } from '../../../rules/look-up.messages.ts';
 import type { NamedSweep } from './sweeps.ts';
-import { joined } from '../../../report/describe/phrases.ts';
+import { joined } from '../../../report/parts/phrases.ts';
 
 interface SweepAnswer {
   /** The headline, and then its details. */

@@ -7,10 +7,10 @@ import {
   missOnlySlo,
   type Point,
   setsThroughput,
-} from '../../../judge/run/sweep.ts';
-import { UNSEEN_METRIC } from '../../../judge/run/reasons.ts';
+} from '../../../rules/run/sweep.ts';
+import { UNSEEN_METRIC } from '../../../rules/run/reasons.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { capitalize, formatCount, formatMs, formatRate } from '../../../format/figures.ts';
+import { capitalize, formatCount, formatMs, formatRate } from '../../../base/format/figures.ts';
 import { formatCluster, targetText, type Verdict } from '../../../results/run/index.ts';
 import {
   answer,
@@ -27,10 +27,10 @@ import {
 } from '../../../report/blocks.ts';
 import { sweepChart } from './charts/sweep.ts';
 import type { NamedSweep } from './sweeps.ts';
-import { historyNotes, reproduceSection } from '../../../report/describe/parts.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
+import { historyNotes, reproduceSection } from '../../../report/parts/common.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 import { sweepAnswer } from './sweep-answer.ts';
-import { listText } from '../../../wording/wording.ts';
+import { listText } from '../../../rules/look-up.messages.ts';
 
 const LIMITS = {
   cpu: {

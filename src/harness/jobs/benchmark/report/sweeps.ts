@@ -1,5 +1,5 @@
 /** Decides whether a report shows runs as sweeps, and names those. */
-import { findSweeps, type Sweep } from '../../../judge/run/sweep.ts';
+import { findSweeps, type Sweep } from '../../../rules/run/sweep.ts';
 import { labelConditions, nameByDifferences } from '../../../results/run/conditions.ts';
 import type { Run } from '../../../results/run/index.ts';
 import { SERIES } from '../../../report/charts/draw.ts';

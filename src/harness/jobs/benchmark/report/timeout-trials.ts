@@ -2,7 +2,7 @@
 import { MAX_SILENCE_MS } from '../../../results/diagnosis/timeline.ts';
 import type { TriedTimeouts } from '../../../results/documents.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { formatCount, formatMs, pluralize } from '../../../format/figures.ts';
+import { formatCount, formatMs, pluralize } from '../../../base/format/figures.ts';
 import {
   answer,
   type Blocks,
@@ -15,7 +15,7 @@ import {
   table,
 } from '../../../report/blocks.ts';
 import { timeoutsChart } from './charts/timeouts.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 
 type Advice = ResultOf<'advice'>;
 type Replay = NonNullable<Advice['replay']>;

@@ -1,10 +1,10 @@
 /** Plans the trials of `advise --verify`, and reads their results. */
 import { LEADER_READ_EVERY_MS, MAX_SILENCE_MS } from '../../../results/diagnosis/timeline.ts';
 import type { TriedTimeouts } from '../../../results/documents.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { roundToHeartbeats, type TimeoutFacts } from '../../../judge/timeouts.ts';
-import type { Timeouts } from '../../../judge/settings.ts';
-import { isOutage, type Silence } from '../../../judge/silences.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
+import { roundToHeartbeats, type TimeoutFacts } from '../../../rules/timeouts.ts';
+import type { Timeouts } from '../../../rules/settings.ts';
+import { isOutage, type Silence } from '../../../rules/silences.ts';
 
 /** Each round replays one silence and kills one leader. Assumed: ten failovers give a stable median. */
 export const ROUNDS = 10;

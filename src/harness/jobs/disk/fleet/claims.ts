@@ -2,7 +2,7 @@
 import { shellWord } from '../../../../common/base/shell.ts';
 import type { Leftover } from '../../../results/fleet.ts';
 import { formatQuantity } from './class-manifest.ts';
-import type { KubernetesEvent } from '../../../fleet/kubectl.ts';
+import type { KubernetesEvent } from '../../../measure/remote/kubectl.ts';
 
 /** The fields of `kubectl get pvc -o json` that etcdmark uses. */
 export interface KubernetesClaim {

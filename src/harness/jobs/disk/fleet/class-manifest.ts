@@ -2,8 +2,8 @@
 import { stringify } from 'yaml';
 import { GIB, MIB } from '../../../../common/base/byte-units.ts';
 import { shellWord } from '../../../../common/base/shell.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { START_MS } from '../../../fleet/job.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
+import { START_MS } from '../../../measure/remote/job.ts';
 import {
   imageFields,
   buildJob,
@@ -15,8 +15,8 @@ import {
   RESOURCES,
   SECURITY,
   type JobOptions,
-} from '../../../fleet/manifest.ts';
-import type { NodeRequirement } from '../../../fleet/nodes.ts';
+} from '../../../measure/remote/manifest.ts';
+import type { NodeRequirement } from '../../../measure/remote/nodes.ts';
 
 export interface ClaimOptions {
   readonly classes: readonly string[];

@@ -6,11 +6,11 @@ import { definedOf } from '../../../../common/base/defined.ts';
 import { errorMessage } from '../../../../common/base/errors.ts';
 import { pause } from '../../../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../../../common/platform/interrupt.ts';
-import { expectedProbeS } from '../../../probe/index.ts';
+import { expectedProbeS } from '../../../measure/probe/index.ts';
 import type { Leftover, MeasuredHost } from '../../../results/fleet.ts';
-import type { Step } from '../../../progress/progress.ts';
-import type { HostProbeOptions } from '../../../fleet/agent.ts';
-import type { FleetEnvironment } from '../../../fleet/channel.ts';
+import type { Step } from '../../../base/progress/progress.ts';
+import type { HostProbeOptions } from '../../../measure/remote/agent.ts';
+import type { FleetEnvironment } from '../../../measure/remote/channel.ts';
 import {
   isBeingReclaimed,
   kubectlCommand,
@@ -30,9 +30,9 @@ import {
   startJob,
   type KubernetesOptions,
   type StartedPod,
-} from '../../../fleet/job.ts';
-import { createKubectl, scopeFlags, type Kubectl, type KubernetesEvent } from '../../../fleet/kubectl.ts';
-import { MOUNT } from '../../../fleet/manifest.ts';
+} from '../../../measure/remote/job.ts';
+import { createKubectl, scopeFlags, type Kubectl, type KubernetesEvent } from '../../../measure/remote/kubectl.ts';
+import { MOUNT } from '../../../measure/remote/manifest.ts';
 import { probeHost } from './probe-fleet.ts';
 
 /** Source: assumed; by then, the controllers have processed the new PVC and the quota no longer counts the previous one. */

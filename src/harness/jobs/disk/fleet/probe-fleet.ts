@@ -3,11 +3,11 @@ import { errorMessage, UsageError } from '../../../../common/base/errors.ts';
 import { formatAddress } from '../../../../common/base/network.ts';
 import { pause } from '../../../../common/platform/clock.ts';
 import { interruptible, unlessInterrupted } from '../../../../common/platform/interrupt.ts';
-import { expectedProbeS } from '../../../probe/index.ts';
+import { expectedProbeS } from '../../../measure/probe/index.ts';
 import type { FailedLink, FleetMeasurement, MeasuredHost, RoundTrip } from '../../../results/fleet.ts';
-import type { Step } from '../../../progress/progress.ts';
-import type { HostProbeOptions, MemberState } from '../../../fleet/agent.ts';
-import type { Agent, FleetEnvironment } from '../../../fleet/channel.ts';
+import type { Step } from '../../../base/progress/progress.ts';
+import type { HostProbeOptions, MemberState } from '../../../measure/remote/agent.ts';
+import type { Agent, FleetEnvironment } from '../../../measure/remote/channel.ts';
 import { findSharedStorage, sharedStorageStep } from './shared-storage.ts';
 
 export interface FleetPlan {

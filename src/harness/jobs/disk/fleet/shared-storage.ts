@@ -6,9 +6,9 @@
  */
 import { errorMessage } from '../../../../common/base/errors.ts';
 import { pause } from '../../../../common/platform/clock.ts';
-import type { Step } from '../../../progress/progress.ts';
-import { median } from '../../../stats/index.ts';
-import type { Agent, FleetEnvironment } from '../../../fleet/channel.ts';
+import type { Step } from '../../../base/progress/progress.ts';
+import { median } from '../../../base/stats/index.ts';
+import type { Agent, FleetEnvironment } from '../../../measure/remote/channel.ts';
 
 export interface Round {
   /** Median fsync latency of each host while no host wrote heavily. */

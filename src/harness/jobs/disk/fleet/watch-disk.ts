@@ -5,9 +5,9 @@
 import { once } from 'node:events';
 import type { Disk } from '../../../../common/base/disk.ts';
 import { errorMessage, OperationError } from '../../../../common/base/errors.ts';
-import { serveMetrics, type MetricsServer } from '../../../host/metrics-server.ts';
-import { stallLimitMs } from '../../../judge/disk/stalls.ts';
-import { lightSyncs } from '../../../probe/index.ts';
+import { serveMetrics, type MetricsServer } from '../../../measure/host/metrics-server.ts';
+import { stallLimitMs } from '../../../rules/disk/stalls.ts';
+import { lightSyncs } from '../../../measure/probe/index.ts';
 
 export interface WatchOptions {
   readonly path: string;

@@ -1,20 +1,20 @@
 /** The summary of an assessment: headline, disk checks, one row per workload, and next steps. */
-import { isProbeReason, workloadReasons, workloadVerdict } from '../../../judge/assessment.ts';
+import { isProbeReason, workloadReasons, workloadVerdict } from '../../../rules/assessment.ts';
 import { PAUSED } from '../rules/pause.ts';
-import { fellBehind } from '../../../judge/run/schedule.ts';
-import { pluralize, formatMs, formatRate } from '../../../format/figures.ts';
+import { fellBehind } from '../../../rules/run/schedule.ts';
+import { pluralize, formatMs, formatRate } from '../../../base/format/figures.ts';
 import { type Probe, type Run, targetText, type Verdict } from '../../../results/run/index.ts';
-import { causeText } from '../../../wording/run/findings.ts';
+import { causeText } from '../../../rules/findings.messages.ts';
 import { type AnswerBlock, checkGroups, type Item } from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { historyNotes } from '../../../report/describe/parts.ts';
-import { joined, midSentence } from '../../../report/describe/phrases.ts';
+import { historyNotes } from '../../../report/parts/common.ts';
+import { joined, midSentence } from '../../../report/parts/phrases.ts';
 import { kneeTexts } from './probe-knee.ts';
 import { nextLines, probeNotes, probeRowsByGroup, probeSentence, rowNotes, testedText } from './probe-summary.ts';
 import { conditionsText, workloadName, OUTCOMES } from '../../benchmark/report/answer.ts';
-import { type Advice, sizingWarnings } from '../../../report/describe/settings/settings.ts';
+import { type Advice, sizingWarnings } from '../../../report/settings/settings.ts';
 import { waiverNote, workloadNotes, workloadRow } from './workload-rows.ts';
-import { maintenanceNote } from '../../../report/describe/maintenance.ts';
+import { maintenanceNote } from '../../../report/parts/maintenance.ts';
 
 export function assessmentSummary(
   { verdict, runs, disk, decision }: ResultOf<'assessment'>,

@@ -1,11 +1,11 @@
 /** The report of `assess`: verdict, next steps, settings, workloads and disk probe. */
 import { UsageError } from '../../../../common/base/errors.ts';
-import { workloadReasons } from '../../../judge/assessment.ts';
-import { WORKLOAD_PROBE_METRIC } from '../../../judge/run/workload-probe.ts';
+import { workloadReasons } from '../../../rules/assessment.ts';
+import { WORKLOAD_PROBE_METRIC } from '../../../rules/run/workload-probe.ts';
 import { membersSharingDisk } from '../../../results/run/describe.ts';
-import { sharedDiskText } from '../../../wording/disk-checks.ts';
-import { commonFindings } from '../../../wording/run/findings.ts';
-import { formatCount, formatMs, formatRate } from '../../../format/figures.ts';
+import { sharedDiskText } from '../../../rules/disk/checks.messages.ts';
+import { commonFindings } from '../../../rules/findings.messages.ts';
+import { formatCount, formatMs, formatRate } from '../../../base/format/figures.ts';
 import {
   type Finding,
   isMeasured,
@@ -41,22 +41,22 @@ import type { ReportOptions } from '../../../report/options.ts';
 import { actionsFor, infoNote } from '../../benchmark/report/advice.ts';
 import { assessmentSummary } from './assessment-summary.ts';
 import { appendixSection, orderSection, runAnchor } from './handover.ts';
-import { paceSummary, paceText } from '../../../report/describe/run/pace.ts';
-import { byPercentile, hostLabel, orDash, reproduceSection, nextStepsSection } from '../../../report/describe/parts.ts';
-import { ifKnown, joined, reasonList } from '../../../report/describe/phrases.ts';
-import { checkMark } from '../../../report/describe/disk/probe-answer.ts';
+import { paceSummary, paceText } from '../../../report/parts/pace.ts';
+import { byPercentile, hostLabel, orDash, reproduceSection, nextStepsSection } from '../../../report/parts/common.ts';
+import { ifKnown, joined, reasonList } from '../../../report/parts/phrases.ts';
+import { checkMark } from '../../../report/parts/probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
-import { probeEvidence } from '../../../report/describe/disk/probe-evidence.ts';
+import { probeEvidence } from '../../../report/parts/probe-evidence.ts';
 import { kneeSection } from './probe-knee.ts';
 import { failureChart } from './probe-failure.ts';
 import { markCell, markedReason, workloadMark } from '../../benchmark/report/answer.ts';
 import { latencyCells } from '../../benchmark/report/figures.ts';
-import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from '../../../report/describe/settings/settings.ts';
-import { snapshotTable } from '../../../report/describe/run/snapshot.ts';
-import { verifyResultRow } from '../../../report/describe/settings/verify-row.ts';
-import { maintenanceSection } from '../../../report/describe/maintenance.ts';
-import { estimateMaintenance } from '../../../assemble/maintenance.ts';
-import { ASSUMED_DISK } from '../../../judge/maintenance.ts';
+import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from '../../../report/settings/settings.ts';
+import { snapshotTable } from '../../../report/parts/snapshot.ts';
+import { verifyResultRow } from '../../../report/settings/verify-row.ts';
+import { maintenanceSection } from '../../../report/parts/maintenance.ts';
+import { estimateMaintenance } from '../../../rules/maintenance.result.ts';
+import { ASSUMED_DISK } from '../../../rules/maintenance.ts';
 
 const LATENCY_COLUMNS = ['p50', 'p95', 'p99', 'Max'];
 

@@ -1,13 +1,13 @@
 /** The report that compares disks: a row per disk, and a column per workload. */
-import { workloadReasons } from '../../../judge/assessment.ts';
-import { buildGrid, type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../../judge/disk-grid.ts';
-import { isDriveClass } from '../../../judge/plan/volume.ts';
-import { isGenericBenchmark } from '../../../judge/run/benchmark.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { workloadReasons } from '../../../rules/assessment.ts';
+import { buildGrid, type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../../rules/disk-grid.ts';
+import { isDriveClass } from '../../../rules/planning/volume.ts';
+import { isGenericBenchmark } from '../../../rules/run/benchmark.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import type { DiskResult } from '../../../results/documents.ts';
 import type { StoredPlan } from '../../../results/plan.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { formatBytes, formatCount, formatMs, formatNearLimit, formatRate } from '../../../format/figures.ts';
+import { formatBytes, formatCount, formatMs, formatNearLimit, formatRate } from '../../../base/format/figures.ts';
 import {
   formatClusterAssumptions,
   type Latency,
@@ -35,23 +35,23 @@ import {
   panelSection,
   worstMarksFirst,
 } from '../../../report/blocks.ts';
-import { carriedText } from '../../../wording/probe-knee.ts';
+import { carriedText } from '../../../rules/disk/probe-knee.messages.ts';
 import { slowSharesChart } from './charts/slow-shares.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { undersizedWorkloads } from './assessment-summary.ts';
-import { diskChoice, rowMark } from '../../../report/describe/disk/choice.ts';
-import { byPercentile, hostLabel, reproduceSection } from '../../../report/describe/parts.ts';
-import { joined, midSentence, roughly } from '../../../report/describe/phrases.ts';
+import { diskChoice, rowMark } from '../../../report/parts/choice.ts';
+import { byPercentile, hostLabel, reproduceSection } from '../../../report/parts/common.ts';
+import { joined, midSentence, roughly } from '../../../report/parts/phrases.ts';
 import { namedDisksChart, namedDisksTable } from '../../plan/report/disks.ts';
-import { asksWhichDisk, type ComparingPlan } from '../../../report/describe/plan/stored.ts';
-import { pricesText } from '../../../report/describe/plan/words.ts';
-import { offersTable, plannedSettingsPanel, plannedSettingsSection, withTestedQuota } from '../../../report/describe/disk/planned.ts';
+import { asksWhichDisk, type ComparingPlan } from '../../../report/parts/stored-plan.ts';
+import { pricesText } from '../../../report/parts/plan-words.ts';
+import { offersTable, plannedSettingsPanel, plannedSettingsSection, withTestedQuota } from '../../../report/parts/planned.ts';
 import { kneeSection } from './probe-knee.ts';
 import { probeOutcome } from './probe-summary.ts';
 import { describeProbe } from './probe.ts';
 import { markCell, responseLimitMs, workloadMark } from '../../benchmark/report/answer.ts';
 import { latencyCells, PERCENTILES } from '../../benchmark/report/figures.ts';
-import { combineAdvice, settingsPanel, settingsSection } from '../../../report/describe/settings/settings.ts';
+import { combineAdvice, settingsPanel, settingsSection } from '../../../report/settings/settings.ts';
 import { waiverNote } from './workload-rows.ts';
 import { roughTimeText } from '../../../results/run/describe.ts';
 

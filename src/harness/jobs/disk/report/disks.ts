@@ -1,13 +1,13 @@
 /** The report that lists disk models with their latencies, limits and sources. */
 import { type PublishedMeasurement, withoutOverwrites } from '../../../../common/disk-models/index.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { capitalize, pluralize, formatCount, formatMs } from '../../../format/figures.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
+import { capitalize, pluralize, formatCount, formatMs } from '../../../base/format/figures.ts';
 import type { Verdict } from '../../../results/run/index.ts';
-import { latencyRangeText } from '../../../wording/disk-models.ts';
+import { latencyRangeText } from '../../../rules/disk-models.messages.ts';
 import { answer, type Blocks, reportOnly, terminalOnly, list, paragraph, section, table } from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 
 const FAST_ENOUGH: Readonly<Record<Verdict, string>> = { pass: 'yes', inconclusive: 'probably not', fail: 'no' };
 

@@ -1,8 +1,8 @@
 /** Describes a fleet probe of hosts or StorageClasses: verdict, ranking, settings, peer RTTs and per-disk results. */
-import { diskFsyncMs, judgedLatency } from '../../../judge/disk/stored.ts';
+import { diskFsyncMs, judgedLatency } from '../../../rules/disk/stored.ts';
 import type { Fleet, FleetHost } from '../../../results/fleet.ts';
 import { liveEtcdTexts } from '../../../results/run/describe.ts';
-import { pluralize, formatBytes, formatMs } from '../../../format/figures.ts';
+import { pluralize, formatBytes, formatMs } from '../../../base/format/figures.ts';
 import type { Probe, Verdict } from '../../../results/run/index.ts';
 import {
   answer,
@@ -22,15 +22,15 @@ import {
   table,
 } from '../../../report/blocks.ts';
 import type { ReportOptions } from '../../../report/options.ts';
-import { byPercentile, hostFactRows, hostLabel, percentiles, reproduceSection } from '../../../report/describe/parts.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
-import { choicesText, listText } from '../../../wording/wording.ts';
+import { byPercentile, hostFactRows, hostLabel, percentiles, reproduceSection } from '../../../report/parts/common.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
+import { choicesText, listText } from '../../../rules/look-up.messages.ts';
 import { describeProbe } from './probe.ts';
-import { probeReasons, saturationText } from '../../../report/describe/disk/probe-answer.ts';
+import { probeReasons, saturationText } from '../../../report/parts/probe-answer.ts';
 import { decidingText, probeSentence, testedText } from './probe-summary.ts';
-import { commonBudgetMs, probeEvidence } from '../../../report/describe/disk/probe-evidence.ts';
-import { settingsSection } from '../../../report/describe/settings/settings.ts';
-import { verifyResultRow } from '../../../report/describe/settings/verify-row.ts';
+import { commonBudgetMs, probeEvidence } from '../../../report/parts/probe-evidence.ts';
+import { settingsSection } from '../../../report/settings/settings.ts';
+import { verifyResultRow } from '../../../report/settings/verify-row.ts';
 
 export function describeFleet(fleet: Fleet, options: ReportOptions = {}): Blocks {
   const { details } = options;

@@ -1,14 +1,14 @@
 /** The parts of an assessment's report that let it stand alone as the acceptance record of a plan. */
 import { GIB } from '../../../../common/base/byte-units.ts';
-import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
+import { currentVolume, plannedSize, recommendedDisk } from '../../../rules/planning/chosen.ts';
 import type { StoredPlan } from '../../../results/plan.ts';
-import { formatBytes, formatMs } from '../../../format/figures.ts';
+import { formatBytes, formatMs } from '../../../base/format/figures.ts';
 import { formatCheck, type Probe, type Run } from '../../../results/run/index.ts';
 import { type Blocks, type Cell, collapsed, htmlOnly, paragraph, section, table } from '../../../report/blocks.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
-import { withTestedQuota } from '../../../report/describe/disk/planned.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
+import { withTestedQuota } from '../../../report/parts/planned.ts';
 import { describePlan } from '../../plan/report/report.ts';
-import { checkMark } from '../../../report/describe/disk/probe-answer.ts';
+import { checkMark } from '../../../report/parts/probe-answer.ts';
 import { speedCaveat } from './probe-summary.ts';
 import { mainCharts, runEvidence } from '../../benchmark/report/evidence.ts';
 

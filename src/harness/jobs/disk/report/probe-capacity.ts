@@ -1,10 +1,10 @@
 /** Describes a probe's results other than the checks: disk performance, compaction and wear. */
-import { formatBytes, formatCount, formatMs, formatNumber, formatPercent } from '../../../format/figures.ts';
+import { formatBytes, formatCount, formatMs, formatNumber, formatPercent } from '../../../base/format/figures.ts';
 import type { Probe } from '../../../results/run/index.ts';
 import { type Blocks, facts } from '../../../report/blocks.ts';
-import { mayBeBurst } from '../../../judge/disk/credits.ts';
-import { orDash, throughputText } from '../../../report/describe/parts.ts';
-import { joined, roughly } from '../../../report/describe/phrases.ts';
+import { mayBeBurst } from '../../../rules/disk/credits.ts';
+import { orDash, throughputText } from '../../../report/parts/common.ts';
+import { joined, roughly } from '../../../report/parts/phrases.ts';
 
 export function capacityFacts(probe: Probe): Blocks {
   const { traits, compaction, database, wear, load } = probe;

@@ -5,7 +5,7 @@ import { fsyncChart } from '../../../report/charts/distribution.ts';
 import type { Chart } from '../../../report/charts/draw.ts';
 import { hostDelayChart } from '../../../report/charts/host-delays.ts';
 import { stallChart } from '../../../report/charts/probe-over-time.ts';
-import { periodText } from '../../../report/describe/disk/probe-answer.ts';
+import { periodText } from '../../../report/parts/probe-answer.ts';
 
 /** Draws the first latency check that failed. WAL fsync needs no chart here, because its own charts follow. */
 export function failureChart(probe: Probe): Blocks {

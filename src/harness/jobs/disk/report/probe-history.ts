@@ -1,7 +1,7 @@
 /** Builds a volume's history from stored probes, and detects changes in latency. */
-import { judgedLatency } from '../../../judge/disk/stored.ts';
+import { judgedLatency } from '../../../rules/disk/stored.ts';
 import { isMeasured, type Probe } from '../../../results/run/index.ts';
-import { changePoints } from '../../../stats/index.ts';
+import { changePoints } from '../../../base/stats/index.ts';
 
 export interface HistoryRow {
   readonly startedAt: string;

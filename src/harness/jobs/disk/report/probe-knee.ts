@@ -1,14 +1,14 @@
 /** Describes the largest load that a disk carries. */
-import { timingLimitsMs, timingOf } from '../../../judge/disk/checks.ts';
+import { timingLimitsMs, timingOf } from '../../../rules/disk/checks.ts';
 import { timingChecks } from '../rules/knee-trial.ts';
-import { buildProbeLimits } from '../../../judge/disk/probe.ts';
-import { stallLimitMs } from '../../../judge/disk/stalls.ts';
-import type { CheckId } from '../../../judge/disk/types.ts';
-import { UNCONFIRMED_MISS } from '../../../judge/knee-search.ts';
-import { formatSeconds } from '../../../format/figures.ts';
+import { buildProbeLimits } from '../../../rules/disk/probe.ts';
+import { stallLimitMs } from '../../../rules/disk/stalls.ts';
+import type { CheckId } from '../../../rules/disk/types.ts';
+import { UNCONFIRMED_MISS } from '../../../rules/knee-search.ts';
+import { formatSeconds } from '../../../base/format/figures.ts';
 import { type Probe } from '../../../results/run/index.ts';
-import { checkNames } from '../../../wording/disk-checks.ts';
-import { carriedText, jobDurationSuffix, kneeSentences, loadText } from '../../../wording/probe-knee.ts';
+import { checkNames } from '../../../rules/disk/checks.messages.ts';
+import { carriedText, jobDurationSuffix, kneeSentences, loadText } from '../../../rules/disk/probe-knee.messages.ts';
 import { type Blocks, chart, type DataTable, type Item, section } from '../../../report/blocks.ts';
 import { latencyBySizeChart } from './charts/latency-by-size.ts';
 import { SERIES } from '../../../report/charts/draw.ts';

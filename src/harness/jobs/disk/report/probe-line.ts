@@ -1,14 +1,14 @@
 /** A probe's summary on one line, for --quiet. */
-import { judgedLatency } from '../../../judge/disk/stored.ts';
-import { formatRate } from '../../../format/figures.ts';
+import { judgedLatency } from '../../../rules/disk/stored.ts';
+import { formatRate } from '../../../base/format/figures.ts';
 import { formatClusterAssumptions, type Probe } from '../../../results/run/index.ts';
-import { rowText } from '../../../wording/disk-checks.ts';
-import { joinSentences } from '../../../wording/sentences.ts';
-import { formatLabels, orDash } from '../../../report/describe/parts.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
-import { intervalText, samplesText } from '../../../report/describe/disk/probe-answer.ts';
+import { rowText } from '../../../rules/disk/checks.messages.ts';
+import { joinSentences } from '../../../rules/sentences.messages.ts';
+import { formatLabels, orDash } from '../../../report/parts/common.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
+import { intervalText, samplesText } from '../../../report/parts/probe-answer.ts';
 import { capacityParts } from './probe-capacity.ts';
-import { judgedName } from '../../../report/describe/disk/probe-recipes.ts';
+import { judgedName } from '../../../report/parts/probe-recipes.ts';
 import { probeNotes, probeOutcome, probeRows, testedText } from './probe-summary.ts';
 
 /** Formats `PASS  /var/lib/etcd: meets etcd’s disk requirements. … WAL fsync p99 1.2 ms (…); sda, ext4, ssd`. */

@@ -1,8 +1,8 @@
 /** The probe summary: the headline, one row per check, and the next step. */
-import { mayBeBurst } from '../../../judge/disk/credits.ts';
-import { MIN_FULL_PROBE_S } from '../../../judge/disk/stored.ts';
+import { mayBeBurst } from '../../../rules/disk/credits.ts';
+import { MIN_FULL_PROBE_S } from '../../../rules/disk/stored.ts';
 import { liveEtcdTexts } from '../../../results/run/describe.ts';
-import { capitalize, formatNearLimit, formatMs, formatNumber, formatSeconds } from '../../../format/figures.ts';
+import { capitalize, formatNearLimit, formatMs, formatNumber, formatSeconds } from '../../../base/format/figures.ts';
 import {
   diskVerdictOf,
   type Check,
@@ -12,18 +12,18 @@ import {
   type Verdict,
   worstFirst,
 } from '../../../results/run/index.ts';
-import { CHECKS, commitLimitMs, thresholdsFor } from '../../../judge/disk/checks.ts';
-import { isHostCheck } from '../../../judge/disk/host.ts';
-import { checkNames, warningSuffix } from '../../../wording/disk-checks.ts';
-import { jobLoadText } from '../../../wording/load.ts';
-import { listCauses } from '../../../wording/probe.ts';
+import { CHECKS, commitLimitMs, thresholdsFor } from '../../../rules/disk/checks.ts';
+import { isHostCheck } from '../../../rules/disk/host.ts';
+import { checkNames, warningSuffix } from '../../../rules/disk/checks.messages.ts';
+import { jobLoadText } from '../../../rules/load.messages.ts';
+import { listCauses } from '../../../rules/disk/probe.messages.ts';
 import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../../../report/blocks.ts';
-import { joined, usedShare } from '../../../report/describe/phrases.ts';
-import { checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from '../../../report/describe/disk/probe-answer.ts';
-import { hostProblem, longestFsyncNote, quietCallsNote } from '../../../report/describe/disk/probe-host.ts';
+import { joined, usedShare } from '../../../report/parts/phrases.ts';
+import { checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from '../../../report/parts/probe-answer.ts';
+import { hostProblem, longestFsyncNote, quietCallsNote } from '../../../report/parts/probe-host.ts';
 import { creditsNote, isExplainedByLimit, kneeTexts, trialNotes } from './probe-knee.ts';
-import { recipeView } from '../../../report/describe/disk/probe-recipes.ts';
-import { maintenanceNote } from '../../../report/describe/maintenance.ts';
+import { recipeView } from '../../../report/parts/probe-recipes.ts';
+import { maintenanceNote } from '../../../report/parts/maintenance.ts';
 
 export function probeSummary(
   probe: Probe,

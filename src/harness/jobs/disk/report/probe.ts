@@ -1,6 +1,6 @@
 /** The report for one probe, including the disk's history. */
-import { assumedTimeouts, probeTimeouts } from '../../../assemble/advice.ts';
-import { pluralize, formatCount, formatMs, formatSeconds } from '../../../format/figures.ts';
+import { assumedTimeouts, probeTimeouts } from '../../../rules/advice.result.ts';
+import { pluralize, formatCount, formatMs, formatSeconds } from '../../../base/format/figures.ts';
 import { formatInstant, type Probe } from '../../../results/run/index.ts';
 import {
   answer,
@@ -22,19 +22,19 @@ import { probeLatencyChart, probeRateChart } from '../../../report/charts/probe-
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { historyKey, volumeHistory } from './probe-history.ts';
-import { hostLabel, reproduceSection } from '../../../report/describe/parts.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
-import { probeReasons, probeRemarks } from '../../../report/describe/disk/probe-answer.ts';
+import { hostLabel, reproduceSection } from '../../../report/parts/common.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
+import { probeReasons, probeRemarks } from '../../../report/parts/probe-answer.ts';
 import { probeVerdictLine } from './probe-line.ts';
 import { capacityFacts } from './probe-capacity.ts';
-import { probeEvidence } from '../../../report/describe/disk/probe-evidence.ts';
+import { probeEvidence } from '../../../report/parts/probe-evidence.ts';
 import { failureChart } from './probe-failure.ts';
 import { kneeSection, kneeTexts } from './probe-knee.ts';
-import { recipeView, fioText, recipeText } from '../../../report/describe/disk/probe-recipes.ts';
+import { recipeView, fioText, recipeText } from '../../../report/parts/probe-recipes.ts';
 import { probeSummary } from './probe-summary.ts';
-import { settingsPanel, settingsSection } from '../../../report/describe/settings/settings.ts';
-import { verifyResultRow } from '../../../report/describe/settings/verify-row.ts';
-import { maintenanceSection } from '../../../report/describe/maintenance.ts';
+import { settingsPanel, settingsSection } from '../../../report/settings/settings.ts';
+import { verifyResultRow } from '../../../report/settings/verify-row.ts';
+import { maintenanceSection } from '../../../report/parts/maintenance.ts';
 
 export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions = {}): Blocks {
   const { brief, summary, details } = options;

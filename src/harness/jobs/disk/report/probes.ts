@@ -1,8 +1,8 @@
 /** The report that ranks several disks. If a disk was probed repeatedly, the newest probe is shown and the rest form its history. */
 import { UsageError } from '../../../../common/base/errors.ts';
-import { probeTimeouts } from '../../../assemble/advice.ts';
-import { judgedLatency, longestProbedMs } from '../../../judge/disk/stored.ts';
-import { formatBytes, formatCount, capitalize, formatMs } from '../../../format/figures.ts';
+import { probeTimeouts } from '../../../rules/advice.result.ts';
+import { judgedLatency, longestProbedMs } from '../../../rules/disk/stored.ts';
+import { formatBytes, formatCount, capitalize, formatMs } from '../../../base/format/figures.ts';
 import { type Probe, worstVerdict } from '../../../results/run/index.ts';
 import {
   answer,
@@ -19,17 +19,17 @@ import {
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { historyKey } from './probe-history.ts';
-import { byPercentile, orDash } from '../../../report/describe/parts.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
-import { saturationText } from '../../../report/describe/disk/probe-answer.ts';
+import { byPercentile, orDash } from '../../../report/parts/common.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
+import { saturationText } from '../../../report/parts/probe-answer.ts';
 import { probeText } from './probe-line.ts';
-import { commonBudgetMs } from '../../../report/describe/disk/probe-evidence.ts';
-import { hostProblem } from '../../../report/describe/disk/probe-host.ts';
+import { commonBudgetMs } from '../../../report/parts/probe-evidence.ts';
+import { hostProblem } from '../../../report/parts/probe-host.ts';
 import { creditsNote, kneeSection, kneeTable } from './probe-knee.ts';
 import { decidingText, testedText } from './probe-summary.ts';
 import { describeProbe, historySection } from './probe.ts';
-import { settingsSection } from '../../../report/describe/settings/settings.ts';
-import { verifyResultRow } from '../../../report/describe/settings/verify-row.ts';
+import { settingsSection } from '../../../report/settings/settings.ts';
+import { verifyResultRow } from '../../../report/settings/verify-row.ts';
 
 export function describeProbes({ probes, history }: ResultOf<'probes'>, options: ReportOptions): Blocks {
   const byTime = probes.toSorted((a, b) => (a.startedAt ?? '').localeCompare(b.startedAt ?? ''));

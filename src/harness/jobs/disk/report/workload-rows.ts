@@ -1,14 +1,14 @@
 /** The workloads' rows and notes in the summary of an assessment. */
-import { waivedReasons, workloadReasons } from '../../../judge/assessment.ts';
-import { DISK_METRICS } from '../../../judge/run/disks.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { formatMs, formatNearLimit } from '../../../format/figures.ts';
+import { waivedReasons, workloadReasons } from '../../../rules/assessment.ts';
+import { DISK_METRICS } from '../../../rules/run/disks.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
+import { formatMs, formatNearLimit } from '../../../base/format/figures.ts';
 import { type Reason, type Run } from '../../../results/run/index.ts';
-import { rowText } from '../../../wording/disk-checks.ts';
+import { rowText } from '../../../rules/disk/checks.messages.ts';
 import type { CheckRow, Item } from '../../../report/blocks.ts';
-import { fractionOf, joined, midSentence } from '../../../report/describe/phrases.ts';
-import { listText } from '../../../wording/wording.ts';
-import { checkMark } from '../../../report/describe/disk/probe-answer.ts';
+import { fractionOf, joined, midSentence } from '../../../report/parts/phrases.ts';
+import { listText } from '../../../rules/look-up.messages.ts';
+import { checkMark } from '../../../report/parts/probe-answer.ts';
 import { markedReason, workloadMark } from '../../benchmark/report/answer.ts';
 
 const isWalFsync = ({ metric }: Reason): boolean => metric === DISK_METRICS['wal-fsync'];

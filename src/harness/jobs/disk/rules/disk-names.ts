@@ -1,7 +1,7 @@
 /** Decides whether stored runs compare disks, and names those disks. */
 import type { Run } from '../../../results/run/index.ts';
-import { usesProbedVolume } from '../../../judge/run/disks.ts';
-import { type Conditions, differences, SETUP_CONDITIONS } from '../../../judge/gate/conditions.ts';
+import { usesProbedVolume } from '../../../rules/run/disks.ts';
+import { type Conditions, differences, SETUP_CONDITIONS } from '../../../rules/regression/conditions.ts';
 
 const SHARED_CONDITIONS: Conditions = {
   server: ({ target }) => [target.kind, target.version, target.flags],

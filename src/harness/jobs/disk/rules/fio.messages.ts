@@ -1,8 +1,8 @@
 /** Messages for imported fio results. */
-import type { FioJob, FioObstacle } from '../../../judge/disk/fio.ts';
-import type { WalDifference } from '../../../judge/disk/fio-workload.ts';
-import { formatBytes, formatMs } from '../../../format/figures.ts';
-import { remedyText } from '../../../wording/disk-checks.ts';
+import type { FioJob, FioObstacle } from '../../../rules/disk/fio.ts';
+import type { WalDifference } from '../../../rules/disk/fio-workload.ts';
+import { formatBytes, formatMs } from '../../../base/format/figures.ts';
+import { remedyText } from '../../../rules/disk/checks.messages.ts';
 
 /** Source: errno(3). */
 const ERRORS: Readonly<Record<number, string>> = { 5: 'I/O error', 13: 'permission denied', 28: 'no space left' };

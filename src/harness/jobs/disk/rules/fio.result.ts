@@ -1,15 +1,15 @@
 /** Converts fio results into probe documents, one per evaluated job. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import { fioTimesToLatency, percentileMs } from '../../../judge/disk/fio-times.ts';
-import { type FioJob, judgeFioJob, p99Of, type JudgedFio, selectFioJobs } from '../../../judge/disk/fio.ts';
-import { findWalDifference } from '../../../judge/disk/fio-workload.ts';
-import { classifyBand, DEFAULT_CONFIDENCE } from '../../../judge/disk/percentile.ts';
-import { isStall, stallLimitMs } from '../../../judge/disk/stalls.ts';
-import { formatMs } from '../../../format/figures.ts';
+import { fioTimesToLatency, percentileMs } from '../../../rules/disk/fio-times.ts';
+import { type FioJob, judgeFioJob, p99Of, type JudgedFio, selectFioJobs } from '../../../rules/disk/fio.ts';
+import { findWalDifference } from '../../../rules/disk/fio-workload.ts';
+import { classifyBand, DEFAULT_CONFIDENCE } from '../../../rules/disk/percentile.ts';
+import { isStall, stallLimitMs } from '../../../rules/disk/stalls.ts';
+import { formatMs } from '../../../base/format/figures.ts';
 import { type Probe, PROBE_SCHEMA_VERSION, type Warning } from '../../../results/run/index.ts';
-import { toStoredCheck } from '../../../wording/disk-checks.ts';
+import { toStoredCheck } from '../../../rules/disk/checks.messages.ts';
 import { etcdPerfP999Text, MAX_NAMED_JOBS, obstacleText, originText, walDifferenceText } from './fio.messages.ts';
-import { untestedText } from '../../../wording/probe.ts';
+import { untestedText } from '../../../rules/disk/probe.messages.ts';
 
 type Budget = NonNullable<Probe['budget']>;
 

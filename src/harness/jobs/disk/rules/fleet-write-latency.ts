@@ -7,7 +7,7 @@
  */
 import { histogramFrom } from '../../../results/histogram.ts';
 import { isMeasured, type Latency } from '../../../results/run/index.ts';
-import { firstTrue, sum } from '../../../stats/index.ts';
+import { firstTrue, sum } from '../../../base/stats/index.ts';
 
 export interface LeaderWriteLatency {
   readonly leader: string;

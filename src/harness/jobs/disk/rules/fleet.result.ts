@@ -1,14 +1,14 @@
 /** Builds the result document of `fleet probe`. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import { isHostCheck } from '../../../judge/disk/host.ts';
-import { diskFsyncMs, judgedLatency } from '../../../judge/disk/stored.ts';
+import { isHostCheck } from '../../../rules/disk/host.ts';
+import { diskFsyncMs, judgedLatency } from '../../../rules/disk/stored.ts';
 import { hostVerdict, judgeFleet, storageClassVerdict } from './fleet.ts';
 import type { MemberRtt, FleetHost, Fleet, RoundTrip, FleetMeasurement, MeasuredHost } from '../../../results/fleet.ts';
-import { formatMs } from '../../../format/figures.ts';
+import { formatMs } from '../../../base/format/figures.ts';
 import { isMeasured, type Probe, VERDICTS } from '../../../results/run/index.ts';
 import { writeWaits } from './fleet-write-latency.ts';
-import { sum } from '../../../stats/index.ts';
-import { peerTimeouts } from '../../../assemble/advice.ts';
+import { sum } from '../../../base/stats/index.ts';
+import { peerTimeouts } from '../../../rules/advice.result.ts';
 
 export interface FleetLimits {
   /** A passing disk gets a warning if its WAL fsync p99 exceeds this value. */

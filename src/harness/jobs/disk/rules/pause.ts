@@ -1,9 +1,9 @@
 /** Decides whether one short pause, which a probe would tolerate, failed a 10 s workload of an assessment. */
 import type { Run } from '../../../results/run/index.ts';
-import { sum } from '../../../stats/index.ts';
-import { workloadReasons } from '../../../judge/assessment.ts';
-import { thresholdRulings } from '../../../judge/run/reasons.ts';
-import { LATENCY_METRIC } from '../../../judge/run/time-spent.ts';
+import { sum } from '../../../base/stats/index.ts';
+import { workloadReasons } from '../../../rules/assessment.ts';
+import { thresholdRulings } from '../../../rules/run/reasons.ts';
+import { LATENCY_METRIC } from '../../../rules/run/time-spent.ts';
 
 /** Warning code on a workload that was rerun because of a pause. */
 export const PAUSED = 'workload-paused';

@@ -1,13 +1,13 @@
 /** Builds the stored result of a probe's search from its trials. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import { diskCause } from '../../../judge/disk/cause.ts';
-import type { CheckId } from '../../../judge/disk/types.ts';
+import { diskCause } from '../../../rules/disk/cause.ts';
+import type { CheckId } from '../../../rules/disk/types.ts';
 import { combineChecks, diskSearchResult, type DiskTrial, timingChecks } from './knee-trial.ts';
-import { areStallsSuspect, isLimitRemedy, REPEAT_SEARCH } from '../../../judge/disk/load-dependence.ts';
-import { findOpenStall, isClearFailure, UNCONFIRMED_MISS } from '../../../judge/knee-search.ts';
+import { areStallsSuspect, isLimitRemedy, REPEAT_SEARCH } from '../../../rules/disk/load-dependence.ts';
+import { findOpenStall, isClearFailure, UNCONFIRMED_MISS } from '../../../rules/knee-search.ts';
 import { type Check, type Probe, type ProbeKnee, type Warning, worstVerdict } from '../../../results/run/index.ts';
-import { unclearStallText, UNCONFIRMED_FAILURE } from '../../../wording/probe-knee.ts';
-import { withChecks, withDoubt } from '../../../assemble/probe.ts';
+import { unclearStallText, UNCONFIRMED_FAILURE } from '../../../rules/disk/probe-knee.messages.ts';
+import { withChecks, withDoubt } from '../../../rules/disk/probe.result.ts';
 
 /** What stops a search if no miss does. */
 export type SearchEnd = 'time' | 'interrupted' | 'quota' | 'kubernetes' | 'machine';

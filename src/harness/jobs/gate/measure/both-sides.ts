@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import type { Clock } from '../../../../common/base/clock.ts';
 import { errorMessage } from '../../../../common/base/errors.ts';
-import { DataDirectoryError, volumeFault, startTarget, type Target, type TargetSpec } from '../../../cluster/index.ts';
+import { DataDirectoryError, volumeFault, startTarget, type Target, type TargetSpec } from '../../../measure/cluster/index.ts';
 import { latencyFromBuckets } from '../../../results/run/buckets.ts';
 import type { Snapshot } from '../../../results/run/index.ts';
 import { SIDES, type Side } from '../../../results/gate.ts';
@@ -23,11 +23,11 @@ import {
   type Slice,
   type SliceLoads,
   type MaintenanceTimes,
-} from '../../../runner/index.ts';
-import type { Profile } from '../../../workload/index.ts';
+} from '../../../measure/runner/index.ts';
+import type { Profile } from '../../../base/workload/index.ts';
 import { countWalFsyncs } from './figures.ts';
 import { CLUSTER_STAGE_MEMBERS, type GatePlan } from './scenarios.ts';
-import { admit } from '../../../cluster/admission.ts';
+import { admit } from '../../../measure/cluster/admission.ts';
 
 export const GATE_PREFIX = '/etcdmark/gate';
 

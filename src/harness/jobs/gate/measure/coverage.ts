@@ -9,7 +9,7 @@ import {
   CLUSTER_METRICS,
   type MetricName,
 } from '../rules/metrics.ts';
-import { formatBytes } from '../../../format/figures.ts';
+import { formatBytes } from '../../../base/format/figures.ts';
 import type { GatePlan, Scenario } from './scenarios.ts';
 
 /** A part of the gate's plan, and the metrics that measure it. */

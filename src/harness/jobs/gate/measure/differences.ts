@@ -1,17 +1,17 @@
 /** Lists what differs between two sides that the gate starts. If a difference can affect performance, it is measured or else not tested. */
 import { definedOf } from '../../../../common/base/defined.ts';
 import { withoutSecrets } from '../../../../common/base/secrets.ts';
-import { admit } from '../../../cluster/admission.ts';
-import type { ConfiguredSpec } from '../../../cluster/config-file.ts';
-import { parseMemberSettings, type StartedSpec } from '../../../cluster/index.ts';
-import { ORDER } from '../../../host/config/argument-lists.ts';
-import { STARTUP_COMMAND } from '../../../host/config/command.ts';
-import type { Detail, Entry } from '../../../host/config/config.ts';
-import { withoutEqualGates } from '../../../host/config/feature-gates.ts';
-import { stableName } from '../../../host/config/setting-names.ts';
-import { mergeFlags, settingDetails } from '../../../host/config/settings.ts';
+import { admit } from '../../../measure/cluster/admission.ts';
+import type { ConfiguredSpec } from '../../../measure/cluster/config-file.ts';
+import { parseMemberSettings, type StartedSpec } from '../../../measure/cluster/index.ts';
+import { ORDER } from '../../../measure/host/config/argument-lists.ts';
+import { STARTUP_COMMAND } from '../../../measure/host/config/command.ts';
+import type { Detail, Entry } from '../../../measure/host/config/config.ts';
+import { withoutEqualGates } from '../../../measure/host/config/feature-gates.ts';
+import { stableName } from '../../../measure/host/config/setting-names.ts';
+import { mergeFlags, settingDetails } from '../../../measure/host/config/settings.ts';
 import type { Difference } from '../../../results/gate.ts';
-import { formatBytes } from '../../../format/figures.ts';
+import { formatBytes } from '../../../base/format/figures.ts';
 import { canonicalValue } from './quantities.ts';
 import { isUncheckedSetting } from './unchecked.ts';
 

@@ -2,12 +2,12 @@
 import { mapDefined } from '../../../../common/base/defined.ts';
 import { errorMessage, OperationError } from '../../../../common/base/errors.ts';
 import { pause } from '../../../../common/platform/clock.ts';
-import type { TargetSpec } from '../../../cluster/index.ts';
+import type { TargetSpec } from '../../../measure/cluster/index.ts';
 import { SIDES, type Explanation, type Side } from '../../../results/gate.ts';
 import { diffProfiles, memoryGrowth, timeGrowth, type Growth, type Stacks } from '../rules/growth.ts';
 import { isAllocation, isMemory, isPeerTraffic, isClusterMetric, type MetricName } from '../rules/metrics.ts';
-import { hasCompaction, hasLaggingWatches, type Slice } from '../../../runner/index.ts';
-import { measuredMs } from '../../../workload/index.ts';
+import { hasCompaction, hasLaggingWatches, type Slice } from '../../../measure/runner/index.ts';
+import { measuredMs } from '../../../base/workload/index.ts';
 import type { ObserverFactory } from './both-sides.ts';
 import type { PairRunner, PairOptions } from './pairs.ts';
 import {

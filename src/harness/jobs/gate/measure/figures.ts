@@ -1,11 +1,11 @@
 /** Extracts the gate's metrics from a slice: one short run of a scenario on one side. */
 import type { Clock } from '../../../../common/base/clock.ts';
 import { addBuckets, latencyFromBuckets } from '../../../results/run/buckets.ts';
-import { shareOfTime, sum, nearestRank } from '../../../stats/index.ts';
+import { shareOfTime, sum, nearestRank } from '../../../base/stats/index.ts';
 import type { Syncs } from '../rules/faults.ts';
 import { generatorFigure, type METRICS, type MetricName } from '../rules/metrics.ts';
-import type { Slice, SliceTarget } from '../../../runner/index.ts';
-import type { Profile } from '../../../workload/index.ts';
+import type { Slice, SliceTarget } from '../../../measure/runner/index.ts';
+import type { Profile } from '../../../base/workload/index.ts';
 import { DUTY_CYCLE, takesTurns } from './turns.ts';
 
 type MetricValue = number | undefined;

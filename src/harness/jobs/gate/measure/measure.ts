@@ -1,9 +1,9 @@
 /** Runs a gate until it has a verdict or runs out of time: first the pairs, then the cluster rounds. */
 import { UsageError } from '../../../../common/base/errors.ts';
-import type { TargetSpec } from '../../../cluster/index.ts';
+import type { TargetSpec } from '../../../measure/cluster/index.ts';
 import { decide, type Decision } from '../rules/decide.ts';
 import { SIDES, type GateDocument, type Pair, type Round } from '../../../results/gate.ts';
-import type { ProgressReporter } from '../../../progress/progress.ts';
+import type { ProgressReporter } from '../../../base/progress/progress.ts';
 import { isCausedBySide } from '../rules/faults.ts';
 import { isClusterMetric, METRIC_NAMES, type MetricName, type Rule } from '../rules/metrics.ts';
 import { failedMetrics } from '../rules/ranking.ts';

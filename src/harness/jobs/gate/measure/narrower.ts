@@ -5,7 +5,7 @@ import { KEY_METRICS } from '../rules/metrics.ts';
 import { findShortStage } from '../rules/out-of-time.ts';
 import { likelyRegressions } from '../rules/ranking.ts';
 import type { GateDocument } from '../../../results/gate.ts';
-import { sum } from '../../../stats/index.ts';
+import { sum } from '../../../base/stats/index.ts';
 import { isBuiltInScenario, type GatePlan, type Scenario } from './scenarios.ts';
 import { groupByProcess } from './schedule.ts';
 

@@ -5,7 +5,7 @@ import { definedOf } from '../../../../common/base/defined.ts';
 import type { Random } from '../../../../common/base/random.ts';
 import { SIDES, type Pair, type Side } from '../../../results/gate.ts';
 import type { MetricName } from '../rules/metrics.ts';
-import { SLICE_START_AFTER_MS, SliceLoads, type Observer, type Slice } from '../../../runner/index.ts';
+import { SLICE_START_AFTER_MS, SliceLoads, type Observer, type Slice } from '../../../measure/runner/index.ts';
 import { asClusters, BothSides, type ObserverFactory, type SideLog, type SideOptions } from './both-sides.ts';
 import { dropIncomparable, DISK_HISTOGRAMS, slowestMember, type MetricValues } from './figures.ts';
 import type { PairTimes } from './narrower.ts';
@@ -14,7 +14,7 @@ import { measuresDisk, type Scenario } from './scenarios.ts';
 import { groupByProcess } from './schedule.ts';
 import { splitIntoTurns, takesTurns } from './turns.ts';
 import type { Clock } from '../../../../common/base/clock.ts';
-import { median } from '../../../stats/index.ts';
+import { median } from '../../../base/stats/index.ts';
 
 export interface PairOptions extends SideOptions {
   readonly random: Random;

@@ -2,8 +2,8 @@
 import type { Clock } from '../../../../common/base/clock.ts';
 import { OperationError } from '../../../../common/base/errors.ts';
 import { pause } from '../../../../common/platform/clock.ts';
-import type { TlsOptions } from '../../../cluster/control/index.ts';
-import { httpGetBytes } from '../../../cluster/http.ts';
+import type { TlsOptions } from '../../../measure/cluster/control/index.ts';
+import { httpGetBytes } from '../../../measure/cluster/http.ts';
 import type { CostKind } from '../../../results/gate.ts';
 import type { Stack } from '../rules/growth.ts';
 import { encodeProfile, decodeStacks } from './pprof.ts';

@@ -1,8 +1,8 @@
 /** Compares a repaired file with its broken baseline, against which nothing can be measured. */
-import { applyConfigFile, type LoadedSpec } from '../../../cluster/config-file.ts';
-import { findCommonRefusal } from '../../../host/config/common-refusals.ts';
-import { isSetting, isTuning, stableName } from '../../../host/config/setting-names.ts';
-import { explicitSettings } from '../../../host/config/settings.ts';
+import { applyConfigFile, type LoadedSpec } from '../../../measure/cluster/config-file.ts';
+import { findCommonRefusal } from '../../../measure/host/config/common-refusals.ts';
+import { isSetting, isTuning, stableName } from '../../../measure/host/config/setting-names.ts';
+import { explicitSettings } from '../../../measure/host/config/settings.ts';
 import type { Difference } from '../../../results/gate.ts';
 import { listDifferences } from './differences.ts';
 

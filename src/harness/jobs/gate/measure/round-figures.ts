@@ -1,12 +1,12 @@
 /** Computes the metrics of one cluster round from the per-second data of the load generators and members. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import type { Reading } from '../../../cluster/metrics/readings.ts';
+import type { Reading } from '../../../measure/cluster/metrics/readings.ts';
 import type { CLUSTER_METRICS } from '../rules/metrics.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import type { Round, Side } from '../../../results/gate.ts';
-import { largest, median, smallest, sum } from '../../../stats/index.ts';
-import type { SecondRecord, Slice } from '../../../runner/index.ts';
-import { measuredMs, type Profile } from '../../../workload/index.ts';
+import { largest, median, smallest, sum } from '../../../base/stats/index.ts';
+import type { SecondRecord, Slice } from '../../../measure/runner/index.ts';
+import { measuredMs, type Profile } from '../../../base/workload/index.ts';
 import { p50, countWrites } from './figures.ts';
 
 /** The raw measurements of one side in one round. */

@@ -4,7 +4,7 @@ import { MistakeError, UsageError } from '../../../../common/base/errors.ts';
 import { mistakeText } from '../../../../common/base/schema-mistakes.ts';
 import { type Dimension, DURATION_MS, parseQuantity, SHARE, SIZE_BYTES } from '../../../../common/base/units.ts';
 import { type Difference, untestedDifferences } from '../../../results/gate.ts';
-import { formatPercent } from '../../../format/figures.ts';
+import { formatPercent } from '../../../base/format/figures.ts';
 import {
   defaultLimits,
   knownMetric,
@@ -14,7 +14,7 @@ import {
   type Rule,
   type Unit,
 } from '../rules/metrics.ts';
-import { dryRun, PercentSchema, type Profile } from '../../../workload/index.ts';
+import { dryRun, PercentSchema, type Profile } from '../../../base/workload/index.ts';
 import { acceptanceText, unusedAcceptanceText, wholeListText } from './acceptance-notes.ts';
 import { canonicalValue } from './quantities.ts';
 

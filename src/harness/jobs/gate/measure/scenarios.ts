@@ -1,10 +1,10 @@
 /** Plans which scenarios a gate runs and which it skips. */
 import { UsageError } from '../../../../common/base/errors.ts';
-import type { Backup } from '../../../backup/for-workload.ts';
-import type { TargetSpec } from '../../../cluster/index.ts';
+import type { Backup } from '../../../measure/backup/for-workload.ts';
+import type { TargetSpec } from '../../../measure/cluster/index.ts';
 import { BUDGET_S, DEFAULT_BUDGET_S, planRounds } from '../rules/rounds.ts';
-import { hasCompaction, hasLargePreload, loadProfile, mayWrite } from '../../../runner/index.ts';
-import type { Profile } from '../../../workload/index.ts';
+import { hasCompaction, hasLargePreload, loadProfile, mayWrite } from '../../../measure/runner/index.ts';
+import type { Profile } from '../../../base/workload/index.ts';
 import {
   DEFAULT_EXTRACTORS,
   customProfileExtractor,
@@ -17,7 +17,7 @@ import {
   type MetricExtractor,
 } from './figures.ts';
 import { condenseProfile, DUTY_CYCLE } from './turns.ts';
-import { admit } from '../../../cluster/admission.ts';
+import { admit } from '../../../measure/cluster/admission.ts';
 import { DEFAULT_DATABASE_BYTES } from './defaults.ts';
 
 export interface Scenario {

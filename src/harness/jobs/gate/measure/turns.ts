@@ -5,9 +5,9 @@
  * Source of the idea: Bulej et al., "Duet Benchmarking: Improving Measurement Accuracy in the Cloud" (2020). The paper loads both
  * sides simultaneously. Here they take turns, because they would otherwise contend for fsyncs and for the CPUs of a small runner.
  */
-import { fitProfile, measuredMs, type Profile, type Source, withPlainSources } from '../../../workload/index.ts';
-import { hasCompaction, hasLaggingWatches } from '../../../runner/index.ts';
-import { sum } from '../../../stats/index.ts';
+import { fitProfile, measuredMs, type Profile, type Source, withPlainSources } from '../../../base/workload/index.ts';
+import { hasCompaction, hasLaggingWatches } from '../../../measure/runner/index.ts';
+import { sum } from '../../../base/stats/index.ts';
 
 /**
  * How long one side is loaded before the other takes over. Shorter turns would be dominated by requests left over from the

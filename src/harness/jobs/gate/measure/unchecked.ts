@@ -1,5 +1,5 @@
 /** The settings that cannot affect etcd's performance. In a name, `*` stands for any text, and a field includes all its parts. */
-import { namePattern } from '../../../host/config/details.ts';
+import { namePattern } from '../../../measure/host/config/details.ts';
 
 /** These may be edited, added and removed. */
 const OPTIONAL = [

@@ -9,7 +9,7 @@ import {
   untestedDifferences,
 } from '../../../results/gate.ts';
 import { metricOf } from '../rules/metrics.ts';
-import { formatBytes, formatMs } from '../../../format/figures.ts';
+import { formatBytes, formatMs } from '../../../base/format/figures.ts';
 import { type Blocks, chart, list, paragraph, paste, section } from '../../../report/blocks.ts';
 import { flameChart } from './charts/flame.ts';
 import { hasAbsoluteThreshold } from './metric.ts';

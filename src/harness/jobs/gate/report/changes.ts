@@ -1,7 +1,7 @@
 /** The sentences after a gate's verdict, which name what clearly changed for users. */
 import { directionOf, findClearChanges, testableResults } from '../rules/clear-changes.ts';
 import type { GateDocument, MetricResult } from '../../../results/gate.ts';
-import { joined } from '../../../report/describe/phrases.ts';
+import { joined } from '../../../report/parts/phrases.ts';
 import { formatSides, metricChangeText, metricLabel, showsDifference } from './metric.ts';
 
 /** `inHeadline` is the result whose change the headline already states. */

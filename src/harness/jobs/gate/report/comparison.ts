@@ -7,8 +7,8 @@ import { NOT_COUNTED } from '../rules/compare.messages.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { changeText } from '../rules/decide.messages.ts';
 import { shownMetric } from './shown-metric.ts';
-import { byPercentile } from '../../../report/describe/parts.ts';
-import { ifKnown, reasonList } from '../../../report/describe/phrases.ts';
+import { byPercentile } from '../../../report/parts/common.ts';
+import { ifKnown, reasonList } from '../../../report/parts/phrases.ts';
 
 const HEADLINE: Readonly<Record<Verdict, string>> = {
   pass: 'No regressions beyond the thresholds.',

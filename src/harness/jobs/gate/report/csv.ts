@@ -4,7 +4,7 @@ import { isFaultOrIncomparable } from '../rules/ranking.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { summaryWithDifferences } from './differences.ts';
 import { absoluteThreshold, shownInterval, showsDifference } from './metric.ts';
-import { formatLabels } from '../../../report/describe/parts.ts';
+import { formatLabels } from '../../../report/parts/common.ts';
 import { shownMetric } from './shown-metric.ts';
 import { metricColumnName } from './csv-metric-names.ts';
 import { type CsvTable, tabulate, toPercent } from '../../../report/csv/table.ts';

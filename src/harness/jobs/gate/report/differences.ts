@@ -1,7 +1,7 @@
 /** Describes what differs between the sides of a gate, and labels candidates by that. */
 import { type Difference, type GateDocument, untestedDifferences } from '../../../results/gate.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { pluralize } from '../../../format/figures.ts';
+import { pluralize } from '../../../base/format/figures.ts';
 import { differencesText, IMPLIED_VERSION_TEXT, NOT_VALIDATED_TEXT } from '../rules/differences.messages.ts';
 import type { Item } from '../../../report/blocks.ts';
 import { gateSummary } from './summary.ts';

@@ -5,9 +5,9 @@ import { nextSteps } from '../rules/next-step.ts';
 import { failedMetrics } from '../rules/ranking.ts';
 import type { GateDocument, MetricResult } from '../../../results/gate.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { formatSeconds, pluralize } from '../../../format/figures.ts';
+import { formatSeconds, pluralize } from '../../../base/format/figures.ts';
 import type { Verdict } from '../../../results/run/index.ts';
-import { median, sum } from '../../../stats/index.ts';
+import { median, sum } from '../../../base/stats/index.ts';
 import { changeText, nextStepText } from '../rules/decide.messages.ts';
 import {
   answer,
@@ -28,9 +28,9 @@ import { acceptSection, profileDiffSection } from './cause.ts';
 import { hasValues, metricChangeText, metricMark } from './metric.ts';
 import { gateSummary, missingEvidenceTexts, warningText } from './summary.ts';
 import { sideText, toChartChange } from './report.ts';
-import { reproduceSection } from '../../../report/describe/parts.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
-import { listText } from '../../../wording/wording.ts';
+import { reproduceSection } from '../../../report/parts/common.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
+import { listText } from '../../../rules/look-up.messages.ts';
 import {
   candidateLabels,
   needsOtherTest,

@@ -1,8 +1,8 @@
 /** Describes a history of runs or gates. */
 import type { History, HistoryEntry, Series } from '../../../results/gate.ts';
 import { MIN_RESULTS_FOR_CHANGE } from '../rules/prediction-interval.ts';
-import { pluralize } from '../../../format/figures.ts';
-import { median } from '../../../stats/index.ts';
+import { pluralize } from '../../../base/format/figures.ts';
+import { median } from '../../../base/stats/index.ts';
 import {
   answer,
   type Blocks,
@@ -17,8 +17,8 @@ import {
 import { dateText, trendChart } from './charts/trend.ts';
 import { changeText } from '../rules/decide.messages.ts';
 import { shownMetric } from './shown-metric.ts';
-import { formatLabels } from '../../../report/describe/parts.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
+import { formatLabels } from '../../../report/parts/common.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 
 const ROWS_ON_TERMINAL = 10;
 

@@ -4,11 +4,11 @@ import { bySeverity, changeOverThreshold, isBelowFloor } from '../rules/ranking.
 import { MIN_ROUNDS } from '../rules/rounds.ts';
 import { maxAllowedCost } from '../rules/regression-test.ts';
 import type { MetricResult } from '../../../results/gate.ts';
-import { pluralize, formatNumber, formatPercent } from '../../../format/figures.ts';
+import { pluralize, formatNumber, formatPercent } from '../../../base/format/figures.ts';
 import { changeText } from '../rules/decide.messages.ts';
 import type { Mark } from '../../../report/blocks.ts';
 import { shownMetric } from './shown-metric.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 
 /** Marks in order of severity. */
 const ORDER: readonly Mark[] = ['fail', 'inconclusive', 'warning', 'pass', 'info'];

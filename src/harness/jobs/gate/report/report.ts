@@ -4,8 +4,8 @@ import { decidingResult, isBelowFloor } from '../rules/ranking.ts';
 import { isClusterMetric, metricOf } from '../rules/metrics.ts';
 import { applyFloor, maxAllowedCost } from '../rules/regression-test.ts';
 import type { GateDocument, MetricResult, Round } from '../../../results/gate.ts';
-import { pluralize, formatMs, formatSeconds, formatPercent } from '../../../format/figures.ts';
-import { logRatios, ratioOf } from '../../../stats/index.ts';
+import { pluralize, formatMs, formatSeconds, formatPercent } from '../../../base/format/figures.ts';
+import { logRatios, ratioOf } from '../../../base/stats/index.ts';
 import {
   answer,
   chart,
@@ -40,9 +40,9 @@ import {
   worstMetricsFirst,
 } from './metric.ts';
 import { summaryWithDifferences } from './differences.ts';
-import { formatLabels, reproduceSection } from '../../../report/describe/parts.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
-import { snapshotTable } from '../../../report/describe/run/snapshot.ts';
+import { formatLabels, reproduceSection } from '../../../report/parts/common.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
+import { snapshotTable } from '../../../report/parts/snapshot.ts';
 
 export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions = {}): Blocks {
   const { partial, startedAt, environment } = gate;

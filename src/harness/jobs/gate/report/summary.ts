@@ -8,7 +8,7 @@ import { decidingResult, isBelowFloor, isFaultOrIncomparable, likelyRegressions 
 import { needsUpgradeRules } from '../rules/upgrade.ts';
 import type { MetricResult } from '../../../results/gate.ts';
 import type { ResultOf } from '../../../results/result.ts';
-import { pluralize, formatNumber, formatPercent } from '../../../format/figures.ts';
+import { pluralize, formatNumber, formatPercent } from '../../../base/format/figures.ts';
 import { formatClusterAssumptions } from '../../../results/run/index.ts';
 import { missingEvidenceText, nextStepText, UPGRADE_ADVICE } from '../rules/decide.messages.ts';
 import type { AnswerBlock, Cell, Item } from '../../../report/blocks.ts';
@@ -29,7 +29,7 @@ import {
   roundedChangeText,
   worstMetricsFirst,
 } from './metric.ts';
-import { joined } from '../../../report/describe/phrases.ts';
+import { joined } from '../../../report/parts/phrases.ts';
 
 type Gate = ResultOf<'gate'>;
 

@@ -1,5 +1,5 @@
 /** Finds the user-visible metrics that clearly changed, better or worse, whatever their thresholds. Never affects a verdict. */
-import { holmAdjusted } from '../../../stats/index.ts';
+import { holmAdjusted } from '../../../base/stats/index.ts';
 import { isKeyMetric, isUserVisible, metricOf } from './metrics.ts';
 import type { MetricFigures } from './ranking.ts';
 import { studentTail } from './student.ts';

@@ -2,8 +2,8 @@
 import type { PairNote, PairReason } from './compare.ts';
 import type { Disturbance } from './disturbances.ts';
 import type { NightNote, NightReason } from './newest.ts';
-import { DISK_METRICS } from '../../../judge/run/disks.ts';
-import { pluralize, formatBytes, formatCount, formatMs, formatSeconds, formatPercent } from '../../../format/figures.ts';
+import { DISK_METRICS } from '../../../rules/run/disks.ts';
+import { pluralize, formatBytes, formatCount, formatMs, formatSeconds, formatPercent } from '../../../base/format/figures.ts';
 import {
   formatCluster,
   formatInstant,
@@ -13,10 +13,10 @@ import {
   type Snapshot,
   type StatedCluster,
 } from '../../../results/run/index.ts';
-import { checkNames, describeCpuShortage } from '../../../wording/disk-checks.ts';
+import { checkNames, describeCpuShortage } from '../../../rules/disk/checks.messages.ts';
 import { FORMATS, ratioText } from './decide.messages.ts';
-import { describeReason, metricName } from '../../../wording/run/reasons.ts';
-import { lookUpWording, type Wording } from '../../../wording/wording.ts';
+import { describeReason, metricName } from '../../../rules/run/reasons.messages.ts';
+import { lookUpWording, type Wording } from '../../../rules/look-up.messages.ts';
 
 export type AnyReason = PairReason | NightReason;
 export type AnyNote = PairNote | NightNote;

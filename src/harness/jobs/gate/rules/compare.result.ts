@@ -5,11 +5,11 @@ import type { NightNote, NightReason } from './newest.ts';
 import { comparedFigures } from './run-figures.ts';
 import type { Comparison, Reason } from '../../../results/gate.ts';
 import { combineLatencies } from '../../../results/histogram.ts';
-import { pluralize } from '../../../format/figures.ts';
+import { pluralize } from '../../../base/format/figures.ts';
 import { formatInstant, type Latency, type Run } from '../../../results/run/index.ts';
-import { median } from '../../../stats/index.ts';
+import { median } from '../../../base/stats/index.ts';
 import { type AnyReason, type AnyNote, runText, COMPARISON_MESSAGES } from './compare.messages.ts';
-import { lookUpWording } from '../../../wording/wording.ts';
+import { lookUpWording } from '../../../rules/look-up.messages.ts';
 
 export function pairComparison(compared: ComparedRuns<PairReason, PairNote>): Comparison {
   const { notes, ...document } = comparison(compared, runText(compared.baselines[0]!));

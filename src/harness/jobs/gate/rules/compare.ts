@@ -1,8 +1,8 @@
 /** Compares pairs of stored runs: which metrics changed, and whether the change stands out from noise. */
 import { metricAt, worstVerdict, type Run, type Verdict } from '../../../results/run/index.ts';
-import { logRatios, ratioOf } from '../../../stats/index.ts';
-import type { Ruling } from '../../../judge/ruling.ts';
-import { differences, workloadDifferences, HOST_CONDITIONS, type Difference } from '../../../judge/gate/conditions.ts';
+import { logRatios, ratioOf } from '../../../base/stats/index.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
+import { differences, workloadDifferences, HOST_CONDITIONS, type Difference } from '../../../rules/regression/conditions.ts';
 import { disturbanceNotes, type DisturbanceNote } from './disturbances.ts';
 import { speedNotes, type SpeedNote } from './host-speed.ts';
 import { newFaults, findConsistencyFailure, type RunFault } from './run-faults.ts';

@@ -2,9 +2,9 @@
 import { normalQuantile } from '../../../../common/base/normal-quantile.ts';
 import { SIDES, type Pair, type Side } from '../../../results/gate.ts';
 import { worstVerdict, type Verdict } from '../../../results/run/index.ts';
-import { geometricMean, logRatios, median, ratioOf, type PairedFigure } from '../../../stats/index.ts';
-import type { Ruling } from '../../../judge/ruling.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { geometricMean, logRatios, median, ratioOf, type PairedFigure } from '../../../base/stats/index.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import { judgeDiskStability, type DiskRuling } from './disk-noise.ts';
 import { judgeFaults, type FaultRuling, type SideFault } from './faults.ts';
 import { MIN_PAIRS, SCREENING_PAIRS, significanceLevels, type Stage } from './levels.ts';

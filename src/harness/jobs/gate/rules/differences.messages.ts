@@ -1,6 +1,6 @@
 /** Messages about what differs between the sides of a gate, and about a gate that measured nothing. */
 import type { Difference } from '../../../results/gate.ts';
-import { formatBytes } from '../../../format/figures.ts';
+import { formatBytes } from '../../../base/format/figures.ts';
 
 export const SKIPPED_TEXTS = {
   pass: "etcd's tuning settings are unchanged, so there is nothing to measure.",

@@ -1,7 +1,7 @@
 /** Checks whether disk latency was stable during a gate. */
 import type { Pair } from '../../../results/gate.ts';
-import { ascending, interpolatedQuantile } from '../../../stats/index.ts';
-import type { Ruling } from '../../../judge/ruling.ts';
+import { ascending, interpolatedQuantile } from '../../../base/stats/index.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
 import { metricOf, type Rule } from './metrics.ts';
 
 /** `moved` is 0.3 if the slow fsync samples took 30% longer than the fast ones. */

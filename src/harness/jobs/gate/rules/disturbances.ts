@@ -1,9 +1,9 @@
 /** Finds the runs of a comparison whose results reflect more than the target. */
 import { SIDES } from '../../../results/gate.ts';
 import type { Run } from '../../../results/run/index.ts';
-import { cpuShortage, type CpuShortage, originOf } from '../../../judge/cpu-waits.ts';
-import type { Ruling } from '../../../judge/ruling.ts';
-import { runWaits } from '../../../judge/run/timeline.ts';
+import { cpuShortage, type CpuShortage, originOf } from '../../../rules/cpu-waits.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
+import { runWaits } from '../../../rules/run/timeline.ts';
 import { cpuNoise, type Noise } from './host-speed.ts';
 
 export type Disturbance = Noise | Ruling<'short-of-cpu', { shortage: CpuShortage }> | Ruling<'generator' | 'partial'>;

@@ -1,10 +1,10 @@
 /** Detects and judges sporadic faults in a gate. Faults have no magnitude to compare, so they are counted. */
 import type { Latency, Verdict } from '../../../results/run/index.ts';
-import { binomialUpperTail } from '../../../stats/index.ts';
-import { longestMs } from '../../../judge/disk/bounds.ts';
-import { judgeDisk } from '../../../judge/disk/checks.ts';
-import type { Ruling } from '../../../judge/ruling.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { binomialUpperTail } from '../../../base/stats/index.ts';
+import { longestMs } from '../../../rules/disk/bounds.ts';
+import { judgeDisk } from '../../../rules/disk/checks.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import type { Side } from '../../../results/gate.ts';
 
 /**

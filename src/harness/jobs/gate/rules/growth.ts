@@ -1,5 +1,5 @@
 /** Finds the etcd functions that cost more in the candidate, from the profiles of both sides. */
-import { sum } from '../../../stats/index.ts';
+import { sum } from '../../../base/stats/index.ts';
 import { SIDES, type CostKind, type Frame, type Side, type Suspect } from '../../../results/gate.ts';
 
 export interface Stack {

@@ -1,5 +1,5 @@
 /** The metrics that a gate compares, with their default thresholds and margins. */
-import { DEFAULT_THRESHOLDS, type Limit } from '../../../judge/thresholds.ts';
+import { DEFAULT_THRESHOLDS, type Limit } from '../../../rules/thresholds.ts';
 import type { Limits, PairedMetric } from './regression-test.ts';
 
 export type Unit = 'ms' | 'us' | 'bytes' | 'perS' | 'share' | 'count';

@@ -1,5 +1,5 @@
 /** Explains why a metric is inconclusive although its 95% confidence interval suggests a verdict. */
-import type { Ruling } from '../../../judge/ruling.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
 import { MIN_PAIRS } from './levels.ts';
 import { isClusterMetric, metricOf } from './metrics.ts';
 import type { MetricFigures } from './ranking.ts';

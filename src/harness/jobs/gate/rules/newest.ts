@@ -1,7 +1,7 @@
 /** Compares the latest run with earlier runs of the same workload. */
 import { metricAt, worstVerdict, type Run, type Verdict } from '../../../results/run/index.ts';
-import { median } from '../../../stats/index.ts';
-import type { Ruling } from '../../../judge/ruling.ts';
+import { median } from '../../../base/stats/index.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
 import type { ComparedRuns } from './compare.ts';
 import {
   differences,
@@ -9,7 +9,7 @@ import {
   workloadDifferences,
   HOST_CONDITIONS,
   type Difference,
-} from '../../../judge/gate/conditions.ts';
+} from '../../../rules/regression/conditions.ts';
 import { disturbanceNotes, type DisturbanceNote } from './disturbances.ts';
 import { speedAdjustedCpuUs, hostSlowdown, speedNotes, type SpeedNote } from './host-speed.ts';
 import { newFaults, findConsistencyFailure, type RunFault } from './run-faults.ts';

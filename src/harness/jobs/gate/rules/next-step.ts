@@ -1,6 +1,6 @@
 /** Chooses the next steps to suggest after a gate. */
 import type { GateDocument, MetricResult } from '../../../results/gate.ts';
-import type { Ruling } from '../../../judge/ruling.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
 import { isUndecided } from './decide.ts';
 import { DEFAULT_BUDGET_S } from './rounds.ts';
 import { needsUpgradeRules, UPGRADE_PRESET, type UpgradeEvidence } from './upgrade.ts';

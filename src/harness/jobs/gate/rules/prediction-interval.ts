@@ -5,7 +5,7 @@
  * Source: Hahn and Meeker, "Statistical Intervals", on the prediction of a single future observation.
  */
 import type { Verdict } from '../../../results/run/index.ts';
-import { changePoints, holmAdjusted, sum, type ChangePoint } from '../../../stats/index.ts';
+import { changePoints, holmAdjusted, sum, type ChangePoint } from '../../../base/stats/index.ts';
 import { ERROR_RATES } from './regression-test.ts';
 import { studentTail } from './student.ts';
 

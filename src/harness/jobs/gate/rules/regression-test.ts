@@ -4,7 +4,7 @@
  * against the margin.
  */
 import type { Verdict } from '../../../results/run/index.ts';
-import { binomialUpperTail, largest, pAboveZero, sum, type PairedFigure } from '../../../stats/index.ts';
+import { binomialUpperTail, largest, pAboveZero, sum, type PairedFigure } from '../../../base/stats/index.ts';
 
 /** Relative changes, where 0.05 is 5%. */
 export interface Limits {

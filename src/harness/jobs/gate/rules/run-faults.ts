@@ -1,10 +1,10 @@
 /** Finds faults that the candidate's stored runs have and the baseline's do not. The metrics of such runs can look healthy. */
 import { metricAt, worstFirst, listViolations, type Run, type Verdict } from '../../../results/run/index.ts';
-import { median } from '../../../stats/index.ts';
-import type { Ruling } from '../../../judge/ruling.ts';
-import { judgeRun } from '../../../judge/run/reasons.ts';
-import type { RunRuling } from '../../../judge/run/rulings.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { median } from '../../../base/stats/index.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
+import { judgeRun } from '../../../rules/run/reasons.ts';
+import type { RunRuling } from '../../../rules/run/rulings.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import { SAME_CAUSE_FACTOR } from './faults.ts';
 
 type Check = RunRuling & { readonly run: Run };

@@ -2,7 +2,7 @@
 import { definedOf } from '../../../../common/base/defined.ts';
 import { ACTION_LABELS, actionDurations } from '../../../results/run/actions.ts';
 import { metricAt, type Run } from '../../../results/run/index.ts';
-import { median } from '../../../stats/index.ts';
+import { median } from '../../../base/stats/index.ts';
 import type { Comparison } from '../../../results/gate.ts';
 import { METRICS, type Unit } from './metrics.ts';
 import type { PairedMetric } from './regression-test.ts';

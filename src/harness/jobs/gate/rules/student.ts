@@ -1,4 +1,4 @@
-import { betainc } from '../../../vendor/stdlib.ts';
+import { betainc } from '../../../base/vendor/stdlib.ts';
 
 /** P(T ≥ t) for Student's t-distribution. */
 export function studentTail(t: number, degrees: number): number {

@@ -1,7 +1,7 @@
 /** Prometheus alerts, with the same limits as `diagnose`. */
-import { COUNTERS, GAUGES, HISTOGRAMS } from '../../../cluster/metrics/names.ts';
-import { LINK_QUANTILE, MAX_HANDSHAKE_ROUND_TRIPS } from '../../../judge/peer-rtt.ts';
-import { DEFAULT_THRESHOLDS, ETCD_MIXIN, type Limit, type Thresholds } from '../../../judge/thresholds.ts';
+import { COUNTERS, GAUGES, HISTOGRAMS } from '../../../measure/cluster/metrics/names.ts';
+import { LINK_QUANTILE, MAX_HANDSHAKE_ROUND_TRIPS } from '../../../rules/peer-rtt.ts';
+import { DEFAULT_THRESHOLDS, ETCD_MIXIN, type Limit, type Thresholds } from '../../../rules/thresholds.ts';
 import type { Alert } from '../../../results/documents.ts';
 import { etcdmarkCommand } from '../../../results/commands.ts';
 

@@ -1,12 +1,12 @@
 /** Converts consecutive readings of a member into timeline samples. */
 import { definedOf, mapDefined } from '../../../../common/base/defined.ts';
-import { parseAlarms } from '../../../cluster/running/alarms.ts';
-import { databaseFromStatus } from '../../../cluster/running/databases.ts';
-import { changeBetween, type Reading } from '../../../cluster/metrics/readings.ts';
-import { type KernelCounters, processCounterIncrease } from '../../../host/processes.ts';
+import { parseAlarms } from '../../../measure/cluster/running/alarms.ts';
+import { databaseFromStatus } from '../../../measure/cluster/running/databases.ts';
+import { changeBetween, type Reading } from '../../../measure/cluster/metrics/readings.ts';
+import { type KernelCounters, processCounterIncrease } from '../../../measure/host/processes.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
-import { formatMs } from '../../../format/figures.ts';
-import { ElectionCounter } from '../../../judge/elections.ts';
+import { formatMs } from '../../../base/format/figures.ts';
+import { ElectionCounter } from '../../../rules/elections.ts';
 
 type ToSample = (reading: Reading, t: number) => MemberSample;
 

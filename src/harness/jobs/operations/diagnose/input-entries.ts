@@ -2,7 +2,7 @@
 import { readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, UsageError } from '../../../../common/base/errors.ts';
-import { attempt } from '../../../host/tree.ts';
+import { attempt } from '../../../measure/host/tree.ts';
 import type { Gap } from '../../../results/diagnosis/timeline.ts';
 import type { InputFile } from './lines.ts';
 

@@ -4,7 +4,7 @@ import { addAbortSignal, type Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { errorMessage, UsageError } from '../../../../common/base/errors.ts';
 import { encodingOf } from '../../../../common/platform/user-file.ts';
-import { ByteReader, countBytes, gunzipIfNeeded } from '../../../host/byte-reader.ts';
+import { ByteReader, countBytes, gunzipIfNeeded } from '../../../measure/host/byte-reader.ts';
 
 /** Longer lines are truncated. etcd does not log values, so its lines are far shorter. */
 export const MAX_LINE_LENGTH = 1 << 20;

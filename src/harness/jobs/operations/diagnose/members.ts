@@ -2,18 +2,18 @@
 import { realpathSync } from 'node:fs';
 import { definedOf } from '../../../../common/base/defined.ts';
 import { errorMessage, OperationError } from '../../../../common/base/errors.ts';
-import { type ControlOptions, type Endpoint, endpointsOf } from '../../../cluster/control/index.ts';
-import { leaderlessMembers } from '../../../cluster/leaderless.ts';
-import type { MetricsSource } from '../../../cluster/metrics/source.ts';
-import { NonMemberError } from '../../../cluster/non-members.ts';
-import { assertNoProxy, readCluster, type RunningCluster } from '../../../cluster/running/read-cluster.ts';
-import type { RunningMember } from '../../../cluster/running/read-members.ts';
-import { endpointToUrl } from '../../../cluster/running/urls.ts';
-import { endpointWarnings } from '../../../cluster/running/warnings.ts';
-import { type EndpointState, takesRequests } from '../../../judge/cluster.ts';
-import { volumeFacts, type Tree } from '../../../host/index.ts';
-import { installationAt } from '../../../host/installation.ts';
-import { attempt } from '../../../host/tree.ts';
+import { type ControlOptions, type Endpoint, endpointsOf } from '../../../measure/cluster/control/index.ts';
+import { leaderlessMembers } from '../../../measure/cluster/leaderless.ts';
+import type { MetricsSource } from '../../../measure/cluster/metrics/source.ts';
+import { NonMemberError } from '../../../measure/cluster/non-members.ts';
+import { assertNoProxy, readCluster, type RunningCluster } from '../../../measure/cluster/running/read-cluster.ts';
+import type { RunningMember } from '../../../measure/cluster/running/read-members.ts';
+import { endpointToUrl } from '../../../measure/cluster/running/urls.ts';
+import { endpointWarnings } from '../../../measure/cluster/running/warnings.ts';
+import { type EndpointState, takesRequests } from '../../../rules/cluster.ts';
+import { volumeFacts, type Tree } from '../../../measure/host/index.ts';
+import { installationAt } from '../../../measure/host/installation.ts';
+import { attempt } from '../../../measure/host/tree.ts';
 import type { MemberInfo } from '../../../results/diagnosis/schema.ts';
 
 export interface WatchedMember extends MetricsSource {

@@ -1,11 +1,11 @@
 /** Builds a timeline from Prometheus data. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import type { History, MemberHistory } from '../../../cluster/metrics/history.ts';
-import { quantile } from '../../../judge/diagnosis/context.ts';
+import type { History, MemberHistory } from '../../../measure/cluster/metrics/history.ts';
+import { quantile } from '../../../rules/diagnosis/context.ts';
 import type { MemberEvent } from '../../../results/diagnosis/events.ts';
 import type { Gap, MemberSample, Timeline } from '../../../results/diagnosis/timeline.ts';
-import { formatSeconds } from '../../../format/figures.ts';
-import { unseenPeers } from '../../../judge/diagnosis/without-cause.ts';
+import { formatSeconds } from '../../../base/format/figures.ts';
+import { unseenPeers } from '../../../rules/diagnosis/without-cause.ts';
 import { sampleBetween } from './changes.ts';
 
 /** A scrape that fails faster than this was refused, because scrape timeouts are not set below 1 s. */

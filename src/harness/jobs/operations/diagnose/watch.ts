@@ -2,11 +2,11 @@
 import type { Clock } from '../../../../common/base/clock.ts';
 import { pause } from '../../../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../../../common/platform/interrupt.ts';
-import { connectControl, type ControlOptions } from '../../../cluster/control/index.ts';
-import { INTERVAL_MS, sampleMembers } from '../../../cluster/metrics/sampler.ts';
-import type { RunningCluster } from '../../../cluster/running/read-cluster.ts';
-import { hostTree } from '../../../host/index.ts';
-import { watchHost } from '../../../host/host-watch.ts';
+import { connectControl, type ControlOptions } from '../../../measure/cluster/control/index.ts';
+import { INTERVAL_MS, sampleMembers } from '../../../measure/cluster/metrics/sampler.ts';
+import type { RunningCluster } from '../../../measure/cluster/running/read-cluster.ts';
+import { hostTree } from '../../../measure/host/index.ts';
+import { watchHost } from '../../../measure/host/host-watch.ts';
 import { READ_TIMEOUT_MS, type MemberSample, type Timeline } from '../../../results/diagnosis/timeline.ts';
 import { createSampleConverter } from './changes.ts';
 import { findMembers, endpointProblems } from './members.ts';

@@ -1,5 +1,5 @@
 /** Describes the Prometheus alerts. On a terminal, the output is only the rule file. */
-import { pluralize } from '../../../format/figures.ts';
+import { pluralize } from '../../../base/format/figures.ts';
 import { answer, type Blocks, reportOnly, paste } from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { rulesText } from '../../../report/formats/prometheus-rules.ts';

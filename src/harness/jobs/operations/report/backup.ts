@@ -1,10 +1,10 @@
 /** Describes each backup: verdict, figures and object counts. */
-import { formatCount } from '../../../format/figures.ts';
+import { formatCount } from '../../../base/format/figures.ts';
 import { answer, type Blocks, reportOnly, table } from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
-import { ifKnown } from '../../../report/describe/phrases.ts';
-import { sum } from '../../../stats/index.ts';
+import { ifKnown } from '../../../report/parts/phrases.ts';
+import { sum } from '../../../base/stats/index.ts';
 
 /** Number of resource types to list. The rest are summed in one row. */
 const MAX_LISTED_TYPES = 10;

@@ -1,5 +1,5 @@
 /** Describes a diagnosis: the cause, next steps, evidence and health checks. */
-import { isWatched } from '../../../judge/diagnosis/context.ts';
+import { isWatched } from '../../../rules/diagnosis/context.ts';
 import type { Check, Diagnosis } from '../../../results/diagnosis/schema.ts';
 import { OBJECTS } from '../rules/checks/database.ts';
 import {
@@ -10,7 +10,7 @@ import {
   formatSeconds,
   formatPercent,
   capitalize,
-} from '../../../format/figures.ts';
+} from '../../../base/format/figures.ts';
 import { VERDICTS } from '../../../results/run/index.ts';
 import {
   answer,
@@ -35,10 +35,10 @@ import { syncChart } from './charts/member-syncs.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { checkLabel } from '../rules/checks.messages.ts';
-import { reproduceSection, nextStepsSection } from '../../../report/describe/parts.ts';
-import { timeoutsRow, SETTINGS_TITLE } from '../../../report/describe/settings/setting-rows.ts';
-import { verifyResultRow } from '../../../report/describe/settings/verify-row.ts';
-import { timeoutValues } from '../../../judge/settings.ts';
+import { reproduceSection, nextStepsSection } from '../../../report/parts/common.ts';
+import { timeoutsRow, SETTINGS_TITLE } from '../../../report/settings/setting-rows.ts';
+import { verifyResultRow } from '../../../report/settings/verify-row.ts';
+import { timeoutValues } from '../../../rules/settings.ts';
 
 export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: ReportOptions): Blocks {
   const { verdict, text, headline, detail, steps, evidence } = diagnosis;

@@ -1,5 +1,5 @@
 /** Describes the runbook list or a single runbook. On a terminal, a runbook is printed as a plain script. */
-import { pluralize } from '../../../format/figures.ts';
+import { pluralize } from '../../../base/format/figures.ts';
 import { runbookText } from '../../../results/runbook.ts';
 import { answer, type Blocks, reportOnly, facts, line, paste } from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';

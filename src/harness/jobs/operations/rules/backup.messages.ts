@@ -1,8 +1,8 @@
 /** Messages for backup verdicts. */
-import type { BackupRuling } from '../../../judge/backup.ts';
-import { pluralize, formatBytes, formatCount, formatSeconds, formatPercent } from '../../../format/figures.ts';
+import type { BackupRuling } from '../../../rules/backup.ts';
+import { pluralize, formatBytes, formatCount, formatSeconds, formatPercent } from '../../../base/format/figures.ts';
 import type { Verdict } from '../../../results/run/index.ts';
-import { lookUpWording, type Wording } from '../../../wording/wording.ts';
+import { lookUpWording, type Wording } from '../../../rules/look-up.messages.ts';
 
 const BACKUP: Wording<BackupRuling, string> = {
   damaged: ({ why }) => `The backup cannot be restored: ${why}.`,

@@ -1,5 +1,5 @@
 /** Builds the result document of `backup check`. */
-import { type BackupEvidence, judgeBackup } from '../../../judge/backup.ts';
+import { type BackupEvidence, judgeBackup } from '../../../rules/backup.ts';
 import type { BackupDocument } from '../../../results/documents.ts';
 import { worstVerdict } from '../../../results/run/index.ts';
 import { describeBackupRuling } from './backup.messages.ts';

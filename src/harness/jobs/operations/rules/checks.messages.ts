@@ -1,5 +1,5 @@
 /** The text of the cluster health checks. */
-import type { DiagnosisContext } from '../../../judge/diagnosis/context.ts';
+import type { DiagnosisContext } from '../../../rules/diagnosis/context.ts';
 import type { CheckRuling } from './checks.ts';
 import type { Check } from '../../../results/diagnosis/schema.ts';
 import {
@@ -10,13 +10,13 @@ import {
   formatNumber,
   formatSeconds,
   formatPercent,
-} from '../../../format/figures.ts';
-import { sum } from '../../../stats/index.ts';
-import { checkText } from '../../../wording/disk-checks.ts';
-import { lookUpWording, type Wording } from '../../../wording/wording.ts';
-import { COMMIT_STEP, diskText } from '../../../wording/diagnosis/disk.ts';
-import { databaseText, namesText, nonEmptyTexts, spanText } from '../../../wording/diagnosis/phrases.ts';
-import { clusterRunbook } from '../../../wording/diagnosis/commands.ts';
+} from '../../../base/format/figures.ts';
+import { sum } from '../../../base/stats/index.ts';
+import { checkText } from '../../../rules/disk/checks.messages.ts';
+import { lookUpWording, type Wording } from '../../../rules/look-up.messages.ts';
+import { COMMIT_STEP, diskText } from '../../../rules/diagnosis/disk.messages.ts';
+import { databaseText, namesText, nonEmptyTexts, spanText } from '../../../rules/diagnosis/phrases.messages.ts';
+import { clusterRunbook } from '../../../rules/diagnosis/commands.messages.ts';
 
 const MAX_SHOWN_RESOURCE_TYPES = 5;
 

@@ -1,6 +1,6 @@
 /** The cluster health checks, each with a verdict and a source. */
-import type { Ruling } from '../../../judge/ruling.ts';
-import type { DiagnosisContext } from '../../../judge/diagnosis/context.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
+import type { DiagnosisContext } from '../../../rules/diagnosis/context.ts';
 import type { CheckRule, Outcome } from './checks/check.ts';
 import { compaction, equalQuotas, fragmentation, growth, objects, quota } from './checks/database.ts';
 import { clocks, diskSpeed, hugePages, schedulers, swap } from './checks/hosts.ts';

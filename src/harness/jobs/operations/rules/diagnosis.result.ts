@@ -1,15 +1,15 @@
 /** Builds a diagnosis from the timelines of all sources. */
 import { definedOf } from '../../../../common/base/defined.ts';
 import { instantMs } from '../../../../common/base/instant.ts';
-import { buildDiagnosisContext, isWatched, type DiagnosisContext } from '../../../judge/diagnosis/context.ts';
-import { findCauses, causeVerdict, type Explanation, isDiskTheCause } from '../../../judge/diagnosis/cause.ts';
-import { membersWithUnloggedLists } from '../../../judge/diagnosis/causes/clients.ts';
-import { slowTails } from '../../../judge/diagnosis/causes/network.ts';
+import { buildDiagnosisContext, isWatched, type DiagnosisContext } from '../../../rules/diagnosis/context.ts';
+import { findCauses, causeVerdict, type Explanation, isDiskTheCause } from '../../../rules/diagnosis/cause.ts';
+import { membersWithUnloggedLists } from '../../../rules/diagnosis/causes/clients.ts';
+import { slowTails } from '../../../rules/diagnosis/causes/network.ts';
 import { checkCluster } from './checks.ts';
 import { buildIncident } from './incident.ts';
 import { mergeTimelines } from './merge.ts';
 import { summarizeLogs, summarizeMember, summarizeSeries } from './summary.ts';
-import { DEFAULT_THRESHOLDS, type Thresholds } from '../../../judge/thresholds.ts';
+import { DEFAULT_THRESHOLDS, type Thresholds } from '../../../rules/thresholds.ts';
 import {
   longestEvent,
   filterByKind,
@@ -20,14 +20,14 @@ import {
 import type { ClusterFacts } from '../../../results/diagnosis/facts.ts';
 import type { Answer, Diagnosis } from '../../../results/diagnosis/schema.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
-import { pluralize, formatMs } from '../../../format/figures.ts';
-import { explain, withFailedChecks } from '../../../wording/diagnosis/answer.ts';
+import { pluralize, formatMs } from '../../../base/format/figures.ts';
+import { explain, withFailedChecks } from '../../../rules/diagnosis/answer.messages.ts';
 import { wordCheck } from './checks.messages.ts';
 import { cacheChecksText, plannedRestartsText, slowTailText, unloggedListsText } from './notes.messages.ts';
-import { atText, dayAndTime, nonEmptyTexts } from '../../../wording/diagnosis/phrases.ts';
-import { needText } from '../../../wording/settings.ts';
-import { raiseTimeoutStep } from '../../../wording/diagnosis/slowness.ts';
-import { diagnoseTimeouts, type DiagnosedTimeouts } from '../../../judge/diagnosis/timeouts.ts';
+import { atText, dayAndTime, nonEmptyTexts } from '../../../rules/diagnosis/phrases.messages.ts';
+import { needText } from '../../../rules/settings.messages.ts';
+import { raiseTimeoutStep } from '../../../rules/diagnosis/slowness.messages.ts';
+import { diagnoseTimeouts, type DiagnosedTimeouts } from '../../../rules/diagnosis/timeouts.ts';
 
 type DiagnosisMetadata = Pick<Diagnosis, 'partial' | 'command' | 'environment'>;
 

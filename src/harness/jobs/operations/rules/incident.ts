@@ -1,7 +1,7 @@
 /** Builds the data for the incident chart: which problem each member had, and when. */
-import type { DiagnosisContext, ObservedMember } from '../../../judge/diagnosis/context.ts';
-import { linkRttOverMs } from '../../../judge/peer-rtt.ts';
-import { findStalls } from '../../../judge/diagnosis/causes/pause.ts';
+import type { DiagnosisContext, ObservedMember } from '../../../rules/diagnosis/context.ts';
+import { linkRttOverMs } from '../../../rules/peer-rtt.ts';
+import { findStalls } from '../../../rules/diagnosis/causes/pause.ts';
 import { longestMs } from '../../../results/run/buckets.ts';
 import { filterByKind, type EventKind } from '../../../results/diagnosis/events.ts';
 import { type Incident, MARK_KINDS, type Mark, type MarkKind } from '../../../results/diagnosis/schema.ts';

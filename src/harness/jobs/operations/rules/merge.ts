@@ -1,8 +1,8 @@
 /** Merges the timelines of several sources. */
 import { instantMs, instantText } from '../../../../common/base/instant.ts';
-import { sum } from '../../../stats/index.ts';
-import { reclassifyCacheChecks } from '../../../judge/diagnosis/cache-checks.ts';
-import { seenTimes } from '../../../judge/diagnosis/coverage.ts';
+import { sum } from '../../../base/stats/index.ts';
+import { reclassifyCacheChecks } from '../../../rules/diagnosis/cache-checks.ts';
+import { seenTimes } from '../../../rules/diagnosis/coverage.ts';
 import { withoutPlanned } from './planned.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../../../results/diagnosis/schema.ts';

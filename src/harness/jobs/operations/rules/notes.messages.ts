@@ -1,9 +1,9 @@
 /** Notes that do not affect a diagnosis, but keep its numbers from being misread. */
-import type { ObservedMember } from '../../../judge/diagnosis/context.ts';
-import type { SlowTail } from '../../../judge/diagnosis/causes/network.ts';
+import type { ObservedMember } from '../../../rules/diagnosis/context.ts';
+import type { SlowTail } from '../../../rules/diagnosis/causes/network.ts';
 import { longestEvent, type MemberEvent, filterByKind, countOccurrences } from '../../../results/diagnosis/events.ts';
-import { pluralize, formatMs } from '../../../format/figures.ts';
-import { namesText } from '../../../wording/diagnosis/phrases.ts';
+import { pluralize, formatMs } from '../../../base/format/figures.ts';
+import { namesText } from '../../../rules/diagnosis/phrases.messages.ts';
 
 export function slowTailText({ member, peer, p99OverMs, quickUnderMs }: SlowTail): string {
   return `Peer RTT p99 from ${member} to ${peer} is over ${formatMs(p99OverMs)}, but the faster half of the probes took under ${formatMs(quickUnderMs)}. Half of etcd's probes open a new connection, so they include DNS lookups and TCP and TLS handshakes.`;

@@ -7,8 +7,8 @@ import {
   type MemberEvent,
   hasDetail,
 } from '../../../results/diagnosis/events.ts';
-import { RESTART_S, unfinishedStarts, unloggedStarts, unplannedStops } from '../../../judge/diagnosis/stops.ts';
-import { finishedWaits, REPEAT_S, startWaits } from '../../../judge/diagnosis/waits.ts';
+import { RESTART_S, unfinishedStarts, unloggedStarts, unplannedStops } from '../../../rules/diagnosis/stops.ts';
+import { finishedWaits, REPEAT_S, startWaits } from '../../../rules/diagnosis/waits.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 
 /** etcd's default request timeout, which bounds a leader transfer and the draining of requests at shutdown. */

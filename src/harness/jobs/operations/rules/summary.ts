@@ -5,7 +5,7 @@ import { longestEvent, filterByKind, countOccurrences } from '../../../results/d
 import type { DiagnosisSeries, LogSummary, MemberFigures } from '../../../results/diagnosis/schema.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import { longestMs, quantileUpperBoundMs } from '../../../results/run/buckets.ts';
-import { isWatched, quotaShare, type DiagnosisContext, type ObservedMember } from '../../../judge/diagnosis/context.ts';
+import { isWatched, quotaShare, type DiagnosisContext, type ObservedMember } from '../../../rules/diagnosis/context.ts';
 
 export function summarizeMember({ info, syncs }: ObservedMember, { samples }: Timeline): MemberFigures {
   const { name, version } = info;

@@ -6,19 +6,19 @@ import {
   type ConnectionSettings,
   type ControlClient,
   type ControlOptions,
-} from '../../../cluster/control/index.ts';
-import { DEFAULT_KEY_PREFIXES } from '../../../cluster/key-prefix.ts';
-import { NonMemberError } from '../../../cluster/non-members.ts';
-import { leaderlessMembers } from '../../../cluster/leaderless.ts';
-import { alarmedMembers, parseAlarms } from '../../../cluster/running/alarms.ts';
-import { assertNoProxy, readCluster, type RunningCluster } from '../../../cluster/running/read-cluster.ts';
-import { byName, type RunningMember } from '../../../cluster/running/read-members.ts';
-import { endpointToUrl } from '../../../cluster/running/urls.ts';
-import { parseMetrics, sumMetric } from '../../../cluster/metrics/text.ts';
-import { membersInDirectory, type StoredMember } from '../../../cluster/stored-members.ts';
-import { DISTRIBUTIONS, detectDistribution, type DistributionId } from '../../../host/distributions.ts';
-import { hostTree } from '../../../host/index.ts';
-import { installationAt, localInstallations, type Installation } from '../../../host/installation.ts';
+} from '../../../measure/cluster/control/index.ts';
+import { DEFAULT_KEY_PREFIXES } from '../../../measure/cluster/key-prefix.ts';
+import { NonMemberError } from '../../../measure/cluster/non-members.ts';
+import { leaderlessMembers } from '../../../measure/cluster/leaderless.ts';
+import { alarmedMembers, parseAlarms } from '../../../measure/cluster/running/alarms.ts';
+import { assertNoProxy, readCluster, type RunningCluster } from '../../../measure/cluster/running/read-cluster.ts';
+import { byName, type RunningMember } from '../../../measure/cluster/running/read-members.ts';
+import { endpointToUrl } from '../../../measure/cluster/running/urls.ts';
+import { parseMetrics, sumMetric } from '../../../measure/cluster/metrics/text.ts';
+import { membersInDirectory, type StoredMember } from '../../../measure/cluster/stored-members.ts';
+import { DISTRIBUTIONS, detectDistribution, type DistributionId } from '../../../measure/host/distributions.ts';
+import { hostTree } from '../../../measure/host/index.ts';
+import { installationAt, localInstallations, type Installation } from '../../../measure/host/installation.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import type { CommandTarget } from '../../../results/commands.ts';
 

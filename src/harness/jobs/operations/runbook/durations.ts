@@ -1,5 +1,5 @@
 /** How long the steps of a runbook take. A runbook never measures the members' disks. */
-import { ASSUMED_DISK, maintenanceSeconds, type Operation } from '../../../judge/maintenance.ts';
+import { ASSUMED_DISK, maintenanceSeconds, type Operation } from '../../../rules/maintenance.ts';
 import type { MaintainedDatabase } from '../../../results/run/maintenance.ts';
 import { diskSpeedText, roughTimeText } from '../../../results/run/describe.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';

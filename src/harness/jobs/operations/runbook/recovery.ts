@@ -1,7 +1,7 @@
 /** Disaster recovery runbooks, which rebuild a cluster from one member or from a backup. */
 import { OperationError, UsageError } from '../../../../common/base/errors.ts';
 import { shellWord } from '../../../../common/base/shell.ts';
-import { formatCount } from '../../../format/figures.ts';
+import { formatCount } from '../../../base/format/figures.ts';
 import { latestRevision, type ClusterMember, type ClusterState } from './cluster-state.ts';
 import { toNewMember, resolveDirectories, assumedDirectoryNote, startCommand, startNotes } from './start-command.ts';
 import {

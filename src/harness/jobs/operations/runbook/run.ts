@@ -5,9 +5,9 @@ import { errorMessage, OperationError } from '../../../../common/base/errors.ts'
 import { shellWord } from '../../../../common/base/shell.ts';
 import { pause } from '../../../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../../../common/platform/interrupt.ts';
-import { connectControl, type ControlClient, type ControlOptions, ignoreCompacted } from '../../../cluster/control/index.ts';
-import { parseAlarms } from '../../../cluster/running/alarms.ts';
-import { pluralize, formatBytes, formatCount, formatMs } from '../../../format/figures.ts';
+import { connectControl, type ControlClient, type ControlOptions, ignoreCompacted } from '../../../measure/cluster/control/index.ts';
+import { parseAlarms } from '../../../measure/cluster/running/alarms.ts';
+import { pluralize, formatBytes, formatCount, formatMs } from '../../../base/format/figures.ts';
 import { stepsText } from '../../../results/runbook.ts';
 import { LONG_TIMEOUTS, fetchStatus, type ClusterMember, type ClusterState } from './cluster-state.ts';
 import { CHECK_KEY, runbookCommand, type Action, type NewMember, type Runbook, type Step } from './steps.ts';

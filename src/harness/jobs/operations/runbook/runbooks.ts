@@ -1,6 +1,6 @@
 /** Chooses a runbook's procedure for a cluster's distribution. */
 import { UsageError } from '../../../../common/base/errors.ts';
-import { DISTRIBUTIONS } from '../../../host/distributions.ts';
+import { DISTRIBUTIONS } from '../../../measure/host/distributions.ts';
 import type { ClusterState } from './cluster-state.ts';
 import { KUBEADM } from './kubeadm.ts';
 import { grow, replaceMember } from './membership.ts';

@@ -1,6 +1,6 @@
 /** The runbooks that free space. */
-import { DISTRIBUTIONS } from '../../../host/distributions.ts';
-import { formatBytes, formatCount } from '../../../format/figures.ts';
+import { DISTRIBUTIONS } from '../../../measure/host/distributions.ts';
+import { formatBytes, formatCount } from '../../../base/format/figures.ts';
 import { leaderLast, latestRevision, type ClusterMember, type ClusterState } from './cluster-state.ts';
 import {
   ctl,

@@ -1,8 +1,8 @@
 /** Determines a member's directories and start command. The same flags apply in a static pod or a systemd unit. */
 import { isIP } from 'node:net';
 import { shellWord } from '../../../../common/base/shell.ts';
-import { minQuotaFor } from '../../../judge/sizing.ts';
-import { formatBytes } from '../../../format/figures.ts';
+import { minQuotaFor } from '../../../rules/sizing.ts';
+import { formatBytes } from '../../../base/format/figures.ts';
 import type { ClusterMember, ClusterState, Directories } from './cluster-state.ts';
 import type { NewMember } from './steps.ts';
 

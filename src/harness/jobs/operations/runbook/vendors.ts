@@ -2,8 +2,8 @@
  * Procedures that need a distribution's own tools, which our tests cannot run. These print only the cluster state,
  * checks and a vendor link.
  */
-import { DISTRIBUTIONS, type DistributionId } from '../../../host/distributions.ts';
-import { formatBytes } from '../../../format/figures.ts';
+import { DISTRIBUTIONS, type DistributionId } from '../../../measure/host/distributions.ts';
+import { formatBytes } from '../../../base/format/figures.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
 import { leavingMembers } from './membership.ts';
 import { describeRestoreImpact, chooseSurvivor } from './recovery.ts';

@@ -3,10 +3,10 @@
  * write are kept, never keys, names or values.
  */
 import type { Random } from '../../../../common/base/random.ts';
-import { COMPACT_EVERY_S } from '../../../capacity/estimate/cluster.ts';
-import type { Observed } from '../../../capacity/sources/observed.ts';
-import { sum } from '../../../stats/index.ts';
-import { splitGrantedTtl } from '../../../workload/index.ts';
+import { COMPACT_EVERY_S } from '../../../measure/capacity/estimate/cluster.ts';
+import type { Observed } from '../../../measure/capacity/sources/observed.ts';
+import { sum } from '../../../base/stats/index.ts';
+import { splitGrantedTtl } from '../../../base/workload/index.ts';
 import { anonymizeResourceTypes } from './neutral-names.ts';
 
 export type Change = 'create' | 'update' | 'delete';

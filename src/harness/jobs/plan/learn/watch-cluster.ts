@@ -4,14 +4,14 @@ import type { Clock } from '../../../../common/base/clock.ts';
 import type { Random } from '../../../../common/base/random.ts';
 import { UNINTERRUPTIBLE, withGracePeriod } from '../../../../common/platform/interrupt.ts';
 import { apiserverRequests, LISTED_OBJECTS, unknownOperationWarnings } from '../measure/apiserver.ts';
-import { findStore } from '../../../capacity/sources/store.ts';
-import type { Observed } from '../../../capacity/sources/observed.ts';
+import { findStore } from '../../../measure/capacity/sources/store.ts';
+import type { Observed } from '../../../measure/capacity/sources/observed.ts';
 import { observeEtcd } from '../measure/database.ts';
 import { watchWrites } from '../measure/watch-writes.ts';
-import type { ControlClient } from '../../../cluster/control/index.ts';
-import { decodeKey } from '../../../cluster/resources.ts';
+import type { ControlClient } from '../../../measure/cluster/control/index.ts';
+import { decodeKey } from '../../../measure/cluster/resources.ts';
 import { Learner, type ReadRates } from './learner.ts';
-import { sum } from '../../../stats/index.ts';
+import { sum } from '../../../base/stats/index.ts';
 
 export interface LearnOptions {
   readonly control: Pick<ControlClient, 'range' | 'watch' | 'leaseTimeToLive'>;

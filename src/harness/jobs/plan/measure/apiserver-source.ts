@@ -5,9 +5,9 @@ import type { IncomingMessage } from 'node:http';
 import { errorMessage, OperationError, UsageError } from '../../../../common/base/errors.ts';
 import { encodingOf } from '../../../../common/platform/user-file.ts';
 import type { Interrupt } from '../../../../common/platform/interrupt.ts';
-import { getRequest } from '../../../cluster/http.ts';
-import { truncatedText, StrictReader, type UsedSeries } from '../../../cluster/metrics/strict-reader.ts';
-import { type Metrics, groupSamples, type NamedSample } from '../../../cluster/metrics/text.ts';
+import { getRequest } from '../../../measure/cluster/http.ts';
+import { truncatedText, StrictReader, type UsedSeries } from '../../../measure/cluster/metrics/strict-reader.ts';
+import { type Metrics, groupSamples, type NamedSample } from '../../../measure/cluster/metrics/text.ts';
 import { type Apiserver, metricsByKubectl, readServerConfig } from './kubeconfig.ts';
 
 const TIMEOUT_MS = 120_000;

@@ -2,15 +2,15 @@
 import { OperationError } from '../../../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../../../common/base/input-limits.ts';
 import type { Interrupt } from '../../../../common/platform/interrupt.ts';
-import { type Metrics, sumMetric } from '../../../cluster/metrics/text.ts';
-import { formatSeconds, formatPercent } from '../../../format/figures.ts';
-import { sum } from '../../../stats/index.ts';
+import { type Metrics, sumMetric } from '../../../measure/cluster/metrics/text.ts';
+import { formatSeconds, formatPercent } from '../../../base/format/figures.ts';
+import { sum } from '../../../base/stats/index.ts';
 import { type ApiserverAccess, scrapeApiserver } from './apiserver-source.ts';
-import { EVENTS, RENEW_LEASE_S } from '../../../capacity/estimate/cluster.ts';
-import type { KnownRates } from '../../../capacity/estimate/requests.ts';
-import { type Observed, type ObservedKind, mergeSmallKinds } from '../../../capacity/sources/observed.ts';
+import { EVENTS, RENEW_LEASE_S } from '../../../measure/capacity/estimate/cluster.ts';
+import type { KnownRates } from '../../../measure/capacity/estimate/requests.ts';
+import { type Observed, type ObservedKind, mergeSmallKinds } from '../../../measure/capacity/sources/observed.ts';
 import { findMainEtcd } from './split-etcd.ts';
-import { isCustomResource, resourceName } from '../../../cluster/resources.ts';
+import { isCustomResource, resourceName } from '../../../measure/cluster/resources.ts';
 
 /** Metric names, from the newest Kubernetes version to the oldest. */
 const NAMES = {

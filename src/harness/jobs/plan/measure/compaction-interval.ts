@@ -4,12 +4,12 @@
  */
 import { ApiError, type KeyValue } from '../../../../common/api/index.ts';
 import { byteStringFrom } from '../../../../common/base/bytes.ts';
-import type { ControlClient } from '../../../cluster/control/index.ts';
-import { COMPACTION_KEY } from '../../../cluster/key-prefix.ts';
-import { prefixRange } from '../../../cluster/key-ranges.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { largest } from '../../../stats/index.ts';
-import { compactedRevision } from '../../../capacity/sources/store.ts';
+import type { ControlClient } from '../../../measure/cluster/control/index.ts';
+import { COMPACTION_KEY } from '../../../measure/cluster/key-prefix.ts';
+import { prefixRange } from '../../../measure/cluster/key-ranges.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
+import { largest } from '../../../base/stats/index.ts';
+import { compactedRevision } from '../../../measure/capacity/sources/store.ts';
 
 export const MASTERLEASES = 'masterleases';
 /** Source: recorded from kube-apiserver 1.34.4. */

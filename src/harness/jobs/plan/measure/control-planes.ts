@@ -1,7 +1,7 @@
 /** Says which control plane a plan describes, if several share one etcd. */
 import type { ByteString } from '../../../../common/base/bytes.ts';
-import { inferKubernetesPrefix } from '../../../cluster/key-prefix.ts';
-import { decodeKey } from '../../../cluster/resources.ts';
+import { inferKubernetesPrefix } from '../../../measure/cluster/key-prefix.ts';
+import { decodeKey } from '../../../measure/cluster/resources.ts';
 import { KeyTable } from './contents/key-table.ts';
 import { isKubernetesObject } from './contents/writer.ts';
 

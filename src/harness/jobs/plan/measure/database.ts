@@ -1,12 +1,12 @@
 /** Reads the objects of a cluster from its running etcd. */
 import { MIB } from '../../../../common/base/byte-units.ts';
 import type { Clock } from '../../../../common/base/clock.ts';
-import type { ControlClient } from '../../../cluster/control/index.ts';
-import { prefixRange } from '../../../cluster/key-ranges.ts';
-import { formatSeconds } from '../../../format/figures.ts';
-import { listText } from '../../../format/lists.ts';
-import { sum } from '../../../stats/index.ts';
-import { COMPACT_EVERY_S, meanHistoryS } from '../../../capacity/estimate/cluster.ts';
+import type { ControlClient } from '../../../measure/cluster/control/index.ts';
+import { prefixRange } from '../../../measure/cluster/key-ranges.ts';
+import { formatSeconds } from '../../../base/format/figures.ts';
+import { listText } from '../../../base/format/lists.ts';
+import { sum } from '../../../base/stats/index.ts';
+import { COMPACT_EVERY_S, meanHistoryS } from '../../../measure/capacity/estimate/cluster.ts';
 import { NewKeys } from './accumulation.ts';
 import { isCompactionStopped, observeCompaction } from './compaction-interval.ts';
 import {
@@ -19,11 +19,11 @@ import {
   sampleMean,
 } from './contents/running.ts';
 import { Tally } from './contents/tally.ts';
-import { type Observed, type ObservedKind, sampledRateSpread } from '../../../capacity/sources/observed.ts';
+import { type Observed, type ObservedKind, sampledRateSpread } from '../../../measure/capacity/sources/observed.ts';
 import { sharedEtcdWarnings } from './control-planes.ts';
 import { type BoundedSample, boundSamples } from './sample-bounds.ts';
 import { sampleStore } from './store-sample.ts';
-import { compactedRevision, findStore, OTHER_KIND, inferRetention, resourceRoot, type Store } from '../../../capacity/sources/store.ts';
+import { compactedRevision, findStore, OTHER_KIND, inferRetention, resourceRoot, type Store } from '../../../measure/capacity/sources/store.ts';
 import { watchWrites } from './watch-writes.ts';
 
 /** Long enough for every kubelet to renew its Lease once. */

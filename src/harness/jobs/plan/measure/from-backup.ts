@@ -5,18 +5,18 @@ import type { DiskFile } from '../../../../common/base/disk.ts';
 import { OperationError } from '../../../../common/base/errors.ts';
 import { readBolt, type BoltReader } from '../../../../common/bolt/reader.ts';
 import { storedRevisions } from '../../../../common/bolt/revisions.ts';
-import { readClusterVersion, storedAlarms } from '../../../backup/for-workload.ts';
-import { COMPACTION_KEY, inferKubernetesPrefix } from '../../../cluster/key-prefix.ts';
-import { isBuiltInResource } from '../../../cluster/resources.ts';
-import { formatSeconds } from '../../../format/figures.ts';
-import { sum } from '../../../stats/index.ts';
-import { COMPACT_EVERY_S, meanHistoryS } from '../../../capacity/estimate/cluster.ts';
+import { readClusterVersion, storedAlarms } from '../../../measure/backup/for-workload.ts';
+import { COMPACTION_KEY, inferKubernetesPrefix } from '../../../measure/cluster/key-prefix.ts';
+import { isBuiltInResource } from '../../../measure/cluster/resources.ts';
+import { formatSeconds } from '../../../base/format/figures.ts';
+import { sum } from '../../../base/stats/index.ts';
+import { COMPACT_EVERY_S, meanHistoryS } from '../../../measure/capacity/estimate/cluster.ts';
 import { isCompactionStopped, compactionTarget, MASTERLEASES, elapsedFromRenewalsS } from './compaction-interval.ts';
 import { ControlPlaneTally, sharedEtcdWarnings } from './control-planes.ts';
 import { summarizeContents } from './contents/summary.ts';
 import { Tally } from './contents/tally.ts';
 import { isKubernetesObject } from './contents/writer.ts';
-import { type Observed, type ObservedKind, sampledRateSpread, mergeSmallKinds } from '../../../capacity/sources/observed.ts';
+import { type Observed, type ObservedKind, sampledRateSpread, mergeSmallKinds } from '../../../measure/capacity/sources/observed.ts';
 import {
   firstDirectory,
   hasKnownKinds,
@@ -26,7 +26,7 @@ import {
   OTHER_KIND,
   inferRetention,
   type Store,
-} from '../../../capacity/sources/store.ts';
+} from '../../../measure/capacity/sources/store.ts';
 
 const NO_RATES =
   'Write rates cannot be derived from a backup without Kubernetes data. Use --endpoints to measure them.';

@@ -1,22 +1,22 @@
 /** Derives database size, growth, and average and peak request rates from Prometheus data. */
 import { OperationError } from '../../../../common/base/errors.ts';
-import type { History } from '../../../cluster/metrics/history.ts';
-import { changeBetween, type Reading } from '../../../cluster/metrics/readings.ts';
-import { heapFromMetrics } from '../../../cluster/running/databases.ts';
-import { countVoters, withEarlierReading } from '../../../judge/cluster.ts';
-import { compactionAge } from '../../../judge/compaction-age.ts';
-import { currentDatabase } from '../../../judge/current-database.ts';
-import type { CurrentDatabase } from '../../../judge/sizing.ts';
-import { formatSeconds } from '../../../format/figures.ts';
-import { largest, sum } from '../../../stats/index.ts';
-import { EVENTS } from '../../../capacity/estimate/cluster.ts';
-import { MIN_GROWTH_DAYS, MONTH_S } from '../../../capacity/estimate/growth.ts';
-import { type KnownRates, type Requests, scaleRequests } from '../../../capacity/estimate/requests.ts';
+import type { History } from '../../../measure/cluster/metrics/history.ts';
+import { changeBetween, type Reading } from '../../../measure/cluster/metrics/readings.ts';
+import { heapFromMetrics } from '../../../measure/cluster/running/databases.ts';
+import { countVoters, withEarlierReading } from '../../../rules/cluster.ts';
+import { compactionAge } from '../../../rules/compaction-age.ts';
+import { currentDatabase } from '../../../rules/current-database.ts';
+import type { CurrentDatabase } from '../../../rules/sizing.ts';
+import { formatSeconds } from '../../../base/format/figures.ts';
+import { largest, sum } from '../../../base/stats/index.ts';
+import { EVENTS } from '../../../measure/capacity/estimate/cluster.ts';
+import { MIN_GROWTH_DAYS, MONTH_S } from '../../../measure/capacity/estimate/growth.ts';
+import { type KnownRates, type Requests, scaleRequests } from '../../../measure/capacity/estimate/requests.ts';
 import type { Plan } from '../../../results/plan.ts';
 import type { MemberState } from '../../../results/run/index.ts';
 import { type CompactionEvidence, isCompactionStopped } from './compaction-interval.ts';
 import { membersFromHistory, recentMembers } from './history-members.ts';
-import type { Observed, ObservedKind } from '../../../capacity/sources/observed.ts';
+import type { Observed, ObservedKind } from '../../../measure/capacity/sources/observed.ts';
 
 const DAY_MS = 86_400_000;
 const DAYS_PER_MONTH = MONTH_S / 86_400;

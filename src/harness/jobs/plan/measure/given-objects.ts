@@ -1,9 +1,9 @@
 /** Objects specified with --object, which override all other sources. */
-import { sum } from '../../../stats/index.ts';
-import { isWorkloadKind, isWorkloadOnly, none, type Cluster, type ObjectKind } from '../../../capacity/estimate/cluster.ts';
-import { readValue } from '../../../capacity/estimate/estimate.ts';
-import { computeOverhead } from '../../../capacity/estimate/needs.ts';
-import { mergeRequests, resizeRange } from '../../../capacity/estimate/requests.ts';
+import { sum } from '../../../base/stats/index.ts';
+import { isWorkloadKind, isWorkloadOnly, none, type Cluster, type ObjectKind } from '../../../measure/capacity/estimate/cluster.ts';
+import { readValue } from '../../../measure/capacity/estimate/estimate.ts';
+import { computeOverhead } from '../../../measure/capacity/estimate/needs.ts';
+import { mergeRequests, resizeRange } from '../../../measure/capacity/estimate/requests.ts';
 
 /** A resource type with a known count and size. */
 export interface GivenObjects {

@@ -1,8 +1,8 @@
 /** Lists the current members of a cluster from its history in Prometheus. A removed member is gone, whatever series it left. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import type { History, MemberHistory } from '../../../cluster/metrics/history.ts';
-import { changeBetween } from '../../../cluster/metrics/readings.ts';
-import { databaseFromMetrics } from '../../../cluster/running/databases.ts';
+import type { History, MemberHistory } from '../../../measure/cluster/metrics/history.ts';
+import { changeBetween } from '../../../measure/cluster/metrics/readings.ts';
+import { databaseFromMetrics } from '../../../measure/cluster/running/databases.ts';
 import type { MemberState } from '../../../results/run/index.ts';
 
 /** Prometheus itself treats a sample as current for this long. */

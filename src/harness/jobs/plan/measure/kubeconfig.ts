@@ -5,8 +5,8 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import { errorMessage, UsageError } from '../../../../common/base/errors.ts';
 import { decodeText, readUserBytes } from '../../../../common/platform/user-file.ts';
-import type { TlsOptions } from '../../../cluster/control/index.ts';
-import { attempt } from '../../../host/tree.ts';
+import type { TlsOptions } from '../../../measure/cluster/control/index.ts';
+import { attempt } from '../../../measure/host/tree.ts';
 
 export interface Apiserver {
   readonly url: string;

@@ -1,6 +1,6 @@
 /** Reads a cluster's active alarms from Prometheus. */
-import { COUNTERS } from '../../../cluster/metrics/names.ts';
-import { type Prometheus, queryLabels } from '../../../cluster/metrics/prometheus.ts';
+import { COUNTERS } from '../../../measure/cluster/metrics/names.ts';
+import { type Prometheus, queryLabels } from '../../../measure/cluster/metrics/prometheus.ts';
 import type { MemberState } from '../../../results/run/index.ts';
 
 /** Source: etcd 3.6, whose applier adds one for each activation, and subtracts one when the alarm is disarmed. */

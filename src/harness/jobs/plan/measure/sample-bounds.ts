@@ -1,6 +1,6 @@
 /** Keeps the sampled sizes within the database. A sample reads neighboring keys, which can be far larger than the rest of their type. */
 import { MIB } from '../../../../common/base/byte-units.ts';
-import { sum } from '../../../stats/index.ts';
+import { sum } from '../../../base/stats/index.ts';
 import { estimateLiveBytes, type Sample } from './contents/running.ts';
 
 /** Assumed: a sample whose sizes had to be halved says nothing about its resource type. */

@@ -2,8 +2,8 @@
  * Tells apart the etcd clusters of a control plane with --etcd-servers-overrides. kube-apiserver reports the size of each, but not which
  * resource types it stores there.
  */
-import { formatBytes } from '../../../format/figures.ts';
-import { largest } from '../../../stats/index.ts';
+import { formatBytes } from '../../../base/format/figures.ts';
+import { largest } from '../../../base/stats/index.ts';
 
 /** Source: kube-apiserver numbers its storage configurations, starting with --etcd-servers (`Configs` in pkg/server/storage). */
 const MAIN_CLUSTER_ID = 'etcd-0';

@@ -1,11 +1,11 @@
 /** Samples all keys of a running etcd, by resource type. */
 import { MIB } from '../../../../common/base/byte-units.ts';
-import { prefixRange, type Ranges } from '../../../cluster/key-ranges.ts';
-import { type GroupRange, sampleKeys, type WeightedObject } from '../../../cluster/key-sample.ts';
-import { countObjectsByType, type Kind } from '../../../cluster/resource-counts.ts';
-import { resourceFromPath } from '../../../cluster/resources.ts';
-import { sum } from '../../../stats/index.ts';
-import { OTHER_KIND, type Store } from '../../../capacity/sources/store.ts';
+import { prefixRange, type Ranges } from '../../../measure/cluster/key-ranges.ts';
+import { type GroupRange, sampleKeys, type WeightedObject } from '../../../measure/cluster/key-sample.ts';
+import { countObjectsByType, type Kind } from '../../../measure/cluster/resource-counts.ts';
+import { resourceFromPath } from '../../../measure/cluster/resources.ts';
+import { sum } from '../../../base/stats/index.ts';
+import { OTHER_KIND, type Store } from '../../../measure/capacity/sources/store.ts';
 
 /** Assumed: together with the search for Kubernetes, a plan stays within 64 MiB. */
 const MAX_SAMPLE_BYTES = 20 * MIB;

@@ -2,10 +2,10 @@
 import { EventType, type KeyValue } from '../../../../common/api/index.ts';
 import type { Clock } from '../../../../common/base/clock.ts';
 import { OperationError } from '../../../../common/base/errors.ts';
-import type { ControlClient } from '../../../cluster/control/index.ts';
-import { objectRoots } from '../../../cluster/key-prefix.ts';
-import { type KeyRange, prefixRange } from '../../../cluster/key-ranges.ts';
-import { resourceTypeFromKey, resourceRoot, type Store } from '../../../capacity/sources/store.ts';
+import type { ControlClient } from '../../../measure/cluster/control/index.ts';
+import { objectRoots } from '../../../measure/cluster/key-prefix.ts';
+import { type KeyRange, prefixRange } from '../../../measure/cluster/key-ranges.ts';
+import { resourceTypeFromKey, resourceRoot, type Store } from '../../../measure/capacity/sources/store.ts';
 
 export interface Write {
   readonly kind: string;

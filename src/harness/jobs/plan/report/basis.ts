@@ -1,15 +1,15 @@
 /** The sentences below a plan's headline: the database's size, and at most one assumption that decides. */
-import { capitalize, formatBytes, formatMonth, formatSeconds } from '../../../format/figures.ts';
+import { capitalize, formatBytes, formatMonth, formatSeconds } from '../../../base/format/figures.ts';
 import type { Guess } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
-import { sum } from '../../../stats/index.ts';
-import { growthText } from '../../../wording/sizing.ts';
-import { listText } from '../../../wording/wording.ts';
-import { joined } from '../../../report/describe/phrases.ts';
+import { sum } from '../../../base/stats/index.ts';
+import { growthText } from '../../../rules/sizing.messages.ts';
+import { listText } from '../../../rules/look-up.messages.ts';
+import { joined } from '../../../report/parts/phrases.ts';
 import { clusterName } from './headline.ts';
 import { RESOURCE_WORDS } from './rows.ts';
-import { asksWhichDisk, findRow, isLacking, orderedHost, plannedSize } from '../../../report/describe/plan/stored.ts';
-import { hostsText, loadText, moneyText } from '../../../report/describe/plan/words.ts';
+import { asksWhichDisk, findRow, isLacking, orderedHost, plannedSize } from '../../../report/parts/stored-plan.ts';
+import { hostsText, loadText, moneyText } from '../../../report/parts/plan-words.ts';
 
 export function basisText(plan: AnsweredPlan): string {
   const { guess } = plan.answer;

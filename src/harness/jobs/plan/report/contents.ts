@@ -1,8 +1,8 @@
 /** The database contents of a backup or a running etcd: usage by resource type, namespace and writer. */
 import type { Contents, Plan } from '../../../results/plan.ts';
-import { pluralize, formatBytes, formatCount, formatPercent, formatSeconds } from '../../../format/figures.ts';
+import { pluralize, formatBytes, formatCount, formatPercent, formatSeconds } from '../../../base/format/figures.ts';
 import { type Blocks, type DataTable, type Fact, note, paragraph, section, table } from '../../../report/blocks.ts';
-import { joined, roughly } from '../../../report/describe/phrases.ts';
+import { joined, roughly } from '../../../report/parts/phrases.ts';
 
 const MAX_ROWS = 8;
 

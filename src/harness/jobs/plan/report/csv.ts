@@ -1,11 +1,11 @@
 /** The table of a plan. */
-import { STATE_VERDICTS } from '../../../judge/plan/answer.ts';
+import { STATE_VERDICTS } from '../../../rules/planning/answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
-import { sum } from '../../../stats/index.ts';
+import { sum } from '../../../base/stats/index.ts';
 import { fromText, RESOURCE_WORDS } from './rows.ts';
 import { changeText, whenText } from './steps.ts';
-import { hasAnswer, orderedHost, orderPricePerMonth, plannedSize, recommendedDisk } from '../../../report/describe/plan/stored.ts';
+import { hasAnswer, orderedHost, orderPricePerMonth, plannedSize, recommendedDisk } from '../../../report/parts/stored-plan.ts';
 import { type Columns, type CsvTable, tabulate } from '../../../report/csv/table.ts';
 
 export function planTable(plan: Plan): CsvTable {

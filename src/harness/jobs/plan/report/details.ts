@@ -1,11 +1,11 @@
 /** What --details and the report add to a plan's summary. */
 import { publishedMeasurements } from '../../../../common/disk-models/index.ts';
-import { formatBytes, formatCount, formatMonth, formatMs, formatRate, pluralize } from '../../../format/figures.ts';
-import { VALIDATED_SIZES } from '../../../judge/plan/limits.ts';
-import { MANAGED_SERVICES } from '../../../judge/plan/managed.ts';
+import { formatBytes, formatCount, formatMonth, formatMs, formatRate, pluralize } from '../../../base/format/figures.ts';
+import { VALIDATED_SIZES } from '../../../rules/planning/limits.ts';
+import { MANAGED_SERVICES } from '../../../rules/planning/managed.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';
-import { publishedLatencyText } from '../../../wording/disk-models.ts';
-import { headroomText } from '../../../wording/load.ts';
+import { publishedLatencyText } from '../../../rules/disk-models.messages.ts';
+import { headroomText } from '../../../rules/load.messages.ts';
 import {
   type Blocks,
   collapsed,
@@ -18,16 +18,16 @@ import {
   section,
   table,
 } from '../../../report/blocks.ts';
-import { maintenanceSection } from '../../../report/describe/maintenance.ts';
-import { ifKnown, joined } from '../../../report/describe/phrases.ts';
-import { paceText } from '../../../report/describe/run/pace.ts';
+import { maintenanceSection } from '../../../report/parts/maintenance.ts';
+import { ifKnown, joined } from '../../../report/parts/phrases.ts';
+import { paceText } from '../../../report/parts/pace.ts';
 import { databaseContentsSection } from './contents.ts';
 import { listNamedDisks } from './disks.ts';
 import { resourceTypeTable, usageTable, workloadTable } from './estimates.ts';
 import { partOf } from './rows.ts';
-import { planSnippets } from '../../../report/describe/plan/settings.ts';
-import { asksWhichDisk, ownVerdict, plannedSize, shownDisk } from '../../../report/describe/plan/stored.ts';
-import { pricesText, speedText } from '../../../report/describe/plan/words.ts';
+import { planSnippets } from '../../../report/parts/plan-settings.ts';
+import { asksWhichDisk, ownVerdict, plannedSize, shownDisk } from '../../../report/parts/stored-plan.ts';
+import { pricesText, speedText } from '../../../report/parts/plan-words.ts';
 
 export function planDetails(plan: Plan): Blocks {
   const isOwn = plan.managed === undefined;

@@ -1,13 +1,13 @@
 /** The disks that a plan compares. */
 import { GIB } from '../../../../common/base/byte-units.ts';
-import { formatCount, formatMs, formatSeconds, pluralize } from '../../../format/figures.ts';
-import { isDriveClass } from '../../../judge/plan/volume.ts';
+import { formatCount, formatMs, formatSeconds, pluralize } from '../../../base/format/figures.ts';
+import { isDriveClass } from '../../../rules/planning/volume.ts';
 import type { AnsweredPlan, ComparedDisk, DiskOption } from '../../../results/plan.ts';
 import type { Verdict } from '../../../results/run/index.ts';
 import { comparedRangeText } from '../rules/limits.messages.ts';
 import { type Blocks, chart, type DataTable } from '../../../report/blocks.ts';
-import { type ComparingPlan, ownVerdict, plannedSize, recommendedDisk } from '../../../report/describe/plan/stored.ts';
-import { moneyText } from '../../../report/describe/plan/words.ts';
+import { type ComparingPlan, ownVerdict, plannedSize, recommendedDisk } from '../../../report/parts/stored-plan.ts';
+import { moneyText } from '../../../report/parts/plan-words.ts';
 
 /** A disk's offer, and its entry in the comparison, which has the typed name and the price of the compared IOPS. */
 type Named = DiskOption & ComparedDisk & { readonly index: number };

@@ -1,17 +1,17 @@
 /** The plans of releases up to 1.7.0 have no rows. Their pages show what they stored. */
-import { formatBytes, formatCount, formatMonth } from '../../../format/figures.ts';
+import { formatBytes, formatCount, formatMonth } from '../../../base/format/figures.ts';
 import type { Requirement } from '../../../results/plan-limits.ts';
 import type { Version1Plan } from '../../../results/plan.ts';
 import { answer, type Blocks, list, section, table } from '../../../report/blocks.ts';
-import { ifKnown, reasonList } from '../../../report/describe/phrases.ts';
+import { ifKnown, reasonList } from '../../../report/parts/phrases.ts';
 import { databaseText } from './basis.ts';
 import { resourceTypeTable, usageTable } from './estimates.ts';
 import { listWarnings } from './lines.ts';
 import { RESOURCE_WORDS } from './rows.ts';
-import { settingsText } from '../../../report/describe/plan/settings.ts';
-import { plannedSize, shownDisk } from '../../../report/describe/plan/stored.ts';
+import { settingsText } from '../../../report/parts/plan-settings.ts';
+import { plannedSize, shownDisk } from '../../../report/parts/stored-plan.ts';
 import { layOut } from './summary.ts';
-import { speedText, throughputOf } from '../../../report/describe/plan/words.ts';
+import { speedText, throughputOf } from '../../../report/parts/plan-words.ts';
 
 /** The earliest plans have usage estimates, but no recommendation. */
 export function describePlanWithoutOrder(plan: Version1Plan): Blocks {

@@ -1,10 +1,10 @@
 /** A plan's estimates of the database and of each member's resource usage. */
-import { formatBytes, formatCount, formatRate } from '../../../format/figures.ts';
+import { formatBytes, formatCount, formatRate } from '../../../base/format/figures.ts';
 import type { Plan } from '../../../results/plan.ts';
-import { sum } from '../../../stats/index.ts';
+import { sum } from '../../../base/stats/index.ts';
 import { type Blocks, note, table } from '../../../report/blocks.ts';
-import { rangeText } from '../../../report/describe/phrases.ts';
-import { plannedSize } from '../../../report/describe/plan/stored.ts';
+import { rangeText } from '../../../report/parts/phrases.ts';
+import { plannedSize } from '../../../report/parts/stored-plan.ts';
 
 const bytesPerS = (value: number): string => `${formatBytes(value)}/s`;
 

@@ -1,11 +1,11 @@
 /** A plan's headline: the decision in at most 25 words, from one of five templates. */
-import { capitalize, formatBytes, formatMonth, formatPercent } from '../../../format/figures.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { capitalize, formatBytes, formatMonth, formatPercent } from '../../../base/format/figures.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
-import { fillTimeText } from '../../../wording/sizing.ts';
-import { listText } from '../../../wording/wording.ts';
-import { joined } from '../../../report/describe/phrases.ts';
+import { fillTimeText } from '../../../rules/sizing.messages.ts';
+import { listText } from '../../../rules/look-up.messages.ts';
+import { joined } from '../../../report/parts/phrases.ts';
 import { diskChoiceText } from './disks.ts';
 import { partOf, RESOURCE_WORDS } from './rows.ts';
 import {
@@ -20,8 +20,8 @@ import {
   orderedVolume,
   orderPricePerMonth,
   plannedSize,
-} from '../../../report/describe/plan/stored.ts';
-import { hostsText, isFirstMonth, loadText, moneyText, volumesText, waitsForChange } from '../../../report/describe/plan/words.ts';
+} from '../../../report/parts/stored-plan.ts';
+import { hostsText, isFirstMonth, loadText, moneyText, volumesText, waitsForChange } from '../../../report/parts/plan-words.ts';
 
 export interface PlanHeadline {
   readonly template: 'emergency' | 'disks' | 'lacks' | 'order' | 'fits';

@@ -1,17 +1,17 @@
 /** The labeled lines that end a plan's summary. */
 import { findInstanceType } from '../../../../common/disk-models/instance-types.ts';
-import { formatBytes, formatCount, formatNumber, pluralize } from '../../../format/figures.ts';
+import { formatBytes, formatCount, formatNumber, pluralize } from '../../../base/format/figures.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
-import { listText } from '../../../wording/wording.ts';
+import { listText } from '../../../rules/look-up.messages.ts';
 import type { Fact } from '../../../report/blocks.ts';
-import { slowRestartText } from '../../../report/describe/maintenance.ts';
-import { ifKnown, joined, midSentence, roughly } from '../../../report/describe/phrases.ts';
+import { slowRestartText } from '../../../report/parts/maintenance.ts';
+import { ifKnown, joined, midSentence, roughly } from '../../../report/parts/phrases.ts';
 import { largestFact } from './contents.ts';
 import { listDoubts } from './disks.ts';
 import { orderedText, type PlanHeadline } from './headline.ts';
 import { RESOURCE_WORDS } from './rows.ts';
-import { settingsText } from '../../../report/describe/plan/settings.ts';
+import { settingsText } from '../../../report/parts/plan-settings.ts';
 import {
   asksWhichDisk,
   findAction,
@@ -21,8 +21,8 @@ import {
   orderedVolume,
   plannedSize,
   shownDisk,
-} from '../../../report/describe/plan/stored.ts';
-import { throughputOf } from '../../../report/describe/plan/words.ts';
+} from '../../../report/parts/stored-plan.ts';
+import { throughputOf } from '../../../report/parts/plan-words.ts';
 
 export function listLines(plan: AnsweredPlan, { template }: PlanHeadline): Fact[] {
   const disk = shownDisk(plan);

@@ -3,11 +3,11 @@ import type { StoredPlan } from '../../../results/plan.ts';
 import { type Blocks, chart } from '../../../report/blocks.ts';
 import { monthsChart } from './charts/growth.ts';
 import type { ReportOptions } from '../../../report/options.ts';
-import { withTestedQuota } from '../../../report/describe/disk/planned.ts';
+import { withTestedQuota } from '../../../report/parts/planned.ts';
 import { planDetails } from './details.ts';
 import { namedDisksChart } from './disks.ts';
 import { describePlanWithoutOrder, earlierSummary } from './earlier.ts';
-import { asksWhichDisk, hasAnswer } from '../../../report/describe/plan/stored.ts';
+import { asksWhichDisk, hasAnswer } from '../../../report/parts/stored-plan.ts';
 import { describePlanSummary } from './summary.ts';
 
 export function describePlan(plan: StoredPlan, { summary = false }: ReportOptions): Blocks {

@@ -7,14 +7,14 @@ import {
   formatNumber,
   formatSeconds,
   pluralize,
-} from '../../../format/figures.ts';
+} from '../../../base/format/figures.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { State } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import type { Blocks, Mark, NeedRow } from '../../../report/blocks.ts';
-import { fractionOf, joined, rangeText } from '../../../report/describe/phrases.ts';
-import { grows, isLacking, isNewCluster } from '../../../report/describe/plan/stored.ts';
-import { isFirstMonth, throughputOf } from '../../../report/describe/plan/words.ts';
+import { fractionOf, joined, rangeText } from '../../../report/parts/phrases.ts';
+import { grows, isLacking, isNewCluster } from '../../../report/parts/stored-plan.ts';
+import { isFirstMonth, throughputOf } from '../../../report/parts/plan-words.ts';
 
 export const BADGES: Readonly<Record<State, { readonly mark: Mark; readonly word: string }>> = {
   fits: { mark: 'pass', word: 'Fits' },

@@ -1,12 +1,12 @@
 /** A plan's steps, with their dates and costs. */
-import { formatMonth } from '../../../format/figures.ts';
+import { formatMonth } from '../../../base/format/figures.ts';
 import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
-import { sum } from '../../../stats/index.ts';
+import { sum } from '../../../base/stats/index.ts';
 import type { Blocks } from '../../../report/blocks.ts';
 import { partOf } from './rows.ts';
-import { isLacking, isNewCluster } from '../../../report/describe/plan/stored.ts';
-import { isFirstMonth, moneyText, waitsForChange } from '../../../report/describe/plan/words.ts';
+import { isLacking, isNewCluster } from '../../../report/parts/stored-plan.ts';
+import { isFirstMonth, moneyText, waitsForChange } from '../../../report/parts/plan-words.ts';
 
 export function whenText(plan: AnsweredPlan, { day, kind }: AnswerAction): string {
   if (!isFirstMonth(plan, day)) return formatMonth(day);

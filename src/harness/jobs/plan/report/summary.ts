@@ -2,16 +2,16 @@
 import { STATES } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import { answer, type AnswerBlock, type Blocks, type Fact, facts, flat, htmlOnly, only, table } from '../../../report/blocks.ts';
-import { joined } from '../../../report/describe/phrases.ts';
+import { joined } from '../../../report/parts/phrases.ts';
 import { basisText } from './basis.ts';
 import { namedDisksTable } from './disks.ts';
 import { planHeadline } from './headline.ts';
 import { listLines } from './lines.ts';
 import { BADGES, partOf, rowsTable } from './rows.ts';
-import { settingsCard } from '../../../report/describe/plan/settings.ts';
+import { settingsCard } from '../../../report/parts/plan-settings.ts';
 import { stepsTable } from './steps.ts';
-import { asksWhichDisk } from '../../../report/describe/plan/stored.ts';
-import { nameText } from '../../../report/describe/plan/words.ts';
+import { asksWhichDisk } from '../../../report/parts/stored-plan.ts';
+import { nameText } from '../../../report/parts/plan-words.ts';
 
 export function describePlanSummary(plan: AnsweredPlan): Blocks {
   const { rows } = plan.answer;

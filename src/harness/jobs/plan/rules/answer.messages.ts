@@ -1,15 +1,15 @@
 /** Messages for the actions and assumptions of a plan. Texts have no flags, so that a report can open with them. */
 import { definedOf } from '../../../../common/base/defined.ts';
 import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
-import type { Action, Assumption, Step } from '../../../judge/plan/answer.ts';
-import type { Remedy } from '../../../judge/plan/remedies.ts';
+import type { Action, Assumption, Step } from '../../../rules/planning/answer.ts';
+import type { Remedy } from '../../../rules/planning/remedies.ts';
 import type { CommandTarget } from '../../../results/commands.ts';
 import type { Answer, AnswerAction, AnswerResource } from '../../../results/plan-answer.ts';
-import { formatBytes, formatCount, formatMs, formatPercent, formatSeconds, pluralize } from '../../../format/figures.ts';
+import { formatBytes, formatCount, formatMs, formatPercent, formatSeconds, pluralize } from '../../../base/format/figures.ts';
 import type { Resources } from '../../../results/run/index.ts';
-import { fitText } from '../../../wording/disk-models.ts';
+import { fitText } from '../../../rules/disk-models.messages.ts';
 import { toStoredRemedy } from './remedies.messages.ts';
-import { listText, lookUpWording, type Wording } from '../../../wording/wording.ts';
+import { listText, lookUpWording, type Wording } from '../../../rules/look-up.messages.ts';
 
 /** A managed cluster has no backup to read. Once its size is known, only its contents can say more. */
 function managedSourceFlag(isMeasured: boolean): string {

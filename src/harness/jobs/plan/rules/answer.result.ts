@@ -1,10 +1,10 @@
 /** Builds a plan by adding messages to the computed rulings, remedies and actions. */
-import type { ComputedPlan, JudgedDiskOption } from '../../../judge/plan/computed.ts';
-import type { Remedy } from '../../../judge/plan/remedies.ts';
+import type { ComputedPlan, JudgedDiskOption } from '../../../rules/planning/computed.ts';
+import type { Remedy } from '../../../rules/planning/remedies.ts';
 import type { CommandTarget } from '../../../results/commands.ts';
 import { PLAN_SCHEMA_VERSION } from '../../../results/plan-terms.ts';
 import type { DiskOption, Version2Plan } from '../../../results/plan.ts';
-import { fitText } from '../../../wording/disk-models.ts';
+import { fitText } from '../../../rules/disk-models.messages.ts';
 import { toStoredAction, toStoredAssumption } from './answer.messages.ts';
 import { toStoredRemedy } from './remedies.messages.ts';
 

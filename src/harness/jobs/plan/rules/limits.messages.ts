@@ -1,8 +1,8 @@
 /** Messages about the load that a compared disk sustains. */
-import { KUBERNETES_LIMITS } from '../../../judge/plan/limits.ts';
+import { KUBERNETES_LIMITS } from '../../../rules/planning/limits.ts';
 import type { DiskComparison } from '../../../results/plan.ts';
-import { formatNumber, pluralize } from '../../../format/figures.ts';
-import { roundDown } from '../../../wording/load.ts';
+import { formatNumber, pluralize } from '../../../base/format/figures.ts';
+import { roundDown } from '../../../rules/load.messages.ts';
 
 type LoadUnit = Pick<DiskComparison, 'unit'>;
 

@@ -5,8 +5,8 @@ import { UsageError } from '../../../../common/base/errors.ts';
 import { findDiskModel, type LimitModel } from '../../../../common/disk-models/index.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';
 import type { NamedVolume } from '../../../results/run/index.ts';
-import { creditLimits } from '../../../judge/disk/credits.ts';
-import { currentVolume, plannedSize, recommendedDisk } from '../../../judge/plan/chosen.ts';
+import { creditLimits } from '../../../rules/disk/credits.ts';
+import { currentVolume, plannedSize, recommendedDisk } from '../../../rules/planning/chosen.ts';
 
 /** Returns undefined if the plan leaves the type of the volume open. */
 export function findNamedVolume(plan: Plan): NamedVolume | undefined {

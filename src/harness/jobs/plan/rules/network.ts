@@ -1,6 +1,6 @@
 /** Decides whether the peer RTT alone makes requests too slow. */
 import type { Plan } from '../../../results/plan.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 
 /** A follower forwards a write, receives its entry, acknowledges that, and learns of the commit. See docs/internals/validation.md. */
 const FOLLOWER_ROUND_TRIPS = 2;

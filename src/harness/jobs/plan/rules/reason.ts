@@ -2,7 +2,7 @@
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import type { State } from '../../../results/plan-terms.ts';
-import { plannedSize } from '../../../judge/plan/chosen.ts';
+import { plannedSize } from '../../../rules/planning/chosen.ts';
 
 const URGENT = ['corrupt', 'quota-full', 'slow-network'] as const;
 const LIMITS = ['no-disk', 'beyond-limits', 'measure-first', 'shrink-database'] as const;

@@ -1,10 +1,10 @@
 /** Instructions for reducing the database size. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import type { Remedy } from '../../../judge/plan/remedies.ts';
+import type { Remedy } from '../../../rules/planning/remedies.ts';
 import { type CommandTarget, etcdctlCommand, etcdmarkCommand } from '../../../results/commands.ts';
 import type { Outlook } from '../../../results/plan.ts';
-import { formatBytes, formatMonth, formatRetention, formatSeconds } from '../../../format/figures.ts';
-import { type Wording, lookUpWording } from '../../../wording/wording.ts';
+import { formatBytes, formatMonth, formatRetention, formatSeconds } from '../../../base/format/figures.ts';
+import { type Wording, lookUpWording } from '../../../rules/look-up.messages.ts';
 
 const saving = ({ savesBytes, isUpperBound }: Remedy): string =>
   `${isUpperBound ? 'up to' : 'about'} ${formatBytes(savesBytes)}`;

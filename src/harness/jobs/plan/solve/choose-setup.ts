@@ -1,15 +1,15 @@
 /** Chooses a setup that fits, in one pass: remedies, quota, snapshot count, volume, host. Each choice reads only earlier ones. */
-import { lacksMargin, type Quota, type Setup } from '../../../judge/plan/check.ts';
+import { lacksMargin, type Quota, type Setup } from '../../../rules/planning/check.ts';
 import { memoryRule } from '../rules/host.ts';
-import { quotaRule } from '../../../judge/plan/quota.ts';
-import { combineSizings, withVolumeSizes } from '../../../judge/sizing.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { isBefore36 } from '../../../judge/wal.ts';
+import { quotaRule } from '../../../rules/planning/quota.ts';
+import { combineSizings, withVolumeSizes } from '../../../rules/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
+import { isBefore36 } from '../../../rules/wal.ts';
 import type { Sizing } from '../../../results/run/index.ts';
 import { chooseHost, type HostOffer } from './choose-host.ts';
 import { afterRemedies, type Timeline } from './demand.ts';
 import { chooseVolume, type DiskChoice } from './disks/choose-volume.ts';
-import { sizeCluster } from '../../../capacity/space/sizing.ts';
+import { sizeCluster } from '../../../measure/capacity/space/sizing.ts';
 import type { Subject } from './subject.ts';
 
 const { quotaDefault, quotaMax } = DEFAULT_THRESHOLDS;

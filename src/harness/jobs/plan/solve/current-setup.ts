@@ -1,18 +1,18 @@
 /** The setup that a cluster has. What was not read is a default, and is unknown if that default could decide. */
-import type { Fault, Quota, Setup, Sharing } from '../../../judge/plan/check.ts';
+import type { Fault, Quota, Setup, Sharing } from '../../../rules/planning/check.ts';
 import { judgeNetwork } from '../rules/network.ts';
-import { IMMINENT_S } from '../../../judge/plan/quota.ts';
-import { configuredQuota, isNearQuota } from '../../../judge/sizing.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
-import { defaultSnapshotCount } from '../../../judge/wal.ts';
+import { IMMINENT_S } from '../../../rules/planning/quota.ts';
+import { configuredQuota, isNearQuota } from '../../../rules/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
+import { defaultSnapshotCount } from '../../../rules/wal.ts';
 import type { ClusterNeeds } from '../../../results/plan.ts';
-import type { Cluster } from '../../../capacity/estimate/cluster.ts';
-import { currentState } from '../../../capacity/estimate/current-state.ts';
-import { pointEstimate, readValue } from '../../../capacity/estimate/estimate.ts';
-import { MONTH_S, scaleAt } from '../../../capacity/estimate/growth.ts';
-import { estimateUsage, expectedDatabaseBytes, modelWalWrites } from '../../../capacity/estimate/needs.ts';
-import { secondsUntilUsed } from '../../../capacity/space/sizing.ts';
-import { isUncompacted } from '../../../capacity/space/space.ts';
+import type { Cluster } from '../../../measure/capacity/estimate/cluster.ts';
+import { currentState } from '../../../measure/capacity/estimate/current-state.ts';
+import { pointEstimate, readValue } from '../../../measure/capacity/estimate/estimate.ts';
+import { MONTH_S, scaleAt } from '../../../measure/capacity/estimate/growth.ts';
+import { estimateUsage, expectedDatabaseBytes, modelWalWrites } from '../../../measure/capacity/estimate/needs.ts';
+import { secondsUntilUsed } from '../../../measure/capacity/space/sizing.ts';
+import { isUncompacted } from '../../../measure/capacity/space/space.ts';
 import type { Subject, Workload } from './subject.ts';
 
 /** The volume is added once it is sized, because its name can leave out its size. */

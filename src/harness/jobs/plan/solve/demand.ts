@@ -1,18 +1,18 @@
 /** What a cluster asks of a member with a given setup, on any day and at any size. */
 import { newCache } from '../../../../common/base/cache.ts';
-import { worstState } from '../../../judge/plan/answer.ts';
-import { applyRules, type Check, type Demand, type Rule, type Setup, stateOf } from '../../../judge/plan/check.ts';
-import { wholeCount } from '../../../judge/plan/limits.ts';
-import { isNearQuota, maxQuotaOf, withVolumeSizes } from '../../../judge/sizing.ts';
+import { worstState } from '../../../rules/planning/answer.ts';
+import { applyRules, type Check, type Demand, type Rule, type Setup, stateOf } from '../../../rules/planning/check.ts';
+import { wholeCount } from '../../../rules/planning/limits.ts';
+import { isNearQuota, maxQuotaOf, withVolumeSizes } from '../../../rules/sizing.ts';
 import type { State } from '../../../results/plan-terms.ts';
-import { worstDatabaseBytes } from '../../../capacity/estimate/assumed-size.ts';
-import { type Cluster, countPods, isWorkloadOnly } from '../../../capacity/estimate/cluster.ts';
-import { grow, MONTH_S, scaleAt, TODAY } from '../../../capacity/estimate/growth.ts';
+import { worstDatabaseBytes } from '../../../measure/capacity/estimate/assumed-size.ts';
+import { type Cluster, countPods, isWorkloadOnly } from '../../../measure/capacity/estimate/cluster.ts';
+import { grow, MONTH_S, scaleAt, TODAY } from '../../../measure/capacity/estimate/growth.ts';
 import { computeCpuUse, computeWriteLoad } from './estimate/load.ts';
 import { highMemoryUsage, memoryUsage } from './estimate/memory.ts';
-import { databaseSize, estimateUsage, expectedDatabaseBytes } from '../../../capacity/estimate/needs.ts';
-import { sizeCluster, uncompactedGrowth } from '../../../capacity/space/sizing.ts';
-import { isUncompacted } from '../../../capacity/space/space.ts';
+import { databaseSize, estimateUsage, expectedDatabaseBytes } from '../../../measure/capacity/estimate/needs.ts';
+import { sizeCluster, uncompactedGrowth } from '../../../measure/capacity/space/sizing.ts';
+import { isUncompacted } from '../../../measure/capacity/space/space.ts';
 import type { Subject, Workload } from './subject.ts';
 
 export interface WorkloadDemand extends Demand {

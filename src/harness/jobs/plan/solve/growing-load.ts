@@ -1,21 +1,21 @@
 /** The disk load of a number of jobs or nodes, which probes, plans and searches share. */
-import { memoryToReserve } from '../../../judge/plan/instance.ts';
-import { KUBERNETES_LIMITS } from '../../../judge/plan/limits.ts';
-import type { DiskLoad, WriteLoad } from '../../../judge/plan/load.ts';
-import { MAX_DATABASE_BYTES } from '../../../judge/sizing.ts';
+import { memoryToReserve } from '../../../rules/planning/instance.ts';
+import { KUBERNETES_LIMITS } from '../../../rules/planning/limits.ts';
+import type { DiskLoad, WriteLoad } from '../../../rules/planning/load.ts';
+import { MAX_DATABASE_BYTES } from '../../../rules/sizing.ts';
 import type { JobLoad, ProbeKnee, Sizing } from '../../../results/run/index.ts';
 import type { PlannedDatabase } from '../../../results/run/maintenance.ts';
-import { DEFAULT_HORIZON } from '../../../capacity/defaults.ts';
+import { DEFAULT_HORIZON } from '../../../measure/capacity/defaults.ts';
 import { assertPlannable } from './estimate/bounds.ts';
-import { type Cluster, scaleJobs, scaleNodes } from '../../../capacity/estimate/cluster.ts';
-import { readValue } from '../../../capacity/estimate/estimate.ts';
-import { withMeasuredFile } from '../../../capacity/estimate/file-parts.ts';
-import { expectedGrowthUntil, TODAY } from '../../../capacity/estimate/growth.ts';
+import { type Cluster, scaleJobs, scaleNodes } from '../../../measure/capacity/estimate/cluster.ts';
+import { readValue } from '../../../measure/capacity/estimate/estimate.ts';
+import { withMeasuredFile } from '../../../measure/capacity/estimate/file-parts.ts';
+import { expectedGrowthUntil, TODAY } from '../../../measure/capacity/estimate/growth.ts';
 import { computeWriteLoad } from './estimate/load.ts';
 import { modelDatabase } from './estimate/maintenance.ts';
 import { memoryUsage } from './estimate/memory.ts';
-import { computeOverhead, expectedDatabaseBytes, type Overhead } from '../../../capacity/estimate/needs.ts';
-import { sizeCluster, withRetention } from '../../../capacity/space/sizing.ts';
+import { computeOverhead, expectedDatabaseBytes, type Overhead } from '../../../measure/capacity/estimate/needs.ts';
+import { sizeCluster, withRetention } from '../../../measure/capacity/space/sizing.ts';
 
 /** A factor multiplies the cluster's jobs, or its nodes and pods if it has none. */
 export interface GrowingLoad {

@@ -1,9 +1,9 @@
 /** Solves a plan again without a default, to show whether that default decides a state or a purchase. */
 import { definedOf } from '../../../../common/base/defined.ts';
 import type { Guess } from '../../../results/plan-answer.ts';
-import { sum } from '../../../stats/index.ts';
+import { sum } from '../../../base/stats/index.ts';
 import { withPrice } from './choose-host.ts';
-import { LONG_JOB_S } from '../../../capacity/defaults.ts';
+import { LONG_JOB_S } from '../../../measure/capacity/defaults.ts';
 import { type Solution, solve } from './solve.ts';
 import { describeSubjects, type PlanOptions, type Subject } from './subject.ts';
 

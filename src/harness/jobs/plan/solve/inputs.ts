@@ -1,14 +1,14 @@
 /** The inputs of a plan's estimates, and where each comes from. */
-import { formatBytes, formatMs, formatNumber, formatSeconds, pluralize } from '../../../format/figures.ts';
-import { TRANSFER_BYTES_PER_S } from '../../../judge/maintenance.ts';
-import { DEFAULT_THRESHOLDS } from '../../../judge/thresholds.ts';
+import { formatBytes, formatMs, formatNumber, formatSeconds, pluralize } from '../../../base/format/figures.ts';
+import { TRANSFER_BYTES_PER_S } from '../../../rules/maintenance.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import { listAssumedRequests } from './estimate/burst-requests.ts';
-import { type Cluster, resizeCluster } from '../../../capacity/estimate/cluster.ts';
-import { estimate, type Figure, type Input } from '../../../capacity/estimate/estimate.ts';
-import { hasAssumedSizes, hasPipelines } from '../../../capacity/estimate/job-objects.ts';
+import { type Cluster, resizeCluster } from '../../../measure/capacity/estimate/cluster.ts';
+import { estimate, type Figure, type Input } from '../../../measure/capacity/estimate/estimate.ts';
+import { hasAssumedSizes, hasPipelines } from '../../../measure/capacity/estimate/job-objects.ts';
 import { MIN_BURST_FACTOR } from './estimate/load.ts';
-import { databaseSize, modelDatabaseSize } from '../../../capacity/estimate/needs.ts';
-import { retentionOf } from '../../../capacity/space/sizing.ts';
+import { databaseSize, modelDatabaseSize } from '../../../measure/capacity/estimate/needs.ts';
+import { retentionOf } from '../../../measure/capacity/space/sizing.ts';
 import type { PlanOptions, Subject, Workload } from './subject.ts';
 
 const { rttAcrossZones } = DEFAULT_THRESHOLDS;

@@ -1,11 +1,11 @@
 /** Reads a rule from today to the horizon, which gives a row of the answer. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import { isAtLeast, worstState } from '../../../judge/plan/answer.ts';
-import { type Check, lacksMargin, type Rule, type Setup, stateOf } from '../../../judge/plan/check.ts';
-import { canBeSet } from '../../../judge/plan/remedies.ts';
+import { isAtLeast, worstState } from '../../../rules/planning/answer.ts';
+import { type Check, lacksMargin, type Rule, type Setup, stateOf } from '../../../rules/planning/check.ts';
+import { canBeSet } from '../../../rules/planning/remedies.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { Timeline } from './demand.ts';
-import { MONTH_S } from '../../../capacity/estimate/growth.ts';
+import { MONTH_S } from '../../../measure/capacity/estimate/growth.ts';
 
 /** Assumed: the time that a team needs to notice a plan and roll out a setting. */
 const NOTICE_MONTHS = (30 * 86_400) / MONTH_S;

@@ -1,12 +1,12 @@
 /** Searches for the largest load that passes a test. The search is over absolute sizes, so the size that was asked about plays no part. */
 import { newCache } from '../../../../common/base/cache.ts';
-import type { Setup } from '../../../judge/plan/check.ts';
-import { maxGrowthFactor } from '../../../judge/plan/fit.ts';
-import { firstTrue } from '../../../stats/index.ts';
+import type { Setup } from '../../../rules/planning/check.ts';
+import { maxGrowthFactor } from '../../../rules/planning/fit.ts';
+import { firstTrue } from '../../../base/stats/index.ts';
 import { demandOf, type WorkloadDemand } from './demand.ts';
-import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs } from '../../../capacity/estimate/cluster.ts';
-import { withoutSlack } from '../../../capacity/estimate/file-parts.ts';
-import { scaleAt } from '../../../capacity/estimate/growth.ts';
+import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs } from '../../../measure/capacity/estimate/cluster.ts';
+import { withoutSlack } from '../../../measure/capacity/estimate/file-parts.ts';
+import { scaleAt } from '../../../measure/capacity/estimate/growth.ts';
 import type { Subject } from './subject.ts';
 
 /** One way to resize a cluster. Returns the demand of each workload that it applies to. */

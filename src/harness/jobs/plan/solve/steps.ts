@@ -1,11 +1,11 @@
 /** The steps from the current setup to the target: one for each field that changes, and a measurement for each open question. */
-import type { Action, Step } from '../../../judge/plan/answer.ts';
-import { lacksMargin, type Measurement, measurementFor, type Setup, stateOf } from '../../../judge/plan/check.ts';
+import type { Action, Step } from '../../../rules/planning/answer.ts';
+import { lacksMargin, type Measurement, measurementFor, type Setup, stateOf } from '../../../rules/planning/check.ts';
 import { HOST_RULES, memoryRule } from '../rules/host.ts';
 import { kubernetesRule, networkRule, OTHER_RULES } from '../rules/other-rules.ts';
-import { quotaRule } from '../../../judge/plan/quota.ts';
-import { sizeRule } from '../../../judge/plan/volume.ts';
-import { isBefore36 } from '../../../judge/wal.ts';
+import { quotaRule } from '../../../rules/planning/quota.ts';
+import { sizeRule } from '../../../rules/planning/volume.ts';
+import { isBefore36 } from '../../../rules/wal.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { State } from '../../../results/plan-terms.ts';
 import { withPrice } from './choose-host.ts';

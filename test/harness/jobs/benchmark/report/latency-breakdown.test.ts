@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { render } from '../../../../../src/harness/report/render.ts';
-import { runResult } from '../../../../../src/harness/assemble/run.ts';
+import { render } from '../../../../../src/harness/jobs/reports.ts';
+import { runResult } from '../../../../../src/harness/rules/run/run.result.ts';
 import { RUN } from '../../gate/rules/runs.ts';
 
 it('does not show 0 ms for a wait that is attributed to another component', async () => {

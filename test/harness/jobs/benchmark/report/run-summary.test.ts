@@ -1,18 +1,18 @@
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { runResult, stoppedRun } from '../../../../../src/harness/assemble/run.ts';
-import { isGenericBenchmark } from '../../../../../src/harness/judge/run/benchmark.ts';
-import { loadProfile } from '../../../../../src/harness/profiles/load.ts';
-import { deriveObjects } from '../../../../../src/harness/capacity/sources/from-profile.ts';
+import { runResult, stoppedRun } from '../../../../../src/harness/rules/run/run.result.ts';
+import { isGenericBenchmark } from '../../../../../src/harness/rules/run/benchmark.ts';
+import { loadProfile } from '../../../../../src/harness/base/profiles/load.ts';
+import { deriveObjects } from '../../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { runChecks } from '../../../../../src/harness/jobs/benchmark/report/checks.ts';
 import { runFigures } from '../../../../../src/harness/jobs/benchmark/report/figures.ts';
 import { latencyFromDurations } from '../../../../../src/harness/results/histogram.ts';
 import { INTERRUPTED } from '../../../../../src/harness/results/run/faults.ts';
-import { buildSnippets, combineAdvice } from '../../../../../src/harness/report/describe/settings/settings.ts';
-import { render } from '../../../../../src/harness/report/render.ts';
+import { buildSnippets, combineAdvice } from '../../../../../src/harness/report/settings/settings.ts';
+import { render } from '../../../../../src/harness/jobs/reports.ts';
 import { actionDurations } from '../../../../../src/harness/results/run/actions.ts';
-import { withSlo } from '../../../../../src/harness/runner/objective.ts';
-import { parseSlo } from '../../../../../src/harness/workload/slo.ts';
+import { withSlo } from '../../../../../src/harness/measure/runner/objective.ts';
+import { parseSlo } from '../../../../../src/harness/base/workload/slo.ts';
 import { bundleAssessment } from '../../../../../src/harness/store/bundles.ts';
 import { RUN, total } from '../../gate/rules/runs.ts';
 

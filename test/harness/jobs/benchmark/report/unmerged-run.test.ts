@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { linearTop, logDomain } from '../../../../../src/harness/report/charts/axes.ts';
 import { createSlicer } from '../../../../../src/harness/report/charts/run-over-time.ts';
 import { emptyLatency, type Run } from '../../../../../src/harness/results/run/index.ts';
-import { sum } from '../../../../../src/harness/stats/index.ts';
+import { sum } from '../../../../../src/harness/base/stats/index.ts';
 import { parseResult } from '../../../../../src/harness/store/parse-result.ts';
 
 const SECONDS = 20 * 3_600;

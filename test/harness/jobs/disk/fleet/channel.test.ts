@@ -3,8 +3,8 @@ import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
 import { projectVersion } from '../../../../../src/common/platform/process.ts';
-import { serveAgent } from '../../../../../src/harness/fleet/agent.ts';
-import { connectAgent } from '../../../../../src/harness/fleet/channel.ts';
+import { serveAgent } from '../../../../../src/harness/measure/remote/agent.ts';
+import { connectAgent } from '../../../../../src/harness/measure/remote/channel.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 
 it('times out a host after 60 s without a response, except during the initial upload', async () => {

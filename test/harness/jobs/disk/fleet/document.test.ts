@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { buildFleetResult } from '../../../../../src/harness/jobs/disk/rules/fleet.result.ts';
-import { renderText } from '../../../../../src/harness/report/render.ts';
+import { renderText } from '../../../../../src/harness/jobs/reports.ts';
 import type { FleetMeasurement, MeasuredHost } from '../../../../../src/harness/results/fleet.ts';
 import { latencyFromDurations } from '../../../../../src/harness/results/histogram.ts';
 import { emptyLatency, type Probe, type Verdict } from '../../../../../src/harness/results/run/index.ts';

@@ -4,12 +4,12 @@ import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
 import { compiledEntry } from '../../../../../src/common/platform/process.ts';
-import { connectControl } from '../../../../../src/harness/cluster/control/index.ts';
-import { startTarget } from '../../../../../src/harness/cluster/index.ts';
-import { CHANNEL_OPTIONS, connectAgent, type Agent } from '../../../../../src/harness/fleet/channel.ts';
-import { placeGenerators } from '../../../../../src/harness/fleet/generators.ts';
-import { loadProfile, type RemoteGenerators } from '../../../../../src/harness/runner/index.ts';
-import { runProfile } from '../../../../../src/harness/runner/run-profile.ts';
+import { connectControl } from '../../../../../src/harness/measure/cluster/control/index.ts';
+import { startTarget } from '../../../../../src/harness/measure/cluster/index.ts';
+import { CHANNEL_OPTIONS, connectAgent, type Agent } from '../../../../../src/harness/measure/remote/channel.ts';
+import { placeGenerators } from '../../../../../src/harness/measure/remote/generators.ts';
+import { loadProfile, type RemoteGenerators } from '../../../../../src/harness/measure/runner/index.ts';
+import { runProfile } from '../../../../../src/harness/measure/runner/run-profile.ts';
 import { describeWithPeers, peerPath } from '../../../../support/peers.ts';
 import { CLEAN_AUDIT } from '../../../../support/run-builder.ts';
 

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
-import { readExecutable, startOverSsh } from '../../../../../src/harness/fleet/ssh.ts';
+import { readExecutable, startOverSsh } from '../../../../../src/harness/measure/remote/ssh.ts';
 import { fileSaver } from '../../plan/planned.ts';
 
 const save = fileSaver();

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
-import type { Agent } from '../../../../../src/harness/fleet/channel.ts';
+import type { Agent } from '../../../../../src/harness/measure/remote/channel.ts';
 import { probeFleet } from '../../../../../src/harness/jobs/disk/fleet/probe-fleet.ts';
-import { WAL_BUDGETS } from '../../../../../src/harness/probe/index.ts';
+import { WAL_BUDGETS } from '../../../../../src/harness/measure/probe/index.ts';
 import { buildProbe } from '../../../../support/run-builder.ts';
 import { noProgress } from '../../../../support/no-progress.ts';
 

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { buildStorageClassResult } from '../../../../../src/harness/jobs/disk/rules/fleet.result.ts';
-import type { Agent } from '../../../../../src/harness/fleet/channel.ts';
+import type { Agent } from '../../../../../src/harness/measure/remote/channel.ts';
 import { pendingReason, volumeLeftover, type WaitingPod } from '../../../../../src/harness/jobs/disk/fleet/claims.ts';
 import { classJob, formatQuantity } from '../../../../../src/harness/jobs/disk/fleet/class-manifest.ts';
-import { parseNodeSelector } from '../../../../../src/harness/fleet/nodes.ts';
+import { parseNodeSelector } from '../../../../../src/harness/measure/remote/nodes.ts';
 import { probeClasses } from '../../../../../src/harness/jobs/disk/fleet/probe-classes.ts';
-import type { Kubectl, KubernetesEvent } from '../../../../../src/harness/fleet/kubectl.ts';
-import { render } from '../../../../../src/harness/report/render.ts';
+import type { Kubectl, KubernetesEvent } from '../../../../../src/harness/measure/remote/kubectl.ts';
+import { render } from '../../../../../src/harness/jobs/reports.ts';
 import { parseResult } from '../../../../../src/harness/store/parse-result.ts';
 import { runCli } from '../../../../support/cli.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';

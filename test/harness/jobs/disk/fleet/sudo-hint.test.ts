@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
-import { startOverSsh } from '../../../../../src/harness/fleet/ssh.ts';
+import { startOverSsh } from '../../../../../src/harness/measure/remote/ssh.ts';
 import { fileSaver } from '../../plan/planned.ts';
 
 const save = fileSaver();

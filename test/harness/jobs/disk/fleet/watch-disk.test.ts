@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../../../src/common/platform/node-disk.ts';
-import { extractBuckets, parseMetrics } from '../../../../../src/harness/cluster/metrics/text.ts';
+import { extractBuckets, parseMetrics } from '../../../../../src/harness/measure/cluster/metrics/text.ts';
 import { fsyncHistogram, watchDisk } from '../../../../../src/harness/jobs/disk/fleet/watch-disk.ts';
 
 const NAME = 'etcdmark_disk_fsync_duration_seconds';

@@ -1,18 +1,18 @@
 /** Interruptions and busy hosts, in every output of a probe. */
 import { describe, expect, it } from 'vitest';
 import { buildFleetResult } from '../../../../../src/harness/jobs/disk/rules/fleet.result.ts';
-import { markInterrupted } from '../../../../../src/harness/assemble/probe.ts';
-import { findBlockingCheck } from '../../../../../src/harness/judge/disk/stored.ts';
-import { withHeadline } from '../../../../../src/harness/report/answer.ts';
-import { render, renderText } from '../../../../../src/harness/report/render.ts';
-import { renderJUnit } from '../../../../../src/harness/report/junit.ts';
+import { markInterrupted } from '../../../../../src/harness/rules/disk/probe.result.ts';
+import { findBlockingCheck } from '../../../../../src/harness/rules/disk/stored.ts';
+import { withHeadline } from '../../../../../src/harness/jobs/headline.ts';
+import { render, renderText } from '../../../../../src/harness/jobs/reports.ts';
+import { renderJUnit } from '../../../../../src/harness/jobs/junit.ts';
 import { volumeHistory } from '../../../../../src/harness/jobs/disk/report/probe-history.ts';
 import { bundleProbes } from '../../../../../src/harness/store/bundles.ts';
 import { upgradeResult } from '../../../../../src/harness/store/upgrade.ts';
 import { diskComparison } from '../../../../../src/harness/jobs/disk/grid.ts';
 import { buildRun } from '../../../../support/run-builder.ts';
-import { judged, observed } from '../../../judge/disk/observations.ts';
-import { timed } from '../../../judge/loaded.ts';
+import { judged, observed } from '../../../rules/disk/observations.ts';
+import { timed } from '../../../rules/loaded.ts';
 
 const SLOW = { walFsyncMs: timed(1000, 100, 30) };
 const summary = (result: Parameters<typeof renderText>[0]): string =>

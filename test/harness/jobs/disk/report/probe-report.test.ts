@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
-import { recipeView } from '../../../../../src/harness/report/describe/disk/probe-recipes.ts';
+import { recipeView } from '../../../../../src/harness/report/parts/probe-recipes.ts';
 import { latencyFromDurations } from '../../../../../src/harness/results/histogram.ts';
 import { emptyLatency, type Probe } from '../../../../../src/harness/results/run/index.ts';
-import { render } from '../../../../../src/harness/report/render.ts';
+import { render } from '../../../../../src/harness/jobs/reports.ts';
 import { pageOf, probesOf } from '../../../../support/reports.ts';
 import { downsampleSeconds, probeLatencyChart } from '../../../../../src/harness/report/charts/probe-over-time.ts';
 import { fsyncChart } from '../../../../../src/harness/report/charts/distribution.ts';
 import { splitWords } from '../../../../../src/harness/report/formats/characters.ts';
 import { rankProbes } from '../../../../../src/harness/jobs/disk/report/probes.ts';
 import { probeVerdictLine } from '../../../../../src/harness/jobs/disk/report/probe-line.ts';
-import { probeReasons } from '../../../../../src/harness/report/describe/disk/probe-answer.ts';
+import { probeReasons } from '../../../../../src/harness/report/parts/probe-answer.ts';
 import { probeSentence } from '../../../../../src/harness/jobs/disk/report/probe-summary.ts';
 import { upgradeResult } from '../../../../../src/harness/store/upgrade.ts';
 import { ladder, second, sustained, together, wal } from '../../../../support/probes.ts';
 import { buildProbe, buildRun } from '../../../../support/run-builder.ts';
-import { judged } from '../../../judge/disk/observations.ts';
-import { timed } from '../../../judge/loaded.ts';
+import { judged } from '../../../rules/disk/observations.ts';
+import { timed } from '../../../rules/loaded.ts';
 
 function probe(path: string, ms: number, changes: Partial<Probe> = {}): Probe {
   return upgradeResult<Probe>({

@@ -8,8 +8,8 @@ import { flameChart } from '../../../../../src/harness/jobs/gate/report/charts/f
 import { diffProfiles, type Stack } from '../../../../../src/harness/jobs/gate/rules/growth.ts';
 import { historyLine, type GateDocument } from '../../../../../src/harness/results/gate.ts';
 import { buildHistory } from '../../../../../src/harness/jobs/gate/report/history-series.ts';
-import { render } from '../../../../../src/harness/report/render.ts';
-import { renderJUnit } from '../../../../../src/harness/report/junit.ts';
+import { render } from '../../../../../src/harness/jobs/reports.ts';
+import { renderJUnit } from '../../../../../src/harness/jobs/junit.ts';
 import { describeDecision } from '../../../../../src/harness/jobs/gate/rules/decide.result.ts';
 import { expectGolden } from '../../../../support/golden.ts';
 import { markdownOf } from '../../../../support/reports.ts';

@@ -5,11 +5,11 @@ import { changedSettings } from '../../../../../src/harness/jobs/gate/rules/chan
 import { compareStored } from '../../../../../src/harness/jobs/gate/rules/compare.ts';
 import { render } from '../../../../../src/harness/index.ts';
 import { flagValues } from '../../../../../src/harness/results/run/member-flags.ts';
-import { loadProfile } from '../../../../../src/harness/runner/index.ts';
-import { profileValues } from '../../../../../src/harness/runner/profile-values.ts';
+import { loadProfile } from '../../../../../src/harness/measure/runner/index.ts';
+import { profileValues } from '../../../../../src/harness/measure/runner/profile-values.ts';
 import { upgradeResult } from '../../../../../src/harness/store/upgrade.ts';
-import { formatCommandLine } from '../../../../../src/harness/tasks/context.ts';
-import { type Changes, crowded, exactly, loaded } from '../../../judge/loaded.ts';
+import { formatCommandLine } from '../../../../../src/harness/measure/setup/context.ts';
+import { type Changes, crowded, exactly, loaded } from '../../../rules/loaded.ts';
 
 const contended = crowded({
   reasons: [{ metric: 'total.responseMs.p99', verdict: 'inconclusive', doubt: 'cpu', text: '' }],

@@ -3,7 +3,7 @@ import { historyComparison, pairComparison } from '../../../../../src/harness/jo
 import { compareStored } from '../../../../../src/harness/jobs/gate/rules/compare.ts';
 import { compareWithHistory } from '../../../../../src/harness/jobs/gate/rules/newest.ts';
 import { buildHistory } from '../../../../../src/harness/jobs/gate/report/history-series.ts';
-import { render } from '../../../../../src/harness/report/render.ts';
+import { render } from '../../../../../src/harness/jobs/reports.ts';
 import { noiseText } from '../../../../../src/harness/jobs/gate/rules/compare.messages.ts';
 import type { Run } from '../../../../../src/harness/results/run/index.ts';
 import { markdownOf, pageOf } from '../../../../support/reports.ts';

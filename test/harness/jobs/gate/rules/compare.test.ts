@@ -3,7 +3,7 @@ import { compareStored } from '../../../../../src/harness/jobs/gate/rules/compar
 import { decide } from '../../../../../src/harness/jobs/gate/rules/decide.ts';
 import { defaultRules } from '../../../../../src/harness/jobs/gate/rules/metrics.ts';
 import { comparedFigures as changes } from '../../../../../src/harness/jobs/gate/rules/run-figures.ts';
-import { summarizePairs } from '../../../../../src/harness/probe/fio.ts';
+import { summarizePairs } from '../../../../../src/harness/measure/probe/fio.ts';
 import type { Run } from '../../../../../src/harness/results/run/index.ts';
 import { buildRun, CLEAN_AUDIT } from '../../../../support/run-builder.ts';
 

@@ -7,7 +7,7 @@ import {
   judgeOutliers,
   type PairedMetric,
 } from '../../../../../src/harness/jobs/gate/rules/regression-test.ts';
-import { holmAdjusted, ratioOf, type PairedFigure } from '../../../../../src/harness/stats/index.ts';
+import { holmAdjusted, ratioOf, type PairedFigure } from '../../../../../src/harness/base/stats/index.ts';
 
 const metric = (pairs: PairedFigure[], better: PairedMetric['better'] = 'lower'): PairedMetric => ({
   name: 'a',

@@ -11,7 +11,7 @@ import { addBuckets, type Buckets } from '../../../../../src/harness/results/run
 import type { MemberSample, Timeline } from '../../../../../src/harness/results/diagnosis/timeline.ts';
 import { runCli } from '../../../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../../../support/peers.ts';
-import { durations, recordings } from '../../../judge/diagnosis/support.ts';
+import { durations, recordings } from '../../../rules/diagnosis/support.ts';
 
 /** The longest window of a rule is four hours. */
 const MINUTES = 280;

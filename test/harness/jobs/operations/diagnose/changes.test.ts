@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { type Reading, parseReading } from '../../../../../src/harness/cluster/metrics/readings.ts';
+import { type Reading, parseReading } from '../../../../../src/harness/measure/cluster/metrics/readings.ts';
 import { createSampleConverter } from '../../../../../src/harness/jobs/operations/diagnose/changes.ts';
-import type { KernelCounters } from '../../../../../src/harness/host/processes.ts';
+import type { KernelCounters } from '../../../../../src/harness/measure/host/processes.ts';
 
 const AT_START: KernelCounters = {
   isStopped: false,

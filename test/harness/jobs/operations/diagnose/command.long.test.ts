@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { compiledEntry } from '../../../../../src/common/platform/process.ts';
-import { withControl } from '../../../../../src/harness/cluster/control/index.ts';
+import { withControl } from '../../../../../src/harness/measure/cluster/control/index.ts';
 import { runCli, TextStream } from '../../../../support/cli.ts';
 import { describeWithPeers } from '../../../../support/peers.ts';
 import { startRealEtcd, type RealEtcd } from '../../../../support/real-etcd.ts';

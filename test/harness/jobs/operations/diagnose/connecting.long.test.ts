@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { findMembers } from '../../../../../src/harness/jobs/operations/diagnose/members.ts';
-import { hostTree } from '../../../../../src/harness/host/index.ts';
+import { hostTree } from '../../../../../src/harness/measure/host/index.ts';
 import { runCli } from '../../../../support/cli.ts';
 import { describeWithNewEtcd } from '../../../../support/peers.ts';
 import { startRealEtcd } from '../../../../support/real-etcd.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findLocalCluster } from '../../../../../src/harness/diagnose/local-cluster.ts';
+import { findLocalCluster } from '../../../../../src/harness/measure/setup/find-local-cluster.ts';
 import { recordedTree } from '../../../../support/recorded-tree.ts';
 
 const withFiles = (paths: readonly string[], files: Record<string, string> = {}) =>

@@ -1,14 +1,14 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { freePorts } from '../../../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../../../src/harness/measure/cluster/ports.ts';
 import { readLogs } from '../../../../../src/harness/jobs/operations/diagnose/log/read-logs.ts';
 import { Tally } from '../../../../../src/harness/jobs/operations/diagnose/log/tally.ts';
-import { collectEnvironment } from '../../../../../src/harness/host/environment.ts';
+import { collectEnvironment } from '../../../../../src/harness/measure/host/environment.ts';
 import { diagnose } from '../../../../../src/harness/jobs/operations/rules/diagnosis.result.ts';
-import { DEFAULT_THRESHOLDS } from '../../../../../src/harness/judge/thresholds.ts';
+import { DEFAULT_THRESHOLDS } from '../../../../../src/harness/rules/thresholds.ts';
 import { draw } from '../../../../../src/harness/report/charts/draw.ts';
 import { incidentChart } from '../../../../../src/harness/jobs/operations/report/charts/incident.ts';
-import { timeline } from '../../../judge/diagnosis/support.ts';
+import { timeline } from '../../../rules/diagnosis/support.ts';
 import { A, B, casePath, caseText, fromFiles, offline, START_MS, zap } from './support.ts';
 
 const warn = (atS: number, msg: string, fields = {}): string => zap(atS, msg, { level: 'warn', ...fields });

@@ -1,9 +1,9 @@
 /** Figures and log lines that look like a fault of the network or of a client, but need not be one. */
 import { describe, expect, it } from 'vitest';
-import { parseReading } from '../../../../../src/harness/cluster/metrics/readings.ts';
-import { linkRttMs } from '../../../../../src/harness/judge/peer-rtt.ts';
+import { parseReading } from '../../../../../src/harness/measure/cluster/metrics/readings.ts';
+import { linkRttMs } from '../../../../../src/harness/rules/peer-rtt.ts';
 import { addBuckets } from '../../../../../src/harness/results/run/buckets.ts';
-import { durations } from '../../../judge/diagnosis/support.ts';
+import { durations } from '../../../rules/diagnosis/support.ts';
 import { caseText, fromFiles, histogram, zap } from './support.ts';
 
 describe('the peer round trip histogram', () => {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, expect, it } from 'vitest';
-import { formatCommandLine } from '../../../../../src/harness/tasks/context.ts';
+import { formatCommandLine } from '../../../../../src/harness/measure/setup/context.ts';
 import { runCli } from '../../../../support/cli.ts';
 import { offline } from './support.ts';
 

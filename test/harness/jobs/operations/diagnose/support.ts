@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { readLogs } from '../../../../../src/harness/jobs/operations/diagnose/log/read-logs.ts';
 import { countOccurrences, type EventKind, filterByKind } from '../../../../../src/harness/results/diagnosis/events.ts';
 import type { Diagnosis } from '../../../../../src/harness/results/diagnosis/schema.ts';
-import { callTask } from '../../../../../src/harness/tasks/call.ts';
+import { callTask } from '../../../../../src/harness/jobs/call.ts';
 import { diagnoseTask } from '../../../../../src/harness/jobs/operations/task.ts';
 import { DIAGNOSE_OPTIONS } from '../../../../../src/harness/jobs/operations/options.ts';
 

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { freePorts } from '../../../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../../../src/harness/measure/cluster/ports.ts';
 import { describeWithPeers, peerPath } from '../../../../support/peers.ts';
 import { planned } from '../../plan/planned.ts';
 import { histogram, offline } from './support.ts';

@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it, onTestFinished } from 'vitest';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
-import { httpGet, startTarget } from '../../../../../src/harness/cluster/index.ts';
+import { httpGet, startTarget } from '../../../../../src/harness/measure/cluster/index.ts';
 import { watchCluster } from '../../../../../src/harness/jobs/operations/diagnose/watch.ts';
 
 const ANSWER_BYTES = 8_000_000;

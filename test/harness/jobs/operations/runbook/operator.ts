@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
-import { connectControl, type ControlClient } from '../../../../../src/harness/cluster/control/index.ts';
-import { startTarget, type Target } from '../../../../../src/harness/cluster/index.ts';
-import { freePorts } from '../../../../../src/harness/cluster/ports.ts';
+import { connectControl, type ControlClient } from '../../../../../src/harness/measure/cluster/control/index.ts';
+import { startTarget, type Target } from '../../../../../src/harness/measure/cluster/index.ts';
+import { freePorts } from '../../../../../src/harness/measure/cluster/ports.ts';
 import { runCli } from '../../../../support/cli.ts';
 import { peerPath } from '../../../../support/peers.ts';
 

@@ -1,7 +1,7 @@
 /** Pastes the runbooks for plain etcd into a shell, one after the other on the same real cluster. */
 import { it } from 'vitest';
 import { findMembers } from '../../../../../src/harness/jobs/operations/diagnose/members.ts';
-import { hostTree } from '../../../../../src/harness/host/index.ts';
+import { hostTree } from '../../../../../src/harness/measure/host/index.ts';
 import { describeWithPeers } from '../../../../support/peers.ts';
 import { withOperator } from './operator.ts';
 

@@ -2,7 +2,7 @@
 import { it } from 'vitest';
 import { AlarmAction, AlarmType } from '../../../../../src/common/api/index.ts';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
-import { httpGet } from '../../../../../src/harness/cluster/index.ts';
+import { httpGet } from '../../../../../src/harness/measure/cluster/index.ts';
 import { readClusterState } from '../../../../../src/harness/jobs/operations/runbook/cluster-state.ts';
 import { runSteps } from '../../../../../src/harness/jobs/operations/runbook/run.ts';
 import { runbookToRun, type RunbookInputs } from '../../../../../src/harness/jobs/operations/runbook/runbooks.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { DISTRIBUTION_IDS } from '../../../../../src/harness/host/distributions.ts';
+import { DISTRIBUTION_IDS } from '../../../../../src/harness/measure/host/distributions.ts';
 import { runbookText } from '../../../../../src/harness/results/runbook.ts';
 import type { ClusterMember, ClusterState } from '../../../../../src/harness/jobs/operations/runbook/cluster-state.ts';
 import { runbookToRun, writeRunbook, type RunbookInputs } from '../../../../../src/harness/jobs/operations/runbook/runbooks.ts';

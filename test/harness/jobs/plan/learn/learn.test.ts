@@ -1,12 +1,12 @@
 /** What is learned from a cluster: its load, and nothing of what its objects are called or contain. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../../src/common/base/random.ts';
-import type { Observed } from '../../../../../src/harness/capacity/sources/observed.ts';
-import { observeProfile } from '../../../../../src/harness/capacity/sources/from-profile.ts';
+import type { Observed } from '../../../../../src/harness/measure/capacity/sources/observed.ts';
+import { observeProfile } from '../../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { unknownOperationWarnings } from '../../../../../src/harness/jobs/plan/measure/apiserver.ts';
 import { type LearnerInput, Learner } from '../../../../../src/harness/jobs/plan/learn/learner.ts';
 import { learnProfile, type LearnOptions, computeReadRates } from '../../../../../src/harness/jobs/plan/learn/watch-cluster.ts';
-import { buildKeyspace, parseProfile, type Profile } from '../../../../../src/harness/workload/index.ts';
+import { buildKeyspace, parseProfile, type Profile } from '../../../../../src/harness/base/workload/index.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 
 const SECRET = 'hunter2';

@@ -1,6 +1,6 @@
 /** What the HTML report of a plan says, and how often. */
 import { describe, expect, it } from 'vitest';
-import { render } from '../../../../../src/harness/report/render.ts';
+import { render } from '../../../../../src/harness/jobs/reports.ts';
 import type { StoredPlan } from '../../../../../src/harness/results/plan.ts';
 import { planned } from '../planned.ts';
 

@@ -1,5 +1,5 @@
 /** What the members of a cluster say about themselves: the leader, the hash of the store, the applied revision. */
-import { connectControl } from '../../../../../src/harness/cluster/control/index.ts';
+import { connectControl } from '../../../../../src/harness/measure/cluster/control/index.ts';
 import { until } from './until.ts';
 import type { BenchMember } from './workbench.ts';
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { peerPath } from '../../../../support/peers.ts';
 import { expect } from 'vitest';
-import { freePorts } from '../../../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../../../src/harness/measure/cluster/ports.ts';
 import { until } from './until.ts';
 import { ready, type BenchMember, type MemberOptions, type Workbench } from './workbench.ts';
 

@@ -2,7 +2,7 @@
  * Clients that write keys and remember the revision of each acknowledged write. A failed write is repeated on the next member,
  * so the history may have it twice.
  */
-import { connectControl, type ControlClient } from '../../../../../src/harness/cluster/control/index.ts';
+import { connectControl, type ControlClient } from '../../../../../src/harness/measure/cluster/control/index.ts';
 
 /** Writes are never answered if the leader dies. */
 const CALL_TIMEOUT_MS = 2_000;

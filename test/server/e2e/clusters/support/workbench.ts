@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../../../../src/harness/cluster/ports.ts';
+import { freePorts } from '../../../../../src/harness/measure/cluster/ports.ts';
 import { compiledEntry } from '../../../../../src/common/platform/process.ts';
 import { peerPath } from '../../../../support/peers.ts';
 import { runEtcdctl, type CtlOptions, type CtlResult } from './etcdctl.ts';

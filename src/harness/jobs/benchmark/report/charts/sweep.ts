@@ -1,6 +1,6 @@
 /** Plots the latency of sweeps against their throughput. */
-import type { Point } from '../../../../judge/run/sweep.ts';
-import { formatMs, formatRate } from '../../../../format/figures.ts';
+import type { Point } from '../../../../rules/run/sweep.ts';
+import { formatMs, formatRate } from '../../../../base/format/figures.ts';
 import { firstResponseLimit, metricAt, parsePercentile, RESPONSE_METRIC } from '../../../../results/run/index.ts';
 import type { NamedSweep } from '../sweeps.ts';
 import { byValue, horizontalLine, LABEL, layer, linearTop, linesLegend, logDomain, logY } from '../../../../report/charts/axes.ts';

@@ -1,9 +1,9 @@
-import type { Place } from '../../../../judge/diagnosis/context.ts';
-import { isMiss } from '../../../../judge/run/reasons.ts';
-import { splitLatency, estimateWaits } from '../../../../judge/run/time-spent.ts';
-import { formatMs } from '../../../../format/figures.ts';
+import type { Place } from '../../../../rules/diagnosis/context.ts';
+import { isMiss } from '../../../../rules/run/reasons.ts';
+import { splitLatency, estimateWaits } from '../../../../rules/run/time-spent.ts';
+import { formatMs } from '../../../../base/format/figures.ts';
 import type { Reason, Run } from '../../../../results/run/index.ts';
-import { sum } from '../../../../stats/index.ts';
+import { sum } from '../../../../base/stats/index.ts';
 import { type Blocks, chart, table } from '../../../../report/blocks.ts';
 import { LABEL, COLOR_FROM_DATA } from '../../../../report/charts/axes.ts';
 import { COLOR } from '../../../../report/charts/draw.ts';

@@ -1,5 +1,5 @@
 import type { TriedTimeouts } from '../../../../results/documents.ts';
-import { formatMs, pluralize } from '../../../../format/figures.ts';
+import { formatMs, pluralize } from '../../../../base/format/figures.ts';
 import { LABEL, layer, linearTop, OVER_LIMIT_COLOR, scaled } from '../../../../report/charts/axes.ts';
 import { type Chart, COLOR } from '../../../../report/charts/draw.ts';
 

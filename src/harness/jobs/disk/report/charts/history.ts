@@ -1,4 +1,4 @@
-import { formatMs } from '../../../../format/figures.ts';
+import { formatMs } from '../../../../base/format/figures.ts';
 import type { HistoryRow } from '../probe-history.ts';
 import { latencyLines, linesLegend, verticalLines, scaled } from '../../../../report/charts/axes.ts';
 import type { Chart } from '../../../../report/charts/draw.ts';

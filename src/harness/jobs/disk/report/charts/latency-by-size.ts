@@ -1,8 +1,8 @@
 /** Plots one check of the trials of `probe --find-knee` against the cluster's size. */
-import { capitalize, formatMs } from '../../../../format/figures.ts';
+import { capitalize, formatMs } from '../../../../base/format/figures.ts';
 import type { ProbeKnee } from '../../../../results/run/index.ts';
-import { checkNames } from '../../../../wording/disk-checks.ts';
-import { carriedText, loadText } from '../../../../wording/probe-knee.ts';
+import { checkNames } from '../../../../rules/disk/checks.messages.ts';
+import { carriedText, loadText } from '../../../../rules/disk/probe-knee.messages.ts';
 import { byValue, LABEL, latencyLines, layer, linearTop, linesLegend, numeric, scaled, verticalLines } from '../../../../report/charts/axes.ts';
 import type { Chart, WidthName } from '../../../../report/charts/draw.ts';
 

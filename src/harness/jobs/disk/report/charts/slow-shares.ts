@@ -1,5 +1,5 @@
 /** Compares the latency histograms in etcd's metrics. Only their bucket bounds are exact, so the chart has a point at each bound. */
-import { formatMs, formatPercent } from '../../../../format/figures.ts';
+import { formatMs, formatPercent } from '../../../../base/format/figures.ts';
 import type { Latency } from '../../../../results/run/index.ts';
 import { layer, linesLegend, logX, scaled, verticalLines } from '../../../../report/charts/axes.ts';
 import { type Chart, COLOR, SERIES } from '../../../../report/charts/draw.ts';

@@ -1,5 +1,5 @@
 import type { Frame, Suspect } from '../../../../results/gate.ts';
-import { formatPercent } from '../../../../format/figures.ts';
+import { formatPercent } from '../../../../base/format/figures.ts';
 import { COLOR_FROM_DATA } from '../../../../report/charts/axes.ts';
 import { type Chart, COLOR, MARGINS, type WidthName, WIDTHS } from '../../../../report/charts/draw.ts';
 

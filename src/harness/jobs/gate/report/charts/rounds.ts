@@ -2,8 +2,8 @@
 import { MIB } from '../../../../../common/base/byte-units.ts';
 import { SIDES, type Round, type Side } from '../../../../results/gate.ts';
 import type { Span } from '../../../../results/merged-series.ts';
-import { formatBytes, formatMs } from '../../../../format/figures.ts';
-import { largest, sum } from '../../../../stats/index.ts';
+import { formatBytes, formatMs } from '../../../../base/format/figures.ts';
+import { largest, sum } from '../../../../base/stats/index.ts';
 import { byValue, latencyLines, layer, linearTop, linesLegend, scaled, timeX } from '../../../../report/charts/axes.ts';
 import { type Chart, COLOR, SERIES } from '../../../../report/charts/draw.ts';
 import { groupSeconds, intervalValues, MAX_POINTS, midpointS, withMarks, type TimeMark } from '../../../../report/charts/time.ts';

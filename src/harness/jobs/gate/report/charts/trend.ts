@@ -1,5 +1,5 @@
 import type { HistoryEntry, Trend } from '../../../../results/gate.ts';
-import { largest } from '../../../../stats/index.ts';
+import { largest } from '../../../../base/stats/index.ts';
 import { MARKS } from '../../../../report/blocks.ts';
 import { shownMetric } from '../shown-metric.ts';
 import { horizontalLine, layer, limitEntry, linesLegend, verticalLines, scaled } from '../../../../report/charts/axes.ts';

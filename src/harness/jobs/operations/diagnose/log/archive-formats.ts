@@ -1,5 +1,5 @@
 /** Detects archives and compressed or encrypted files, so that a log inside one is never skipped silently. */
-import { ZIP_START } from '../../../../host/zip.ts';
+import { ZIP_START } from '../../../../measure/host/zip.ts';
 import { TALOS_SUPPORT } from '../../../../results/diagnosis/talos.ts';
 import type { SkipReason } from '../input-entries.ts';
 

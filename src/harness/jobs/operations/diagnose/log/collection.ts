@@ -1,5 +1,5 @@
 /** Accumulates the events of all log files. */
-import type { Period } from '../../../../cluster/metrics/history.ts';
+import type { Period } from '../../../../measure/cluster/metrics/history.ts';
 import type { LogEvent } from '../../../../results/diagnosis/events.ts';
 import type { Entry } from './formats.ts';
 import { extractIdentity } from './messages.ts';

@@ -7,9 +7,9 @@ import { pipeline } from 'node:stream/promises';
 import { constants, gunzipSync } from 'node:zlib';
 import { errorMessage, UsageError } from '../../../../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../../../../common/base/input-limits.ts';
-import { ByteReader, countBytes } from '../../../../host/byte-reader.ts';
-import { makeTempDirectory } from '../../../../host/temp-directory.ts';
-import { attempt } from '../../../../host/tree.ts';
+import { ByteReader, countBytes } from '../../../../measure/host/byte-reader.ts';
+import { makeTempDirectory } from '../../../../measure/host/temp-directory.ts';
+import { attempt } from '../../../../measure/host/tree.ts';
 import { type InputFile, openPath } from '../lines.ts';
 import { detectArchiveFormat } from './archive-formats.ts';
 

@@ -4,7 +4,7 @@
  */
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import type { UsedLog } from '../../../../results/diagnosis/schema.ts';
-import { firstTrue } from '../../../../stats/index.ts';
+import { firstTrue } from '../../../../base/stats/index.ts';
 import type { InputEntry, SkipReason } from '../input-entries.ts';
 import { ARCHIVE_EXTENSION, explainSkippedArchive } from './archive-formats.ts';
 

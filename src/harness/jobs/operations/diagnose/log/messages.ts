@@ -1,9 +1,9 @@
 /** Classifies etcd's log messages. Source: etcd 3.4 to 3.7 (etcdserver, rafthttp, wal, mvcc, embed) and its Raft library. */
 import { MIB } from '../../../../../common/base/byte-units.ts';
 import { parseGoDurationMs } from '../../../../../common/base/duration.ts';
-import { describeKey } from '../../../../cluster/resource-counts.ts';
-import { detectDistribution, type DistributionId } from '../../../../host/distributions.ts';
-import { MIN_SLOW_OPERATION_MS } from '../../../../judge/diagnosis/slow-operations.ts';
+import { describeKey } from '../../../../measure/cluster/resource-counts.ts';
+import { detectDistribution, type DistributionId } from '../../../../measure/host/distributions.ts';
+import { MIN_SLOW_OPERATION_MS } from '../../../../rules/diagnosis/slow-operations.ts';
 import type { EventKind, LogEvent, StartFailure } from '../../../../results/diagnosis/events.ts';
 import { flagValues } from '../../../../results/run/member-flags.ts';
 import { asString } from './fields.ts';

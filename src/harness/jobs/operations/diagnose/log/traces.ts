@@ -1,6 +1,6 @@
 /** Finds the step in which a slow trace spent its time. */
 import { parseGoDurationMs } from '../../../../../common/base/duration.ts';
-import { DEFAULT_THRESHOLDS } from '../../../../judge/thresholds.ts';
+import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
 import { TRACE_STEPS, type TraceStep } from '../../../../results/diagnosis/trace-steps.ts';
 
 const STEP = /'([a-z][\w .'-]{1,60})' +(?:\{.{0,1000}?\} +)?\(duration: ([^)]{1,20})\)/g;

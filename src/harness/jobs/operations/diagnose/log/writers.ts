@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { definedOf } from '../../../../../common/base/defined.ts';
 import { UsageError } from '../../../../../common/base/errors.ts';
-import { DISTRIBUTIONS, type DistributionId } from '../../../../host/distributions.ts';
+import { DISTRIBUTIONS, type DistributionId } from '../../../../measure/host/distributions.ts';
 import type { MemberInfo } from '../../../../results/diagnosis/schema.ts';
 import type { Identity } from './messages.ts';
 

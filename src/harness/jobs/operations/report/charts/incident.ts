@@ -1,6 +1,6 @@
 import { type Diagnosis, type Incident, MARK_KINDS, type MarkKind } from '../../../../results/diagnosis/schema.ts';
-import { clockText } from '../../../../wording/diagnosis/phrases.ts';
-import { pluralize, formatMs } from '../../../../format/figures.ts';
+import { clockText } from '../../../../rules/diagnosis/phrases.messages.ts';
+import { pluralize, formatMs } from '../../../../base/format/figures.ts';
 import { type Chart, COLOR, type ColorName, type WidthName } from '../../../../report/charts/draw.ts';
 import { EVENT_MARKS, TABLE_ROWS, withMarks } from '../../../../report/charts/time.ts';
 import { LABEL, layer, scaled } from '../../../../report/charts/axes.ts';

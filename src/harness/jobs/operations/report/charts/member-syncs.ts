@@ -1,6 +1,6 @@
 import type { Diagnosis } from '../../../../results/diagnosis/schema.ts';
-import { clockText } from '../../../../wording/diagnosis/phrases.ts';
-import { formatMs } from '../../../../format/figures.ts';
+import { clockText } from '../../../../rules/diagnosis/phrases.messages.ts';
+import { formatMs } from '../../../../base/format/figures.ts';
 import { latencyLines, linesLegend } from '../../../../report/charts/axes.ts';
 import { type Chart, SERIES } from '../../../../report/charts/draw.ts';
 import { clockX } from './incident.ts';

@@ -1,6 +1,6 @@
 /** Types and helpers shared by the health checks. */
-import type { Thresholds } from '../../../../judge/thresholds.ts';
-import { type DiagnosisContext, isWatched } from '../../../../judge/diagnosis/context.ts';
+import type { Thresholds } from '../../../../rules/thresholds.ts';
+import { type DiagnosisContext, isWatched } from '../../../../rules/diagnosis/context.ts';
 import type { ClusterFacts, EndpointFacts } from '../../../../results/diagnosis/facts.ts';
 import type { MemberSample } from '../../../../results/diagnosis/timeline.ts';
 import type { Verdict } from '../../../../results/run/index.ts';

@@ -1,8 +1,8 @@
 /** Checks of the database's size and contents. */
-import { compactionAge } from '../../../../judge/compaction-age.ts';
-import { isNearQuota } from '../../../../judge/sizing.ts';
-import { quotaShare } from '../../../../judge/diagnosis/context.ts';
-import { unequalQuotas, type UnequalQuotas } from '../../../../judge/diagnosis/causes/quota.ts';
+import { compactionAge } from '../../../../rules/compaction-age.ts';
+import { isNearQuota } from '../../../../rules/sizing.ts';
+import { quotaShare } from '../../../../rules/diagnosis/context.ts';
+import { unequalQuotas, type UnequalQuotas } from '../../../../rules/diagnosis/causes/quota.ts';
 import type { ObjectKind } from '../../../../results/diagnosis/facts.ts';
 import type { MemberSample } from '../../../../results/diagnosis/timeline.ts';
 import { passesIf, unresponsiveMembers, type CheckRule } from './check.ts';

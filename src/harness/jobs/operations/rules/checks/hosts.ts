@@ -1,9 +1,9 @@
 /** Checks of the members' hosts. */
-import type { DiskCheck } from '../../../../judge/disk/types.ts';
-import { names } from '../../../../judge/diagnosis/context.ts';
+import type { DiskCheck } from '../../../../rules/disk/types.ts';
+import { names } from '../../../../rules/diagnosis/context.ts';
 import { longestEvent, filterByKind } from '../../../../results/diagnosis/events.ts';
-import { commitWarning, memberDisks, type MemberDisk } from '../../../../judge/diagnosis/member-disk.ts';
-import { skipsFsyncs } from '../../../../judge/diagnosis/skipped-fsyncs.ts';
+import { commitWarning, memberDisks, type MemberDisk } from '../../../../rules/diagnosis/member-disk.ts';
+import { skipsFsyncs } from '../../../../rules/diagnosis/skipped-fsyncs.ts';
 import { membersLacking, passesIf, type CheckRule } from './check.ts';
 
 export interface DiskFigures {

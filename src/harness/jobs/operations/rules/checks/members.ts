@@ -1,10 +1,10 @@
 /** Checks of the members and their leader. */
-import { membersByVersion, quorumOf } from '../../../../judge/cluster.ts';
-import { earlierChanges, isWatched } from '../../../../judge/diagnosis/context.ts';
-import { coveredS } from '../../../../judge/diagnosis/coverage.ts';
+import { membersByVersion, quorumOf } from '../../../../rules/cluster.ts';
+import { earlierChanges, isWatched } from '../../../../rules/diagnosis/context.ts';
+import { coveredS } from '../../../../rules/diagnosis/coverage.ts';
 import { passesIf, unresponsiveMembers, type CheckRule } from './check.ts';
-import { diagnoseTimeouts } from '../../../../judge/diagnosis/timeouts.ts';
-import { currentTimeouts } from '../../../../judge/diagnosis/timeouts-in-force.ts';
+import { diagnoseTimeouts } from '../../../../rules/diagnosis/timeouts.ts';
+import { currentTimeouts } from '../../../../rules/diagnosis/timeouts-in-force.ts';
 
 export const memberCount: CheckRule<
   'odd number of members',

@@ -1,9 +1,9 @@
 /** Finds the namespaces with the most objects of a resource type, by bisecting the namespace list with count-only requests. */
 import { MIB } from '../../../../../common/base/byte-units.ts';
 import { type ByteString, prefixEnd } from '../../../../../common/base/bytes.ts';
-import { countKeys, prefixRange, type Ranges } from '../../../../cluster/key-ranges.ts';
-import type { Kind } from '../../../../cluster/resource-counts.ts';
-import type { Store } from '../../../../capacity/sources/store.ts';
+import { countKeys, prefixRange, type Ranges } from '../../../../measure/cluster/key-ranges.ts';
+import type { Kind } from '../../../../measure/cluster/resource-counts.ts';
+import type { Store } from '../../../../measure/capacity/sources/store.ts';
 
 /** Assumed: the namespaces to list, and the bytes that etcd may load for that. */
 const MAX_LISTED = { namespaces: 2_000, bytes: 4 * MIB };

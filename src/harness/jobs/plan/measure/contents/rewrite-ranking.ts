@@ -1,6 +1,6 @@
 /** Keeps the objects whose updates wrote the most bytes. */
 import type { ByteString } from '../../../../../common/base/bytes.ts';
-import type { KeyParts } from '../../../../capacity/sources/store.ts';
+import type { KeyParts } from '../../../../measure/capacity/sources/store.ts';
 import { Writers } from './writer.ts';
 
 interface RankedObject {

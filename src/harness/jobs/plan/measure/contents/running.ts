@@ -1,10 +1,10 @@
 /** Estimates the contents of a running etcd from its key counts, an object sample and a short watch. Reads no additional values. */
-import type { ControlClient } from '../../../../cluster/control/index.ts';
-import type { WeightedObject } from '../../../../cluster/key-sample.ts';
-import { sum } from '../../../../stats/index.ts';
+import type { ControlClient } from '../../../../measure/cluster/control/index.ts';
+import type { WeightedObject } from '../../../../measure/cluster/key-sample.ts';
+import { sum } from '../../../../base/stats/index.ts';
 import type { Contents } from '../../../../results/plan.ts';
-import { resourceFromPath } from '../../../../cluster/resources.ts';
-import { parseKey, type Store } from '../../../../capacity/sources/store.ts';
+import { resourceFromPath } from '../../../../measure/cluster/resources.ts';
+import { parseKey, type Store } from '../../../../measure/capacity/sources/store.ts';
 import { countInNamespaces, findLargestNamespaces, listNamespaces } from './namespaces.ts';
 import { totalBytes, summarizeContents, type KindUsage, largest } from './summary.ts';
 import { noteValue, type Tally, getOrAddUsage } from './tally.ts';

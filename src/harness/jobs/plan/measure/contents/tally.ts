@@ -1,8 +1,8 @@
 /** Tallies writes in revision order, by resource type and namespace: live data, history, and the most updated objects. */
 import type { ByteString } from '../../../../../common/base/bytes.ts';
-import { hasNonSensitiveNames } from '../../../../cluster/resources.ts';
+import { hasNonSensitiveNames } from '../../../../measure/cluster/resources.ts';
 import type { Contents } from '../../../../results/plan.ts';
-import { parseKey, type Store } from '../../../../capacity/sources/store.ts';
+import { parseKey, type Store } from '../../../../measure/capacity/sources/store.ts';
 import { KeyTable } from './key-table.ts';
 import { NO_VALUE, type PackedValue, packValue, unpackIsEncrypted, unpackValueBytes } from './packed-value.ts';
 import { RewriteRanking } from './rewrite-ranking.ts';

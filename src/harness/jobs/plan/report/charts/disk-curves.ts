@@ -1,9 +1,9 @@
 /** The chart that compares disks: the modeled WAL fsync p99 against the load. */
-import { formatCount, formatMs, formatNumber } from '../../../../format/figures.ts';
-import { DEFAULT_THRESHOLDS } from '../../../../judge/thresholds.ts';
+import { formatCount, formatMs, formatNumber } from '../../../../base/format/figures.ts';
+import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
 import type { ComparedDisk, DiskComparison } from '../../../../results/plan.ts';
 import { comparedLoadText } from '../../rules/limits.messages.ts';
-import { listText } from '../../../../wording/wording.ts';
+import { listText } from '../../../../rules/look-up.messages.ts';
 import { horizontalLine, LABEL, layer, limitEntry, logDomain, logX, logY, verticalLines } from '../../../../report/charts/axes.ts';
 import { type Chart, COLOR, type ColorName, MARGINS, SERIES, type WidthName, WIDTHS } from '../../../../report/charts/draw.ts';
 import { placeLabels, type Position } from '../../../../report/charts/labels.ts';

@@ -1,7 +1,7 @@
 import { GIB, MIB } from '../../../../../common/base/byte-units.ts';
-import { DEFAULT_THRESHOLDS } from '../../../../judge/thresholds.ts';
+import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
 import type { Plan } from '../../../../results/plan.ts';
-import { pluralize, formatBytes, formatMonth, formatPercent } from '../../../../format/figures.ts';
+import { pluralize, formatBytes, formatMonth, formatPercent } from '../../../../base/format/figures.ts';
 import { layer, limitEntry, linearTop, scaled } from '../../../../report/charts/axes.ts';
 import { type Chart, COLOR } from '../../../../report/charts/draw.ts';
 import { type TimeMark, withMarks } from '../../../../report/charts/time.ts';

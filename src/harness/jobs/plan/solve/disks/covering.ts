@@ -1,7 +1,7 @@
 /** Combines the figures of workloads that run at different times, so that the result covers each of them. */
-import type { JudgedDiskOption } from '../../../../judge/plan/computed.ts';
-import type { DiskLoad } from '../../../../judge/plan/load.ts';
-import { type DiskNeed, diskNeed } from '../../../../judge/plan/need.ts';
+import type { JudgedDiskOption } from '../../../../rules/planning/computed.ts';
+import type { DiskLoad } from '../../../../rules/planning/load.ts';
+import { type DiskNeed, diskNeed } from '../../../../rules/planning/need.ts';
 import type { Estimate, Needs } from '../../../../results/plan.ts';
 import { worstFirst } from '../../../../results/run/index.ts';
 import {

@@ -13,12 +13,12 @@ import {
   type Speed,
   type Volume,
 } from '../../../../../common/disk-models/index.ts';
-import { describeEvidence, judgeModel, longestModelledMs } from '../../../../judge/disk-models.ts';
-import type { JudgedDiskOption } from '../../../../judge/plan/computed.ts';
-import { diskNeed, speedNeed } from '../../../../judge/plan/need.ts';
-import { judgeFit, shortfalls, diskSpeed, speedUnderLoad } from '../../../../judge/plan/fit.ts';
-import type { DiskLoad } from '../../../../judge/plan/load.ts';
-import { firstTrue } from '../../../../stats/index.ts';
+import { describeEvidence, judgeModel, longestModelledMs } from '../../../../rules/disk-models.ts';
+import type { JudgedDiskOption } from '../../../../rules/planning/computed.ts';
+import { diskNeed, speedNeed } from '../../../../rules/planning/need.ts';
+import { judgeFit, shortfalls, diskSpeed, speedUnderLoad } from '../../../../rules/planning/fit.ts';
+import type { DiskLoad } from '../../../../rules/planning/load.ts';
+import { firstTrue } from '../../../../base/stats/index.ts';
 
 /** `given` holds the values fixed by the disk's name, as in `gp3:100GiB`. It is set only for disks that the user named. */
 export type Candidate = DiskModel & { readonly given?: Partial<Volume> };

@@ -1,6 +1,6 @@
 /** Chooses the volume that replaces one that falls short, or that costs far more than the load requires. */
 import { findDiskModel, findProvider, parseVolumeName, PROVIDERS } from '../../../../../common/disk-models/index.ts';
-import { isProbablySlow, isRecommendable } from '../../../../judge/plan/fit.ts';
+import { isProbablySlow, isRecommendable } from '../../../../rules/planning/fit.ts';
 import { coveringOffer, coveringUpgrade, coveringVolume } from './covering.ts';
 import { type PricedLoad, provisionVolume, type SizedDisk } from './disks.ts';
 

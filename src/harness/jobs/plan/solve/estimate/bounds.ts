@@ -1,13 +1,13 @@
 /** Rejects implausibly large plans before any simulation. Such inputs are mistakes, such as a yearly growth rate given as a monthly one. */
 import { UsageError } from '../../../../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS, limitText } from '../../../../../common/base/input-limits.ts';
-import { formatPercent } from '../../../../format/figures.ts';
-import { sum } from '../../../../stats/index.ts';
-import { resizeCluster, type Cluster, type Size } from '../../../../capacity/estimate/cluster.ts';
-import { readValue } from '../../../../capacity/estimate/estimate.ts';
+import { formatPercent } from '../../../../base/format/figures.ts';
+import { sum } from '../../../../base/stats/index.ts';
+import { resizeCluster, type Cluster, type Size } from '../../../../measure/capacity/estimate/cluster.ts';
+import { readValue } from '../../../../measure/capacity/estimate/estimate.ts';
 import type { GivenObjects } from '../../measure/given-objects.ts';
-import { historyAgeS } from '../../../../capacity/estimate/needs.ts';
-import { DEFAULT_HORIZON } from '../../../../capacity/defaults.ts';
+import { historyAgeS } from '../../../../measure/capacity/estimate/needs.ts';
+import { DEFAULT_HORIZON } from '../../../../measure/capacity/defaults.ts';
 
 const { plannedParts, plannedGrowth, plannedBytes, plannedWrites } = INPUT_LIMITS;
 /** An object without a value still has its key. */

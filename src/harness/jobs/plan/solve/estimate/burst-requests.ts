@@ -1,11 +1,11 @@
 /** The reads, watch events and lease renewals of a cluster in a burst. */
-import { scanWeight } from '../../../../judge/plan/cpu.ts';
+import { scanWeight } from '../../../../rules/planning/cpu.ts';
 import type { RequestRates } from '../../../../results/run/index.ts';
-import { sum } from '../../../../stats/index.ts';
-import type { Cluster, ObjectKind } from '../../../../capacity/estimate/cluster.ts';
-import { type Input, readValue } from '../../../../capacity/estimate/estimate.ts';
-import { kindsWithWholeRanges, rangeKeys } from '../../../../capacity/estimate/lists.ts';
-import { buildRates, VALUES_PER_EVENT } from '../../../../capacity/estimate/requests.ts';
+import { sum } from '../../../../base/stats/index.ts';
+import type { Cluster, ObjectKind } from '../../../../measure/capacity/estimate/cluster.ts';
+import { type Input, readValue } from '../../../../measure/capacity/estimate/estimate.ts';
+import { kindsWithWholeRanges, rangeKeys } from '../../../../measure/capacity/estimate/lists.ts';
+import { buildRates, VALUES_PER_EVENT } from '../../../../measure/capacity/estimate/requests.ts';
 
 /** Assumed for a source without these rates: a controller reads what it writes, and two kube-apiservers watch it. */
 const PER_WRITE = { reads: 1, watchEvents: 2 };

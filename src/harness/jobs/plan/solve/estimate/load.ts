@@ -1,10 +1,10 @@
 /** The writes and the CPU use of a cluster, with its bursts. */
-import { type CpuUse, cpuUse } from '../../../../judge/plan/cpu.ts';
-import { type WriteLoad, writeRatesWithBursts } from '../../../../judge/plan/load.ts';
+import { type CpuUse, cpuUse } from '../../../../rules/planning/cpu.ts';
+import { type WriteLoad, writeRatesWithBursts } from '../../../../rules/planning/load.ts';
 import { burstRequestRates } from './burst-requests.ts';
-import type { Cluster } from '../../../../capacity/estimate/cluster.ts';
-import { readValue } from '../../../../capacity/estimate/estimate.ts';
-import { modelWalWrites, revocationRate } from '../../../../capacity/estimate/needs.ts';
+import type { Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
+import { readValue } from '../../../../measure/capacity/estimate/estimate.ts';
+import { modelWalWrites, revocationRate } from '../../../../measure/capacity/estimate/needs.ts';
 
 /** The minimum burst factor, used because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
 export const MIN_BURST_FACTOR = 3;

@@ -2,15 +2,15 @@
 import { MIB } from '../../../../../common/base/byte-units.ts';
 import { definedOf } from '../../../../../common/base/defined.ts';
 import type { Speed } from '../../../../../common/disk-models/index.ts';
-import { PAGE_BYTES } from '../../../../judge/disk/writes.ts';
-import { ASSUMED_DISK, MAINTENANCE_ERROR, maintenanceSeconds, type Operation } from '../../../../judge/maintenance.ts';
+import { PAGE_BYTES } from '../../../../rules/disk/writes.ts';
+import { ASSUMED_DISK, MAINTENANCE_ERROR, maintenanceSeconds, type Operation } from '../../../../rules/maintenance.ts';
 import type { DiskSpeed, MaintainedDatabase, Maintenance } from '../../../../results/run/maintenance.ts';
-import { sum } from '../../../../stats/index.ts';
-import { type Cluster, keptCount } from '../../../../capacity/estimate/cluster.ts';
+import { sum } from '../../../../base/stats/index.ts';
+import { type Cluster, keptCount } from '../../../../measure/capacity/estimate/cluster.ts';
 import type { SizedDisk } from '../disks/disks.ts';
-import { estimate, measured, type Read, readValue } from '../../../../capacity/estimate/estimate.ts';
-import { withoutSlack } from '../../../../capacity/estimate/file-parts.ts';
-import { modelDatabaseSize, type Overhead } from '../../../../capacity/estimate/needs.ts';
+import { estimate, measured, type Read, readValue } from '../../../../measure/capacity/estimate/estimate.ts';
+import { withoutSlack } from '../../../../measure/capacity/estimate/file-parts.ts';
+import { modelDatabaseSize, type Overhead } from '../../../../measure/capacity/estimate/needs.ts';
 
 const MODEL_ERROR = measured('maintenance model', 1, 'back-test on etcd 3.6.16', MAINTENANCE_ERROR);
 

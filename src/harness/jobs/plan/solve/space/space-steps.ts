@@ -1,15 +1,15 @@
 /** Dates the steps that free space and the raise of the quota. They keep their tested order. */
-import { isQuotaRead } from '../../../../judge/current-database.ts';
-import type { Action } from '../../../../judge/plan/answer.ts';
-import { lacksMargin, type Setup } from '../../../../judge/plan/check.ts';
-import { quotaRule } from '../../../../judge/plan/quota.ts';
-import { largerQuota, type Remedy } from '../../../../judge/plan/remedies.ts';
-import { alertThresholdBytes } from '../../../../judge/sizing.ts';
+import { isQuotaRead } from '../../../../rules/current-database.ts';
+import type { Action } from '../../../../rules/planning/answer.ts';
+import { lacksMargin, type Setup } from '../../../../rules/planning/check.ts';
+import { quotaRule } from '../../../../rules/planning/quota.ts';
+import { largerQuota, type Remedy } from '../../../../rules/planning/remedies.ts';
+import { alertThresholdBytes } from '../../../../rules/sizing.ts';
 import type { Sizing } from '../../../../results/run/index.ts';
 import type { Choice } from '../choose-setup.ts';
 import type { Timeline } from '../demand.ts';
-import type { Cluster } from '../../../../capacity/estimate/cluster.ts';
-import { monthsUntil } from '../../../../capacity/estimate/growth.ts';
+import type { Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
+import { monthsUntil } from '../../../../measure/capacity/estimate/growth.ts';
 import type { Subject } from '../subject.ts';
 
 export function listSpaceSteps(timeline: Timeline, current: Setup, { target, sizing }: Choice): Action[] {

@@ -1,11 +1,11 @@
 /** When a cluster reaches a limit of Kubernetes or etcd, or the one that a search measured on its disk. */
-import { lacksMargin } from '../../../../judge/plan/check.ts';
-import { diskState } from '../../../../judge/plan/disk-state.ts';
+import { lacksMargin } from '../../../../rules/planning/check.ts';
+import { diskState } from '../../../../rules/planning/disk-state.ts';
 import { kubernetesRule } from '../../rules/other-rules.ts';
-import { maxDatabaseBytes } from '../../../../judge/sizing.ts';
+import { maxDatabaseBytes } from '../../../../rules/sizing.ts';
 import type { Plan } from '../../../../results/plan.ts';
-import { grow, monthsToScale } from '../../../../capacity/estimate/growth.ts';
-import { expectedDatabaseBytes } from '../../../../capacity/estimate/needs.ts';
+import { grow, monthsToScale } from '../../../../measure/capacity/estimate/growth.ts';
+import { expectedDatabaseBytes } from '../../../../measure/capacity/estimate/needs.ts';
 import { findScale } from '../search.ts';
 import type { Setups } from '../solve.ts';
 

@@ -1,24 +1,24 @@
 /** The stored estimates of today's cluster, its `disks`, and the `order` for the horizon. */
 import { definedOf } from '../../../../../common/base/defined.ts';
-import { PAGE_BYTES } from '../../../../judge/disk/writes.ts';
-import { ASSUMED_DISK, maintenanceSeconds } from '../../../../judge/maintenance.ts';
-import { downgradePass } from '../../../../judge/plan/chosen.ts';
-import type { ComputedNeeds, JudgedDiskOption } from '../../../../judge/plan/computed.ts';
+import { PAGE_BYTES } from '../../../../rules/disk/writes.ts';
+import { ASSUMED_DISK, maintenanceSeconds } from '../../../../rules/maintenance.ts';
+import { downgradePass } from '../../../../rules/planning/chosen.ts';
+import type { ComputedNeeds, JudgedDiskOption } from '../../../../rules/planning/computed.ts';
 import { instanceSpeed, memoryNeed } from '../../rules/host.ts';
-import { chooseInstance, cpusFor, instanceSize } from '../../../../judge/plan/instance.ts';
-import { revocationRates } from '../../../../judge/plan/load.ts';
-import { diskNeed } from '../../../../judge/plan/need.ts';
-import { maxDatabaseBytes } from '../../../../judge/sizing.ts';
+import { chooseInstance, cpusFor, instanceSize } from '../../../../rules/planning/instance.ts';
+import { revocationRates } from '../../../../rules/planning/load.ts';
+import { diskNeed } from '../../../../rules/planning/need.ts';
+import { maxDatabaseBytes } from '../../../../rules/sizing.ts';
 import type { WorkloadNeeds } from '../../../../results/plan.ts';
 import type { DiskSpeed } from '../../../../results/run/maintenance.ts';
 import { scaleHeadroom } from '../current-setup.ts';
 import { afterRemedies, type WorkloadDemand } from '../demand.ts';
 import { coveringUsage, maxBy, maxOfEach } from '../disks/covering.ts';
 import { provisionVolume, type SizedDisk } from '../disks/disks.ts';
-import { checkAssumedSizes } from '../../../../capacity/estimate/assumed-size.ts';
-import { type Cluster, scaleAll } from '../../../../capacity/estimate/cluster.ts';
-import { readValue } from '../../../../capacity/estimate/estimate.ts';
-import { expectedGrowthUntil, grow, monthsUntil, scaleAt } from '../../../../capacity/estimate/growth.ts';
+import { checkAssumedSizes } from '../../../../measure/capacity/estimate/assumed-size.ts';
+import { type Cluster, scaleAll } from '../../../../measure/capacity/estimate/cluster.ts';
+import { readValue } from '../../../../measure/capacity/estimate/estimate.ts';
+import { expectedGrowthUntil, grow, monthsUntil, scaleAt } from '../../../../measure/capacity/estimate/growth.ts';
 import {
   maintenanceFields,
   modelDatabase,
@@ -26,7 +26,7 @@ import {
   planMaintenance,
   volumeSpeed,
 } from '../estimate/maintenance.ts';
-import { estimateUsage, expectedDatabaseBytes } from '../../../../capacity/estimate/needs.ts';
+import { estimateUsage, expectedDatabaseBytes } from '../../../../measure/capacity/estimate/needs.ts';
 import type { Setups } from '../solve.ts';
 import type { Workload } from '../subject.ts';
 import { findExceededLimit } from './limits.ts';

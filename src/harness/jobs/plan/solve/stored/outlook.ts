@@ -1,18 +1,18 @@
 /** The stored `outlook` and `byMonth`: the quota's row and its steps, with the database's size over time. */
 import { definedOf } from '../../../../../common/base/defined.ts';
-import { answerState, STATE_VERDICTS } from '../../../../judge/plan/answer.ts';
-import { lacksMargin } from '../../../../judge/plan/check.ts';
-import type { ComputedPlan } from '../../../../judge/plan/computed.ts';
-import { quotaRule } from '../../../../judge/plan/quota.ts';
-import { DEFAULT_THRESHOLDS } from '../../../../judge/thresholds.ts';
+import { answerState, STATE_VERDICTS } from '../../../../rules/planning/answer.ts';
+import { lacksMargin } from '../../../../rules/planning/check.ts';
+import type { ComputedPlan } from '../../../../rules/planning/computed.ts';
+import { quotaRule } from '../../../../rules/planning/quota.ts';
+import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
 import type { Outlook, Plan } from '../../../../results/plan.ts';
 import { afterRemedies } from '../demand.ts';
-import type { Cluster } from '../../../../capacity/estimate/cluster.ts';
-import { grow, MONTH_S, monthsUntil } from '../../../../capacity/estimate/growth.ts';
-import { databaseSize, expectedDatabaseBytes, type Overhead } from '../../../../capacity/estimate/needs.ts';
+import type { Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
+import { grow, MONTH_S, monthsUntil } from '../../../../measure/capacity/estimate/growth.ts';
+import { databaseSize, expectedDatabaseBytes, type Overhead } from '../../../../measure/capacity/estimate/needs.ts';
 import type { Solution } from '../solve.ts';
-import { secondsUntilUsed } from '../../../../capacity/space/sizing.ts';
-import { isUncompacted } from '../../../../capacity/space/space.ts';
+import { secondsUntilUsed } from '../../../../measure/capacity/space/sizing.ts';
+import { isUncompacted } from '../../../../measure/capacity/space/space.ts';
 import { lastsUntil } from '../space/space-steps.ts';
 import type { Subject } from '../subject.ts';
 

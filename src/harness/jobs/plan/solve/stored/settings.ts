@@ -1,14 +1,14 @@
 /** The etcd settings of a plan's target. */
-import { formatRetention } from '../../../../format/figures.ts';
-import { isQuotaRead } from '../../../../judge/current-database.ts';
-import type { Quota } from '../../../../judge/plan/check.ts';
-import { longestPlannedSyncMs } from '../../../../judge/plan/chosen.ts';
-import type { ComputedNeeds } from '../../../../judge/plan/computed.ts';
-import { plannedTimeouts } from '../../../../judge/timeouts.ts';
+import { formatRetention } from '../../../../base/format/figures.ts';
+import { isQuotaRead } from '../../../../rules/current-database.ts';
+import type { Quota } from '../../../../rules/planning/check.ts';
+import { longestPlannedSyncMs } from '../../../../rules/planning/chosen.ts';
+import type { ComputedNeeds } from '../../../../rules/planning/computed.ts';
+import { plannedTimeouts } from '../../../../rules/timeouts.ts';
 import type { Known } from '../../../../results/current-state.ts';
 import type { Plan } from '../../../../results/plan.ts';
-import type { Cluster } from '../../../../capacity/estimate/cluster.ts';
-import { currentState } from '../../../../capacity/estimate/current-state.ts';
+import type { Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
+import { currentState } from '../../../../measure/capacity/estimate/current-state.ts';
 
 type Setting = Plan['settings'][number];
 

@@ -1,0 +1,71 @@
+/** Checks etcd backups: integrity, restorability, restore time and contents. */
+import { basename } from 'node:path';
+import { BoltDamage } from '../../../common/bolt/reader.ts';
+import { nodeDisk } from '../../../common/platform/node-disk.ts';
+import type { BackupEvidence } from '../../rules/backup.ts';
+import type { ProgressReporter, Step } from '../../base/progress/progress.ts';
+import { inspectBackup } from './inspect.ts';
+import { estimateFilePassS } from './time-estimate.ts';
+import { restoreBackup, type RestoreOptions, type RestorePhase } from './restore.ts';
+import { UnpackError, withUnpacked } from './unpack.ts';
+
+export interface CheckOptions extends Omit<RestoreOptions, 'onPhase'> {
+  readonly progress: ProgressReporter;
+  /** Accept a database that was copied from a data directory. */
+  readonly skipHashCheck: boolean;
+  /** Earlier backups of the same cluster. They are read for comparison but not restored. */
+  readonly previous: readonly string[];
+}
+
+export async function checkBackups(
+  files: readonly string[],
+  options: CheckOptions,
+): Promise<Record<'previous' | 'beside', BackupEvidence[]>> {
+  // Fail early on a bad path, before spending minutes on the other files.
+  for (const path of [...files, ...options.previous]) nodeDisk().open(path, 'read').close();
+  const previousSteps = options.previous.map(planFileSteps);
+  const fileSteps = files.map(planFileSteps);
+  options.progress.plan([
+    ...previousSteps.map(({ reading }) => reading),
+    ...fileSteps.flatMap(({ reading, restoring, comparing }) => [reading, restoring, comparing]),
+  ]);
+  const previous: BackupEvidence[] = [];
+  for (const steps of previousSteps) previous.push(await checkFile(steps, false, options));
+  const beside: BackupEvidence[] = [];
+  for (const steps of fileSteps) beside.push(await checkFile(steps, true, options));
+  return { previous, beside };
+}
+
+interface FileSteps extends Readonly<Record<'reading' | RestorePhase, Step>> {
+  readonly file: string;
+}
+
+function planFileSteps(file: string): FileSteps {
+  const makeStep = (verb: string): Step => ({ phase: `${verb} ${basename(file)}`, aboutS: estimateFilePassS(file) });
+  return {
+    file,
+    reading: makeStep('reading'),
+    restoring: makeStep('restoring'),
+    comparing: makeStep('comparing the keys of'),
+  };
+}
+
+async function checkFile(steps: FileSteps, restores: boolean, given: CheckOptions): Promise<BackupEvidence> {
+  const { file } = steps;
+  const options = { ...given, onPhase: (phase: RestorePhase) => given.progress.begin(steps[phase]) };
+  const check = async (path: string): Promise<BackupEvidence> => {
+    const opened = nodeDisk().open(path, 'read');
+    const found = await inspectBackup(opened, !options.skipHashCheck, options.signal).finally(() => opened.close());
+    const { revision, keys, bytes, hash, kinds } = found;
+    const figures = { revision, keys: keys.size, bytes, hash: hash.toString(16), kinds };
+    const restored = restores && keys.size > 0 ? await restoreBackup(path, found, options) : undefined;
+    return { file, figures, restored };
+  };
+  options.progress.begin(steps.reading);
+  try {
+    return await withUnpacked(file, check, options);
+  } catch (error) {
+    if (!(error instanceof BoltDamage || error instanceof UnpackError)) throw error;
+    return { file, unread: { why: error.message, isDamaged: error instanceof BoltDamage } };
+  }
+}

@@ -1,0 +1,49 @@
+/** Restores a backup into a temporary member, and compares every key with the backup. */
+import { GIB } from '../../../common/base/byte-units.ts';
+import type { Clock } from '../../../common/base/clock.ts';
+import { type ControlOptions, withControl } from '../cluster/control/index.ts';
+import type { Restored } from '../../rules/backup.ts';
+import { compareKeys } from './compare.ts';
+import type { Inspection } from './inspect.ts';
+import { slowPassMs, startFromBackup } from './start.ts';
+
+export type RestorePhase = 'restoring' | 'comparing';
+
+export interface RestoreOptions {
+  /** An etcd binary with etcdutl or etcdctl in the same directory. Defaults to the bundled server. */
+  readonly etcd: string | undefined;
+  /** The parent of the member's data directory. */
+  readonly dataRoot: string | undefined;
+  readonly user: ControlOptions['user'];
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  readonly onPhase: (phase: RestorePhase) => void;
+}
+
+/** etcd's default quota. */
+const MIN_QUOTA_BYTES = 2 * GIB;
+
+export async function restoreBackup(path: string, backup: Inspection, options: RestoreOptions): Promise<Restored> {
+  const { etcd, dataRoot, clock, signal, onPhase } = options;
+  const startedMs = clock.nowMs();
+  // The quota must fit the restored database, or the member rejects writes.
+  const flags = [`--quota-backend-bytes=${Math.max(MIN_QUOTA_BYTES, 2 * backup.bytes)}`];
+  const shared = { members: 1, flags, ...(dataRoot === undefined ? {} : { dataRoot }) };
+  onPhase('restoring');
+  const target = await startFromBackup(
+    etcd === undefined ? { kind: 'bundled', ...shared } : { kind: 'etcd', binary: etcd, ...shared },
+    { path, bytes: backup.bytes },
+    { clock, signal, isOnlyReader: true },
+  );
+  try {
+    const restoreS = Math.round(clock.nowMs() - startedMs) / 1000;
+    if (backup.hasAuth && options.user === undefined) return { restoreS, difference: undefined, isLocked: true };
+    onPhase('comparing');
+    const user = options.user === undefined || !backup.hasAuth ? {} : { user: options.user };
+    const connection = { ...target.connection, ...user, timeoutMs: slowPassMs(backup.bytes) };
+    const difference = await withControl(connection, (control) => compareKeys(backup, control, options));
+    return { restoreS, difference, isLocked: false };
+  } finally {
+    await target.stop();
+  }
+}

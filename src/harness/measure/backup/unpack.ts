@@ -1,0 +1,148 @@
+/** Opens a plain, gzip or zip (k3s, RKE2) backup. The format is detected from the contents, not the file name. */
+import { createReadStream, createWriteStream } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pipeline as chain } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { createGunzip } from 'node:zlib';
+import { errorMessage, OperationError } from '../../../common/base/errors.ts';
+import { INPUT_LIMITS, limitText, type InputLimit } from '../../../common/base/input-limits.ts';
+import { BoltDamage } from '../../../common/bolt/reader.ts';
+import { nodeDisk } from '../../../common/platform/node-disk.ts';
+import { readFreeBytes } from '../cluster/index.ts';
+import { startWatchdog, type Watchdog } from '../cluster/watchdog.ts';
+import { makeTempDirectory, type TempDirectory } from '../host/temp-directory.ts';
+import { openZip, ZIP_START, type ZippedFile } from '../host/zip.ts';
+
+/** The file could not be decompressed, but may be a valid backup. The message omits the file name. */
+export class UnpackError extends OperationError {}
+
+interface UnpackOptions {
+  readonly signal: AbortSignal;
+  /** Parent directory for the decompressed copy. Defaults to the system temporary directory. */
+  readonly dataRoot?: string | undefined;
+  readonly limit?: InputLimit;
+}
+
+/** Magic bytes. Source: each format's specification. */
+const FILE_SIGNATURES: readonly (readonly [name: string, start: string, at?: number])[] = [
+  ['gzip', '\x1f\x8b'],
+  ['zip', ZIP_START],
+  ['zstd', '\x28\xb5\x2f\xfd'],
+  ['xz', '\xfd7zXZ'],
+  ['bzip2', 'BZh'],
+  ['lz4', '\x04\x22\x4d\x18'],
+  ['7z', '7z\xbc\xaf'],
+  ['tar', 'ustar', 257],
+  ['age', 'age-encryption.org'],
+  ['age', '-----BEGIN AGE'],
+  ['openssl', 'Salted__'],
+  ['gpg', '-----BEGIN PGP'],
+  ['gpg', '\x84'],
+  ['gpg', '\x85'],
+  ['gpg', '\x8c'],
+];
+
+/** Source: assumed; leaves room for other processes, such as an etcd on the same disk. */
+const MAX_FREE_SPACE_FRACTION = 0.8;
+
+/**
+ * Calls `use` with the path to the uncompressed database, then removes any copy. Rejects with BoltDamage or
+ * UnpackError.
+ */
+export async function withUnpacked<T>(
+  file: string,
+  use: (path: string) => T | Promise<T>,
+  options: UnpackOptions,
+): Promise<T> {
+  const format = detectFormat(file);
+  if (format === undefined) return use(file);
+  if (format !== 'gzip' && format !== 'zip') throw unsupportedFormatError(format);
+  let temp: TempDirectory | undefined;
+  let watchdog: Watchdog | undefined;
+  try {
+    try {
+      // Backups contain secrets, so only the owner can read this directory.
+      temp = makeTempDirectory(options.dataRoot ?? tmpdir());
+      watchdog = startWatchdog(temp.directory);
+      const chunks = limitSize(format === 'zip' ? unzipped(file) : gunzipped(file), temp.directory, options.limit);
+      // Flush now, so that the kernel does not write the file back during a measurement.
+      const copy = createWriteStream(join(temp.directory, 'db'), { mode: 0o600, flush: true });
+      await pipeline(chunks, copy, { signal: options.signal });
+    } catch (error) {
+      options.signal.throwIfAborted();
+      if (error instanceof UnpackError) throw error;
+      if (error instanceof Error && 'syscall' in error) throw new UnpackError(`decompression failed: ${error.message}`);
+      throw new BoltDamage(`the ${format} file is truncated or corrupt (${errorMessage(error)})`);
+    }
+    const path = join(temp.directory, 'db');
+    const inner = detectFormat(path);
+    if (inner !== undefined) throw unsupportedFormatError(`${inner} and ${format}`);
+    return await use(path);
+  } finally {
+    temp?.remove();
+    await watchdog?.release();
+  }
+}
+
+function unsupportedFormatError(tool: string): UnpackError {
+  return new UnpackError(`the file was created with ${tool}; extract or decrypt it first`);
+}
+
+function detectFormat(path: string): string | undefined {
+  const head = Buffer.alloc(512);
+  const file = nodeDisk().open(path, 'read');
+  try {
+    file.read(head, 0);
+  } finally {
+    file.close();
+  }
+  return FILE_SIGNATURES.find(([, start, at]) => head.toString('latin1').startsWith(start, at))?.[0];
+}
+
+async function* limitSize(
+  chunks: AsyncIterable<Buffer>,
+  dir: string,
+  limit: InputLimit = INPUT_LIMITS.backup,
+): AsyncGenerator<Buffer> {
+  const freeBytes = readFreeBytes(dir);
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > limit.max)
+      throw new UnpackError(
+        `the uncompressed size exceeds the limit of ${limitText(limit)}; decompress the file first`,
+      );
+    if (bytes > MAX_FREE_SPACE_FRACTION * freeBytes) {
+      throw new UnpackError(`not enough free space in ${join(dir, '..')}; decompress the file on another disk first`);
+    }
+    yield chunk;
+  }
+}
+
+function gunzipped(file: string): AsyncIterable<Buffer> {
+  // The pipeline forwards errors from either stream to the reader.
+  return chain(createReadStream(file), createGunzip(), () => {});
+}
+
+async function* unzipped(file: string): AsyncGenerator<Buffer> {
+  const zip = await openZip(file);
+  try {
+    const files: ZippedFile[] = [];
+    for await (const one of zip.files()) files.push(one);
+    const [backup, other] = files.length === 1 ? files : files.filter(hasDatabaseSize);
+    if (backup === undefined || other !== undefined) {
+      throw new UnpackError(`the archive contains ${files.length} files; unzip it and pass the backup file`);
+    }
+    if (!backup.isReadable)
+      throw new UnpackError('the archive is encrypted or uses an unsupported compression method; unzip it first');
+    yield* backup.chunks();
+  } finally {
+    zip.close();
+  }
+}
+
+/** A database has at least four whole pages, optionally followed by a checksum. */
+function hasDatabaseSize({ sizeBytes: bytes }: ZippedFile): boolean {
+  return bytes >= 4 * 4096 && [0, 32].includes(bytes % 4096);
+}

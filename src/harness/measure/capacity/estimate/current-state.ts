@@ -1,0 +1,36 @@
+/** The state that a plan starts from. */
+import { isQuotaRead } from '../../../rules/current-database.ts';
+import { resolveTimeouts } from '../../../rules/settings.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
+import { type CurrentState, resolveKnown } from '../../../results/current-state.ts';
+import type { Cluster } from './cluster.ts';
+
+const { quotaDefault } = DEFAULT_THRESHOLDS;
+
+/** Assumed: a full file is within this share of its quota, because it grows in steps and etcdctl rounds its size. */
+const FULL_TOLERANCE = 0.05;
+
+export function currentState(cluster: Cluster): Omit<CurrentState, 'distribution'> {
+  const { present = {}, given, settings = {}, measured, compactionOrigin = 'assumed' } = cluster;
+  const { quotaBytes, managed, alarms } = present;
+  const fileBytes = measured?.fileBytes ?? 0;
+  const isAtQuota = !managed && quotaBytes !== undefined && fileBytes >= (1 - FULL_TOLERANCE) * quotaBytes;
+  const observed = { heartbeatMs: settings.heartbeatIntervalMs, electionMs: settings.electionTimeoutMs };
+  const { heartbeatMs, electionMs } = resolveTimeouts({ given, observed });
+  return {
+    alarms: resolveKnown({ observed: alarms, assumed: isAtQuota ? ['NOSPACE'] : [] }),
+    quotaBytes: resolveKnown({
+      given: given?.quotaBytes,
+      observed: !managed && isQuotaRead(present) ? quotaBytes : undefined,
+      assumed:
+        (quotaBytes && (present.unread?.assumedBytes ?? quotaBytes)) ??
+        (alarms?.includes('NOSPACE') ? fileBytes : (cluster.defaultQuotaBytes ?? quotaDefault.value)),
+    }),
+    compaction: {
+      value: cluster.replacedCompaction ?? cluster.compaction,
+      origin: compactionOrigin === 'measured' ? 'observed' : compactionOrigin,
+    },
+    heartbeatMs,
+    electionMs,
+  };
+}

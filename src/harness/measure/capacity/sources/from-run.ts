@@ -1,0 +1,92 @@
+/** Builds the cluster model and the sizing for a run. */
+import { currentDatabase } from '../../../rules/current-database.ts';
+import { runMembers } from '../../../rules/run/members.ts';
+import { combineSizings, testedQuota } from '../../../rules/sizing.ts';
+import { isMeasured, type Facts, type LoadObjects, type Run, type Sizing } from '../../../results/run/index.ts';
+import type { Cluster, UnexplainedSpace } from '../estimate/cluster.ts';
+import { measured } from '../estimate/estimate.ts';
+import { observedLoad } from './from-profile.ts';
+import { databaseSize, computeOverhead } from '../estimate/needs.ts';
+import { observedCluster, resolveCompaction, type Observed, type StatedCompaction } from './observed.ts';
+import { resolveSpace } from '../space/space.ts';
+import { sizeCluster, withRetention, withShorterRetention } from '../space/sizing.ts';
+import { DEFAULT_HORIZON } from '../defaults.ts';
+import { UNSEEN_RETENTION } from './store.ts';
+
+export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCompaction): Cluster {
+  const { kind, members, version, settings = {}, snapshot, fill } = run.target;
+  const { dbSizeBytes, dbSizeStartBytes, walFsyncMs } = run.server;
+  const firstInUseBytes = run.samples?.find(({ metrics }) => metrics['dbInUseBytes'])?.metrics['dbInUseBytes'];
+  const { hasKubernetesData } = run.facts ?? {};
+  const hasKubernetes =
+    objects.isKubernetes === true ||
+    hasKubernetesData === true ||
+    (run.cluster?.nodes ?? run.cluster?.pods) !== undefined;
+  const load = observedLoad(objects, `the profile ${run.profile.name}`);
+  const retention = hasKubernetes ? undefined : load.retention?.isSeen ? load.retention : observedRetention(run);
+  const compaction = resolveCompaction(
+    retention ? { retention, settings } : { compactEveryS: load.compactEveryS },
+    stated,
+  );
+  const present = currentDatabase(runMembers(run));
+  // A test etcd without Kubernetes data says nothing about the size of a Kubernetes cluster.
+  const isUsersDatabase =
+    kind === 'endpoints' && Boolean(dbSizeBytes) && !(hasKubernetes && hasKubernetesData === false);
+  return {
+    ...observedCluster(load, { members, ...compaction }),
+    hasKubernetes,
+    testedQuotaBytes: testedQuota(run),
+    measuredGrowth: measuredGrowth(run),
+    hasRealDatabase: isUsersDatabase || (snapshot ?? fill ?? run.cluster?.databaseBytes) !== undefined,
+    ...(snapshot && { unexplained: existingData(snapshot.sizeBytes), leftOut: undefined }),
+    // Members started for the run are not an existing cluster. A run is also too short for its file size to reflect the workload.
+    ...(kind === 'endpoints' && {
+      present,
+      settings,
+      fileBytes: present.fileBytes,
+      unexplained: existingData(Math.min(dbSizeStartBytes ?? 0, firstInUseBytes ?? Infinity)),
+    }),
+    ...(kind !== 'bundled' && { version }),
+    ...(isMeasured(walFsyncMs) && { syncMs: measured('WAL fsync latency', walFsyncMs.p50, 'this run', 1.3) }),
+  };
+}
+
+/** A run does not look into the data that was there before it. */
+function existingData(bytes: number): UnexplainedSpace {
+  return { bytes, nodeBytes: 0, nodeFactor: 1, unseenBytes: bytes };
+}
+
+/** A compaction that the run did not cause shows that a client compacts the target. */
+function observedRetention({ target, events = [], facts }: Run): NonNullable<Observed['retention']> {
+  const hasCompacted = target.kind === 'endpoints' && events.some(({ kind }) => kind === 'compaction');
+  return { ...UNSEEN_RETENTION, isSeen: hasCompacted && !facts?.mayCompact };
+}
+
+/** How fast the used part of the file grew on the fullest member. Undefined if that was not sampled, or a compaction hid it. */
+function measuredGrowth({ samples = [], events = [] }: Run): Cluster['measuredGrowth'] {
+  if (events.some(({ kind }) => kind === 'compaction' || kind === 'defrag')) return undefined;
+  const known = samples.flatMap(({ t, member, metrics: { dbInUseBytes: bytes } }) =>
+    bytes ? { t, member, bytes } : [],
+  );
+  const last = known.reduce<(typeof known)[number] | undefined>((a, b) => (a && a.bytes > b.bytes ? a : b), undefined);
+  const first = known.find(({ member }) => member === last?.member);
+  if (first === undefined || last === undefined || last.t - first.t < 1) return undefined;
+  return { usedBytes: last.bytes, growthBytesPerS: (last.bytes - first.bytes) / (last.t - first.t) };
+}
+
+/** The sizing for this workload if it ran continuously, merged with that of the `described` cluster. */
+export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing): Facts {
+  const current = withRetention(clusterFromRun(run, objects), DEFAULT_HORIZON);
+  const overhead = computeOverhead(current);
+  // Of a plan's steps, a run recommends only those that are etcd settings.
+  const { due } = resolveSpace(current, overhead, DEFAULT_HORIZON);
+  const isTooLong = due?.steps.some(({ id }) => id === 'shorter-retention');
+  const cluster = isTooLong ? withShorterRetention(current, overhead, DEFAULT_HORIZON) : current;
+  const sizing = sizeCluster(cluster, overhead, DEFAULT_HORIZON);
+  return {
+    objects,
+    expectedDbBytes: databaseSize(cluster, overhead).value,
+    horizon: { ...DEFAULT_HORIZON, dbBytes: sizing.peakBytes },
+    sizing: described ? { ...combineSizings([sizing, described]), isKubernetes: sizing.isKubernetes } : sizing,
+  };
+}

@@ -1,0 +1,73 @@
+/**
+ * The target of a workload: the bundled cluster, a real etcd binary, or a running cluster.
+ *
+ * `startTarget` resolves when all members are healthy, and otherwise throws OperationError with log lines. Started
+ * members listen only on the loopback interface. They and their data are removed by `stop`, after a failed start, and
+ * when this process exits for any reason.
+ */
+import { resolve } from 'node:path';
+import { isSea } from 'node:sea';
+import { loadEmbeddedAddon } from '../../../common/platform/embedded-addon.ts';
+import { isModelFile } from '../../../common/disk-models/volume-names.ts';
+import { ownProgram, type Program } from '../host/own-program.ts';
+import { assertExecutable } from './member-process.ts';
+import { connectToCluster } from './running/target.ts';
+import { spawnCluster, type StartOptions } from './spawned.ts';
+import type { StartedSpec, Target, TargetSpec } from './target.ts';
+import { configure, loadConfigFile } from './config-file.ts';
+import { readModel } from './read-model.ts';
+
+export { walSizeBytes } from './wal-size.ts';
+export {
+  DataDirectoryError,
+  VolumeFaultError,
+  readFreeBytes,
+  removalError,
+  volumeFault,
+  parseMemberSettings,
+} from './spawned.ts';
+export { TOKEN_KINDS, type TokenKind } from './auth.ts';
+export { membersWithMetrics } from './target.ts';
+export { endpointUrls } from './running/urls.ts';
+export { httpGet } from './http.ts';
+export { releasedEtcd } from './release.ts';
+export { RELEASES_URL } from './releases-url.ts';
+export type { Member } from './member.ts';
+export type { ListedRange, MemberFaults, StartedSpec, Target, TargetSpec } from './target.ts';
+
+/** Semi-space size in MiB. Node's default of 16 costs each member 25 MiB more and is no faster. */
+const SEMI_SPACE_FLAG = '--max-semi-space-size=2';
+
+export async function startTarget(given: TargetSpec, options: StartOptions): Promise<Target> {
+  if (given.kind === 'endpoints') return connectToCluster(given.connection, options.readyTimeoutMs);
+  const { spec } = await configure(loadConfigFile(given));
+  if (spec.kind === 'etcd') return spawnCluster({ file: spec.binary, args: [] }, spec, options);
+  const program = bundledServer();
+  const { diskModel, flags = [] } = spec;
+  if (diskModel === undefined) return spawnCluster(program, spec, options);
+  // Read the model here too, to reject an invalid one before anything starts and to record its name in the Run.
+  const { name, confidence, objection } = readModel(diskModel);
+  const flag = `--experiment-disk-model=${isModelFile(diskModel) ? resolve(diskModel) : diskModel}`;
+  return {
+    ...(await spawnCluster(program, { ...spec, flags: [...flags, flag] }, options)),
+    diskModel: name,
+    diskModelConfidence: confidence,
+    ...(objection?.verdict === 'fail' && { diskModelFault: { text: objection.text, profile: objection.profile } }),
+    ...(objection?.verdict === 'inconclusive' &&
+      objection.kind === 'durability' && { diskModelFault: { text: objection.text, isDurabilityUnknown: true } }),
+  };
+}
+
+/** Throws the same errors as `startTarget` if the server cannot be executed, or the disk model does not exist. */
+export async function checkStartedSpec(spec: StartedSpec): Promise<void> {
+  if (spec.kind === 'etcd') return assertExecutable(spec.binary);
+  bundledServer();
+  if (spec.diskModel !== undefined) readModel(spec.diskModel);
+}
+
+/** Throws OperationError if the standalone executable cannot run the server on this host. */
+function bundledServer(): Program {
+  if (isSea()) loadEmbeddedAddon();
+  const program = ownProgram('server/serve-process.js', [SEMI_SPACE_FLAG]);
+  return { ...program, args: [...program.args, 'serve'] };
+}

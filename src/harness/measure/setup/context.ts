@@ -1,0 +1,89 @@
+/** The context in which tasks run. A task measures and judges, but never prints. */
+import type { Clock } from '../../../common/base/clock.ts';
+import { endsWithSecretFlag, withoutSecrets } from '../../../common/base/secrets.ts';
+import { shellWord, withOptions } from '../../../common/base/shell.ts';
+import type { Logger } from '../../../common/platform/log.ts';
+import type { CliContext } from '../../../common/platform/process.ts';
+import type { ProbeEnvironment } from '../probe/index.ts';
+import type { Result } from '../../results/result.ts';
+import type { LiveMetrics } from '../../report/live-metrics.ts';
+import type { ProgressReporter } from '../../base/progress/progress.ts';
+import type { MemberState, Probe, Run, SuiteTimes } from '../../results/run/index.ts';
+import type { Profile } from '../../base/workload/index.ts';
+import { definedOf } from '../../../common/base/defined.ts';
+import type { CommandTarget } from '../../results/commands.ts';
+
+/** Replacements for the real measurements, so that whole commands can be tested on simulated evidence. */
+export interface Measurers {
+  /** Returns the host and the disk of the next probe. */
+  readonly probe?: () => Pick<ProbeEnvironment, 'tree' | 'runner' | 'watchBeforeMs'>;
+  readonly workload?: (
+    load: { readonly profile: Profile; readonly disk?: Probe | undefined },
+    options: { readonly strictCommits?: boolean | undefined },
+  ) => Promise<Run>;
+}
+
+/** What a test can pass to `runProgram`, so that a command depends less on the host and on real time. */
+export interface Substitutes {
+  readonly clock?: Clock | undefined;
+  /** Replaces the CPU benchmark suite, which takes a quarter of a second. */
+  readonly timeCpu?: () => SuiteTimes;
+  /** Shortens the warm-up of started members. */
+  readonly warmUpS?: number;
+  /** Shortens the time for which a failed write of a preload is repeated. */
+  readonly preloadRetryMs?: number | undefined;
+  readonly measurers?: Measurers | undefined;
+}
+
+export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version' | 'signal'>, Substitutes {
+  /** Flags set only by `etcdmark.yaml` or a variable, and individual list entries such as `--set jobs`. */
+  readonly presetFlags?: readonly string[];
+  /** Called if the option `owner` replaces the setting `flag`. */
+  readonly onOverridden?: (flag: string, owner: string) => void;
+  /** Result objects that an API caller passed instead of files, keyed by the names that replace them in the options. */
+  readonly results?: ReadonlyMap<string, Result>;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly progress: ProgressReporter;
+  /** Set only with `--metrics-listen`. */
+  readonly liveMetrics?: LiveMetrics;
+  /** A running cluster as the first workload found it. The workloads of a command share the room that it had then. */
+  readonly firstReading?: { members?: readonly MemberState[] };
+}
+
+/** The command line for reports, quoted for a POSIX shell, with passwords and header values redacted. */
+export function formatCommandLine(argv: readonly string[]): string {
+  const words = argv.map((word, i) => {
+    const [, flag = '', header] = /^(--prometheus-header=)(.*)/s.exec(word) ?? [];
+    if (header !== undefined || argv[i - 1] === '--prometheus-header') return flag + redactHeader(header ?? word);
+    // The value of an etcd flag can be in the next --etcd-flag.
+    if (/^--etcd-?flag$/i.test(argv[i - 1] ?? '') && endsWithSecretFlag(argv[i - 2])) return 'PASSWORD';
+    if (endsWithSecretFlag(argv[i - 1])) return word.replace(/=.*/s, '=PASSWORD');
+    if (/^--(prometheus-?)?user=/i.test(word)) return redactPassword(word);
+    return /^--(prometheus-?)?user$/i.test(argv[i - 1] ?? '') ? redactPassword(word) : withoutSecrets(word);
+  });
+  return ['etcdmark', ...words.map(shellWord)].join(' ');
+}
+
+/** Like `formatCommandLine`, with flags for the endpoints and certificates that were detected or came from ETCDCTL_* variables. */
+export function commandLineFor(argv: readonly string[], target: CommandTarget | undefined): string {
+  const { endpoints, caCert, cert, key } = target ?? {};
+  const flags = definedOf({ '--endpoints': endpoints?.join(','), '--cacert': caCert, '--cert': cert, '--key': key });
+  const missing = Object.entries(flags).filter(([flag]) => !argv.some((word) => word.split('=')[0] === flag));
+  return withOptions(formatCommandLine(argv), {
+    ...Object.fromEntries(missing),
+    ...(target?.insecureSkipTlsVerify &&
+      !argv.some((word) => word.startsWith('--insecure')) && { '--insecure-skip-tls-verify': true }),
+  });
+}
+
+/** `Name: secret` becomes `Name=HIDDEN`. */
+function redactHeader(header: string): string {
+  const name = /^\s*([\w.-]+) *[:=]/.exec(header)?.[1];
+  return name === undefined ? 'HIDDEN' : `${name}=HIDDEN`;
+}
+
+/** `name:secret` becomes `name:PASSWORD`. */
+function redactPassword(word: string): string {
+  return word.replace(/:.*/s, ':PASSWORD');
+}

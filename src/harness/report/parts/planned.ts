@@ -1,0 +1,63 @@
+/** What the report of an assessment or a disk comparison takes from the plan within it. */
+import { formatBytes, formatCount, formatMs } from '../../base/format/figures.ts';
+import { plannedSize } from '../../rules/planning/chosen.ts';
+import { configuredQuota, highestTestedQuota, keepTestedQuota, runSizing } from '../../rules/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
+import type { DiskOption, Plan } from '../../results/plan.ts';
+import type { Run } from '../../results/run/index.ts';
+import { type Blocks, type DataTable, type FigurePanel, type Item, list, paragraph, section } from '../blocks.ts';
+import { joined } from './phrases.ts';
+import { planSnippets, settingsCard, settingsText, slowNetworkText } from './plan-settings.ts';
+import { moneyText } from './plan-words.ts';
+import { roundTripText, SETTINGS_TITLE } from '../settings/setting-rows.ts';
+
+/** Keeps a quota that the runs tested or need if it exceeds the planned one, so that a report recommends only one. */
+export function withTestedQuota<Of extends Plan>(plan: Of, runs: readonly Run[]): Of {
+  const { sizing } = plannedSize(plan as Plan).order;
+  const testedBytes = configuredQuota(highestTestedQuota(runs));
+  const { quotaBytes, volumeBytes } = keepTestedQuota(
+    sizing,
+    testedBytes ? Math.max(testedBytes, ...runs.map((run) => runSizing(run)?.quotaBytes ?? 0)) : plan.presentQuotaBytes,
+  );
+  const isLower = ({ setting, recommended }: Plan['settings'][number]): boolean =>
+    setting === 'quota-backend-bytes' && Number(recommended) < quotaBytes;
+  if (quotaBytes <= sizing.quotaBytes || !plan.settings.some(isLower)) return plan;
+  const warning = `The tests call for a quota of ${formatBytes(quotaBytes)}. This quota needs a ${formatBytes(volumeBytes)} volume. The rest of the plan assumes a quota of ${formatBytes(sizing.quotaBytes)}.`;
+  return {
+    ...plan,
+    settings: plan.settings.map((advised) => (isLower(advised) ? { ...advised, recommended: quotaBytes } : advised)),
+    warnings: [...plan.warnings, warning],
+  };
+}
+
+export function plannedSettingsPanel(plan: Plan): FigurePanel {
+  const { autoCompaction } = plannedSize(plan).order.sizing;
+  const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
+  const notes = [
+    isRttAssumed && roundTripText(DEFAULT_THRESHOLDS.rttAcrossZones.value, true),
+    plan.outlook.verdict !== 'pass' && 'If this load never pauses, the database may outgrow the quota.',
+    autoCompaction?.isByApiserver && 'These settings assume that you first turn on compaction in kube-apiserver.',
+    slowNetworkText(plan),
+  ];
+  return settingsCard(plan, joined(notes, ' '));
+}
+
+export function plannedSettingsSection(plan: Plan): Blocks {
+  const warnings = plan.warnings.map((text): Item => ({ mark: 'warning', text }));
+  return section(SETTINGS_TITLE, paragraph(settingsText(plan)), list(warnings), planSnippets(plan));
+}
+
+/** For a plan that does not compare the disks itself. */
+export function offersTable(plan: Plan, offers: readonly (readonly [name: Item, offer: DiskOption])[]): DataTable {
+  return {
+    columns: ['Disk', 'IOPS', 'Cost/mo', 'fsync p99', 'Plan'],
+    words: true,
+    rows: offers.map(([name, { iops, pricePerMonth, syncP99Ms, verdict }]) => [
+      name,
+      iops === null ? '–' : formatCount(iops),
+      pricePerMonth === null ? 'unknown' : moneyText(plan, pricePerMonth),
+      formatMs(syncP99Ms),
+      { verdict },
+    ]),
+  };
+}

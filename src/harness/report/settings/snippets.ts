@@ -1,0 +1,80 @@
+/** The recommended settings as configuration snippets, for each way to install etcd. */
+import { type Blocks, collapsed, note, htmlOnly, paragraph, paste } from '../blocks.ts';
+import { failoverImpactText } from '../../rules/settings.messages.ts';
+import { aboveDefaults, type AdvisedSetting, pastedElectionMs, pasteText } from '../settings-text.ts';
+import { KUBERNETES_FORMATS, type SettingFormat } from '../setting-formats.ts';
+
+export interface Snippets {
+  readonly settings: readonly AdvisedSetting[];
+  /** The user's settings are unknown, so the snippets are for a cluster with the defaults of its distribution. */
+  readonly isNew: boolean;
+  /** The --snapshot-count that the volume size assumes. */
+  readonly snapshotCount?: number | undefined;
+  readonly isKubernetes: boolean;
+  /** A problem to fix before applying the settings. */
+  readonly warning: string | undefined;
+}
+
+const DISTRIBUTIONS: Readonly<Record<Exclude<SettingFormat, 'flags'>, string>> = {
+  'kubeadm-v1beta4': 'kubeadm 1.31 and later',
+  'kubeadm-v1beta3': 'kubeadm before 1.31',
+  k3s: 'k3s',
+  rke2: 'RKE2',
+  talos: 'Talos',
+  openshift: 'OpenShift',
+  kubespray: 'Kubespray',
+  systemd: 'systemd unit',
+  'etcd-conf': 'etcd configuration file',
+};
+
+/** The distributions that set their own --snapshot-count. Sources: kubeadm's and k3s's etcd arguments; kubespray's defaults since v2.28. */
+const SNAPSHOT_COUNTS: Readonly<Partial<Record<SettingFormat, number>>> = {
+  'kubeadm-v1beta3': 10_000,
+  'kubeadm-v1beta4': 10_000,
+  k3s: 10_000,
+  rke2: 10_000,
+  kubespray: 100_000,
+};
+
+/** Sets the snapshot count if the distribution's default is too high, and omits it if a new cluster already gets that count. */
+function withSnapshotDefault(
+  { settings, isNew, snapshotCount }: Snippets,
+  format: SettingFormat,
+): readonly AdvisedSetting[] {
+  const setting = 'snapshot-count';
+  const preset = SNAPSHOT_COUNTS[format];
+  if (preset === undefined || snapshotCount === undefined) return settings;
+  const others = settings.filter((other) => other.setting !== setting);
+  if (preset > snapshotCount) return [...others, { setting, recommended: snapshotCount, answer: 'change' }];
+  return isNew ? others : settings;
+}
+
+/** A list of flags may go straight into a command line, so it gets no warning. */
+export function snippetText(snippets: Snippets, format: SettingFormat): string {
+  const { isNew, warning } = snippets;
+  const settings = withSnapshotDefault(snippets, format);
+  const lines = pasteText(isNew ? aboveDefaults(settings, format) : settings, format);
+  return warning === undefined || format === 'flags' ? lines : `# ${warning}\n${lines}`;
+}
+
+/** The collapsed "Configuration snippets" section. */
+export function snippetsSection(snippets: Snippets, topologies: Blocks, sources: string): Blocks {
+  const linesIn = (format: SettingFormat): Blocks => {
+    const electionMs = pastedElectionMs(snippets.settings, format);
+    return [
+      paste(snippetText(snippets, format).trimEnd()),
+      electionMs !== undefined && note(`${failoverImpactText(electionMs)}.`),
+    ];
+  };
+  const formats = (Object.entries(DISTRIBUTIONS) as [SettingFormat, string][]).filter(
+    ([format]) => snippets.isKubernetes || !KUBERNETES_FORMATS.includes(format),
+  );
+  return collapsed('Configuration snippets', [
+    topologies,
+    paragraph('Check your current settings first. Keep a higher quota, and keep both timeouts if they are longer.'),
+    paragraph(snippets.warning),
+    linesIn('flags'),
+    htmlOnly(formats.map(([format, name]) => collapsed(name, linesIn(format)))),
+    note(sources),
+  ]);
+}

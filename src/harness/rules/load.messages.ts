@@ -1,0 +1,107 @@
+/** Messages for the headroom search and for load generator saturation. */
+import type { Saturation } from './saturation.ts';
+import type { Miss } from './headroom-trial.ts';
+import { formatNumber, formatSeconds, pluralize } from '../base/format/figures.ts';
+import type { Evidence, Headroom, JobLoad, Run } from '../results/run/index.ts';
+import { rowText } from './disk/checks.messages.ts';
+
+/** Describes the checks that have no row. */
+const MISSES: Readonly<Partial<Record<string, string>>> = {
+  audit: 'the consistency check failed',
+  partial: 'the trial was cut short',
+  'total.errors': 'the volume is full',
+  'total.scheduled': 'nothing was measured',
+  'server.leaderChanges': 'the cluster had an unplanned leader election',
+  'target.diskModelFault': 'the volume would run out of burst credits',
+  'server.unseenMembers': 'the metrics of a member are missing',
+};
+
+export function missText({ reason, limit }: Miss): string {
+  if (limit === 'generator') return 'the load generator was saturated';
+  if (reason.row === undefined) return MISSES[reason.metric] ?? 'the trial did not pass';
+  return limit === 'inconclusive' ? `${rowText(reason.row)}, which is inconclusive` : rowText(reason.row);
+}
+
+const BOTTLENECK_SENTENCES: Readonly<Partial<Record<string, string>>> = {
+  none: 'No higher rate was tested.',
+  generator: 'The load generator could not send a higher rate.',
+  machine: 'This host could not test a higher rate.',
+  inconclusive: 'The next higher rate was inconclusive.',
+  unconfirmed: 'A higher rate missed the SLO in one trial, which no second trial confirmed. Repeat the search.',
+  disk: 'The bottleneck is the disk.',
+  cpu: 'The bottleneck is CPU.',
+  network: 'The bottleneck is the network.',
+  etcd: 'The bottleneck is etcd itself.',
+};
+
+const UNCONFIRMED = {
+  duration: 'A full compaction can lower this a lot. To confirm the capacity with one, omit --duration.',
+  'no-compaction': 'A full compaction can lower this a lot. To confirm the capacity with one, add --allow-compaction.',
+  unpaced: 'The capacity is not confirmed with a full compaction, because the workload has no fixed rate.',
+  space:
+    'The capacity is not confirmed with a full compaction, because five minutes of history may not fit the quota or the volume.',
+  time: 'No trial with a full compaction confirmed this, so the capacity can be much lower.',
+};
+
+export function jobLoadText({ jobs, jobDurationS, burstFactor }: JobLoad): string {
+  const duration = jobDurationS === undefined ? '' : `${formatSeconds(jobDurationS)} each, `;
+  return `${pluralize(jobs, 'CI job')} (${duration}${formatNumber(burstFactor)}× bursts)`;
+}
+
+/** Rounds down to two significant digits, so that the headroom is never overstated. */
+export function roundDown(value: number): number {
+  const step = 10 ** (Math.floor(Math.log10(value)) - 1);
+  return step * Math.floor(value / step + 1e-9);
+}
+
+/** Formats `at least 6× the request rate`. The search does not scale objects, so the factor does not apply to nodes. */
+export function headroomText({ factor, isLowerBound }: Pick<Headroom, 'factor' | 'isLowerBound'>): string {
+  if (factor === 0) return 'none of the tested rates';
+  const bound = isLowerBound ? 'at least ' : factor < 1 ? 'only ' : '';
+  return `${bound}${formatNumber(roundDown(factor))}× the request rate`;
+}
+
+/** Returns no sentence unless the run included a headroom search. */
+export function headroomSentences({ knee, target }: Run): string[] {
+  if (knee?.headroom === undefined) return [];
+  const { factor, limit, isLowerBound } = knee.headroom;
+  if (factor === 0) {
+    return [
+      isLowerBound
+        ? 'The capacity is unknown, because the trial at the lowest rate was inconclusive.'
+        : knee.miss
+          ? `No tested rate passed: ${knee.miss}.`
+          : 'No tested rate passed.',
+    ];
+  }
+  if (knee.isUnfinished && knee.unconfirmed !== null)
+    return [
+      'The search stopped early.',
+      `The highest passing trial had ${formatNumber(roundDown(factor))}× the request rate.`,
+      ...(knee.unconfirmed ? [UNCONFIRMED.time] : []),
+    ];
+  const { unconfirmed, jobLoad, miss } = knee;
+  const condition =
+    unconfirmed !== null && (unconfirmed ?? target.fill ?? target.snapshot) ? ' between compactions' : '';
+  const jobs = jobLoad ? `, or ${jobLoadText({ ...jobLoad, jobs: Math.floor(roundDown(factor * jobLoad.jobs)) })}` : '';
+  const missed = miss && !isLowerBound ? ` A higher rate did not pass: ${miss}.` : '';
+  return [
+    `The target sustains ${headroomText(knee.headroom)}${condition}${jobs}.${missed}`,
+    BOTTLENECK_SENTENCES[limit] ?? (missed ? [] : 'A higher rate did not meet the SLO.'),
+    unconfirmed === null
+      ? 'A trial with a five-minute compaction confirmed this.'
+      : unconfirmed
+        ? UNCONFIRMED[unconfirmed]
+        : [],
+  ].flat();
+}
+
+const DELAYS = {
+  lag: { what: 'requests were sent late', metric: 'generator.scheduleLagMs.p99' },
+  'event-loop': { what: 'the generator’s event loop was delayed', metric: 'generator.eventLoopDelayP99Ms' },
+};
+
+export function saturationEvidence({ id, measured: value }: Saturation): Evidence {
+  if (id === 'cpu') return { text: `a generator process used ${value}% of a CPU`, value, unit: '%' };
+  return { text: `${DELAYS[id].what}: p99 ${value.toFixed(1)} ms`, metric: DELAYS[id].metric, value, unit: 'ms' };
+}

@@ -1,0 +1,223 @@
+/** Messages for the recommended etcd settings. */
+import { definedOf } from '../../common/base/defined.ts';
+import type { CapacityAdvice, CapacityReason, LimitNeed, QuotaNeed } from './capacity.ts';
+import type { TimedEvidence } from './evidence.ts';
+import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+import type { Topology, TimeoutAdvice, TimeoutEvidence, TimeoutNeed } from './timeouts.ts';
+import {
+  uncapitalize,
+  pluralize,
+  formatBytes,
+  formatMs,
+  formatNumber,
+  formatSeconds,
+  capitalize,
+} from '../base/format/figures.ts';
+import type { Evidence, Recommendation } from '../results/run/index.ts';
+import { QUOTA_REASONS, quotaCostText, uncompactedText, walText } from './sizing.messages.ts';
+import { lookUpWording, type Wording } from './look-up.messages.ts';
+
+const { apiserverCompaction, quotaMax, retentionDefault, snapshotCount } = DEFAULT_THRESHOLDS;
+const { electionPerHeartbeat, electionPerRtt, heartbeatPerRttMin } = DEFAULT_THRESHOLDS;
+
+type Advice = TimeoutAdvice | CapacityAdvice;
+type SettingEvidence = TimeoutEvidence | CapacityReason;
+
+export function recommendation(advice: Advice): Recommendation {
+  const { id, answer, current, recommended, because } = advice;
+  const { cost, ...own } = lookUpWording(SETTINGS, advice, undefined);
+  const need = advice.need && { value: advice.need.needed, because: lookUpWording(NEEDS, advice.need, undefined) };
+  return {
+    setting: id,
+    flag: `--${id}`,
+    ...own,
+    current,
+    ...(need && { need }),
+    answer,
+    recommended,
+    because: because.map(describeEvidence),
+    ...definedOf({ settle: recommended === null ? howToMeasureText(because[0]!) : undefined, cost }),
+  };
+}
+
+const SETTINGS: Wording<Advice, Pick<Recommendation, 'unit' | 'source' | 'cost' | 'cases' | 'settle'>> = {
+  'heartbeat-interval': (advice) => timeout(advice),
+  'election-timeout': (advice) => ({
+    ...timeout(advice, failoverText),
+    ...(advice.recommended !== null && {
+      cost: failoverImpactText(Number(advice.recommended)),
+    }),
+  }),
+  'quota-backend-bytes': ({ need, cases }) => ({
+    unit: 'bytes',
+    source: quotaMax.source,
+    cost: quotaCostText(need.sizing),
+    ...(cases && {
+      cases: cases.map(({ belowBytes, recommended }) => ({
+        when: `the database is measured and stays below ${formatBytes(belowBytes)}`,
+        recommended,
+      })),
+      settle: 'To measure the database, run etcdmark plan --snapshot FILE, or add --database-size',
+    }),
+  }),
+  'auto-compaction-retention': ({ isByRevision }) => ({
+    unit: isByRevision ? 'revisions' : 'duration',
+    source: `${apiserverCompaction.source}; ${retentionDefault.source}`,
+  }),
+  'snapshot-count': () => ({ unit: 'entries', source: snapshotCount.source }),
+};
+
+function timeout(
+  advice: TimeoutAdvice,
+  cost?: (ms: number) => string,
+): Pick<Recommendation, 'unit' | 'source' | 'cases'> {
+  const cases = advice.cases?.map(({ distance, recommended }) => ({
+    when: TOPOLOGY_LABELS[distance](formatMs(DEFAULT_THRESHOLDS[distance].value)),
+    recommended,
+    ...(cost && { cost: cost(recommended) }),
+  }));
+  return { unit: 'ms', source: heartbeatPerRttMin.source, ...definedOf({ cases }) };
+}
+
+const TOPOLOGY_LABELS: Readonly<Record<Topology, (rtt: string) => string>> = {
+  rttInOneZone: (rtt) => `single zone (under ${rtt})`,
+  rttAcrossZones: (rtt) => `multi-zone (up to ${rtt})`,
+  rttAcrossRegions: (rtt) => `multi-region (${rtt})`,
+};
+
+/** Followers wait for a random time between one and two election timeouts before they elect a new leader. */
+export function failoverText(electionMs: number): string {
+  return `${formatMs(electionMs)} to ${formatMs(2 * electionMs)}`;
+}
+
+export function failoverCostText(electionMs: number, currentMs: number): string {
+  return `When a leader fails, writes then stop for ${failoverText(electionMs)} instead of ${failoverText(currentMs)}.`;
+}
+
+/** Source: etcd's ReqTimeout in server/config/config.go, which is this plus two election timeouts. */
+const REQUEST_TIMEOUT_MS = 5_000;
+
+export function failoverImpactText(electionMs: number): string {
+  const hangMs = REQUEST_TIMEOUT_MS + 2 * electionMs;
+  return `A failover usually takes ${failoverText(electionMs)}. In-flight writes can hang for up to ${formatMs(hangMs)}`;
+}
+
+function howToMeasureText(unknown: SettingEvidence): string {
+  switch (unknown.id) {
+    case 'no-count':
+      return 'Check the members’ command line. The default is 10,000 in etcd 3.6 and 100,000 before';
+    case 'local-peers':
+      return `The measured RTTs were ignored because all peers are on this host. Probe a member on another host: etcdmark probe --peer OTHER-MEMBER:${unknown.port}`;
+    default:
+      return 'To measure the peer RTT, run this on one member: etcdmark probe --peer OTHER-MEMBER:2380';
+  }
+}
+
+const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
+  'assumed-rtt': ({ measured }) =>
+    `the peer RTT was not measured; this value is sufficient for up to ${formatMs(measured)}`,
+  rtt: ({ measured }) => `the peer RTT is ${formatMs(measured)}`,
+  'no-rtt': () => 'the peer RTT was not measured',
+  default: ({ measured }) =>
+    measured > 0 ? 'etcd’s default covers the longest fsync' : 'etcd’s default is sufficient',
+  'round-trips': ({ measured }) =>
+    `this follows etcd’s tuning guide (${electionPerRtt.value}× the peer RTT of ${formatMs(measured)}) as a precaution, not because of an observed election`,
+  heartbeats: ({ measured }) =>
+    `the election timeout must be at least ${electionPerHeartbeat.value}× the heartbeat interval of ${formatMs(measured)}`,
+  stall: ({ measured, minMs }) =>
+    `the election timeout must cover an fsync stall of ${stallText(measured, minMs)}; fix the disk first`,
+  pause: ({ measured }) => `the election timeout must cover a host pause of ${formatMs(measured)}; fix the host first`,
+  election: ({ measured }) =>
+    measured > 0
+      ? `${silenceText(measured)}; fix the cause first`
+      : 'this value is a first guess: a silent leader caused an election, but the length of its silence was not seen',
+  outage: ({ measured }) => `a stall lasted over ${formatMs(measured)}, and no timeout should cover such an outage`,
+  quota: ({ sizing }) => uncapitalize(QUOTA_REASONS[sizing.quotaReason]),
+  uncompacted: ({ sizing }) =>
+    sizing.autoCompaction?.replacedBytes ? 'the retention is too long' : 'no compaction was observed',
+  wal: () => 'etcd keeps the whole WAL since its last snapshot',
+};
+
+export function needText(need: TimeoutNeed): string {
+  return lookUpWording(NEEDS, need, undefined);
+}
+
+function stallText(maxMs: number, minMs = maxMs): string {
+  if (minMs === 0) return `up to ${formatMs(maxMs)}`;
+  const [from, to] = [formatMs(minMs), formatMs(maxMs)];
+  return from === to ? to : `${from} to ${to} (etcd’s log has the exact time of any fsync over 1 s)`;
+}
+
+function silenceText(ms: number): string {
+  return ms > 0
+    ? `an election began after the leader was silent for ${formatMs(ms)}`
+    : 'an election began while the leader was running, so it was silent for longer than the timeout, unless it was moved on purpose';
+}
+
+/** Evidence types whose numeric value is stored alongside the text. */
+const EVIDENCE_METRICS: Readonly<Partial<Record<SettingEvidence['id'], Pick<Evidence, 'metric' | 'unit'>>>> = {
+  'probed-p99': { metric: 'disk.walFsyncMs.p99', unit: 'ms' },
+  'members-p99': { metric: 'server.walFsyncMs.p99', unit: 'ms' },
+  'probed-longest': { metric: 'disk.walFsyncMs.max', unit: 'ms' },
+  'probed-pause': { metric: 'disk.hostDelays.longestPauseMs', unit: 'ms' },
+  'members-longest': { metric: 'server.walFsyncMs.max', unit: 'ms' },
+  rtt: { metric: 'facts.peerRtt.meanMs', unit: 'ms' },
+  'probed-rtt': { metric: 'peers.requestMs.mean', unit: 'ms' },
+  'planned-quota': { metric: 'facts.plannedQuotaBytes', unit: 'bytes' },
+  'lasting-load': { unit: 'bytes' },
+  'present-size': { metric: 'server.dbSizeBytes', unit: 'bytes' },
+  'request-rate': { metric: 'total.ratePerS', unit: '/s' },
+};
+
+export function describeEvidence(ground: SettingEvidence): Evidence {
+  const { metric, unit } = EVIDENCE_METRICS[ground.id] ?? {};
+  const { measured: value } = ground;
+  return {
+    text: lookUpWording(EVIDENCE_TEXTS, ground, undefined),
+    ...(unit !== undefined && definedOf({ metric, value, unit })),
+  };
+}
+
+const ORIGINS: Readonly<Record<(TimedEvidence & { id: 'rtt' })['origin'], string>> = {
+  links: 'from --link-rtt-ms',
+  flag: 'from --peer-rtt-ms',
+  probe: 'measured from this host',
+  metric: 'from the members’ metrics',
+  reads: 'from linearizable reads',
+};
+const INTERPOLATED = ' (interpolated between histogram buckets)';
+
+const EVIDENCE_TEXTS: Wording<SettingEvidence, string> = {
+  'probed-p99': ({ measured, samples, path }) =>
+    `WAL fsync p99 ${formatMs(measured)} over ${pluralize(samples, 'sample')} on ${path}`,
+  'members-p99': ({ measured, diskModel, isInterpolated }) =>
+    `WAL fsync p99 ${formatMs(measured)}, ${diskModel === undefined ? ORIGINS.metric : `on the simulated disk ${diskModel}`}${isInterpolated ? INTERPOLATED : ''}`,
+  'probed-longest': ({ measured, path }) => `An fsync on ${path} took ${formatMs(measured)}`,
+  'probed-pause': ({ measured }) => `The host paused for ${formatMs(measured)}`,
+  'members-longest': ({ measured }) => `A WAL fsync took up to ${formatMs(measured)}`,
+  election: ({ measured }) => capitalize(silenceText(measured)),
+  'fix-disk': () => 'Fix the slow disk first: longer timeouts hide the problem and delay every failover',
+  rtt: ({ measured, origin, isInterpolated }) =>
+    `Mean peer RTT ${formatMs(measured)}, ${ORIGINS[origin]}${isInterpolated ? INTERPOLATED : ''}`,
+  'probed-rtt': ({ address, rtt, peers }) =>
+    `Mean peer RTT ${formatMs(rtt.meanMs)}, p99 ${formatMs(rtt.p99Ms ?? rtt.meanMs)} over ${pluralize(rtt.samples ?? 0, 'sample')} to ${address}${peers === 1 ? '' : `, the farthest of ${peers} peers`}`,
+  'one-member': () => 'A single-member cluster has no peer RTT',
+  'one-machine': () => 'All members run on this host, so their RTT does not reflect a real network',
+  'local-peers': () => 'All peers are on this host, so their RTT does not reflect a real network',
+  'no-rtt': () => 'The peer RTT was not measured',
+  heartbeat: ({ measured }) => `Heartbeat interval of ${formatMs(measured)}`,
+
+  quota: ({ sizing }) => QUOTA_REASONS[sizing.quotaReason],
+  'planned-quota': ({ measured }) => `The plan for your cluster recommends a quota of ${formatBytes(measured)}`,
+  'present-size': ({ measured }) => `The database file is ${formatBytes(measured)} now`,
+  'lasting-load': ({ measured }) =>
+    `With this workload sustained and its history compacted, the database would reach about ${formatBytes(measured)}`,
+
+  'apiserver-compacts': () => `kube-apiserver compacts the history every ${formatSeconds(apiserverCompaction.value)}`,
+  compacted: () => 'The workload or etcd already compacts the history',
+  uncompacted: ({ sizing }) => uncompactedText(sizing)!,
+
+  'no-count': () => 'etcd’s API does not report the current value',
+  'request-rate': ({ measured }) => `The run completed ${formatNumber(measured)} requests/s`,
+  wal: ({ sizing }) => walText(sizing),
+};

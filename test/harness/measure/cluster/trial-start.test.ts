@@ -1,0 +1,27 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { realClock } from '../../../../src/common/platform/clock.ts';
+import { tryConfigFile } from '../../../../src/harness/measure/cluster/trial-start.ts';
+
+const dataRoot = mkdtempSync(join(tmpdir(), 'etcdmark-trial-'));
+afterAll(() => rmSync(dataRoot, { recursive: true }));
+
+function tryEtcdThatExitsWith(message: string) {
+  const binary = join(dataRoot, 'etcd');
+  writeFileSync(binary, `#!/bin/sh\necho '${message}' >&2\nexit 1\n`, { mode: 0o755 });
+  const file = { path: 'etcd.flags', args: ['--max-wals=4'] };
+  return tryConfigFile({ kind: 'etcd', binary, members: 1, dataRoot }, file, { clock: realClock() });
+}
+
+it.each([
+  'listen tcp 127.0.0.1:2380: bind: address already in use',
+  'open member/snap/db: too many open files',
+  'mmap: cannot allocate memory',
+  'fatal error: runtime: out of memory',
+])('does not blame the file for "%s"', (message) => expect(tryEtcdThatExitsWith(message)).rejects.toThrow(message));
+
+it('blames the file for any other exit', async () => {
+  expect(await tryEtcdThatExitsWith('invalid value')).toEqual({ refusal: 'invalid value' });
+});
