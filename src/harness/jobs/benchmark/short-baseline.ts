@@ -2,8 +2,7 @@
 import { runResult } from '../../rules/run/run.result.ts';
 import { creditLimits } from '../../rules/disk/credits.ts';
 import type { Run } from '../../results/run/index.ts';
-import { parseCandidateDisk } from '../plan/candidate-disks.ts';
-import { planForRuns } from '../plan/runs.ts';
+import { parseCandidateDisk, planForRuns } from '../plan/index.ts';
 
 /** Fails a run on `diskModel` if its workload uses up the credits, and the volume is then below the minimum. */
 export function withShortBaseline(run: Run, diskModel: string): Run {

@@ -1,6 +1,6 @@
 /** Runs one workload against a target. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
-import { jobLoadOf } from '../plan/solve/growing-load.ts';
+import { jobLoadOf, clusterWithJobs, describedSizing } from '../plan/index.ts';
 import type { TargetSpec } from '../../measure/cluster/index.ts';
 import { placeGenerators } from '../../measure/remote/generators.ts';
 import { startGeneratorPods } from '../../measure/remote/kubernetes.ts';
@@ -18,7 +18,6 @@ import { runPreflightChecks } from './load-checks.ts';
 import { measureWorkload, publishRequests, type FindKnee } from './measure-workload.ts';
 import { withLoadSetup, type LoadArguments } from './load-setup.ts';
 import { WORKLOAD_OVERHEAD_S, orderSteps, loadSteps } from './load-steps.ts';
-import { clusterWithJobs, describedSizing } from '../plan/probed-load.ts';
 import { kubernetesOptions, startOnHosts } from './remote-hosts.ts';
 import { withSnapshot, resolveMemberArguments } from '../../measure/setup/targets/started-members.ts';
 import { peerFacts, targetSpec } from '../../measure/setup/targets/target-options.ts';

@@ -15,7 +15,7 @@ import type { Run } from '../../results/run/index.ts';
 import { type AssessArguments, type AssessedDisk, type Listeners, withAssessments } from './assess-task.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { diskComparison, diskResult } from './grid.ts';
-import { assertNoVolumeFault } from '../benchmark/measure-workload.ts';
+import { assertNoVolumeFault } from '../benchmark/index.ts';
 
 type ComparedDisk = AssessedDisk & { readonly name: string };
 

@@ -9,7 +9,7 @@ import { overloadsSharedDisk } from '../../rules/run/disks.ts';
 import { LONG_WORKLOAD_S } from '../../rules/thresholds.ts';
 import { rerunLine } from './report/assessment-summary.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { workloadLine } from '../benchmark/report/answer.ts';
+import { workloadLine, measureWorkload, type LoadArguments, type LoadSteps } from '../benchmark/index.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import {
   type Facts,
@@ -22,9 +22,6 @@ import {
 import { bundleAssessment } from '../../store/bundles.ts';
 import type { Profile } from '../../base/workload/index.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
-import { measureWorkload } from '../benchmark/measure-workload.ts';
-import { type LoadArguments } from '../benchmark/load-setup.ts';
-import type { LoadSteps } from '../benchmark/load-steps.ts';
 import { DEFAULT_WORKLOAD_S } from './assess-options.ts';
 
 /**

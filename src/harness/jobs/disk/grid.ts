@@ -10,9 +10,7 @@ import type { DiskResult } from '../../results/documents.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import { type Run, worstVerdict } from '../../results/run/index.ts';
 import { slowerDiskText } from '../../rules/disk-models.messages.ts';
-import type { Candidate } from '../plan/solve/disks/disks.ts';
-import { planForRuns } from '../plan/runs.ts';
-import { parseCandidateDisk } from '../plan/candidate-disks.ts';
+import { type Candidate, planForRuns, parseCandidateDisk } from '../plan/index.ts';
 
 type Comparison = ResultOf<'disk-comparison'>;
 /** Returns the model of a simulated disk, if it is known. */

@@ -11,7 +11,7 @@ import { expectedProbeS, liveEtcdAt, MIN_COMPLETE_PROBE_S, type ProbeOptions } f
 import type { Probe } from '../../results/run/index.ts';
 import { loadText, trialText } from '../../rules/disk/probe-knee.messages.ts';
 import { fitProfile, MAX_CHAINS } from '../../base/workload/index.ts';
-import { plannedWrites, type ProbedLoad } from '../plan/probed-load.ts';
+import { plannedWrites, type ProbedLoad } from '../plan/index.ts';
 import { type JudgedEnvironment, runProbe } from './run-probe.ts';
 import { runSearch } from '../../measure/setup/search.ts';
 import { DEFAULT_BUDGET_S } from './probe-options.ts';

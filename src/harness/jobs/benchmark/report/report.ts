@@ -25,7 +25,7 @@ import type { ReportOptions } from '../../../report/options.ts';
 import { findingCard, infoNote } from './advice.ts';
 import { coverageText, notIncludedText, paceSummary, paceText } from '../../../report/parts/pace.ts';
 import { historyNotes, hostLabel, reproduceSection } from '../../../report/parts/common.ts';
-import { speedText } from '../../gate/report/host-speed.ts';
+import { speedText } from '../../gate/index.ts';
 import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 import { isExplained, runHeadline, statedReason } from './answer.ts';
 import { runChecks } from './checks.ts';

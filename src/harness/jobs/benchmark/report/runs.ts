@@ -1,6 +1,6 @@
 /** Compares several runs, and includes the full report of each. */
 import { UsageError } from '../../../../common/base/errors.ts';
-import { buildHistory } from '../../gate/report/history-series.ts';
+import { buildHistory, describeHistory } from '../../gate/index.ts';
 import { sweepsToShow } from './sweeps.ts';
 import { nameByDifferences, runConditions } from '../../../results/run/conditions.ts';
 import { formatNumber, formatQuantity } from '../../../base/format/figures.ts';
@@ -21,7 +21,6 @@ import {
 import { SERIES } from '../../../report/charts/draw.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
-import { describeHistory } from '../../gate/report/history.ts';
 import { byPercentile, formatLabels } from '../../../report/parts/common.ts';
 import { joined } from '../../../report/parts/phrases.ts';
 import { runHeadline } from './answer.ts';

@@ -38,7 +38,7 @@ import { createSlicer, latencyChart } from '../../../report/charts/run-over-time
 import { walFsyncChart } from '../../../report/charts/run-syncs.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
-import { actionsFor, infoNote } from '../../benchmark/report/advice.ts';
+import { actionsFor, infoNote, markCell, markedReason, workloadMark, latencyCells } from '../../benchmark/index.ts';
 import { assessmentSummary } from './assessment-summary.ts';
 import { appendixSection, orderSection, runAnchor } from './handover.ts';
 import { paceSummary, paceText } from '../../../report/parts/pace.ts';
@@ -49,8 +49,6 @@ import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from '../../../report/parts/probe-evidence.ts';
 import { kneeSection } from './probe-knee.ts';
 import { failureChart } from './probe-failure.ts';
-import { markCell, markedReason, workloadMark } from '../../benchmark/report/answer.ts';
-import { latencyCells } from '../../benchmark/report/figures.ts';
 import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from '../../../report/settings/settings.ts';
 import { snapshotTable } from '../../../report/parts/snapshot.ts';
 import { verifyResultRow } from '../../../report/settings/verify-row.ts';

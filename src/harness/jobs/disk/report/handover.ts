@@ -7,10 +7,10 @@ import { formatCheck, type Probe, type Run } from '../../../results/run/index.ts
 import { type Blocks, type Cell, collapsed, htmlOnly, paragraph, section, table } from '../../../report/blocks.ts';
 import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 import { withTestedQuota } from '../../../report/parts/planned.ts';
-import { describePlan } from '../../plan/report/report.ts';
+import { describePlan } from '../../plan/index.ts';
 import { checkMark } from '../../../report/parts/probe-answer.ts';
 import { speedCaveat } from './probe-summary.ts';
-import { mainCharts, runEvidence } from '../../benchmark/report/evidence.ts';
+import { mainCharts, runEvidence } from '../../benchmark/index.ts';
 
 export function orderSection(plan: StoredPlan, probe: Probe, host: Run['environment']): Blocks {
   const { order, diskSizeBytes } = plannedSize(plan);

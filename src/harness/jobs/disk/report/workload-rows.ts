@@ -9,7 +9,7 @@ import type { CheckRow, Item } from '../../../report/blocks.ts';
 import { fractionOf, joined, midSentence } from '../../../report/parts/phrases.ts';
 import { listText } from '../../../rules/look-up.messages.ts';
 import { checkMark } from '../../../report/parts/probe-answer.ts';
-import { markedReason, workloadMark } from '../../benchmark/report/answer.ts';
+import { markedReason, workloadMark } from '../../benchmark/index.ts';
 
 const isWalFsync = ({ metric }: Reason): boolean => metric === DISK_METRICS['wal-fsync'];
 
