@@ -40,18 +40,18 @@ export default tseslint.config(
     },
   },
   {
-    files: ['src/harness/wording/**/*.ts'],
+    files: ['src/harness/**/*.messages.ts'],
     rules: {
       '@typescript-eslint/no-restricted-imports': [
         'error',
         {
           patterns: [
             {
-              group: ['**/judge/**'],
+              regex: String.raw`^(?!.*/(base|common|results)/)(?!.*\.messages\.ts$)`,
               // Only types and constants. The table CHECKS holds rules.
               allowTypeImports: true,
               importNamePattern: '^[a-z]|^CHECKS$',
-              message: 'wording calls no rule: put the figure into the record, or pass it from assemble/',
+              message: 'a message calls no rule: put the figure into the record, or pass it from a .result.ts file',
             },
           ],
         },

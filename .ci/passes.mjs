@@ -29,9 +29,9 @@ export const PASSES = {
     packages: ['openssl', 'curl', 'nghttp2-client', 'strace', 'iproute2'],
     peers: [ETCD, NEWER_ETCD, 'h2spec'],
   },
-  plan: { files: long('harness/capacity/', 'harness/laws/plan'), packages: ['openssl'], peers: [ETCD] },
+  plan: { files: long('harness/jobs/plan/(?!report/)', 'harness/laws/plan'), packages: ['openssl'], peers: [ETCD] },
   storage: {
-    files: long('harness/(probe|fleet|host)/', 'harness/laws/(?!plan)'),
+    files: long('harness/measure/(probe|host)/', 'harness/jobs/disk/', 'harness/laws/(?!plan)'),
     packages: [
       ...SSH,
       ...FUSE,
@@ -41,18 +41,18 @@ export const PASSES = {
     peers: [ETCD],
   },
   cluster: {
-    files: long('harness/(cluster|diagnose|runbook|distributions|backup)/'),
+    files: long('harness/measure/(cluster|distributions|backup)/', 'harness/jobs/operations/'),
     packages: [...FUSE, 'etcd-server', 'openssl', 'prometheus', 'victoria-metrics'],
     peers: [ETCD, NEWER_ETCD],
   },
-  load: { files: long('harness/(runner|gate|judge|stats)/'), packages: [...FUSE, 'openssl'], peers: [ETCD] },
+  load: { files: long('harness/(base|rules|measure/runner|jobs/gate)/'), packages: [...FUSE, 'openssl'], peers: [ETCD] },
   cli: {
     files: long('harness/cli/', 'harness/api'),
     packages: [...SSH, 'openssl', 'prometheus', 'zsh', 'fio'],
     peers: [ETCD],
   },
   released: {
-    files: long('released/', 'harness/(report|results|store)/'),
+    files: long('released/', 'harness/(report|results|store|jobs/plan/report)/'),
     packages: [...SSH, 'chromium'],
     peers: [ETCD],
   },

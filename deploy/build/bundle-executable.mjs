@@ -6,24 +6,11 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 import { COMMONJS_OPTIONS, COMMONJS_OUTPUT, HARNESS_TREESHAKE } from './commonjs.mjs';
+import { ENTRIES } from './entries.mjs';
 import { readLicenses } from './licenses.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
-/** The modules from which processes and threads start. */
-const ENTRIES = [
-  'harness/cli/own-process',
-  'harness/measure/cluster/link-worker',
-  'harness/measure/host/control-worker',
-  'harness/measure/probe/load/load-worker',
-  'harness/measure/runner/worker/load-process',
-  'harness/measure/runner/worker/pacer-worker',
-  'server/serve-process',
-  'server/auth/password-worker',
-  'server/disk/backend/backup-worker',
-  'server/disk/backend/lmdb-writer',
-  'server/disk/wal/log-worker',
-];
 /** The packages that the code loads through `createRequire`, which a bundler does not follow. */
 const REQUIRED_PACKAGES = ['yaml', '@peculiar/asn1-schema', '@peculiar/asn1-x509'];
 

@@ -6,6 +6,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 import { COMMONJS_OPTIONS, COMMONJS_OUTPUT, HARNESS_TREESHAKE } from './commonjs.mjs';
+import { ENTRIES } from './entries.mjs';
 import { readLicenses } from './licenses.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
@@ -13,7 +14,7 @@ const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 /** Each directory is as deep as the compiled files, because they find others relative to themselves. */
 async function bundle(program, entries, { type, ...options }) {
   const directory = at(`dist/bundle/${program}`);
-  const input = entries.map((entry) => at(`dist/${program}/${entry}.js`));
+  const input = entries.filter((entry) => entry.startsWith(`${program}/`)).map((entry) => at(`dist/${entry}.js`));
   const build = await rolldown({ input, platform: 'node', ...options });
   const format = type === 'commonjs' ? COMMONJS_OUTPUT : {};
   const { output } = await build.write({ dir: directory, ...format, comments: { jsdoc: false } });
@@ -27,7 +28,9 @@ const { output } = await stdlib.write({ file: at('dist/harness/base/vendor/stdli
 writeFileSync(at('dist/harness/base/vendor/LICENSES'), readLicenses(output));
 
 rmSync(at('dist/bundle'), { recursive: true, force: true });
-await bundle('harness', ['cli/own-process', 'runner/worker/load-process'], {
+// The harness's threads start from the compiled files.
+const processes = ENTRIES.filter((entry) => entry.endsWith('-process'));
+await bundle('harness', processes, {
   // Node.js opens all parts of an ES module at once, which can exceed a low open file limit. CommonJS also loads faster.
   type: 'commonjs',
   ...COMMONJS_OPTIONS,
@@ -36,14 +39,4 @@ await bundle('harness', ['cli/own-process', 'runner/worker/load-process'], {
   treeshake: HARNESS_TREESHAKE,
 });
 // LMDB finds its binary relative to its own files.
-await bundle(
-  'server',
-  [
-    'serve-process',
-    'auth/password-worker',
-    'disk/backend/backup-worker',
-    'disk/backend/lmdb-writer',
-    'disk/wal/log-worker',
-  ],
-  { type: 'module', external: ['lmdb'], transform: { define: { IS_BUNDLE: 'true' } } },
-);
+await bundle('server', ENTRIES, { type: 'module', external: ['lmdb'], transform: { define: { IS_BUNDLE: 'true' } } });

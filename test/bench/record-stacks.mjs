@@ -1,4 +1,4 @@
-// Records short probes of faulty storage stacks, before and after their remedies, for judge/disk/recorded-stacks.test.ts.
+// Records short probes of faulty storage stacks, before and after their remedies, for rules/disk/recorded-stacks.test.ts.
 //
 //   npm run bench -- record-stacks FILE.json.gz
 //

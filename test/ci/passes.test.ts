@@ -73,7 +73,7 @@ it.each([
   ['nothing', []],
   ['tsc', ['lint']],
   ['test:install', ['install']],
-  ['test/harness/jobs/plan', ['plan']],
+  ['test/harness/jobs/plan/acceptance', ['plan']],
 ])('runs and reports every pass if %s fails', async (failing, failed) => {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-ci-'));
   onTestFinished(() => rmSync(root, { recursive: true }));

@@ -44,7 +44,7 @@ it('has the reviewed JSON Schemas', () => {
 
 it('has the reviewed exports and API options', async () => {
   const { exports, bin } = readJson(join(ROOT, 'package.json')) as { exports: object; bin: object };
-  const files = ['index.ts', 'tasks/options/api-options.ts'].map((name) => join(ROOT, 'src/harness', name));
+  const files = ['index.ts', 'jobs/api-options.ts'].map((name) => join(ROOT, 'src/harness', name));
   const program = ts.createProgram(files, { noResolve: true, noLib: true, types: [] });
   const checker = program.getTypeChecker();
   const names = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(files[0]!)!)!);

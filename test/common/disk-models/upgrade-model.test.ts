@@ -6,7 +6,7 @@ import { parseModel, serializeModel } from '../../../src/common/disk-models/mode
 const TESTS = join(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(TESTS, path), 'utf8');
 /** A probe of 60 s. */
-const FULL = JSON.parse(read('harness/capacity/cases/model-verified.json')) as object;
+const FULL = JSON.parse(read('harness/jobs/plan/cases/model-verified.json')) as object;
 const source = (recipe: string, samples: number): object => ({
   sources: [`etcdmark probe /data --recipe ${recipe}: ${samples} samples`],
 });
@@ -31,7 +31,7 @@ it('gives a model that was not measured no probe', () => {
   expect(parseModel(JSON.stringify({ ...FULL, ...EBS, confidence: 'high' }), 'f')).not.toHaveProperty('probe');
 });
 
-it.each(globSync(['golden/released/*/model.json', 'harness/capacity/cases/*model*.json'], { cwd: TESTS }))(
+it.each(globSync(['golden/released/*/model.json', 'harness/jobs/plan/cases/*model*.json'], { cwd: TESTS }))(
   'migrates %s to a valid model of version 2',
   (path) => {
     const model = parseModel(read(path), path);

@@ -1,5 +1,5 @@
 /** Every next step that a report can print works when it is pasted, for each command that can print it. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
@@ -73,15 +73,15 @@ it('prints valid commands for verifying the volume of a plan', async () => {
 
 /** The commands that print the sentences of a file. The first match counts, and without one they are `run` and `assess`. */
 const PRINTERS: readonly (readonly [RegExp, ...string[]])[] = [
-  [/run\/sweep(-answer)?\.ts$/, 'run'],
-  [/gate\/(compare|conditions)/, 'compare'],
+  [/(run|benchmark\/report)\/sweep(-answer)?\.ts$/, 'run'],
+  [/gate\/rules\/compare|regression\/conditions/, 'compare'],
   // These steps are for the next night's run.
-  [/gate\/newest/, 'run'],
+  [/gate\/rules\/newest/, 'run'],
   [/gate/, 'gate'],
   [/diagnosis\/causes/, 'diagnose', 'run', 'assess'],
   [/diagnosis\/run/, 'run', 'assess'],
-  [/diagnosis/, 'diagnose'],
-  [/disk\/(probe|warnings)/, 'probe', 'assess'],
+  [/diagnosis|operations\/rules/, 'diagnose'],
+  [/(disk|disk\/report|parts)\/(probe|warnings)/, 'probe', 'assess'],
   [/plan/, 'plan'],
   [/disk-comparison/, 'run'],
   [/backup/, 'backup'],
@@ -153,20 +153,18 @@ it('hard-codes no commands that connect to a cluster in src/harness messages, ex
   );
   const mentions = [
     // These describe another tool's output, or an input file.
-    /^(probe\/other-tools|tasks\/plan\/options|tasks\/run\/verify-timeouts)\.ts: /,
+    /^(measure\/probe\/other-tools|jobs\/plan\/options|jobs\/benchmark\/verify-timeouts)\.ts: /,
     // These are about the etcd on the host that runs the command.
-    /^wording\/disk-checks\.ts: To check whether this still happens/,
-    /^report\/describe\/plan\/lines\.ts: The disk is modeled/,
-    /^fleet\/probe-fleet\.ts: .* cannot monitor the etcd leader/,
+    /^rules\/disk\/checks\.messages\.ts: To check whether this still happens/,
+    /^jobs\/plan\/report\/lines\.ts: The disk is modeled/,
+    /^jobs\/disk\/fleet\/probe-fleet\.ts: .* cannot monitor the etcd leader/,
   ];
   expect(found.filter((text) => !mentions.some((mention) => mention.test(text)))).toEqual([]);
 });
 
 it('suggests only valid commands and flags in verdict and report messages', () => {
-  const files = ['harness/judge', 'harness/report/describe']
-    .flatMap((folder) =>
-      readdirSync(join(SOURCE, folder), { recursive: true }).map((name) => join(folder, String(name))),
-    )
+  const files = globSync(['harness/{rules,report/{parts,settings}}/**', 'harness/jobs/*/{rules/**,report/*}'], { cwd: SOURCE })
+    .filter((file) => !/\.(messages|result)\.ts$/.test(file))
     // These name only the flags of other programs.
     .filter((file) => file.endsWith('.ts') && !/(probe-recipes|thresholds|fio)\.ts$/.test(file));
   expect(files.length).toBeGreaterThan(80);

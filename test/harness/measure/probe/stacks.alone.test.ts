@@ -1,4 +1,4 @@
-/** What a probe of a real volume measures on any host. judge/disk/recorded-stacks.test.ts has the causes and their remedies. */
+/** What a probe of a real volume measures on any host. rules/disk/recorded-stacks.test.ts has the causes and their remedies. */
 import { existsSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { etcdmarkOnHost } from '../../../bench/support/noisy-host.mjs';

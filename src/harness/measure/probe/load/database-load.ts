@@ -1,4 +1,4 @@
-/** Reproduces the backend writes of a long-running member, as modeled in judge/disk/writes.ts. */
+/** Reproduces the backend writes of a long-running member, as modeled in rules/disk/writes.ts. */
 import { MIB } from '../../../../common/base/byte-units.ts';
 import type { DiskFile } from '../../../../common/base/disk.ts';
 import type { Random } from '../../../../common/base/random.ts';

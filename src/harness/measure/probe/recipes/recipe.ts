@@ -1,6 +1,6 @@
 /**
  * The recipe interface and shared helpers. To add a recipe, create a file here, list it in `index.ts`, and describe it in
- * report/describe/disk/probe-recipes.ts.
+ * report/parts/probe-recipes.ts.
  */
 import { MIB } from '../../../../common/base/byte-units.ts';
 import { type PlannedNeeds, type Probe, type StatedCluster, isMeasured } from '../../../results/run/index.ts';

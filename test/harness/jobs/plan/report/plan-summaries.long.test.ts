@@ -41,7 +41,7 @@ it.each(Object.entries(PLANS))('prints the summary %s', async (name, flags) => {
 
 const RELEASED = join(import.meta.dirname, '../../../../golden/released');
 
-it.each([...globSync('*/plan*.json', { cwd: RELEASED }), '../cases/plan-without-order.json'])(
+it.each([...globSync('*/plan*.json', { cwd: RELEASED }), '../../harness/jobs/plan/cases/plan-without-order.json'])(
   'renders the stored %s',
   async (name) => {
     const plan = await readResult(join(RELEASED, name));
