@@ -38,7 +38,12 @@ module.exports = {
     ...inOrder(HARNESS),
     // $2 is the job of the importing file.
     forbidExcept('job-bypasses-an-index', [JOB], [JOB], ['src/harness/jobs/$2/', JOB_INDEX]),
-    forbidExcept('rule-imports-a-later-step', [`${JOB}rules/`], ['src/harness/'], [...JUDGING, 'src/harness/jobs/$2/rules/']),
+    forbidExcept(
+      'rule-imports-a-later-step',
+      [`${JOB}rules/`],
+      ['src/harness/'],
+      [...JUDGING, 'src/harness/jobs/$2/rules/'],
+    ),
     forbidExcept(
       'report-imports-measuring',
       [`${JOB}report/`],

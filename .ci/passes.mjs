@@ -45,7 +45,11 @@ export const PASSES = {
     packages: [...FUSE, 'etcd-server', 'openssl', 'prometheus', 'victoria-metrics'],
     peers: [ETCD, NEWER_ETCD],
   },
-  load: { files: long('harness/(base|rules|measure/runner|jobs/gate)/'), packages: [...FUSE, 'openssl'], peers: [ETCD] },
+  load: {
+    files: long('harness/(base|rules|measure/runner|jobs/gate)/'),
+    packages: [...FUSE, 'openssl'],
+    peers: [ETCD],
+  },
   cli: {
     files: long('harness/cli/', 'harness/api'),
     packages: [...SSH, 'openssl', 'prometheus', 'zsh', 'fio'],

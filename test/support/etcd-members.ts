@@ -8,7 +8,11 @@ import { join } from 'node:path';
 import { vi } from 'vitest';
 import { MIB } from '../../src/common/base/byte-units.ts';
 import { makeCertificates } from '../../src/harness/measure/cluster/certificates.ts';
-import { type ControlClient, type ControlOptions, withControl } from '../../src/harness/measure/cluster/control/index.ts';
+import {
+  type ControlClient,
+  type ControlOptions,
+  withControl,
+} from '../../src/harness/measure/cluster/control/index.ts';
 import { freePorts } from '../../src/harness/measure/cluster/ports.ts';
 import { peerPath } from './peers.ts';
 

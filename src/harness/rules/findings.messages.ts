@@ -17,7 +17,13 @@ import {
   type RunCause,
   listViolations,
 } from '../results/run/index.ts';
-import { checkNames, remedyText, sharedDiskText, describeDurabilityProblem, toStoredCheck } from './disk/checks.messages.ts';
+import {
+  checkNames,
+  remedyText,
+  sharedDiskText,
+  describeDurabilityProblem,
+  toStoredCheck,
+} from './disk/checks.messages.ts';
 import { listText, lookUpWording, type Wording } from './look-up.messages.ts';
 import { REPAIR_VOLUME } from './run/reasons.messages.ts';
 import { nextStep } from './run/next-steps.messages.ts';

@@ -1,12 +1,6 @@
 /** Adds the maintenance times to a probe. They never change its verdict. */
 import { definedOf } from '../../common/base/defined.ts';
-import {
-  findSlowRestart,
-  MAINTENANCE_ERROR,
-  maintenanceSeconds,
-  type Operation,
-  probedSpeed,
-} from './maintenance.ts';
+import { findSlowRestart, MAINTENANCE_ERROR, maintenanceSeconds, type Operation, probedSpeed } from './maintenance.ts';
 import type { Probe } from '../results/run/index.ts';
 import type { Maintenance, MaintenanceBasis } from '../results/run/maintenance.ts';
 import { MAINTENANCE_ERROR_TEXT, slowRestartWarning } from './maintenance.messages.ts';

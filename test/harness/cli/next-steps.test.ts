@@ -163,7 +163,9 @@ it('hard-codes no commands that connect to a cluster in src/harness messages, ex
 });
 
 it('suggests only valid commands and flags in verdict and report messages', () => {
-  const files = globSync(['harness/{rules,report/{parts,settings}}/**', 'harness/jobs/*/{rules/**,report/*}'], { cwd: SOURCE })
+  const files = globSync(['harness/{rules,report/{parts,settings}}/**', 'harness/jobs/*/{rules/**,report/*}'], {
+    cwd: SOURCE,
+  })
     .filter((file) => !/\.(messages|result)\.ts$/.test(file))
     // These name only the flags of other programs.
     .filter((file) => file.endsWith('.ts') && !/(probe-recipes|thresholds|fio)\.ts$/.test(file));

@@ -2,7 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import { handoverTimes, loggedSilences, sampledSilences } from '../../../src/harness/rules/silences.ts';
 import { electionNeed, plannedTimeouts } from '../../../src/harness/rules/timeouts.ts';
-import { alternativeTimeouts, shortestHeldMs, silencesToReplayMs } from '../../../src/harness/jobs/benchmark/rules/timeout-trials.ts';
+import {
+  alternativeTimeouts,
+  shortestHeldMs,
+  silencesToReplayMs,
+} from '../../../src/harness/jobs/benchmark/rules/timeout-trials.ts';
 import type { MemberEvent } from '../../../src/harness/results/diagnosis/events.ts';
 
 const defaults = () => ({ heartbeatMs: 100, electionMs: 1_000 });

@@ -15,7 +15,12 @@ import { storedMembers, type StoredMember } from '../../measure/cluster/stored-m
 import { pasteable } from '../../report/formats/characters.ts';
 import { readClusterState, stoppedCluster } from '../../jobs/operations/runbook/cluster-state.ts';
 import { runSteps } from '../../jobs/operations/runbook/run.ts';
-import { usesVendorProcedure, runbookToRun, writeRunbook, type Snapshot } from '../../jobs/operations/runbook/runbooks.ts';
+import {
+  usesVendorProcedure,
+  runbookToRun,
+  writeRunbook,
+  type Snapshot,
+} from '../../jobs/operations/runbook/runbooks.ts';
 import { RUNBOOKS } from '../../jobs/operations/runbook/catalog.ts';
 import { clusterSettings } from '../../measure/setup/targets/target-options.ts';
 import { withHeadline } from '../../jobs/headline.ts';

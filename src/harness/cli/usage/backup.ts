@@ -1,6 +1,13 @@
 /** The options and examples of `etcdmark backup`. */
 import { listOption, option, required, secret, toggle } from '../../measure/setup/options/options.ts';
-import { existingDirectory, oneOf, percent, text, inputFile, etcdBinary } from '../../measure/setup/options/value-kinds.ts';
+import {
+  existingDirectory,
+  oneOf,
+  percent,
+  text,
+  inputFile,
+  etcdBinary,
+} from '../../measure/setup/options/value-kinds.ts';
 import { defineUsage } from '../usage.ts';
 import { DETAILS_OPTION, UNSHARED_REPORT_OPTION, UNSHARED_CI_OPTIONS } from '../output-options.ts';
 import { SUMMARIES } from '../summaries.ts';

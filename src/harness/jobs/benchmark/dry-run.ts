@@ -11,7 +11,13 @@ import { noRoomWarning, roomText } from '../../measure/runner/quota/messages.ts'
 import { assertNoKubernetes, assertQuotasKnown } from '../../measure/runner/safety.ts';
 import { formatBytes, formatSeconds } from '../../base/format/figures.ts';
 import { sum } from '../../base/stats/index.ts';
-import { chooseRunPrefix, DEFAULT_PREFIX, measureRoom, NoRoomError, withCompaction } from '../../measure/runner/index.ts';
+import {
+  chooseRunPrefix,
+  DEFAULT_PREFIX,
+  measureRoom,
+  NoRoomError,
+  withCompaction,
+} from '../../measure/runner/index.ts';
 import type { DryRun } from '../../base/workload/estimate.ts';
 import {
   largestSize,

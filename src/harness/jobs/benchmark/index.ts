@@ -6,7 +6,16 @@ export { assertNoVolumeFault, measureWorkload } from './measure-workload.ts';
 export { withLiveMetrics } from './metrics-listen.ts';
 export { RUN_OPTIONS } from './options.ts';
 export { actionsFor, infoNote } from './report/advice.ts';
-export { conditionsText, markCell, markedReason, OUTCOMES, responseLimitMs, workloadLine, workloadMark, workloadName } from './report/answer.ts';
+export {
+  conditionsText,
+  markCell,
+  markedReason,
+  OUTCOMES,
+  responseLimitMs,
+  workloadLine,
+  workloadMark,
+  workloadName,
+} from './report/answer.ts';
 export { mainCharts, runEvidence } from './report/evidence.ts';
 export { latencyCells, PERCENTILES } from './report/figures.ts';
 export { resolveWorkload, type RunArguments } from './task.ts';

@@ -4,7 +4,12 @@ import { withLiveMetrics } from './metrics-listen.ts';
 import type { LOAD_OPTIONS } from '../../measure/setup/load-options.ts';
 import type { OptionTable, Values } from '../../measure/setup/options/options.ts';
 import { resolveEtcd } from '../../measure/setup/targets/released-etcd.ts';
-import { configureMembers, loadMemberSettings, warnIfRefused, type WithBackup } from '../../measure/setup/targets/started-members.ts';
+import {
+  configureMembers,
+  loadMemberSettings,
+  warnIfRefused,
+  type WithBackup,
+} from '../../measure/setup/targets/started-members.ts';
 import { targetSpec, type WithMemberEnv } from '../../measure/setup/targets/target-options.ts';
 import type { YOUR_CLUSTER } from '../../measure/setup/options/your-cluster.ts';
 import { parseImage } from '../../measure/host/config/read-file.ts';

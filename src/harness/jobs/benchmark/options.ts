@@ -1,7 +1,15 @@
 /** The options of a run. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { LOAD_OPTIONS } from '../../measure/setup/load-options.ts';
-import { grouped, listOption, option, toggle, type ValueKind, withRules, type Rule } from '../../measure/setup/options/options.ts';
+import {
+  grouped,
+  listOption,
+  option,
+  toggle,
+  type ValueKind,
+  withRules,
+  type Rule,
+} from '../../measure/setup/options/options.ts';
 import { commaSeparated } from '../../measure/setup/options/value-kinds.ts';
 import { EXECUTABLE_OPTION, KUBERNETES_OPTIONS } from './remote-options.ts';
 import { STEADY_PROFILE } from '../../base/profiles/names.ts';

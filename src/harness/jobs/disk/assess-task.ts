@@ -21,7 +21,14 @@ import type { TaskContext } from '../../measure/setup/context.ts';
 import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';
 import { runPreflightChecks, withLoadSetup, type LoadArguments, orderSteps, loadSteps } from '../benchmark/index.ts';
 import { assertFlagsAccepted } from '../../measure/setup/targets/member-checks.ts';
-import { profilesFromPlan, readPlan, describedSizing, isProbeable, workloadFromPlan, probedLoad } from '../plan/index.ts';
+import {
+  profilesFromPlan,
+  readPlan,
+  describedSizing,
+  isProbeable,
+  workloadFromPlan,
+  probedLoad,
+} from '../plan/index.ts';
 import { reportProbeProgress } from './probe-task.ts';
 import { assertMaySaturate, expectedSearchS, type KneeOptions, runProbeWithKnee } from './probe-knee.ts';
 import { runProbe } from './run-probe.ts';

@@ -8,7 +8,16 @@ import { type Run, volumeFaultText } from '../../results/run/index.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { diskComparison, diskResult } from './grid.ts';
 import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';
-import { runPreflightChecks, measureWorkload, withLoadSetup, orderSteps, loadSteps, resolveWorkload, type RunArguments, RUN_OPTIONS } from '../benchmark/index.ts';
+import {
+  runPreflightChecks,
+  measureWorkload,
+  withLoadSetup,
+  orderSteps,
+  loadSteps,
+  resolveWorkload,
+  type RunArguments,
+  RUN_OPTIONS,
+} from '../benchmark/index.ts';
 import { withSnapshot, resolveMemberArguments } from '../../measure/setup/targets/started-members.ts';
 import { peerFacts, targetSpec } from '../../measure/setup/targets/target-options.ts';
 

@@ -4,7 +4,12 @@ import { DEFAULT_BUDGET_S } from './rules/rounds.ts';
 import { UPGRADE_PRESET } from './rules/upgrade.ts';
 import { formatBytes } from '../../base/format/figures.ts';
 import { LABEL_OPTION } from '../../measure/setup/options/label-option.ts';
-import { LIVE_ETCD_OPTION, RELEASES_OPTION, MEMBER_OPTIONS, QUOTA_OPTION } from '../../measure/setup/targets/options.ts';
+import {
+  LIVE_ETCD_OPTION,
+  RELEASES_OPTION,
+  MEMBER_OPTIONS,
+  QUOTA_OPTION,
+} from '../../measure/setup/targets/options.ts';
 import { GENERATORS_OPTION } from '../../measure/setup/load-options.ts';
 import { option, toggle, type Option, withRules } from '../../measure/setup/options/options.ts';
 import { measuredSeconds, seed, text, inputFile } from '../../measure/setup/options/value-kinds.ts';

@@ -33,9 +33,18 @@ import { bothRefusedText, correctFileText } from './rules/differences.messages.t
 import { dryRun, type Profile } from '../../base/workload/index.ts';
 import { formatCommandLine, type TaskContext } from '../../measure/setup/context.ts';
 import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';
-import { assertFlagsAccepted, assertOpenFileLimit, memberDiskBytes } from '../../measure/setup/targets/member-checks.ts';
+import {
+  assertFlagsAccepted,
+  assertOpenFileLimit,
+  memberDiskBytes,
+} from '../../measure/setup/targets/member-checks.ts';
 import type { Values } from '../../measure/setup/options/options.ts';
-import { assertStartable, resolveMemberArguments, withSnapshot, type WithBackup } from '../../measure/setup/targets/started-members.ts';
+import {
+  assertStartable,
+  resolveMemberArguments,
+  withSnapshot,
+  type WithBackup,
+} from '../../measure/setup/targets/started-members.ts';
 import { memberSpec } from '../../measure/setup/targets/target-options.ts';
 import { loadSelectedProfiles } from '../../measure/setup/options/selected-profiles.ts';
 import { statedCluster } from '../../measure/setup/options/your-cluster.ts';

@@ -1,7 +1,16 @@
 /** What other jobs may use of the plan. */
 export { parseCandidateDisk } from './candidate-disks.ts';
 export { profilesFromPlan, readPlan } from './plan-file.ts';
-export { clusterWithJobs, describedLoad, describedSizing, isProbeable, plannedWrites, type ProbedLoad, probedLoad, workloadFromPlan } from './probed-load.ts';
+export {
+  clusterWithJobs,
+  describedLoad,
+  describedSizing,
+  isProbeable,
+  plannedWrites,
+  type ProbedLoad,
+  probedLoad,
+  workloadFromPlan,
+} from './probed-load.ts';
 export { namedDisksChart, namedDisksTable } from './report/disks.ts';
 export { describePlan } from './report/report.ts';
 export { planForRuns } from './runs.ts';

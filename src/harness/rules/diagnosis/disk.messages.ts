@@ -8,7 +8,15 @@ import { countOver, longestMs, quantileLowerBoundMs, quantileUpperBoundMs } from
 import { capitalize, pluralize, formatBytes, formatCount, formatMs, formatSeconds } from '../../base/format/figures.ts';
 import { checkRow, checkText, remedyText, describeCpuShortage } from '../disk/checks.messages.ts';
 import { lookUpWording, type Wording } from '../look-up.messages.ts';
-import { atText, beforeChangesText, type CauseText, changedText, syncTexts, timesText, toSentence } from './phrases.messages.ts';
+import {
+  atText,
+  beforeChangesText,
+  type CauseText,
+  changedText,
+  syncTexts,
+  timesText,
+  toSentence,
+} from './phrases.messages.ts';
 import { type CommandTarget, etcdmarkCommand } from '../../results/commands.ts';
 
 export const COMMIT_STEP = remedyText('faster-commits');

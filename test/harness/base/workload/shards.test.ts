@@ -1,6 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type OperationPlan, planOperations, selectShard, writingShards } from '../../../../src/harness/base/workload/index.ts';
+import {
+  type OperationPlan,
+  planOperations,
+  selectShard,
+  writingShards,
+} from '../../../../src/harness/base/workload/index.ts';
 import { constant, PODS, profileOf } from './profiles.ts';
 
 const level = fc.integer({ min: 1, max: 100 }).map((percent) => percent / 100);

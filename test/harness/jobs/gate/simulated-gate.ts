@@ -13,10 +13,9 @@ import { hasCompaction } from '../../../../src/harness/measure/runner/index.ts';
 import { measuredMs } from '../../../../src/harness/base/workload/index.ts';
 
 /** Gates of etcd 3.6.16 against itself on two CPUs. */
-const RECORDINGS = JSON.parse(readFileSync(new URL('../../../golden/gate/noise.json', import.meta.url), 'utf8')) as Record<
-  string,
-  { results: { metric: string; profile?: string }[]; pairs: Pair[]; rounds: Pair[] }[]
->;
+const RECORDINGS = JSON.parse(
+  readFileSync(new URL('../../../golden/gate/noise.json', import.meta.url), 'utf8'),
+) as Record<string, { results: { metric: string; profile?: string }[]; pairs: Pair[]; rounds: Pair[] }[]>;
 
 export interface Machine {
   readonly recording: string;

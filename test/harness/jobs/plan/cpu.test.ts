@@ -4,7 +4,11 @@ import { type Cluster, scaleAll, scaleJobs } from '../../../../src/harness/measu
 import { mergeRequests } from '../../../../src/harness/measure/capacity/estimate/requests.ts';
 import { listAssumedRequests } from '../../../../src/harness/jobs/plan/solve/estimate/burst-requests.ts';
 import { computeTrend, withTrend } from '../../../../src/harness/jobs/plan/measure/from-history.ts';
-import { deriveObjects, observedLoad, observeProfile } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
+import {
+  deriveObjects,
+  observedLoad,
+  observeProfile,
+} from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { computeCpuUse } from '../../../../src/harness/jobs/plan/solve/estimate/load.ts';
 import { observeMetrics } from '../../../../src/harness/jobs/plan/measure/apiserver.ts';
 import { withObjects } from '../../../../src/harness/jobs/plan/measure/given-objects.ts';

@@ -6,7 +6,10 @@ import { encodeRevision, writeRevisionKey } from '../../../../src/common/api/rev
 import { writeBolt } from '../../../../src/common/bolt/writer.ts';
 import { observeMetrics } from '../../../../src/harness/jobs/plan/measure/apiserver.ts';
 import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';
-import { isCompactionStopped, observeCompaction } from '../../../../src/harness/jobs/plan/measure/compaction-interval.ts';
+import {
+  isCompactionStopped,
+  observeCompaction,
+} from '../../../../src/harness/jobs/plan/measure/compaction-interval.ts';
 import { observeBackup } from '../../../../src/harness/jobs/plan/measure/from-backup.ts';
 import { observeEtcd } from '../../../../src/harness/jobs/plan/measure/database.ts';
 import {

@@ -1,6 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../../src/common/disk-models/index.ts';
-import { typicalCluster, type Cluster, type ObjectKind } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
+import {
+  typicalCluster,
+  type Cluster,
+  type ObjectKind,
+} from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
 import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';
 import { assumed, estimate, measured } from '../../../../src/harness/measure/capacity/estimate/estimate.ts';
 import { indexBytes, estimateUsage } from '../../../../src/harness/measure/capacity/estimate/needs.ts';

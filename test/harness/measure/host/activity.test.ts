@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { countersBetween, diskCounters, otherWriters, processWrites } from '../../../../src/harness/measure/host/index.ts';
+import {
+  countersBetween,
+  diskCounters,
+  otherWriters,
+  processWrites,
+} from '../../../../src/harness/measure/host/index.ts';
 import { recordedTree } from '../../../support/recorded-tree.ts';
 
 const tree = (files: Record<string, string>) => recordedTree({ files, links: {} });

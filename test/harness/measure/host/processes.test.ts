@@ -1,6 +1,11 @@
 import { spawn } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { isStopped, processFigures, processCounters, stealSeconds } from '../../../../src/harness/measure/host/processes.ts';
+import {
+  isStopped,
+  processFigures,
+  processCounters,
+  stealSeconds,
+} from '../../../../src/harness/measure/host/processes.ts';
 import { hostTree } from '../../../../src/harness/measure/host/tree.ts';
 import { itOnLinux } from '../../../support/linux.ts';
 

@@ -3,7 +3,11 @@ import { UsageError } from '../../../../src/common/base/errors.ts';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { parseBudget, parseRecordSizes } from '../../../../src/harness/measure/probe/index.ts';
 import { RECIPES } from '../../../../src/harness/measure/probe/recipes/index.ts';
-import { KUBERNETES_RECORD_SIZES, meanBytes, sizeSampler } from '../../../../src/harness/measure/probe/load/record-sizes.ts';
+import {
+  KUBERNETES_RECORD_SIZES,
+  meanBytes,
+  sizeSampler,
+} from '../../../../src/harness/measure/probe/load/record-sizes.ts';
 import { recipeText } from '../../../../src/harness/report/parts/probe-recipes.ts';
 
 describe('the I/O patterns that probe --recipe selects', () => {

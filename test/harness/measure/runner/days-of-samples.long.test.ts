@@ -4,7 +4,13 @@ import { spanEndS, MergedSeries } from '../../../../src/harness/results/merged-s
 import { MemberLog } from '../../../../src/harness/measure/runner/metrics/member-log.ts';
 import { RunSeries } from '../../../../src/harness/measure/runner/run-series.ts';
 import { auditWatches } from '../../../../src/harness/measure/runner/watches.ts';
-import { dryRun, KeyAudit, buildKeyspace, type LedgerReport, newLedger } from '../../../../src/harness/base/workload/index.ts';
+import {
+  dryRun,
+  KeyAudit,
+  buildKeyspace,
+  type LedgerReport,
+  newLedger,
+} from '../../../../src/harness/base/workload/index.ts';
 
 const profile = loadProfile('event-flood');
 

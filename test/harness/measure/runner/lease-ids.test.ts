@@ -6,7 +6,12 @@ import { seededRandom } from '../../../../src/common/base/random.ts';
 import { warnIfTtlChanged } from '../../../../src/harness/measure/runner/changed-ttls.ts';
 import { type LoadClient, type LoadError, withOwnLeases } from '../../../../src/harness/measure/runner/client/index.ts';
 import { NO_REPLY } from '../../../../src/harness/measure/runner/client/messages.ts';
-import { buildLeaseId, LEASE_NUMBERS, leaseTagFor, leaseTagOf } from '../../../../src/harness/measure/runner/lease-ids.ts';
+import {
+  buildLeaseId,
+  LEASE_NUMBERS,
+  leaseTagFor,
+  leaseTagOf,
+} from '../../../../src/harness/measure/runner/lease-ids.ts';
 
 const RUN = '/etcdmark/registry/0123abcd';
 const TAG = leaseTagFor(RUN);

@@ -4,7 +4,12 @@ import { loadProfile, loadProfiles } from '../../../../src/harness/base/profiles
 import type { LoadClient } from '../../../../src/harness/measure/runner/client/index.ts';
 import { Allowance } from '../../../../src/harness/measure/runner/quota/allowance.ts';
 import { preload } from '../../../../src/harness/measure/runner/worker/preload.ts';
-import { buildKeyspace, newLedger, type ModelContext, type Profile } from '../../../../src/harness/base/workload/index.ts';
+import {
+  buildKeyspace,
+  newLedger,
+  type ModelContext,
+  type Profile,
+} from '../../../../src/harness/base/workload/index.ts';
 
 const TIMED_OUT = { code: 'UNAVAILABLE', message: 'etcdserver: request timed out' };
 

@@ -13,14 +13,7 @@ import type { Timeline } from '../../../../src/harness/results/diagnosis/timelin
 import { expectGolden } from '../../../support/golden.ts';
 import { A, B, fromFiles, histogram } from '../../jobs/operations/diagnose/support.ts';
 import { event, type Figures, logs, MEMBERS, watch } from '../diagnosis/short-watch.ts';
-import {
-  checksOf,
-  durations,
-  findCause as judge,
-  MIB,
-  recordings,
-  UNDECIDED_SYNCS,
-} from '../diagnosis/support.ts';
+import { checksOf, durations, findCause as judge, MIB, recordings, UNDECIDED_SYNCS } from '../diagnosis/support.ts';
 
 const LOCAL = MEMBERS.map((one) => ({ ...one, local: { pid: 7, disks: ['sda'], electionMs: 500 } }));
 const SLOW = { syncs: durations(100, 64) };

@@ -4,7 +4,16 @@ import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import { capitalize, pluralize, formatCount, formatMs } from '../../../base/format/figures.ts';
 import type { Verdict } from '../../../results/run/index.ts';
 import { latencyRangeText } from '../../../rules/disk-models.messages.ts';
-import { answer, type Blocks, reportOnly, terminalOnly, list, paragraph, section, table } from '../../../report/blocks.ts';
+import {
+  answer,
+  type Blocks,
+  reportOnly,
+  terminalOnly,
+  list,
+  paragraph,
+  section,
+  table,
+} from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { ifKnown, joined } from '../../../report/parts/phrases.ts';

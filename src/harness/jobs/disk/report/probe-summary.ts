@@ -17,9 +17,23 @@ import { isHostCheck } from '../../../rules/disk/host.ts';
 import { checkNames, warningSuffix } from '../../../rules/disk/checks.messages.ts';
 import { jobLoadText } from '../../../rules/load.messages.ts';
 import { listCauses } from '../../../rules/disk/probe.messages.ts';
-import { type AnswerBlock, checkGroups, type CheckRow, type Item, MARKS, type RowsByGroup } from '../../../report/blocks.ts';
+import {
+  type AnswerBlock,
+  checkGroups,
+  type CheckRow,
+  type Item,
+  MARKS,
+  type RowsByGroup,
+} from '../../../report/blocks.ts';
 import { joined, usedShare } from '../../../report/parts/phrases.ts';
-import { checkMark, isFioTest, isRemark, neighbourText, p99Name, periodText } from '../../../report/parts/probe-answer.ts';
+import {
+  checkMark,
+  isFioTest,
+  isRemark,
+  neighbourText,
+  p99Name,
+  periodText,
+} from '../../../report/parts/probe-answer.ts';
 import { hostProblem, longestFsyncNote, quietCallsNote } from '../../../report/parts/probe-host.ts';
 import { creditsNote, isExplainedByLimit, kneeTexts, trialNotes } from './probe-knee.ts';
 import { recipeView } from '../../../report/parts/probe-recipes.ts';

@@ -1,9 +1,20 @@
 /** Judges the trials of a probe's search. Free space and the host's own checks do not depend on their load. */
 import { type Check, type Probe, type ProbeKnee, VERDICTS } from '../../../results/run/index.ts';
-import { isClearFailure, type Miss, type Outcome, searchResult, type SearchResult } from '../../../rules/knee-search.ts';
+import {
+  isClearFailure,
+  type Miss,
+  type Outcome,
+  searchResult,
+  type SearchResult,
+} from '../../../rules/knee-search.ts';
 import { lacksSamples, likelyVerdict } from '../../../rules/disk/checks.ts';
 import { HOST_DOUBTS, isHostCheck } from '../../../rules/disk/host.ts';
-import { isLimitRemedy, isLongestCallStall, judgeLoadDependence, type LoadFindings } from '../../../rules/disk/load-dependence.ts';
+import {
+  isLimitRemedy,
+  isLongestCallStall,
+  judgeLoadDependence,
+  type LoadFindings,
+} from '../../../rules/disk/load-dependence.ts';
 
 export interface DiskMiss extends Miss {
   readonly check: Check;

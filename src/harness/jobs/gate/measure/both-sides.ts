@@ -2,7 +2,13 @@
 import { dirname } from 'node:path';
 import type { Clock } from '../../../../common/base/clock.ts';
 import { errorMessage } from '../../../../common/base/errors.ts';
-import { DataDirectoryError, volumeFault, startTarget, type Target, type TargetSpec } from '../../../measure/cluster/index.ts';
+import {
+  DataDirectoryError,
+  volumeFault,
+  startTarget,
+  type Target,
+  type TargetSpec,
+} from '../../../measure/cluster/index.ts';
 import { latencyFromBuckets } from '../../../results/run/buckets.ts';
 import type { Snapshot } from '../../../results/run/index.ts';
 import { SIDES, type Side } from '../../../results/gate.ts';

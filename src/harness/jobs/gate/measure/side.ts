@@ -3,7 +3,11 @@ import { existsSync, statSync } from 'node:fs';
 import { UsageError } from '../../../../common/base/errors.ts';
 import type { Interrupt } from '../../../../common/platform/interrupt.ts';
 import { commandTarget } from '../../../measure/cluster/command-target.ts';
-import { controlOptions, settingsFromEnvironment, type ConnectionSettings } from '../../../measure/cluster/control/index.ts';
+import {
+  controlOptions,
+  settingsFromEnvironment,
+  type ConnectionSettings,
+} from '../../../measure/cluster/control/index.ts';
 import { TOKEN_KINDS, type TargetSpec, type TokenKind } from '../../../measure/cluster/index.ts';
 import { BrokenFileError } from '../../../measure/host/config/config.ts';
 import { parseImage, readConfigFile } from '../../../measure/host/config/read-file.ts';

@@ -1,7 +1,16 @@
 /** Describes a comparison of stored baseline and candidate runs. */
 import { SIDES, type Reason } from '../../../results/gate.ts';
 import type { Verdict } from '../../../results/run/index.ts';
-import { answer, type Blocks, type Cell, collapsed, list, section, table, terminalOnly } from '../../../report/blocks.ts';
+import {
+  answer,
+  type Blocks,
+  type Cell,
+  collapsed,
+  list,
+  section,
+  table,
+  terminalOnly,
+} from '../../../report/blocks.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { NOT_COUNTED } from '../rules/compare.messages.ts';
 import type { ReportOptions } from '../../../report/options.ts';

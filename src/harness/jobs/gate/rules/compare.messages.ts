@@ -3,7 +3,14 @@ import type { PairNote, PairReason } from './compare.ts';
 import type { Disturbance } from './disturbances.ts';
 import type { NightNote, NightReason } from './newest.ts';
 import { DISK_METRICS } from '../../../rules/run/disks.ts';
-import { pluralize, formatBytes, formatCount, formatMs, formatSeconds, formatPercent } from '../../../base/format/figures.ts';
+import {
+  pluralize,
+  formatBytes,
+  formatCount,
+  formatMs,
+  formatSeconds,
+  formatPercent,
+} from '../../../base/format/figures.ts';
 import {
   formatCluster,
   formatInstant,

@@ -2,7 +2,12 @@
 import { metricAt, worstVerdict, type Run, type Verdict } from '../../../results/run/index.ts';
 import { logRatios, ratioOf } from '../../../base/stats/index.ts';
 import type { Ruling } from '../../../rules/ruling.ts';
-import { differences, workloadDifferences, HOST_CONDITIONS, type Difference } from '../../../rules/regression/conditions.ts';
+import {
+  differences,
+  workloadDifferences,
+  HOST_CONDITIONS,
+  type Difference,
+} from '../../../rules/regression/conditions.ts';
 import { disturbanceNotes, type DisturbanceNote } from './disturbances.ts';
 import { speedNotes, type SpeedNote } from './host-speed.ts';
 import { newFaults, findConsistencyFailure, type RunFault } from './run-faults.ts';

@@ -8,7 +8,14 @@ import type { MissingEvidence } from './missing-evidence.ts';
 import type { NextStep } from './next-step.ts';
 import type { PairedMetric } from './regression-test.ts';
 import type { MetricResult, Side } from '../../../results/gate.ts';
-import { pluralize, formatBytes, formatMs, formatNumber, formatRate, formatPercent } from '../../../base/format/figures.ts';
+import {
+  pluralize,
+  formatBytes,
+  formatMs,
+  formatNumber,
+  formatRate,
+  formatPercent,
+} from '../../../base/format/figures.ts';
 import { lookUpWording, type Wording } from '../../../rules/look-up.messages.ts';
 
 export const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {

@@ -5,7 +5,12 @@
 import type { Run, SuiteTimes } from '../../../results/run/index.ts';
 import { median, sum } from '../../../base/stats/index.ts';
 import type { Ruling } from '../../../rules/ruling.ts';
-import { differences, haveSameConditions, HOST_CONDITIONS, type Conditions } from '../../../rules/regression/conditions.ts';
+import {
+  differences,
+  haveSameConditions,
+  HOST_CONDITIONS,
+  type Conditions,
+} from '../../../rules/regression/conditions.ts';
 import { MIN_EARLIER_RUNS } from './prediction-interval.ts';
 
 const SAME_SUITE: Conditions = { ...HOST_CONDITIONS, 'Node.js': (run) => run.environment.node };

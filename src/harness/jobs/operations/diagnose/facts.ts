@@ -4,7 +4,12 @@ import { ApiError } from '../../../../common/api/index.ts';
 import type { Clock } from '../../../../common/base/clock.ts';
 import { definedOf } from '../../../../common/base/defined.ts';
 import type { Interrupt } from '../../../../common/platform/interrupt.ts';
-import { EndpointError, withControl, type ControlClient, type ControlOptions } from '../../../measure/cluster/control/index.ts';
+import {
+  EndpointError,
+  withControl,
+  type ControlClient,
+  type ControlOptions,
+} from '../../../measure/cluster/control/index.ts';
 import { getRequest, type HttpAccess, usesTls } from '../../../measure/cluster/http.ts';
 import { areKubernetesPaths, decodeKey } from '../../../measure/cluster/resources.ts';
 import { countObjectsByType, sampleObjectBytes, type Kind } from '../../../measure/cluster/resource-counts.ts';

@@ -5,7 +5,12 @@ import { errorMessage, OperationError } from '../../../../common/base/errors.ts'
 import { shellWord } from '../../../../common/base/shell.ts';
 import { pause } from '../../../../common/platform/clock.ts';
 import { UNINTERRUPTIBLE } from '../../../../common/platform/interrupt.ts';
-import { connectControl, type ControlClient, type ControlOptions, ignoreCompacted } from '../../../measure/cluster/control/index.ts';
+import {
+  connectControl,
+  type ControlClient,
+  type ControlOptions,
+  ignoreCompacted,
+} from '../../../measure/cluster/control/index.ts';
 import { parseAlarms } from '../../../measure/cluster/running/alarms.ts';
 import { pluralize, formatBytes, formatCount, formatMs } from '../../../base/format/figures.ts';
 import { stepsText } from '../../../results/runbook.ts';

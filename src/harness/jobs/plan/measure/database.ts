@@ -23,7 +23,14 @@ import { type Observed, type ObservedKind, sampledRateSpread } from '../../../me
 import { sharedEtcdWarnings } from './control-planes.ts';
 import { type BoundedSample, boundSamples } from './sample-bounds.ts';
 import { sampleStore } from './store-sample.ts';
-import { compactedRevision, findStore, OTHER_KIND, inferRetention, resourceRoot, type Store } from '../../../measure/capacity/sources/store.ts';
+import {
+  compactedRevision,
+  findStore,
+  OTHER_KIND,
+  inferRetention,
+  resourceRoot,
+  type Store,
+} from '../../../measure/capacity/sources/store.ts';
 import { watchWrites } from './watch-writes.ts';
 
 /** Long enough for every kubelet to renew its Lease once. */

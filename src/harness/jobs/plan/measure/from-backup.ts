@@ -16,7 +16,12 @@ import { ControlPlaneTally, sharedEtcdWarnings } from './control-planes.ts';
 import { summarizeContents } from './contents/summary.ts';
 import { Tally } from './contents/tally.ts';
 import { isKubernetesObject } from './contents/writer.ts';
-import { type Observed, type ObservedKind, sampledRateSpread, mergeSmallKinds } from '../../../measure/capacity/sources/observed.ts';
+import {
+  type Observed,
+  type ObservedKind,
+  sampledRateSpread,
+  mergeSmallKinds,
+} from '../../../measure/capacity/sources/observed.ts';
 import {
   firstDirectory,
   hasKnownKinds,

@@ -1,6 +1,12 @@
 /** Objects specified with --object, which override all other sources. */
 import { sum } from '../../../base/stats/index.ts';
-import { isWorkloadKind, isWorkloadOnly, none, type Cluster, type ObjectKind } from '../../../measure/capacity/estimate/cluster.ts';
+import {
+  isWorkloadKind,
+  isWorkloadOnly,
+  none,
+  type Cluster,
+  type ObjectKind,
+} from '../../../measure/capacity/estimate/cluster.ts';
 import { readValue } from '../../../measure/capacity/estimate/estimate.ts';
 import { computeOverhead } from '../../../measure/capacity/estimate/needs.ts';
 import { mergeRequests, resizeRange } from '../../../measure/capacity/estimate/requests.ts';

@@ -5,7 +5,13 @@ import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts'
 import { sum } from '../../../base/stats/index.ts';
 import { fromText, RESOURCE_WORDS } from './rows.ts';
 import { changeText, whenText } from './steps.ts';
-import { hasAnswer, orderedHost, orderPricePerMonth, plannedSize, recommendedDisk } from '../../../report/parts/stored-plan.ts';
+import {
+  hasAnswer,
+  orderedHost,
+  orderPricePerMonth,
+  plannedSize,
+  recommendedDisk,
+} from '../../../report/parts/stored-plan.ts';
 import { type Columns, type CsvTable, tabulate } from '../../../report/csv/table.ts';
 
 export function planTable(plan: Plan): CsvTable {

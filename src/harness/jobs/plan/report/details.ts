@@ -1,6 +1,13 @@
 /** What --details and the report add to a plan's summary. */
 import { publishedMeasurements } from '../../../../common/disk-models/index.ts';
-import { formatBytes, formatCount, formatMonth, formatMs, formatRate, pluralize } from '../../../base/format/figures.ts';
+import {
+  formatBytes,
+  formatCount,
+  formatMonth,
+  formatMs,
+  formatRate,
+  pluralize,
+} from '../../../base/format/figures.ts';
 import { VALIDATED_SIZES } from '../../../rules/planning/limits.ts';
 import { MANAGED_SERVICES } from '../../../rules/planning/managed.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';

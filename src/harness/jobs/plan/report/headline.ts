@@ -21,7 +21,14 @@ import {
   orderPricePerMonth,
   plannedSize,
 } from '../../../report/parts/stored-plan.ts';
-import { hostsText, isFirstMonth, loadText, moneyText, volumesText, waitsForChange } from '../../../report/parts/plan-words.ts';
+import {
+  hostsText,
+  isFirstMonth,
+  loadText,
+  moneyText,
+  volumesText,
+  waitsForChange,
+} from '../../../report/parts/plan-words.ts';
 
 export interface PlanHeadline {
   readonly template: 'emergency' | 'disks' | 'lacks' | 'order' | 'fits';

@@ -1,7 +1,17 @@
 /** The one layout of a plan's answer: headline, basis, rows, steps and labeled lines. */
 import { STATES } from '../../../results/plan-terms.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
-import { answer, type AnswerBlock, type Blocks, type Fact, facts, flat, htmlOnly, only, table } from '../../../report/blocks.ts';
+import {
+  answer,
+  type AnswerBlock,
+  type Blocks,
+  type Fact,
+  facts,
+  flat,
+  htmlOnly,
+  only,
+  table,
+} from '../../../report/blocks.ts';
 import { joined } from '../../../report/parts/phrases.ts';
 import { basisText } from './basis.ts';
 import { namedDisksTable } from './disks.ts';

@@ -5,7 +5,14 @@ import type { Action, Assumption, Step } from '../../../rules/planning/answer.ts
 import type { Remedy } from '../../../rules/planning/remedies.ts';
 import type { CommandTarget } from '../../../results/commands.ts';
 import type { Answer, AnswerAction, AnswerResource } from '../../../results/plan-answer.ts';
-import { formatBytes, formatCount, formatMs, formatPercent, formatSeconds, pluralize } from '../../../base/format/figures.ts';
+import {
+  formatBytes,
+  formatCount,
+  formatMs,
+  formatPercent,
+  formatSeconds,
+  pluralize,
+} from '../../../base/format/figures.ts';
 import type { Resources } from '../../../results/run/index.ts';
 import { fitText } from '../../../rules/disk-models.messages.ts';
 import { toStoredRemedy } from './remedies.messages.ts';

@@ -10,7 +10,12 @@ import {
   type ServerStats,
   slowestByP99,
 } from '../../../results/run/index.ts';
-import { addBuckets, latencyFromBuckets, longestMs as longestOverMs, quantileMs } from '../../../results/run/buckets.ts';
+import {
+  addBuckets,
+  latencyFromBuckets,
+  longestMs as longestOverMs,
+  quantileMs,
+} from '../../../results/run/buckets.ts';
 import { changeBetween, type Change, type Reading } from '../../cluster/metrics/readings.ts';
 import { shareOfTime, sum, sumIfKnown } from '../../../base/stats/index.ts';
 

@@ -1,6 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { podState, probeJob, standaloneJob, type KubernetesPod } from '../../../../../src/harness/measure/remote/manifest.ts';
+import {
+  podState,
+  probeJob,
+  standaloneJob,
+  type KubernetesPod,
+} from '../../../../../src/harness/measure/remote/manifest.ts';
 import { nodeDistribution, unschedulableReason } from '../../../../../src/harness/measure/remote/nodes.ts';
 import { runCli } from '../../../../support/cli.ts';
 

@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../../src/common/base/random.ts';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
-import { findSharedStorage, sharedStorage, type Round } from '../../../../../src/harness/jobs/disk/fleet/shared-storage.ts';
+import {
+  findSharedStorage,
+  sharedStorage,
+  type Round,
+} from '../../../../../src/harness/jobs/disk/fleet/shared-storage.ts';
 import { noProgress } from '../../../../support/no-progress.ts';
 
 const HOSTS = ['a', 'b', 'c', 'd'];

@@ -6,7 +6,11 @@ import { describe, expect, it } from 'vitest';
 import { DISTRIBUTION_IDS } from '../../../../../src/harness/measure/host/distributions.ts';
 import { runbookText } from '../../../../../src/harness/results/runbook.ts';
 import type { ClusterMember, ClusterState } from '../../../../../src/harness/jobs/operations/runbook/cluster-state.ts';
-import { runbookToRun, writeRunbook, type RunbookInputs } from '../../../../../src/harness/jobs/operations/runbook/runbooks.ts';
+import {
+  runbookToRun,
+  writeRunbook,
+  type RunbookInputs,
+} from '../../../../../src/harness/jobs/operations/runbook/runbooks.ts';
 import { RUNBOOKS } from '../../../../../src/harness/jobs/operations/runbook/catalog.ts';
 import { runCli } from '../../../../support/cli.ts';
 import { freePort } from '../../../../support/real-etcd.ts';

@@ -5,7 +5,11 @@ import type { Observed } from '../../../../../src/harness/measure/capacity/sourc
 import { observeProfile } from '../../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { unknownOperationWarnings } from '../../../../../src/harness/jobs/plan/measure/apiserver.ts';
 import { type LearnerInput, Learner } from '../../../../../src/harness/jobs/plan/learn/learner.ts';
-import { learnProfile, type LearnOptions, computeReadRates } from '../../../../../src/harness/jobs/plan/learn/watch-cluster.ts';
+import {
+  learnProfile,
+  type LearnOptions,
+  computeReadRates,
+} from '../../../../../src/harness/jobs/plan/learn/watch-cluster.ts';
 import { buildKeyspace, parseProfile, type Profile } from '../../../../../src/harness/base/workload/index.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 

@@ -7,7 +7,11 @@ import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { Server as GrpcServer, ServerCredentials } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { connectControl, EndpointError, type ControlOptions } from '../../../../../src/harness/measure/cluster/control/index.ts';
+import {
+  connectControl,
+  EndpointError,
+  type ControlOptions,
+} from '../../../../../src/harness/measure/cluster/control/index.ts';
 import { describeWithPeers, peerPath } from '../../../../support/peers.ts';
 import { freePort, startRealEtcd } from '../../../../support/real-etcd.ts';
 

@@ -2,7 +2,11 @@ import { createHash } from 'node:crypto';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ApiError, CompareTarget, EventType } from '../../../../../src/common/api/index.ts';
-import { connectControl, EndpointError, type ControlClient } from '../../../../../src/harness/measure/cluster/control/index.ts';
+import {
+  connectControl,
+  EndpointError,
+  type ControlClient,
+} from '../../../../../src/harness/measure/cluster/control/index.ts';
 import { describeWithPeers } from '../../../../support/peers.ts';
 import { freePort, startRealEtcd, type RealEtcd } from '../../../../support/real-etcd.ts';
 

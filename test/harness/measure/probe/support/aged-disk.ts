@@ -2,7 +2,11 @@
 import type { DiskFile } from '../../../../../src/common/base/disk.ts';
 import { seededRandom } from '../../../../../src/common/base/random.ts';
 import { commitsLoad } from '../../../../../src/harness/measure/probe/load/database-load.ts';
-import { type CommitsSpec, type TimedSample, UNCOMMITTED_BYTES } from '../../../../../src/harness/measure/probe/load/load.ts';
+import {
+  type CommitsSpec,
+  type TimedSample,
+  UNCOMMITTED_BYTES,
+} from '../../../../../src/harness/measure/probe/load/load.ts';
 import type { WorkerRunner } from '../../../../../src/harness/measure/probe/load/worker-runner.ts';
 import { simulatedRunner } from './simulated-runner.ts';
 

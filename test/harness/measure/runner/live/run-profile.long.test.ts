@@ -3,7 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { UsageError } from '../../../../../src/common/base/errors.ts';
-import { loadProfile, warmUp, type RunParts, type RunProfileOptions } from '../../../../../src/harness/measure/runner/index.ts';
+import {
+  loadProfile,
+  warmUp,
+  type RunParts,
+  type RunProfileOptions,
+} from '../../../../../src/harness/measure/runner/index.ts';
 import { Generators } from '../../../../../src/harness/measure/runner/generators.ts';
 import { collectEnvironment } from '../../../../../src/harness/measure/host/environment.ts';
 import { runTrial } from '../../../../../src/harness/jobs/benchmark/knee.ts';

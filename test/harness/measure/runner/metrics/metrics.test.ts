@@ -8,7 +8,11 @@ import {
 import { latencyFromBuckets, quantileMs } from '../../../../../src/harness/results/run/buckets.ts';
 import { parseReading, type Reading } from '../../../../../src/harness/measure/cluster/metrics/readings.ts';
 import { LatencySchema } from '../../../../../src/harness/results/run/latency.ts';
-import { eventsBetween, sampleBetween, serverStats } from '../../../../../src/harness/measure/runner/metrics/changes.ts';
+import {
+  eventsBetween,
+  sampleBetween,
+  serverStats,
+} from '../../../../../src/harness/measure/runner/metrics/changes.ts';
 
 /** /metrics as etcd writes it. */
 function metrics(change: { fsyncs?: number[]; leaderChanges?: number; cpu?: number; db?: number } = {}): string {

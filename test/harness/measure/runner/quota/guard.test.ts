@@ -2,7 +2,12 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MIB } from '../../../../../src/common/base/byte-units.ts';
 import { Allowance } from '../../../../../src/harness/measure/runner/quota/allowance.ts';
-import { divideBudget, roomBytes, totalRoomBytes, WriteBudget } from '../../../../../src/harness/measure/runner/quota/budget.ts';
+import {
+  divideBudget,
+  roomBytes,
+  totalRoomBytes,
+  WriteBudget,
+} from '../../../../../src/harness/measure/runner/quota/budget.ts';
 import { putBytes, tombstoneBytes } from '../../../../../src/harness/base/workload/stored-bytes.ts';
 import { NoRoomError, QuotaGuard } from '../../../../../src/harness/measure/runner/quota/guard.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';

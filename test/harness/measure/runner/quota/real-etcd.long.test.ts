@@ -7,7 +7,12 @@ import { realClock } from '../../../../../src/common/platform/clock.ts';
 import { connectControl } from '../../../../../src/harness/measure/cluster/control/index.ts';
 import { startTarget } from '../../../../../src/harness/measure/cluster/index.ts';
 import { pack, unpack } from '../../../../../src/harness/measure/remote/agent.ts';
-import { loadProfile, SliceLoads, SliceTarget, startLocalGenerator } from '../../../../../src/harness/measure/runner/index.ts';
+import {
+  loadProfile,
+  SliceLoads,
+  SliceTarget,
+  startLocalGenerator,
+} from '../../../../../src/harness/measure/runner/index.ts';
 import { runProfile } from '../../../../../src/harness/measure/runner/run-profile.ts';
 import { runCli } from '../../../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../../../support/peers.ts';

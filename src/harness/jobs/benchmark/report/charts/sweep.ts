@@ -3,7 +3,16 @@ import type { Point } from '../../../../rules/run/sweep.ts';
 import { formatMs, formatRate } from '../../../../base/format/figures.ts';
 import { firstResponseLimit, metricAt, parsePercentile, RESPONSE_METRIC } from '../../../../results/run/index.ts';
 import type { NamedSweep } from '../sweeps.ts';
-import { byValue, horizontalLine, LABEL, layer, linearTop, linesLegend, logDomain, logY } from '../../../../report/charts/axes.ts';
+import {
+  byValue,
+  horizontalLine,
+  LABEL,
+  layer,
+  linearTop,
+  linesLegend,
+  logDomain,
+  logY,
+} from '../../../../report/charts/axes.ts';
 import { MIN_AXIS_MS, numeric, scaled } from '../../../../report/charts/axes.ts';
 import { type Chart, COLOR, MARGINS, SERIES, type WidthName, WIDTHS } from '../../../../report/charts/draw.ts';
 import { placeLabels, type Position } from '../../../../report/charts/labels.ts';

@@ -3,7 +3,17 @@ import { capitalize, formatMs } from '../../../../base/format/figures.ts';
 import type { ProbeKnee } from '../../../../results/run/index.ts';
 import { checkNames } from '../../../../rules/disk/checks.messages.ts';
 import { carriedText, loadText } from '../../../../rules/disk/probe-knee.messages.ts';
-import { byValue, LABEL, latencyLines, layer, linearTop, linesLegend, numeric, scaled, verticalLines } from '../../../../report/charts/axes.ts';
+import {
+  byValue,
+  LABEL,
+  latencyLines,
+  layer,
+  linearTop,
+  linesLegend,
+  numeric,
+  scaled,
+  verticalLines,
+} from '../../../../report/charts/axes.ts';
 import type { Chart, WidthName } from '../../../../report/charts/draw.ts';
 
 export interface KneeLine {

@@ -1,6 +1,13 @@
 import { type Mark, MARKS } from '../../../../report/blocks.ts';
 import { LABEL, COLOR_FROM_DATA, scaled } from '../../../../report/charts/axes.ts';
-import { type Chart, COLOR, type ColorName, type LegendEntry, MARGINS, WIDTHS } from '../../../../report/charts/draw.ts';
+import {
+  type Chart,
+  COLOR,
+  type ColorName,
+  type LegendEntry,
+  MARGINS,
+  WIDTHS,
+} from '../../../../report/charts/draw.ts';
 
 export interface Change {
   readonly label: string;

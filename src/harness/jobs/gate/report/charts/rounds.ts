@@ -6,7 +6,14 @@ import { formatBytes, formatMs } from '../../../../base/format/figures.ts';
 import { largest, sum } from '../../../../base/stats/index.ts';
 import { byValue, latencyLines, layer, linearTop, linesLegend, scaled, timeX } from '../../../../report/charts/axes.ts';
 import { type Chart, COLOR, SERIES } from '../../../../report/charts/draw.ts';
-import { groupSeconds, intervalValues, MAX_POINTS, midpointS, withMarks, type TimeMark } from '../../../../report/charts/time.ts';
+import {
+  groupSeconds,
+  intervalValues,
+  MAX_POINTS,
+  midpointS,
+  withMarks,
+  type TimeMark,
+} from '../../../../report/charts/time.ts';
 
 type Figure = 'longestMs' | 'rssBytes';
 

@@ -2,7 +2,14 @@ import type { HistoryEntry, Trend } from '../../../../results/gate.ts';
 import { largest } from '../../../../base/stats/index.ts';
 import { MARKS } from '../../../../report/blocks.ts';
 import { shownMetric } from '../shown-metric.ts';
-import { horizontalLine, layer, limitEntry, linesLegend, verticalLines, scaled } from '../../../../report/charts/axes.ts';
+import {
+  horizontalLine,
+  layer,
+  limitEntry,
+  linesLegend,
+  verticalLines,
+  scaled,
+} from '../../../../report/charts/axes.ts';
 import { type Chart, COLOR, SERIES, type WidthName } from '../../../../report/charts/draw.ts';
 
 const DAY_MS = 86_400_000;

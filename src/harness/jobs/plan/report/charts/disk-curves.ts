@@ -4,8 +4,25 @@ import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
 import type { ComparedDisk, DiskComparison } from '../../../../results/plan.ts';
 import { comparedLoadText } from '../../rules/limits.messages.ts';
 import { listText } from '../../../../rules/look-up.messages.ts';
-import { horizontalLine, LABEL, layer, limitEntry, logDomain, logX, logY, verticalLines } from '../../../../report/charts/axes.ts';
-import { type Chart, COLOR, type ColorName, MARGINS, SERIES, type WidthName, WIDTHS } from '../../../../report/charts/draw.ts';
+import {
+  horizontalLine,
+  LABEL,
+  layer,
+  limitEntry,
+  logDomain,
+  logX,
+  logY,
+  verticalLines,
+} from '../../../../report/charts/axes.ts';
+import {
+  type Chart,
+  COLOR,
+  type ColorName,
+  MARGINS,
+  SERIES,
+  type WidthName,
+  WIDTHS,
+} from '../../../../report/charts/draw.ts';
 import { placeLabels, type Position } from '../../../../report/charts/labels.ts';
 
 const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;

@@ -5,7 +5,14 @@ import { judgeModel } from '../../../../rules/disk-models.ts';
 import { judgeDisk } from '../../../../rules/disk/checks.ts';
 import { EXACT } from '../../../../rules/disk/percentile.ts';
 import type { Window } from '../../../../rules/disk/windows.ts';
-import { applyRules, type Check, type Demand, lacksMargin, type Setup, stateOf } from '../../../../rules/planning/check.ts';
+import {
+  applyRules,
+  type Check,
+  type Demand,
+  lacksMargin,
+  type Setup,
+  stateOf,
+} from '../../../../rules/planning/check.ts';
 import { chooseBestDisks } from '../../../../rules/planning/chosen.ts';
 import type { JudgedDiskOption } from '../../../../rules/planning/computed.ts';
 import { diskState } from '../../../../rules/planning/disk-state.ts';

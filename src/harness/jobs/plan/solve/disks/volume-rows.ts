@@ -1,6 +1,13 @@
 /** The rows of the volume: its size, its speed or the load that a probe covers, and its health if that is in doubt. */
 import type { Speed } from '../../../../../common/disk-models/index.ts';
-import { applyRules, type Demand, lacksMargin, type Rule, type Setup, stateOf } from '../../../../rules/planning/check.ts';
+import {
+  applyRules,
+  type Demand,
+  lacksMargin,
+  type Rule,
+  type Setup,
+  stateOf,
+} from '../../../../rules/planning/check.ts';
 import { diskState } from '../../../../rules/planning/disk-state.ts';
 import { type FitRuling, isCoveredByProbe } from '../../../../rules/planning/fit.ts';
 import { wholeCount } from '../../../../rules/planning/limits.ts';

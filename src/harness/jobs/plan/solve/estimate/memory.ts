@@ -9,7 +9,13 @@ import { isFromBackup, type Cluster } from '../../../../measure/capacity/estimat
 import { pointEstimate, readValue } from '../../../../measure/capacity/estimate/estimate.ts';
 import { withoutSlack } from '../../../../measure/capacity/estimate/file-parts.ts';
 import { hasAssumedSizes } from '../../../../measure/capacity/estimate/job-objects.ts';
-import { estimateUsage, expectedDatabaseBytes, KEY_BYTES, logMemoryBytes, type Overhead } from '../../../../measure/capacity/estimate/needs.ts';
+import {
+  estimateUsage,
+  expectedDatabaseBytes,
+  KEY_BYTES,
+  logMemoryBytes,
+  type Overhead,
+} from '../../../../measure/capacity/estimate/needs.ts';
 
 /** The largest response that etcd sends. Source: `maxSendBytes` in etcd's server/etcdserver/api/v3rpc/grpc.go. */
 const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
