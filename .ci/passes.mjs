@@ -11,8 +11,8 @@ import { join } from 'node:path';
 import { fileURLToPath, URL } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const ETCD = '3.6.16';
-const NEWER_ETCD = '3.7.3';
+const ETCD = '3.6.18';
+const NEWER_ETCD = '3.7.5';
 const SSH = ['openssh-client', 'openssh-server'];
 const FUSE = ['fuse3', 'libfuse3-dev', 'pkg-config', 'gcc', 'curl', 'iproute2', 'e2fsprogs'];
 

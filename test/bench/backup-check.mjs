@@ -3,7 +3,7 @@
 //   npm run bench -- backup-check [MiB, 200, or a backup file] [rounds, 3] [another build's dist/main.js]
 //
 // The backup has one directory of 40 B keys with 1 kB values, written in random order. Each round runs etcd's tools, then the check
-// with --etcd, then the check with the bundled server. Needs `npm run peers -- 3.6.16`, an idle host, and three times the backup's
+// with --etcd, then the check with the bundled server. Needs `npm run peers -- 3.6.18`, an idle host, and three times the backup's
 // size in the temporary directory.
 import { rmdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';

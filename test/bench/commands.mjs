@@ -3,7 +3,7 @@
 //   npm run build:executable && npm run bench -- commands [only the rows that match this regular expression]
 //
 // Each cell has the seconds for the two inputs, from one call each. A server is timed until it is ready, and the library after its import.
-// Fails if ten times the input takes over ten times as long. Needs `npm run peers -- 3.6.16`, and an idle host.
+// Fails if ten times the input takes over ten times as long. Needs `npm run peers -- 3.6.18`, and an idle host.
 import { on } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -9,7 +9,7 @@
 //
 // The two servers are measured in turn, in new processes each time. Both first get the warm-up that etcdmark gives to members before a
 // load; --cold leaves it out. Three rounds with runs of 10 seconds take almost 15 minutes. --full makes ten rounds and adds the 95 %
-// interval of each ratio. `npm run peers -- 3.6.16` and `npm run peers -- load-tool` build what the comparison needs.
+// interval of each ratio. `npm run peers -- 3.6.18` and `npm run peers -- load-tool` build what the comparison needs.
 //
 // The exit code is 0 if every target is met, otherwise 1. Use an idle machine: neighbours slow both servers, but not equally.
 import { execFile } from 'node:child_process';
@@ -55,7 +55,7 @@ const { values } = parseArgs({
     only: { type: 'string' },
     rounds: { type: 'string' },
     seconds: { type: 'string', default: '10' },
-    etcd: { type: 'string', default: '3.6.16' },
+    etcd: { type: 'string', default: '3.6.18' },
     cold: { type: 'boolean', default: false },
   },
 });

@@ -33,7 +33,7 @@ const { values: args } = parseArgs({
   },
 });
 const ROOT = join(import.meta.dirname, '../..');
-const ETCD = process.env.ETCD ?? join(ROOT, 'dist/peers/3.6.16/etcd');
+const ETCD = process.env.ETCD ?? join(ROOT, 'dist/peers/3.6.18/etcd');
 
 const scratch = mkdtempSync(join(tmpdir(), 'etcdmark-bench-verdicts-'));
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));

@@ -2,7 +2,7 @@
 //
 //   npm run build:executable && npm run bench -- executable [pairs of runs, 8]
 //
-// The two take turns at going first. Needs `npm run peers -- 3.6.16`.
+// The two take turns at going first. Needs `npm run peers -- 3.6.18`.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import process from 'node:process';

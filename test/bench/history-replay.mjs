@@ -4,7 +4,7 @@
 //   npm run bench -- history-replay record NAME [runs, 25]
 //
 // Each history draws 21 different runs of one recording in test/golden/gate/nights.json, and judges the last as compare --history does.
-// `record` first measures such a recording, with $ETCD or the etcd 3.6.16 of npm run peers. Exits with 99 above 1 % of false alarms.
+// `record` first measures such a recording, with $ETCD or the etcd 3.6.18 of npm run peers. Exits with 99 above 1 % of false alarms.
 //
 // The recordings are runs of event-flood, minutes apart, and each gives 1,000 histories. The rules are tuned on the 25 development runs,
 // and the other 22 are held out. A step is 20% more CPU time.
@@ -26,7 +26,7 @@ const HISTORIES = 1000;
 
 function measure() {
   const output = mkdtempSync(join(tmpdir(), 'etcdmark-nights-'));
-  const etcd = process.env.ETCD ?? join(DIST, 'peers/3.6.16/etcd');
+  const etcd = process.env.ETCD ?? join(DIST, 'peers/3.6.18/etcd');
   const argv = [
     join(DIST, 'main.js'),
     'run',

@@ -19,7 +19,7 @@ const MAX_CPU_RATIO = 1.02;
 const WORKLOAD = ['mixed-read-write', '--set=rate=5000', '--set=reads=0', '--set=keys=1000', '--duration=5s'];
 
 const output = mkdtempSync(join(tmpdir(), 'etcdmark-bench-'));
-const target = await startTarget({ kind: 'etcd', binary: etcdOf('3.6.16'), members: 1 }, { clock });
+const target = await startTarget({ kind: 'etcd', binary: etcdOf('3.6.18'), members: 1 }, { clock });
 
 async function run(flag) {
   const args = ['run', ...WORKLOAD, `--endpoints=${target.endpoints[0]}`, `--output=${output}`, '--json', flag];

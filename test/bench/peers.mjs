@@ -5,7 +5,7 @@
 //   generator  CPU time for a put of 256 bytes at 1,000 and 10,000 a second, on one member of etcd 3.6. Starts are not counted
 //   server     puts a second of 1,000 clients of etcd's load tool on one member, after a warm-up
 //
-// Each figure is ours / the peer's, from measurements in turn. `npm run peers -- 3.6.16 load-tool` builds the peers. The exit code is 1
+// Each figure is ours / the peer's, from measurements in turn. `npm run peers -- 3.6.18 load-tool` builds the peers. The exit code is 1
 // if the generator takes more than half of the tool's CPU time. Use an idle machine.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -23,7 +23,7 @@ const ROUNDS = Number(process.argv[2] ?? 3);
 const START_S = 2;
 const MEASURED_S = 5;
 const MOST_CPU_RATIO = 0.5;
-const ETCD = { kind: 'etcd', binary: etcdOf('3.6.16'), members: 1 };
+const ETCD = { kind: 'etcd', binary: etcdOf('3.6.18'), members: 1 };
 
 /** Returns the ratio of the medians. */
 async function inTurn(title, unit, ours, theirs) {

@@ -4,7 +4,7 @@
 //
 // Prints the plan's figure first. Then writes the objects, restarts etcd, and lets two clients list the largest type at once, without
 // pages. Fails unless the reservation is between 1 and 1.6 times the peak.
-// Needs Linux, `npm run peers -- 3.6.16` (or ETCD=path), 5 GiB of memory, and a minute per case.
+// Needs Linux, `npm run peers -- 3.6.18` (or ETCD=path), 5 GiB of memory, and a minute per case.
 //
 // The database has three resource types, and each client lists the largest five times. Values just above 32 KiB need the most memory,
 // because Go's allocator wastes the most there.

@@ -1,6 +1,6 @@
 // Streams a 100 MB list from the bundled server and from etcd 3.7, in turns.
 //
-//   npm run bench -- range-stream [rounds, 9] [etcd, 3.7.3]
+//   npm run bench -- range-stream [rounds, 9] [etcd, 3.7.5]
 //
 // The list has 10,000 values of 10 kB. Exits with 99 if the bundled server is slower.
 import { randomBytes } from 'node:crypto';
@@ -19,7 +19,7 @@ const WARMUP_ROUNDS = 2;
 const LIST = { method: 'range', request: { key: '/pods/', rangeEnd: '/pods0' }, isStreamed: true };
 
 const rounds = Number(process.argv[2] ?? 9);
-const specs = [{ kind: 'bundled' }, { kind: 'etcd', binary: etcdOf(process.argv[3] ?? '3.7.3') }];
+const specs = [{ kind: 'bundled' }, { kind: 'etcd', binary: etcdOf(process.argv[3] ?? '3.7.5') }];
 const clock = realClock();
 
 async function fill(control) {

@@ -3,7 +3,7 @@
 //   npm run bench -- server-workloads [--pairs 7] [--node PATH]...
 //
 // The sides take turns, and each turn takes 50 s. Each --node adds a bundled server on that Node.js.
-// Needs `npm run peers -- 3.6.16` (or ETCD=path), and an idle host.
+// Needs `npm run peers -- 3.6.18` (or ETCD=path), and an idle host.
 //
 // Each figure is the bundled server's divided by etcd's. The members are new, so their CPU time includes V8's optimizing compiler.
 import { execFileSync } from 'node:child_process';

@@ -3,7 +3,7 @@
 //   npm run bench -- short-run OTHER/dist/main.js [rounds, 5]
 //
 // The builds take turns. Each sends 256 B puts from 100 clients to a new etcd 3.6 without fsync. A round takes half a minute.
-// Needs `npm run peers -- 3.6.16`, and an idle host.
+// Needs `npm run peers -- 3.6.18`, and an idle host.
 import { resolve } from 'node:path';
 import process from 'node:process';
 import { execa } from 'execa';

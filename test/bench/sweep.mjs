@@ -7,7 +7,7 @@
 // `benchmark` runs shows the noise. Both tools use the same connections, keys of 48 B and values of 256 B. `benchmark range` reads
 // one key, and etcdmark reads 10,000. A round takes about four minutes. Exits with 1 if `benchmark` is faster at any point.
 //
-// Needs `npm run peers -- 3.6.16 load-tool`, and an idle host.
+// Needs `npm run peers -- 3.6.18 load-tool`, and an idle host.
 import { resolve } from 'node:path';
 import process from 'node:process';
 import { execa } from 'execa';

@@ -6,7 +6,7 @@
 // 8 connections, and after it with 200 on 10. All processes and threads count, including etcdmark's preload, warm-up, consistency
 // check and reports. A round takes a minute.
 //
-// Needs `npm run peers -- 3.6.16 load-tool`, and an idle host.
+// Needs `npm run peers -- 3.6.18 load-tool`, and an idle host.
 import { resolve } from 'node:path';
 import process from 'node:process';
 import { execa } from 'execa';

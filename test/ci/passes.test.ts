@@ -25,8 +25,8 @@ it('has no test file whose path contains another’s, because Vitest would selec
 
 /** The package or peer that has a program, if its name differs. */
 const SOURCES = {
-  etcd: '3.6.16',
-  etcdctl: '3.6.16',
+  etcd: '3.6.18',
+  etcdctl: '3.6.18',
   promtool: 'prometheus',
   nghttp: 'nghttp2-client',
   h2load: 'nghttp2-client',

@@ -22,7 +22,7 @@ import { parseAddress } from '../../src/harness/measure/runner/client/lean.ts';
 import { from, versionOfBinary } from '../support/peer-version.ts';
 import { startServers, type ServerPair } from './servers.ts';
 
-const etcd = [process.env['ETCD'], join(import.meta.dirname, '../../dist/peers/3.7.3/etcd')].find(
+const etcd = [process.env['ETCD'], join(import.meta.dirname, '../../dist/peers/3.7.5/etcd')].find(
   (path) => path !== undefined && existsSync(path) && from('3.7')(versionOfBinary(path)),
 );
 

@@ -14,7 +14,7 @@ import { ETCD_VERSION } from '../../dist/server/config/version.js';
 import { etcdOf, PEERS_FOLDER } from './peers.mjs';
 
 /** The version of etcdctl and etcdutl. */
-const TOOLS = '3.6.16';
+const TOOLS = '3.6.18';
 /**
  * The packages with tests that start the etcd binary, and their flags. The tests for upgrades begin with an older etcd. `common`
  * would only use it for clusters that mix both servers, which is not possible.

@@ -7,7 +7,7 @@ import { fileURLToPath, URL } from 'node:url';
 export const PEERS_FOLDER = fileURLToPath(new URL('../../dist/peers/', import.meta.url));
 
 /** The versions that the bundled server is compared with, besides Debian's 3.4. */
-export const VERSIONS = ['3.5.35', '3.6.16', '3.7.3'];
+export const VERSIONS = ['3.5.35', '3.6.18', '3.7.5'];
 
 /** etcd's own load tool, called benchmark in its repository. `npm run peers -- load-tool` builds it. */
 export const LOAD_TOOL = join(PEERS_FOLDER, 'load-tool', 'benchmark');

@@ -4,7 +4,7 @@ import { vi } from 'vitest';
 import { MIB } from '../../src/common/base/byte-units.ts';
 import { EtcdMembers, type MemberOptions } from './etcd-members.ts';
 
-export const NEWER_ETCD = join(import.meta.dirname, '../../dist/peers/3.7.3/etcd');
+export const NEWER_ETCD = join(import.meta.dirname, '../../dist/peers/3.7.5/etcd');
 
 interface State extends MemberOptions {
   /** Returns the options that reach the cluster. The default lists its founders. */

@@ -6,7 +6,7 @@ import process from 'node:process';
 import { execa } from 'execa';
 
 const DIST = join(import.meta.dirname, '../../../dist');
-export const ETCD = process.env.ETCD ? resolve(process.env.ETCD) : join(DIST, 'peers/3.6.16/etcd');
+export const ETCD = process.env.ETCD ? resolve(process.env.ETCD) : join(DIST, 'peers/3.6.18/etcd');
 
 /** The working directory of the commands. It is removed at the end. */
 export const scratch = mkdtempSync(join(tmpdir(), 'etcdmark-bench-'));

@@ -11,7 +11,7 @@ import { httpGet } from '../../../dist/harness/measure/cluster/index.js';
 import { freePorts } from '../../../dist/harness/measure/cluster/ports.js';
 
 const newest = (name) => {
-  const built = resolve(`dist/peers/3.6.16/${name}`);
+  const built = resolve(`dist/peers/3.6.18/${name}`);
   return process.env[name.toUpperCase()] ?? (existsSync(built) ? built : name);
 };
 export const ETCD = newest('etcd');
