@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Backup } from '../../../../src/harness/measure/backup/for-workload.ts';
 import { coverageNotes } from '../../../../src/harness/jobs/gate/measure/coverage.ts';
-import { planGate, type GatePlan } from '../../../../src/harness/jobs/gate/measure/scenarios.ts';
+import { measuresDisk, planGate, type GatePlan } from '../../../../src/harness/jobs/gate/measure/scenarios.ts';
 import { groupByProcess } from '../../../../src/harness/jobs/gate/measure/schedule.ts';
 import { parseSide } from '../../../../src/harness/jobs/gate/measure/side.ts';
 import { condenseProfile, splitIntoTurns } from '../../../../src/harness/jobs/gate/measure/turns.ts';
@@ -52,6 +52,17 @@ describe('the benchmark scenarios that a regression gate selects', () => {
       ['watches', 'compaction'],
       ...onEmpty,
     ]);
+  });
+
+  it('judge no disk by gate/replication, and do not claim that it ran on a backup', () => {
+    const plan = planGate(
+      { ...WISHES, ...naming('gate/replication'), databaseBytes: 1, backup: {} as Backup },
+      STARTED,
+    );
+    expect(plan.scenarios.map(measuresDisk)).toEqual([false]);
+    const scenarioOf = new Map([['clusterRatePerS', plan.scenarios[0]!]]);
+    const [covered] = coverageNotes(plan, scenarioOf, [{ metric: 'clusterRatePerS', action: 'fail' }]);
+    expect(covered).toContain('The database was not prefilled.');
   });
 
   it('start clusters only for gate/replication, and skip it if members cannot share a flag', () => {

@@ -70,9 +70,9 @@ function clusterCoverageItems(
 }
 
 function databaseText({ databaseBytes, backup }: GatePlan): string {
+  if (databaseBytes === 0) return 'The database was not prefilled.';
   const size = formatBytes(databaseBytes);
-  if (backup !== undefined) return `The database was restored from a backup (${size}).`;
-  return databaseBytes === 0
-    ? 'The database was not prefilled.'
+  return backup !== undefined
+    ? `The database was restored from a backup (${size}).`
     : `The database was prefilled with ${size} of objects and history.`;
 }

@@ -90,8 +90,8 @@ export function sourceScenarios(
 }
 
 /**
- * Adds the scenarios that run before the wanted ones on the same processes. Each scenario then starts from the same state in
- * every pair, so a regression that depends on an earlier workload is confirmed instead of cleared.
+ * Adds the scenarios that come before the wanted ones in their groups. Each scenario then starts from the same data in every
+ * pair, so a regression that depends on an earlier workload of its group is confirmed instead of cleared.
  */
 function withPredecessors(wanted: readonly Scenario[], all: readonly Scenario[]): Scenario[] {
   return groupByStart(all).flatMap((group) =>
@@ -107,7 +107,8 @@ export function groupByProcess(scenarios: readonly Scenario[]): Scenario[][] {
   const groups: Scenario[][] = [];
   for (const group of groupByStart(scenarios)) {
     const last = groups.at(-1);
-    if (last && !group[0]!.isOnEmpty && last.every(({ profile }) => !mayWrite(profile))) last.push(...group);
+    if (last && !group[0]!.isOnEmpty && last.every(({ isOnEmpty, profile }) => !isOnEmpty && !mayWrite(profile)))
+      last.push(...group);
     else groups.push(group);
   }
   return groups;

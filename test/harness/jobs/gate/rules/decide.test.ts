@@ -127,6 +127,14 @@ describe('the regression gate at its decision boundaries', () => {
   );
 
   it.each([
+    [0.3, 'fail'],
+    [0.99, 'inconclusive'],
+  ])('judges half the cluster throughput with a generator CPU share of %d: %s', (clusterGeneratorCpuShare, verdict) => {
+    const side = (clusterRatePerS) => ({ ...FIGURES, clusterRatePerS, clusterGeneratorCpuShare });
+    expect(steady(side(10_000), side(5_000)).verdict).toBe(verdict);
+  });
+
+  it.each([
     ['cpuMsPerWrite', 1, undefined, 'inconclusive'],
     ['cpuMsPerWrite', undefined, 1, 'inconclusive'],
     ['cpuMsPerWrite', undefined, undefined, 'pass'],
