@@ -23,43 +23,31 @@ const { electionPerHeartbeat, electionPerRtt, heartbeatPerRttMin } = DEFAULT_THR
 type Advice = TimeoutAdvice | CapacityAdvice;
 type SettingEvidence = TimeoutEvidence | CapacityReason;
 
+/** The part of a recommendation that differs by setting. */
+type SettingDetails = Pick<Recommendation, 'unit' | 'source' | 'cost' | 'cases' | 'settle'>;
+
 export function recommendation(advice: Advice): Recommendation {
   const { id, answer, current, recommended, because } = advice;
-  const { cost, ...own } = lookUpWording(SETTINGS, advice, undefined);
-  const need = advice.need && { value: advice.need.needed, because: lookUpWording(NEEDS, advice.need, undefined) };
+  const { cost, ...details } = lookUpWording(SETTINGS, advice, undefined);
+  const need = advice.need && { value: advice.need.needed, because: needText(advice.need) };
+  const settle = recommended === null ? howToMeasureText(because[0]!) : undefined;
   return {
     setting: id,
     flag: `--${id}`,
-    ...own,
+    ...details,
     current,
-    ...(need && { need }),
+    ...definedOf({ need }),
     answer,
     recommended,
     because: because.map(describeEvidence),
-    ...definedOf({ settle: recommended === null ? howToMeasureText(because[0]!) : undefined, cost }),
+    ...definedOf({ settle, cost }),
   };
 }
 
-const SETTINGS: Wording<Advice, Pick<Recommendation, 'unit' | 'source' | 'cost' | 'cases' | 'settle'>> = {
-  'heartbeat-interval': (advice) => timeout(advice),
-  'election-timeout': (advice) => ({
-    ...timeout(advice, failoverText),
-    ...(advice.recommended !== null && {
-      cost: failoverImpactText(Number(advice.recommended)),
-    }),
-  }),
-  'quota-backend-bytes': ({ need, cases }) => ({
-    unit: 'bytes',
-    source: quotaMax.source,
-    cost: quotaCostText(need.sizing),
-    ...(cases && {
-      cases: cases.map(({ belowBytes, recommended }) => ({
-        when: `the database is measured and stays below ${formatBytes(belowBytes)}`,
-        recommended,
-      })),
-      settle: 'To measure the database, run etcdmark plan --snapshot FILE, or add --database-size',
-    }),
-  }),
+const SETTINGS: Wording<Advice, SettingDetails> = {
+  'heartbeat-interval': (advice) => describeTimeout(advice),
+  'election-timeout': describeElectionTimeout,
+  'quota-backend-bytes': describeQuota,
   'auto-compaction-retention': ({ isByRevision }) => ({
     unit: isByRevision ? 'revisions' : 'duration',
     source: `${apiserverCompaction.source}; ${retentionDefault.source}`,
@@ -67,16 +55,32 @@ const SETTINGS: Wording<Advice, Pick<Recommendation, 'unit' | 'source' | 'cost' 
   'snapshot-count': () => ({ unit: 'entries', source: snapshotCount.source }),
 };
 
-function timeout(
-  advice: TimeoutAdvice,
-  cost?: (ms: number) => string,
-): Pick<Recommendation, 'unit' | 'source' | 'cases'> {
+function describeTimeout(advice: TimeoutAdvice, costText?: (ms: number) => string): SettingDetails {
   const cases = advice.cases?.map(({ distance, recommended }) => ({
     when: TOPOLOGY_LABELS[distance](formatMs(DEFAULT_THRESHOLDS[distance].value)),
     recommended,
-    ...(cost && { cost: cost(recommended) }),
+    ...definedOf({ cost: costText?.(recommended) }),
   }));
   return { unit: 'ms', source: heartbeatPerRttMin.source, ...definedOf({ cases }) };
+}
+
+function describeElectionTimeout(advice: TimeoutAdvice): SettingDetails {
+  const details = describeTimeout(advice, failoverText);
+  if (advice.recommended === null) return details;
+  return { ...details, cost: failoverImpactText(Number(advice.recommended)) };
+}
+
+function describeQuota({ need, cases }: CapacityAdvice & { readonly id: 'quota-backend-bytes' }): SettingDetails {
+  const details = { unit: 'bytes', source: quotaMax.source, cost: quotaCostText(need.sizing) };
+  if (cases === undefined) return details;
+  return {
+    ...details,
+    cases: cases.map(({ belowBytes, recommended }) => ({
+      when: `the database is measured and stays below ${formatBytes(belowBytes)}`,
+      recommended,
+    })),
+    settle: 'To measure the database, run etcdmark plan --snapshot FILE, or add --database-size',
+  };
 }
 
 const TOPOLOGY_LABELS: Readonly<Record<Topology, (rtt: string) => string>> = {
@@ -138,7 +142,7 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
   wal: () => 'etcd keeps the whole WAL since its last snapshot',
 };
 
-export function needText(need: TimeoutNeed): string {
+export function needText(need: TimeoutNeed | QuotaNeed | LimitNeed): string {
   return lookUpWording(NEEDS, need, undefined);
 }
 
@@ -170,12 +174,10 @@ const EVIDENCE_METRICS: Readonly<Partial<Record<SettingEvidence['id'], Pick<Evid
 };
 
 export function describeEvidence(ground: SettingEvidence): Evidence {
-  const { metric, unit } = EVIDENCE_METRICS[ground.id] ?? {};
-  const { measured: value } = ground;
-  return {
-    text: lookUpWording(EVIDENCE_TEXTS, ground, undefined),
-    ...(unit !== undefined && definedOf({ metric, value, unit })),
-  };
+  const text = lookUpWording(EVIDENCE_TEXTS, ground, undefined);
+  const stored = EVIDENCE_METRICS[ground.id];
+  if (stored === undefined) return { text };
+  return { text, ...definedOf({ metric: stored.metric, value: ground.measured, unit: stored.unit }) };
 }
 
 const ORIGINS: Readonly<Record<(TimedEvidence & { id: 'rtt' })['origin'], string>> = {

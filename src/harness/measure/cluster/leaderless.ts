@@ -37,9 +37,11 @@ async function scrape(url: string, connection: ControlOptions, tree: Tree): Prom
 }
 
 function listUrls({ endpoints, tls }: ControlOptions): string[] {
-  return endpoints
-    .map((endpoint) => (typeof endpoint === 'string' ? endpoint : endpoint.text))
-    .map((text) => (text.includes('://') ? text : `${tls === undefined ? 'http' : 'https'}://${text}`));
+  const scheme = tls === undefined ? 'http' : 'https';
+  return endpoints.map((endpoint) => {
+    const text = typeof endpoint === 'string' ? endpoint : endpoint.text;
+    return text.includes('://') ? text : `${scheme}://${text}`;
+  });
 }
 
 function scrapeEndpoints(connection: ControlOptions, tree: Tree): Promise<(Scrape | undefined)[]> {
@@ -64,21 +66,39 @@ export async function leaderlessMembers(
   const urls = listUrls(connection);
   const scrapes = await scrapeEndpoints(connection, tree);
   if (!isLeaderless(scrapes)) return undefined;
-  const directory = urls.map((url) => installationAt(tree, url)?.dataDirectory).find(Boolean) ?? dataDirectory;
-  const stored = directory === undefined ? [] : membersInDirectory(directory);
-  if (stored.length === 0) {
-    throw new OperationError(
-      'the cluster has lost quorum, and its members could not be listed: start the stopped members, or rerun as root on the host of a running member to read the member list from its data directory',
-    );
-  }
+  const members = readStoredMembers(urls, tree, dataDirectory).filter(({ clientUrls }) => clientUrls.length > 0);
   return Promise.all(
-    stored
-      .filter(({ clientUrls }) => clientUrls.length > 0)
-      .map(async (member) => {
-        const isOwn = (answer: Scrape | undefined): boolean => parseMemberId(answer?.text ?? '') === member.id;
-        const endpoint = urls.find((_, i) => isOwn(scrapes[i])) ?? member.clientUrls[0]!;
-        const metrics = scrapes.find(isOwn) ?? (await scrape(endpoint, connection, tree));
-        return { ...member, endpoint, metrics: isOwn(metrics) ? metrics : undefined };
-      }),
+    members.map(async (member) => {
+      const endpoint = urls.find((_, i) => isFrom(member, scrapes[i])) ?? member.clientUrls[0]!;
+      const metrics =
+        scrapes.find((answer) => isFrom(member, answer)) ?? (await scrapeMember(member, endpoint, connection, tree));
+      return { ...member, endpoint, metrics };
+    }),
   );
+}
+
+/** Prefers the data directory of an etcd on this host to `dataDirectory`. */
+function readStoredMembers(urls: readonly string[], tree: Tree, dataDirectory: string | undefined): StoredMember[] {
+  const localDirectory = urls.map((url) => installationAt(tree, url)?.dataDirectory).find(Boolean);
+  const directory = localDirectory ?? dataDirectory;
+  const stored = directory === undefined ? [] : membersInDirectory(directory);
+  if (stored.length > 0) return stored;
+  throw new OperationError(
+    'the cluster has lost quorum, and its members could not be listed: start the stopped members, or rerun as root on the host of a running member to read the member list from its data directory',
+  );
+}
+
+/** Returns undefined if nothing responds at `endpoint`, or if another member does. */
+async function scrapeMember(
+  member: StoredMember,
+  endpoint: string,
+  connection: ControlOptions,
+  tree: Tree,
+): Promise<Scrape | undefined> {
+  const answer = await scrape(endpoint, connection, tree);
+  return isFrom(member, answer) ? answer : undefined;
+}
+
+function isFrom(member: StoredMember, answer: Scrape | undefined): boolean {
+  return answer !== undefined && parseMemberId(answer.text) === member.id;
 }

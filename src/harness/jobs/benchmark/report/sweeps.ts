@@ -13,13 +13,19 @@ export interface NamedSweep extends Sweep {
 export function sweepsToShow(runs: readonly Run[]): NamedSweep[] | undefined {
   const sweeps = findSweeps(runs);
   if (sweeps === undefined || sweeps.length > SERIES.length) return undefined;
-  const firstRuns = sweeps.map(({ points }) => points[0].run);
-  const names = nameByDifferences(sweeps.map((one, i) => ({ ...one.conditions, ...labelConditions(firstRuns[i]!) })));
-  return sweeps.map((sweep, i) => {
-    if (sweeps.length === 1) return { ...sweep, name: '' };
-    const name = names[i] || 'defaults';
-    if (names.filter((other) => other === names[i]).length === 1) return { ...sweep, name };
-    const time = firstRuns[i]!.startedAt.slice(0, 19).replace('T', ' ');
-    return { ...sweep, name: names[i] ? `${name}, ${time}` : time };
-  });
+  if (sweeps.length === 1) return [{ ...sweeps[0]!, name: '' }];
+  const differences = nameByDifferences(sweeps.map(listConditions));
+  return sweeps.map((sweep, i) => ({ ...sweep, name: nameSweep(sweep, differences[i]!, differences) }));
+}
+
+function listConditions({ conditions, points }: Sweep): Sweep['conditions'] {
+  return { ...conditions, ...labelConditions(points[0].run) };
+}
+
+/** The start time tells apart sweeps with the same conditions. */
+function nameSweep({ points }: Sweep, difference: string, allDifferences: readonly string[]): string {
+  const isUnique = allDifferences.filter((other) => other === difference).length === 1;
+  if (isUnique) return difference || 'defaults';
+  const startTime = points[0].run.startedAt.slice(0, 19).replace('T', ' ');
+  return difference ? `${difference}, ${startTime}` : startTime;
 }

@@ -57,29 +57,48 @@ const MIN_COMPARED_PAIRS = 5;
 
 /** Compares `runs`, which alternate between baseline and candidate. With `isMachineChanged`, the two sides may be on different hosts. */
 export function compareStored(runs: readonly Run[], isMachineChanged = false): ComparedRuns<PairReason, PairNote> {
-  const [baselines, candidates] = [runs.filter((_, i) => i % 2 === 0), runs.filter((_, i) => i % 2 === 1)];
+  const baselines = runs.filter((_, i) => i % 2 === 0);
+  const candidates = runs.filter((_, i) => i % 2 === 1);
   const pairs = baselines.length;
-  const machines = differences(runs, HOST_CONDITIONS);
-  const withinSides = [baselines, candidates].flatMap((side) => differences(side, HOST_CONDITIONS));
-  const loads = runs.map((run) => workloadDifferences(runs[0]!, run)).find((found) => found.length > 0) ?? [];
-  const mismatches = [...loads, ...(isMachineChanged ? withinSides : machines)];
-  // Use the default error rates, or the closest ones at which this few pairs can still fail.
-  const reachable = PRIMARY_METRICS.length * minPValue(Math.max(pairs, MIN_COMPARED_PAIRS));
-  const errorRates = { ...ERROR_RATES, falseAlarms: Math.max(ERROR_RATES.falseAlarms, reachable) };
+  const hosts = {
+    overall: differences(runs, HOST_CONDITIONS),
+    withinSides: [baselines, candidates].flatMap((side) => differences(side, HOST_CONDITIONS)),
+  };
+  const mismatches = [...findWorkloadMismatch(runs), ...(isMachineChanged ? hosts.withinSides : hosts.overall)];
+  const isComparable = mismatches.length === 0;
+  const errorRates = chooseErrorRates(pairs);
   const reasons: PairReason[] = [
     ...findConsistencyFailure(candidates),
-    ...(mismatches.length > 0 ? mismatches : judgePairs(baselines, candidates, errorRates)),
+    ...(isComparable ? judgePairs(baselines, candidates, errorRates) : mismatches),
   ];
   const verdict = worstVerdict(reasons.map((reason) => reason.verdict));
-  if (mismatches.length === 0 && pairs >= MIN_COMPARED_PAIRS)
-    reasons.push({ id: 'error-rates', verdict, pairs, ...errorRates });
-  const hint: PairNote[] = isMachineChanged ? machines : [{ id: 'machine-hint' }];
+  if (isComparable && pairs >= MIN_COMPARED_PAIRS) reasons.push({ id: 'error-rates', verdict, pairs, ...errorRates });
   const notes = [
-    ...(machines.length > 0 && withinSides.length === 0 ? hint : []),
+    ...hostChangeNotes(hosts, isMachineChanged),
     ...speedNotes(baselines, candidates),
     ...disturbanceNotes(baselines, candidates),
   ];
   return { verdict, baselines, candidates, reasons, notes };
+}
+
+/** Returns the differences of the earliest run whose workload is not that of the first. */
+function findWorkloadMismatch(runs: readonly Run[]): Difference[] {
+  return runs.map((run) => workloadDifferences(runs[0]!, run)).find((found) => found.length > 0) ?? [];
+}
+
+/** Returns the default error rates, or the closest ones at which this few pairs can still fail. */
+function chooseErrorRates(pairs: number): ErrorRates {
+  const reachable = PRIMARY_METRICS.length * minPValue(Math.max(pairs, MIN_COMPARED_PAIRS));
+  return { ...ERROR_RATES, falseAlarms: Math.max(ERROR_RATES.falseAlarms, reachable) };
+}
+
+/** If each side ran on a host of its own, lists how the hosts differ, or hints that the change can be declared. */
+function hostChangeNotes(
+  { overall, withinSides }: Readonly<Record<'overall' | 'withinSides', Difference[]>>,
+  isMachineChanged: boolean,
+): PairNote[] {
+  if (overall.length === 0 || withinSides.length > 0) return [];
+  return isMachineChanged ? overall : [{ id: 'machine-hint' }];
 }
 
 function judgePairs(baselines: readonly Run[], candidates: readonly Run[], errorRates: ErrorRates): PairReason[] {
