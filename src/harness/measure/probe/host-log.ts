@@ -2,7 +2,8 @@
 import type { Control, WakeUp } from '../host/control.ts';
 import { type DiskLimits, JITTER_TIMINGS, timingLimitsMs } from '../../rules/disk/checks.ts';
 import type { Delays } from '../../rules/disk/host-split.ts';
-import type { Timing, Window } from '../../rules/disk/windows.ts';
+import type { Window } from '../../rules/disk/windows.ts';
+import type { Timing } from '../../results/run/timings.ts';
 import { MergedSeries } from '../../results/merged-series.ts';
 import type { HostDelays } from '../../results/run/index.ts';
 import { shareOfTime } from '../../base/stats/index.ts';

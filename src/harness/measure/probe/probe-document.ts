@@ -12,6 +12,7 @@ import type { MeasuredProbe } from '../../rules/disk/probe.ts';
 import type { Window } from '../../rules/disk/windows.ts';
 import { sizeDatabase } from '../../rules/sizing.ts';
 import { clusterField, isMeasured, type Latency, PROBE_SCHEMA_VERSION, type Probe } from '../../results/run/index.ts';
+import { byTiming } from '../../results/run/timings.ts';
 import type { DiskCounters, VolumeFacts, Writer } from '../host/index.ts';
 import type { RecipeResult } from './recipes/recipe.ts';
 import type { ProbeSetup } from './setup.ts';
@@ -127,22 +128,15 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
 }
 
 /**
- * Builds the windows to check. Without a WAL, the p99 check applies to commits. The fio recipes omit write latency, which fio does not
- * report.
+ * Builds the windows to check. Only the judged latency counts in a fio recipe, because fio reports no other, and without a WAL, where it
+ * is that of the commits.
  */
 function collectWindows({ main, probe, windows = [] }: RecipeResult, isLikeFio: boolean): Window[] {
-  const { walFsyncMs, backendCommitMs } = probe;
-  const hasWaits = isMeasured(walFsyncMs) && !isLikeFio;
-  const whole = {
-    walFsyncMs: main.judgedMs,
-    writeWaitMs: main.writeWaitMs,
-    hostSplit: main.hostSplit,
-    ...(isMeasured(walFsyncMs) && { backendCommitMs }),
-  };
-  return [...main.windows, ...windows, whole].map((window) => ({
-    ...window,
-    writeWaitMs: hasWaits ? window.writeWaitMs : undefined,
-  }));
+  // Only the recipe knows whether commits ran, and it may have timed them itself.
+  const whole = { ...main.timings, backendCommitMs: probe.backendCommitMs, hostSplit: main.hostSplit };
+  const all: Window[] = [...main.windows, ...windows, whole];
+  if (isMeasured(probe.walFsyncMs) && !isLikeFio) return all;
+  return all.map((window) => ({ ...window, ...byTiming(() => undefined), walFsyncMs: window.walFsyncMs }));
 }
 
 function slowestPeriod(windows: readonly Window[]): Probe['slowestPeriod'] {

@@ -1,6 +1,7 @@
 import { nonEmptyBuckets, type Histogram, histogramFrom } from '../../results/histogram.ts';
 import { formatCount, formatMs, formatPercent } from '../../base/format/figures.ts';
 import { isMeasured, type Latency } from '../../results/run/index.ts';
+import { TIMING_NAMES } from '../../rules/disk/checks.messages.ts';
 import { sum } from '../../base/stats/index.ts';
 import { LABEL, OVER_LIMIT_COLOR, latencyLines, layer, linesLegend, logDomain, logX, numeric, scaled } from './axes.ts';
 import { type Chart, COLOR, SERIES, type WidthName } from './draw.ts';
@@ -20,7 +21,11 @@ interface HistogramOptions {
 export function fsyncChart(
   latency: Latency,
   budgetMs: number,
-  { title = 'WAL fsync latency distribution', calls = 'fsyncs', whileCompacting }: HistogramOptions = {},
+  {
+    title = TIMING_NAMES.walFsyncMs.title,
+    calls = TIMING_NAMES.walFsyncMs.calls,
+    whileCompacting,
+  }: HistogramOptions = {},
 ): Chart | undefined {
   if (!isMeasured(latency) || latency.hdr === null) return undefined;
   const maxMs = Math.max(latency.max, whileCompacting?.max ?? 0);

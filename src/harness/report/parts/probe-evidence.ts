@@ -1,4 +1,5 @@
 /** The charts and tables behind a probe's verdict. The recipe's own chart or table comes first. */
+import { TIMING_NAMES } from '../../rules/disk/checks.messages.ts';
 import { judgedLatency } from '../../rules/disk/stored.ts';
 import {
   pluralize,
@@ -10,6 +11,7 @@ import {
   formatPercent,
 } from '../../base/format/figures.ts';
 import { isMeasured, type Latency, type Probe } from '../../results/run/index.ts';
+import { TIMINGS } from '../../results/run/timings.ts';
 import { type Blocks, chart, facts, paragraph, section, table } from '../blocks.ts';
 import { fsyncChart } from '../charts/distribution.ts';
 import { hostDelayChart } from '../charts/host-delays.ts';
@@ -26,18 +28,10 @@ export function probeEvidence(probe: Probe): Blocks {
   const budgetMs = probe.budgetMs;
   const { table: recipeTable } = recipeView(probe);
   const [name, draw] = probe.ladder ? (['ladder', ladderChart] as const) : (['neighbours', neighbourChart] as const);
-  const latencies = Object.entries({
-    'WAL fsync': probe.walFsyncMs,
-    'WAL write (before fsync)': probe.writeMs,
-    'Backend commit': probe.backendCommitMs,
-    'WAL fsync during compaction': probe.compaction?.walFsyncMs,
-    'Backend commit during compaction': probe.compaction?.backendCommitMs,
-    'Write (with queueing)': probe.writeWaitMs,
-    'WAL segment switch': probe.segmentSwitchMs,
-  }).flatMap(([label, latency]) => (isMeasured(latency) ? [{ label, latency }] : []));
+  const latencies = listLatencies(probe);
   const naming =
     probe.recipe === 'backend'
-      ? { title: 'Backend commit latency distribution', calls: 'commits' }
+      ? TIMING_NAMES.backendCommitMs
       : probe.ladder && { title: `Distribution of ${judgedName(probe)}`, calls: 'writes' };
   return [
     recipeTable && chart(name, () => draw(probe, recipeTable, budgetMs), table(recipeTable)),
@@ -53,6 +47,23 @@ export function probeEvidence(probe: Probe): Blocks {
     peerTable(probe),
     section('Volume and host', diskFacts(probe)),
   ];
+}
+
+/** Lists the measured latencies. The details of fsyncs and commits follow those two timings. */
+function listLatencies(probe: Probe): { label: string; latency: Latency }[] {
+  const [fsync, commit, ...others] = TIMINGS.map((timing) => ({
+    label: TIMING_NAMES[timing].operation,
+    latency: probe[timing],
+  }));
+  return [
+    fsync!,
+    { label: 'WAL write (before fsync)', latency: probe.writeMs },
+    commit!,
+    { label: 'WAL fsync during compaction', latency: probe.compaction?.walFsyncMs },
+    { label: 'Backend commit during compaction', latency: probe.compaction?.backendCommitMs },
+    ...others,
+    { label: 'WAL segment switch', latency: probe.segmentSwitchMs },
+  ].flatMap(({ label, latency }) => (isMeasured(latency) ? [{ label, latency }] : []));
 }
 
 /** Says how reliable a p99.9 is. */

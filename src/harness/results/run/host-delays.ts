@@ -2,14 +2,11 @@
 import * as z from 'zod';
 import { LatencySchema } from './latency.ts';
 import { storedObject } from './stored-object.ts';
+import { byTiming } from './timings.ts';
 
 const quantity = z.number().nonnegative();
 
-const TimingsSchema = storedObject({
-  walFsyncMs: LatencySchema.optional(),
-  backendCommitMs: LatencySchema.optional(),
-  writeWaitMs: LatencySchema.optional(),
-});
+const TimingsSchema = storedObject(byTiming(() => LatencySchema.optional()));
 
 /** The control's delays by when they began. A delay as long as the check's limit counts as 1, and a shorter one as its squared fraction. */
 const OnsetsSchema = storedObject({
@@ -34,11 +31,7 @@ const HostSplitSchema = storedObject({
   lateShare: quantity.optional(),
   /** What steal time and saturated CPUs can have added to a call without delaying the control. */
   unseenMs: quantity.optional(),
-  delayOnsets: storedObject({
-    walFsyncMs: OnsetsSchema.optional(),
-    backendCommitMs: OnsetsSchema.optional(),
-    writeWaitMs: OnsetsSchema.optional(),
-  }).optional(),
+  delayOnsets: storedObject(byTiming(() => OnsetsSchema.optional())).optional(),
 });
 export type HostSplit = z.infer<typeof HostSplitSchema>;
 

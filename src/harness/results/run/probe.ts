@@ -4,6 +4,7 @@ import { JobLoadSchema, ProbeKneeSchema, SlowStepSchema } from './knee.ts';
 import { LatencySchema } from './latency.ts';
 import { SizingSchema } from './sizing.ts';
 import { storedObject } from './stored-object.ts';
+import { byTiming } from './timings.ts';
 import { RecommendationSchema } from './advice.ts';
 import { CheckSchema, SupersededSchema, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
@@ -346,7 +347,7 @@ export const ProbeSchema = storedObject({
   hostVerdict: VerdictSchema.optional(),
   ...ANSWER,
   band: BandSchema,
-  /** The time in fdatasync alone, as in etcd's metric. */
+  ...byTiming(() => LatencySchema.optional()),
   walFsyncMs: LatencySchema,
   /** The interval that contains the true p99 with this `confidence`; null if there are too few samples. */
   p99IntervalMs: z.tuple([quantity, quantity]).nullable(),
@@ -407,8 +408,6 @@ export const ProbeSchema = storedObject({
   wear: storedObject({ bytesPerYear: quantity, enduranceBytes: quantity.optional() }).optional(),
   /** The probe was extended because a result was close to a limit. */
   isProlonged: z.boolean().optional(),
-  /** Write latency with queueing: the time until a randomly arriving write is durable. */
-  writeWaitMs: LatencySchema.optional(),
   /** The checks, with the deciding one first. They include `wal-fsync`, unless the JSON has them as they are in `superseded`. */
   checks: z.array(CheckSchema),
   superseded: SupersededSchema.optional(),
@@ -421,7 +420,6 @@ export const ProbeSchema = storedObject({
   causeCode: z.string().optional(),
   /** The time of the write before each sync. */
   writeMs: LatencySchema.optional(),
-  backendCommitMs: LatencySchema.optional(),
   maxRateWithinBudgetPerS: quantity.nullable().optional(),
   /** The I/O pattern. */
   method: storedObject({

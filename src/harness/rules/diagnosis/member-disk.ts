@@ -7,6 +7,7 @@ import {
   quantileUpperBoundMs,
 } from '../../results/run/buckets.ts';
 import { type Verdict, worstFirst } from '../../results/run/index.ts';
+import { byTiming } from '../../results/run/timings.ts';
 import { cpuWaits } from '../cpu-waits.ts';
 import { longestMs } from '../disk/bounds.ts';
 import { thresholdsFor } from '../disk/checks.ts';
@@ -94,10 +95,10 @@ function runDiskChecks(member: ObservedMember, context: DiagnosisContext): reado
   };
   const slices = answered.map(({ t, seconds, syncs, commits }) => ({ fromS: t - seconds, toS: t, syncs, commits }));
   const { windows, ...whole } = diskTimes(slices, [limits]);
-  const counted = [whole, ...windows].map(({ walFsyncMs, backendCommitMs, heldUp, ...period }) => ({
-    ...period,
-    ...(walFsyncMs.count > 0 && { walFsyncMs, heldUp }),
-    ...(backendCommitMs.count > 0 && { backendCommitMs }),
+  const counted = [whole, ...windows].map((window) => ({
+    ...window,
+    ...byTiming((timing) => (window[timing]?.count ? window[timing] : undefined)),
+    heldUp: window.walFsyncMs.count > 0 ? window.heldUp : undefined,
   }));
   const longCalls = slices.flatMap(({ syncs, commits, fromS, toS }) => {
     const ms = longestMs(...[syncs, commits].map((times) => times && latencyFromBuckets(times)));

@@ -22,6 +22,7 @@ import {
   formatPercent,
 } from '../../base/format/figures.ts';
 import { formatCheck, type Check, type Reason } from '../../results/run/index.ts';
+import type { Timing } from '../../results/run/timings.ts';
 import { smallVolumeText } from '../sizing.messages.ts';
 
 interface CheckNames {
@@ -67,6 +68,17 @@ const NAMES: Readonly<Record<CheckId | HostCheckId, CheckNames>> = {
     name: 'Write latency p99 with jitter',
     fault: ON_SLOW_HOST,
     failure: 'host jitter raises write latency p99',
+  },
+};
+
+/** `operation` labels the timing's row in a table. `title` and `calls` label the chart of its distribution. */
+export const TIMING_NAMES: Readonly<Record<Timing, Readonly<Record<'operation' | 'title' | 'calls', string>>>> = {
+  walFsyncMs: { operation: 'WAL fsync', title: 'WAL fsync latency distribution', calls: 'fsyncs' },
+  backendCommitMs: { operation: 'Backend commit', title: 'Backend commit latency distribution', calls: 'commits' },
+  writeWaitMs: {
+    operation: 'Write (with queueing)',
+    title: 'Write latency distribution (with queueing)',
+    calls: 'writes',
   },
 };
 

@@ -1,6 +1,7 @@
 /** The disk checks shared by all commands and data sources. The worst check in the worst window determines the verdict. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { type Check, type HeldUp, type Latency, type Verdict, worstFirst } from '../../results/run/index.ts';
+import { type Timing, TIMINGS } from '../../results/run/timings.ts';
 import { sum } from '../../base/stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Limit, type Thresholds } from '../thresholds.ts';
 import { type Bounds, slowCount, totalMs } from './bounds.ts';
@@ -9,7 +10,7 @@ import { excessTime, judgeCount, ALLOWED_SLOW_SHARE, EXACT } from './percentile.
 import type { CheckId, DiskCheck, Doubt, RuleResult, LostTime, DiskRemedy, HostCheckId } from './types.ts';
 import { MIN_RECURRING_STALLS, stallLimitMs, type Timeouts } from './stalls.ts';
 import { DURABILITY, judgeSafety, judgeSize, judgeSpeed, type VolumeFigures } from './volume.ts';
-import { type Timing, TIMINGS, type Window } from './windows.ts';
+import type { Window } from './windows.ts';
 import { BACKEND_COMMITS_PER_S } from './writes.ts';
 
 export interface DiskLimits {

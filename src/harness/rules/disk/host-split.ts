@@ -1,11 +1,12 @@
 /** The rule for individually timed calls: decides whether the disk or the host made a latency check miss its limit. */
 import type { Onsets } from '../../results/run/host-delays.ts';
 import type { HostSplit, Latency } from '../../results/run/index.ts';
+import type { Timing } from '../../results/run/timings.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { slowCount } from './bounds.ts';
 import { ALLOWED_SLOW_SHARE, judgeCount } from './percentile.ts';
 import type { RuleResult } from './types.ts';
-import type { Timing, Window } from './windows.ts';
+import type { Window } from './windows.ts';
 
 const { quietHost, probeCpuWait, dominantShare, delaysDuringIo, stealDelay, maxUnseenCalls } = DEFAULT_THRESHOLDS;
 

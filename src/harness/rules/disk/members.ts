@@ -1,6 +1,7 @@
 /** Applies the disk checks to the metrics that members report. Runs and diagnoses share this code. */
 import { addBuckets, type Buckets, latencyFromBuckets } from '../../results/run/buckets.ts';
 import type { HeldUp, Latency } from '../../results/run/index.ts';
+import type { Timings } from '../../results/run/timings.ts';
 import { sum } from '../../base/stats/index.ts';
 import { cpuShortage, longestWaitMs, type CpuWait, peakWaitShare, waitedMs } from '../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
@@ -16,7 +17,7 @@ export interface DiskSlice extends Period {
   readonly commits?: Buckets | undefined;
 }
 
-export interface DiskTimes {
+export interface DiskTimes extends Timings {
   readonly walFsyncMs: Latency;
   readonly backendCommitMs: Latency;
   readonly heldUp: HeldUp;

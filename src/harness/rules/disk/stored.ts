@@ -1,5 +1,6 @@
 /** Derives values from a stored probe, without changing its verdict. */
 import { type Check, type Probe, worstFirst, type Latency, emptyLatency } from '../../results/run/index.ts';
+import { pickTimings } from '../../results/run/timings.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { CHECKS, judgeDisk, MEASUREMENT_DOUBTS } from './checks.ts';
 import type { CheckId, DiskCheck } from './types.ts';
@@ -46,11 +47,11 @@ function isStoredAsValue({ id, doubt }: Check): boolean {
 }
 
 function checksForEtcd(probe: Probe): DiskCheck[] {
-  const { walFsyncMs, backendCommitMs, writeWaitMs, slowestPeriod, confidence, isStrict, warnings } = probe;
+  const { slowestPeriod, confidence, isStrict, warnings } = probe;
   const longestMs = longestProbedMs(probe);
   // The calls were split for the probe's own limits, so only the rule for histograms applies.
   const doubts = [...doubtsFor(warnings.map(({ code }) => code)), ...hostDoubts({}, probe.hostDelays)];
-  const whole = { walFsyncMs, backendCommitMs, writeWaitMs, longestMs: [longestMs, longestMs] as const, doubts };
+  const whole = { ...pickTimings(probe), longestMs: [longestMs, longestMs] as const, doubts };
   const slowest = slowestPeriod && { ...slowestPeriod, walFsyncMs: slowestPeriod.latencyMs, doubts };
   return judgeDisk([whole, ...(slowest ? [slowest] : [])], { confidence, isStrict, isForecast: true });
 }

@@ -1,12 +1,14 @@
 /** Types shared by the disk checks and their callers. */
 import type { Probe, Verdict, Sizing } from '../../results/run/index.ts';
+import type { Timing, TIMING_CHECKS } from '../../results/run/timings.ts';
 import type { CpuShortage } from '../cpu-waits.ts';
 import type { Ruling } from '../ruling.ts';
 
-export type CheckId =
-  'safety' | 'size' | 'throughput' | 'iops' | 'stall' | 'wal-fsync' | 'backend-commit' | 'write-wait';
+type TimingCheckId = (typeof TIMING_CHECKS)[Timing];
 
-export type HostCheckId = 'host-pause' | 'host-delay' | 'host-wal-fsync' | 'host-backend-commit' | 'host-write-wait';
+export type CheckId = 'safety' | 'size' | 'throughput' | 'iops' | 'stall' | TimingCheckId;
+
+export type HostCheckId = 'host-pause' | 'host-delay' | `host-${TimingCheckId}`;
 
 /** Reasons why a check can be inconclusive. A new code does not compile until it has a message. */
 export type DoubtCode =

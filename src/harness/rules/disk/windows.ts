@@ -1,5 +1,6 @@
 /** A disk is judged by its worst five-minute window, because percentiles over a longer time hide a bad period. */
 import type { HeldUp, HostSplit, Latency } from '../../results/run/index.ts';
+import type { Timings } from '../../results/run/timings.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import type { Bounds } from './bounds.ts';
 import type { Doubt } from './types.ts';
@@ -7,10 +8,6 @@ import type { Doubt } from './types.ts';
 export const WINDOW_S = DEFAULT_THRESHOLDS.alertWindow.value;
 /** Windows overlap so that a bad period is not split in two. A step of 1/30 of a window is assumed to be fine enough. */
 export const WINDOW_STEP_S = 10;
-
-/** The latencies that a probe records call by call. */
-export const TIMINGS = ['walFsyncMs', 'backendCommitMs', 'writeWaitMs'] as const;
-export type Timing = (typeof TIMINGS)[number];
 
 export interface Period {
   readonly fromS: number;
@@ -21,14 +18,11 @@ export interface Period {
  * The measurements of one member or probe over a period. Omit metrics that the source cannot measure, and use an empty Latency for those
  * that it should have measured but did not. Omit the period if the window covers the whole measurement.
  */
-export interface Window extends Partial<Period> {
+export interface Window extends Partial<Period>, Timings {
   readonly member?: string | undefined;
-  readonly walFsyncMs?: Latency | undefined;
-  readonly backendCommitMs?: Latency | undefined;
   /** Comparable commits on the same disk from other periods. They are used if the window has too few of its own. */
   readonly otherCommitsMs?: readonly Latency[] | undefined;
-  /** Write latency with queueing, as timed by a probe. For histograms, `heldUp` provides bounds instead. */
-  readonly writeWaitMs?: Latency | undefined;
+  /** Bounds that stand in for `writeWaitMs` if the source has only histograms. */
   readonly heldUp?: HeldUp | undefined;
   /** The longest sync or commit. */
   readonly longestMs?: Bounds | undefined;

@@ -8,6 +8,7 @@ import {
   type RunEvent,
   worstFirst,
 } from '../../results/run/index.ts';
+import { pickTimings, TIMING_CHECKS, TIMINGS } from '../../results/run/timings.ts';
 import { waitedMs } from '../cpu-waits.ts';
 import { longestMs } from '../disk/bounds.ts';
 import { CHECKS, checksAffectedIn, lacksSamples, MEASUREMENT_DOUBTS, slowestFirst } from '../disk/checks.ts';
@@ -21,9 +22,7 @@ import { decidingStallMs } from '../silences.ts';
 /** Maps each disk check to its `metric` path in a run's reasons. */
 export const DISK_METRICS: Readonly<Record<string, string>> = {
   stall: 'server.walFsyncMs.max',
-  'wal-fsync': 'server.walFsyncMs.p99',
-  'backend-commit': 'server.backendCommitMs.p99',
-  'write-wait': 'server.writeWaitMs.p99',
+  ...Object.fromEntries(TIMINGS.map((timing) => [TIMING_CHECKS[timing], `server.${timing}.p99`])),
 };
 
 /** An election can stop a run before its first measured request. The members are still sampled after that. */
@@ -46,7 +45,7 @@ function storedDisks(run: MeasuredRun, countsCommits = run.target.diskModel === 
       whole.heldUp ?? boundBlockedTime(whole.walFsyncMs, durationS * (member === undefined ? target.members : 1));
     const timings = [{ ...whole, heldUp, fromS: undefined, toS: undefined }, ...windows].map((window) => ({
       ...(window.fromS !== undefined && { fromS: window.fromS, toS: window.toS }),
-      walFsyncMs: window.walFsyncMs,
+      ...pickTimings(window),
       backendCommitMs: hasCommits ? window.backendCommitMs : undefined,
       otherCommitsMs: window.fromS === undefined ? comparableCommits(run) : [],
       heldUp: hasWaits ? window.heldUp : undefined,

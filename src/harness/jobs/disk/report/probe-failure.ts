@@ -1,5 +1,7 @@
 /** The chart that shows why a disk failed. */
 import { type Check, isMeasured, type Latency, type Probe } from '../../../results/run/index.ts';
+import { TIMING_CHECKS, TIMINGS, type Timings } from '../../../results/run/timings.ts';
+import { TIMING_NAMES } from '../../../rules/disk/checks.messages.ts';
 import { type Blocks, chart } from '../../../report/blocks.ts';
 import { fsyncChart } from '../../../report/charts/distribution.ts';
 import type { Chart } from '../../../report/charts/draw.ts';
@@ -32,20 +34,15 @@ function checkChart(probe: Probe, check: Check): Chart | undefined {
       caption: `${drawn.caption} The bars cover the whole probe, and the p99 its worst period, ${periodText(check)}.`,
     };
   };
+  const timing = TIMINGS.find((each) => TIMING_CHECKS[each] === id.replace(/^host-/, ''));
+  if (timing !== undefined && timing !== 'walFsyncMs') {
+    const { title, calls } = TIMING_NAMES[timing];
+    const whileCompacting: Timings = probe.compaction ?? {};
+    return distribution(probe[timing], title, calls, whileCompacting[timing]);
+  }
   switch (id) {
     case 'stall':
       return stallChart(probe, measured, needed);
-    case 'host-backend-commit':
-    case 'backend-commit':
-      return distribution(
-        probe.backendCommitMs,
-        'Backend commit latency distribution',
-        'commits',
-        probe.compaction?.backendCommitMs,
-      );
-    case 'host-write-wait':
-    case 'write-wait':
-      return distribution(probe.writeWaitMs, 'Write latency distribution (with queueing)', 'writes');
     case 'host-pause':
       return hostDelayChart(probe, needed);
     case 'host-delay':

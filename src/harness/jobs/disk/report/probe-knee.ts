@@ -1,9 +1,8 @@
 /** Describes the largest load that a disk carries. */
-import { timingLimitsMs, timingOf } from '../../../rules/disk/checks.ts';
+import { checksAffectedIn, timingLimitsMs, timingOf } from '../../../rules/disk/checks.ts';
 import { timingChecks } from '../rules/knee-trial.ts';
 import { buildProbeLimits } from '../../../rules/disk/probe.ts';
 import { stallLimitMs } from '../../../rules/disk/stalls.ts';
-import type { CheckId } from '../../../rules/disk/types.ts';
 import { UNCONFIRMED_MISS } from '../../../rules/knee-search.ts';
 import { formatSeconds } from '../../../base/format/figures.ts';
 import { type Probe } from '../../../results/run/index.ts';
@@ -13,7 +12,7 @@ import { type Blocks, chart, type DataTable, type Item, section } from '../../..
 import { latencyBySizeChart } from './charts/latency-by-size.ts';
 import { SERIES } from '../../../report/charts/draw.ts';
 
-const OTHER_CHECKS: readonly CheckId[] = ['stall', 'backend-commit', 'write-wait'];
+const OTHER_CHECKS = checksAffectedIn('maximum', 'percentile').filter((id) => id !== 'wal-fsync');
 
 interface NamedProbe {
   readonly name: string;

@@ -11,11 +11,12 @@ import { isStall } from '../../../rules/disk/stalls.ts';
 import { p99IntervalMs, confidentVerdict } from '../../../rules/disk/percentile.ts';
 import { type DiskLimits, judgeDisk } from '../../../rules/disk/checks.ts';
 import type { DiskCheck } from '../../../rules/disk/types.ts';
-import type { Timing, Window } from '../../../rules/disk/windows.ts';
+import type { Window } from '../../../rules/disk/windows.ts';
 import { PAGE_BYTES } from '../../../rules/disk/writes.ts';
 import { latencyFrom, newHistogram, recordMs } from '../../../results/histogram.ts';
 import { mergeFsyncStats, MergedSeries, PARTIAL_EVERY_MS } from '../../../results/merged-series.ts';
 import type { HostDelays, HostSplit, Latency, Probe, Verdict } from '../../../results/run/index.ts';
+import type { Timing } from '../../../results/run/timings.ts';
 import { ascending, nearestRank } from '../../../base/stats/index.ts';
 import type { HostLog } from '../host-log.ts';
 import { commitLog } from './commit-log.ts';
@@ -73,7 +74,8 @@ export interface Measurement {
   readonly judgedMs: Latency;
   /** The worst five-minute windows. Empty for measurements of five minutes or less. */
   readonly windows: readonly Window[];
-  /** `walFsyncMs` holds the judged latency. */
+  /** In `timings` and `hostSplit`, `walFsyncMs` holds the judged latency. */
+  readonly timings: Readonly<Record<Timing, Latency>>;
   readonly hostSplit: HostSplit | undefined;
   readonly hostSeries: HostDelays['series'];
   /** When the load began, on the control's clock. */
@@ -82,8 +84,6 @@ export interface Measurement {
   readonly syncMs: Latency;
   readonly writeMs: Latency;
   readonly switchMs: Latency;
-  /** The latency of the concurrent backend commits. */
-  readonly besideMs: Latency;
   readonly commits: number;
   readonly slowCommits: NonNullable<Probe['slowCommits']>;
   readonly compaction: Probe['compaction'];
@@ -94,7 +94,6 @@ export interface Measurement {
   /** The write throughput of the WAL and the backend together, in whole pages. */
   readonly writtenBytesPerS: number;
   readonly stalls: NonNullable<Probe['stalls']>;
-  readonly writeWaitMs: Latency;
   readonly p99IntervalMs: Probe['p99IntervalMs'];
   /** The disk's verdict and p99 for `judgedMs` alone. */
   readonly verdict: Verdict;
@@ -273,7 +272,7 @@ function measurementLog(options: MeasureOptions, context: MeasureContext): Measu
     measured,
   };
 
-  function weighed(weight: number): Window & Record<Timing, Latency> {
+  function weighed(weight: number): Record<Timing, Latency> & Pick<Measurement, 'hostSplit'> {
     return {
       walFsyncMs: judgedLatency.weighed(weight),
       backendCommitMs: commits.latency.weighed(weight),
@@ -286,7 +285,8 @@ function measurementLog(options: MeasureOptions, context: MeasureContext): Measu
     const compactions = commits.compactions();
     const { share, weight } = compactionWeight(compactions, durationMs);
     const whole = weighed(weight);
-    const { walFsyncMs: judgedMs, hostSplit } = whole;
+    const { hostSplit, ...timings } = whole;
+    const judgedMs = timings.walFsyncMs;
     const weighedS = (durationMs - (1 - weight) * compactions.totalMs) / 1000;
     const fullWeight = recurringWeight(compactions.count, durationMs) ?? weight;
     const worst = windows.worst(durationMs / 1000);
@@ -299,13 +299,13 @@ function measurementLog(options: MeasureOptions, context: MeasureContext): Measu
         slowTimeShare(whole, weighedS, options.budgetMs),
         ...worst.map((window) => slowTimeShare(window, window.toS! - window.fromS!, options.budgetMs)),
       ),
+      timings,
       hostSplit,
       hostSeries: (hostSeries ?? []).filter(({ t }) => t < durationMs / 1000),
       originMs: mainDelays.originMs(),
       syncMs: syncs === judgedLatency ? judgedMs : syncs.weighed(weight),
       writeMs: latencyFrom(writes),
       switchMs: latencyFrom(switches),
-      besideMs: whole.backendCommitMs,
       commits: commits.count(),
       slowCommits: commits.slow.list(),
       compaction:
@@ -322,7 +322,6 @@ function measurementLog(options: MeasureOptions, context: MeasureContext): Measu
       // Each fsync rewrites the page in which the previous one ended.
       writtenBytesPerS: (1000 * (bytes + samples * PAGE_BYTES)) / durationMs + commits.bytes(weight) / weighedS,
       stalls: log.stalls(),
-      writeWaitMs: whole.writeWaitMs,
       p99IntervalMs: p99IntervalMs(judgedMs, limits.confidence),
       verdict: check!.verdict,
       diskP99Ms: check!.measured,

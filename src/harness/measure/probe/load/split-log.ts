@@ -2,7 +2,7 @@
 import { type DiskLimits, timingLimitsMs } from '../../../rules/disk/checks.ts';
 import { isQuietStart } from '../../../rules/disk/host-split.ts';
 import { selectRepresentative } from '../../../rules/disk/representative-calls.ts';
-import { type Timing, TIMINGS } from '../../../rules/disk/windows.ts';
+import { type Timing, TIMINGS } from '../../../results/run/timings.ts';
 import type { HostSplit } from '../../../results/run/index.ts';
 import { createWeightedLatency, type WeightedLatency } from './compaction-weight.ts';
 import type { ThreadDelays } from './thread-delays.ts';

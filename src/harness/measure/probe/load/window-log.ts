@@ -1,8 +1,9 @@
 /** Tracks the worst five-minute windows of a long probe in constant memory. */
 import { type DiskLimits, worstWindows } from '../../../rules/disk/checks.ts';
-import { type Timing, TIMINGS, type Window, WINDOW_S, WINDOW_STEP_S } from '../../../rules/disk/windows.ts';
+import { type Window, WINDOW_S, WINDOW_STEP_S } from '../../../rules/disk/windows.ts';
 import { type Histogram, latencyFrom, newHistogram, recordMs } from '../../../results/histogram.ts';
 import type { HostSplit } from '../../../results/run/index.ts';
+import { type Timing, TIMINGS } from '../../../results/run/timings.ts';
 
 /** Returns what is known about the host during the last seconds, apart from the calls. */
 export type HostEvidence = (lastS: number) => Omit<HostSplit, SplitView>;

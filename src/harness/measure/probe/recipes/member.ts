@@ -9,12 +9,13 @@ import { minQuotaFor } from '../../../rules/sizing.ts';
 import { slowCount } from '../../../rules/disk/bounds.ts';
 import { WINDOW_S } from '../../../rules/disk/windows.ts';
 import type { Latency, Probe, PlannedNeeds } from '../../../results/run/index.ts';
+import type { Timings } from '../../../results/run/timings.ts';
 import { sum } from '../../../base/stats/index.ts';
 import { writeChains, type WriteChain, MAX_CHAINS } from '../../../base/workload/index.ts';
 import { loadProfile } from '../../../base/profiles/load.ts';
 import { STEADY_PROFILE, DEFAULT_PROFILE } from '../../../base/profiles/names.ts';
 import { estimateCompaction, historyBytes, BURST } from '../../../rules/disk/writes.ts';
-import { type CommitsSpec, MAX_GROUP_COMMIT_BYTES, type Schedule } from '../load/load.ts';
+import { type AppendSpec, type CommitsSpec, MAX_GROUP_COMMIT_BYTES, type Schedule } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
 import { neighbourSpec } from '../load/neighbour-load.ts';
 import { KUBERNETES_RECORD_SIZES, sizeSampler, meanBytes } from '../load/record-sizes.ts';
@@ -22,7 +23,16 @@ import { countBytes, countRevocations, countWrites, coveringChains, splitCycle }
 import { DRAIN_BYTES, drainCredits } from './drain.ts';
 import { fillLongGaps, findLongRestMs } from './long-gaps.ts';
 import { RECIPE_CATALOG } from './catalog.ts';
-import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext } from './recipe.ts';
+import {
+  appendResult,
+  loadSpec,
+  WAL_BYTES,
+  walShape,
+  type Recipe,
+  type RecipeContext,
+  type RecipeOptions,
+  type RecipeResult,
+} from './recipe.ts';
 import { DATABASE_FILE_BYTES, fillDatabaseFile, measureTraits, TRAITS_BYTES } from './traits.ts';
 import { UsageError } from '../../../../common/base/errors.ts';
 
@@ -49,89 +59,116 @@ export const member: Recipe = {
   ...RECIPE_CATALOG.member,
   neededBytes: WAL_BYTES + MAX_GROUP_COMMIT_BYTES + DATABASE_FILE_BYTES + TRAITS_BYTES + DRAIN_BYTES,
   durationS: MINUTE_S,
-  run: async (context) => {
-    const { options, limits, durationS } = context;
-    const { name, restMs, ...schedule } = buildSchedule(context);
-    const { profile, ratePerS, neighbour, trial } = options;
-    const plan = ratePerS === undefined ? options.plan : undefined;
-    const load = {
-      ...computeRates(schedule),
-      ...computePeakRates(schedule),
-      ...definedOf({ name, burstWritesPerS: plan?.burstWritesPerS, planned: plan && plannedRates(plan) }),
-      ...((plan ?? profile ?? ratePerS) === undefined && { isDefault: true as const }),
-      ...(plan && options.workload),
-    };
-    const databaseBytes = options.database?.sizeBytes ?? plan?.databaseBytes ?? historyBytes(load.bytesPerS);
-    // A low rate implies that etcd may be running on the disk, even if it is not visible from a container.
-    const isWalOnly = (options.ratePerS ?? Infinity) <= LIVE_RATE_PER_S;
-    // A probe runs the plan's burst every minute, but real bursts are too rare to add to the revision history.
-    const { writesPerS } = plan ?? load;
-    const commits = isWalOnly ? undefined : await commitsShape(context, schedule, databaseBytes, writesPerS);
-    const slowDrainSteps = commits && trial && (await drainCredits(context, commits.directory, trial.drainS));
-    const wal = { ...walShape(context), schedule: { ...schedule, backend: commits?.backend } };
-    const extractTimings = ({ syncMs, besideMs, writeWaitMs }: Measurement): Partial<Probe> => ({
-      walFsyncMs: syncMs,
-      writeWaitMs,
-      ...(commits && { backendCommitMs: besideMs }),
-    });
-    const shouldExtend = (soFar: Measurement): boolean =>
-      soFar.durationS + durationS <= WINDOW_S &&
-      !isProbeSettled(
-        {
-          ...extractTimings(soFar),
-          hostSplit: soFar.hostSplit,
-          needsCompactionWeight: soFar.unweightedMisses.length > 0,
-        },
-        context.measureContext.host?.windows() ?? [],
-        limits,
-      );
-    const main = await context.measure(name ?? 'wal', loadSpec(context, wal, ratePerS), {
-      ...(commits && { beside: { ...loadSpec(context, commits), shape: commits } }),
-      ...(neighbour && {
-        neighbour: { ...neighbourSpec(neighbour, context.nextDirectory()), seed: context.nextSeed() },
-      }),
-      ...(context.mayExtend && { shouldExtend, minDurationS: MIN_EARLY_FAIL_S }),
-      ...(trial && { minDurationS: MIN_EARLY_FAIL_S }),
-      isUneven: true,
-    });
-    // Only the microbenchmarks test the rests of a light workload.
-    const needsTraits = trial?.traits === undefined || (trial.isFull && restMs !== undefined);
-    const traits =
-      commits && needsTraits && durationS >= MIN_COMPLETE_PROBE_S
-        ? await measureTraits(context, commits.directory, restMs)
-        : undefined;
-    const { probe } = appendResult(main, wal);
-    return {
-      main,
-      windows: traits?.windows ?? [],
-      syncs: main.samples + 2 * main.commits + (traits?.syncs ?? 0),
-      probe: {
-        ...probe,
-        ...extractTimings(main),
-        load,
-        method: {
-          ...probe.method,
-          writeBytes: Math.ceil(main.bytes / main.samples),
-          ...definedOf({ judgedBeside: neighbour }),
-        },
-        ...(commits && {
-          database: { sizeBytes: databaseBytes, quotaBytes: minQuotaFor(databaseBytes), isGiven: false },
-          hiccups: countSlowCommits(main.besideMs),
-          slowCommits: main.slowCommits,
-          ...definedOf({ compaction: main.compaction }),
-        }),
-        ...(commits &&
-          main.samples > 0 && {
-            wear: {
-              bytesPerYear: main.writtenBytesPerS * YEAR_S,
-              ...definedOf({ enduranceBytes: options.enduranceBytes }),
-            },
-          }),
-        ...definedOf({ traits: traits?.found ?? trial?.traits, slowDrainSteps }),
-      },
-    };
-  },
+  run: runMember,
 };
+
+type Load = NonNullable<Probe['load']>;
+
+interface NamedSchedule extends Schedule {
+  readonly name?: string;
+  /** Set if the workload lets the disk rest for this long often enough to determine its p99. */
+  readonly restMs?: number | undefined;
+}
+
+async function runMember(context: RecipeContext): Promise<RecipeResult> {
+  const { options } = context;
+  const schedule = buildSchedule(context);
+  const load = describeLoad(schedule, options);
+  // A low rate implies that etcd may be running on the disk, even if it is not visible from a container.
+  const isWalOnly = options.ratePerS !== undefined && options.ratePerS <= LIVE_RATE_PER_S;
+  const result = isWalOnly ? await measureWal(context, schedule) : await measureWithBackend(context, schedule, load);
+  const { main, probe } = result;
+  const method = {
+    ...probe.method,
+    writeBytes: Math.ceil(main.bytes / main.samples),
+    ...definedOf({ judgedBeside: options.neighbour }),
+  };
+  const traits = probe.traits ?? options.trial?.traits;
+  return { ...result, probe: { ...probe, load, method, ...definedOf({ traits }) } };
+}
+
+/** A constant rate replaces the plan's writes. */
+function findScheduledPlan({ plan, ratePerS }: RecipeOptions): RecipeOptions['plan'] {
+  return ratePerS === undefined ? plan : undefined;
+}
+
+function describeLoad(schedule: NamedSchedule, options: RecipeOptions): Load {
+  const load = { ...computeRates(schedule), ...computePeakRates(schedule), ...definedOf({ name: schedule.name }) };
+  const plan = findScheduledPlan(options);
+  if (plan) return { ...load, burstWritesPerS: plan.burstWritesPerS, planned: plannedRates(plan), ...options.workload };
+  const isDefault = options.profile === undefined && options.ratePerS === undefined;
+  return isDefault ? { ...load, isDefault } : load;
+}
+
+async function measureWithBackend(context: RecipeContext, schedule: NamedSchedule, load: Load): Promise<RecipeResult> {
+  const { database, trial, enduranceBytes } = context.options;
+  const plan = findScheduledPlan(context.options);
+  const databaseBytes = database?.sizeBytes ?? plan?.databaseBytes ?? historyBytes(load.bytesPerS);
+  // A probe runs the plan's burst every minute, but real bursts are too rare to add to the revision history.
+  const { writesPerS } = plan ?? load;
+  const commits = await commitsShape(context, schedule, databaseBytes, writesPerS);
+  const slowDrainSteps = trial && (await drainCredits(context, commits.directory, trial.drainS));
+  const { main, probe } = await measureWal(context, schedule, commits);
+  const { restMs } = schedule;
+  const traits = needsTraits(context, restMs) ? await measureTraits(context, commits.directory, restMs) : undefined;
+  const wear = { bytesPerYear: main.writtenBytesPerS * YEAR_S, ...definedOf({ enduranceBytes }) };
+  return {
+    main,
+    windows: traits?.windows ?? [],
+    syncs: main.samples + 2 * main.commits + (traits?.syncs ?? 0),
+    probe: {
+      ...probe,
+      database: { sizeBytes: databaseBytes, quotaBytes: minQuotaFor(databaseBytes), isGiven: false },
+      hiccups: countSlowCommits(main.timings.backendCommitMs),
+      slowCommits: main.slowCommits,
+      ...(main.samples > 0 && { wear }),
+      ...definedOf({ compaction: main.compaction, traits: traits?.found, slowDrainSteps }),
+    },
+  };
+}
+
+/** Measures the WAL on its schedule, beside `commits` and the neighbor if there are any. */
+async function measureWal(
+  context: RecipeContext,
+  { name = 'wal', chains, cycleMs }: NamedSchedule,
+  commits?: CommitsSpec,
+): Promise<RecipeResult> {
+  const { ratePerS, neighbour, trial } = context.options;
+  const wal: AppendSpec = { ...walShape(context), schedule: { chains, cycleMs, backend: commits?.backend } };
+  const measuredTimings = ({ timings }: Measurement): Timings =>
+    commits ? timings : { ...timings, backendCommitMs: undefined };
+  const spec = loadSpec(context, wal, ratePerS);
+  const others = definedOf({
+    beside: commits && { ...loadSpec(context, commits), shape: commits },
+    neighbour: neighbour && { ...neighbourSpec(neighbour, context.nextDirectory()), seed: context.nextSeed() },
+  });
+  const mayFailEarly = context.mayExtend || trial !== undefined;
+  const main = await context.measure(name, spec, {
+    ...others,
+    ...(context.mayExtend && { shouldExtend: (soFar) => shouldExtend(context, soFar, measuredTimings(soFar)) }),
+    ...(mayFailEarly && { minDurationS: MIN_EARLY_FAIL_S }),
+    isUneven: true,
+  });
+  const result = appendResult(main, wal);
+  return { ...result, probe: { ...result.probe, ...definedOf(measuredTimings(main)) } };
+}
+
+/** A probe continues until its verdict is settled, but for no longer than one window. */
+function shouldExtend(
+  { durationS, measureContext, limits }: RecipeContext,
+  soFar: Measurement,
+  timings: Timings,
+): boolean {
+  if (soFar.durationS + durationS > WINDOW_S) return false;
+  const window = { ...timings, hostSplit: soFar.hostSplit, needsCompactionWeight: soFar.unweightedMisses.length > 0 };
+  return !isProbeSettled(window, measureContext.host?.windows() ?? [], limits);
+}
+
+function needsTraits({ options: { trial }, durationS }: RecipeContext, restMs: number | undefined): boolean {
+  if (durationS < MIN_COMPLETE_PROBE_S) return false;
+  // Only the microbenchmarks test the rests of a light workload.
+  return trial?.traits === undefined || (trial.isFull && restMs !== undefined);
+}
 
 function countSlowCommits(commitMs: Latency): NonNullable<Probe['hiccups']> {
   const { heartbeatDefault, backendCommitP99 } = DEFAULT_THRESHOLDS;
@@ -166,11 +203,7 @@ async function commitsShape(
   };
 }
 
-function buildSchedule({
-  options,
-  durationS,
-  nextSeed,
-}: RecipeContext): Schedule & { name?: string; restMs?: number | undefined } {
+function buildSchedule({ options, durationS, nextSeed }: RecipeContext): NamedSchedule {
   const { ratePerS, recordSizes } = options;
   const nextSize = sizeSampler(recordSizes ?? KUBERNETES_RECORD_SIZES, seededRandom(nextSeed()));
   if (ratePerS !== undefined) {
@@ -197,13 +230,13 @@ function buildSchedule({
   return { name: `${name} with other record sizes`, cycleMs, chains: resized, restMs };
 }
 
-function plannedRates(plan: Omit<PlannedNeeds, 'minimum'>): NonNullable<Probe['load']>['planned'] {
+function plannedRates(plan: Omit<PlannedNeeds, 'minimum'>): Load['planned'] {
   const { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, revocationsPerS, burstRevocationsPerS } = plan;
   const revocations = definedOf({ revocationsPerS, burstRevocationsPerS });
   return { writesPerS, walBytesPerS, burstWritesPerS, burstWalBytesPerS, ...revocations };
 }
 
-function computeRates({ chains, cycleMs }: Schedule): NonNullable<Probe['load']> {
+function computeRates({ chains, cycleMs }: Schedule): Load {
   const sizes = chains.flatMap(({ bytes }) => bytes);
   return {
     writesPerS: (sizes.length * 1000) / cycleMs,
