@@ -4,7 +4,7 @@ import { mistakeText } from '../../../common/base/schema-mistakes.ts';
 import { type Probe, PROBE_SCHEMA_VERSION, ProbeSchema, type Warning } from './probe.ts';
 import { type Run, RUN_SCHEMA_VERSION, RunSchema } from './run.ts';
 
-type JsonObject = { readonly [key: string]: unknown };
+export type JsonObject = { readonly [key: string]: unknown };
 
 interface Format<T> {
   readonly kind: string;
@@ -19,16 +19,16 @@ const RUN: Format<Run> = { kind: 'run', version: RUN_SCHEMA_VERSION, schema: Run
 const PROBE: Format<Probe> = { kind: 'probe', version: PROBE_SCHEMA_VERSION, schema: ProbeSchema };
 
 /**
- * Parses a Run. `name`, such as the file path, identifies it in errors. Throws OperationError for a truncated Run, and
- * UsageError for anything else that is not a valid Run of a known version.
+ * Reads a Run from JSON text, or from the output of `parseJson`. `name`, such as the file path, identifies it in errors.
+ * Throws OperationError for a truncated Run, and UsageError for anything else that is not a valid Run of a known version.
  */
-export function parseRun(text: string, name: string, isFilledIn?: IsFilledIn): Run {
-  return parseDocument(text, name, RUN, isFilledIn);
+export function parseRun(json: string | JsonObject, name: string, isFilledIn?: IsFilledIn): Run {
+  return parseDocument(json, name, RUN, isFilledIn);
 }
 
 /** Parses a Probe. Throws the same errors as `parseRun`. */
-export function parseProbe(text: string, name: string, isFilledIn?: IsFilledIn): Probe {
-  return parseDocument(text, name, PROBE, isFilledIn);
+export function parseProbe(json: string | JsonObject, name: string, isFilledIn?: IsFilledIn): Probe {
+  return parseDocument(json, name, PROBE, isFilledIn);
 }
 
 /**
@@ -52,8 +52,13 @@ export function schemaWarning(document: Run | Probe): Warning | undefined {
   return { code: 'document-fault', text };
 }
 
-export function parseDocument<T>(text: string, name: string, format: Format<T>, isFilledIn?: IsFilledIn): T {
-  const document = parseJson(text, name, format);
+export function parseDocument<T>(
+  json: string | JsonObject,
+  name: string,
+  format: Format<T>,
+  isFilledIn?: IsFilledIn,
+): T {
+  const document = typeof json === 'string' ? parseJson(json, name, format.kind) : json;
   if (document['kind'] !== format.kind) {
     const kind = typeof document['kind'] === 'string' ? `a ${document['kind']} document` : 'other JSON';
     throw new UsageError(`${name} is not a ${format.kind} document but ${kind.slice(0, 60)}`);
@@ -82,22 +87,31 @@ function isLeftOut(document: JsonObject, path: readonly PropertyKey[], isFilledI
   return holder[field] === undefined && isFilledIn(kind, field);
 }
 
-function parseJson<T>(text: string, name: string, format: Format<T>): JsonObject {
+/** Parses a JSON object without validating it. `kind` is the kind of document that errors say was expected. */
+export function parseJson(text: string, name: string, kind: string): JsonObject {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    const trimmed = text.trim();
-    if (trimmed === '') throw new UsageError(`${name} is empty; a ${format.kind} document was expected`);
-    if (trimmed.startsWith('{') && objectEnd(trimmed, 0) === undefined) {
-      throw new OperationError(`${name} is truncated: the end of the ${format.kind} document is missing`);
-    }
-    throw new UsageError(`${name} is not a ${format.kind} document: it is not JSON`);
+    throw invalidJsonError(text.trim(), name, kind);
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw new UsageError(`${name} is not a ${format.kind} document: it is not a JSON object`);
+    throw new UsageError(`${name} is not a ${kind} document: it is not a JSON object`);
   }
   return value as JsonObject;
+}
+
+function invalidJsonError(text: string, name: string, kind: string): Error {
+  if (text === '') return new UsageError(`${name} is empty; a ${kind} document was expected`);
+  if (text.startsWith('{')) {
+    const end = objectEnd(text, 0);
+    if (end === undefined)
+      return new OperationError(`${name} is truncated: the end of the ${kind} document is missing`);
+    if (end === text.indexOf('\n') && text[end + 1] === '{') {
+      return new UsageError(`${name} has one result on each line: save one of the lines to a file, and use that`);
+    }
+  }
+  return new UsageError(`${name} is not a ${kind} document: it is not JSON`);
 }
 
 /** The end offset of the JSON object that begins at `start`, valid or not. Undefined if the text is truncated. */
