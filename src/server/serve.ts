@@ -73,8 +73,8 @@ export async function serve(argv: readonly string[], context: CliContext, ownVer
   if (hasFaults(faults)) log.warn('messages between members are delayed or lost for an experiment', { ...faults });
   if (diskModel !== undefined)
     log.warn('the write-ahead log is slowed down to a disk model', { model: diskModel.name });
-  let fail: (error: Error) => void = () => undefined;
-  const failed = new Promise<Error>((resolve) => (fail = resolve));
+  const failed = Promise.withResolvers<Error>();
+  let fail: (error: Error) => void = failed.resolve;
   let started: StartedMember | undefined;
   limitStop(context.signal, {
     // Transferring the leadership may take as long as an election.
@@ -114,7 +114,7 @@ export async function serve(argv: readonly string[], context: CliContext, ownVer
       if (context.signal.aborted) resolve(undefined);
       else context.signal.addEventListener('abort', () => resolve(undefined), { once: true });
     });
-    const error = await Promise.race([failed, stopped]);
+    const error = await Promise.race([failed.promise, stopped]);
     if (error instanceof MemberRemovedError) {
       log.warn('server error', { error: error.message });
       log.warn('data-dir used by this member must be removed', { 'data-dir': config.dataDir });

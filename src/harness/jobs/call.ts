@@ -37,7 +37,7 @@ export async function callTask<Table extends OptionTable, Outcome>(
   const signal = AbortSignal.any([callerSignal, failure.signal]);
   // Progress is reported from timers, where an exception in the callback would crash the process.
   const emitProgress = (progress: TaskProgress): void =>
-    void new Promise((resolve) => resolve(onProgress(progress))).catch((error) => failure.abort(error));
+    void Promise.try(onProgress, progress).catch((error) => failure.abort(error));
   const clock = realClock();
   const { position, ...steps } = trackSteps(clock, () => emitProgress(position().progress));
   const progress: TaskContext['progress'] = {

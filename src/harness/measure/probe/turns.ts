@@ -45,10 +45,9 @@ export function lightSyncs(options: LightOptions, onSyncs: (syncsMs: readonly nu
   light.ended.catch(() => undefined);
   return {
     startHeavy: async (seed) => {
-      let begun = (): void => undefined;
-      const first = new Promise<void>((resolve) => (begun = resolve));
-      const load = runner.start(buildSpec(seed), () => begun());
-      await Promise.race([first, load.ended]);
+      const firstSync = Promise.withResolvers<void>();
+      const load = runner.start(buildSpec(seed), () => firstSync.resolve());
+      await Promise.race([firstSync.promise, load.ended]);
       return load;
     },
     ended: light.ended,

@@ -197,14 +197,12 @@ export interface GeneratorListeners {
 export class Generator {
   private readonly process: GeneratorProcess;
   private readonly awaited = new Map<Kind, { resolve(message: never): void; reject: (error: Error) => void }>();
-  private readonly exited: Promise<void>;
+  private readonly exited = Promise.withResolvers<void>();
   private failure: Error | undefined;
   isRunning = true;
   lastReport: LoadReport | WatchReport | undefined;
 
   constructor({ onSecond, onExit }: GeneratorListeners = {}, start = startLocalGenerator) {
-    let exit = (): void => undefined;
-    this.exited = new Promise((resolve) => (exit = resolve));
     this.process = start({
       onMessage: (message) => {
         if (message.kind === 'second') onSecond?.(message.record);
@@ -216,7 +214,7 @@ export class Generator {
         const error = new OperationError(`a load generator process exited: ${reason}`);
         onExit?.(error);
         this.fail(error);
-        exit();
+        this.exited.resolve();
       },
     });
   }
@@ -258,7 +256,7 @@ export class Generator {
     if (!this.isRunning) return;
     this.process.send({ kind: 'quit' });
     const timer = setTimeout(() => this.process.kill(), QUIT_MS);
-    await this.exited;
+    await this.exited.promise;
     clearTimeout(timer);
   }
 
