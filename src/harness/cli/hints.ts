@@ -144,7 +144,7 @@ function readableParameters(profile: string): string[] {
 
 /** The flag that an argument of each form belongs to. The first one that the command has is suggested. */
 const ARGUMENT_FORMS: readonly (readonly [flag: string, form: RegExp])[] = [
-  ['--snapshot', /(\.(db|snap|snapshot)|\/db)(\.gz|\.zip)?$/i],
+  ['--snapshot', /(\.(db|snap|snapshot)|\/db)(\.gz|\.zst|\.zip)?$/i],
   ['--prometheus', /:9090\/?$/],
   ['--apiserver', /:6443\/?$|kubeconfig|\.kube\/|admin\.conf$/],
   ['--endpoints', ADDRESS],

@@ -38,14 +38,10 @@ export async function assertDirectoryWritable(directory: string): Promise<void> 
 }
 
 async function withDraft(directory: string, text: Content, keep?: (draft: string) => Promise<void>): Promise<void> {
-  const temp = makeTempDirectory(directory, 'draft');
+  using temp = makeTempDirectory(directory, 'draft');
   const draft = join(temp.directory, 'draft');
-  try {
-    await writeFile(draft, text, { flag: 'wx', flush: keep !== undefined });
-    await keep?.(draft);
-  } finally {
-    temp.remove();
-  }
+  await writeFile(draft, text, { flag: 'wx', flush: keep !== undefined });
+  await keep?.(draft);
 }
 
 /** Checks an output path up front, so that `writeNewFile` does not fail after a long measurement. */

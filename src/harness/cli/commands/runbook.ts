@@ -6,7 +6,7 @@ import { storedRevisions } from '../../../common/bolt/revisions.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { checksumMatches } from '../../../common/platform/snapshot-checksum.ts';
-import { withUnpacked } from '../../measure/backup/unpack.ts';
+import { unpackBackup } from '../../measure/backup/unpack.ts';
 import { controlOptions, EndpointError } from '../../measure/cluster/control/index.ts';
 import type { RunningCluster } from '../../measure/cluster/running/read-cluster.ts';
 import { assertOneCluster, TwoClustersError } from '../../measure/cluster/running/target.ts';
@@ -59,10 +59,7 @@ async function handleRunbook(name: string, args: RunbookArguments, context: Comm
   const settings = clusterSettings(args, context);
   const connection = controlOptions(settings, context.signal);
   const { snapshot } = args;
-  const backup =
-    snapshot === undefined
-      ? undefined
-      : await withUnpacked(snapshot, (unpacked) => readBackup(snapshot, unpacked), { signal });
+  const backup = snapshot === undefined ? undefined : await readBackup(snapshot, signal);
   const overrides = definedOf({ distribution, dataDirectory, walDirectory });
   const onRead = (found: RunningCluster): void => {
     if (args.run) assertOneCluster(found);
@@ -117,9 +114,10 @@ interface Backup extends Snapshot {
   readonly version: string | undefined;
 }
 
-async function readBackup(path: string, unpacked: string): Promise<Backup> {
+async function readBackup(path: string, signal: AbortSignal): Promise<Backup> {
+  await using unpacked = await unpackBackup(path, { signal });
   try {
-    const file = nodeDisk().open(unpacked, 'read');
+    const file = nodeDisk().open(unpacked.path, 'read');
     try {
       const bolt = readBolt(file);
       const isChecksumValid = await checksumMatches(file, () => Promise.resolve());
@@ -133,7 +131,7 @@ async function readBackup(path: string, unpacked: string): Promise<Backup> {
         path,
         revision,
         fileBytes: file.sizeBytes(),
-        isPacked: unpacked !== path,
+        isPacked: unpacked.path !== path,
         lacksChecksum: isChecksumValid === undefined,
         members: storedMembers(bolt),
         version: version && Buffer.from(version).toString(),

@@ -22,7 +22,7 @@ export const BACKUP_USAGE = defineUsage({
   ],
   options: {
     action: required(option('action', oneOf(['check'], 'ACTION'), 'check')),
-    snapshots: listOption('snapshot', inputFile, 'Backup files from etcdctl snapshot save (plain, gzip or zip)'),
+    snapshots: listOption('snapshot', inputFile, 'Backup files from etcdctl snapshot save (plain, gzip, zstd or zip)'),
     previous: listOption('--previous', inputFile, 'Earlier backup of the same cluster, for comparing key counts'),
     minShare: option('--min-share', percent, 'Minimum key count, as a percentage of the largest other backup', '50%'),
     etcd: option('--etcd', etcdBinary, 'Restore into this etcd binary instead of the bundled server'),

@@ -30,14 +30,10 @@ export async function hostExecutable(named: string | undefined, context: TaskCon
     return readExecutable(compiledPath('etcdmark'));
   }
   // The directory of an installed package may belong to another user.
-  const temp = makeTempDirectory(tmpdir());
-  try {
-    const file = join(temp.directory, 'etcdmark');
-    await build(file, context);
-    return await readExecutable(file);
-  } finally {
-    temp.remove();
-  }
+  using temp = makeTempDirectory(tmpdir());
+  const file = join(temp.directory, 'etcdmark');
+  await build(file, context);
+  return await readExecutable(file);
 }
 
 async function build(file: string, { progress, signal }: TaskContext): Promise<void> {

@@ -46,5 +46,5 @@ export function startNeighbour(target: Target, { neighbour }: NeighbourArguments
     await ended;
     await target.stop();
   };
-  return { ...target, neighbour, failure: () => target.failure() ?? failure, stop };
+  return { ...target, neighbour, failure: () => target.failure() ?? failure, stop, [Symbol.asyncDispose]: stop };
 }

@@ -125,49 +125,46 @@ export async function verifyTimeouts(
   // Each cluster registers exit handlers that remove its members and their data.
   const maxListeners = process.getMaxListeners();
   process.setMaxListeners(maxListeners * candidates.length);
-  const temp = makeTempDirectory(tmpdir());
-  try {
-    const probe = binary === undefined ? observed.probe : undefined;
-    const diskModel = probe && join(temp.directory, 'disk.json');
-    if (probe && diskModel) writeFileSync(diskModel, serializeModel(modelFromProbe(probe, 'measured-disk')));
-    const shared = { members: 3, ...(rttMs && { linkRttMs: rttMs }) };
-    const spec: StartedSpec =
-      binary === undefined
-        ? { kind: 'bundled', ...shared, ...definedOf({ diskModel }) }
-        : { kind: 'etcd', binary, ...shared };
-    const startMs = clock.nowMs();
-    const failure = new AbortController();
-    let kills = 0;
-    const onRound = (): void =>
-      progress.update({
-        phase: `${step.phase}: ${++kills} of ${ROUNDS * candidates.length} failovers`,
-        elapsedS: (clock.nowMs() - startMs) / 1_000,
-      });
-    const conditions = { spec, pausesMs, clock, signal: AbortSignal.any([signal, failure.signal]), onRound };
-    setMaxListeners(0, conditions.signal);
-    // The clusters are almost idle, so they can run at the same time. If one fails, the others stop before the error is thrown.
-    const results = await Promise.all(
-      candidates.map((timeouts) => tryTimeouts(timeouts, conditions).catch((error: unknown) => failure.abort(error))),
-    );
-    conditions.signal.throwIfAborted();
-    const trials = results.filter((trial) => trial !== undefined);
-    return {
-      tried: trials.slice(0, main.length),
-      alternatives: trials.slice(main.length),
-      watchS,
-      replay: {
-        server: spec.kind,
-        rounds: ROUNDS,
-        silencesMs: replayedMs,
-        isSilenceAssumed: isSilenceAssumed(silences),
-        isCurrentAssumed: observed.isAssumed === true || settings.electionTimeoutMs === undefined,
-        hadOutage: syncMs > MAX_SILENCE_MS || silences.some(isOutage),
-        hasDiskModel: probe !== undefined,
-        ...definedOf({ peerRttMs: rttMs, shortestHeldMs: shortestHeldMs(trials) }),
-      },
-    };
-  } finally {
-    temp.remove();
-    process.setMaxListeners(maxListeners);
-  }
+  using cleanup = new DisposableStack();
+  cleanup.defer(() => process.setMaxListeners(maxListeners));
+  using temp = makeTempDirectory(tmpdir());
+  const probe = binary === undefined ? observed.probe : undefined;
+  const diskModel = probe && join(temp.directory, 'disk.json');
+  if (probe && diskModel) writeFileSync(diskModel, serializeModel(modelFromProbe(probe, 'measured-disk')));
+  const shared = { members: 3, ...(rttMs && { linkRttMs: rttMs }) };
+  const spec: StartedSpec =
+    binary === undefined
+      ? { kind: 'bundled', ...shared, ...definedOf({ diskModel }) }
+      : { kind: 'etcd', binary, ...shared };
+  const startMs = clock.nowMs();
+  const failure = new AbortController();
+  let kills = 0;
+  const onRound = (): void =>
+    progress.update({
+      phase: `${step.phase}: ${++kills} of ${ROUNDS * candidates.length} failovers`,
+      elapsedS: (clock.nowMs() - startMs) / 1_000,
+    });
+  const conditions = { spec, pausesMs, clock, signal: AbortSignal.any([signal, failure.signal]), onRound };
+  setMaxListeners(0, conditions.signal);
+  // The clusters are almost idle, so they can run at the same time. If one fails, the others stop before the error is thrown.
+  const results = await Promise.all(
+    candidates.map((timeouts) => tryTimeouts(timeouts, conditions).catch((error: unknown) => failure.abort(error))),
+  );
+  conditions.signal.throwIfAborted();
+  const trials = results.filter((trial) => trial !== undefined);
+  return {
+    tried: trials.slice(0, main.length),
+    alternatives: trials.slice(main.length),
+    watchS,
+    replay: {
+      server: spec.kind,
+      rounds: ROUNDS,
+      silencesMs: replayedMs,
+      isSilenceAssumed: isSilenceAssumed(silences),
+      isCurrentAssumed: observed.isAssumed === true || settings.electionTimeoutMs === undefined,
+      hadOutage: syncMs > MAX_SILENCE_MS || silences.some(isOutage),
+      hasDiskModel: probe !== undefined,
+      ...definedOf({ peerRttMs: rttMs, shortestHeldMs: shortestHeldMs(trials) }),
+    },
+  };
 }

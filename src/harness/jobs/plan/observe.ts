@@ -2,7 +2,7 @@
 import { errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { estimateFilePassS } from '../../measure/backup/time-estimate.ts';
-import { withUnpacked } from '../../measure/backup/unpack.ts';
+import { unpackBackup } from '../../measure/backup/unpack.ts';
 import { findStore } from '../../measure/capacity/sources/store.ts';
 import { observeApiserver } from './measure/apiserver.ts';
 import { observeBackup } from './measure/from-backup.ts';
@@ -53,23 +53,23 @@ export async function observe(args: PlanArguments, context: TaskContext): Promis
   if (snapshot !== undefined) {
     const phase = 'reading the backup';
     progress.update({ phase, elapsedS: 0, leftS: estimateFilePassS(snapshot) });
-    const read = async (path: string): Promise<Observed> => {
+    try {
+      await using unpacked = await unpackBackup(snapshot, { signal });
       const startMs = clock.nowMs();
       const onRead = async (share: number): Promise<void> => {
         progress.update(progressFromFraction(phase, (clock.nowMs() - startMs) / 1_000, share));
         await throwIfInterrupted(signal);
       };
-      const file = nodeDisk().open(path, 'read');
+      const file = nodeDisk().open(unpacked.path, 'read');
       try {
         return await observeBackup(file, connectionSettings(args, {}).keyPrefix, compactEveryS, onRead);
       } finally {
         file.close();
       }
-    };
-    return withUnpacked(snapshot, read, { signal }).catch((error: unknown) => {
+    } catch (error) {
       signal.throwIfAborted();
       throw new OperationError(`--snapshot ${snapshot}: ${errorMessage(error)}`);
-    });
+    }
   }
   return args.endpoints === undefined ? undefined : observeRunning(args, context);
 }

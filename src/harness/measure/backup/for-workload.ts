@@ -10,7 +10,7 @@ import type { StartedSpec } from '../cluster/index.ts';
 import { readEtcdVersion } from '../cluster/member-process.ts';
 import { SNAPSHOT_SAVE_HINT, scanBackup, type Scan } from './inspect.ts';
 import { findRestoreTool } from './start.ts';
-import { UnpackError, withUnpacked } from './unpack.ts';
+import { unpackBackup, UnpackError } from './unpack.ts';
 
 export interface Backup extends Scan {
   /** Path to the uncompressed database. */
@@ -39,7 +39,8 @@ export async function withBackup<T>(
   use: (backup: Backup) => Promise<T>,
 ): Promise<T> {
   try {
-    return await withUnpacked(file, async (path) => use(await validateBackup(path, options.signal)), options);
+    await using unpacked = await unpackBackup(file, options);
+    return await use(await validateBackup(unpacked.path, options.signal));
   } catch (error) {
     if (!(error instanceof BoltDamage || error instanceof UnpackError)) throw error;
     throw new OperationError(`cannot use --snapshot ${file}: ${error.message}`);

@@ -7,7 +7,7 @@ import type { ProgressReporter, Step } from '../../base/progress/progress.ts';
 import { inspectBackup } from './inspect.ts';
 import { estimateFilePassS } from './time-estimate.ts';
 import { restoreBackup, type RestoreOptions, type RestorePhase } from './restore.ts';
-import { UnpackError, withUnpacked } from './unpack.ts';
+import { UnpackError, unpackBackup } from './unpack.ts';
 
 export interface CheckOptions extends Omit<RestoreOptions, 'onPhase'> {
   readonly progress: ProgressReporter;
@@ -53,17 +53,15 @@ function planFileSteps(file: string): FileSteps {
 async function checkFile(steps: FileSteps, restores: boolean, given: CheckOptions): Promise<BackupEvidence> {
   const { file } = steps;
   const options = { ...given, onPhase: (phase: RestorePhase) => given.progress.begin(steps[phase]) };
-  const check = async (path: string): Promise<BackupEvidence> => {
-    const opened = nodeDisk().open(path, 'read');
+  options.progress.begin(steps.reading);
+  try {
+    await using unpacked = await unpackBackup(file, options);
+    const opened = nodeDisk().open(unpacked.path, 'read');
     const found = await inspectBackup(opened, !options.skipHashCheck, options.signal).finally(() => opened.close());
     const { revision, keys, bytes, hash, kinds } = found;
     const figures = { revision, keys: keys.size, bytes, hash: hash.toString(16), kinds };
-    const restored = restores && keys.size > 0 ? await restoreBackup(path, found, options) : undefined;
+    const restored = restores && keys.size > 0 ? await restoreBackup(unpacked.path, found, options) : undefined;
     return { file, figures, restored };
-  };
-  options.progress.begin(steps.reading);
-  try {
-    return await withUnpacked(file, check, options);
   } catch (error) {
     if (!(error instanceof BoltDamage || error instanceof UnpackError)) throw error;
     return { file, unread: { why: error.message, isDamaged: error instanceof BoltDamage } };

@@ -30,20 +30,16 @@ export async function restoreBackup(path: string, backup: Inspection, options: R
   const flags = [`--quota-backend-bytes=${Math.max(MIN_QUOTA_BYTES, 2 * backup.bytes)}`];
   const shared = { members: 1, flags, ...(dataRoot === undefined ? {} : { dataRoot }) };
   onPhase('restoring');
-  const target = await startFromBackup(
+  await using target = await startFromBackup(
     etcd === undefined ? { kind: 'bundled', ...shared } : { kind: 'etcd', binary: etcd, ...shared },
     { path, bytes: backup.bytes },
     { clock, signal, isOnlyReader: true },
   );
-  try {
-    const restoreS = Math.round(clock.nowMs() - startedMs) / 1000;
-    if (backup.hasAuth && options.user === undefined) return { restoreS, difference: undefined, isLocked: true };
-    onPhase('comparing');
-    const user = options.user === undefined || !backup.hasAuth ? {} : { user: options.user };
-    const connection = { ...target.connection, ...user, timeoutMs: slowPassMs(backup.bytes) };
-    const difference = await withControl(connection, (control) => compareKeys(backup, control, options));
-    return { restoreS, difference, isLocked: false };
-  } finally {
-    await target.stop();
-  }
+  const restoreS = Math.round(clock.nowMs() - startedMs) / 1000;
+  if (backup.hasAuth && options.user === undefined) return { restoreS, difference: undefined, isLocked: true };
+  onPhase('comparing');
+  const user = options.user === undefined || !backup.hasAuth ? {} : { user: options.user };
+  const connection = { ...target.connection, ...user, timeoutMs: slowPassMs(backup.bytes) };
+  const difference = await withControl(connection, (control) => compareKeys(backup, control, options));
+  return { restoreS, difference, isLocked: false };
 }

@@ -1,17 +1,17 @@
-/** Opens a plain, gzip or zip (k3s, RKE2) backup. The format is detected from the contents, not the file name. */
+/** Opens a plain, gzip, zstd or zip (k3s, RKE2) backup. The format is detected from the contents, not the file name. */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline as chain } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { createGunzip } from 'node:zlib';
-import { errorMessage, OperationError } from '../../../common/base/errors.ts';
+import { createGunzip, createZstdDecompress } from 'node:zlib';
+import { errorCode, errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { INPUT_LIMITS, limitText, type InputLimit } from '../../../common/base/input-limits.ts';
 import { BoltDamage } from '../../../common/bolt/reader.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { readFreeBytes } from '../cluster/index.ts';
-import { startWatchdog, type Watchdog } from '../cluster/watchdog.ts';
-import { makeTempDirectory, type TempDirectory } from '../host/temp-directory.ts';
+import { startWatchdog } from '../cluster/watchdog.ts';
+import { makeTempDirectory } from '../host/temp-directory.ts';
 import { openZip, ZIP_START, type ZippedFile } from '../host/zip.ts';
 
 /** The file could not be decompressed, but may be a valid backup. The message omits the file name. */
@@ -23,6 +23,22 @@ interface UnpackOptions {
   readonly dataRoot?: string | undefined;
   readonly limit?: InputLimit;
 }
+
+/** Disposal removes the decompressed copy, if there is one. It never rejects. */
+interface Unpacked extends AsyncDisposable {
+  /** Path to the uncompressed database. */
+  readonly path: string;
+}
+
+const DECOMPRESSORS: Readonly<Partial<Record<string, (file: string) => AsyncIterable<Buffer>>>> = {
+  // The pipeline forwards errors from either stream to the reader.
+  gzip: (file) => chain(createReadStream(file), createGunzip(), () => {}),
+  zstd: (file) => chain(createReadStream(file), createZstdDecompress(), () => {}),
+  zip: unzipped,
+};
+
+/** An intact file causes these if it was compressed with --long=28 or more, or with a dictionary. Source: zstd(1). */
+const ZSTD_OPTION_ERRORS = ['ZSTD_error_frameParameter_windowTooLarge', 'ZSTD_error_dictionary_wrong'];
 
 /** Magic bytes. Source: each format's specification. */
 const FILE_SIGNATURES: readonly (readonly [name: string, start: string, at?: number])[] = [
@@ -46,43 +62,41 @@ const FILE_SIGNATURES: readonly (readonly [name: string, start: string, at?: num
 /** Source: assumed; leaves room for other processes, such as an etcd on the same disk. */
 const MAX_FREE_SPACE_FRACTION = 0.8;
 
-/**
- * Calls `use` with the path to the uncompressed database, then removes any copy. Rejects with BoltDamage or
- * UnpackError.
- */
-export async function withUnpacked<T>(
-  file: string,
-  use: (path: string) => T | Promise<T>,
-  options: UnpackOptions,
-): Promise<T> {
+/** Decompresses a backup if necessary. Rejects with BoltDamage or UnpackError. */
+export async function unpackBackup(file: string, options: UnpackOptions): Promise<Unpacked> {
   const format = detectFormat(file);
-  if (format === undefined) return use(file);
-  if (format !== 'gzip' && format !== 'zip') throw unsupportedFormatError(format);
-  let temp: TempDirectory | undefined;
-  let watchdog: Watchdog | undefined;
+  if (format === undefined) return { path: file, [Symbol.asyncDispose]: () => Promise.resolve() };
+  const decompress = DECOMPRESSORS[format];
+  if (decompress === undefined) throw unsupportedFormatError(format);
+  await using cleanup = new AsyncDisposableStack();
+  let path: string;
   try {
-    try {
-      // Backups contain secrets, so only the owner can read this directory.
-      temp = makeTempDirectory(options.dataRoot ?? tmpdir());
-      watchdog = startWatchdog(temp.directory);
-      const chunks = limitSize(format === 'zip' ? unzipped(file) : gunzipped(file), temp.directory, options.limit);
-      // Flush now, so that the kernel does not write the file back during a measurement.
-      const copy = createWriteStream(join(temp.directory, 'db'), { mode: 0o600, flush: true });
-      await pipeline(chunks, copy, { signal: options.signal });
-    } catch (error) {
-      options.signal.throwIfAborted();
-      if (error instanceof UnpackError) throw error;
-      if (error instanceof Error && 'syscall' in error) throw new UnpackError(`decompression failed: ${error.message}`);
-      throw new BoltDamage(`the ${format} file is truncated or corrupt (${errorMessage(error)})`);
-    }
-    const path = join(temp.directory, 'db');
-    const inner = detectFormat(path);
-    if (inner !== undefined) throw unsupportedFormatError(`${inner} and ${format}`);
-    return await use(path);
-  } finally {
-    temp?.remove();
-    await watchdog?.release();
+    // Backups contain secrets, so only the owner can read this directory.
+    const temp = makeTempDirectory(options.dataRoot ?? tmpdir());
+    // Disposal is in reverse order, so the watchdog outlives the directory.
+    cleanup.use(startWatchdog(temp.directory));
+    cleanup.use(temp);
+    path = join(temp.directory, 'db');
+    const chunks = limitSize(decompress(file), temp.directory, options.limit);
+    // Flush now, so that the kernel does not write the file back during a measurement.
+    await pipeline(chunks, createWriteStream(path, { mode: 0o600, flush: true }), { signal: options.signal });
+  } catch (error) {
+    options.signal.throwIfAborted();
+    throw explainFailure(error, format);
   }
+  const inner = detectFormat(path);
+  if (inner !== undefined) throw unsupportedFormatError(`${inner} and ${format}`);
+  const copy = cleanup.move();
+  return { path, [Symbol.asyncDispose]: () => copy.disposeAsync() };
+}
+
+function explainFailure(error: unknown, format: string): UnpackError | BoltDamage {
+  if (error instanceof UnpackError) return error;
+  if (error instanceof Error && 'syscall' in error) return new UnpackError(`decompression failed: ${error.message}`);
+  if (ZSTD_OPTION_ERRORS.includes(errorCode(error) ?? '')) {
+    return new UnpackError('the zstd file needs a dictionary or a window over 128 MiB; decompress the file first');
+  }
+  return new BoltDamage(`the ${format} file is truncated or corrupt (${errorMessage(error)})`);
 }
 
 function unsupportedFormatError(tool: string): UnpackError {
@@ -118,11 +132,6 @@ async function* limitSize(
     }
     yield chunk;
   }
-}
-
-function gunzipped(file: string): AsyncIterable<Buffer> {
-  // The pipeline forwards errors from either stream to the reader.
-  return chain(createReadStream(file), createGunzip(), () => {});
 }
 
 async function* unzipped(file: string): AsyncGenerator<Buffer> {

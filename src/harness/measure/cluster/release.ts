@@ -10,7 +10,7 @@ import { errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { withoutSecrets } from '../../../common/base/secrets.ts';
 import { pause, realClock } from '../../../common/platform/clock.ts';
 import { proxyOptions } from '../../../common/platform/proxy.ts';
-import { makeTempDirectory, type TempDirectory } from '../host/temp-directory.ts';
+import { makeTempDirectory } from '../host/temp-directory.ts';
 
 export interface ReleaseOptions {
   /** Cache directory for downloads. */
@@ -65,7 +65,6 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
   const name = `etcd-v${version}-linux-${architecture}`;
   const archiveUrl = `${url}/v${version}/${name}.tar.gz`;
   onDownload(withoutSecrets(archiveUrl));
-  let work: TempDirectory | undefined;
   try {
     const sums = (await downloadWithRetries(`${url}/v${version}/SHA256SUMS`, options)).toString();
     const expected = sums
@@ -78,7 +77,7 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
       throw new OperationError('the archive does not match SHA256SUMS');
     }
     await mkdir(join(dir, version), { recursive: true });
-    work = makeTempDirectory(dir);
+    using work = makeTempDirectory(dir);
     const file = join(work.directory, 'archive.tar.gz');
     await writeFile(file, archive);
     await execa('tar', ['-xzf', file, '-C', work.directory, '--no-same-owner', name], { cleanup: false });
@@ -98,8 +97,6 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
     throw new OperationError(
       withoutSecrets(`cannot download ${archiveUrl}${proxyNote}: ${reasonText(error)}: ${remedy}`),
     );
-  } finally {
-    work?.remove();
   }
 }
 

@@ -86,7 +86,7 @@ export async function spawnCluster(program: Program, spec: StartedSpec, options:
       await Promise.all(members.map((member) => member.kill()));
       await links?.stop();
       for (const { remove } of directories) remove();
-      await Promise.all(watchdogs.map((watchdog) => watchdog.release()));
+      await Promise.all(watchdogs.map((watchdog) => watchdog[Symbol.asyncDispose]()));
       process.off('exit', onExit);
     })());
   const inodes = new Map(directories.map(({ directory }) => [directory, statSync(directory).ino]));
@@ -149,6 +149,7 @@ export async function spawnCluster(program: Program, spec: StartedSpec, options:
       },
       removedDirectory,
       stop,
+      [Symbol.asyncDispose]: stop,
     };
   } catch (error) {
     const isInterrupted = signal?.aborted === true;

@@ -72,7 +72,7 @@ type Conditions =
   | 'links'
   | 'snapshot';
 
-export interface Target extends Readonly<Pick<Run['target'], Conditions>> {
+export interface Target extends Readonly<Pick<Run['target'], Conditions>>, AsyncDisposable {
   readonly kind: TargetSpec['kind'];
   /** etcd's version. */
   readonly version: string;
@@ -97,7 +97,7 @@ export interface Target extends Readonly<Pick<Run['target'], Conditions>> {
   failure(): string | undefined;
   /** Returns a data directory that another process has removed. Available only for started members. */
   readonly removedDirectory?: () => string | undefined;
-  /** Stops the members and removes their data. A second call does nothing. */
+  /** Stops the members and removes their data, as disposal does. A second call does nothing. */
   stop(): Promise<void>;
 }
 

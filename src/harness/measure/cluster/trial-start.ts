@@ -43,11 +43,10 @@ export async function tryConfigFile(
   // The binary can need the side's own variables, such as LD_LIBRARY_PATH.
   const env = Object.fromEntries(Object.entries(spec.env ?? {}).filter(([name]) => !isSetting(variableSetting(name))));
   try {
-    const target = await startTarget(
+    await using target = await startTarget(
       { kind: 'etcd', binary: spec.binary, members: 1, env, dataRoot: admit(spec).dataRoot },
       { clock, signal, launch, allowsNoSpace: true, readyTimeoutMs: READY_TIMEOUT_MS + MAX_ELECTION_MS },
     );
-    await target.stop();
     return { version: target.version, refusal: file.refusal };
   } catch (error) {
     if (!(error instanceof MemberExitError) || HOST_FAULT.test(error.log)) throw error;

@@ -23,11 +23,10 @@ for attempt in 1 2 3 4 5; do
 done
 `;
 
-export interface Watchdog {
+/** Disposal ends the watchdog, so stop the members first. It never rejects. */
+interface Watchdog extends AsyncDisposable {
   /** Sets the processes to kill if this process dies. */
   watch(pids: readonly number[]): void;
-  /** Ends the watchdog after the members have been stopped. */
-  release(): Promise<void>;
 }
 
 /**
@@ -46,7 +45,7 @@ export function startWatchdog(dir: string): Watchdog {
   shell.unref();
   return {
     watch: (pids) => void shell.stdin.write(`${pids.join(' ')}\n`),
-    release: async () => {
+    [Symbol.asyncDispose]: async () => {
       shell.ref();
       shell.stdin.end('\n');
       await gone;

@@ -7,7 +7,7 @@ import type { DiskLock } from '../../../common/base/disk.ts';
 import { errorCode, errorMessage, OperationError } from '../../../common/base/errors.ts';
 import type { Interrupt } from '../../../common/platform/interrupt.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
-import { makeTempDirectory, removeIfUnused, type TempDirectory } from '../host/temp-directory.ts';
+import { makeTempDirectory, removeIfUnused } from '../host/temp-directory.ts';
 import { attempt } from '../host/tree.ts';
 
 /** The values of etcd's --data-dir and --wal-dir. */
@@ -131,10 +131,9 @@ async function copyAtomically(
   name: string,
   signal: Interrupt,
 ): Promise<void> {
-  let draft: TempDirectory | undefined;
   try {
     mkdirSync(parent, { recursive: true, mode: 0o700 });
-    draft = makeTempDirectory(parent);
+    using draft = makeTempDirectory(parent);
     const root = join(draft.directory, name);
     for (const [from, to] of sources.flatMap(listFiles)) {
       mkdirSync(dirname(join(root, to)), { recursive: true, mode: 0o700 });
@@ -147,7 +146,6 @@ async function copyAtomically(
     renameSync(root, join(parent, name));
     await sync(parent);
   } finally {
-    draft?.remove();
     removeIfUnused(parent);
   }
 }

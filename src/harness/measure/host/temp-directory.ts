@@ -24,7 +24,8 @@ const STALE_AFTER_MS = 24 * TOUCH_EVERY_MS;
 /** Locks on NFS, CIFS, SMB2, CephFS, 9p and FUSE are not visible to other hosts. Source: linux/magic.h. */
 const SHARED_FILESYSTEMS = [0x6969, 0xff534d42, 0xfe534d42, 0xc36400, 0x1021997, 0x65735546];
 
-export interface TempDirectory {
+/** Disposal calls `remove`. */
+export interface TempDirectory extends Disposable {
   readonly directory: string;
   /** Removes the directory recursively and returns false on failure. Idempotent, and also called on process exit. */
   readonly remove: () => boolean;
@@ -65,7 +66,7 @@ export function makeTempDirectory(
   process.once('exit', remove);
   const removeEntry = (name: string): Promise<void> =>
     rm(join(directory, name), { recursive: true, force: true, maxRetries: 3 });
-  return { directory, remove, removeEntry };
+  return { directory, remove, removeEntry, [Symbol.dispose]: remove };
 }
 
 /** Removes directories that this user's killed processes left in `parent`. Never throws. */

@@ -30,7 +30,7 @@ export async function runFio(
   recipeFlags: readonly string[],
   signal?: AbortSignal,
 ): Promise<FioFigures> {
-  const scratch = makeScratch(directory, 0, nodeDisk());
+  using scratch = makeScratch(directory, 0, nodeDisk());
   const flags = ['--rw=write', '--ioengine=sync', '--fdatasync=1', ...recipeFlags, '--output-format=json'];
   try {
     const { stdout } = await execa('fio', ['--name=etcdmark', ...flags], {
@@ -45,8 +45,6 @@ export async function runFio(
     }
     if (error instanceof UsageError) throw error;
     throw new OperationError(`fio failed in ${directory}: ${errorMessage(error).split('\n')[0] ?? ''}`);
-  } finally {
-    scratch.remove();
   }
 }
 

@@ -32,7 +32,7 @@ export async function tryTimeouts(timeouts: Timeouts, conditions: TrialCondition
   const { spec, pausesMs, clock, signal, onRound } = conditions;
   const flags = [`--heartbeat-interval=${timeouts.heartbeatMs}`, `--election-timeout=${timeouts.electionMs}`];
   const maxWaitMs = Math.max(60_000, MAX_FAILOVER_TIMEOUTS * timeouts.electionMs);
-  const target = await startTarget({ ...spec, flags }, { clock, signal, readyTimeoutMs: maxWaitMs });
+  await using target = await startTarget({ ...spec, flags }, { clock, signal, readyTimeoutMs: maxWaitMs });
   const control = connectControl(target.connection);
   try {
     const trial = new Trial(target, control, conditions);
@@ -57,7 +57,6 @@ export async function tryTimeouts(timeouts: Timeouts, conditions: TrialCondition
     };
   } finally {
     control.close();
-    await target.stop();
   }
 }
 

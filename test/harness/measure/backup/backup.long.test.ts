@@ -3,14 +3,14 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { execa } from 'execa';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { compiledEntry } from '../../../../src/common/platform/process.ts';
 import { BoltDamage } from '../../../../src/common/bolt/reader.ts';
 import { inspectBackup, type Inspection } from '../../../../src/harness/measure/backup/inspect.ts';
-import { withUnpacked } from '../../../../src/harness/measure/backup/unpack.ts';
+import { unpackBackup } from '../../../../src/harness/measure/backup/unpack.ts';
 import { connectControl } from '../../../../src/harness/measure/cluster/control/index.ts';
 import { runCli } from '../../../support/cli.ts';
 import { CRON_JOB } from '../../../support/cron-job.ts';
@@ -54,6 +54,7 @@ describe('backup check', () => {
     ['a changed byte', changed(BACKUP, 20_000), /the checksum does not match/],
     ['a copied database', DATABASE, /copied from a data directory; create the backup with etcdctl snapshot save/],
     ['a compressed file that was cut off', gzipSync(BACKUP).subarray(0, -9), /the gzip file is truncated/],
+    ['a zstd file that was cut off', zstdCompressSync(BACKUP).subarray(0, -9), /the zstd file is truncated/],
     ['an error page', `<html>${'x'.repeat(5000)}`, /this is not a readable etcd database/],
     ['a database that was damaged already', signed(changed(DATABASE, branchPage() + 8)), /page \d+ is damaged/],
   ])('fails %s, and says what is wrong with the backup', async (name, bytes, reason) => {
@@ -114,8 +115,26 @@ describe('a compressed backup', () => {
     expect(readdirSync(dataRoot)).toEqual([]);
   });
 
+  const zstd = file('backup.db.zst', zstdCompressSync(BACKUP));
+
+  it('restores a zstd backup', async () => {
+    const { stdout, exitCode } = await runCli(['backup', 'check', zstd, '--json', '--data-root', dataRoot]);
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', keys: 122, hash: '1c66d54' });
+    expect([exitCode, readdirSync(dataRoot)]).toEqual([0, []]);
+  });
+
+  // Frame headers. Source: RFC 8878, 3.1.1.1.
   it.each([
-    ['zstd', Buffer.from('28b52ffd0000', 'hex')],
+    ['a window of 2 GiB', '28b52ffd00a8'],
+    ['a dictionary', '28b52ffd010007'],
+  ])('is inconclusive for a zstd file that needs %s', async (name, header) => {
+    const { stdout, exitCode } = await runCli(['backup', 'check', file(name, Buffer.from(header, 'hex')), '--json']);
+    expect([exitCode, stdout]).toEqual([3, expect.stringContaining('needs a dictionary or a window over 128 MiB')]);
+  });
+
+  it.each([
+    ['xz', Buffer.from('fd377a585a00', 'hex')],
+    ['tar and zstd', zstdCompressSync(`${'\0'.repeat(257)}ustar`)],
     ['tar and gzip', gzipSync(`${'\0'.repeat(257)}ustar`)],
   ])('is inconclusive for the unsupported archive format %s', async (tool, bytes) => {
     const { stdout, exitCode } = await runCli(['backup', 'check', file(tool, bytes)]);
@@ -125,9 +144,9 @@ describe('a compressed backup', () => {
     ]);
   });
 
-  it.each(STORED)('rejects an archive that unpacks to more than the size limit (%#)', async (path) => {
+  it.each([...STORED, zstd])('rejects an archive that unpacks to more than the size limit (%#)', async (path) => {
     const limit = { what: 'a backup', max: 8192, unit: 'bytes' };
-    await expect(withUnpacked(path, String, { signal, dataRoot, limit })).rejects.toThrow('exceeds the limit of 8 KiB');
+    await expect(unpackBackup(path, { signal, dataRoot, limit })).rejects.toThrow('exceeds the limit of 8 KiB');
     expect(readdirSync(dataRoot)).toEqual([]);
   });
 });
@@ -144,8 +163,10 @@ describe('a randomly corrupted backup', () => {
         isCut ? bytes.subarray(0, n % bytes.length) : changed(bytes, 200 + (n % (bytes.length - 400))),
       );
       // A changed back-reference in compressed data can point to equal bytes, which leaves the backup intact.
-      const unpacked = (name: string) =>
-        withUnpacked(name, (copy) => readFileSync(copy), { signal: new AbortController().signal });
+      const unpacked = async (name: string): Promise<Buffer> => {
+        await using copy = await unpackBackup(name, { signal });
+        return readFileSync(copy.path);
+      };
       const original = await unpacked(file('original', bytes));
       fc.pre(!original.equals(await unpacked(path).catch(() => Buffer.alloc(0))));
       const { stdout } = await runCli(['backup', 'check', path, '--json']);

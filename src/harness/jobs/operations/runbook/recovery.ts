@@ -134,7 +134,8 @@ export function restore(
 ): Procedure {
   if (snapshot === undefined) throw new UsageError('restore requires a backup: add --snapshot FILE');
   const { path, revision, isPacked, lacksChecksum } = snapshot;
-  if (isPacked) throw new UsageError(`--snapshot ${path} is compressed: decompress it first with gunzip or unzip`);
+  if (isPacked)
+    throw new UsageError(`--snapshot ${path} is compressed: decompress it first with gunzip, unzstd or unzip`);
   const now = latestRevision(cluster);
   // etcdutl adds the bump to the backup's revision.
   const bump = REVISION_BUMP + Math.max(0, now - revision);

@@ -48,6 +48,7 @@ export async function connectToCluster(given: ControlOptions, timeoutMs = ENDPOI
     settings: localSettings(urls),
     failure: () => undefined,
     stop: () => Promise.resolve(),
+    [Symbol.asyncDispose]: () => Promise.resolve(),
   };
 }
 

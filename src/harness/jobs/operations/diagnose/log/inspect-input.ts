@@ -13,9 +13,6 @@ import { attempt } from '../../../../measure/host/tree.ts';
 import { type InputFile, openPath } from '../lines.ts';
 import { detectArchiveFormat } from './archive-formats.ts';
 
-/** The functions that release the open inputs. */
-export type Closers = (() => unknown)[];
-
 interface InspectedInput extends Pick<InputFile, 'open'> {
   /** Undefined if the input is not a zip or tar archive. */
   readonly format?: 'zip' | 'tar' | undefined;
@@ -27,17 +24,20 @@ interface InspectedInput extends Pick<InputFile, 'open'> {
 const HEAD_BYTES = 4_096;
 
 /** A piped archive is copied to a temporary file, because an archive is read in several passes. */
-export async function inspectInput(path: string, closers: Closers, signal: AbortSignal): Promise<InspectedInput> {
+export async function inspectInput(
+  path: string,
+  cleanup: AsyncDisposableStack,
+  signal: AbortSignal,
+): Promise<InspectedInput> {
   if (path !== '-' && statSync(path).isFile()) return { format: identifyArchive(readHead(path)) };
   const pipe = addAbortSignal(signal, openPath(path));
-  closers.push(() => pipe.destroy());
+  cleanup.defer(() => void pipe.destroy());
   try {
     const reader = new ByteReader(pipe);
     const head = await reader.peek(HEAD_BYTES);
     const format = identifyArchive(head.subarray(0, HEAD_BYTES));
     if (format === undefined) return { open: () => Readable.from(reader.chunks()) };
-    const { directory, remove } = makeTempDirectory(tmpdir());
-    closers.push(remove);
+    const { directory } = cleanup.use(makeTempDirectory(tmpdir()));
     const location = join(directory, 'archive');
     await pipeline(withinSizeLimit(reader.chunks(), path), createWriteStream(location));
     return { format, location };

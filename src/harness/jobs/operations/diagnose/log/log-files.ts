@@ -10,7 +10,7 @@ import { MAX_PATH_LENGTH, tarEntries, type TarEntry } from '../../../../measure/
 import { openZip } from '../../../../measure/host/zip.ts';
 import { type InputEntry, listEntries, SPECIAL_FILE, TOOL_METADATA, unfollowedLink } from '../input-entries.ts';
 import { EXTRACT_STEP } from './archive-formats.ts';
-import { type Closers, inspectInput, withinSizeLimit } from './inspect-input.ts';
+import { inspectInput, withinSizeLimit } from './inspect-input.ts';
 
 export interface LogFile extends InputEntry {
   /** The archive that contains this file. */
@@ -21,21 +21,16 @@ export interface LogFile extends InputEntry {
 
 type ArchiveEntry = Omit<InputEntry, 'path' | 'given'> & { readonly name: string };
 
-/** `use` receives each file once, and must read the files in order. */
-export async function withLogFiles<T>(
+/** Lists each file once. Read the files in order, and before `cleanup` closes their archives. */
+export async function listLogFiles(
   paths: readonly string[],
+  cleanup: AsyncDisposableStack,
   signal: AbortSignal,
-  use: (files: LogFile[]) => Promise<T>,
-): Promise<T> {
-  const closers: Closers = [];
-  try {
-    const listed: LogFile[][] = [];
-    const onDisk = distinct(paths.flatMap((path) => listEntries(path, '--log')));
-    for (const file of onDisk) listed.push(await expandArchive(file, closers, signal));
-    return await use(assignTalosNodes(listed.flat()));
-  } finally {
-    for (const close of closers.toReversed()) await close();
-  }
+): Promise<LogFile[]> {
+  const listed: LogFile[][] = [];
+  const onDisk = distinct(paths.flatMap((path) => listEntries(path, '--log')));
+  for (const file of onDisk) listed.push(await expandArchive(file, cleanup, signal));
+  return assignTalosNodes(listed.flat());
 }
 
 /** A file that the user named stays named, even if it is also in a given directory. */
@@ -45,15 +40,15 @@ function distinct(files: readonly LogFile[]): LogFile[] {
 }
 
 /** Lists the entries of an archive, or else the file itself. Only an archive that the user named can be a usage error. */
-async function expandArchive(file: LogFile, closers: Closers, signal: AbortSignal): Promise<LogFile[]> {
+async function expandArchive(file: LogFile, cleanup: AsyncDisposableStack, signal: AbortSignal): Promise<LogFile[]> {
   if (file.unread !== undefined) return [file];
-  const { format, location = file.path, open } = await inspectInput(file.path, closers, signal);
+  const { format, location = file.path, open } = await inspectInput(file.path, cleanup, signal);
   if (format === undefined) return [{ ...file, ...(open && { open }) }];
   const isNamed = file.path === file.given;
   try {
     const entries = await (format === 'zip'
-      ? listZip(file, location, closers)
-      : listTar(file, location, closers, signal));
+      ? listZip(file, location, cleanup)
+      : listTar(file, location, cleanup, signal));
     const files = placeEntries(file, entries);
     if (files.length > 0 || !isNamed) return files;
     if (format === 'tar') throw new Error('the archive is empty');
@@ -95,10 +90,10 @@ const LOST_ENTRIES: ArchiveEntry = {
 };
 
 /** Checks the size limits before any file is extracted. */
-async function listZip({ path }: LogFile, location: string, closers: Closers): Promise<ArchiveEntry[]> {
+async function listZip({ path }: LogFile, location: string, cleanup: AsyncDisposableStack): Promise<ArchiveEntry[]> {
   const entries: ArchiveEntry[] = [];
   const zip = await openZip(location);
-  closers.push(() => zip.close());
+  cleanup.defer(() => zip.close());
   assertWithin(INPUT_LIMITS.zippedFiles, zip.fileCount, `--log ${path}`);
   let totalBytes = 0;
   for await (const file of zip.files()) {
@@ -124,7 +119,7 @@ const MAX_TAR_ENTRIES = 5 * INPUT_LIMITS.zippedFiles.max;
 async function listTar(
   { path }: LogFile,
   location: string,
-  closers: Closers,
+  cleanup: AsyncDisposableStack,
   signal: AbortSignal,
 ): Promise<ArchiveEntry[]> {
   async function* readArchive(): AsyncGenerator<TarEntry, void> {
@@ -137,7 +132,7 @@ async function listTar(
     }
   }
   const secondPass = readArchive();
-  closers.push(() => secondPass.return());
+  cleanup.use(secondPass);
   let passed = 0;
   async function* chunksAt(index: number): AsyncGenerator<Buffer> {
     while (passed++ < index) await secondPass.next();

@@ -14,7 +14,7 @@ import { explainReadError, type SkipReason, unreadGap } from '../input-entries.t
 import { ReadError, readLineBatches } from '../lines.ts';
 import { LogCollection } from './collection.ts';
 import { extractDetails } from './details.ts';
-import { type LogFile, withLogFiles } from './log-files.ts';
+import { listLogFiles, type LogFile } from './log-files.ts';
 import {
   BINARY_JOURNAL,
   detectArchiveFormat,
@@ -58,8 +58,9 @@ type Ledger = readonly (ReadFile & Outcome)[];
 const HEADING = /^(?:\* )?==> (.{1,300}) <==\s*$|^==== START logs for container (\S{1,253} of pod \S{1,506}) ====/;
 
 /** Returns undefined if all logs are empty and `onEmpty` allows that. Throws UsageError for a path without an etcd log. */
-export function readLogs(paths: readonly string[], options: LogOptions): Promise<Timeline | undefined> {
-  return withLogFiles(paths, options.signal, (files) => readFiles(paths, files, options));
+export async function readLogs(paths: readonly string[], options: LogOptions): Promise<Timeline | undefined> {
+  await using cleanup = new AsyncDisposableStack();
+  return await readFiles(paths, await listLogFiles(paths, cleanup, options.signal), options);
 }
 
 async function readFiles(
