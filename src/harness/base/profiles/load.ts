@@ -10,6 +10,7 @@ import { lineOf, withLines } from '../../../common/platform/yaml-lines.ts';
 import {
   type ClusterSize,
   composeProfile,
+  modelDefinitionOf,
   parseProfile,
   resolveWhenSetPath,
   type Profile,
@@ -234,7 +235,6 @@ function assertProfileLimits(profile: Profile, name: string): void {
     if (arrivals.kind === 'bursts') check(INPUT_LIMITS.clients, field, arrivals.burst);
     if (arrivals.kind === 'recorded')
       check(INPUT_LIMITS.rate, field, (1_000 * arrivals.offsets.length) / (arrivals.every ?? Infinity));
-    if (source.model === 'pod') check(INPUT_LIMITS.steps, field, source.events, source.statusWrites);
-    if (source.model === 'lease') check(INPUT_LIMITS.steps, field, source.keepAlives);
+    check(INPUT_LIMITS.steps, field, ...(modelDefinitionOf(source).stepCounts?.(source) ?? []));
   }
 }

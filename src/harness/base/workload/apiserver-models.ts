@@ -28,11 +28,16 @@ export const masterleaseModel = objectModel({
   summary: 'Renews a kube-apiserver masterlease and compares the masterleases with the published endpoints.',
   fields: {},
   picks: () => ROUND_ROBIN_OBJECT,
+  writes: true,
+  changes: ({ object }) => [{ object, updates: 1 }],
+  reads: ({ object }) => [{ object, gets: MASTERLEASE_READS }],
   start: (source, context) => onObject(source, context, (subject) => renewMasterlease(context, subject)),
 });
 
 /** Source: recorded from kube-apiserver 1.34.4, which renews every ten seconds. */
 const MASTERLEASE_TTL_S = 15;
+/** The reads in `renewMasterlease`. */
+const MASTERLEASE_READS = 4;
 
 /** Sends the requests of a masterlease renewal, in the order recorded from kube-apiserver 1.34.4. */
 function renewMasterlease({ keyspace }: ModelContext, subject: TargetObject): Script {
@@ -65,6 +70,8 @@ function grantInto(slot: LeaseSlot): Script {
 export const compactModel = clusterModel({
   name: 'compact',
   summary: 'Compacts the history as kube-apiserver does.',
+  compacts: true,
+  reads: () => [],
   start: (_source, context) => {
     const key = `${context.keyspace.prefix}/compact_rev_key`;
     let version = 0;
@@ -97,12 +104,14 @@ function takeTurnCall(key: string, version: number, revision: number): Call {
 export const statusModel = clusterModel({
   name: 'status',
   summary: 'Reads member status, as kube-apiserver does to report the database size.',
+  reads: () => [{ object: undefined, emptyReads: 1 }],
   start: () => () => once({ class: 'status', method: 'status', request: {} }),
 });
 
 export const healthModel = clusterModel({
   name: 'health',
   summary: 'Reads one key, as the kube-apiserver health check does.',
+  reads: () => [{ object: undefined, emptyReads: 1 }],
   start: (_source, { keyspace }) => {
     const key = `${keyspace.prefix}/health`;
     return () => once({ class: 'health', method: 'range', request: { key } });

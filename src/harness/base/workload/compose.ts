@@ -5,7 +5,7 @@
 import { MistakeError, UsageError } from '../../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../../common/base/input-limits.ts';
 import { PODS_PER_NODE } from './defaults.ts';
-import { hasRounds, type Source, modelDefinitionOf } from './models.ts';
+import { getShareOf, hasRounds, isCompactor, type Source, modelDefinitionOf } from './models.ts';
 import { resolvePhaseRates } from './phase-rates.ts';
 import { withPipelines } from './pipelines.ts';
 import type { Profile, WatchGroup } from './profile.ts';
@@ -273,7 +273,7 @@ const COMPACT_EVERY_MS = 300_000;
  * because they may fill it on purpose.
  */
 function withCompactor(profile: Profile): Profile {
-  if (profile.actions.length > 0 || profile.sources.some(({ model }) => model === 'compact')) return profile;
+  if (profile.actions.length > 0 || profile.sources.some(isCompactor)) return profile;
   const arrivals = { kind: 'constant', rate: 1_000 / COMPACT_EVERY_MS } as const;
   return {
     ...profile,
@@ -378,8 +378,8 @@ function checkActions(profile: Profile): void {
 /** Whether the source changes the first `count` keys of the object. */
 function rewritesKeys(source: Source, object: string): boolean {
   if (!('object' in source) || source.object !== object) return false;
-  const isRead = source.model === 'get' || (source.model === 'mixed' && source.reads === 1);
-  return !isRead && modelDefinitionOf(source).picks(source).isAmongCount;
+  const model = modelDefinitionOf(source);
+  return model.writes && getShareOf(source) < 1 && model.picks(source).isAmongCount;
 }
 
 function checkSource(profile: Profile, source: Source, kindOf: KindLookup): void {
@@ -390,11 +390,7 @@ function checkSource(profile: Profile, source: Source, kindOf: KindLookup): void
     throw new MistakeError(path, `${profile.name}: ${user} needs a count above 0 for object "${source.object}"`);
   }
   // Two key spaces of the same length would share their keys, which the consistency check cannot follow.
-  if (
-    source.model === 'mixed' &&
-    source.keyBytes !== undefined &&
-    profile.objects[source.object]!.keySize !== undefined
-  ) {
+  if ('keyBytes' in source && source.keyBytes !== undefined && profile.objects[source.object]!.keySize !== undefined) {
     throw new MistakeError(
       path,
       `${profile.name}: ${user}: remove keyBytes, because object "${source.object}" has keySize`,

@@ -21,32 +21,31 @@ export type { Ledger, LedgerEntry, LedgerReport, Write } from './ledger.ts';
 export { createTargetObject } from './model.ts';
 export type {
   Call,
+  Changes,
   LeaseSlot,
   LoadMethod,
   LoadRequest,
   Model,
   ModelContext,
   Operation,
+  RangeScan,
+  Reads,
   Reply,
   Script,
   TargetObject,
 } from './model.ts';
-export { toPodSource } from './jobs-model.ts';
 export { DEFAULT_CONTROLLER_QPS, DEFAULT_PREFIX, PODS_PER_NODE, REQUESTS_PER_JOB, TAIL_MS } from './defaults.ts';
-export { startModel } from './models.ts';
+export { isCompactor, modelDefinitionOf, rangeScanOf, startModel } from './models.ts';
 export type { Source } from './models.ts';
 export { type JobsPace, type Pace, computePace, PaceSchema, type RolloutPace } from './pace.ts';
 export { ParametersSchema } from './parameters.ts';
 export { withPlainSources } from './plain-sources.ts';
-export { EXTRA_POD_WRITES } from './pod-model.ts';
 export { buildLevels, oversampledClasses, peakLevel, planOperations } from './plan.ts';
 export { selectShard, writingShards } from './shards.ts';
 export type { ClosedLoop, Levels, OperationPlan } from './plan.ts';
 export { ThresholdSchema, parseProfile, resolveWhenSetPath, profileJsonSchema, validateProfile } from './profile.ts';
 export type { Action, Profile } from './profile.ts';
 export { watchRequest } from './read-models.ts';
-export { rolloutObjectNames, getCachedRollout, roundDurationMs } from './rollout-model.ts';
-export { ROLLOUT_RESOURCES } from './rollout.ts';
 export { RENEWALS_PER_TTL } from './standing-leases-model.ts';
 export { hasStandingLeases, standingTtlS } from './standing-ttl.ts';
 export { withSteadyLoad } from './steady-load.ts';

@@ -7,7 +7,7 @@ import { REQUESTS_PER_JOB } from './defaults.ts';
 import { countUpTo, KUBELET_WRITES, KubeletSchema, QpsSchema } from './kubernetes.ts';
 import { SharedLeaseSchema, SharedLeases } from './lease-model.ts';
 import { roundModel, type RoundSource, sequence } from './model.ts';
-import { podParts, type PodSource, withLifetimeMs } from './pod-model.ts';
+import { podChanges, podParts, podReads, type PodSource, withLifetimeMs } from './pod-model.ts';
 import { DurationSchema } from './quantities.ts';
 import { NameSchema, valueSize } from './schema.ts';
 
@@ -76,6 +76,9 @@ export const jobsModel = roundModel({
     };
   },
   picks: () => ({ isAmongCount: false, start: () => (n) => n }),
+  writes: true,
+  changes: (source) => podChanges(toPodSource(source)),
+  reads: (source) => podReads(toPodSource(source)),
   start: (source, context) => {
     const pods = toPodSource(source);
     const leases = new SharedLeases(source.eventLease);

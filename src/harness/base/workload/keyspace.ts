@@ -4,11 +4,8 @@ import { assert } from '../../../common/base/errors.ts';
 import type { ObjectKind } from './schema.ts';
 import { type Values, mix, createValues } from './value.ts';
 
-/**
- * Verbs as in kube-apiserver's metrics. `revision` reads only the current revision, and `list-keys` is a list without
- * values.
- */
-const VERBS = ['create', 'update', 'delete', 'get', 'list', 'list-keys', 'count', 'revision'] as const;
+/** Verbs as in kube-apiserver's metrics. `revision` reads only the current revision. */
+const VERBS = ['create', 'update', 'delete', 'get', 'list', 'revision'] as const;
 type Verb = (typeof VERBS)[number];
 
 /** The keys and values of one kind of object. */

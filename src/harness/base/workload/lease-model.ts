@@ -23,6 +23,14 @@ export const leaseModel = objectModel({
   summary: 'Grants a lease, attaches a key, keeps the lease alive and revokes it, as a lock holder does.',
   fields,
   picks: () => NEW_OBJECT,
+  writes: true,
+  changes: ({ object, keepAlives, keepAliveEvery }) => [
+    { object, creates: 1, revocations: 1, lifeMs: keepAlives * keepAliveEvery },
+  ],
+  reads: ({ object, keepAlives }) => [{ object, renewals: keepAlives }],
+  isGeneric: true,
+  stepCounts: ({ keepAlives }) => [keepAlives],
+  withoutWaits: (source) => ({ ...source, keepAliveEvery: 0 }),
   start: (source, context) => onObject(source, context, (subject) => leaseLifecycle(source, subject)),
 });
 

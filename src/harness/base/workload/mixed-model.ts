@@ -7,6 +7,7 @@ import type { ObjectKey, ObjectSpace } from './keyspace.ts';
 import type { Write } from './ledger.ts';
 import {
   type Call,
+  type Changes,
   DONE,
   type ModelContext,
   NEW_OBJECT,
@@ -38,6 +39,11 @@ export const mixedModel = objectModel({
     ...CONSISTENCY,
   },
   picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : NEW_OBJECT),
+  writes: true,
+  changes: (source) => putChanges(source, 1 - source.reads),
+  reads: ({ object, reads }) => [{ object, gets: reads }],
+  getShare: ({ reads }) => reads,
+  isGeneric: true,
   start: (source, context) => {
     const space = context.keyspace.of(source.object, source.keyBytes);
     const puts = new PlainPuts(context, space);
@@ -59,6 +65,10 @@ export const putModel = objectModel({
   summary: 'Writes one key with a plain Put.',
   fields: { pick: PickSchema },
   picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : NEW_OBJECT),
+  writes: true,
+  changes: (source) => putChanges(source, 1),
+  reads: () => [],
+  isGeneric: true,
   start: (source, context) => {
     const puts = new PlainPuts(context, context.keyspace.of(source.object));
     return (operation) => puts.start(operation);
@@ -70,6 +80,12 @@ export const deleteModel = objectModel({
   summary: 'Deletes one key with a plain DeleteRange.',
   fields: { pick: z.enum(['round-robin', 'uniform']).default('round-robin') },
   picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : ROUND_ROBIN_OBJECT),
+  writes: true,
+  // In a continuous workload, one of the object's updates creates the deleted key again.
+  changes: ({ object }) => [{ object, creates: 1, updates: -1 }],
+  reads: () => [],
+  onlyDeletes: true,
+  isGeneric: true,
   start: (source, context) =>
     onObject(source, context, ({ key, space, object }) =>
       once({
@@ -80,6 +96,10 @@ export const deleteModel = objectModel({
       }),
     ),
 });
+
+function putChanges({ object, pick }: { object: string; pick: z.infer<typeof PickSchema> }, puts: number): Changes[] {
+  return [pick === 'uniform' ? { object, updates: puts } : { object, creates: puts, lifeMs: Infinity }];
+}
 
 /**
  * An allocation-free Put path. These Puts set the load generator's maximum throughput, so an operation must cost little

@@ -238,8 +238,64 @@ export const NO_OBJECT: ObjectPicker = { isAmongCount: false, start: () => () =>
 /** Creates the script of each operation of a source. */
 export type Model = (operation: Operation) => Script;
 
+/** The changes that an average operation makes to one kind of object. */
+export interface Changes {
+  readonly object: string;
+  readonly updates?: number;
+  readonly creates?: number;
+  readonly revocations?: number;
+  /** The lifetime of a created object. Infinity if it is never deleted. */
+  readonly lifeMs?: number;
+  /** Whether `lifeMs` applies even if the user states an event TTL. */
+  readonly isLifeFixed?: boolean;
+}
+
+/** A read of all keys of the resource that the source's `object` belongs to. */
+export interface RangeScan {
+  /** Whether etcd loads the objects. Otherwise it only counts them. */
+  readonly isList: boolean;
+  /** The keys per request. Undefined if one request covers the range. */
+  readonly pageKeys?: number | undefined;
+}
+
+/** The requests besides writes that an average operation sends for one kind of object. */
+export interface Reads {
+  /** Undefined if the requests concern no particular object. */
+  readonly object: string | undefined;
+  /** Reads that return one object. */
+  readonly gets?: number;
+  /** Reads that return no object. */
+  readonly emptyReads?: number;
+  readonly renewals?: number;
+  readonly scan?: RangeScan;
+}
+
+/** What runs, gates and plans need to know about a model. They ask for these traits instead of comparing names. */
+export interface ModelTraits<Source> {
+  /** Whether the model can change keys or leases. If so, a gate does not reuse the data that it ran on. */
+  readonly writes: boolean;
+  /** Required if the model writes. Plans derive the database size and the write rates from it. */
+  changes?(source: Source): Changes[];
+  reads(source: Source): Reads[];
+  /** The fraction of the operations that only read the key that they picked. Default: 0. */
+  getShare?(source: Source): number;
+  /** Whether every operation deletes the key that it picked, and creates none. */
+  readonly onlyDeletes?: boolean;
+  /** Whether the model compacts the history. */
+  readonly compacts?: boolean;
+  /** Whether the model stands for an application other than Kubernetes, regardless of its key names. */
+  readonly isGeneric?: boolean;
+  /** The values of the fields that multiply the steps of one operation. They are checked against an input limit. */
+  stepCounts?(source: Source): number[];
+  /** Removes the delays within an operation. In a gate, they would extend into the other side's turn. */
+  withoutWaits?(source: Source): Source;
+}
+
+/** Makes the compiler ask for `changes` if a model writes. */
+type WithChanges<Source> = { readonly writes: false } | { changes(source: Source): Changes[] };
+
 /** The definition of a model. `Source` is the type of a profile source that uses it. */
-export interface ModelDefinition<Name extends string, Fields, Source> {
+export interface ModelDefinition<Name extends string, Fields, Source> extends ModelTraits<Source> {
   /** The value of `model` in a profile. */
   readonly name: Name;
   /** A short description for the profile JSON Schema, which editors display. */
@@ -285,9 +341,10 @@ export type ObjectSource<Name extends string, Fields extends Shape> = z.infer<
 
 /** Defines a model that works on a kind of object. `picks` says which object each operation gets. */
 export function objectModel<const Name extends string, Fields extends Shape>(
-  record: ModelDefinition<Name, Fields, ObjectSource<Name, Fields>> & {
-    picks(source: ObjectSource<Name, Fields>): ObjectPicker;
-  },
+  record: ModelDefinition<Name, Fields, ObjectSource<Name, Fields>> &
+    WithChanges<ObjectSource<Name, Fields>> & {
+      picks(source: ObjectSource<Name, Fields>): ObjectPicker;
+    },
 ) {
   return { ...record, schema: objectSourceSchema(record.name, record.summary, record.fields) };
 }
@@ -328,19 +385,22 @@ export type RoundSource<Name extends string, Fields extends Shape> = RoundKeys &
  * phases are longer.
  */
 export function roundModel<const Name extends string, Fields extends Shape>(
-  record: ModelDefinition<Name, Fields, RoundSource<Name, Fields>> & {
-    picks(source: RoundSource<Name, Fields>): ObjectPicker;
-    round(source: RoundSource<Name, Fields>): Round;
-    starts?(source: RoundSource<Name, Fields>): StartSchedule;
-  },
+  record: ModelDefinition<Name, Fields, RoundSource<Name, Fields>> &
+    WithChanges<RoundSource<Name, Fields>> & {
+      picks(source: RoundSource<Name, Fields>): ObjectPicker;
+      round(source: RoundSource<Name, Fields>): Round;
+      starts?(source: RoundSource<Name, Fields>): StartSchedule;
+    },
 ) {
   const keys: RoundKeys = { arrivals: { kind: 'constant', rate: 0 }, pace: 'steady' };
   const written = roundFieldsSchema(record.name, record.summary, record.fields);
   return { ...record, schema: written.transform((source): RoundSource<Name, Fields> => ({ ...keys, ...source })) };
 }
 
-/** Defines a model whose requests concern the whole cluster. */
-export function clusterModel<const Name extends string>(record: Omit<ModelDefinition<Name, never, unknown>, 'fields'>) {
+/** Defines a model whose requests concern the whole cluster. To be safe, every such model counts as a writer. */
+export function clusterModel<const Name extends string>(
+  record: Pick<ModelDefinition<Name, never, unknown>, 'name' | 'summary' | 'reads' | 'compacts' | 'start'>,
+) {
   const schema = objectSourceSchema(record.name, record.summary, {}).omit({ object: true }).describe(record.summary);
-  return { ...record, picks: (): ObjectPicker => NO_OBJECT, schema };
+  return { ...record, writes: true, picks: (): ObjectPicker => NO_OBJECT, schema };
 }

@@ -4,7 +4,7 @@ import { compactModel, healthModel, masterleaseModel, statusModel } from './apis
 import { jobsModel } from './jobs-model.ts';
 import { leaseModel } from './lease-model.ts';
 import { deleteModel, mixedModel, putModel } from './mixed-model.ts';
-import type { Model, ModelContext, ObjectPicker, ModelDefinition, Round, StartSchedule } from './model.ts';
+import type { Model, ModelContext, ObjectPicker, ModelDefinition, RangeScan, Round, StartSchedule } from './model.ts';
 import { podModel } from './pod-model.ts';
 import { cachedListModel, countModel, getModel, listKeysModel, listModel, watchModel } from './read-models.ts';
 import { rolloutModel } from './rollout-model.ts';
@@ -45,7 +45,7 @@ export const SourceSchema = z.discriminatedUnion(
 export type Source = z.infer<typeof SourceSchema>;
 
 /** A type-erased model, for code that handles all models alike. */
-interface AnyModel extends Pick<ModelDefinition<string, unknown, Source>, 'name' | 'check' | 'start'> {
+interface AnyModel extends Omit<ModelDefinition<string, unknown, Source>, 'fields'> {
   picks(source: Source): ObjectPicker;
   round?(source: Source): Round;
   starts?(source: Source): StartSchedule;
@@ -59,6 +59,21 @@ export function modelDefinitionOf(source: Source): AnyModel {
 
 export function hasRounds(source: Source): boolean {
   return modelDefinitionOf(source).round !== undefined;
+}
+
+export function isCompactor(source: Source): boolean {
+  return modelDefinitionOf(source).compacts === true;
+}
+
+export function getShareOf(source: Source): number {
+  return modelDefinitionOf(source).getShare?.(source) ?? 0;
+}
+
+/** Returns undefined if the source neither lists nor counts its objects. */
+export function rangeScanOf(source: Source): RangeScan | undefined {
+  return modelDefinitionOf(source)
+    .reads(source)
+    .find(({ scan }) => scan !== undefined)?.scan;
 }
 
 export function startModel(source: Source, context: ModelContext): Model {

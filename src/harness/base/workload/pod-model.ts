@@ -7,11 +7,13 @@
  */
 import { SharedLeaseSchema, SharedLeases } from './lease-model.ts';
 import {
+  type Changes,
   type ModelContext,
   NEW_OBJECT,
   objectModel,
   type ObjectSource,
   type Operation,
+  type Reads,
   type SequencePart,
   sequence,
   createTargetObject,
@@ -22,6 +24,10 @@ import { CountSchema, DurationSchema } from './quantities.ts';
 
 /** Updates of a pod besides the kubelet's statuses: the binding, the terminal phase, the finalizer and the grace period. */
 export const EXTRA_POD_WRITES = 4;
+/** Updates per Job, excluding its creation and deletion. */
+const UPDATES_PER_JOB = 4;
+const GETS_PER_POD = 2;
+const GETS_PER_JOB = 1;
 
 const fields = {
   /** The profile object for the Job that owns the pod. If unset, no Job is written. */
@@ -52,6 +58,11 @@ export const podModel = objectModel({
     assertKind(eventObject);
     return undefined;
   },
+  writes: true,
+  changes: podChanges,
+  reads: podReads,
+  stepCounts: ({ events, statusWrites }) => [events, statusWrites],
+  withoutWaits: (source) => ({ ...source, bindAfter: 0, statusEvery: 0, runFor: 0 }),
   start: (source, context) => {
     const leases = source.eventLease === undefined ? undefined : new SharedLeases(source.eventLease);
     return (operation) => {
@@ -62,6 +73,19 @@ export const podModel = objectModel({
 });
 
 export type PodSource = ObjectSource<'pod', typeof fields>;
+
+export function podChanges(source: PodSource): Changes[] {
+  const lifeMs = podStartupMs(source) + source.runFor;
+  return [
+    { object: source.object, updates: source.statusWrites + EXTRA_POD_WRITES, creates: 1, lifeMs },
+    { object: source.ownerObject, updates: UPDATES_PER_JOB, creates: 1, lifeMs },
+    { object: source.eventObject, creates: source.events, lifeMs: source.eventLease?.ttl ?? 0 },
+  ].flatMap(({ object, ...changes }) => (object === undefined ? [] : { object, ...changes }));
+}
+
+export function podReads({ object, ownerObject }: PodSource): Reads[] {
+  return [{ object, gets: GETS_PER_POD }, ...(ownerObject ? [{ object: ownerObject, gets: GETS_PER_JOB }] : [])];
+}
 
 /** Returns the time from a pod's creation to its last startup status update. */
 export function podStartupMs({ bindAfter, statusWrites, statusEvery }: PodSource): number {

@@ -44,6 +44,9 @@ export const getModel = objectModel({
   summary: 'Reads one object by its key.',
   fields: CONSISTENCY,
   picks: () => RANDOM_OBJECT,
+  writes: false,
+  reads: ({ object }) => [{ object, gets: 1 }],
+  getShare: () => 1,
   start: (source, { keyspace }) => {
     const space = keyspace.of(source.object);
     return (operation) => once(withConsistency(getCall(space.classes.get, space.keyOf(operation.object)), source));
@@ -66,6 +69,10 @@ export const listModel = objectModel({
   check: ({ atLeastOnce, arrivals }) =>
     atLeastOnce && arrivals.kind !== 'constant' ? 'atLeastOnce requires constant arrivals' : undefined,
   picks: () => NO_OBJECT,
+  writes: false,
+  reads: ({ object, page, exact }) => [
+    { object, emptyReads: Number(exact), scan: { isList: true, pageKeys: page === 0 ? undefined : page } },
+  ],
   start: (source, { keyspace }) => {
     const space = keyspace.of(source.object);
     return () => listPages(space, source.page, source.exact, source);
@@ -77,6 +84,9 @@ export const listKeysModel = objectModel({
   summary: 'Lists all keys of a resource without their values.',
   fields: CONSISTENCY,
   picks: () => NO_OBJECT,
+  writes: false,
+  // etcd 3.6 loads the values too, and drops them from the response.
+  reads: ({ object }) => [{ object, scan: { isList: true } }],
   start: (source, { keyspace }) => wholeResource(keyspace.of(source.object), 'list-keys', { keysOnly: true }, source),
 });
 
@@ -85,6 +95,8 @@ export const cachedListModel = objectModel({
   summary: 'Reads only the current revision, as kube-apiserver does for a consistent list from its watch cache.',
   fields: {},
   picks: () => NO_OBJECT,
+  writes: false,
+  reads: ({ object }) => [{ object, emptyReads: 1 }],
   start: (source, { keyspace }) => {
     const space = keyspace.of(source.object);
     return () => once(revisionCall(space));
@@ -96,6 +108,8 @@ export const countModel = objectModel({
   summary: 'Counts the objects of a resource.',
   fields: CONSISTENCY,
   picks: () => NO_OBJECT,
+  writes: false,
+  reads: ({ object }) => [{ object, scan: { isList: false } }],
   start: (source, { keyspace }) => wholeResource(keyspace.of(source.object), 'count', { countOnly: true }, source),
 });
 
@@ -104,6 +118,9 @@ export const watchModel = objectModel({
   summary: 'Opens a watch on a resource and closes it as soon as it is created.',
   fields: {},
   picks: () => NO_OBJECT,
+  writes: false,
+  // Assumed: opening and closing a watch costs as much as a read.
+  reads: ({ object }) => [{ object, emptyReads: 1 }],
   start: (source, { keyspace }) => {
     const { resourcePrefix, kind } = keyspace.of(source.object);
     // Start revision 0 means the current revision.
@@ -165,10 +182,11 @@ export function watchRequest(key: ByteString, revision: number, cached: boolean)
 
 function wholeResource(
   space: ObjectSpace,
-  verb: 'list-keys' | 'count',
+  verb: string,
   only: MessageInput<'RangeRequest'>,
   consistency: Consistency,
 ): Model {
   const request = { key: space.resourcePrefix, rangeEnd: prefixEnd(space.resourcePrefix), ...only };
-  return () => once(withConsistency({ class: space.classes[verb], method: 'range', request }, consistency));
+  const name = `${verb} ${space.kind.resource}`;
+  return () => once(withConsistency({ class: name, method: 'range', request }, consistency));
 }

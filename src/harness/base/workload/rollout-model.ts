@@ -90,6 +90,25 @@ export const rolloutModel = roundModel({
       };
     },
   }),
+  writes: true,
+  // Created objects are counted for one rollout. That includes events, regardless of their TTL.
+  changes: (source) =>
+    ROLLOUT_RESOURCES.map((resource) => {
+      const { created, existing, writes } = getCachedRollout(source).counts[resource];
+      return {
+        object: rolloutObjectNames(source)[resource],
+        updates: writes - created - (resource === 'pods' ? existing : 0),
+        creates: created,
+        lifeMs: roundDurationMs(source),
+        isLifeFixed: true,
+      };
+    }),
+  // About one read per existing object: before kubectl applies it, or before kube-apiserver deletes it.
+  reads: (source) =>
+    ROLLOUT_RESOURCES.map((resource) => ({
+      object: rolloutObjectNames(source)[resource],
+      gets: getCachedRollout(source).counts[resource].existing,
+    })),
   start: (source, context) => {
     const { lives } = getCachedRollout(source);
     const kinds = rolloutObjectNames(source);
@@ -143,7 +162,7 @@ export function getCachedRollout(source: RolloutSource): Rollout {
   return latest.rollout;
 }
 
-export function roundDurationMs(source: RolloutSource): number {
+function roundDurationMs(source: RolloutSource): number {
   return Math.max(MIN_ROUND_MS, Math.floor(getCachedRollout(source).endMs) + 1);
 }
 

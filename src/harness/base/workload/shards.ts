@@ -1,6 +1,6 @@
 /** Divides a plan among generators, so that any number of them sends the same workload. */
 import { NO_OBJECT, type Operation } from './model.ts';
-import { modelDefinitionOf, type Source } from './models.ts';
+import { isCompactor, modelDefinitionOf, type Source } from './models.ts';
 import type { OperationPlan, SendTimes } from './plan.ts';
 import type { Profile } from './profile.ts';
 import { phaseLevelRange } from './schema.ts';
@@ -70,9 +70,10 @@ function minActiveClients({ phases }: Profile, { arrivals }: Source): number {
  * compactor has one key.
  */
 function ownedObjects({ objects }: Profile, source: Source): number | undefined {
-  if (source.model === 'compact') return 1;
-  const picker = modelDefinitionOf(source).picks(source);
-  if (!('object' in source) || picker === NO_OBJECT || source.model === 'get') return undefined;
+  if (isCompactor(source)) return 1;
+  const model = modelDefinitionOf(source);
+  const picker = model.picks(source);
+  if (!('object' in source) || picker === NO_OBJECT || !model.writes) return undefined;
   return picker.isAmongCount ? objects[source.object]!.count : Infinity;
 }
 

@@ -29,6 +29,10 @@ export const standingLeasesModel = roundModel({
     objects: { [object]: { count: leases, preload: leases } },
   }),
   picks: () => ({ isAmongCount: false, start: (count) => (sequence) => sequence % count }),
+  writes: true,
+  changes: () => [],
+  reads: ({ object }) => [{ object, renewals: 1 }],
+  isGeneric: true,
   start: (source, { keyspace, ledger }) => {
     const space = keyspace.of(source.object).number;
     return ({ object }) => once(renewalCall(ledger.leaseOf(space, object)));

@@ -1,8 +1,7 @@
 /** Finds the parts of a valid profile that probably do not do what its author meant. */
 import { fitProfile } from './compose.ts';
 import { buildBlankKeyspace } from './keyspace.ts';
-import { NO_OBJECT } from './model.ts';
-import { hasRounds, modelDefinitionOf, type Source } from './models.ts';
+import { getShareOf, hasRounds, modelDefinitionOf, rangeScanOf, type Source } from './models.ts';
 import { baseRatePerS } from './phase-rates.ts';
 import { expectedOperations, peakLevel } from './plan.ts';
 import type { Profile } from './profile.ts';
@@ -27,8 +26,8 @@ export function profileWarnings(load: PlannedLoad): ProfileWarning[] {
   const missing = profile.sources
     .filter((source) => 'object' in source)
     .flatMap((source) => {
-      if (source.model === 'delete') return checkDeletes(profile, source) ?? [];
-      if (LIST_MODELS.includes(source.model)) return load.snapshot ? [] : (checkLists(profile, source) ?? []);
+      if (modelDefinitionOf(source).onlyDeletes) return checkDeletes(profile, source) ?? [];
+      if (rangeScanOf(source)) return load.snapshot ? [] : (checkLists(profile, source) ?? []);
       return checkGets(profile, source) ?? [];
     });
   return [
@@ -59,17 +58,16 @@ export function keySizeWarnings(profile: Profile, prefix: string): ProfileWarnin
   });
 }
 
-const LIST_MODELS: readonly Source['model'][] = ['list', 'list-keys', 'count'];
 /** The keys with which a source names the objects that it works on. */
 const OBJECT_KEY = /^object$|Object$/;
 
 /** Lists the sources that can create keys of the object. */
 function findWriters({ sources }: Profile, object: string): Source[] {
   return sources.filter((source) => {
-    const { model, arrivals } = source;
-    if (model === 'get' || model === 'delete' || (model === 'mixed' && source.reads === 1)) return false;
+    const { arrivals } = source;
+    const { writes, onlyDeletes } = modelDefinitionOf(source);
+    if (!writes || onlyDeletes || getShareOf(source) === 1) return false;
     if ('rate' in arrivals && arrivals.rate === 0) return false;
-    if (!hasRounds(source) && modelDefinitionOf(source).picks(source) === NO_OBJECT) return false;
     return Object.entries(source).some(([key, value]) => OBJECT_KEY.test(key) && value === object);
   });
 }
@@ -84,7 +82,7 @@ function findKeyWriters(profile: Profile, reader: ObjectSource): Source[] {
 }
 
 function keyBytesOf(source: Source): number | undefined {
-  return source.model === 'mixed' ? source.keyBytes : undefined;
+  return 'keyBytes' in source ? source.keyBytes : undefined;
 }
 
 function checkLists(profile: Profile, { name, object }: ObjectSource): string | undefined {
@@ -99,9 +97,9 @@ function checkLists(profile: Profile, { name, object }: ObjectSource): string | 
 }
 
 function checkGets(profile: Profile, source: ObjectSource): string | undefined {
-  const { model, name, object } = source;
-  if (model !== 'get' && !(model === 'mixed' && source.reads > 0)) return undefined;
-  if (model === 'mixed' && source.pick === 'sequential')
+  const { name, object } = source;
+  if (getShareOf(source) === 0) return undefined;
+  if (!modelDefinitionOf(source).picks(source).isAmongCount)
     return `Source "${name}" reads keys that nothing creates, because each operation picks a new key. Use pick: uniform.`;
   if (findKeyWriters(profile, source).length > 0) return undefined;
   if (keyBytesOf(source) !== undefined)

@@ -36,6 +36,9 @@ export const applyModel = objectModel({
   summary: 'Reads an object, then creates or updates it, as kubectl apply does. Unchanged objects are not written.',
   fields: { unchanged: ShareSchema.prefault(0) },
   picks: () => RANDOM_OBJECT,
+  writes: true,
+  changes: ({ object, unchanged }) => [{ object, updates: 1 - unchanged }],
+  reads: ({ object }) => [{ object, gets: 1 }],
   start: (source, context) =>
     onObject(source, context, (subject) => applyObject(subject, subject.operation.chance < source.unchanged)),
 });
@@ -45,6 +48,9 @@ export const updateModel = objectModel({
   summary: 'Updates an object with one Txn against its last known revision, and retries after a conflict.',
   fields: { pick: z.enum(['round-robin', 'uniform']).default('round-robin') },
   picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : ROUND_ROBIN_OBJECT),
+  writes: true,
+  changes: ({ object }) => [{ object, updates: 1 }],
+  reads: () => [],
   start: (source, context) => onObject(source, context, (subject) => writeObject(subject, 0)),
 });
 
@@ -57,6 +63,11 @@ export const createModel = objectModel({
     repeats: ShareSchema.prefault(0),
   },
   picks: ({ repeats }) => newOrRepeated(repeats),
+  writes: true,
+  changes: ({ object, repeats, lease }) => [
+    { object, updates: repeats, creates: 1 - repeats, lifeMs: lease?.ttl ?? Infinity },
+  ],
+  reads: ({ object, repeats, lease }) => [{ object, gets: lease ? repeats : 0 }],
   start: (source, context) => {
     if (source.lease === undefined) return onObject(source, context, (subject) => writeObject(subject, 0));
     const leases = new SharedLeases(source.lease);
@@ -69,6 +80,9 @@ export const replaceModel = objectModel({
   summary: 'Deletes an object and creates it again, so that the number of objects stays the same.',
   fields: {},
   picks: () => ROUND_ROBIN_OBJECT,
+  writes: true,
+  changes: ({ object }) => [{ object, creates: 1 }],
+  reads: ({ object }) => [{ object, gets: 1 }],
   start: (source, context) =>
     onObject(source, context, (subject) =>
       sequence([

@@ -4,7 +4,7 @@ import { BURST } from '../../rules/disk/writes.ts';
 import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
 import type { JobLoad, Knee, Run } from '../../results/run/index.ts';
 import { sum } from '../../base/stats/index.ts';
-import { dryRun, fitProfile, measuredMs, type Profile, writeChains } from '../../base/workload/index.ts';
+import { dryRun, fitProfile, isCompactor, measuredMs, type Profile, writeChains } from '../../base/workload/index.ts';
 import { ObjectSchema } from '../../base/workload/schema.ts';
 import type { MeasureRunOptions } from './measure-run.ts';
 
@@ -38,7 +38,7 @@ export function fullTrialProfile(given: Profile, jobs: JobLoad | undefined, rate
     ...profile,
     phases: phases.flat(),
     sources: [
-      ...profile.sources.filter(({ model }) => model !== 'compact'),
+      ...profile.sources.filter((source) => !isCompactor(source)),
       { name: 'search-compactor', model: 'compact', pace: 'steady', arrivals: { kind: 'recorded', offsets } },
     ],
     actions: profile.actions.filter(({ at }) => at < 1000 * INTERVAL_S),

@@ -9,7 +9,7 @@ import { volumeFault, type ListedRange, type StartedSpec, type Target } from '..
 import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import type { Snapshot } from '../../results/run/index.ts';
 import { sum } from '../../base/stats/index.ts';
-import type { Profile } from '../../base/workload/index.ts';
+import { type Profile, rangeScanOf } from '../../base/workload/index.ts';
 import { compactHistory } from './compact-history.ts';
 
 export type MaintenanceTimes = Omit<Snapshot, 'listedObjects'>;
@@ -111,11 +111,7 @@ async function listedRanges(
   { profiles, isSampled = false }: RestoredOptions,
 ): Promise<(ListedRange & CountedRange)[]> {
   const kinds = profiles.flatMap(({ sources, objects }) =>
-    sources.flatMap((source) =>
-      source.model === 'list' || source.model === 'list-keys' || source.model === 'count'
-        ? objects[source.object]!
-        : [],
-    ),
+    sources.flatMap((source) => ('object' in source && rangeScanOf(source) ? objects[source.object]! : [])),
   );
   if (kinds.length === 0) return [];
   const { prefix } = await findKubernetesPrefix(control);

@@ -12,6 +12,7 @@ import {
   estimatePreloadedBytes,
   hasStandingLeases,
   measuredMs,
+  modelDefinitionOf,
   preloadedObjects,
   type Profile,
 } from '../../base/workload/index.ts';
@@ -410,7 +411,7 @@ function uniqueByObjects(profiles: readonly Profile[]): Profile[] {
 }
 
 export function mayWrite({ sources }: Profile): boolean {
-  return sources.some(({ model }) => !['get', 'list', 'list-keys', 'cached-list', 'count', 'watch'].includes(model));
+  return sources.some((source) => modelDefinitionOf(source).writes);
 }
 
 export function preloadedBytes(profiles: readonly Profile[]): number {

@@ -4,7 +4,7 @@ import type { Backup } from '../../../measure/backup/for-workload.ts';
 import type { TargetSpec } from '../../../measure/cluster/index.ts';
 import { BUDGET_S, DEFAULT_BUDGET_S, planRounds } from '../rules/rounds.ts';
 import { hasCompaction, hasLargePreload, loadProfile, mayWrite } from '../../../measure/runner/index.ts';
-import type { Profile } from '../../../base/workload/index.ts';
+import { isCompactor, type Profile } from '../../../base/workload/index.ts';
 import {
   DEFAULT_EXTRACTORS,
   customProfileExtractor,
@@ -263,7 +263,7 @@ function collectScenarios({ profile: names, loads }: GateRequest): Map<string, S
     if (scenarios.has(name)) {
       throw new UsageError(`--profile ${name}: two profiles are named "${profile.name}": rename one`);
     }
-    if (hasCompaction(profile) || profile.sources.some(({ model }) => model === 'compact')) wanted.add(COMPACTION);
+    if (hasCompaction(profile) || profile.sources.some(isCompactor)) wanted.add(COMPACTION);
     // Without a rate limit, the faster side does more work and uses more memory from then on.
     isSameWork &&= profile.sources.every(({ arrivals }) => arrivals.kind !== 'closed' || arrivals.rate !== undefined);
     const subject = `workload ${profile.name}`;

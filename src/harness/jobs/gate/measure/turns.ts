@@ -5,7 +5,16 @@
  * Source of the idea: Bulej et al., "Duet Benchmarking: Improving Measurement Accuracy in the Cloud" (2020). The paper loads both
  * sides simultaneously. Here they take turns, because they would otherwise contend for fsyncs and for the CPUs of a small runner.
  */
-import { fitProfile, measuredMs, type Profile, type Source, withPlainSources } from '../../../base/workload/index.ts';
+import {
+  fitProfile,
+  isCompactor,
+  measuredMs,
+  modelDefinitionOf,
+  type Profile,
+  rangeScanOf,
+  type Source,
+  withPlainSources,
+} from '../../../base/workload/index.ts';
 import { hasCompaction, hasLaggingWatches } from '../../../measure/runner/index.ts';
 import { sum } from '../../../base/stats/index.ts';
 
@@ -50,10 +59,11 @@ export function condenseProfile(given: Profile): Profile {
   const level = load === 0 ? 1 : load / measuredMs({ ...profile, phases: loaded });
   const scaled = fitProfile(profile, { rateScale: level }).sources;
   const sources = profile.sources.flatMap((source, i): Source[] => {
-    if (source.model === 'compact') return [];
+    if (isCompactor(source)) return [];
     const followsPhases = source.pace === 'phases' && source.arrivals.kind !== 'recorded';
     const arrivals = fitArrivalsToSlice(followsPhases ? scaled[i]! : source, measuredMs(profile), i / scaled.length);
-    return [{ ...withoutWaits(source), pace: 'phases', arrivals } as Source];
+    const immediate = modelDefinitionOf(source).withoutWaits?.(source) ?? source;
+    return [{ ...immediate, pace: 'phases', arrivals } as Source];
   });
   const phases = [{ name: 'load', kind: 'hold', duration: SLICE_MS, level: 1 } as const];
   return { ...profile, warmup: 0, actions: [], phases, sources };
@@ -63,8 +73,9 @@ export function condenseProfile(given: Profile): Profile {
  * Adjusts a source's arrivals to fit a slice. `spread` (0 to 1) gives each rare source a different rate, so that they do not send
  * in lockstep.
  */
-function fitArrivalsToSlice({ model, arrivals }: Source, durationMs: number, spread: number): Source['arrivals'] {
-  const minRate = (model === 'list' || model === 'list-keys' ? MIN_LISTS_PER_S : MIN_REQUESTS_PER_S) * (1 + spread / 2);
+function fitArrivalsToSlice(source: Source, durationMs: number, spread: number): Source['arrivals'] {
+  const { arrivals } = source;
+  const minRate = (rangeScanOf(source)?.isList ? MIN_LISTS_PER_S : MIN_REQUESTS_PER_S) * (1 + spread / 2);
   if (arrivals.kind === 'recorded') {
     return {
       kind: 'constant',
@@ -77,10 +88,4 @@ function fitArrivalsToSlice({ model, arrivals }: Source, durationMs: number, spr
   return arrivals.kind === 'bursts'
     ? { ...arrivals, burst: Math.min(arrivals.burst, Math.ceil(rate / minRate)) }
     : arrivals;
-}
-
-/** Removes the delays within an operation, which would make it run into the other side's turn and past the end of the slice. */
-function withoutWaits(source: Source): Source {
-  if (source.model === 'pod') return { ...source, bindAfter: 0, statusEvery: 0, runFor: 0 };
-  return source.model === 'lease' ? { ...source, keepAliveEvery: 0 } : source;
 }

@@ -3,15 +3,12 @@ import { UsageError } from '../../../../common/base/errors.ts';
 import { formatSeconds } from '../../../base/format/figures.ts';
 import type { LoadObjects, RequestRates } from '../../../results/run/index.ts';
 import {
-  toPodSource,
   buildBlankKeyspace,
-  rolloutObjectNames,
+  type Changes,
+  isCompactor,
   measuredMs,
-  EXTRA_POD_WRITES,
+  modelDefinitionOf,
   type Profile,
-  ROLLOUT_RESOURCES,
-  getCachedRollout,
-  roundDurationMs,
   type Source,
   type Values,
 } from '../../../base/workload/index.ts';
@@ -27,8 +24,6 @@ import { UNSEEN_RETENTION } from './store.ts';
 
 /** The number of object sizes to sample for the mean. */
 const SIZE_SAMPLES = 4_000;
-/** Updates per Job, excluding its creation and deletion. Source: the `pod` model. */
-const UPDATES_PER_JOB = 4;
 
 /**
  * The factor by which pipeline objects can exceed their assumed size. Published runs range from 3 kB to over 1 MB. Tekton's pods were
@@ -36,15 +31,8 @@ const UPDATES_PER_JOB = 4;
  */
 const ASSUMED_SIZE_SPREAD = { customResource: 10, pod: 4 };
 
-/** The effect of one operation on one object type. */
-interface Effect {
-  readonly object: string | undefined;
-  readonly updates?: number;
-  readonly creates?: number;
-  readonly revocations?: number;
-  /** The lifetime of a created object. Infinity if it is never deleted. */
-  readonly lifeMs?: number;
-}
+/** The changes that a source makes to one object type. The counts are per second. */
+type Effect = Required<Omit<Changes, 'isLifeFixed'>>;
 
 /** The settings of kube-apiserver that the user has stated. */
 type Stated = Pick<ObjectsOptions, 'compactEveryS' | 'eventTtlS'>;
@@ -128,14 +116,11 @@ export function isKubernetesResource(name: string): boolean {
   return isBuiltInResource(name) || name === 'secrets' || name === NODE_LEASES || isCustomResource(name);
 }
 
-/** Whether the profile models Kubernetes. Plain key-value and `lease` sources model other applications, regardless of their key names. */
+/** Whether the profile models Kubernetes. */
 function modelsKubernetes({ sources, objects, baseObjects }: Profile): boolean {
   const isApplicationObject = (object: string): boolean => {
     const users = sources.filter((source) => 'object' in source && source.object === object);
-    return (
-      users.length > 0 &&
-      users.every(({ model }) => ['mixed', 'put', 'delete', 'lease', 'standing-leases'].includes(model))
-    );
+    return users.length > 0 && users.every((source) => modelDefinitionOf(source).isGeneric);
   };
   return (
     baseObjects !== undefined ||
@@ -155,7 +140,7 @@ interface ObjectsOptions {
 
 export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadObjects {
   const { learned, pipelines } = profile;
-  const compactionsPerS = sum(profile.sources, (source) => (source.model === 'compact' ? arrivalsPerS(source) : 0));
+  const compactionsPerS = sum(profile.sources, (source) => (isCompactor(source) ? arrivalsPerS(source) : 0));
   const isIntervalMeasured = compactionsPerS > 0 && learned?.assumed.includes('compaction-interval') === false;
   // `learn` rounds the rate.
   const measuredEveryS = isIntervalMeasured ? Math.max(1, Math.round(1 / compactionsPerS)) : undefined;
@@ -170,17 +155,18 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
     isUnpaced(source)
       ? unpacedPerS / requestsPerOperation
       : arrivalsPerS(source) * (source.pace === 'phases' ? level : 1);
-  const effectsAt = (level: number): Required<Effect>[] =>
+  const effectsAt = (level: number): Effect[] =>
     profile.sources.flatMap((source) => {
       const perS = operationsPerS(source, level);
-      return listEffects(source).map(({ object, updates = 0, creates = 0, revocations = 0, lifeMs = 0 }) => ({
-        object,
-        updates: perS * updates,
-        creates: perS * creates,
-        revocations: perS * revocations,
-        // Only the events of one rollout are counted, regardless of their TTL.
-        lifeMs: source.model === 'rollout' ? lifeMs : (statedLifeMs(object) ?? lifeMs),
-      }));
+      return listChanges(source).map(
+        ({ object, updates = 0, creates = 0, revocations = 0, lifeMs = 0, isLifeFixed }) => ({
+          object,
+          updates: perS * updates,
+          creates: perS * creates,
+          revocations: perS * revocations,
+          lifeMs: isLifeFixed ? lifeMs : (statedLifeMs(object) ?? lifeMs),
+        }),
+      );
     });
   const writesAt = (level: number): number => sum(effectsAt(level), countChanges);
   const { objects } = buildBlankKeyspace(profile, '/plan', 1);
@@ -263,7 +249,7 @@ export function deriveObjects(profile: Profile, options: ObjectsOptions): LoadOb
 }
 
 /** An object that is not kept is deleted again. */
-function countChanges({ updates, creates, lifeMs }: Required<Effect>): number {
+function countChanges({ updates, creates, lifeMs }: Effect): number {
   return updates + (lifeMs === Infinity ? 1 : 2) * creates;
 }
 
@@ -367,60 +353,8 @@ function sampleSizes(values: Values, writes: number): { valueBytes: number; size
   return { valueBytes: sum(sizes) / SIZE_SAMPLES, sizeSigma: Math.sqrt(variance) };
 }
 
-function listEffects(source: Source): Effect[] {
-  if (!('object' in source)) return [];
-  const { object } = source;
-  switch (source.model) {
-    case 'update':
-    case 'masterlease':
-      return [{ object, updates: 1 }];
-    case 'apply':
-      return [{ object, updates: 1 - source.unchanged }];
-    case 'create':
-      return [{ object, updates: source.repeats, creates: 1 - source.repeats, lifeMs: source.lease?.ttl ?? Infinity }];
-    case 'replace':
-      return [{ object, creates: 1 }];
-    case 'lease':
-      return [{ object, creates: 1, revocations: 1, lifeMs: source.keepAlives * source.keepAliveEvery }];
-    case 'pod': {
-      const lifeMs = source.bindAfter + source.statusWrites * source.statusEvery + source.runFor;
-      return [
-        { object, updates: source.statusWrites + EXTRA_POD_WRITES, creates: 1, lifeMs },
-        { object: source.ownerObject, updates: UPDATES_PER_JOB, creates: 1, lifeMs },
-        { object: source.eventObject, creates: source.events, lifeMs: source.eventLease?.ttl ?? 0 },
-      ].filter((effect) => effect.object !== undefined);
-    }
-    case 'jobs':
-      return listEffects(toPodSource(source));
-    case 'rollout':
-      // Created objects are counted for one rollout.
-      return ROLLOUT_RESOURCES.map((resource) => {
-        const { created, existing, writes } = getCachedRollout(source).counts[resource];
-        const updates = writes - created - (resource === 'pods' ? existing : 0);
-        return {
-          object: rolloutObjectNames(source)[resource],
-          updates,
-          creates: created,
-          lifeMs: roundDurationMs(source),
-        };
-      });
-    case 'delete':
-      // In a continuous workload, one of the object's updates creates the deleted key again.
-      return [{ object, creates: 1, updates: -1 }];
-    case 'put':
-    case 'mixed': {
-      const writes = source.model === 'put' ? 1 : 1 - source.reads;
-      return [source.pick === 'uniform' ? { object, updates: writes } : { object, creates: writes, lifeMs: Infinity }];
-    }
-    case 'standing-leases':
-    case 'cached-list':
-    case 'count':
-    case 'watch':
-    case 'get':
-    case 'list':
-    case 'list-keys':
-      return [];
-  }
+function listChanges(source: Source): Changes[] {
+  return modelDefinitionOf(source).changes?.(source) ?? [];
 }
 
 export function hasKnownRates({ sources }: Profile): boolean {
@@ -428,7 +362,7 @@ export function hasKnownRates({ sources }: Profile): boolean {
 }
 
 function isUnpacedWriter(source: Source): boolean {
-  return isUnpaced(source) && listEffects(source).length > 0;
+  return isUnpaced(source) && listChanges(source).length > 0;
 }
 
 function isUnpaced({ arrivals }: Source): boolean {

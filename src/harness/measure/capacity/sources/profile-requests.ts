@@ -3,12 +3,12 @@ import { scannedKeys } from '../../../rules/planning/cpu.ts';
 import type { RequestRates } from '../../../results/run/index.ts';
 import { sum } from '../../../base/stats/index.ts';
 import {
-  getCachedRollout,
+  modelDefinitionOf,
   type Profile,
-  ROLLOUT_RESOURCES,
-  rolloutObjectNames,
+  type RangeScan,
+  rangeScanOf,
+  type Reads,
   type Source,
-  toPodSource,
 } from '../../../base/workload/index.ts';
 import { buildRates, type KnownRates, sumRates, VALUES_PER_EVENT } from '../estimate/requests.ts';
 
@@ -27,9 +27,6 @@ interface OperationRequests extends KnownRates {
   readonly object: string | undefined;
 }
 
-/** Sources: the models `pod` and `masterlease`. */
-const READS_PER_OPERATION = { pod: 2, job: 1, masterlease: 4 };
-
 /** Returns the rates for each of `objects`. `operationsPerS` gets the number of requests that one operation of the source sends. */
 export function deriveRequests(
   profile: Profile,
@@ -37,7 +34,9 @@ export function deriveRequests(
   operationsPerS: (source: Source, requestsPerOperation: number) => number,
 ): RequestRates[] {
   const sent = profile.sources.flatMap((source) => {
-    const requests = listRequests(source, profile, objects);
+    const requests = modelDefinitionOf(source)
+      .reads(source)
+      .map((reads) => readRates(reads, profile, objects));
     const requestCount = sum(requests, ({ readsPerS = 0, renewalsPerS = 0 }) => readsPerS + renewalsPerS);
     const perS = operationsPerS(source, Math.max(1, requestCount));
     return requests.map((rates) => ({ object: rates.object, ...sumRates([rates], perS) }));
@@ -60,12 +59,12 @@ export function describeRange(
   profile: Profile,
   objects: readonly Pick<StoredObject, 'name' | 'count'>[],
 ): { rangeKeys?: number; pageKeys?: number } {
-  const scans = profile.sources.filter(
-    (source) => ['list', 'list-keys', 'count'].includes(source.model) && 'object' in source && source.object === object,
-  );
+  const scans = profile.sources
+    .filter((source) => 'object' in source && source.object === object)
+    .flatMap((source) => rangeScanOf(source) ?? []);
   if (scans.length === 0) return {};
   const rangeKeys = sum(objectsInRange(object, profile, objects), ({ count }) => count);
-  const pages = scans.flatMap((source) => (source.model === 'list' && source.page > 0 ? source.page : []));
+  const pages = scans.flatMap(({ pageKeys }) => pageKeys ?? []);
   return pages.length > 0 ? { rangeKeys, pageKeys: Math.min(...pages) } : { rangeKeys };
 }
 
@@ -91,67 +90,21 @@ function watchRates(
   };
 }
 
-function listRequests(source: Source, profile: Profile, objects: readonly StoredObject[]): OperationRequests[] {
-  if (!('object' in source)) return source.model === 'compact' ? [] : [{ object: undefined, readsPerS: 1 }];
-  const { object } = source;
-  const gets = (readsPerS: number, name = object): OperationRequests => ({
-    object: name,
-    readsPerS,
-    readBytesPerS: readsPerS * objects.find((stored) => stored.name === name)!.valueBytes,
-  });
-  const range = objectsInRange(object, profile, objects);
+function readRates(
+  { object, gets = 0, emptyReads = 0, renewals = 0, scan }: Reads,
+  profile: Profile,
+  objects: readonly StoredObject[],
+): OperationRequests {
+  const valueBytes = objects.find(({ name }) => name === object)?.valueBytes ?? 0;
+  const rates = { readsPerS: gets + emptyReads, readBytesPerS: gets * valueBytes, renewalsPerS: renewals };
+  if (scan === undefined || object === undefined) return { object, ...rates };
+  return { object, ...sumRates([rates, scanRates(scan, objectsInRange(object, profile, objects))]) };
+}
+
+function scanRates({ isList, pageKeys = Infinity }: RangeScan, range: readonly StoredObject[]): KnownRates {
   const keys = sum(range, ({ count }) => count);
-  const rangeBytes = sum(range, ({ count, valueBytes }) => count * valueBytes);
-  switch (source.model) {
-    case 'get':
-    case 'apply':
-    case 'replace':
-      return [gets(1)];
-    case 'mixed':
-      return [gets(source.reads)];
-    case 'create':
-      return [gets(source.lease ? source.repeats : 0)];
-    case 'masterlease':
-      return [gets(READS_PER_OPERATION.masterlease)];
-    // Assumed: opening and closing a watch costs as much as a read.
-    case 'watch':
-    case 'cached-list':
-      return [{ object, readsPerS: 1 }];
-    case 'count':
-      return [{ object, readsPerS: 1, scannedKeysPerS: keys }];
-    // etcd 3.6 loads the values too, and drops them from the response.
-    case 'list-keys':
-      return [{ object, readsPerS: 1, scannedKeysPerS: keys, listedKeysPerS: keys, readBytesPerS: rangeBytes }];
-    case 'list': {
-      const pages = source.page === 0 ? 1 : Math.max(1, Math.ceil(keys / source.page));
-      return [
-        {
-          object,
-          readsPerS: pages + Number(source.exact),
-          scannedKeysPerS: scannedKeys(keys, pages),
-          listedKeysPerS: keys,
-          readBytesPerS: rangeBytes,
-        },
-      ];
-    }
-    case 'lease':
-      return [{ object, renewalsPerS: source.keepAlives }];
-    case 'standing-leases':
-      return [{ object, renewalsPerS: 1 }];
-    case 'pod': {
-      const { ownerObject } = source;
-      return [gets(READS_PER_OPERATION.pod), ...(ownerObject ? [gets(READS_PER_OPERATION.job, ownerObject)] : [])];
-    }
-    case 'jobs':
-      return listRequests(toPodSource(source), profile, objects);
-    case 'rollout':
-      // About one read per existing object: before kubectl applies it, or before kube-apiserver deletes it.
-      return ROLLOUT_RESOURCES.map((resource) =>
-        gets(getCachedRollout(source).counts[resource].existing, rolloutObjectNames(source)[resource]),
-      );
-    case 'update':
-    case 'put':
-    case 'delete':
-      return [];
-  }
+  const pages = Math.max(1, Math.ceil(keys / pageKeys));
+  const rates = { readsPerS: pages, scannedKeysPerS: scannedKeys(keys, pages) };
+  if (!isList) return rates;
+  return { ...rates, listedKeysPerS: keys, readBytesPerS: sum(range, ({ count, valueBytes }) => count * valueBytes) };
 }
