@@ -346,11 +346,10 @@ const numbersOf = new Map<MessageName, ReadonlySet<number>>();
 
 /** Skips a field that is not in the schema of `message`. Like etcd, throws if a known field has the wrong wire type. */
 export function skipUnknown(message: MessageName, reader: Reader, tag: number): void {
-  let numbers = numbersOf.get(message);
-  if (numbers === undefined) {
-    numbers = new Set(Object.values(SCHEMA[message] as Readonly<Record<string, FieldRow>>).map(([number]) => number));
-    numbersOf.set(message, numbers);
-  }
+  const numbers = numbersOf.getOrInsertComputed(
+    message,
+    () => new Set(Object.values(SCHEMA[message] as Readonly<Record<string, FieldRow>>).map(([number]) => number)),
+  );
   if (numbers.has(tag >>> 3)) throw new DecodeError(`${message} field ${tag >>> 3} has wire type ${tag & 7}`);
   reader.skip(tag);
 }

@@ -1,4 +1,5 @@
 /** Shows the progress of a command: a bar with live figures on a terminal, and plain lines in a log. */
+import { styleText } from 'node:util';
 import type { Clock, Timer } from '../../common/base/clock.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import { trackSteps, type LiveFigures, type Position, type ProgressReporter } from '../base/progress/progress.ts';
@@ -47,7 +48,8 @@ export function showProgress({ stream, isTerminal, clock, color, quiet = false, 
     // A line that fills the last column would wrap and could not be redrawn. A new pseudo-terminal reports 0 columns.
     const columns = (stream.columns || DEFAULT_COLUMNS) - 1;
     const bar = barLine(position, columns);
-    const lines = [color ? `\u001b[36m${bar}\u001b[39m` : bar, ...(live.length > 0 ? [liveLine(live, columns)] : [])];
+    const painted = color ? styleText('cyan', bar, { validateStream: false }) : bar;
+    const lines = [painted, ...(live.length > 0 ? [liveLine(live, columns)] : [])];
     stream.write((erased() || CLEAR_LINE) + lines.join('\n'));
     drawnLines = lines.length;
   };

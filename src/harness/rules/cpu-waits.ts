@@ -107,7 +107,7 @@ export function peakWaitShare(waits: readonly CpuWait[]): number {
 }
 
 export function waitsByMember(waits: readonly CpuWait[]): CpuWait[][] {
-  return [...new Set(waits.map(({ member }) => member))].map((name) => waits.filter(({ member }) => member === name));
+  return [...Map.groupBy(waits, ({ member }) => member).values()];
 }
 
 /** Returns the shortage of the member that waited longest, or undefined if it is too small to affect a p99. */

@@ -123,7 +123,7 @@ export function peerRtt({ run, facts }: AdviceInput): TimedEvidence | undefined 
 
 function pingTimesMs({ samples = [] }: MeasuredRun): number[][] {
   const timed = samples.filter(({ metrics }) => 'pingMs' in metrics);
-  return [...new Set(timed.map(({ member }) => member))].map((name) =>
-    timed.flatMap(({ member, metrics }) => (member === name ? metrics['pingMs']! : [])),
+  return [...Map.groupBy(timed, ({ member }) => member).values()].map((own) =>
+    own.map(({ metrics }) => metrics['pingMs']!),
   );
 }

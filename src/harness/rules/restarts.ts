@@ -21,9 +21,7 @@ export interface Departure {
 
 export function findDepartures(samples: readonly MemberSample[]): Departure[] {
   const live = samples.filter(({ source }) => source === undefined);
-  const members = [...new Set(live.map(({ member }) => member))].map((name) =>
-    live.filter(({ member }) => member === name),
-  );
+  const members = [...Map.groupBy(live, ({ member }) => member).values()];
   return members.flatMap((own) => {
     const answered = own.filter(({ answerMs, metricsError }) => answerMs !== null && metricsError === undefined);
     return answered.flatMap(({ member, t: fromT, isLeader }, i) => {

@@ -72,7 +72,7 @@ const BY_FIELD = new Map<string, number>();
 const BY_NAME = new Map<string, number>();
 STATIC_TABLE.forEach(([name, value], i) => {
   BY_FIELD.set(`${name}\0${value}`, i + 1);
-  if (!BY_NAME.has(name)) BY_NAME.set(name, i + 1);
+  BY_NAME.getOrInsert(name, i + 1);
 });
 
 /** The index of the field with this name and value, or 0. */

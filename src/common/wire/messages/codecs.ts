@@ -64,12 +64,7 @@ const rawCodecs = new Map<MessageName, RawCodec<MessageName>>(
 );
 
 function rawCodecOf(name: MessageName): RawCodec<MessageName> {
-  let codec = rawCodecs.get(name);
-  if (codec === undefined) {
-    codec = compileCodec(name, rawCodecOf);
-    rawCodecs.set(name, codec);
-  }
-  return codec;
+  return rawCodecs.getOrInsertComputed(name, () => compileCodec(name, rawCodecOf));
 }
 
 export type Codecs = { readonly [M in MessageName]: Codec<M> };

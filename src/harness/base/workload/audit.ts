@@ -101,8 +101,7 @@ class SeenObjects {
   add(space: number, object: number): void {
     const pages = (this.spaces[space] ??= new Map());
     const number = Math.floor(object / PAGE_OBJECTS);
-    let page = pages.get(number);
-    if (page === undefined) pages.set(number, (page = new Uint8Array(PAGE_OBJECTS)));
+    const page = pages.getOrInsertComputed(number, () => new Uint8Array(PAGE_OBJECTS));
     page[object % PAGE_OBJECTS] = 1;
   }
 

@@ -93,8 +93,7 @@ export function eventRecorder(time: SimulatedTime, client: Client, write: () => 
   let isSending = false;
   function* sendAll(): Task {
     for (let about = waiting.shift(); about !== undefined; about = waiting.shift()) {
-      const filter = filters.get(about) ?? { sinceMs: time.nowMs, passed: 0 };
-      filters.set(about, filter);
+      const filter = filters.getOrInsert(about, { sinceMs: time.nowMs, passed: 0 });
       if (filter.passed + 1 > SPAM_BURST_EVENTS + (time.nowMs - filter.sinceMs) / SPAM_PERIOD_MS) continue;
       filter.passed++;
       yield client();

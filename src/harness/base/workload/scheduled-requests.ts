@@ -139,8 +139,7 @@ function simulate(
       const atMs = operation.atMs + offsetMs;
       requests++;
       classes.add(call.class);
-      if (!sample.byOffset.has(offsetMs)) sample.byOffset.set(offsetMs, newSums());
-      add(sample.byOffset.get(offsetMs)!, sent, 1);
+      add(sample.byOffset.getOrInsertComputed(offsetMs, newSums), sent, 1);
       if (atMs >= stopMs) continue;
       add(sample.total, sent, 1);
       if (atMs >= profile.warmup) add(sample.measured, sent, 1);

@@ -221,17 +221,16 @@ export function searchKnee({
 /** Compares scheduled requests, closed-loop clients and their rate limits, and uses whichever differs most. */
 export function plannedLoadShare(profile: Profile, seed: number): LoadShare {
   const known = new Map<number, number[]>();
-  const loadAt = (rateScale: number): number[] => {
-    const scaled = fitProfile(profile, { rateScale });
-    const loops = scaled.sources.flatMap(({ arrivals }) => (arrivals.kind === 'closed' ? arrivals : []));
-    const load = known.get(rateScale) ?? [
-      sum(dryRun({ profile: scaled, seed }).sources, ({ requests = 0 }) => requests),
-      sum(loops, ({ clients }) => clients),
-      sum(loops, ({ rate = 0 }) => rate),
-    ];
-    known.set(rateScale, load);
-    return load;
-  };
+  const loadAt = (rateScale: number): number[] =>
+    known.getOrInsertComputed(rateScale, () => {
+      const scaled = fitProfile(profile, { rateScale });
+      const loops = scaled.sources.flatMap(({ arrivals }) => (arrivals.kind === 'closed' ? arrivals : []));
+      return [
+        sum(dryRun({ profile: scaled, seed }).sources, ({ requests = 0 }) => requests),
+        sum(loops, ({ clients }) => clients),
+        sum(loops, ({ rate = 0 }) => rate),
+      ];
+    });
   return (lowerScale, higherScale) => {
     const [lower, higher] = [loadAt(lowerScale), loadAt(higherScale)];
     const shares = higher.flatMap((amount, i) => (amount > 0 ? lower[i]! / amount : []));

@@ -26,7 +26,7 @@ export function parseSweep(text: string, flag: string): SweepRequest {
       throw new UsageError(`${flag} ${parameter}: '${value}' is not a number: sweep numeric values, as in ${EXAMPLE}`);
     if (/^0\d/.test(value))
       throw new UsageError(`${flag} ${parameter}: '${value}' looks like part of a number: write 1,000 as 1000 or 1k`);
-    if (!byAmount.has(amount)) byAmount.set(amount, value);
+    byAmount.getOrInsert(amount, value);
   }
   if (byAmount.size > MAX_POINTS)
     throw new UsageError(`${flag} ${parameter} has ${byAmount.size} points: use at most ${MAX_POINTS}`);

@@ -56,12 +56,8 @@ export type Slices = (maxValue: number) => readonly Slice[];
 export function createSlicer(run: Run): Slices {
   const known = new Map<number, readonly Slice[]>();
   let series: readonly SeriesPoint[] | undefined;
-  return (maxValue) => {
-    series ??= downsampleSeries(run.series);
-    const found = known.get(maxValue) ?? groupSeconds(series, maxValue, slice);
-    known.set(maxValue, found);
-    return found;
-  };
+  return (maxValue) =>
+    known.getOrInsertComputed(maxValue, () => groupSeconds((series ??= downsampleSeries(run.series)), maxValue, slice));
 }
 
 /** Merges a long series once, to avoid decoding its histograms for each chart. */

@@ -105,12 +105,7 @@ export function groupBySpan<Second extends Span, Group>(
   spanS: number,
   combine: (t: number, spanS: number, group: readonly Second[]) => Group,
 ): Group[] {
-  const groups = new Map<number, Second[]>();
-  for (const second of seconds) {
-    const start = Math.floor(second.t / spanS) * spanS;
-    if (!groups.has(start)) groups.set(start, []);
-    groups.get(start)!.push(second);
-  }
+  const groups = Map.groupBy(seconds, ({ t }) => Math.floor(t / spanS) * spanS);
   return [...groups].map(([t, group]) => combine(t, Math.min(spanS, spanOf(seconds) - t), group));
 }
 

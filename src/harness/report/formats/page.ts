@@ -104,7 +104,7 @@ async function blocksHtml(blocks: readonly Block[], place: RenderContext): Promi
 function createPanel(chart: Panel['chart'], name: string, place: RenderContext): Panel {
   const id = unique(name, place);
   const { timeline } = chart;
-  if (timeline && !place.timelines.has(timeline)) place.timelines.set(timeline, id);
+  if (timeline) place.timelines.getOrInsert(timeline, id);
   return { chart, id, timelineId: timeline && place.timelines.get(timeline) };
 }
 

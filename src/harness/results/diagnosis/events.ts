@@ -178,13 +178,7 @@ export function isNear(event: MemberEvent, t: number, withinS: number): boolean 
 
 /** Groups events by key, largest group first. */
 export function groupEvents(events: readonly MemberEvent[], keyOf: (event: MemberEvent) => unknown): MemberEvent[][] {
-  const groups = new Map<unknown, MemberEvent[]>();
-  for (const event of events) {
-    const key = keyOf(event);
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)!.push(event);
-  }
-  return [...groups.values()].sort((a, b) => countOccurrences(b) - countOccurrences(a));
+  return [...Map.groupBy(events, keyOf).values()].sort((a, b) => countOccurrences(b) - countOccurrences(a));
 }
 
 export function hasDetail(event: LogEvent | undefined, detail: Detail): boolean {

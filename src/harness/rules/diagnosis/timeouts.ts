@@ -27,8 +27,7 @@ export interface DiagnosedTimeouts extends TimeoutFacts {
 const timeoutsCache = new WeakMap<DiagnosisContext, DiagnosedTimeouts>();
 
 export function diagnoseTimeouts(context: DiagnosisContext): DiagnosedTimeouts {
-  if (!timeoutsCache.has(context)) timeoutsCache.set(context, applyRule(context));
-  return timeoutsCache.get(context)!;
+  return timeoutsCache.getOrInsertComputed(context, applyRule);
 }
 
 function applyRule(context: DiagnosisContext): DiagnosedTimeouts {

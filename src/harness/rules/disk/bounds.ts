@@ -17,9 +17,9 @@ const binCache = new WeakMap<Latency, readonly LatencyBin[]>();
 
 /** Returns the non-empty bins in ascending order. */
 export function listLatencyBins(latency: Latency): readonly LatencyBin[] {
-  if (!binCache.has(latency))
-    binCache.set(latency, latency.buckets ? binsFromBuckets(latency) : binsFromSamples(latency));
-  return binCache.get(latency)!;
+  return binCache.getOrInsertComputed(latency, () =>
+    latency.buckets ? binsFromBuckets(latency) : binsFromSamples(latency),
+  );
 }
 
 function binsFromBuckets({ buckets = [], count }: Latency): LatencyBin[] {

@@ -32,7 +32,7 @@ export function findSweeps(runs: readonly Run[]): Sweep[] | undefined {
   const sorted = runs.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt));
   const shared = sorted.map((run): Conditions => ({ ...runConditions(run), [parameterKey(parameter)]: undefined }));
   const keys = nameByDifferences(shared).map((name, i) => sorted[i]!.sweep?.startedAt ?? name);
-  const groups = [...new Set(keys)].map((key) => sorted.filter((_, i) => keys[i] === key));
+  const groups = [...Map.groupBy(sorted, (_, i) => keys[i]).values()];
   const isSweep = (group: readonly Run[]): boolean =>
     countValues(group, parameter) === group.length && (group.length > 1 || group[0]!.sweep !== undefined);
   if (!groups.every(isSweep)) return undefined;

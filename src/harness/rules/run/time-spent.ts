@@ -159,8 +159,8 @@ function maxKnown(values: readonly (number | null | undefined)[]): number | unde
  */
 export function confirmTimesMs({ samples = [] }: MeasuredRun): number[] {
   const timed = samples.filter(({ metrics }) => 'readMs' in metrics);
-  return [...new Set(timed.map(({ member }) => member))].map((name) => {
-    const own = timed.filter(({ member }) => member === name).map(({ metrics }) => metrics);
+  return [...Map.groupBy(timed, ({ member }) => member).values()].map((group) => {
+    const own = group.map(({ metrics }) => metrics);
     const times = (call: string): number[] => own.map((metrics) => metrics[call]!);
     const underLoadMs = quantile(times('readMs'), FASTEST_QUANTILE) - quantile(times('pingMs'), FASTEST_QUANTILE);
     return Math.max(0, Math.min(own[0]!['idleConfirmMs'] ?? Infinity, underLoadMs));

@@ -90,8 +90,7 @@ const waitsCache = new WeakMap<readonly RunSample[], CpuWait[]>();
 
 export function runWaits(run: MeasuredRun): CpuWait[] {
   const { samples = [] } = run;
-  if (!waitsCache.has(samples)) waitsCache.set(samples, cpuWaits(samples.map((sample) => memberSample(sample, run))));
-  return waitsCache.get(samples)!;
+  return waitsCache.getOrInsertComputed(samples, () => cpuWaits(samples.map((sample) => memberSample(sample, run))));
 }
 
 function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run: MeasuredRun): MemberSample {

@@ -8,7 +8,7 @@ import {
   formatRate,
   formatSeconds,
 } from '../../../base/format/figures.ts';
-import { isMeasured, type Latency, type OperationStats, type Run, type RunEvent } from '../../../results/run/index.ts';
+import { isMeasured, type Latency, type OperationStats, type Run } from '../../../results/run/index.ts';
 import {
   type Blocks,
   chart,
@@ -132,11 +132,7 @@ function stallsTable({ stalls = [] }: Run): Blocks {
 }
 
 function eventCounts({ server, events = [] }: Run): Blocks {
-  const groups = new Map<string, RunEvent[]>();
-  for (const event of events) {
-    const key = `${event.kind} ${event.member}`;
-    groups.set(key, [...(groups.get(key) ?? []), event]);
-  }
+  const groups = Map.groupBy(events, ({ kind, member }) => `${kind} ${member}`);
   const rows = [...groups.values()].map((group) => {
     const { kind, member = '–', t } = group[0]!;
     const longestMs = Math.max(0, ...group.map(({ durationMs = 0 }) => durationMs));

@@ -124,7 +124,7 @@ function listCaveats(probe: Probe): string[] {
 function perDisk(disks: readonly Probe[], listTexts: (probe: Probe) => string[]): string[] {
   const names = new Map<string, string[]>();
   for (const probe of disks) {
-    for (const text of listTexts(probe)) names.set(text, [...(names.get(text) ?? []), diskLabel(probe, disks)]);
+    for (const text of listTexts(probe)) names.getOrInsert(text, []).push(diskLabel(probe, disks));
   }
   return [...names].map(([text, own]) => (own.length === disks.length ? text : `${own.join(', ')}: ${text}`));
 }

@@ -129,7 +129,7 @@ function ignoredDetails(spec: StartedSpec): Detail[] {
 
 function findChanges(baseline: readonly Detail[], candidate: readonly Detail[]): Change[] {
   const byName = (details: readonly Detail[]): Map<string, Detail[]> =>
-    groupBy(
+    Map.groupBy(
       details.filter(({ value }) => value !== ''),
       ({ name }) => name.replace(LISTED_FLAG, '$1.$2'),
     );
@@ -157,7 +157,7 @@ function groupByField(changes: readonly Change[], ...sides: (readonly Detail[])[
   const fields = sides.map((details) => new Set(details.flatMap(({ parents = [] }) => parents)));
   const isOneSided = (field: string): boolean => fields.some((side) => !side.has(field));
   const section = (change: Change): string | undefined => firstDetail(change).parents?.find(isOneSided);
-  const groups = groupBy(changes, (change) =>
+  const groups = Map.groupBy(changes, (change) =>
     COMPONENT_FLAG.test(change.name) ? change.name : (section(change) ?? change.name),
   );
   const hidden = (details: readonly Detail[]): Detail[] => details.map((detail) => ({ ...detail, isPublic: false }));
@@ -220,10 +220,4 @@ function joinValues(details: readonly Detail[]): string {
 
 function isFreeOfSecrets(text: string): boolean {
   return withoutSecrets(text) === text;
-}
-
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map(items.map((item): [string, T[]] => [keyOf(item), []]));
-  for (const item of items) groups.get(keyOf(item))!.push(item);
-  return groups;
 }

@@ -205,8 +205,8 @@ export function slowestMember(
   histogram: 'walFsync' | 'backendCommit',
 ): { name: string; p99Ms: MetricValue } | undefined {
   const changes = slices.flatMap(({ use }) => use.members).filter((change) => change[histogram] !== undefined);
-  const members = [...new Set(changes.map(({ name }) => name))].map((name) => {
-    const own = changes.filter((change) => change.name === name).map((change) => change[histogram]!);
+  const members = [...Map.groupBy(changes, ({ name }) => name)].map(([name, group]) => {
+    const own = group.map((change) => change[histogram]!);
     return { name, p99Ms: latencyFromBuckets(addBuckets(own)).p99 ?? undefined };
   });
   return members.sort((a, b) => (b.p99Ms ?? Infinity) - (a.p99Ms ?? Infinity))[0];

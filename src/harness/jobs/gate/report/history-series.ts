@@ -16,8 +16,7 @@ export function buildHistory(results: readonly HistoryResult[], warnings: readon
   const runNames = nameRunSeries(sorted.filter((result) => result.kind === 'run'));
   const seriesName = (result: HistoryResult): string =>
     result.kind === 'gate' ? gateNames.get(result.candidate.target)! : runNames.get(result)!;
-  const series = [...new Set(sorted.map(seriesName))].map((name): Series => {
-    const own = sorted.filter((result) => seriesName(result) === name);
+  const series = [...Map.groupBy(sorted, seriesName)].map(([name, own]): Series => {
     const trends = [...new Set(own.flatMap(listMetrics))].map((metric) => buildTrend(metric, own));
     return { name, entries: own.map(toHistoryEntry), trends: trends.filter(({ values }) => values.some(Boolean)) };
   });

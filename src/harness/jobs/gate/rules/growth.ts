@@ -78,11 +78,6 @@ interface Node extends Tally {
 const costIncrease = ({ baseline, candidate }: Tally): number => candidate - baseline;
 const newTally = (): Tally => ({ baseline: 0, candidate: 0, variance: 0 });
 
-function getOrCreate<T>(map: Map<string, T>, key: string, make: () => T): T {
-  if (!map.has(key)) map.set(key, make());
-  return map.get(key)!;
-}
-
 /** Returns each function once, so that recursion and closures are not counted twice. */
 function uniqueNames(functions: readonly string[]): string[] {
   return [...new Set(functions.map(shortName))];
@@ -102,10 +97,14 @@ function callGraph(stacks: Stacks, pathOf: (stack: Stack) => string[]): Map<stri
       };
       const path = pathOf(stack);
       for (const [i, name] of path.entries()) {
-        const node = getOrCreate(nodes, name, (): Node => ({ ...newTally(), callers: new Map(), callees: new Map() }));
+        const node = nodes.getOrInsertComputed(name, (): Node => ({
+          ...newTally(),
+          callers: new Map(),
+          callees: new Map(),
+        }));
         add(node);
-        if (i > 0) add(getOrCreate(node.callers, path[i - 1]!, newTally));
-        if (i + 1 < path.length) add(getOrCreate(node.callees, path[i + 1]!, newTally));
+        if (i > 0) add(node.callers.getOrInsertComputed(path[i - 1]!, newTally));
+        if (i + 1 < path.length) add(node.callees.getOrInsertComputed(path[i + 1]!, newTally));
       }
     }
   }
@@ -181,8 +180,8 @@ function buildFrames(stacks: Stacks): Frame[] {
   const total = sum(stacks.candidate, ({ cost }) => cost);
   const rounded = (share: number): number => Number(share.toFixed(4));
   const below = (paths: readonly { path: string[]; cost: number }[], depth: number, from: number): Frame[] => {
-    const byName = new Map<string, (typeof paths)[number][]>();
-    for (const one of paths) if (depth < one.path.length) getOrCreate(byName, one.path[depth]!, () => []).push(one);
+    const deeper = paths.filter(({ path }) => depth < path.length);
+    const byName = Map.groupBy(deeper, ({ path }) => path[depth]!);
     let end = from;
     return [...byName.keys()].sort().flatMap((name) => {
       const share = sum(byName.get(name)!, ({ cost }) => cost) / total;

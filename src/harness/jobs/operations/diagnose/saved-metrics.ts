@@ -151,9 +151,7 @@ function scrapeSplitter(): { add(sample: NamedSample): void; list(): NamedSample
       const round = Math.max((roundOfSeries.get(sample.series) ?? 0) + 1, roundOfInstance.get(instance) ?? 1);
       roundOfSeries.set(sample.series, round);
       roundOfInstance.set(instance, round);
-      const key = `${instance} ${round}`;
-      if (!scrapes.has(key)) scrapes.set(key, []);
-      scrapes.get(key)!.push(sample);
+      scrapes.getOrInsert(`${instance} ${round}`, []).push(sample);
     },
     list: () => [...scrapes.values()],
   };

@@ -66,8 +66,7 @@ export class Learner {
 
   /** Records one write. `name` is the resource type, and `atMs` is the time since the watch started. */
   add(name: string, change: Change, valueBytes: number, isLeased: boolean, atMs: number): void {
-    const written = this.#written.get(name) ?? emptyWriteStats();
-    this.#written.set(name, written);
+    const written = this.#written.getOrInsertComputed(name, emptyWriteStats);
     written.counts[change]++;
     if (isLeased) written.leased++;
     const slot = Math.floor(atMs / SLOT_MS);

@@ -135,8 +135,8 @@ export function unknownOperationWarnings(requests: Requests, before?: Requests):
 function countRequests(metrics: Metrics, counts: Counts): Requests {
   const kinds = new Map<string, Map<string, number>>();
   const add = (name: string, operation: string, value: number): void => {
-    const known = kinds.get(name) ?? new Map<string, number>();
-    kinds.set(name, known.set(operation, (known.get(operation) ?? 0) + value));
+    const known = kinds.getOrInsertComputed(name, () => new Map());
+    known.set(operation, (known.get(operation) ?? 0) + value);
   };
   for (const { labels, value } of findSamples(metrics, 'requests'))
     add(resourceFromLabels(labels), labels['operation'] ?? '', value);

@@ -111,8 +111,7 @@ async function readSamples(
 ): Promise<Map<string, Sample>> {
   const samples = new Map<string, Sample>();
   for (const { name, count, objects } of await sampleStore(control, store, places)) {
-    const sample = samples.get(name) ?? { count: 0, objects: [], hasNamespaces: false };
-    samples.set(name, sample);
+    const sample = samples.getOrInsert(name, { count: 0, objects: [], hasNamespaces: false });
     sample.count += count;
     for (const object of objects) addToSample(sample, object, store, tally, name);
   }
@@ -141,9 +140,8 @@ interface WatchResult {
 
 async function countWrites(control: Control, clock: Clock, store: Store, tally: Tally): Promise<WatchResult> {
   const writes = new Map<string, KindWrites>();
-  const countsFor = (kind: string) =>
-    writes.get(kind) ??
-    writes.set(kind, { create: 0, update: 0, delete: 0, bytes: 0, newKeys: new NewKeys() }).get(kind)!;
+  const countsFor = (kind: string): KindWrites =>
+    writes.getOrInsertComputed(kind, () => ({ create: 0, update: 0, delete: 0, bytes: 0, newKeys: new NewKeys() }));
   const first = await readRevision(control, store.root);
   const startMs = clock.nowMs();
   let seen = 0;

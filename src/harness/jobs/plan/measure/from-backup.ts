@@ -110,7 +110,7 @@ export async function observeBackup(
     if (kind === MASTERLEASES) renewals.set(key, (renewals.get(key) ?? 0) + 1);
     if (key === COMPACTION_KEY && compactionTarget(value) === compactedAt)
       measuredEveryS = elapsedFromRenewalsS([...renewals.values()]);
-    const writes = recent.get(kind) ?? recent.set(kind, { ...NO_WRITES }).get(kind)!;
+    const writes = recent.getOrInsertComputed(kind, () => ({ ...NO_WRITES }));
     writes[createRevisionOf(kv) === main ? 'creates' : 'updates']++;
     writes.bytes += value.length;
   }

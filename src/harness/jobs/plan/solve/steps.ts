@@ -78,7 +78,7 @@ function listMeasurements(timeline: Timeline, current: Setup, target: Setup): Ac
   if (current.quota.fault?.state === 'unknown') open.set(current.quota.fault.measure, 'quotaBytes');
   for (const check of checks) {
     const measure = measurementFor(check);
-    if (measure && !open.has(measure)) open.set(measure, check.resource);
+    if (measure) open.getOrInsert(measure, check.resource);
   }
   return [...open].map(([measure, resource]) => ({
     ...toStep(measure, subject, current),

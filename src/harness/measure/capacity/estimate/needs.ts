@@ -206,8 +206,7 @@ export function estimateUsage(cluster: Cluster, overhead = computeOverhead(clust
     // bbolt syncs twice for each commit.
     diskWritesPerS: evaluate((read) => read(DEVICE_WRITES_PER_SYNC) * (syncs(read) + 2 * commits(read))),
     // One row per resource type, although job pods and cluster pods are modeled separately.
-    kinds: [...new Set(kinds.map(({ name }) => name))].map((name) => {
-      const parts = kinds.filter((kind) => kind.name === name);
+    kinds: [...Map.groupBy(kinds, ({ name }) => name)].map(([name, parts]) => {
       const count = sum(parts, (kind) => keptCount(kind, readValue));
       const bytes = sum(parts, (kind) => keptCount(kind, readValue) * kind.valueBytes(readValue));
       return {

@@ -273,9 +273,7 @@ class PageFile {
   private insert(start: number, pages: number): void {
     this.lengths.set(start, pages);
     this.before.set(start + pages, start);
-    const same = this.bySize.get(pages);
-    if (same === undefined) this.bySize.set(pages, new Set([start]));
-    else same.add(start);
+    this.bySize.getOrInsertComputed(pages, () => new Set()).add(start);
   }
 
   private remove(start: number, pages: number): void {

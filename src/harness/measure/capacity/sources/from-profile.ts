@@ -320,8 +320,7 @@ function plainJobsPace({ parameters, set }: Profile, pods: Kinds[number]): Recor
 function mergeByResource(kinds: Kinds, compactEveryS: number): Kinds {
   const storedRevisionCount = (kind: Kinds[number]): number =>
     kind.count + compactEveryS * (kind.updatesPerS + kind.createsPerS);
-  return [...new Set(kinds.map(({ name }) => name))].map((name) => {
-    const parts = kinds.filter((kind) => kind.name === name);
+  return [...Map.groupBy(kinds, ({ name }) => name).values()].map((parts) => {
     const stored = sum(parts, storedRevisionCount);
     if (parts.length === 1 || stored === 0) return parts[0]!;
     const keyBytes = Math.max(...parts.map((kind) => kind.keyBytes ?? 0));

@@ -238,8 +238,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
         kind;
       const bytes = sizeFigure(kind, observed);
       // Running and finished runs have one size, so they vary together.
-      const shared = sizes.get(name) ?? bytes;
-      sizes.set(name, shared);
+      const shared = sizes.getOrInsert(name, bytes);
       const varied = largest.has(kind) ? shared : smallSizes;
       const withAssumed = (figure: AssumedInput['scales'][number], quantity: Quantity): Quantity =>
         (kind.assumedInputs ?? [])

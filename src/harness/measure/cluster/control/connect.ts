@@ -60,8 +60,7 @@ export function connectControl(options: ControlOptions): ControlClient {
   const opened = new Map(channels.map((channel) => [channel.endpoint, channel]));
   const channelTo = (endpoint: string | Endpoint): Channel => {
     if (typeof endpoint !== 'string') {
-      if (!opened.has(endpoint)) opened.set(endpoint, new Channel(endpoint, options.tls, dialTimeoutMs));
-      return opened.get(endpoint)!;
+      return opened.getOrInsertComputed(endpoint, () => new Channel(endpoint, options.tls, dialTimeoutMs));
     }
     const channel = channels.find((candidate) => candidate.endpoint.text === endpoint);
     if (channel === undefined) throw new UsageError(`${endpoint} is not one of the client's endpoints`);

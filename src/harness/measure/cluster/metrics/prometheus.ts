@@ -92,7 +92,7 @@ function extractSeries(answer: QueryResponse, server: Prometheus): Series[] {
 /** Redacts header values that the server echoes, with or without a scheme such as `Bearer`. */
 function redactHeaders(text: string, { headers }: Prometheus): string {
   return Object.values(headers).reduce((rest, value) => {
-    const secret = value.replace(/^\w+ +/, '').replace(/\W/g, '\\$&');
+    const secret = RegExp.escape(value.replace(/^\w+ +/, ''));
     return rest.replace(new RegExp(`(?<![a-z\\d])${secret}(?![a-z\\d])`, 'gi'), 'HIDDEN');
   }, text);
 }

@@ -39,9 +39,7 @@ export function groupSamples(samples: readonly NamedSample[]): Metrics {
 }
 
 function add(metrics: Map<string, Sample[]>, name: string, sample: Sample): void {
-  const known = metrics.get(name);
-  if (known === undefined) metrics.set(name, [sample]);
-  else known.push(sample);
+  metrics.getOrInsert(name, []).push(sample);
 }
 
 function parseLabels(text: string): Record<string, string> {
@@ -70,8 +68,7 @@ export function byLabel(metrics: Metrics, ...labels: readonly string[]): Map<str
     for (const sample of samples) {
       const value = labels.map((label) => sample.labels[label]).find((value) => value !== undefined);
       if (value === undefined) continue;
-      const part = parts.get(value) ?? new Map<string, Sample[]>();
-      parts.set(value, part);
+      const part = parts.getOrInsertComputed(value, () => new Map());
       add(part, name, sample);
     }
   }
@@ -88,7 +85,7 @@ export function extractBuckets(metrics: Metrics, name: string): Buckets | undefi
   }
   // Users may paste only some lines, and OpenShift's `minimal` collection profile keeps only the buckets.
   const total = sumMetric(metrics, `${name}_count`) ?? byBound.get(Infinity);
-  if (total !== undefined && !byBound.has(Infinity)) byBound.set(Infinity, total);
+  if (total !== undefined) byBound.getOrInsert(Infinity, total);
   const bounds = [...byBound].map(([leS, count]) => ({ leS, count })).sort((a, b) => a.leS - b.leS);
   return { bounds, sumS: sumMetric(metrics, `${name}_sum`) ?? 0, count: total ?? 0 };
 }

@@ -57,7 +57,7 @@ export async function findMetrics(
       isComplete: (seen) => members.length > 0 && members.every(({ id }) => found.has(id) || seen.has(id)),
       isDropped: isReset,
     });
-    for (const [id, text] of answers) if (!found.has(id)) found.set(id, { id, metricsUrl, text, isShared: true });
+    for (const [id, text] of answers) found.getOrInsert(id, { id, metricsUrl, text, isShared: true });
   }
   return found;
 }

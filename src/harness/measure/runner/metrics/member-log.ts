@@ -35,8 +35,7 @@ export class MemberLog {
   }
 
   addReading(reading: Reading): void {
-    const list = this.readings.get(reading.member) ?? [];
-    this.readings.set(reading.member, list);
+    const list = this.readings.getOrInsert(reading.member, []);
     const before = list.at(-1);
     list.push(reading);
     if (before === undefined) return;
@@ -55,8 +54,7 @@ export class MemberLog {
    * Faults are always kept, because rules count them.
    */
   addEvent(event: RunEvent): void {
-    const list = this.eventsByKind.get(event.kind) ?? [];
-    this.eventsByKind.set(event.kind, list);
+    const list = this.eventsByKind.getOrInsert(event.kind, []);
     list.push(event);
     if (list.length <= MAX_EVENTS_PER_KIND || event.kind === 'fault') return;
     const durationsMs = list.map(({ durationMs = 0 }) => durationMs);

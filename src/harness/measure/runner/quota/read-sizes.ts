@@ -36,7 +36,6 @@ export function guardQuota(
   // If no member ever reports its size, only the workload's own writes can be counted.
   const known = cluster.members.length > 0 ? cluster.members : [{ name: endpoints[0]!, role: 'voter' } as const];
   const first = known.map((member) => ({ ...member, appliedIndex: 0 }));
-  const key = endpoints.join();
-  if (!histories.has(key)) histories.set(key, {});
-  return new QuotaGuard(read, limited(memberSizes(first, first, givenBytes)), clock, histories.get(key));
+  const history = histories.getOrInsert(endpoints.join(), {});
+  return new QuotaGuard(read, limited(memberSizes(first, first, givenBytes)), clock, history);
 }

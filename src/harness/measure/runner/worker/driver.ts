@@ -297,9 +297,7 @@ export class Driver {
   }
 
   private awaitLease(active: ActiveOperation, slot: LeaseSlot, intendedMs: number): void {
-    const waiters = this.leaseWaiters.get(slot);
-    if (waiters === undefined) this.leaseWaiters.set(slot, [{ active, intendedMs }]);
-    else waiters.push({ active, intendedMs });
+    this.leaseWaiters.getOrInsert(slot, []).push({ active, intendedMs });
     if (slot.failed) this.wakeLeaseWaiters();
   }
 

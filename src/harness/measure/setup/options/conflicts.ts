@@ -86,7 +86,7 @@ export function unusedOptionWarnings(texts: RawValues, { presetFlags = [], ownSe
     const source = isPreset ? ownSettings?.get(option.flag) : undefined;
     if (reason === undefined || (isPreset && source === undefined) || OUTPUT_FLAGS.includes(option.flag)) continue;
     const name = isPositional(option) ? typed.join(' ') : option.flag;
-    unused.set(reason, [...(unused.get(reason) ?? []), source === undefined ? name : `${name} (set in ${source})`]);
+    unused.getOrInsert(reason, []).push(source === undefined ? name : `${name} (set in ${source})`);
   }
   return [...unused].map(([why, names]) => `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} not used ${why}`);
 }

@@ -178,9 +178,11 @@ export class LogSection {
   }
 
   #streamOf(key: string): Stream {
-    if (!this.#streams.has(key))
-      this.#streams.set(key, { hasSources: false, isTemporary: false, hasLifecycleEvent: false });
-    return this.#streams.get(key)!;
+    return this.#streams.getOrInsertComputed(key, () => ({
+      hasSources: false,
+      isTemporary: false,
+      hasLifecycleEvent: false,
+    }));
   }
 
   #whenceOf({ origin, program }: Unwrapped): LineLocation {

@@ -27,11 +27,10 @@ export class Tally {
   readonly #kinds = new Map<EventKind, Slots>();
 
   add(writer: number, atMs: number, happening: LogEvent): void {
-    const slots = this.#kinds.get(happening.kind) ?? {
+    const slots = this.#kinds.getOrInsertComputed(happening.kind, () => ({
       widthMs: INITIAL_WIDTH_MS,
       byKey: new Map<string, EventGroup>(),
-    };
-    this.#kinds.set(happening.kind, slots);
+    }));
     put(slots, { writer, fromMs: atMs, toMs: atMs, count: 1, longest: happening });
     while (slots.byKey.size > MAX_SLOTS) {
       const narrow = slots.byKey;

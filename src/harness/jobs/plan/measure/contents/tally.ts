@@ -45,12 +45,13 @@ export class Tally {
   }
 
   kindOf(name: string): KindTally {
-    let kind = this.kinds.get(name);
-    if (kind === undefined) {
-      kind = { ...emptyUsage(), valueBytes: 0, encrypted: 0, namespaces: new Map(), writers: new Writers() };
-      this.kinds.set(name, kind);
-    }
-    return kind;
+    return this.kinds.getOrInsertComputed(name, () => ({
+      ...emptyUsage(),
+      valueBytes: 0,
+      encrypted: 0,
+      namespaces: new Map(),
+      writers: new Writers(),
+    }));
   }
 
   /** Records a write, or a deletion if `value` is undefined. Returns the resource type. */
@@ -108,7 +109,7 @@ export function noteValue(kind: KindTally, value: Uint8Array): void {
 }
 
 export function getOrAddUsage(uses: Map<string, Usage>, name: string): Usage {
-  return uses.get(name) ?? uses.set(name, emptyUsage()).get(name)!;
+  return uses.getOrInsertComputed(name, emptyUsage);
 }
 
 function emptyUsage(): Usage {

@@ -120,7 +120,7 @@ function listFailures(comparison: DiskComparison, disks: readonly ChartedDisk[])
     if (failure === undefined) continue;
     const when = failure.aboveLoad === 0 ? 'at any load' : `above ${comparedLoadText(comparison, failure.aboveLoad)}`;
     const text = `${when} (${CHECK_NAMES[failure.check] ?? failure.check})`;
-    labelsByFailure.set(text, [...(labelsByFailure.get(text) ?? []), disk.label]);
+    labelsByFailure.getOrInsert(text, []).push(disk.label);
   }
   return [...labelsByFailure].map(
     ([text, labels]) => `${listText(labels)} ${labels.length > 1 ? 'fail' : 'fails'} ${text}.`,

@@ -106,9 +106,9 @@ export function chooseVolume(timeline: Timeline, settings: Setup, sizing: Sizing
 function assessVolume(disk: SizedDisk, loads: readonly DiskLoad[]): NonNullable<DiskChoice['present']> {
   // If the disk's name has no size, the recommended size is assumed.
   const all = loads.flatMap((load) => shortfallsWithNeeds(disk, load, disk.sized.sizeGiB * GIB));
-  const lacks = [...new Set(all.map(({ resource }) => resource))].map((resource) => {
-    const same = all.filter((lack) => lack.resource === resource);
-    return { ...maxBy(same, ({ needs }) => needs), isAssumed: same.every(({ isAssumed }) => isAssumed) };
-  });
+  const lacks = [...Map.groupBy(all, ({ resource }) => resource).values()].map((same) => ({
+    ...maxBy(same, ({ needs }) => needs),
+    isAssumed: same.every(({ isAssumed }) => isAssumed),
+  }));
   return { isSizeKnown: (disk.given?.sizeGiB ?? disk.volume?.sizeBytes) !== undefined, lacks };
 }
