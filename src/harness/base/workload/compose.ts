@@ -80,7 +80,7 @@ function applyClusterSize(profile: Profile, size: ClusterSize): Profile {
       per === undefined ? object : scaleObject(object, multiplierFor(per)),
     ),
     sources: profile.sources.map(({ per, ...source }) =>
-      per === undefined ? (source as Source) : scaleSource(source as Source, multiplierFor(per)),
+      per === undefined ? (source as Source) : scaleSource(source, multiplierFor(per)),
     ),
   };
 }
