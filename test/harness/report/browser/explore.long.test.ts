@@ -11,13 +11,15 @@ import { plan, readResult } from '../../../../src/harness/index.ts';
 import { render } from '../../../../src/harness/jobs/reports.ts';
 import { formatMs, formatNumber } from '../../../../src/harness/base/format/figures.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
-import { brokenIds, contentWidth, labelFaults, overflowingTables, unfold } from './in-page.ts';
+import { brokenIds, contentWidth, cutOffElements, labelFaults, overflowingTables, unfold } from './in-page.ts';
 
 /** Real measurements. Each has its command in `command`. */
 const MEASURED = ['assessment', 'run', 'failed-run', 'probe', 'gate'];
 const RELEASED = ['plan-contents', 'plan-tekton', 'plan-managed', 'diagnosis', 'fleet'];
 const GOLDEN = join(import.meta.dirname, '../../../golden');
 const [DESKTOP, PHONE] = [1440, 390];
+/** A line of small text, with its share of a row's padding. */
+const LINE_PX = 22;
 const HOSTILE = `"'></script><img src=x onerror=alert(1)>&amp;`;
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
@@ -180,17 +182,37 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect(complaints.splice(0).join()).toContain('script-src');
   });
 
-  it.each([DESKTOP, PHONE])('keeps the navigation in view, and marks the current section at %d px', async (width) => {
-    await open('run', width);
+  it('keeps the navigation in view, and marks the current section', async () => {
+    await open('run');
     expect(await page.locator('nav li').allTextContents()).toEqual(await page.locator('h2').allTextContents());
     await page.locator('nav li a').nth(1).click();
     await page.locator('nav li:nth-child(2) [aria-current="true"]').waitFor();
     const bar = (await page.locator('nav').boundingBox())!;
     expect(bar.y).toBe(0);
     const heading = (await page.locator('h2').nth(1).boundingBox())!;
-    expect(width === DESKTOP ? heading.x - bar.width : heading.y - bar.height).toBeGreaterThanOrEqual(0);
+    expect(heading.x - bar.width).toBeGreaterThanOrEqual(0);
     const [first, second] = [await plot('latency').boundingBox(), await plot('wal-fsync').boundingBox()];
-    expect(first!.y === second!.y).toBe(width === DESKTOP);
+    expect(first!.y).toBe(second!.y);
+  });
+
+  it('shows the whole menu, one chart per row and an unbroken command on a phone', async () => {
+    await open('run', PHONE);
+    expect((await page.evaluate(cutOffElements)).filter((element) => !element.startsWith('PRE: etcdmark run'))).toEqual(
+      [],
+    );
+    const [first, second] = [await plot('latency').boundingBox(), await plot('wal-fsync').boundingBox()];
+    expect(first!.y).toBeLessThan(second!.y);
+    expect((await page.locator('#section-reproduce-this-result code').first().boundingBox())!.height).toBeLessThan(
+      LINE_PX,
+    );
+  });
+
+  it.each(['gate', 'failed-gate'])('gives a metric of the %s report at most three lines on a phone', async (name) => {
+    await open(name, PHONE);
+    await page.locator('summary', { hasText: /^All \d+ metrics$/ }).click();
+    const rows = await page.locator('tbody tr:visible').all();
+    expect(rows.length).toBeGreaterThan(3);
+    for (const row of rows) expect((await row.boundingBox())!.height).toBeLessThan(3 * LINE_PX);
   });
 
   it.each([

@@ -43,7 +43,7 @@ const RulesSchema = z.strictObject({
   ),
 });
 
-/** The units of the metrics that can have an absolute limit. */
+/** The units of the metrics that can have an absolute threshold. */
 const MAX_UNITS: Partial<Record<Unit, { dimension: Dimension; example: string }>> = {
   ms: { dimension: DURATION_MS, example: '250ms' },
   bytes: { dimension: SIZE_BYTES, example: '4KiB' },
@@ -86,7 +86,7 @@ const AcceptedRegressionSchema = z
     if ((max === undefined) === (entry.upTo === undefined)) return reject('upTo', 'set either upTo or max');
     if (max === undefined) return { ...entry, max, maxText: '' };
     const unit = MAX_UNITS[metricOf(entry.metric).unit];
-    if (unit === undefined) return reject('max', `${entry.metric} has no absolute limit: use upTo`);
+    if (unit === undefined) return reject('max', `${entry.metric} has no absolute threshold: use upTo`);
     const value = parseQuantity(String(max), unit.dimension, 'max');
     return value
       ? { ...entry, max: value, maxText: String(max) }

@@ -40,9 +40,11 @@ export function acceptSection(gate: ResultOf<'gate'>): Blocks {
   if (file === undefined) return undefined;
   const advice =
     'Save this to a file, or add its entries to the one you have. Edit the reason, and rerun with --accepted FILE:';
-  if (failedMetrics(gate.results).length === 0)
-    return section('To accept the untested differences', paragraph(advice), paste(file, 'yaml'));
-  const basis = 'Limits are the worst plausible value plus a margin, so that a rerun can pass.';
+  const failed = failedMetrics(gate.results);
+  if (failed.length === 0) return section('To accept the untested differences', paragraph(advice), paste(file, 'yaml'));
+  const basis = failed.some(({ metric }) => metricOf(metric).better === 'higher')
+    ? 'Each entry has headroom, so that a rerun can pass. For throughput, upTo is the added time per request.'
+    : 'Each entry has headroom, so that a rerun can pass.';
   return section('To accept this regression', paragraph(`${basis} ${advice}`), paste(file, 'yaml'));
 }
 

@@ -67,24 +67,17 @@ export function worstMetricsFirst(results: readonly MetricResult[]): MetricResul
   return results.toSorted((a, b) => ORDER.indexOf(metricMark(a)) - ORDER.indexOf(metricMark(b)) || bySeverity(a, b));
 }
 
-/**
- * The limit that decided a metric. A pass has ruled out the threshold or only the margin, and a fail exceeds the threshold. An
- * undecided metric is waiting to fail if it is over its threshold, and otherwise to rule out its margin.
- */
-export function decidingLimit(result: MetricResult): number | undefined {
-  const { verdict, smallestEffect, margin = smallestEffect, ruledOut = margin } = result;
-  if (verdict === 'pass') return ruledOut;
-  return verdict === 'fail' || isOverThreshold(result) ? smallestEffect : margin;
+/** Formats a threshold or a margin, as a value if the metric is judged by its value. */
+export function allowedText(result: MetricResult, effect: number | undefined): string {
+  if (effect === undefined) return '–';
+  const allowed = { ...result, smallestEffect: effect };
+  return hasAbsoluteThreshold(allowed)
+    ? `max ${shownMetric(result.metric).format(absoluteThreshold(allowed))}`
+    : effectText(result.metric, effect);
 }
 
-/** Formats the limit that decided, as a value if the metric is judged by its value. */
-export function limitText(result: MetricResult): string {
-  const limited = { ...result, smallestEffect: decidingLimit(result) };
-  if (limited.smallestEffect === undefined) return '–';
-  return hasAbsoluteThreshold(limited)
-    ? `max ${shownMetric(result.metric).format(absoluteThreshold(limited))}`
-    : effectText(result.metric, limited.smallestEffect);
-}
+/** Takes the place of a bound in the row of a metric that cannot fail the gate. */
+export const WARN_ONLY = 'warn only';
 
 export function metricLabel({ metric, verdict, member }: MetricResult): string {
   return metricOf(metric).name + (member === undefined || verdict === 'pass' ? '' : ` (${member})`);

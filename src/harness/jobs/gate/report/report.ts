@@ -1,7 +1,7 @@
 /** Describes a gate, and the self-test that counts false alarms. */
 import { directionOf, findClearChanges } from '../rules/clear-changes.ts';
 import { decidingResult, isBelowFloor } from '../rules/ranking.ts';
-import { isClusterMetric, metricOf } from '../rules/metrics.ts';
+import { isClusterMetric, isKeyMetric, metricOf } from '../rules/metrics.ts';
 import { applyFloor, maxAllowedCost } from '../rules/regression-test.ts';
 import type { GateDocument, MetricResult, Round } from '../../../results/gate.ts';
 import { pluralize, formatMs, formatSeconds, formatPercent } from '../../../base/format/figures.ts';
@@ -20,6 +20,7 @@ import {
   table,
   type Blocks,
   type Cell,
+  type Mark,
 } from '../../../report/blocks.ts';
 import { type Change, changesChart } from './charts/changes.ts';
 import { memoryChart, maxLatencyChart } from './charts/rounds.ts';
@@ -27,22 +28,24 @@ import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { acceptSection, profileDiffSection } from './cause.ts';
 import {
-  decidingLimit,
+  allowedText,
   formatSides,
   hasValues,
   intervalText,
-  limitText,
   fullThresholdText,
   metricChangeText,
   metricMark,
   metricLabel,
   missingSamples,
+  WARN_ONLY,
   worstMetricsFirst,
 } from './metric.ts';
 import { summaryWithDifferences } from './differences.ts';
 import { formatLabels, reproduceSection } from '../../../report/parts/common.ts';
 import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 import { snapshotTable } from '../../../report/parts/snapshot.ts';
+
+const COLUMNS = ['Metric', 'Change', '95% CI', 'Baseline', 'Candidate', 'Threshold', 'Margin', 'Min. detectable'];
 
 export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions = {}): Blocks {
   const { partial, startedAt, environment } = gate;
@@ -68,11 +71,10 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   if (summary) return head;
   if (gate.isSkipped) return [head, reproduceSection(gate.command, environment)];
   const results = worstMetricsFirst(gate.results).filter(hasValues);
-  const columns = ['Metric', 'Change', '95% CI', 'Baseline', 'Candidate', 'Threshold', 'Limit', 'Min. detectable'];
   const rows = results.map(tableRow);
   const note =
-    'Baseline and Candidate are geometric means, or medians if one is below the metric’s noise floor. Limit is what decided the metric: its threshold, or its wider margin if the noise allowed no more. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
-  const all = table({ columns, rows, note });
+    'Baseline and Candidate are geometric means, or medians if one is below the metric’s noise floor. A metric fails if it is confirmed to be over its threshold, and passes if it is confirmed to be within its margin. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
+  const all = table({ columns: COLUMNS, rows, note });
   const coverage = gate.notes.filter((_, i) => i === gate.coverageNoteIndex);
   const labels = formatLabels(environment).join(', ');
   const disk = pairs > 0 && gate.disk.verdict === 'pass' ? gate.disk.text : '';
@@ -85,26 +87,42 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
     section(
       'Metrics',
       terminalOnly(all),
-      collapsed(`All ${pluralize(rows.length, 'metric')}`, all),
-      chart('changes', () => {
-        const clear = findClearChanges(results);
-        const changes = results.map((result) =>
-          toChartChange(result, rounds, result === decidingResult(gate)).map((change) =>
-            clear.includes(result) ? { ...change, label: `${change.label} (${directionOf(result)})` } : change,
-          ),
-        );
-        const charted = rows.filter((_, i) => changes[i]!.length > 0);
-        return changesChart(changes.flat(), {
-          columns,
-          rows: charted.map((row) => row.map((cell) => toItem(cell).text)),
-        });
-      }),
+      chart('changes', () => metricsChart(gate, notableResults(gate, results))),
+      collapsed(`All ${pluralize(rows.length, 'metric')}`, [
+        all,
+        chart('all-changes', () => metricsChart(gate, results)),
+      ]),
       snapshotTable({ Baseline: gate.baseline.snapshot, Candidate: gate.candidate.snapshot }),
       list([disk, labels && `Labels: ${labels}`].filter(Boolean)),
       coverage.length > 0 && [terminalOnly(list(coverage)), collapsed('Coverage', list(coverage))],
     ),
     reproduceSection(gate.command, environment),
   ];
+}
+
+/** The metrics that are charted outside the collapsed section. After a fail, most inconclusive ones only lacked time. */
+function notableResults({ verdict }: ResultOf<'gate'>, results: readonly MetricResult[]): MetricResult[] {
+  const clear = findClearChanges(results);
+  const marks: Mark[] = verdict === 'fail' ? ['fail', 'warning'] : ['inconclusive', 'warning'];
+  return results.filter(
+    (result) =>
+      marks.includes(metricMark(result)) ||
+      clear.includes(result) ||
+      (verdict === 'pass' && isKeyMetric(result.metric)),
+  );
+}
+
+function metricsChart(gate: ResultOf<'gate'>, results: readonly MetricResult[]): ReturnType<typeof changesChart> {
+  const clear = findClearChanges(gate.results);
+  const changes = results.map((result) =>
+    toChartChange(result, gate.rounds ?? [], result === decidingResult(gate)).map((change) =>
+      clear.includes(result) ? { ...change, label: `${change.label} (${directionOf(result)})` } : change,
+    ),
+  );
+  const rows = results
+    .filter((_, i) => changes[i]!.length > 0)
+    .map((result) => tableRow(result).map((cell) => toItem(cell).text));
+  return changesChart(changes.flat(), { columns: COLUMNS, rows });
 }
 
 export function sideText({ target, version, tls, linkRttMs }: GateDocument['baseline']): string {
@@ -134,7 +152,7 @@ function tableRow(result: MetricResult): Cell[] {
     intervalText(result) ?? '–',
     ...formatSides(result),
     fullThresholdText(result) ?? '–',
-    limitText(result),
+    result.action === 'warn' ? WARN_ONLY : allowedText(result, result.margin ?? result.smallestEffect),
     seen,
   ];
 }
@@ -153,16 +171,25 @@ export function toChartChange(result: MetricResult, rounds: readonly Round[], is
   const { ratio, interval } = isClusterMetric(metric) && logRatios(figures).length > 0 ? ratioOf(figures) : result;
   const base = Math.max(baseline, known.floor ?? 0);
   if (!ratio || !base || !interval?.every((bound) => bound > 0 && bound < Infinity)) return [];
-  const worse =
-    maxAllowedCost(base, {
-      ...known,
-      acceptedMax: result.acceptedMax,
-      smallestEffect: decidingLimit(result) ?? known.smallestEffect,
-    }) / base;
+  const allowedRatio = (smallestEffect: number): number => {
+    const worse = maxAllowedCost(base, { ...known, acceptedMax: result.acceptedMax, smallestEffect }) / base;
+    return known.better === 'lower' ? worse : 1 / worse;
+  };
+  const { smallestEffect = known.smallestEffect, margin = smallestEffect } = result;
   const change = known.floor === undefined ? metricChangeText(result) : formatSides(result).join(' → ');
   const mark = metricMark(result);
   const label = `${MARKS[mark].sign} ${metricLabel(result)}: ${change}`;
   // A value below the noise floor is raised to it, so the ratio is not that of the values in the label.
   const isLabelOnly = isBelowFloor(result) || (known.floor !== undefined && (ratio - 1) * (candidate - baseline) < 0);
-  return [{ label, mark, isLabelOnly, ratio, interval, limit: known.better === 'lower' ? worse : 1 / worse }];
+  return [
+    {
+      label,
+      mark,
+      isLabelOnly,
+      ratio,
+      interval,
+      threshold: allowedRatio(smallestEffect),
+      margin: allowedRatio(margin),
+    },
+  ];
 }

@@ -1,4 +1,4 @@
-/** The summary of a gate: the verdict, what changed, the key metrics and the next steps. */
+/** The summary of a gate: the verdict, what changed, what to do, and the key metrics. */
 import { directionOf, findClearChanges } from '../rules/clear-changes.ts';
 import { isClusterMetric, isKeyMetric, KEY_METRICS, metricOf } from '../rules/metrics.ts';
 import { findMissingEvidence } from '../rules/missing-evidence.ts';
@@ -11,14 +11,14 @@ import type { ResultOf } from '../../../results/result.ts';
 import { pluralize, formatNumber, formatPercent } from '../../../base/format/figures.ts';
 import { formatClusterAssumptions } from '../../../results/run/index.ts';
 import { missingEvidenceText, nextStepText, UPGRADE_ADVICE } from '../rules/decide.messages.ts';
-import type { AnswerBlock, Cell, Item } from '../../../report/blocks.ts';
+import type { AnswerBlock, Cell, Item, Mark } from '../../../report/blocks.ts';
 import { shownMetric } from './shown-metric.ts';
 import { clearChangesText } from './changes.ts';
 import {
+  allowedText,
   boundsText,
   effectText,
   formatSides,
-  limitText,
   metricChangeText,
   showsDifference,
   hasValues,
@@ -27,22 +27,25 @@ import {
   metricMark,
   metricLabel,
   roundedChangeText,
+  WARN_ONLY,
   worstMetricsFirst,
 } from './metric.ts';
 import { joined } from '../../../report/parts/phrases.ts';
 
 type Gate = ResultOf<'gate'>;
 
-/** The row limit, not counting the key metrics. Further regressions, warnings and improvements are listed below the table. */
+/** The row limit, not counting the key metrics. Notes name further regressions, and count the rest. */
 const MAX_NOTABLE_ROWS = 7;
 /** Unless the gate failed, a shorter table is padded with the metrics closest to their thresholds. */
 const MIN_ROWS = 3;
 
-const COLUMNS = ['Metric', 'Baseline', 'Candidate', 'Change (95% CI)', 'Limit'];
+const COLUMNS = ['Metric', 'Baseline', 'Candidate', 'Change (95% CI)', 'Threshold'];
+
+const OVER_THRESHOLD_TEXT = 'A change that is over its threshold but within its margin is only a warning.';
 
 export function gateSummary(
   gate: Gate,
-): Pick<AnswerBlock, 'verdict' | 'text' | 'detail' | 'comparison' | 'notes' | 'next'> {
+): Pick<AnswerBlock, 'verdict' | 'text' | 'detail' | 'second' | 'comparison' | 'notes' | 'next'> {
   const deciding = leadingResult(gate);
   const measured = worstMetricsFirst(gate.results).filter(hasValues);
   const marked = (mark: string): MetricResult[] => measured.filter((result) => metricMark(result) === mark);
@@ -60,40 +63,27 @@ export function gateSummary(
     ...improved.toReversed(),
   ];
   const keyMetrics = measured
-    .filter(({ metric }) => isKeyMetric(metric))
+    .filter(({ metric, verdict }) => isKeyMetric(metric) && !(stopsAtFail(gate) && verdict === 'inconclusive'))
     .sort((a, b) => KEY_METRICS.indexOf(a.metric) - KEY_METRICS.indexOf(b.metric));
   const leading = isTooShort(gate) ? [...likelyRegressions(measured), ...keyMetrics] : [];
   const rows = new Set([...[...new Set([...leading, ...notable])].slice(0, MAX_NOTABLE_ROWS), ...keyMetrics]);
   for (const one of measured) if (gate.verdict !== 'fail' && rows.size < MIN_ROWS) rows.add(one);
   const hidden = (results: readonly MetricResult[]): MetricResult[] => results.filter((result) => !rows.has(result));
-  const named = (title: string, results: readonly MetricResult[]): string | false =>
-    hidden(results).length > 0 && `${title}: ${hidden(results).map(nameWithChange).join('; ')}.`;
+  const alsoFailed = hidden(failed).map(nameWithChange).join('; ');
   const problems = gate.results.filter((result) => isFaultOrIncomparable(result) && result !== deciding);
   const outliers = measured.filter((result) => hasOutliers(result) && (result !== deciding || gate.verdict !== 'fail'));
-  const open = undecided.filter((result) => rows.has(result));
   const notes = [
     ...problems.map((result): Item => ({ mark: metricMark(result), text: result.text })),
-    ...toItems([named('Also regressed', failed)], 'fail'),
-    ...toItems(missingEvidenceTexts(open), 'inconclusive'),
-    ...toItems([gate.verdict === 'fail' && notCompletedText(open)], 'inconclusive'),
-    ...toItems([named('More warnings', warnings), ...warnings.map(overThresholdText)], 'warning'),
+    ...toItems([alsoFailed && `Also regressed: ${alsoFailed}.`], 'fail'),
+    ...toItems(missingEvidenceTexts(undecided.filter((result) => rows.has(result))), 'inconclusive'),
+    ...toItems([[...rows].some(passedOverThreshold) && OVER_THRESHOLD_TEXT], 'warning'),
     ...outliers.map((result): Item => ({ mark: metricMark(result), text: outlierText(result, rows.has(result)) })),
-    ...toItems(
-      [
-        named(
-          'Also improved',
-          improved.filter((result) => !changed.includes(result)),
-        ),
-      ],
-      'pass',
-    ),
     ...toItems([
-      otherMetricsText(hidden(marked('pass')).length - hidden(improved).length, hidden(undecided).length, gate),
+      otherMetricsText(hidden(measured), gate),
       gate.verdict === 'pass' && widestMarginText(gate.results),
       gate.verdict === 'inconclusive' && deciding && noiseText(deciding),
       gate.disk.verdict !== 'pass' && gate.disk.text,
       formatClusterAssumptions(gate.cluster),
-      warnOnlyText([...rows], hidden(warnings)),
       gate.statistic === 'median' &&
         [...rows].some(({ ratio }) => ratio !== undefined) &&
         'Change is computed per pair, so it can differ from the ratio of the two medians.',
@@ -104,13 +94,21 @@ export function gateSummary(
   // Releases have no commit to bisect.
   const comparesReleases = gate.preset !== undefined && gate.changes === undefined;
   const steps = nextSteps(gate).filter(({ id }) => id !== 'bisect' || !comparesReleases);
+  // The remedy for the headline's regression follows the headline.
+  const remedy = steps.find((step) => step.id === 'bisect' && step.metrics.some((name) => name === deciding?.metric));
+  const second = remedy && { text: nextStepText(remedy, gate.changes) };
   const next = [
     ...(needsUpgradeRules(gate) ? [UPGRADE_ADVICE] : []),
     ...new Set(steps.map((step) => nextStepText(step, gate.changes))),
-  ];
+  ].filter((step) => step !== second?.text);
   const comparison = rows.size === 0 ? undefined : { columns: COLUMNS, rows: [...rows].map(summaryRow) };
   const detail = clearChangesText(gate, gate.verdict === 'fail' ? deciding : undefined);
-  return { verdict: gate.verdict, text: headline(gate, deciding, warnings.length), detail, comparison, notes, next };
+  const text = headline(gate, deciding, warnings.length);
+  return { verdict: gate.verdict, text, detail, second, comparison, notes, next };
+}
+
+function stopsAtFail({ verdict, preset }: Gate): boolean {
+  return verdict === 'fail' && preset === undefined;
 }
 
 function isTooShort({ verdict, results }: Gate): boolean {
@@ -131,7 +129,7 @@ function toItems(texts: readonly (string | false | undefined)[], mark?: Item['ma
 
 function headline({ verdict, results }: Gate, deciding: MetricResult | undefined, warnings: number): string {
   if (verdict === 'pass')
-    return `No regressions beyond the limits${warnings > 0 ? `, apart from ${pluralize(warnings, 'warning')}` : ''}.`;
+    return `No regressions beyond the margins${warnings > 0 ? `, apart from ${pluralize(warnings, 'warning')}` : ''}.`;
   if (deciding === undefined) {
     const stage = findShortStage(results);
     return stage
@@ -161,15 +159,8 @@ export function warningText(result: MetricResult): string {
   return hasOutliers(result) ? outlierText(result) : `${metricLabel(result)} changed by ${metricChangeText(result)}.`;
 }
 
-/** Explains the warning of a row whose change is within the limit that it shows. */
-function overThresholdText(result: MetricResult): string | false {
-  const { metric, verdict, smallestEffect = 0, ruledOut = 0 } = result;
-  return (
-    verdict === 'pass' &&
-    ruledOut > smallestEffect &&
-    isOverThreshold(result) &&
-    `${metricLabel(result)} is within its limit, but over its threshold of ${effectText(metric, smallestEffect)}.`
-  );
+function passedOverThreshold(result: MetricResult): boolean {
+  return result.action === 'fail' && result.verdict === 'pass' && isOverThreshold(result);
 }
 
 function outlierText(result: MetricResult, hasRow = true): string {
@@ -183,12 +174,20 @@ function outlierText(result: MetricResult, hasRow = true): string {
   return `${metricLabel(result)} was up to ${formatNumber(worstRatio)}× worse in ${worseIn} of ${pluralize(pairs, 'pair')}.`;
 }
 
-function otherMetricsText(passed: number, undecided: number, { verdict, preset }: Gate): string | undefined {
-  if (verdict === 'fail' && preset === undefined && undecided > 0) {
-    return `Stopped at the first confirmed regression; ${pluralize(undecided, 'other metric')} not completed.`;
-  }
-  const counts = joined([passed > 0 && `${passed} passed`, undecided > 0 && `${undecided} inconclusive`], ', ');
-  return counts === '' ? undefined : `Other metrics: ${counts}.`;
+/** Counts the metrics that have no row. */
+function otherMetricsText(others: readonly MetricResult[], gate: Gate): string | false {
+  const count = (mark: Mark): number => others.filter((result) => metricMark(result) === mark).length;
+  const [warnings, passed, undecided] = [count('warning'), count('pass'), count('inconclusive')];
+  const isStopped = stopsAtFail(gate) && undecided > 0;
+  const counts = joined(
+    [
+      warnings > 0 && pluralize(warnings, 'warning'),
+      passed > 0 && `${passed} passed`,
+      undecided > 0 && `${undecided} ${isStopped ? 'not completed' : 'inconclusive'}`,
+    ],
+    ', ',
+  );
+  return counts !== '' && `${isStopped ? 'Stopped at the first confirmed regression. ' : ''}Other metrics: ${counts}.`;
 }
 
 /** Names the metric whose margin is furthest from its threshold, because the pass is weakest for that metric. */
@@ -199,7 +198,7 @@ function widestMarginText(results: readonly MetricResult[]): string | undefined 
     .sort((a, b) => width(b) - width(a));
   return (
     widest &&
-    `Noise widened the limit of ${metricLabel(widest)} the most, from ${effectText(widest.metric, widest.smallestEffect!)} to ${effectText(widest.metric, widest.ruledOut!)}. A smaller regression is not ruled out.`
+    `Noise can hide a regression between threshold and margin, such as ${effectText(widest.metric, widest.smallestEffect!)} to ${effectText(widest.metric, widest.ruledOut!)} in ${metricLabel(widest)}.`
   );
 }
 
@@ -217,24 +216,11 @@ export function missingEvidenceTexts(rows: readonly MetricResult[]): string[] {
   });
 }
 
-/** Explains the inconclusive rows of a failed gate that have no other note. */
-function notCompletedText(rows: readonly MetricResult[]): string | false {
-  const names = rows.filter((result) => explainInterval(result) === undefined).map(metricLabel);
-  return names.length > 0 && `Too few pairs for a verdict: ${names.join('; ')}.`;
-}
-
 function noiseText(result: MetricResult): string | undefined {
   const { metric, noise, margin, pairs } = result;
   if (noise === undefined || margin === undefined || hasOutliers(result) || explainInterval(result)) return undefined;
   const measured = pluralize(pairs, isClusterMetric(metric) ? 'round' : 'pair');
-  return `${metricLabel(result)} varied by ${formatPercent(noise)} over ${measured}. To pass, it must be shown to be within ${effectText(metric, margin)}.`;
-}
-
-/** Explains the results that look like regressions but cannot fail the gate. `unlisted` are the warnings below the table. */
-function warnOnlyText(rows: readonly MetricResult[], unlisted: readonly MetricResult[]): string | false {
-  const isWarnOnly = (result: MetricResult): boolean => result.action === 'warn' && metricMark(result) !== 'pass';
-  const names = [...rows, ...unlisted].filter(isWarnOnly).map(metricLabel);
-  return names.length > 0 && `Warn-only (cannot fail the gate): ${names.join('; ')}.`;
+  return `${metricLabel(result)} varied by ${formatPercent(noise)} over ${measured}. To pass, it must be shown to be within its margin of ${effectText(metric, margin)}.`;
 }
 
 function nameWithChange(result: MetricResult): string {
@@ -247,5 +233,6 @@ function summaryRow(result: MetricResult): Cell[] {
   const range = boundsText(result) ?? (worseIn ? `${worseIn}/${count}` : count);
   const hasRange = Boolean(worseIn) || !showsDifference(result);
   const change = joined([metricChangeText(result), hasRange && `(${range})`], ' ');
-  return [{ mark: metricMark(result), text: metricLabel(result) }, ...formatSides(result), change, limitText(result)];
+  const threshold = result.action === 'warn' ? WARN_ONLY : allowedText(result, result.smallestEffect);
+  return [{ mark: metricMark(result), text: metricLabel(result) }, ...formatSides(result), change, threshold];
 }

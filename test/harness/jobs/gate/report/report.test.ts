@@ -70,11 +70,12 @@ it('shows several regression gate candidates in one table, with their trade-offs
 });
 
 describe('the output of a performance regression gate', () => {
-  it('shows the verdict, then one row per metric, then the next steps', async () => {
+  it('shows the verdict, then what to do, then one row per metric', async () => {
     const markdown = await markdownOf(documentOf(pairsOf(40, 1.2)));
     expect(markdown).toMatch(/^## ✗ Fail: CPU time per write regressed by 20%\.\n/);
-    expect(markdown).toMatch(/\| ✗ CPU time per write \|.*\+20%[^]*--bisect[^]*metric: cpuMsPerWrite, upTo/);
-    expect(markdown).toMatch(/\| ✓ WAL fsyncs per write \| 0% \|.*\| 1 \| 1 \| \+2% \|/);
+    expect(markdown).toMatch(/--bisect[^]*\| ✗ CPU time per write \|.*\+20%[^]*metric: cpuMsPerWrite, upTo/);
+    expect(markdown.match(/--bisect/g)).toHaveLength(1);
+    expect(markdown).toMatch(/\| ✓ WAL fsyncs per write \| 0% \|.*\| 1 \| 1 \| \+2% \| \+\d+% \|/);
     expect(markdown).toMatch(/\| ! Write latency p99 \|/);
   });
 
@@ -144,13 +145,15 @@ describe('the output of a performance regression gate', () => {
     }));
     const markdown = await markdownOf(documentOf(pairs));
     expect(markdown).toContain(`Inconclusive: ${headline}`);
-    expect(markdown).toContain('varied by 34.5% over 20 pairs. To pass, it must be shown to be within +10%.');
+    expect(markdown).toContain(
+      'varied by 34.5% over 20 pairs. To pass, it must be shown to be within its margin of +10%.',
+    );
   });
 
   it('says when a pass does not rule out a smaller regression', async () => {
-    expect(await markdownOf(documentOf(pairsOf(12, 1)))).not.toContain('is not ruled out');
+    expect(await markdownOf(documentOf(pairsOf(12, 1)))).not.toContain('Noise can hide');
     expect(await markdownOf(documentOf([...pairsOf(3, 0.95), ...pairsOf(3, 1.05)]))).toContain(
-      'Noise widened the limit of CPU time per write the most, from +2% to +10%. A smaller regression is not ruled out.',
+      'Noise can hide a regression between threshold and margin, such as +2% to +10% in CPU time per write.',
     );
   });
 
@@ -261,9 +264,9 @@ describe('the summary of a performance regression gate', () => {
   it('passes with a warning if a metric’s change is over its threshold but within its margin', async () => {
     const text = await summaryOf(documentOf(pairsWith(6, (i) => ({ cpuMsPerWrite: i % 2 ? 1.01 : 1.06 }))));
     expect(text).toMatch(
-      /^✓ PASS No regressions beyond the limits, apart from 1 warning\..* ! CPU time per write .* \+3\.5% \S+ to \S+ \+10% /,
+      /^✓ PASS No regressions beyond the margins, apart from 1 warning\..* ! CPU time per write .* \+3\.5% \S+ to \S+ \+2% /,
     );
-    expect(text).toContain('over its threshold of +2%');
+    expect(text).toContain('! A change that is over its threshold but within its margin is only a warning.');
   });
 
   it('names the clear changes that users feel after the verdict, also within a threshold', async () => {
@@ -293,7 +296,7 @@ describe('the summary of a performance regression gate', () => {
       candidate: { syncsPerWrite: 1, slowReadShare: after },
     }));
     const page = await render(documentOf(pairs), 'html');
-    const chart = page.match(/<svg[^]*?<\/svg>/g)!.find((svg) => svg.includes('Slow reads (tail)'))!;
+    const chart = page.match(/<svg[^]*?<\/svg>/g)!.findLast((svg) => svg.includes('Slow reads (tail)'))!;
     // The other metric always has a dot.
     expect(chart.match(/d="M[\d.]+,0A/g)).toHaveLength(1 + dots);
   });
@@ -305,7 +308,8 @@ describe('the summary of a performance regression gate', () => {
       readP50Ms: i % 2 ? 0.25 : 1,
       writeP99Ms: i === 0 ? 12 : i % 2 ? 2.5 : 6,
     }));
-    const gate = documentOf(pairs, describeDecision(decide({ pairs }, upgradeRules()), pairs.length));
+    const decision = describeDecision(decide({ pairs }, upgradeRules()), pairs.length);
+    const gate = documentOf(pairs, { ...decision, preset: 'upgrade' });
     const page = await render(gate, 'html');
     const outputs = [
       await render(gate, 'text', PLAIN),
@@ -323,17 +327,35 @@ describe('the summary of a performance regression gate', () => {
       for (const [name, mark] of Object.entries(marks))
         expect(new Set(output.match(new RegExp(`[✓✗?!•](?= ${name})`, 'g'))), name).toEqual(new Set([mark]));
     }
-    expect(outputs[0]!.match(/warn-only/gi)).toHaveLength(1);
+    expect(outputs[1]).toMatch(/\| ! CPU time per write \|.*\| warn only \|/);
   });
 
   it.each([
-    ['a pass within the threshold', [1, 1], '+5%'],
-    ['a pass within the margin', [0.93, 1.1], '+20%'],
-    ['a fail', [2, 2], '+5%'],
-    ['too much noise', [0.5, 2], '+20%'],
-  ])('shows the limit that decided %s', async (_, [even, odd], limit) => {
-    const text = await summaryOf(documentOf(pairsWith(10, (i) => ({ writeP50Ms: i % 2 ? odd : even }))));
-    expect(/ Write latency p50 1 ms [^)]+\) (\S+)/.exec(text)![1]).toBe(limit);
+    ['a pass within the threshold', [1, 1]],
+    ['a pass within the margin', [0.93, 1.1]],
+    ['a fail', [2, 2]],
+    ['too much noise', [0.5, 2]],
+  ])('shows the threshold and the margin, and no other bound, after %s', async (_, [even, odd]) => {
+    const gate = documentOf(pairsWith(10, (i) => ({ writeP50Ms: i % 2 ? odd : even })));
+    expect(/ Write latency p50 1 ms [^)]+\) (\S+)/.exec(await summaryOf(gate))![1]).toBe('+5%');
+    expect(await markdownOf(gate)).toMatch(/\| Threshold \| Margin \|[^]* Write latency p50 \|.*\| \+5% \| \+20% \|/);
+    expect(/<main>[^]*<\/main>/.exec(await render(gate, 'html'))![0]).not.toMatch(/\blimits?\b/i);
+  });
+
+  it('charts the passing metrics of a failed gate only in the collapsed section', async () => {
+    const page = await render(documentOf(pairsWith(10, () => ({ cpuMsPerWrite: 1.3 }))), 'html');
+    const [open, folded] = page.split('All 6 metrics</summary>').map((part) => /<svg[^]*?<\/svg>/.exec(part)![0]);
+    expect(open).toContain('✗ CPU time per write');
+    expect(open).not.toContain('✓');
+    expect(folded).toContain('✓ Write latency p50');
+  });
+
+  it.each([
+    [{ maxRatePerS: 2_000 }, true],
+    [{ writeP50Ms: 2 }, false],
+  ])('explains the upTo of a throughput only if one regressed: %j', async (change, isExplained) => {
+    const text = await summaryOf(documentOf(pairsWith(10, () => change)));
+    expect(text.includes('upTo is the added time per request')).toBe(isExplained);
   });
 
   it.each([
@@ -383,13 +405,15 @@ describe('the summary of a performance regression gate', () => {
     expect(text).toMatch(/Slow writes \(tail\) +0\.1% +3% +\+2\.9 points +max 1%/);
   });
 
-  it('names the warnings that its table has no room for', async () => {
+  it('counts the warnings that its table has no room for', async () => {
     const metrics = Array.from({ length: 12 }, (_, i) => `metric${i}x`);
     const figures = (value: number): Pair['baseline'] => Object.fromEntries(metrics.map((metric) => [metric, value]));
     const pairs = pairsWith(10, () => figures(2)).map((one) => ({ ...one, baseline: { ...USUAL, ...figures(1) } }));
     const rules = [...defaultRules(), ...defaultRules(metrics).map((rule) => ({ ...rule, action: 'warn' as const }))];
     const text = await summaryOf(documentOf(pairs, describeDecision(decide({ pairs }, rules), pairs.length)));
     expect(metrics.filter((metric) => !text.includes(metric))).toEqual([]);
+    expect(text.match(/! metric\d+x/g)).toHaveLength(7);
+    expect(text).toContain('Other metrics: 5 warnings, 2 passed.');
   });
 
   it.each([
@@ -427,7 +451,7 @@ describe('a regression gate whose candidate build stalls intermittently', () => 
   }));
   const gate = documentOf([], { ...describeDecision(decide({ rounds }, defaultRules()), 0), rounds });
 
-  it('shows the stall time, its limit and how many test rounds stalled, also from the history file', async () => {
+  it('shows the stall time, its threshold and how many test rounds stalled, also from the history file', async () => {
     const line = JSON.parse(historyLine(gate)) as GateDocument;
     expect(line).not.toHaveProperty('rounds');
     for (const one of [gate, line]) {
@@ -480,12 +504,14 @@ it.each([
   expect(Object.fromEntries(series.map(({ name, entries }) => [name, entries.length]))).toEqual(lengths);
 });
 
-it('explains the inconclusive rows of a failed gate', async () => {
+it('only counts the key metrics that a fail left unfinished', async () => {
   const pairs = pairsOf(12, 3).map(({ baseline, candidate }, i) => ({
     baseline: { ...baseline, ...(i < 2 && { writeP50Ms: 1 }) },
     candidate: { ...candidate, ...(i < 2 && { writeP50Ms: 1.06 }) },
   }));
-  expect(await render(documentOf(pairs), 'text', { summary: true })).toMatch(
-    /FAIL[^]*\? Write latency p50 [^]*\? Too few pairs for a verdict: Write latency p50\./,
+  const text = await render(documentOf(pairs), 'text', { summary: true });
+  expect(text).not.toContain('Write latency p50');
+  expect(text.replaceAll(/\s+/g, ' ')).toContain(
+    'Stopped at the first confirmed regression. Other metrics: 1 passed, 1 not completed.',
   );
 });
