@@ -28,11 +28,18 @@ const MetricResultSchema = object({
   text,
   /** The number of pairs, or the number of rounds for a cluster metric. */
   pairs: number,
-  /** The geometric mean of each side, or the medians if one is below the metric's noise floor. See also the gate's `statistic`. */
-  ...fields(number.optional(), ...SIDES),
-  /** The mean candidate / baseline ratio per pair, with its 95% confidence interval. */
-  ratio: number.optional(),
-  interval: z.tuple([number, number]).readonly().optional(),
+  ...fields(
+    number
+      .optional()
+      .describe(
+        'The geometric mean, or the median if either side is below the metric’s noise floor or the gate’s `statistic` is median.',
+      ),
+    ...SIDES,
+  ),
+  ratio: number
+    .optional()
+    .describe('The mean candidate / baseline ratio per pair. Values below the metric’s noise floor are raised to it.'),
+  interval: z.tuple([number, number]).readonly().optional().describe('The 95% confidence interval of `ratio`.'),
   /** `smallestEffect` is the threshold for a fail. A pass rules out `margin`, or `smallestEffect` if there is no margin. */
   ...fields(number.optional(), 'smallestEffect', 'margin'),
   /** Set on a pass: the tighter of those two bounds that was ruled out. */
@@ -41,19 +48,19 @@ const MetricResultSchema = object({
   noise: number.optional(),
   /** The smallest regression that this gate would detect with 90% power, where 0.08 is 8%. Absent with too few pairs. */
   couldHaveSeen: number.optional(),
-  /**
-   * The number of rounds that exceeded the threshold. For paired metrics, the number of outliers, set only for an intermittent
-   * regression.
-   */
-  worseIn: number.optional(),
-  /** The largest ratio, set together with `worseIn`. A baseline below the metric's floor is raised to the floor. */
-  worstRatio: number.optional(),
+  worseIn: number
+    .optional()
+    .describe('The number of rounds over the threshold, or of pairs that were outliers. It can be set on a pass.'),
+  worstRatio: number
+    .optional()
+    .describe('The largest ratio, set with `worseIn`. A baseline below the metric’s noise floor is raised to it.'),
   /** Set on a pass if the candidate was shown to be better by more than `smallestEffect`. */
   improved: flag.optional(),
   /** The expiry date of an accepted regression that raised the threshold. */
   acceptedUntil: text.optional(),
-  /** The value up to which that regression is accepted, if its entry has `max`. */
-  acceptedMax: number.optional(),
+  acceptedMax: number
+    .optional()
+    .describe('The absolute value up to which a regression is accepted, if its entry has `max`.'),
   /** The `--profile` value that runs only this metric's scenario. */
   profile: text.optional(),
   /** The candidate's slowest member. Set only for disk metrics. */

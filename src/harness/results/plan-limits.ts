@@ -70,10 +70,14 @@ export const HostSchema = object({
   type: text.optional(),
   ...fields(flag, 'isGiven', 'isShared'),
   verdict,
-  /** The memory to reserve for etcd at the horizon. */
-  reserveBytes: number,
-  /** The memory to reserve with the current snapshot count. Absent unless that is more. */
-  untunedReserveBytes: number.optional(),
+  reserveBytes: number.describe(
+    'The memory to reserve for etcd at the horizon, with the recommended settings. Do not set it as a container limit.',
+  ),
+  untunedReserveBytes: number
+    .optional()
+    .describe(
+      'The memory to reserve with the current snapshot count, if that is more. Do not set it as a container limit.',
+    ),
   /** The host that lasts through the horizon. Set only if the user's does not. */
   next: object({ ...HOST_SIZE, type: text.optional() }).optional(),
   /** The smallest host for the whole control plane at the horizon, and its evidence. Absent if etcd is known to run alone. */

@@ -33,7 +33,9 @@ const MAINTENANCE = {
 const NeedsSchema = object({
   /** Sizes just before a compaction, because the file never shrinks by itself. */
   ...fields(estimate, 'databaseBytes', 'liveBytes', 'historyBytes'),
-  ...fields(estimate, 'memoryBytes', 'writesPerS', 'walSyncsPerS', 'walBytesPerS'),
+  memoryBytes: estimate,
+  writesPerS: estimate.describe('Raft proposals. Event expiry adds none.'),
+  ...fields(estimate, 'walSyncsPerS', 'walBytesPerS'),
   /** Replication traffic from the leader to all followers. */
   networkBytesPerS: estimate,
   /** WAL and database writes of one member. Writes are counted at the device, as providers count IOPS. */
@@ -155,7 +157,6 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     minimum: ResourcesSchema.extend({ cpus: number }).optional(),
     /** The disk performance that the instance must sustain without burst credits. */
     sustained: object(fields(number, 'iops', 'mibPerS')).optional(),
-    /** Set if the first of `disks` is the user's current volume. */
     present: object({
       /** If false, the volume is priced at the recommended size. */
       isSizeKnown: flag,
@@ -163,7 +164,9 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
       lacks: listOf(
         object({ resource: ResourcesSchema.keyof(), ...fields(number, 'has', 'needs'), isAssumed: flag.optional() }),
       ),
-    }).optional(),
+    })
+      .optional()
+      .describe('What the user’s current volume lacks. Set if that volume is the first of `disks`.'),
     /** The database fits the maximum quota only if the assumed object sizes are right. No disk passes in that case. */
     restsOnSizes: z.literal(true).optional(),
     /** The custom resource that is most of the database, if its size was assumed. */
@@ -181,7 +184,9 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
         ...fields(number.optional(), 'iops', 'mibPerS'),
         pricePerMonth: number.nullable(),
       }).optional(),
-    }).optional(),
+    })
+      .optional()
+      .describe('The recommendation for etcd alone, even if `host` describes the user’s host.'),
     /** The name of the recommended disk; null if no candidate qualifies. */
     disk: text.nullable(),
     /** The multiple of the current load that a run's knee search sustained. `isShort` is true if the plan needs more. */
@@ -194,7 +199,7 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     volume: text.optional(),
     /** Releases up to 1.2.0 did not store the sizing. It is added when such a plan is read, so its type is not optional. */
     sizing: SizingSchema.optional() as unknown as typeof SizingSchema,
-    databaseBytes: estimate,
+    databaseBytes: estimate.describe('The database size after the steps of `outlook`.'),
     ...MAINTENANCE,
   }),
 });
@@ -246,9 +251,12 @@ export type FileParts = z.infer<typeof FilePartsSchema>;
 
 /** Whether the database fits its quota as it is, and what to do if it does not. */
 const OutlookSchema = object({
-  /** `uncertain`: only the high estimate is too large. `outgrows`: the estimate is too large on `day`. `full`: the quota is in danger now, or an alarm is active. */
-  state: z.enum(['fits', 'uncertain', 'outgrows', 'full']),
-  verdict,
+  state: z
+    .enum(['fits', 'uncertain', 'outgrows', 'full'])
+    .describe(
+      '`full`: the quota is in danger now. `outgrows`: the database needs a step by `day`. `uncertain`: it needs a measurement.',
+    ),
+  verdict: verdict.describe('The verdict of the quota’s row.'),
   /** The quota of the answer's row, or the recommended one if that is unknown. */
   quotaBytes: number,
   /** The day on which the steps are due. Their amounts are for that day. */
@@ -264,7 +272,6 @@ const OutlookSchema = object({
   newKeys: object(fields(number, 'bytesPerS', 'fillsInS'))
     .optional()
     .describe('How fast keys accumulate in a live sample, and when that fills the quota.'),
-  /** In order. `leavesBytes` is the file size after a defragmentation. Empty if the database has room through the horizon. */
   steps: listOf(
     object({
       id: text.optional(),
@@ -276,6 +283,8 @@ const OutlookSchema = object({
       /** Set for an alternative to the other steps. */
       lastsUntil: text.nullish(),
     }),
+  ).describe(
+    'The steps of the quota’s row, in order. `leavesBytes` is the file size after a defragmentation. Empty if the database has room through the horizon.',
   ),
   /** `byMonth` after the steps. Set only if a step shrinks the database. */
   byMonth: listOf(object({ month: text, ...SIZES })).optional(),
@@ -306,8 +315,11 @@ const SharedPlanSchema = documentSchema('plan', {
   answer: AnswerSchema.optional().describe('Whether the cluster fits, and what to do. Absent up to release 1.7.0.'),
   ...IN_EVERY_PLAN,
   ...ClusterNeedsSchema.shape,
-  /** Follows from `answer.state`. It sets the exit code only with --plan. */
-  verdict: verdict.optional(),
+  verdict: verdict
+    .optional()
+    .describe(
+      'Follows from `answer.state`, so it can be pass although a row with `needsOnlySetting` is tight. It sets the exit code only with --plan.',
+    ),
   /** Releases up to 1.3.0 did not store the outlook. It is added when such a plan is read, so its type is not optional. */
   outlook: OutlookSchema.optional() as unknown as typeof OutlookSchema,
   /** The state that the plan starts from. Releases up to 1.4.0 did not store it. */
@@ -354,7 +366,7 @@ const SharedPlanSchema = documentSchema('plan', {
   presentQuotaBytes: number.nullish(),
   /** The date of the plan, and the date that it sizes for. */
   horizon: object({ from: text, until: text, months: number }),
-  byMonth: listOf(object({ month: text, ...SIZES }), 1),
+  byMonth: listOf(object({ month: text, ...SIZES }), 1).describe('The forecast without the steps of `outlook`.'),
   /** The database has already reached the alert of the current quota, or has a NOSPACE alarm. The plan then fails. */
   isQuotaFull: z.literal(true).optional(),
   /** The limit that `probe --find-knee` measured on the only disk, and the day on which the cluster reaches it. Null without growth, or if unknown. */

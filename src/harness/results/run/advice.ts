@@ -39,7 +39,9 @@ export type Need = z.infer<typeof NeedSchema>;
 export const RecommendationSchema = storedObject({
   setting: z.string(),
   flag: z.string(),
-  answer: z.enum(['change', 'keep', 'set', 'cannot tell']),
+  answer: z
+    .enum(['change', 'keep', 'set', 'cannot tell'])
+    .describe('What to do with the setting. It is `set` if the current value is unknown.'),
   current: settingValue.nullable(),
   recommended: settingValue.nullable(),
   need: NeedSchema.optional(),

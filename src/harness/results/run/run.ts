@@ -159,7 +159,11 @@ export type Operations = z.infer<typeof OperationsSchema>;
 /** One point of the time series, `t` seconds after the start. It covers one second, or `spanS` seconds in a long run. */
 const SeriesPointSchema = storedObject({
   t: z.number().nonnegative(),
-  spanS: z.number().positive().optional(),
+  spanS: z
+    .number()
+    .positive()
+    .optional()
+    .describe('The number of seconds from `t` that the point covers, if more than one.'),
   /** Requests completed in this interval, by class. */
   completed: z.record(z.string(), count),
   errors: count,
@@ -250,8 +254,11 @@ export type RunEvent = z.infer<typeof RunEventSchema>;
 /** One member's metrics for one second. Metric names include the unit: `walFsyncP99Ms`, `cpuPercent`, `rssBytes`. */
 const MemberSampleSchema = storedObject({
   t: seconds,
-  /** The number of seconds before `t` that the sample covers, if more than one. */
-  spanS: z.number().positive().optional(),
+  spanS: z
+    .number()
+    .positive()
+    .optional()
+    .describe('The number of seconds before `t` that the sample covers, if more than one.'),
   member: z.string(),
   metrics: z.record(z.string(), z.number()),
 });
@@ -296,8 +303,12 @@ const ServerStatsSchema = storedObject({
   dbSizeBytes: z.number().nonnegative().nullable(),
   dbInUseBytes: z.number().nonnegative().nullable(),
   dbSizeStartBytes: z.number().nonnegative().nullable().optional(),
-  /** The largest member's WAL size at the end. Available only for members that etcdmark started. */
-  walSizeBytes: z.number().nonnegative().nullable().optional(),
+  walSizeBytes: z
+    .number()
+    .nonnegative()
+    .nullable()
+    .optional()
+    .describe('The largest member’s WAL size at the end. Null unless etcdmark started the members.'),
   /** The peer RTT from etcd's own metric. */
   peerRttMs: LatencySchema.optional(),
   walFsyncs: count.nullable().optional(),

@@ -16,7 +16,7 @@ export const SizingSchema = storedObject({
   isKubernetes: z.boolean(),
   /** The estimate starts from a real database, so it includes custom resources. */
   isMeasured: z.boolean(),
-  quotaBytes: bytes,
+  quotaBytes: bytes.describe('The quota to keep or to set.'),
   quotaReason: z.enum(QUOTA_REASONS),
   /** Null if etcd exists but its quota is unknown. Absent for a new cluster. */
   currentQuotaBytes: bytes.nullish(),
