@@ -18,13 +18,17 @@ const RESULTS = at('dist/examples');
 /** Pass, inconclusive and fail. */
 const VERDICT_EXIT_CODES = [0, 3, 99];
 
-/** The README shows the summary of each command that it has, in the text block after the command. */
+/** The README shows the summary of each command that it has, in the text block after the command, up to `sampleEnd`. */
 const EXAMPLES = {
   probe: { command: 'probe /var/lib/etcd' },
   disk: { command: 'assess /var/lib/etcd', hasReport: true, picture: ['docs/report.webp', 'header'] },
   capacity: { command: 'probe /var/lib/etcd --jobs 100 --find-knee --search-time 5m', hasReport: true },
   disks: { command: 'assess --disk-model nvme,ssd,gp3,io2', hasReport: true },
-  gate: { command: 'gate --baseline ./etcd-3.7.3 --candidate ./etcd-3.7.2', hasReport: true },
+  gate: {
+    command: 'gate --baseline ./etcd-3.7.3 --candidate ./etcd-3.7.2',
+    hasReport: true,
+    sampleEnd: 'go tool pprof',
+  },
   plan: { command: 'plan --nodes 400 --instance m6i.xlarge --disk gp3', hasReport: true },
   sweep: {
     command:
@@ -64,8 +68,8 @@ async function savePicture(report, [file, selector]) {
   writeFileSync(at(file), data, 'base64');
 }
 
-async function replaceSample(command, result) {
-  const sample = await render(result, 'text', { summary: true, width: 80 });
+async function replaceSample({ command, sampleEnd }, result) {
+  const [sample] = (await render(result, 'text', { summary: true, width: 80 })).split(sampleEnd);
   const block = new RegExp(`(?<=\netcdmark ${RegExp.escape(command)}\n\`\`\`\n\n\`\`\`text\n)[^]*?(?=\n\`\`\`)`);
   const readme = readFileSync(at('README.md'), 'utf8');
   writeFileSync(
@@ -83,5 +87,5 @@ for (const [name, example] of Object.entries(EXAMPLES)) {
   const report = at(`reports/${name}.html`);
   if (example.hasReport) writeFileSync(report, await render(result, 'html'));
   if (example.picture) await savePicture(report, example.picture);
-  await replaceSample(example.command, result);
+  await replaceSample(example, result);
 }
