@@ -36,6 +36,8 @@ module.exports = {
     ...inOrder(COMMON),
     ...inOrder(SERVER),
     ...inOrder(HARNESS),
+    // These also cover a directory that is not listed above.
+    ...inOrder(folders('harness', 'base/ results/ rules/ report/ measure/ store/ jobs/[^/]+/ jobs/[^/]+$ index cli/')),
     // $2 is the job of the importing file.
     forbidExcept('job-bypasses-an-index', [JOB], [JOB], ['src/harness/jobs/$2/', JOB_INDEX]),
     forbidExcept(

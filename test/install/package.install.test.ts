@@ -95,7 +95,7 @@ describe.each([
 
   it('shows source files and lines with --debug', async () => {
     const { stderr } = await etcdmark('plan', '--debug');
-    expect(stderr).toMatch(/at resolveInputSource .*src\/harness\/tasks\/plan\/cluster\.ts:\d+/);
+    expect(stderr).toMatch(/at resolveInputSource .*src\/harness\/jobs\/plan\/cluster\.ts:\d+/);
   });
 
   it('has a declaration for every module, and the licenses of what is bundled', () => {

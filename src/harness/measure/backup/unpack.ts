@@ -45,6 +45,8 @@ const FILE_SIGNATURES: readonly (readonly [name: string, start: string, at?: num
   ['gzip', '\x1f\x8b'],
   ['zip', ZIP_START],
   ['zstd', '\x28\xb5\x2f\xfd'],
+  // pzstd starts its files with a skippable frame.
+  ['zstd', '\x50\x2a\x4d\x18'],
   ['xz', '\xfd7zXZ'],
   ['bzip2', 'BZh'],
   ['lz4', '\x04\x22\x4d\x18'],

@@ -117,8 +117,11 @@ describe('a compressed backup', () => {
 
   const zstd = file('backup.db.zst', zstdCompressSync(BACKUP));
 
-  it('restores a zstd backup', async () => {
-    const { stdout, exitCode } = await runCli(['backup', 'check', zstd, '--json', '--data-root', dataRoot]);
+  const skippableFrame = Buffer.from('502a4d180400000000000000', 'hex');
+  const pzstd = file('parallel.db.zst', Buffer.concat([skippableFrame, zstdCompressSync(BACKUP)]));
+
+  it.each([zstd, pzstd])('restores a zstd backup (%#)', async (path) => {
+    const { stdout, exitCode } = await runCli(['backup', 'check', path, '--json', '--data-root', dataRoot]);
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', keys: 122, hash: '1c66d54' });
     expect([exitCode, readdirSync(dataRoot)]).toEqual([0, []]);
   });
