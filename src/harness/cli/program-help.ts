@@ -18,7 +18,7 @@ interface Section {
 /** The main jobs. Each `example` is for the first command of its job. */
 const JOBS: readonly (Section & { readonly example: string })[] = [
   { heading: 'Qualify disks', commands: ['probe', 'assess', 'fleet'], example: '/var/lib/etcd' },
-  { heading: 'Gate regressions', commands: ['gate', 'compare'], example: '--baseline 3.6.16 --candidate ./bin/etcd' },
+  { heading: 'Gate regressions', commands: ['gate', 'compare'], example: '--baseline 3.6.18 --candidate ./bin/etcd' },
   { heading: 'Plan capacity', commands: ['plan', 'learn', 'disks'], example: '--nodes 500 --provider aws' },
   { heading: 'Benchmark a cluster', commands: ['run'], example: 'mixed-read-write --sweep clients=1,10,100,1000' },
 ];

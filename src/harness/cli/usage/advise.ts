@@ -15,7 +15,7 @@ export const ADVISE_USAGE = defineUsage({
     ['advise reports/runs/... --peer-rtt-ms 0.8', 'Recommend timeouts for a known peer RTT'],
     ['advise reports/runs/... --format kubeadm-v1beta4', 'Print the settings as a kubeadm ClusterConfiguration'],
     [
-      'advise diagnosis.json --verify --etcd 3.6.16',
+      'advise diagnosis.json --verify --etcd 3.6.18',
       'Replay the observed stalls on local members, and compare elections and failover times',
     ],
     [
@@ -38,7 +38,7 @@ export const ADVISE_USAGE = defineUsage({
       rules: [{ ignores: ['--format'] }],
     },
     etcd: {
-      ...option('--etcd', etcdBinary, 'Real etcd for --verify: a path, a name in PATH, or a version such as 3.6.16'),
+      ...option('--etcd', etcdBinary, 'Real etcd for --verify: a path, a name in PATH, or a version such as 3.6.18'),
       rules: [{ usedWith: ['--verify'] }],
     },
     releases: RELEASES_OPTION,

@@ -11,8 +11,8 @@ export const GATE_USAGE = defineUsage({
   summary: SUMMARIES.gate,
   examples: [
     ['gate --baseline config=old.yaml --candidate config=new.yaml', 'Test a change to a file with an etcd image tag'],
-    ['gate --baseline 3.6.16 --candidate ./bin/etcd', 'Compare a local build with a downloaded release'],
-    ['gate --baseline 3.6.16 --candidate 3.7.3 --rules upgrade', 'Check an upgrade for user-visible regressions'],
+    ['gate --baseline 3.6.18 --candidate ./bin/etcd', 'Compare a local build with a downloaded release'],
+    ['gate --baseline 3.6.18 --candidate 3.7.5 --rules upgrade', 'Check an upgrade for user-visible regressions'],
     ["gate --baseline etcd --candidate 'etcd --snapshot-count=1000'", 'Test a flag change'],
     ["gate --baseline 'etcd data-root=/mnt/a' --candidate 'etcd data-root=/mnt/b'", 'Compare two disks'],
     ['gate --baseline etcd --self-test 10', 'Measure the false alarm rate on this host'],

@@ -63,6 +63,6 @@ export const ASSESS_OPTIONS = {
   durationS: option(
     '--duration',
     measuredSeconds,
-    `Duration of each workload (default: ${DEFAULT_WORKLOAD_S}s, rerun for ${LONG_WORKLOAD_S}s if a result is close to its limit)`,
+    `Fixed duration of each workload (default: ${DEFAULT_WORKLOAD_S}s; an unclear result is rerun for ${LONG_WORKLOAD_S}s, unless you compare disk models)`,
   ),
 };

@@ -154,7 +154,7 @@ export const PROBE_OPTIONS = {
   neighbours: listOption(
     '--neighbour',
     oneOf(NEIGHBOURS, 'NAME'),
-    `With --recipe together: competing I/O to add, from ${NEIGHBOURS.join(', ')} (default: all)`,
+    `With --recipe together: competing I/O to include in the verdict, from ${NEIGHBOURS.join(', ')} (default: all are measured, and only warn)`,
   ),
   seed: option('--seed', seed, 'Random seed for the written data', '1'),
   liveEtcdAtRisk: toggle('--live-etcd-at-risk', 'Allow heavy probes on a disk that a running etcd uses'),

@@ -8,6 +8,7 @@ import {
   LIVE_ETCD_OPTION,
   RELEASES_OPTION,
   MEMBER_OPTIONS,
+  PEER_OPTIONS,
   QUOTA_OPTION,
 } from '../../measure/setup/targets/options.ts';
 import { GENERATORS_OPTION } from '../../measure/setup/load-options.ts';
@@ -32,7 +33,7 @@ export const GATE_OPTIONS = {
     option(
       '--baseline',
       gateSide,
-      "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any config=FILE, flags and VARIABLE=value",
+      "Known-good etcd: a binary, a version such as 3.6.18, 'bundled' or host:port, followed by any config=FILE, flags and VARIABLE=value",
     ),
     // A started side can match a running cluster's TLS, but not its data or its network.
     {
@@ -58,12 +59,16 @@ export const GATE_OPTIONS = {
     profile: 'the built-in gate scenarios',
     databaseBytes: `${formatBytes(DEFAULT_DATABASE_BYTES)}; 0 for none`,
   }),
+  peerRttMs: {
+    ...PEER_OPTIONS.peerRttMs,
+    help: 'Peer RTT in ms, only recorded in the result; --link-rtt-ms simulates it',
+  },
   ...MEMBER_OPTIONS,
   generators: GENERATORS_OPTION,
   budgetS: option(
     '--time-budget',
     measuredSeconds,
-    `Maximum measurement time; the gate stops early once it has a verdict (default: ${DEFAULT_BUDGET_S / 60}m, less with --profile)`,
+    `Time for measuring; a verdict ends it early, and profiling a regression adds to it (default: ${DEFAULT_BUDGET_S / 60}m, less with --profile)`,
   ),
   rules: option(
     '--rules',

@@ -48,7 +48,7 @@ async function assertTwoClusters(baseline: RunningCluster, candidate: RunningClu
   const areDifferent = first.length > 0 && second.length > 0 && first.join() !== second.join();
   if (!areDifferent || !(await areOneCluster(baseline, candidate))) return;
   throw new UsageError(
-    `--baseline (${listText(first)}) and --candidate (${listText(second)}) are members of one cluster, so each write would pass through both: use two clusters, or let the gate start them, as in --baseline 3.6.16 --candidate ./bin/etcd`,
+    `--baseline (${listText(first)}) and --candidate (${listText(second)}) are members of one cluster, so each write would pass through both: use two clusters, or let the gate start them, as in --baseline 3.6.18 --candidate ./bin/etcd`,
   );
 }
 

@@ -70,7 +70,7 @@ function loadSide(given: TargetSpec, context: TaskContext, isBaseline = false): 
   if (version !== undefined) return { spec: { ...spec, binary: version }, file };
   assertNoMistake(file);
   throw new UsageError(
-    `${path} has no image tag with an etcd version: name a version or a binary, as in '3.6.16 config=${path}'`,
+    `${path} has no image tag with an etcd version: name a version or a binary, as in '3.6.18 config=${path}'`,
   );
 }
 

@@ -90,7 +90,7 @@ export async function withPreparedGates<T>(
 ): Promise<T> {
   const { baseline } = given;
   if (baseline === undefined)
-    throw new UsageError('--baseline is missing: specify the known-good etcd, such as --baseline 3.6.16');
+    throw new UsageError('--baseline is missing: specify the known-good etcd, such as --baseline 3.6.18');
   if (candidates.length === 0)
     throw new UsageError('--candidate is missing: specify the etcd under test, such as --candidate ./bin/etcd');
   const stored = [baseline, ...candidates].find(

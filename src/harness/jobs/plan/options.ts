@@ -202,7 +202,7 @@ export const PLAN_OPTIONS = {
   jobs: { ...YOUR_CLUSTER.jobs, help: 'Concurrent CI jobs; each lasts 20 s unless you add --set job-duration=6m' },
   ...HOST_OPTIONS,
   ...TIMEOUT_OPTIONS,
-  ...grouped('Existing cluster (choose one source)', {
+  ...grouped('Existing cluster (choose one of these, or --endpoints)', {
     apiserver: source(
       option(
         '--apiserver',
@@ -304,7 +304,7 @@ export const PLAN_OPTIONS = {
   disk: option(
     '--disk',
     text('MODEL,...', { reads: 'embedded', isCommaSeparated: true, choices: 'disk-models' }),
-    'Disks to compare: model names, or files from probe --save-model',
+    'Your current volume, or several disks to compare: model names, or files from probe --save-model',
   ),
   strictCommits: toggle('--strict-commits', 'Size for a backend commit p99 under 25 ms instead of 100 ms'),
   prices: option('--prices', inputFile, 'YAML file with disk prices to use instead of list prices'),

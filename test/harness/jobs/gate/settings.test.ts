@@ -51,7 +51,7 @@ describe('a --baseline or --candidate value', () => {
   it.each([
     ['', "must start with an etcd binary, a version, 'bundled' or host:port"],
     ['--snapshot-count=100', 'must start with'],
-    ['3.6', 'include the patch number, such as 3.6.16'],
+    ['3.6', 'include the patch number, such as 3.6.18'],
     ['etcd member=3', "unknown setting 'member=3'"],
     ['GOMAXPROCS=2 etcd', 'put environment variables after the program'],
     ['etcd members=0', 'not a whole number from 1 to 9'],

@@ -52,7 +52,7 @@ export function parseSide(text: string, flag: string, env: Variables, signal: In
     throw new UsageError(`${flag}: put environment variables after the program, as in 'etcd GOMAXPROCS=2'`);
   }
   if (/^v?\d+(\.\d+)?$/.test(what)) {
-    throw new UsageError(`${flag}: '${what}' is not a full version: include the patch number, such as 3.6.16`);
+    throw new UsageError(`${flag}: '${what}' is not a full version: include the patch number, such as 3.6.18`);
   }
   if (ENDPOINTS.test(what)) {
     const settings = { ...settingsFromEnvironment(env), ...parseAccess(words, flag, env), endpoints: what.split(',') };

@@ -93,7 +93,7 @@ function startedOnlyText(flag: string): string {
 export const TARGET_OPTIONS = grouped('Target (default: a temporary cluster of the bundled server)', {
   members: option('--members', memberCount, `Number of members to start (default: ${DEFAULT_MEMBERS})`),
   etcd: {
-    ...option('--etcd', etcdBinary, 'Start a real etcd: a path, a name in PATH, or a version such as 3.6.16'),
+    ...option('--etcd', etcdBinary, 'Start a real etcd: a path, a name in PATH, or a version such as 3.6.18'),
     rules: [{ excludes: ['--endpoints'] }],
   },
   releases: RELEASES_OPTION,
