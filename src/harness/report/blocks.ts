@@ -64,6 +64,8 @@ export interface Figure {
   readonly note: string;
   /** Set only if the value was checked against a limit. */
   readonly verdict?: Verdict;
+  /** A setting that needs no change is not emphasized. */
+  readonly isUnchanged?: boolean;
 }
 
 /** The groups of checks, in the order in which they are shown. */

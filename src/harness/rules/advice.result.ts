@@ -1,5 +1,5 @@
 /** Builds the etcd setting recommendations that are stored in results. */
-import { adviseCapacity } from './capacity.ts';
+import { adviseCapacity, adviseProbedCapacity } from './capacity.ts';
 import type { AdviceInput } from './evidence.ts';
 import { timeouts, timeoutsForPeers, type ProbedPeer } from './timeouts.ts';
 import type { Probe, Recommendation } from '../results/run/index.ts';
@@ -13,9 +13,13 @@ export function peerTimeouts(probes: readonly Probe[], peers: readonly ProbedPee
   return peers.length === 0 ? [] : timeoutsForPeers(probes, peers).map(recommendation);
 }
 
-/** Returns the timeouts for a probed disk at typical peer RTTs. */
-export function assumedTimeouts(probe: Probe): Recommendation[] {
-  return timeoutsForPeers([probe], []).map(recommendation);
+/** Returns the settings for a probed disk. Without peers, the timeouts are for typical RTTs. */
+export function probeRecommendations(probe: Probe): Recommendation[] {
+  const measured = probeTimeouts(probe);
+  // Only a probe with a sizing has reproduced a whole member.
+  if (probe.sizing === undefined) return measured;
+  const advised = measured.length > 0 ? measured : timeoutsForPeers([probe], []).map(recommendation);
+  return [...advised, ...adviseProbedCapacity(probe.sizing).map(recommendation)];
 }
 
 /** Adds the peer RTTs to a probe, with the timeouts recommended for that disk and network. */

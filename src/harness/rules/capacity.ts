@@ -36,7 +36,18 @@ export type CapacityAdvice =
 
 export function adviseCapacity(context: AdviceInput): CapacityAdvice[] {
   const sizing = context.facts.sizing ?? sizingWithoutWorkload(context);
-  return [adviseQuota(context, sizing), adviseRetention(context, sizing), snapshotCount(context, sizing)];
+  return [adviseQuota(context, sizing), adviseRetention(sizing, context.run), snapshotCount(context, sizing)];
+}
+
+/** The quota that a probe checked the free space against, and the compaction that this quota assumes. */
+export function adviseProbedCapacity(sizing: Sizing): CapacityAdvice[] {
+  const quota: QuotaSetting = {
+    id: 'quota-backend-bytes',
+    ...compareValues(sizing.currentQuotaBytes ?? null, sizing.quotaBytes),
+    because: [{ id: 'quota', sizing }],
+    need: { id: 'quota', needed: sizing.quotaBytes, sizing },
+  };
+  return sizing.autoCompaction ? [quota, adviseRetention(sizing)] : [quota];
 }
 
 /** Sizes a run whose objects are unknown, such as a partial run. Assumes Kubernetes. */
@@ -96,9 +107,9 @@ export function quotaForRetry({ run, facts }: AdviceInput): number {
   return minQuotaFor(facts.expectedDbBytes ?? 0, { fileBytes, quotaBytes: run.target.largestQuotaBytes });
 }
 
-function adviseRetention({ run }: AdviceInput, sizing: Sizing): CapacityAdvice {
+function adviseRetention(sizing: Sizing, run?: AdviceInput['run']): CapacityAdvice {
   const id = 'auto-compaction-retention';
-  const { autoCompactionMode, autoCompactionRetention: current = null } = run.target.settings ?? {};
+  const { autoCompactionMode, autoCompactionRetention: current = null } = run?.target.settings ?? {};
   if (sizing.autoCompaction !== undefined) {
     const need = { id: 'uncompacted', needed: sizing.autoCompaction.retentionS, sizing } as const;
     const answer = current === null ? 'set' : 'change';

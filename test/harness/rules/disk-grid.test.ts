@@ -47,7 +47,11 @@ describe('a comparison table of simulated disks and workloads', () => {
     expect(text).toMatch(
       /✓ gp3 5 ms (7\d0 jobs at 3,000 IOPS) \S+ ✓ io2 5 ms \1 .*\? nvme 635 µs depends on the drive/,
     );
-    expect(text).toMatch(/ nvme (✓ < 4 ms ){3}ssd/);
+    expect(text).toMatch(/ nvme (< 4 ms ){3}ssd/);
+    const titles = (await render(result, 'markdown')).match(/(?<=^#+ ).*/gm);
+    expect(titles).toEqual(expect.arrayContaining(['Simulation', 'Assumptions']));
+    expect(titles).not.toContain('Latency');
+    expect(titles).not.toContain('Storage cost');
     expect(await render(result, 'html')).toMatch(/class="highlighted">\s*<th.*gp3[^]*Modeled WAL fsync p99/);
   });
 
@@ -146,7 +150,7 @@ describe('a comparison table of simulated disks and workloads', () => {
   it('shows the completed runs after an interrupt, and recommends no disk', () => {
     const result = diskComparison({ disks: [diskResult('io2', simulated('io2', 'ci-200-jobs'))] }, ['io2', 'gp3']);
     expect(result).toMatchObject({ verdict: 'inconclusive', recommended: [], notMeasured: ['gp3'] });
-    expect(summary(result)).toMatch(/\? gp3 +5 ms[^]*io2 +✓ < 4 ms.*\n +gp3 +–/);
+    expect(summary(result)).toMatch(/\? gp3 +5 ms[^]*io2 +< 4 ms.*\n +gp3 +–/);
   });
 });
 

@@ -158,7 +158,7 @@ export function probeRateChart(probe: Probe): Chart | undefined {
   });
 }
 
-const SEGMENT = { letter: 'W', label: 'WAL segment switch' };
+const SEGMENT = { letter: 'R', label: 'WAL segment switch (rotation)' };
 const LEVEL = { letter: 'M', label: 'sustained change' };
 const CREDITS = { letter: 'B', label: 'burst credits ran out' };
 const WRITE_BURST = { letter: 'B', label: 'write burst', shade: 'second' } as const;

@@ -27,13 +27,14 @@ export function maintenanceSection(
   maintenance: Maintenance | undefined,
   sizing: Sizing | undefined,
   later?: { readonly label: string; readonly times: Maintenance },
+  label = 'This database',
 ): Blocks {
   if (maintenance === undefined || sizing === undefined) return undefined;
   const { database, disk } = maintenance;
   const { fileBytes, inUseBytes = fileBytes } = database;
   const full = filledTo(database, sizing.quotaBytes);
   const columns = [
-    { label: 'This database', times: maintenance },
+    { label, times: maintenance },
     ...(later ? [later] : []),
     {
       label: 'Full quota',

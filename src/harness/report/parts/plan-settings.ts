@@ -77,7 +77,10 @@ export function settingsCard(plan: Plan, note = settingsNote(plan)): FigurePanel
   const notes: Partial<Record<Setting['answer'], string>> = { change: 'change', set: 'or yours, if higher' };
   const figures = plan.settings.map((setting): Figure => {
     const { label, value } = wordsOf(setting);
-    return { label, value, note: isNewCluster(plan) ? '' : (notes[setting.answer] ?? 'keep') };
+    const isUnchanged =
+      setting.answer === 'keep' ||
+      (isNewCluster(plan) && setting.recommended === NEVER_LOWERED_DEFAULTS[setting.setting]);
+    return { label, value, note: isNewCluster(plan) ? '' : (notes[setting.answer] ?? 'keep'), isUnchanged };
   });
   return { title: SETTINGS_TITLE, figures, note };
 }

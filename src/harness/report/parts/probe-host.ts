@@ -46,7 +46,8 @@ const DIFFERENT_FACTOR = 1.05;
 export function longestFsyncNote(probe: Probe): Item[] {
   const stallMs = probe.checks.find(({ id }) => id === 'stall')?.measured;
   const latencies = [judgedLatency(probe), ...(probe.phases ?? []).map(({ walFsyncMs }) => walFsyncMs)];
-  const maxMs = Math.max(...latencies.map(({ max }) => max ?? 0));
+  // The judged latency has only a weighted share of the compaction's samples.
+  const maxMs = Math.max(...latencies.map(({ max }) => max ?? 0), probe.compaction?.walFsyncMs.max ?? 0);
   // The latencies of a ladder include queueing.
   if (stallMs === undefined || probe.hostDelays === undefined || probe.ladder || !isStall(Math.max(stallMs, maxMs)))
     return [];

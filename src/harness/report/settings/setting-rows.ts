@@ -68,10 +68,15 @@ export function memoryRow({ database, maintenance }: Partial<Probe> = {}, sizing
   if (!database || !maintenance) return ['Memory', undefined];
   const probed = formatBytes(database.sizeBytes);
   const largest = formatBytes(Math.max(database.sizeBytes, sizing?.databaseBytes ?? 0));
+  const reserved = formatBytes(reserveFor(database));
+  const step =
+    workload === undefined
+      ? 'run etcdmark plan with the same cluster options'
+      : `pass the result of ${workload} to etcdmark plan --run`;
   const sentences = [
-    `Reserve ${formatBytes(reserveFor(database))} for etcd with the probe’s database of ${probed}, and set no container limit.`,
-    largest !== probed &&
-      `For the estimate of ${largest}, ${workload === undefined ? 'run etcdmark plan with the same cluster options' : `pass the result of ${workload} to etcdmark plan --run`}.`,
+    largest === probed
+      ? `Reserve ${reserved} for etcd with the probe’s database of ${probed}, and set no container limit.`
+      : `Reserve at least ${reserved} for etcd, and set no container limit. For the exact amount at ${largest}, ${step}.`,
     'The reservation includes room for lists and a defragmentation, and assumes a snapshot count of 10,000 or less.',
     evictionText(maintenance),
   ];
@@ -99,5 +104,11 @@ export function settingFigure(
   const value = Number(advised.recommended);
   const before = Number(advised.current) || NEVER_LOWERED_DEFAULTS[advised.setting]!;
   const origin = advised.current ? 'current' : 'default';
-  return { label, value: format(value), note: value === before ? `${origin} value` : `${origin}: ${format(before)}` };
+  const isUnchanged = value === before;
+  return {
+    label,
+    value: format(value),
+    note: isUnchanged ? `${origin} value` : `${origin}: ${format(before)}`,
+    isUnchanged,
+  };
 }

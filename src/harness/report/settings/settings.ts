@@ -77,6 +77,10 @@ function hasStartedMembers({ runs = [] }: Advice): boolean {
   return runs.some(({ target }) => target.kind !== 'endpoints');
 }
 
+function isProbeOnly({ probe, runs }: Advice): boolean {
+  return probe !== undefined && runs === undefined;
+}
+
 /** Resolves each recommendation to a single value, and drops current values that are not the user's. */
 export function resolveRecommendations(advice: Advice): Recommendation[] {
   return advice.recommendations.map((recommendation) => {
@@ -100,7 +104,7 @@ export function buildSnippets(advice: Advice): Snippets {
   const { sizing, roomBytes = Infinity } = advice;
   return {
     settings: resolveRecommendations(advice),
-    isNew: hasStartedMembers(advice),
+    isNew: hasStartedMembers(advice) || isProbeOnly(advice),
     isKubernetes: (sizing ?? advice.conditional?.sizing)?.isKubernetes ?? true,
     snapshotCount: sizing?.snapshotCount,
     warning: sizing && roomBytes < sizing.minVolumeBytes ? resizeFirstText(sizing) : undefined,
@@ -110,15 +114,17 @@ export function buildSnippets(advice: Advice): Snippets {
 /** The settings section of a full report. */
 export function settingsSection(advice: Advice): Blocks {
   const { recommendations, conditional } = advice;
+  // A probe shows its database among its own results.
+  const sized = isProbeOnly(advice) ? { ...advice, sizing: undefined } : advice;
   const sources = [...new Set(recommendations.map(({ source }) => source))];
   return (
     (recommendations.length > 0 || advice.probe?.maintenance !== undefined) &&
     section(
       SETTINGS_TITLE,
       facts([
-        ...sizeRows(advice),
+        ...sizeRows(sized),
         ...settingRows(advice),
-        memoryRow(advice.probe, advice.sizing, largestWorkload(advice)),
+        memoryRow(advice.probe, sized.sizing, largestWorkload(advice)),
       ]),
       recommendations.length > 0 &&
         snippetsSection(buildSnippets(advice), topologyTable(advice), `Sources: ${sources.join('; ')}.`),
@@ -145,14 +151,7 @@ export function settingsPanel(advice: Advice): FigurePanel | undefined {
   const { sizing } = advice;
   const settings = resolveRecommendations(advice);
   const [heartbeat, election] = settings.filter(isTimeout);
-  // A probe has no recommendation for the quota, only the sizing that its free space was checked against.
-  const quota =
-    settings.find(({ setting }) => setting === 'quota-backend-bytes') ??
-    (sizing && {
-      setting: 'quota-backend-bytes',
-      recommended: sizing.quotaBytes,
-      current: sizing.currentQuotaBytes ?? null,
-    });
+  const quota = settings.find(({ setting }) => setting === 'quota-backend-bytes');
   const figures = [
     settingFigure('Heartbeat interval', heartbeat, formatMs),
     settingFigure('Election timeout', election, formatMs),
@@ -167,7 +166,7 @@ export function settingsPanel(advice: Advice): FigurePanel | undefined {
   return figures.length > 0 ? { title: SETTINGS_TITLE, figures, note: joined(notes, ' ') } : undefined;
 }
 
-/** The settings of an assessment's summary. */
+/** The settings in the summary of a probe or an assessment. */
 export function settingsSummary(advice: Advice): Blocks {
   const rows = facts(settingRows(advice));
   return rows && section(SETTINGS_TITLE, rows);
@@ -199,10 +198,11 @@ export function sizingWarnings({ sizing, runs = [] }: Advice): Item[] {
 }
 
 /** The volume row is omitted after a probe, whose checks already include the free space. */
-function sizeRows({ sizing, roomBytes, runs = [] }: Advice): Fact[] {
+function sizeRows(advice: Advice): Fact[] {
+  const { sizing, roomBytes, runs = [] } = advice;
   if (sizing === undefined) return [];
   const condition = sizing.autoCompaction ? 'with the compaction below' : 'under sustained load';
-  const basis = runs.length > 1 ? `largest estimate of the ${runs.length} workloads` : 'estimated';
+  const basis = runs.length > 1 ? `estimated for ${largestWorkload(advice) ?? 'the largest workload'}` : 'estimated';
   return [
     ['Database size', `About ${formatBytes(sizing.databaseBytes)} ${condition} (${basis}).`],
     ['Volume', roomBytes === undefined ? `${formatBytes(sizing.volumeBytes)}. ${quotaCostText(sizing)}.` : undefined],
@@ -235,7 +235,7 @@ function isDefaultCount({ current, recommended }: Recommendation): boolean {
   return current === recommended && recommended === DEFAULT_THRESHOLDS.snapshotCount.value;
 }
 
-function timeouts(heartbeat: Recommendation, election: Recommendation, { runs }: Advice): Fact {
+function timeouts(heartbeat: Recommendation, election: Recommendation, { runs, probe }: Advice): Fact {
   if (heartbeat.recommended === null || election.recommended === null) return ['Timeouts', heartbeat.settle];
   const { need, recommended, answer, setting } = election;
   const isRaised = answer !== 'keep' && need?.value === recommended && need.value > NEVER_LOWERED_DEFAULTS[setting]!;
@@ -245,7 +245,10 @@ function timeouts(heartbeat: Recommendation, election: Recommendation, { runs }:
     isKnown ? { heartbeatMs: Number(heartbeat.current), electionMs: Number(election.current) } : undefined,
     isRaised && `${capitalize(need.because)}.`,
     rttBasisText(heartbeat),
-    heartbeat.cases && (runs ? 'To measure it, add --peer HOST:2380.' : heartbeat.settle && `${heartbeat.settle}.`),
+    heartbeat.cases &&
+      (runs || (probe && !probe.peers)
+        ? 'To measure it, add --peer HOST:2380.'
+        : heartbeat.settle && `${heartbeat.settle}.`),
   );
 }
 
@@ -258,7 +261,8 @@ function rttBasisText({ cases, because }: Recommendation): string | undefined {
 function quotaFact({ current, recommended, because }: Recommendation, advice: Advice): Fact {
   if (recommended === null) return ['Quota', 'To get a recommendation, run etcdmark advise on this result.'];
   // After a pass, the next step of the probe already says that the volume is too small.
-  const resize = advice.runs?.some(({ verdict }) => verdict !== 'pass') && buildSnippets(advice).warning;
+  const results = advice.runs ?? (advice.probe ? [advice.probe] : []);
+  const resize = results.some(({ verdict }) => verdict !== 'pass') && buildSnippets(advice).warning;
   return quotaRow(Number(recommended), Number(current), because[0] && `${because[0].text}.`, resize);
 }
 

@@ -124,7 +124,9 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
     probe?.verdict === 'fail' && diskSection(probe),
     settingsSection(advice),
     probe && probe.verdict !== 'fail' && diskSection(probe),
-    maintenanceSection(probe ? probe.maintenance : unprobed, sizing ?? probe?.sizing),
+    probe
+      ? maintenanceSection(probe.maintenance, sizing ?? probe.sizing, undefined, 'Simulated database')
+      : maintenanceSection(unprobed, sizing),
     sectionWithId(
       'workloads',
       'Workloads',
@@ -135,9 +137,12 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
       note(probe && fsyncComparisonText(probe, runs)),
       !plan && links.length > 0 && htmlOnly(note('Each workload links to its own report with more charts.')),
       !probe && slowestFsyncChart(runs),
-      workloadCharts(runs),
-      isBundled &&
-        collapsedInReport('Bundled server details', table({ title: 'Request latency', ...latencyTable(runs) })),
+      isBundled
+        ? collapsedInReport('Bundled server details', [
+            table({ title: 'Request latency', ...latencyTable(runs) }),
+            workloadCharts(runs),
+          ])
+        : workloadCharts(runs),
       runs.map((run) => paragraph(paceText(run))),
       reasonList(open),
       reasonList(

@@ -88,8 +88,8 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
     next: [conditionsText(grid)],
     startedAt: first.startedAt,
   });
-  const simulation = compared && section('Simulation', table(gridTable(grid, false)));
-  if (summary) return [head, simulation, panel && panelSection(panel)];
+  const simulation = compared && table(gridTable(grid, false));
+  if (summary) return [head, section('Simulation', simulation), panel && panelSection(panel)];
   const isBundled = first.target.kind === 'bundled';
   const requestTables = [
     grid.workloads.map((name) => requestTable(name, result.disks)),
@@ -98,10 +98,10 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
   return [
     head,
     compared && namedDisksChart(compared),
-    simulation,
     kneeSection(rows),
     section(
-      'Latency',
+      compared ? 'Simulation' : 'Latency',
+      simulation,
       !compared && grid.workloads.map((name) => walChart(name, result.disks)),
       !isBundled && grid.workloads.map((name) => requestChart(name, result.disks)),
       isBundled || isSimulated ? collapsedInReport('Request latency', requestTables) : requestTables,
@@ -128,7 +128,7 @@ function isPassedDriveClass(row: DiskRow): boolean {
   return row.verdict === 'pass' && row.offer !== undefined && isDriveClass(row.offer);
 }
 
-/** Only one table of a report marks the disks. */
+/** Only one table of a report marks the disks. The other marks only the runs that did not pass. */
 function gridTable({ workloads, rows, best, isSimulated }: DiskGrid, marksDisks: boolean): DataTable {
   const labels = shortenPaths(rows.map(({ name }) => name));
   const hasProbes = rows.some(({ probe }) => probe !== undefined);
@@ -139,14 +139,11 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid, marksDisks:
     row.probe ? { mark: row.probe.verdict, text: p99Text(fsyncLatency(row)) } : '–';
   const workloadCell = ({ cells }: DiskRow, workload: string): Cell => {
     const [cell] = worstFirst(cellsOf(workload, cells));
-    return cell
-      ? {
-          mark: workloadMark(cell.run, cell.verdict),
-          text: isSimulated
-            ? simulatedText(cell.run.server.walFsyncMs.p99, LIMIT_MS)
-            : p99Text(cell.run.server.walFsyncMs),
-        }
-      : '–';
+    if (cell === undefined) return '–';
+    const { walFsyncMs } = cell.run.server;
+    const mark = workloadMark(cell.run, cell.verdict);
+    const text = isSimulated ? simulatedText(walFsyncMs.p99, LIMIT_MS) : p99Text(walFsyncMs);
+    return marksDisks || mark !== 'pass' ? { mark, text } : text;
   };
   return {
     title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
@@ -276,11 +273,11 @@ function costSection(rows: readonly DiskRow[], plan: StoredPlan): Blocks {
   const offers = rows.flatMap((row) =>
     row.offer ? [[{ mark: rowMark(row), text: row.name }, row.offer] as const] : [],
   );
-  return section(
-    'Storage cost',
-    !asksWhichDisk(plan) && table(offersTable(plan, offers)),
-    paragraph(joined([basis, pricesText(plan)], ' ')),
-  );
+  const assumptions = paragraph(joined([basis, pricesText(plan)], ' '));
+  // The summary has the costs of a plan that compares the disks.
+  return asksWhichDisk(plan)
+    ? section('Assumptions', assumptions)
+    : section('Storage cost', table(offersTable(plan, offers)), assumptions);
 }
 
 function walChart(workload: string, all: readonly DiskResult[]): Blocks {

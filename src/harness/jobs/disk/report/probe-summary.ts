@@ -169,9 +169,8 @@ function limitAboveTarget(probe: Probe, { id, verdict, measured = 0, needed = 0 
 
 function markText(probe: Probe, check: Check): string | undefined {
   const limit = limitAboveTarget(probe, check);
-  if (limit !== undefined && check.isWarning) return `Commits missed the target, but met the limit of ${limit}.`;
-  if (warningSuffix(check) === '') return undefined;
-  if (!check.isWarning) return 'Commits missed the target, but there is too little evidence for a warning.';
+  if (limit !== undefined) return `Commits missed the target, but met the limit of ${limit}.`;
+  if (!check.isWarning || warningSuffix(check) === '') return undefined;
   const stallCount = countEpisodes(probe, check) ?? 1;
   if (check.id === 'wal-fsync')
     return 'The margin is thin: the p99 is within 20% of the limit, and etcd may exceed it.';

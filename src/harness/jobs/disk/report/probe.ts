@@ -1,11 +1,13 @@
 /** The report for one probe, including the disk's history. */
-import { assumedTimeouts, probeTimeouts } from '../../../rules/advice.result.ts';
+import { probeRecommendations, probeTimeouts } from '../../../rules/advice.result.ts';
 import { pluralize, formatCount, formatMs, formatSeconds } from '../../../base/format/figures.ts';
 import { formatInstant, type Probe } from '../../../results/run/index.ts';
 import {
   answer,
   type Blocks,
   chart,
+  collapsed,
+  flat,
   reportOnly,
   terminalOnly,
   line,
@@ -32,7 +34,7 @@ import { failureChart } from './probe-failure.ts';
 import { kneeSection, kneeTexts } from './probe-knee.ts';
 import { recipeView, fioText, recipeText } from '../../../report/parts/probe-recipes.ts';
 import { probeSummary } from './probe-summary.ts';
-import { settingsPanel, settingsSection } from '../../../report/settings/settings.ts';
+import { settingsPanel, settingsSection, settingsSummary } from '../../../report/settings/settings.ts';
 import { verifyResultRow } from '../../../report/settings/verify-row.ts';
 import { maintenanceSection } from '../../../report/parts/maintenance.ts';
 
@@ -42,14 +44,17 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
   const { table: recipeTable, reasons = [] } = recipeView(probe);
   const about = joined([hostLabel(environment), path, volume.device, volume.filesystem, volume.class]);
   const head = { subject: 'Disk probe', ...probeSummary(probe), partial };
-  const recommendations = probeTimeouts(probe);
-  const panel = settingsPanel({
-    // Only a probe with a sizing has reproduced a whole member.
-    recommendations: recommendations.length === 0 && probe.sizing ? assumedTimeouts(probe) : recommendations,
+  const hasPeers = probeTimeouts(probe).length > 0;
+  const advice = {
+    recommendations: probeRecommendations(probe),
     sizing: probe.sizing,
     roomBytes: probe.database?.roomBytes,
-  });
-  const settings = settingsSection({ recommendations, probe, verify: verifyResultRow(options, probe.command) });
+    probe,
+    ...(hasPeers && { verify: verifyResultRow(options, probe.command) }),
+  };
+  const panel = settingsPanel(advice);
+  const settings = settingsSection(advice);
+  const terminalHead = summary ? { ...head, panel, settings: flat(settingsSummary(advice)) } : head;
   const isShort = brief === true || summary === true;
   const inFull = (blocks: Blocks): Blocks => (isShort ? reportOnly(blocks) : blocks);
   const checks = probeReasons(probe);
@@ -59,14 +64,16 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
   const why = section(
     'Checks',
     paragraph(recipeText(probe)),
-    reportOnly(list(unnoted)),
+    // The summary has a row for each check.
+    reportOnly(list(unnoted.filter(({ aside }) => aside === undefined))),
+    collapsed('Limits and sources', list(unnoted.filter(({ aside }) => aside !== undefined))),
     terminalOnly(list(details ? unnoted : checks)),
     note(probeRemarks(probe)),
   );
   return [
     reportOnly(answer({ ...head, about, startedAt, panel })),
     // Scripts read this line.
-    terminalOnly(summary || details ? answer(head) : line(probeVerdictLine(probe))),
+    terminalOnly(summary || details ? answer(terminalHead) : line(probeVerdictLine(probe))),
     !summary && !details && terminalOnly(kneeTexts(probe, path).map((text) => line(text))),
     kneeSection([{ name: path, probe }]),
     section('Failed check', failureChart(probe)),
@@ -85,7 +92,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
         table(recipeTable),
       ]),
     inFull(why),
-    recommendations.length > 0 ? settings : inFull(settings),
+    hasPeers && !summary ? settings : inFull(settings),
     historySection(probe, history),
     inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'host', 'rate']))),
     reproduceSection(probe.command, environment, [

@@ -82,7 +82,7 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
   return {
     title: `${name} by ${AXES[unit]}`,
     caption:
-      'Each mark is one trial: a circle passed all checks, and a red cross missed one, which the data table names. The line joins the full trials that decide the capacity.',
+      'Each mark is one trial: a circle passed all checks, and a red cross missed one, which the data table names. Large marks are the full trials that decide the capacity, and small ones only find the range.',
     legend: linesLegend(labels, limitMs),
     description: lines.map(({ label, knee }) => `${label}: ${carriedText(knee)}.`).join(' '),
     height: 240,

@@ -1,0 +1,71 @@
+/** The reports of a probe and an assessment that were measured. */
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import { describe, expect, it } from 'vitest';
+import { render } from '../../../../../src/harness/jobs/reports.ts';
+import { longestFsyncNote } from '../../../../../src/harness/report/parts/probe-host.ts';
+import { memoryRow, settingFigure } from '../../../../../src/harness/report/settings/setting-rows.ts';
+import type { Result, ResultOf } from '../../../../../src/harness/results/result.ts';
+import { upgradeResult } from '../../../../../src/harness/store/upgrade.ts';
+import { markdownOf, pageOf } from '../../../../support/reports.ts';
+
+const GOLDEN = new URL('../../../../golden/', import.meta.url);
+const read = (path: string): Buffer => readFileSync(new URL(path, GOLDEN));
+const parse = <Of extends Result>(json: Buffer): Of => upgradeResult<Of>(JSON.parse(json.toString()) as Of);
+
+const probe = parse<ResultOf<'probe'>>(read('released/1bd52f6/history/probe-2027-01-04T17-07-23-217Z-1.json'));
+const assessment = parse<ResultOf<'assessment'>>(gunzipSync(read('report/measured/assessment.json.gz')));
+
+async function textOf(result: Result, options: Parameters<typeof render>[2]): Promise<string> {
+  return (await render(result, 'text', options)).replaceAll(/\s+/g, ' ');
+}
+
+describe('a probe', () => {
+  it.each(['pass', 'fail', 'inconclusive'] as const)('prints the settings once in a %s summary', async (verdict) => {
+    const text = await textOf({ ...probe, verdict }, { summary: true });
+    expect(text.match(/Recommended etcd settings/g)).toHaveLength(1);
+    expect(text).toMatch(/100 ms heartbeat, 1 s election timeout|Heartbeat interval 100 ms · Election timeout 1 s/);
+    expect(text).toContain('Quota 8 GiB');
+  });
+
+  it('explains the settings with --details, and has them in its snippets', async () => {
+    expect(await textOf(probe, { details: true })).toMatch(/Timeouts Keep the defaults.* add --peer .* Quota 8 GiB\./);
+    expect(await markdownOf(probe)).toContain('--quota-backend-bytes=8589934592');
+  });
+
+  it('prints no settings with --quiet', async () => {
+    expect(await textOf(probe, { brief: true })).not.toContain('Recommended etcd settings');
+  });
+
+  it('collapses the checks that the summary shows', async () => {
+    expect(await pageOf(probe)).toMatch(/<summary>Limits and sources<\/summary>(?:(?!<\/details>)[^])*Source: /);
+  });
+
+  it('counts the fsyncs during a compaction for the longest fsync', () => {
+    const checks = probe.checks.map((check) => (check.id === 'stall' ? { ...check, measured: 400 } : check));
+    const walFsyncMs = { ...probe.walFsyncMs, max: 116 };
+    const compaction = { ...probe.compaction!, walFsyncMs: { ...walFsyncMs, max: 119 } };
+    expect(longestFsyncNote({ ...probe, checks, walFsyncMs, compaction })[0]?.text).toContain('took 119 ms');
+  });
+});
+
+describe('an assessment', () => {
+  it('collapses the latency charts of the bundled server', async () => {
+    const [shown, collapsed] = (await pageOf(assessment)).split('<summary>Bundled server details');
+    expect(shown).not.toContain('id="workload-');
+    expect(collapsed).toContain('id="workload-latency"');
+  });
+
+  it('gives only a minimum of memory for a database larger than that of the probe', () => {
+    const sizing = { ...probe.sizing!, databaseBytes: 2 * probe.database!.sizeBytes };
+    expect(memoryRow(probe, sizing, 'event-flood')[1]).toMatch(/^Reserve at least .* the result of event-flood /);
+  });
+});
+
+it.each([
+  [100, true],
+  [200, false],
+])('marks a heartbeat interval of %i ms as unchanged: %s', (recommended, isUnchanged) => {
+  const advised = { setting: 'heartbeat-interval', recommended, current: null };
+  expect(settingFigure('Heartbeat interval', advised, String)).toMatchObject({ isUnchanged });
+});
