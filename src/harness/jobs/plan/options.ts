@@ -304,7 +304,7 @@ export const PLAN_OPTIONS = {
   disk: option(
     '--disk',
     text('MODEL,...', { reads: 'embedded', isCommaSeparated: true, choices: 'disk-models' }),
-    'Your current volume, or several disks to compare: model names, or files from probe --save-model',
+    'Your disk, or several to compare, as model names or model files',
   ),
   strictCommits: toggle('--strict-commits', 'Size for a backend commit p99 under 25 ms instead of 100 ms'),
   prices: option('--prices', inputFile, 'YAML file with disk prices to use instead of list prices'),
