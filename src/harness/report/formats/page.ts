@@ -292,9 +292,10 @@ function listHtml(items: readonly Item[]): Html {
   </ul>`;
 }
 
-function figureHtml({ label, value, note, verdict }: Figure): Html {
+function figureHtml({ label, value, note, verdict, isUnchanged }: Figure): Html {
   return html`<li>
-    <span class="label">${prose(label)}</span> <span class="value">${prose(value)} ${sign(verdict)}</span>
+    <span class="label">${prose(label)}</span>
+    <span class="${isUnchanged ? 'value unchanged' : 'value'}">${prose(value)} ${sign(verdict)}</span>
     <span class="small">${prose(note)}</span>
   </li>`;
 }

@@ -11,8 +11,8 @@ import {
   formatPercent,
 } from '../../base/format/figures.ts';
 import { isMeasured, type Latency, type Probe } from '../../results/run/index.ts';
-import { TIMINGS } from '../../results/run/timings.ts';
-import { type Blocks, chart, facts, paragraph, section, table } from '../blocks.ts';
+import { TIMINGS, type Timings } from '../../results/run/timings.ts';
+import { type Blocks, chart, collapsed, facts, paragraph, section, table, terminalOnly } from '../blocks.ts';
 import { fsyncChart } from '../charts/distribution.ts';
 import { hostDelayChart } from '../charts/host-delays.ts';
 import { ladderChart } from '../charts/latency-by-rate.ts';
@@ -45,15 +45,17 @@ export function probeEvidence(probe: Probe): Blocks {
     latencyTable(probe, latencies),
     paragraph(fioText(probe)),
     peerTable(probe),
-    section('Volume and host', diskFacts(probe)),
+    terminalOnly(section('Volume and host', diskFacts(probe))),
+    collapsed('Volume and host', diskFacts(probe)),
   ];
 }
 
 /** Lists the measured latencies. The details of fsyncs and commits follow those two timings. */
 function listLatencies(probe: Probe): { label: string; latency: Latency }[] {
+  const whileCompacting: Timings = probe.compaction ?? {};
   const [fsync, commit, ...others] = TIMINGS.map((timing) => ({
     label: TIMING_NAMES[timing].operation,
-    latency: probe[timing],
+    latency: withMaxOf(probe[timing], whileCompacting[timing]),
   }));
   return [
     fsync!,
@@ -64,6 +66,11 @@ function listLatencies(probe: Probe): { label: string; latency: Latency }[] {
     ...others,
     { label: 'WAL segment switch', latency: probe.segmentSwitchMs },
   ].flatMap(({ label, latency }) => (isMeasured(latency) ? [{ label, latency }] : []));
+}
+
+/** An overall latency has only a weighted share of the compaction's samples, so it can lack the slowest. */
+function withMaxOf(overall: Latency | undefined, part: Latency | undefined): Latency | undefined {
+  return isMeasured(overall) && isMeasured(part) ? { ...overall, max: Math.max(overall.max, part.max) } : overall;
 }
 
 /** Says how reliable a p99.9 is. */

@@ -133,6 +133,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
 
   it('charts each workload of an assess report on its own timeline', async () => {
     await open('assessment');
+    await page.getByText('Bundled server details').click();
     for (const [i, { series }] of results.assessment.runs.entries()) {
       const chart = page.locator('#workloads [data-timeline] .plot:visible').nth(i);
       await chart.press('ArrowRight');

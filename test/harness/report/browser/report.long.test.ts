@@ -286,7 +286,7 @@ describeWithPeers(['chromium'], 'the HTML report in a browser', () => {
     await withPage('assessment', { width: 1440, folded: true }, async (page) => {
       expect(await page.locator('h1').innerText()).toMatch(/ meets etcd’s disk requirements$/);
       expect((await page.locator('html').boundingBox())!.height).toBeLessThan(4 * 900);
-      expect(await page.locator('figure:visible').count()).toBe(5);
+      expect(await page.locator('figure:visible').count()).toBe(1);
     });
   });
 
