@@ -1,5 +1,5 @@
 /** Every command reads a real cluster the same way, in each state that people point etcdmark at. */
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:http2';
 import { dirname, join } from 'node:path';
@@ -140,7 +140,7 @@ const TABLE: Record<StateName, Row> = {
     plan: ['fail', 'Defragment m3 to shrink'],
     diagnose: ['quota', 'The database of m3 is almost full.*runbook defragment'],
   },
-  mixed: saying('3\\.6\\.\\d+ on m1 and m2; 3.7.3 on m3', ['one version', '3.7.3 on m3']),
+  mixed: saying('3\\.6\\.\\d+ on m1 and m2; 3.7.5 on m3', ['one version', '3.7.5 on m3']),
   nospace: {
     load: LIGHT,
     dryRun: ['stops', 'm3 raised a NOSPACE alarm'],
@@ -274,7 +274,10 @@ describeWithNewEtcd('a running cluster', () => {
       if (cleanup) {
         expect(result.historyLeft.bytes).toBeGreaterThan(0);
         await readUserData(members);
-        execFileSync('sh', ['-c', cleanup], { env: { PATH: `${dirname(peerPath('etcdctl'))}:${process.env.PATH}` } });
+        const env = { PATH: `${dirname(peerPath('etcdctl'))}:${process.env.PATH}` };
+        const { stderr } = spawnSync('sh', ['-c', cleanup], { env, encoding: 'utf8' });
+        // A lease can expire after the command has listed it.
+        expect(stderr.split('\n').filter((line) => line && !line.includes('requested lease not found'))).toEqual([]);
       }
       if (name === 'two-clusters') expect((await members.at('m4', (etcd) => etcd.status({}))).header!.revision).toBe(1);
       expect(await readUserData(members)).toEqual(cluster.userData);
