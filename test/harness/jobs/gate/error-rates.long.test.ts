@@ -98,7 +98,7 @@ describe.each([
     ['Equal in all metrics', 20, always(LARGE, 1), RULES, 1, 0.05],
     [
       'Pairs: throughput at threshold = margin',
-      400,
+      1_200,
       always('maxRatePerS', 1 / 1.05),
       oneLimit('maxRatePerS', 0.05),
       0.05,

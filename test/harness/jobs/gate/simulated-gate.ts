@@ -12,7 +12,7 @@ import type { Pair } from '../../../../src/harness/results/gate.ts';
 import { hasCompaction } from '../../../../src/harness/measure/runner/index.ts';
 import { measuredMs } from '../../../../src/harness/base/workload/index.ts';
 
-/** Gates of etcd 3.6.16 against itself on two CPUs. */
+/** Gates of etcd 3.6 against itself on two CPUs. gate/replication was recorded in gates of its own. */
 const RECORDINGS = JSON.parse(
   readFileSync(new URL('../../../golden/gate/noise.json', import.meta.url), 'utf8'),
 ) as Record<string, { results: { metric: string; profile?: string }[]; pairs: Pair[]; rounds: Pair[] }[]>;
@@ -73,8 +73,11 @@ function draw(random: Random, pairs: readonly Pair[]): Pair {
   return random.below(2) === 0 ? { baseline, candidate } : { baseline: candidate, candidate: baseline };
 }
 
+const RESULTS = [
+  ...new Map(RECORDINGS[IDLE.recording]!.flatMap(({ results }) => results).map((one) => [one.metric, one])).values(),
+];
 /** The metrics that the recordings have. */
-export const RECORDED_METRICS = RECORDINGS[IDLE.recording]![0]!.results.map(({ metric }) => metric);
+export const RECORDED_METRICS = RESULTS.map(({ metric }) => metric);
 
 /** A stage without rules is skipped, as if it had passed at once. */
 export async function simulateGate(
@@ -86,7 +89,7 @@ export async function simulateGate(
 ): Promise<Decision & { readonly pairs: readonly Pair[] }> {
   const gates = RECORDINGS[recording]!;
   const recorded = gates.flatMap(({ pairs, rounds }) => [...pairs, ...rounds]);
-  const judged = gates[0]!.results.filter(({ metric }) => rules.some((rule) => rule.metric === metric));
+  const judged = RESULTS.filter(({ metric }) => rules.some((rule) => rule.metric === metric));
   const metricsWhere = (isWanted: (metric: string) => boolean) => judged.map(({ metric }) => metric).filter(isWanted);
   const scenarioOf = new Map(
     judged.flatMap(({ metric, profile }) => {

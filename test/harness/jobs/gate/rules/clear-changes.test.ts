@@ -29,6 +29,8 @@ it('names no change whose confidence interval includes zero', () => {
 
 it('names a change in at most one in ten recorded gates of etcd against itself', () => {
   const recordings = readFileSync(new URL('../../../../golden/gate/noise.json', import.meta.url), 'utf8');
-  const gates = Object.values(JSON.parse(recordings) as Record<string, { pairs: Pair[] }[]>).flat();
+  const all = Object.values(JSON.parse(recordings) as Record<string, { pairs: Pair[]; rounds: Pair[] }[]>).flat();
+  // The others ran only one scenario.
+  const gates = all.filter(({ rounds }) => rounds.length > 0);
   expect(gates.filter((gate) => changesIn(gate).length > 0).length / gates.length).toBeLessThanOrEqual(0.1);
 });
