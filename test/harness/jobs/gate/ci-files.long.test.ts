@@ -36,7 +36,10 @@ const ActionSchema = z.strictObject({
     using: z.literal('composite'),
     steps: z.array(
       z.union([
-        z.strictObject({ uses: z.string().regex(/^[\w-]+\/[\w-]+@v\d+$/), with: z.record(z.string(), z.unknown()) }),
+        z.strictObject({
+          uses: z.string().regex(/^[\w-]+\/[\w-]+@[0-9a-f]{40}$/),
+          with: z.record(z.string(), z.unknown()),
+        }),
         z.strictObject({
           name: z.string(),
           id: z.string().optional(),
