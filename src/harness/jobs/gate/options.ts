@@ -8,13 +8,12 @@ import {
   LIVE_ETCD_OPTION,
   RELEASES_OPTION,
   MEMBER_OPTIONS,
-  PEER_OPTIONS,
   QUOTA_OPTION,
 } from '../../measure/setup/targets/options.ts';
 import { GENERATORS_OPTION } from '../../measure/setup/load-options.ts';
 import { option, toggle, type Option, withRules } from '../../measure/setup/options/options.ts';
 import { measuredSeconds, seed, text, inputFile } from '../../measure/setup/options/value-kinds.ts';
-import { withDefaults } from '../../measure/setup/options/your-cluster.ts';
+import { withDefaults, YOUR_CLUSTER } from '../../measure/setup/options/your-cluster.ts';
 
 const EXPLAIN = toggle('--explain', 'Profile a regression even on a running cluster; --no-explain disables profiling');
 /** Like a toggle, but undefined if the flag is not given. */
@@ -60,7 +59,7 @@ export const GATE_OPTIONS = {
     databaseBytes: `${formatBytes(DEFAULT_DATABASE_BYTES)}; 0 for none`,
   }),
   peerRttMs: {
-    ...PEER_OPTIONS.peerRttMs,
+    ...YOUR_CLUSTER.peerRttMs,
     help: 'Peer RTT in ms, only recorded in the result; --link-rtt-ms simulates it',
   },
   ...MEMBER_OPTIONS,
