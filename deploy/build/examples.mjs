@@ -22,7 +22,7 @@ const VERDICT_EXIT_CODES = [0, 3, 99];
 const EXAMPLES = {
   probe: { command: 'probe /var/lib/etcd' },
   disk: { command: 'assess /var/lib/etcd', hasReport: true, picture: ['docs/report.webp', 'header'] },
-  capacity: { command: 'probe /var/lib/etcd --jobs 100 --find-knee --search-time 5m', hasReport: true },
+  capacity: { command: 'probe /var/lib/etcd --jobs 100 --find-knee --search-time 4m', hasReport: true },
   disks: { command: 'assess --disk-model nvme,ssd,gp3,io2', hasReport: true },
   gate: {
     command: 'gate --baseline ./etcd-3.7.3 --candidate ./etcd-3.7.2',
@@ -35,20 +35,21 @@ const EXAMPLES = {
       "run mixed-read-write --endpoints 127.0.0.1:2379 --set reads=0 --sweep clients=1,10,100,1000 --slo 'p99<20ms' --duration 10s",
     hasReport: true,
     needsEtcd: true,
+    sampleEnd: /\n\n {2}[?✗•]/,
   },
 };
 
-/** The variable keeps --json out of the command that a report shows. */
+/** Stores the result without --json in its command, which a report shows. */
 async function measure(file, { command, needsEtcd }) {
   const inResults = execa({ cwd: RESULTS, reject: false });
   const etcd = needsEtcd ? inResults({ stdio: 'ignore' })`${at('dist/peers/3.6.18/etcd')}` : undefined;
   try {
     if (etcd) await inResults`${at('dist/peers/3.6.18/etcdctl')} endpoint health`;
-    const line = `"$0" "$1" ${command}`;
-    const { exitCode, stdout } = await inResults({ env: { ETCDMARK_JSON: 'true' }, stderr: 'inherit' })`
+    const line = `"$0" "$1" ${command} --json`;
+    const { exitCode, stdout } = await inResults({ stderr: 'inherit' })`
       sh -c ${line} ${process.execPath} ${at('dist/main.js')}`;
     if (!VERDICT_EXIT_CODES.includes(exitCode)) throw new Error(`etcdmark ${command} exited with ${exitCode}`);
-    writeFileSync(file, stdout);
+    writeFileSync(file, stdout.replaceAll(/ --json(?=")/g, ''));
   } finally {
     etcd?.kill();
     await etcd;
