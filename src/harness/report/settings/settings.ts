@@ -124,7 +124,7 @@ export function settingsSection(advice: Advice): Blocks {
       facts([
         ...sizeRows(sized),
         ...settingRows(advice),
-        memoryRow(advice.probe, sized.sizing, largestWorkload(advice)),
+        memoryRow(advice.probe, advice.sizing, largestWorkload(advice)),
       ]),
       recommendations.length > 0 &&
         snippetsSection(buildSnippets(advice), topologyTable(advice), `Sources: ${sources.join('; ')}.`),
