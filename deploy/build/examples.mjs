@@ -1,5 +1,5 @@
 /**
- * Regenerates the example reports, the README's pictures and its samples:
+ * Regenerates the example reports, the README's picture and its samples:
  *
  *     npm run peers -- 3.6.18 3.7.2 3.7.3 && npm run examples
  *
@@ -11,12 +11,13 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { chromium } from 'playwright-core';
+import { EXIT } from '../../dist/common/platform/process.js';
 import { readResult, render } from '../../dist/harness/index.js';
+import { consecutivePorts } from '../../dist/harness/measure/cluster/ports.js';
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 const RESULTS = at('dist/examples');
-/** Pass, inconclusive and fail. */
-const VERDICT_EXIT_CODES = [0, 3, 99];
+const VERDICT_EXIT_CODES = [EXIT.done, EXIT.inconclusive, EXIT.measuredFail];
 
 /** The README shows the summary of each command that it has, in the text block after the command, up to `sampleEnd`. */
 const EXAMPLES = {
@@ -41,6 +42,8 @@ const EXAMPLES = {
 
 /** Stores the result without --json in its command, which a report shows. */
 async function measure(file, { command, needsEtcd }) {
+  // If another etcd had these ports, the sweep would write to it.
+  if (needsEtcd) await consecutivePorts(2379, 2);
   const inResults = execa({ cwd: RESULTS, reject: false });
   const etcd = needsEtcd ? inResults({ stdio: 'ignore' })`${at('dist/peers/3.6.18/etcd')}` : undefined;
   try {
