@@ -114,15 +114,14 @@ export function buildSnippets(advice: Advice): Snippets {
 /** The settings section of a full report. */
 export function settingsSection(advice: Advice): Blocks {
   const { recommendations, conditional } = advice;
-  // A probe shows its database among its own results.
-  const sized = isProbeOnly(advice) ? { ...advice, sizing: undefined } : advice;
   const sources = [...new Set(recommendations.map(({ source }) => source))];
   return (
     (recommendations.length > 0 || advice.probe?.maintenance !== undefined) &&
     section(
       SETTINGS_TITLE,
       facts([
-        ...sizeRows(sized),
+        // A probe shows its database among its own results.
+        ...(isProbeOnly(advice) ? [] : sizeRows(advice)),
         ...settingRows(advice),
         memoryRow(advice.probe, advice.sizing, largestWorkload(advice)),
       ]),
