@@ -3,7 +3,7 @@
  *
  *     npm run peers -- 3.6.18 3.7.2 3.7.3 && npm run examples
  *
- * Takes about 15 minutes on an idle host, and needs Chromium in PATH and a writable /var/lib/etcd that no etcd uses.
+ * Takes about 20 minutes on an idle host, and needs Chromium in PATH and a writable /var/lib/etcd that no etcd uses.
  * The results stay in dist/examples/, and are only rendered again. Delete one to measure it again.
  */
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ const VERDICT_EXIT_CODES = [EXIT.done, EXIT.inconclusive, EXIT.measuredFail];
 const EXAMPLES = {
   probe: { command: 'probe /var/lib/etcd' },
   disk: { command: 'assess /var/lib/etcd', hasReport: true, picture: ['docs/report.webp', 'header'] },
-  capacity: { command: 'probe /var/lib/etcd --jobs 100 --find-knee --search-time 4m', hasReport: true },
+  capacity: { command: 'probe /var/lib/etcd --jobs 100 --find-knee', hasReport: true },
   disks: { command: 'assess --disk-model nvme,ssd,gp3,io2', hasReport: true },
   gate: {
     command: 'gate --baseline ./etcd-3.7.3 --candidate ./etcd-3.7.2',

@@ -25,6 +25,11 @@ function codeHtml(code: string): HtmlValue {
   return html`<code class="inline">${parts}</code>`;
 }
 
+/** Browsers would wrap a flag or a path at its hyphens. Here, a word breaks only if it is wider than the line. */
+export function commandHtml(command: string): HtmlValue {
+  return command.split(/(\s+)/).map((word) => (word.includes('-') ? html`<span class="long">${word}</span>` : word));
+}
+
 /** Browsers break lines at spaces, hyphens and slashes: `2 MB/s` and `ci-200-jobs` stay whole. */
 function wordsHtml(text: string): HtmlValue {
   return splitWords(text).map((word, i) => [
@@ -45,6 +50,6 @@ export function itemHtml({ title, text, aside, code, href }: Item): HtmlValue {
     href === undefined ? head : html`<a href="${href}">${head}</a>`,
     title !== undefined && [' ', prose(text)],
     aside && html` <small class="source">${prose(aside)}</small>`,
-    code && html`<pre><code>${code}</code></pre>`,
+    code && html`<pre><code>${commandHtml(code)}</code></pre>`,
   ];
 }

@@ -22,7 +22,7 @@ import { html, type Html, type HtmlValue, trusted } from '../html.ts';
 import { pasteable, printable } from './characters.ts';
 import { chartsHtml, type Panel } from './page-chart.ts';
 import { tableHtml } from './page-table.ts';
-import { itemHtml, prose, sign } from './page-text.ts';
+import { commandHtml, itemHtml, prose, sign } from './page-text.ts';
 
 interface RenderContext {
   /** The title of the section around a block. */
@@ -131,7 +131,7 @@ async function blockHtml(block: Exclude<Block, { type: 'chart' }>, place: Render
     case 'note':
       return html`<p class="${block.type === 'note' ? 'note' : 'lead'}">${prose(block.text)}</p>`;
     case 'paste':
-      return html`<pre class="command" tabindex="0"><code>${pasteable(block.text)}</code></pre>`;
+      return html`<pre class="command" tabindex="0"><code>${commandHtml(pasteable(block.text))}</code></pre>`;
     case 'list':
       return listHtml(block.items);
     case 'steps':

@@ -196,16 +196,14 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect(first!.y).toBe(second!.y);
   });
 
-  it('shows the whole menu, one chart per row and an unbroken command on a phone', async () => {
+  it('shows the whole menu, one chart per row and a command with unbroken flags on a phone', async () => {
     await open('run', PHONE);
-    expect((await page.evaluate(cutOffElements)).filter((element) => !element.startsWith('PRE: etcdmark run'))).toEqual(
-      [],
-    );
+    expect(await page.evaluate(cutOffElements)).toEqual([]);
     const [first, second] = [await plot('latency').boundingBox(), await plot('wal-fsync').boundingBox()];
     expect(first!.y).toBeLessThan(second!.y);
-    expect((await page.locator('#section-reproduce-this-result code').first().boundingBox())!.height).toBeLessThan(
-      LINE_PX,
-    );
+    const command = page.locator('#section-reproduce-this-result code').first();
+    expect(await command.innerText()).toBe(await command.textContent());
+    expect((await command.getByText(/^--/).first().boundingBox())!.height).toBeLessThan(LINE_PX);
   });
 
   it.each(['gate', 'failed-gate'])('gives a metric of the %s report at most three lines on a phone', async (name) => {
