@@ -13,13 +13,15 @@ export function peerTimeouts(probes: readonly Probe[], peers: readonly ProbedPee
   return peers.length === 0 ? [] : timeoutsForPeers(probes, peers).map(recommendation);
 }
 
-/** Returns the settings for a probed disk. Without peers, the timeouts are for typical RTTs. */
+/** Returns the settings for a new member on a probed disk. Without a peer RTT, the timeouts are for typical ones. */
 export function probeRecommendations(probe: Probe): Recommendation[] {
   const measured = probeTimeouts(probe);
-  // Only a probe with a sizing has reproduced a whole member.
-  if (probe.sizing === undefined) return measured;
+  const { sizing, partial, liveEtcd, checks } = probe;
+  const isDurable = checks.every(({ id, verdict }) => id !== 'safety' || verdict === 'pass');
+  // Only a finished probe with a sizing has reproduced a whole member. A running etcd's own settings may be higher.
+  if (sizing === undefined || partial || !isDurable || liveEtcd) return measured;
   const advised = measured.length > 0 ? measured : timeoutsForPeers([probe], []).map(recommendation);
-  return [...advised, ...adviseProbedCapacity(probe.sizing).map(recommendation)];
+  return [...advised, ...adviseProbedCapacity(sizing).map(recommendation)];
 }
 
 /** Adds the peer RTTs to a probe, with the timeouts recommended for that disk and network. */

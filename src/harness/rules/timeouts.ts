@@ -108,11 +108,13 @@ export function timeoutsForPeers(probes: readonly Probe[], peers: readonly Probe
   if (slowest === undefined) return [];
   const farthest = farthestPeer(peers);
   const { size } = new Set(peers.map((peer) => peer.address));
+  const statedMs = slowest.cluster?.peerRttMs;
+  const stated = statedMs === undefined ? undefined : ({ id: 'rtt', measured: statedMs, origin: 'flag' } as const);
   return adviseTimeouts({
     current: {},
     settings: {},
     silences: [],
-    rtt: farthest && { id: 'probed-rtt', measured: farthest.rtt.meanMs, ...farthest, peers: size },
+    rtt: farthest ? { id: 'probed-rtt', measured: farthest.rtt.meanMs, ...farthest, peers: size } : stated,
     unknown: peers[0] ? { id: 'local-peers', port: peers[0].address.split(':').at(-1)! } : { id: 'no-rtt' },
     disk: probedDiskLatency(slowest),
     longest: decidingStall(probes.map(longestProbedFsync)),

@@ -19,7 +19,7 @@ async function json<Result>(argv: readonly string[], env: Record<string, string>
 }
 
 const output = ['--output', join(folder, 'runs'), '--members=1', '--duration=1s', '--live-etcd-at-risk'];
-const sizeOf = ({ checks }: Probe): number | undefined => checks!.find(({ id }) => id === 'size')!.needed;
+const sizeOf = ({ checks }: Probe): number | undefined => checks.find(({ id }) => id === 'size')!.needed;
 const quotaOf = ({ recommendations }: Run): unknown =>
   recommendations.find(({ unit }) => unit === 'bytes')!.recommended;
 

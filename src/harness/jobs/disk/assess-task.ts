@@ -135,7 +135,9 @@ async function prepare(
   const profiles = loadSelectedProfiles(args, context, DEFAULT_PROFILES);
   const spec = targetSpec({ ...args, members: args.members ?? defaultMemberCount(args, profiles) }, context);
   const isStartedHere = spec.kind !== 'endpoints';
-  const peers = await peerFacts(args, context);
+  // Members on this host have no peer RTT of their own, so that of the plan applies.
+  const plannedRttMs = isStartedHere && args.peer.length === 0 ? plan?.cluster?.peerRttMs : undefined;
+  const peers = await peerFacts({ ...args, peerRttMs: args.peerRttMs ?? plannedRttMs }, context);
   const path = args.skipsProbe ? undefined : (args.path ?? (isStartedHere ? '.' : undefined));
   const onDisk = isStartedHere && spec.dataRoot === undefined && path !== undefined;
   const specOnDisk = onDisk ? { ...spec, dataRoot: path } : spec;

@@ -53,7 +53,9 @@ export function workloadFromPlan(plan: Plan): ProbedLoad {
     ...(order.maintenance &&
       plan.host && { plannedDatabase: { ...order.maintenance.database, reserveBytes: plan.host.reserveBytes } }),
     sizing: order.sizing,
-    cluster: plan.target ? { nodes: plan.target.nodes, pods: plan.target.pods } : (plan.cluster ?? {}),
+    cluster: plan.target
+      ? { nodes: plan.target.nodes, pods: plan.target.pods, peerRttMs: plan.cluster?.peerRttMs }
+      : (plan.cluster ?? {}),
   };
 }
 

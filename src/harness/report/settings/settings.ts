@@ -158,6 +158,8 @@ export function settingsPanel(advice: Advice): FigurePanel | undefined {
   ].filter((figure) => figure !== undefined);
   const notes = [
     heartbeat && rttBasisText(heartbeat),
+    [heartbeat, election].some((timeout) => timeout?.answer === 'set' && mustBeRaised(timeout)) &&
+      'Keep both timeouts if they are longer.',
     sizing?.quotaReason === 'maximum' && 'The database may outgrow this quota.',
     sizing?.autoCompaction && 'The quota assumes automatic compaction.',
     buildSnippets(advice).warning,
@@ -276,6 +278,6 @@ function topologyTable({ recommendations }: Advice): Blocks {
     columns: ['Topology (assumed peer RTT)', 'Heartbeat interval', 'Election timeout', 'Failover time'],
     rows,
     words: true,
-    note: 'The snippets below assume a multi-zone cluster. For another topology, run etcdmark advise on this result with --peer-rtt-ms set to your peer RTT.',
+    note: 'The snippets below assume a multi-zone cluster. For another topology, pass your peer RTT with --peer-rtt-ms.',
   });
 }

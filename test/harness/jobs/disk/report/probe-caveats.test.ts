@@ -39,7 +39,7 @@ describe('interrupting a disk test', () => {
 
   it('between disks preserves a failed verdict, and otherwise makes only the fsync check inconclusive', () => {
     expect(markInterrupted(judged(SLOW), ['/b'])).toMatchObject({ verdict: 'fail', partial: true });
-    const open = markInterrupted(judged(), ['/b']).checks!.filter(({ verdict }) => verdict !== 'pass');
+    const open = markInterrupted(judged(), ['/b']).checks.filter(({ verdict }) => verdict !== 'pass');
     expect(open).toMatchObject([{ id: 'wal-fsync', doubt: 'interrupted' }]);
   });
 

@@ -33,6 +33,44 @@ describe('a probe', () => {
     expect(await markdownOf(probe)).toContain('--quota-backend-bytes=8589934592');
   });
 
+  const peer = {
+    address: '10.0.0.2:2380',
+    connectMs: probe.walFsyncMs,
+    requestMs: { ...probe.walFsyncMs, mean: 200 },
+  };
+  it.each([
+    [{ cluster: { peerRttMs: 150 } }, 'Set at least 150 ms heartbeat, 1.5 s election timeout'],
+    [{ peers: [peer] }, 'Set at least 200 ms heartbeat, 2 s election timeout'],
+    [{ peers: [peer], cluster: { peerRttMs: 150 } }, 'Set at least 200 ms heartbeat, 2 s election timeout'],
+  ])('recommends timeouts for a given or measured peer RTT (case %#)', async (changes, advice) => {
+    const text = await textOf({ ...probe, ...changes }, { details: true });
+    expect(text).toContain(advice);
+    expect(text).not.toContain('Assumes a peer RTT');
+    expect(await pageOf({ ...probe, ...changes })).toMatch(/Keep both timeouts if they are longer[^]*<\/header>/);
+  });
+
+  it.each([
+    ['ran next to an etcd', { liveEtcd: { evidence: 'pid 1 has its WAL here' } }],
+    ['stopped early', { partial: true }],
+    ['found fsync unsafe', { checks: [...probe.checks, { id: 'safety', verdict: 'fail', text: 'tmpfs' }] }],
+  ])('recommends no timeouts or quota if it %s', async (_, changes) => {
+    const changed = { ...probe, ...changes } as typeof probe;
+    expect(await textOf(changed, { summary: true })).not.toContain('Recommended etcd settings');
+    expect(await markdownOf(changed)).not.toMatch(/heartbeat-interval|quota-backend-bytes/);
+  });
+
+  it('recommends the compaction that its quota assumes', async () => {
+    const sizing = { ...probe.sizing!, autoCompaction: { retentionS: 300 } };
+    expect(await textOf({ ...probe, sizing }, { details: true })).toContain('Set --auto-compaction-retention=5m');
+  });
+
+  it('asks for a larger volume before the quota, also if it failed', async () => {
+    const database = { ...probe.database!, roomBytes: probe.sizing!.minVolumeBytes - 1 };
+    expect(await textOf({ ...probe, verdict: 'fail', database }, { details: true })).toMatch(
+      /Quota 8 GiB\.[^.]*\. Resize the volume to/,
+    );
+  });
+
   it('prints no settings with --quiet', async () => {
     expect(await textOf(probe, { brief: true })).not.toContain('Recommended etcd settings');
   });

@@ -350,6 +350,13 @@ describe('the summary of a performance regression gate', () => {
     expect(folded).toContain('✓ Write latency p50');
   });
 
+  it('charts the undecided metrics of an inconclusive gate outside the collapsed section', async () => {
+    const gate = documentOf(pairsWith(10, (i) => ({ writeP50Ms: i % 2 === 0 ? 0.6 : 1.8 })));
+    expect(gate.verdict).toBe('inconclusive');
+    const [open] = (await render(gate, 'html')).split('All 6 metrics</summary>');
+    expect(/<svg[^]*?<\/svg>/.exec(open!)?.[0]).toContain('? Write latency p50');
+  });
+
   it.each([
     [{ maxRatePerS: 2_000 }, true],
     [{ writeP50Ms: 2 }, false],
