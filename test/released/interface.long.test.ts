@@ -51,7 +51,7 @@ it('has the reviewed exports and API options', async () => {
   const tasks = [api.probe, api.run, api.assess, api.gate, api.plan, api.diagnose, api.startCluster];
   const options = tasks.map(async (task) => {
     // The error for an unknown option lists the known ones.
-    const known = String(await task({ somethingElse: 1 } as never).catch(String)).split(': use ')[1]!;
+    const known = (await task({ somethingElse: 1 } as never).then(() => '', String)).split(': use ')[1]!;
     return known.split(/, | or /).map((name) => `option ${task.name} ${name}`);
   });
   const lines = [

@@ -79,7 +79,7 @@ it.each([
     expect(stdout, stderr).not.toBe('');
     const { disk, runs } = JSON.parse(stdout) as ResultOf<'assessment'>;
     const quota = runs[0]!.recommendations.find(({ setting }) => setting === 'quota-backend-bytes')!;
-    expect(disk!.checks!.find(({ id }) => id === 'size')!.needed).toBe(
+    expect(disk!.checks.find(({ id }) => id === 'size')!.needed).toBe(
       2 * Number(quota.recommended) + runs[0]!.facts!.sizing!.walBytes,
     );
     expect(Number(quota.recommended)).toBeLessThanOrEqual(8 * 2 ** 30);

@@ -57,7 +57,7 @@ async function json<Result>(...argv: string[]): Promise<Result> {
   return JSON.parse((await runCli([...argv, '--json'], { measurers })).stdout) as Result;
 }
 
-const checkOf = ({ checks }: Probe, wanted: string) => checks!.find(({ id }) => id === wanted);
+const checkOf = ({ checks }: Probe, wanted: string) => checks.find(({ id }) => id === wanted);
 
 describe.each([['--nodes=40'], ['--nodes=300', '--database-size=4GB']])('a cluster described by %s', (...cluster) => {
   const needsOf = async () => plannedNeeds(await planned(...cluster, '--months=0', '--provider=aws'));

@@ -33,7 +33,7 @@ it.each([
     const machine = { environment: { ...run.environment, cpuCount }, target: { ...run.target, cpuCount } };
     const result = runResult({ ...run, ...machine });
     expect(result).toMatchObject({ verdict, cause: { code } });
-    expect(result.reasons!.filter((one) => one.verdict === 'fail' && one.metric.startsWith('server.'))).toEqual([]);
+    expect(result.reasons.filter((one) => one.verdict === 'fail' && one.metric.startsWith('server.'))).toEqual([]);
   }
 });
 

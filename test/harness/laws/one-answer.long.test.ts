@@ -33,12 +33,12 @@ it('keeps the headline, check rows, cause, next step and exit code consistent', 
     }
     const { probe, run, assess, metrics } = results;
     // The first action is that of the deciding check. After a pass, only a warning or what was not seen has one.
-    if (probe.verdict !== 'pass') expect(probe.next).toBe(probe.checks![0]!.next);
-    else expect(probe.checks!.filter(({ remedy, isWarning }) => remedy && !isWarning)).toEqual([]);
+    if (probe.verdict !== 'pass') expect(probe.next).toBe(probe.checks[0]!.next);
+    else expect(probe.checks.filter(({ remedy, isWarning }) => remedy && !isWarning)).toEqual([]);
     if (assess.verdict !== 'pass')
       expect(assess.decision).toMatchObject({ verdict: assess.verdict, next: expect.any(String) as string });
     // Only the disk has a fault here. If waits for a CPU excuse it, they are what the run names.
-    const isExcused = run.reasons!.some(({ doubt }) => doubt?.startsWith('cpu'));
+    const isExcused = run.reasons.some(({ doubt }) => doubt?.startsWith('cpu'));
     expect(run.cause?.cause).toBe(run.verdict === 'fail' ? 'disk' : isExcused ? 'cpu' : undefined);
     expect(metrics.cause).toBe({ pass: 'none', fail: 'disk', inconclusive: 'unknown' }[metrics.verdict]);
     expect(metrics).toMatchObject({

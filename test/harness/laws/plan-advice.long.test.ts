@@ -32,7 +32,7 @@ const clusters = fc
 function toArguments({ set, ...flags }): string[] {
   return [
     ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`),
-    ...Object.entries(set).map(([name, value]) => `--set=${name}=${value}`),
+    ...Object.entries(set).map(([name, value]) => `--set=${name}=${String(value)}`),
   ];
 }
 

@@ -79,6 +79,8 @@ function applySteps(
   const growth = (1 + growthPerMonth) ** elapsedMonths;
   const flags: Flags = { ...state.flags, months: Math.max(0, Math.floor(horizon.months - elapsedMonths)) };
   for (const { setting, recommended } of settings.slice(0, 2)) flags[setting] = recommended;
+  // A file over the default quota shows that the quota is larger, which a defragmented one no longer does.
+  if (!managed && state.fileBytes! > 2 * GIB) flags.quota ??= settings[2]!.recommended;
   let appFactor = growth;
   let unexplainedBytes = growth * (file?.unexplainedBytes ?? 0);
   let fileBytes = outlook.beforeBytes ?? file!.fileBytes;
@@ -128,6 +130,14 @@ it('recommends no further changes once a capacity plan’s recommendations are a
   const examples: [State][] = [
     [{ nodes: 100, fileBytes: 3 * GIB, flags: { quota: 8 * GIB, growth: '10%', disk: 'gp3' } }],
     [{ nodes: 400, fileBytes: 6.5 * GIB, flags: { growth: '0', disk: 'gp3' } }],
+    [
+      {
+        app: { count: 400_000, perS: 0.5 },
+        fileBytes: 7.5 * GIB,
+        inUseShare: 0.02,
+        flags: { 'auto-compaction-mode': 'revision', 'auto-compaction-retention': 2_500_000, months: 1 },
+      },
+    ],
     [{ fileBytes: 6 * GIB, inUseShare: 5.8 / 6, flags: { provider: 'aks', months: 1 } }],
     [{ app: { count: 400_000, perS: 200 }, flags: { quota: 2 * GIB, 'auto-compaction-retention': '0', growth: '0' } }],
     [

@@ -59,7 +59,7 @@ law('the summary, the badge, the chart and the JUnit result agree', async (resul
   const [mark, word] = { fits: ['✓', 'Fits'], unknown: ['?', 'Unknown'], tight: ['!', 'Tight'], short: ['✗', 'Short'] }[
     worst
   ];
-  expect({ fits: 'pass', short: 'fail' }[result.answer!.state] ?? 'inconclusive').toBe(verdict);
+  expect({ fits: 'pass', short: 'fail' }[result.answer.state] ?? 'inconclusive').toBe(verdict);
   expect(summary[0]).toBe(mark);
   expect(/<p class="chip">.*?<\/span> (\w+)/s.exec(page)![1]).toBe(word);
   expect((await render(result, 'junit')).includes('<failure')).toBe(verdict === 'fail');
@@ -67,7 +67,7 @@ law('the summary, the badge, the chart and the JUnit result agree', async (resul
   if (outlook.verdict !== 'pass') expect(verdict).not.toBe('pass');
 
   expect(outlook.steps.length > 0).toBe(outlook.state === 'full' || outlook.state === 'outgrows');
-  expect(result.answer!.actions.map(({ id }) => id)).toEqual(expect.arrayContaining(outlook.steps.map(({ id }) => id)));
+  expect(result.answer.actions.map(({ id }) => id)).toEqual(expect.arrayContaining(outlook.steps.map(({ id }) => id)));
   const crossing = byMonth.find(({ bytes }) => bytes >= 0.8 * outlook.quotaBytes);
   if (crossing !== undefined) expect(outlook.day!.slice(0, 7) <= crossing.month).toBe(true);
   const years = [...text.matchAll(/\b[A-Z][a-z]{2} (2\d{3})\b/g)].map(([, year]) => Number(year));

@@ -10,11 +10,11 @@ it('never gives conflicting verdicts across commands for the same fsync and comm
     const trace = await traceOf([one]);
     const { probe, fio, ...others } = verdictsOn(trace);
     // A probe speaks of more time than it watched, so it also doubts a figure that is just within its limit.
-    const isWithin = trace.probe.checks!.every(
+    const isWithin = trace.probe.checks.every(
       ({ verdict, measured = 0, needed = 0 }) => verdict === 'pass' || measured < needed,
     );
     // Metrics cannot show that the slow fsyncs on both sides of a scrape were consecutive, which can hide a write latency near its limit.
-    const isNear = trace.probe.checks!.every(
+    const isNear = trace.probe.checks.every(
       ({ id, verdict, measured = 0, needed = 0 }) =>
         verdict === 'pass' || measured < (id === 'write-wait' ? 1.25 : 1) * needed,
     );

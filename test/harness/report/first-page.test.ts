@@ -31,7 +31,7 @@ function probeOf(changes: Partial<Probe> = {}, eachCheck: Partial<Check> = {}): 
     writeWaitMs: timed(6000, 0, 3),
     ...changes,
   });
-  return { ...probe, checks: [...probe.checks!.map((check) => ({ ...check, ...eachCheck })), SPACE, ...HOST] };
+  return { ...probe, checks: [...probe.checks.map((check) => ({ ...check, ...eachCheck })), SPACE, ...HOST] };
 }
 
 const stall = (durationMs: number): Partial<Probe> => ({
@@ -84,7 +84,7 @@ describe('the headings that group a report’s checks', () => {
     const failed: Probe = {
       ...judged(),
       verdict: 'fail',
-      checks: [{ ...HOST[0]!, verdict: 'fail' }, ...judged().checks!],
+      checks: [{ ...HOST[0]!, verdict: 'fail' }, ...judged().checks],
     };
     expect(await summaryOf(failed)).toMatch(/\nDisk +✓ WAL[^]*\nHost +✗ Host first/);
     expect(decidingText(failed)).toMatch(/^Host first/);
@@ -98,7 +98,7 @@ describe('terminal output at 80 columns', () => {
       for (const result of [probe, ...WORKLOADS.map((runs) => assessmentOf(probe, runs))]) {
         const text = (await summaryOf(result)).split('\nRequest latency')[0]!.trimEnd();
         const rows = text.split('\n\n')[1]!.split('\n');
-        expect(rows, text).toHaveLength(probe.checks!.length + (result === probe ? 0 : NAMES.length));
+        expect(rows, text).toHaveLength(probe.checks.length + (result === probe ? 0 : NAMES.length));
         expect(rows.filter((row) => row.length > 80)).toEqual([]);
         expect(text.split('\n').length, text).toBeLessThanOrEqual(28);
       }

@@ -165,7 +165,7 @@ it('keeps a warning visible when many passing checks are collapsed', async () =>
   const run = runResult(buildRun({ durationS: 3, changes: limits(...MANY) }));
   const row = { name: 'Longest stall', value: '155 ms', limit: 'must be below 900 ms' };
   const warning = { metric: 'server.stall', verdict: 'pass', isWarning: true, text: '', row } as const;
-  expect(await summaryOf({ ...run, reasons: [...run.reasons!, warning] })).toMatch(
+  expect(await summaryOf({ ...run, reasons: [...run.reasons, warning] })).toMatch(
     /! Longest stall[^]*✓ \d+ more checks/,
   );
 });

@@ -122,9 +122,10 @@ describe('advice never lowers a timeout or sets too small a quota', () => {
         const cluster = observedCluster(observeMetrics(metrics, 1e6), { members: 3, compaction: APISERVER_COMPACTION });
         const plan = storedPlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
         expect(plan.order.sizing.quotaBytes).toBeGreaterThan(fileBytes);
-        expect(active(planSettingsText(plan, as))).toEqual([]);
+        // Kubespray's snapshot count must be lowered.
+        expect(active(planSettingsText(plan, as)).filter((line) => !line.includes('snapshot_count'))).toEqual([]);
       }),
-      { numRuns: 8 },
+      { numRuns: 8, examples: [[GIB / 8, 'kubespray']] },
     );
   });
 

@@ -66,7 +66,7 @@ export function selfSignedCertificate(options: SelfSignedOptions): { readonly ce
   const certificate = new Certificate({ tbsCertificate, signatureAlgorithm, signatureValue });
   return {
     cert: new X509Certificate(Buffer.from(AsnConvert.serialize(certificate))).toString(),
-    key: privateKey.export({ type: 'sec1', format: 'pem' }) as string,
+    key: privateKey.export({ type: 'sec1', format: 'pem' }).toString(),
   };
 }
 

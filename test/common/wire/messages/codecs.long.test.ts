@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ByteSource } from '../../../../src/common/base/bytes.ts';
-import { SCHEMA, type MessageInput, type MessageName } from '../../../../src/common/api/index.ts';
+import { SCHEMA, type MessageName } from '../../../../src/common/api/index.ts';
 import { protoNameOf } from '../../../../src/common/api/protobuf.ts';
 import { codecOf, HAND_WRITTEN } from '../../../../src/common/wire/messages/codecs.ts';
 import { compileCodec } from '../../../../src/common/wire/messages/generic.ts';
@@ -39,7 +39,7 @@ describe('compared with protobufjs', () => {
       await fc.assert(
         fc.property(arbitraryMessage(name), (message) => {
           const bytes = codec(name).encode(message);
-          expect(bytes.length).toBe(codec(name).size(message as MessageInput<MessageName>));
+          expect(bytes.length).toBe(codec(name).size(message));
           expect(fromReferenceBytes(name, bytes)).toEqual(toReference(name, message));
         }),
         { numRuns: RUNS },
@@ -66,7 +66,7 @@ describe('a hand-written codec', () => {
     await fc.assert(
       fc.property(arbitraryMessage(name, 1), (message) => {
         const bytes = codec(name).encode(message);
-        expect(compiled.encode(message as MessageInput<MessageName>)).toEqual(bytes);
+        expect(compiled.encode(message)).toEqual(bytes);
         expect(compiled.decode(bytes)).toEqual(message);
         expect(codec(name).decode(bytes)).toEqual(message);
       }),

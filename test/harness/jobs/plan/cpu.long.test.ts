@@ -7,7 +7,7 @@ const HOST = ['--cpus', '2', '--memory', '8GiB', '--disk', 'gp3', '--auto-compac
 
 async function planCpus(profile: string, ...args: string[]) {
   const { verdict, answer } = await planned('--profile', join(import.meta.dirname, 'cases', profile), ...HOST, ...args);
-  return { verdict, state: answer!.rows.find(({ resource }) => resource === 'cpus')!.state };
+  return { verdict, state: answer.rows.find(({ resource }) => resource === 'cpus')!.state };
 }
 
 it('passes a light load', async () => {

@@ -15,13 +15,13 @@ it('reports a sufficient volume with the last month of the planning period', asy
 it('says when and how much to raise IOPS, and keeps the size and throughput of the volume', () => {
   const { answer, verdict, reason, order, disks } = RAISED;
   expect(reason).toBe('raise-disk');
-  expect(answer!.actions.filter(({ kind }) => kind === 'purchase')).toMatchObject([
+  expect(answer.actions.filter(({ kind }) => kind === 'purchase')).toMatchObject([
     {
-      day: answer!.rows.find(({ resource }) => resource === 'iops')!.day,
+      day: answer.rows.find(({ resource }) => resource === 'iops')!.day,
       text: `Increase each volume to ${order.iops.toLocaleString('en')} IOPS.`,
     },
   ]);
-  expect([verdict, answer!.rows.find(({ resource }) => resource === 'iops')!.today! <= 3000]).toEqual([
+  expect([verdict, answer.rows.find(({ resource }) => resource === 'iops')!.today! <= 3000]).toEqual([
     'inconclusive',
     true,
   ]);
@@ -49,10 +49,10 @@ it('recommends more IOPS with --strict-commits', async () => {
 
 it('names another disk if the current disk cannot be upgraded', async () => {
   const { answer } = await planned('--nodes=3000', '--disk=azure-p20', '--quota=8GiB');
-  const iops = answer!.rows.find(({ resource }) => resource === 'iops')!;
+  const iops = answer.rows.find(({ resource }) => resource === 'iops')!;
   // Its burst credits carry today's load, so the row shows no need that its baseline would miss.
   expect(iops).toMatchObject({ state: 'tight', has: 2300, today: null, atHorizon: 2800 });
-  expect(answer!.actions).toMatchObject([
+  expect(answer.actions).toMatchObject([
     { id: 'probe' },
     {
       id: 'upgrade-volume',

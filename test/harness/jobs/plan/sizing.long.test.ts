@@ -41,7 +41,7 @@ describe('a plan', () => {
   it('fails if the current quota is full', async () => {
     const { verdict, reason, horizon, answer } = await planned('--nodes=400', '--disk=gp3', '--quota=256MiB');
     expect([verdict, reason, answer.rows[0]!.day]).toEqual(['fail', 'quota-full', horizon.from]);
-    expect(answer!.rows[0]).toMatchObject({ resource: 'quotaBytes', state: 'short', has: GIB / 4 });
+    expect(answer.rows[0]).toMatchObject({ resource: 'quotaBytes', state: 'short', has: GIB / 4 });
   });
 
   it.each([[`--profile=${APP}`], ['--object=flags=5000:2kB:100/s']])(

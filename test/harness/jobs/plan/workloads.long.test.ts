@@ -89,7 +89,7 @@ describe('a plan for several workloads', () => {
     const { order } = await planned('--nodes=150', '--disk=gp3:10GiB', ...flagsFor(THREE));
     for (const name of THREE) {
       const alone = await planned('--nodes=150', `--disk=${order.volume}`, `--profile=${name}`);
-      const open = alone.answer!.rows.filter(({ state }) => state !== 'fits');
+      const open = alone.answer.rows.filter(({ state }) => state !== 'fits');
       expect(open.filter(({ resource }) => resource !== 'quotaBytes' && resource !== 'listS')).toEqual([]);
     }
   });

@@ -29,7 +29,10 @@ function testComparison(specOf: () => StartedSpec): void {
   async function memberWith(keys: Keys): Promise<ControlClient> {
     const target = await startTarget(specOf(), options);
     const control = connectControl(target.connection);
-    stops.push(() => control.close(), target.stop);
+    stops.push(
+      () => control.close(),
+      () => target.stop(),
+    );
     await write(control, keys);
     return control;
   }

@@ -41,7 +41,7 @@ describeWithPeers(['etcd'], "etcd's grpc-proxy", () => {
     const { target, server, verdict, reasons } = await run({ ...load, endpoints: proxy });
     expect([target.isBehindProxy, server.walFsyncMs.count]).toEqual([true, 0]);
     expect(verdict).not.toBe('pass');
-    expect(reasons!.map(({ text }) => text).join()).toContain('grpc-proxy');
+    expect(reasons.map(({ text }) => text).join()).toContain('grpc-proxy');
   });
 
   it('does not keep a run from measuring all members if the endpoints also include a member', async () => {

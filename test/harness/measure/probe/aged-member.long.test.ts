@@ -65,7 +65,7 @@ describe('a simulated etcd compaction during a disk probe', () => {
 
   const commitsOf = async (...given: Parameters<typeof probe>) => {
     const { verdict, checks } = await probe(...given);
-    return verdict === 'pass' && checks!.find(({ id }) => id === 'backend-commit')!.isWarning ? 'warning' : verdict;
+    return verdict === 'pass' && checks.find(({ id }) => id === 'backend-commit')!.isWarning ? 'warning' : verdict;
   };
 
   it.each([
@@ -98,7 +98,7 @@ describe('disk stalls of 100 to 400 ms', () => {
 
   it.each([1, 2, 3, 4, 5, 6])('pass at 3 per minute, and warn if the probe sees 3 or more (seed %d)', async (seed) => {
     const { verdict, checks, stalls } = await probe({ ...QUICK, hiccups: atRandom(3, seed) });
-    const { isWarning = false } = checks!.find(({ id }) => id === 'stall')!;
+    const { isWarning = false } = checks.find(({ id }) => id === 'stall')!;
     expect([verdict, isWarning]).toEqual(['pass', stalls!.count >= 3]);
   });
 
@@ -122,7 +122,7 @@ describe('the size of the volume', () => {
   const database = { sizeBytes: 4e9, quotaBytes: 8e9, isGiven: true };
   const judged = async (roomBytes: number, options: Partial<ProbeOptions>) => {
     const { checks } = await probe(QUICK, { durationS: 9, ...options }, withRoom(roomBytes));
-    const { verdict, isWarning, measured } = checks!.find(({ id }) => id === 'size')!;
+    const { verdict, isWarning, measured } = checks.find(({ id }) => id === 'size')!;
     return [isWarning ? 'warning' : verdict, measured];
   };
 

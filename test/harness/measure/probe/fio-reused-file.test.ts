@@ -14,7 +14,7 @@ const REUSED = 'fio-reused-file';
 
 function outcomes(output: string, p99Ms = 10) {
   const probes = fioResults(parseFioOutput(output, 'f'), 'f', { name: 'etcd', p99Ms, source: 'etcd' });
-  return probes.map(({ verdict, checks }) => checks![0]!.doubt ?? verdict);
+  return probes.map(({ verdict, checks }) => checks[0]!.doubt ?? verdict);
 }
 
 describe.each([

@@ -87,7 +87,7 @@ it.each([
 it('is inconclusive on a throughput test, and suggests a suitable fio job', () => {
   const bulk = read('wal-and-bulk.txt').replace(/^wal: \(groupid[^]*?(?=^bulk)/m, '');
   const [probe, ...others] = judged(bulk);
-  expect([probe!.verdict, probe!.checks![0]!.doubt, others]).toEqual(['inconclusive', 'fio-unlike-wal', []]);
+  expect([probe!.verdict, probe!.checks[0]!.doubt, others]).toEqual(['inconclusive', 'fio-unlike-wal', []]);
   expect(probe!.next).toContain('--fdatasync=1 --bs=2300');
 });
 

@@ -31,10 +31,10 @@ describe('lease IDs', () => {
     expect(leaseTagFor('/deadbeef/0123abcd')).not.toBe(leaseTagFor('/deadbeef/0123abce'));
   });
 
-  it('differ from those that etcd chooses, even on a member whose ID matches', () => {
+  it('differ from those that etcd chooses, even on a member whose ID matches', async () => {
     const startedMs = fc.integer({ min: Date.UTC(2016, 0), max: Date.UTC(2048, 0) });
     const etcdId = (ms: number): bigint => ((TAG >> 24n) << 48n) | (BigInt.asUintN(40, BigInt(ms)) << 8n);
-    fc.assert(
+    await fc.assert(
       fc.property(startedMs, (ms) => leaseTagOf(etcdId(ms)) === undefined),
       { seed: 1, numRuns: 1_000 },
     );

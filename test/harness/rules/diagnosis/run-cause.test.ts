@@ -45,7 +45,7 @@ it.each([
   const run = runResult(recorded(name));
   const { ms } = estimateWaits(
     run,
-    run.reasons!.filter(isMiss).map(({ metric }) => metric),
+    run.reasons.filter(isMiss).map(({ metric }) => metric),
   );
   expect(ms[place]).toBe(Math.max(...Object.values(ms).map((one = 0) => one)));
 });

@@ -62,7 +62,7 @@ it.each([
 ])('infers %s 120 ms fsyncs in 23 s from a standard deviation of %s: %s', (_, stdDevMs, verdict) => {
   const percentiles = [50, 99, 99.99].map((level, i) => ({ level, ms: [0.5, 1, 2][i]! }));
   const [probe] = judged({ samples: 45_000, syncs: { minMs: 0.1, meanMs: 0.5, maxMs: 120, stdDevMs, percentiles } });
-  expect([probe!.verdict, probe!.checks!.find(({ id }) => id === 'write-wait')!.verdict]).toEqual([verdict, verdict]);
+  expect([probe!.verdict, probe!.checks.find(({ id }) => id === 'write-wait')!.verdict]).toEqual([verdict, verdict]);
 });
 
 it.each([
@@ -77,7 +77,7 @@ describe('a fio result with several jobs', () => {
     expect(judged({}, good())).toMatchObject([{ path: 'f, job 2 (a)', verdict: 'pass' }]);
     const [probe] = judged({ error: 28 }, good());
     expect(probe!.verdict).toBe('inconclusive');
-    expect(probe!.checks![0]!.doubt).toBe('fio-failed');
+    expect(probe!.checks[0]!.doubt).toBe('fio-failed');
   });
 
   it('applies the error of a job with fsyncs only to that job', () => {

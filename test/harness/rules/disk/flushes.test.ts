@@ -26,7 +26,7 @@ it.each([
   ['loop0', { 'loop/backing_file': '/image' }],
 ])('is inconclusive because flushes are disabled on the device %s with the sysfs attributes %j', (name, attributes) => {
   const { checks, warnings } = probeWriteThrough(name, attributes);
-  expect(checks![0]).toMatchObject({ id: 'safety', verdict: 'inconclusive', doubt: 'flushes-disabled' });
+  expect(checks[0]).toMatchObject({ id: 'safety', verdict: 'inconclusive', doubt: 'flushes-disabled' });
   expect(warnings.find(({ code }) => code === 'flushes-disabled')!.text).toContain(`/sys/block/${name}/`);
 });
 

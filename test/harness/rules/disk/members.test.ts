@@ -118,7 +118,7 @@ describe('a disk assessment (disk probe plus etcd workloads) whose probe passed'
 });
 
 it('does not judge backend commits on a simulated disk', () => {
-  const judged = (run: Run) => run.reasons!.map(({ metric }) => metric);
+  const judged = (run: Run) => run.reasons.map(({ metric }) => metric);
   expect(judged(on(slow, {}))).toContain('server.backendCommitMs.p99');
   expect(judged(on(slow, { diskModel: 'gp3' }))).not.toContain('server.backendCommitMs.p99');
 });
@@ -137,7 +137,7 @@ it.each([
   [3, true],
 ])('warns about short stalls only if they recur: %d of up to 512 ms, warning: %s', (count, isWarning) => {
   const { reasons } = runResult(loaded({ server: { walFsyncMs: bucketed({ 1: 1000, 512: count }) } }));
-  expect(reasons!.find(({ metric }) => metric === 'server.walFsyncMs.max')!.isWarning).toBe(isWarning);
+  expect(reasons.find(({ metric }) => metric === 'server.walFsyncMs.max')!.isWarning).toBe(isWarning);
 });
 
 it.each([

@@ -28,7 +28,7 @@ describe('a disk probe', () => {
     ['over the limit, next to a healthy etcd,', 'inconclusive', 'near-limit', [{ ...slow(11), ...live('pass') }]],
   ])('%s gets the verdict %s (reason for doubt: %s)', (_, verdict, doubt, measured) => {
     const result = judged(...measured);
-    expect([result.verdict, result.checks![0]!.doubt]).toEqual([verdict, doubt]);
+    expect([result.verdict, result.checks[0]!.doubt]).toEqual([verdict, doubt]);
     // A longer probe does not remove a doubt about the machine.
     expect(result.secondsToDecide).toBe(doubt === 'near-limit' ? 300 : undefined);
   });
@@ -79,7 +79,7 @@ describe('the remedy and the cause that a disk probe reports', () => {
     ['slow commits', 'more-iops', 'low-iops', [fewIops]],
   ])('are named correctly for a probe with %s', (_, remedy, cause, measured) => {
     const { checks, causeCode } = judged(...measured);
-    expect([checks!.find((check) => check.remedy)?.remedy, causeCode]).toEqual([remedy, cause]);
+    expect([checks.find((check) => check.remedy)?.remedy, causeCode]).toEqual([remedy, cause]);
   });
 
   const stalling = {
@@ -90,7 +90,7 @@ describe('the remedy and the cause that a disk probe reports', () => {
     stalls: { count: 4, totalMs: 6000, everyS: 15, longest: [] },
   };
   const causesOf = ({ checks }: Probe) =>
-    Object.fromEntries(checks!.filter(({ verdict }) => verdict === 'fail').map(({ id, causeCode }) => [id, causeCode]));
+    Object.fromEntries(checks.filter(({ verdict }) => verdict === 'fail').map(({ id, causeCode }) => [id, causeCode]));
 
   it('are given for each failed check of a volume with few IOPS and stalls', () => {
     const result = judged({ ...stalling, backendCommitMs: timed(600, 100, 300), ...traitsOf(5, 5, 1e8, 400) });
@@ -102,8 +102,8 @@ describe('the remedy and the cause that a disk probe reports', () => {
     });
     expect(result.causeCode).toBe('stalls');
     const summary = renderText(result, { summary: true }).replace(/\s+/g, ' ');
-    for (const { cause } of result.checks!) expect(summary).toContain(cause);
-    for (const { next } of result.checks!) expect(result.next).toContain(next);
+    for (const { cause } of result.checks) expect(summary).toContain(cause);
+    for (const { next } of result.checks) expect(result.next).toContain(next);
   });
 
   it.each([

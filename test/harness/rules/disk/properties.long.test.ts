@@ -54,7 +54,7 @@ it('reports which five-minute window failed', async () => {
     faultyDisk([{ figure: 'syncs', every: 60, row: 1, ms: 15 }], 400_000, 700_000),
     { durationS: 1000 },
   );
-  expect(checks![0]).toMatchObject({ id: 'wal-fsync', verdict: 'fail', fromS: slowestPeriod!.fromS });
+  expect(checks[0]).toMatchObject({ id: 'wal-fsync', verdict: 'fail', fromS: slowestPeriod!.fromS });
   expect(Math.abs(slowestPeriod!.fromS - 400)).toBeLessThanOrEqual(10);
 });
 

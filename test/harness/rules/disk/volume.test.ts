@@ -28,7 +28,7 @@ describe.each([
     const probe = probed({ cpuWaitShare: 0.5 }, { mount: { filesystem: 'ext4', options: ['rw', option] } });
     expect([probe.verdict, findBlockingCheck(probe)?.verdict ?? 'pass']).toEqual([verdict, verdict]);
     expect(probe.warnings.some((one) => one.isUnsafe)).toBe(isUnsafe);
-    expect(probe.checks![0]!.remedy).toBe(isUnsafe ? 'no-barrier' : undefined);
+    expect(probe.checks[0]!.remedy).toBe(isUnsafe ? 'no-barrier' : undefined);
   });
 
   it(`gives the verdict ${verdict} to a run`, () => {

@@ -68,7 +68,7 @@ describe('the warnings of a disk probe', () => {
     'let CPU contention of %j excuse only moderately slow fsyncs (%d ms, reason for doubt: %s)',
     (lost, slowMs, doubt, warnings) => {
       const probe = judged({ walFsyncMs: timed(1000, 100, slowMs) }, { observations: observed('sata-ssd', lost) });
-      expect([probe.verdict, probe.checks![0]!.doubt]).toEqual([doubt ? 'inconclusive' : 'fail', doubt]);
+      expect([probe.verdict, probe.checks[0]!.doubt]).toEqual([doubt ? 'inconclusive' : 'fail', doubt]);
       expect(probe.warnings.map(({ code }) => code)).toEqual(warnings);
     },
   );

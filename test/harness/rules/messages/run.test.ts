@@ -58,7 +58,7 @@ const RUNS: Record<string, Run> = {
 it('matches the golden text for every reason and finding', () => {
   const all = Object.entries(RUNS).flatMap(([name, measured]) => {
     const { reasons, findings } = runResult(measured);
-    const told = reasons!.filter(({ verdict }) => verdict !== 'pass');
+    const told = reasons.filter(({ verdict }) => verdict !== 'pass');
     return [
       `# ${name}`,
       ...told.map(({ verdict, text, next = '' }) => `${verdict}: ${text} ${next}`),

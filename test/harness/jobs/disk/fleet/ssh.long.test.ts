@@ -75,7 +75,7 @@ describe.skipIf(!hasSshd)('running on remote hosts over SSH', () => {
     const { burstWritesPerS, minimum } = plannedNeeds(await planned('--nodes=40', '--months=0', '--provider=aws'));
     const { probe } = (JSON.parse(stdout) as Fleet).hosts[0]!;
     expect(probe, stderr).toMatchObject({ isStrict: true, load: { burstWritesPerS } });
-    expect(probe!.checks!.find(({ id }) => id === 'size')!.needed).toBe(minimum.sizeBytes);
+    expect(probe!.checks.find(({ id }) => id === 'size')!.needed).toBe(minimum.sizeBytes);
   });
 
   it('measures every host that it can reach, names the others, and leaves nothing behind', async () => {
