@@ -71,6 +71,24 @@ describe.each([...METRIC_NAMES, ...CUSTOM_METRICS])('a gate on the metric %s', (
   });
 });
 
+it.each([
+  [{ baseline: 99, candidate: 99 }, 0, 'pass'],
+  [{ baseline: 172, candidate: 204 }, 0, 'inconclusive'],
+  [{ baseline: 172, candidate: 204 }, 50, 'pass'],
+  [{ baseline: 172, candidate: 10 }, 0, 'pass'],
+  [{ baseline: 172, candidate: 400 }, 0, 'fail'],
+])('judges cluster writes of %j ms with a link RTT of %i ms as %s', async (writeMs, linkRttMs, verdict) => {
+  vi.spyOn(SliceTarget, 'connect').mockImplementation(async (_, prefix) => {
+    const replicatedWriteP50Ms = prefix.endsWith('baseline') ? writeMs.baseline : writeMs.candidate;
+    return new SimulatedServer(undefined, time, { replicatedWriteP50Ms }) as unknown as SliceTarget;
+  });
+  const flags = [`--baseline=${side}`, `--candidate=${side}`, `--link-rtt-ms=${linkRttMs}`, '--profile=gate/cluster'];
+  const { stdout } = await runCli(['gate', ...flags, '--no-explain', '--json'], { clock });
+  const result = JSON.parse(stdout) as ResultOf<'gate'>;
+  expect(result.verdict).toBe(verdict);
+  expect(result.text.includes('The host was overloaded')).toBe(verdict === 'inconclusive');
+});
+
 describe('several candidates', () => {
   const args = [
     'gate',

@@ -99,10 +99,12 @@ export class SimulatedServer {
   private readonly random = seededRandom(1);
   private readonly worseMetric: string | undefined;
   private readonly time: { nowMs: number };
+  private readonly values: Readonly<Record<string, number>>;
   private onReading: ((reading: Reading) => void) | undefined;
 
-  /** The server is healthy, except in `worseMetric`. Each slice advances `time`. */
-  constructor(worseMetric: string | undefined, time: { nowMs: number }) {
+  /** The server is healthy, except in `worseMetric` and `values`. Each slice advances `time`. */
+  constructor(worseMetric: string | undefined, time: { nowMs: number }, values = {}) {
+    this.values = values;
     this.worseMetric = worseMetric;
     this.time = time;
   }
@@ -139,7 +141,7 @@ export class SimulatedServer {
   }
 
   private cost(metric: string | undefined, healthy: number): number {
-    return healthy * this.factor(metric) * (1 + 0.002 * this.random.float());
+    return (this.values[metric!] ?? healthy) * this.factor(metric) * (1 + 0.002 * this.random.float());
   }
 
   private runRound(profile: Profile, startMs: number, onSecond: (record: SecondRecord) => void): void {

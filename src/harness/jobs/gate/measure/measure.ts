@@ -7,6 +7,7 @@ import type { ProgressReporter } from '../../../base/progress/progress.ts';
 import { isCausedBySide } from '../rules/faults.ts';
 import { isClusterMetric, METRIC_NAMES, type MetricName, type Rule } from '../rules/metrics.ts';
 import { failedMetrics } from '../rules/ranking.ts';
+import { overloadedWriteMs } from '../rules/rounds.ts';
 import { SideLog, extractSideFailures } from './both-sides.ts';
 import { coverageNotes } from './coverage.ts';
 import { explainPairs, explainRounds, maxExplainS, type ExplainResult, type ExplainOptions } from './explain.ts';
@@ -118,11 +119,12 @@ class Gate {
 
   toMeasurement(): GateMeasurement {
     const { pairs, rounds, log } = this;
-    const { plan, signal } = this.options;
+    const { plan, signal, baseline } = this.options;
     const { scenarioOf, slowestMemberByMetric: memberOf } = this.pairMeter;
     const planned = { ...(plan.scenarios.length > 0 && { pairs }), ...(this.roundMeter && { rounds }) };
     const evidence = { ...planned, faults: log.faults, isCutShort: signal.aborted };
-    const decision = decide(evidence, this.rules());
+    const linkRttMs = baseline.kind === 'endpoints' ? 0 : baseline.linkRttMs;
+    const decision = decide({ ...evidence, overloadedWriteMs: overloadedWriteMs(linkRttMs) }, this.rules());
     const results = decision.results.map((result) => ({
       ...result,
       member: memberOf.get(result.metric),

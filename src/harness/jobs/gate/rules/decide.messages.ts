@@ -134,6 +134,10 @@ export function faultText(fault: SideFault): string {
 export function describeFault(ruling: FaultRuling): Pick<MetricResult, 'verdict' | 'text'> {
   const { verdict } = ruling;
   if (ruling.id === 'cut-short') return { verdict, text: 'The gate was interrupted.' };
+  if (ruling.id === 'overloaded') {
+    const text = `The host was overloaded: the median write took at least ${formatMs(ruling.measured)} in both clusters, which can hide a regression.`;
+    return { verdict, text };
+  }
   if (ruling.id === 'not-run') {
     const text = ruling.stage === 'pairs' ? 'No pairs could be measured.' : 'No cluster rounds could be measured.';
     return { verdict, text };

@@ -40,6 +40,8 @@ export interface Evidence {
   readonly rounds?: readonly Pair[] | undefined;
   readonly faults?: readonly SideFault[];
   readonly isCutShort?: boolean;
+  /** The median write latency from which the rounds cannot pass. */
+  readonly overloadedWriteMs?: number;
 }
 
 export interface Decision {
@@ -51,7 +53,7 @@ export interface Decision {
 
 /** Decides the gate, ignoring metrics that neither side measured. */
 export function decide(evidence: Evidence, rules: readonly Rule[]): Decision {
-  const { pairs = [], rounds = [] } = evidence;
+  const { pairs = [], rounds = [], overloadedWriteMs = Infinity } = evidence;
   const results = [
     ...measuredRules(pairs, rules).map((rule) => judgeStage(rule, pairs, 'pairs')),
     ...measuredRules(rounds, rules).map((rule) => judgeStage(rule, rounds, 'rounds')),
@@ -60,6 +62,9 @@ export function decide(evidence: Evidence, rules: readonly Rule[]): Decision {
   const stage = (['pairs', 'rounds'] as const).find((name) => evidence[name]?.length === 0);
   const hasEndedEarly = evidence.isCutShort === true || gateVerdict(results, faults) === 'fail';
   if (stage !== undefined && !hasEndedEarly) faults.push({ id: 'not-run', verdict: 'inconclusive', stage });
+  const writeMs = Math.min(...SIDES.map((side) => sideMedian(rounds, side, 'replicatedWriteP50Ms') ?? 0));
+  if (writeMs >= overloadedWriteMs && !hasEndedEarly)
+    faults.push({ id: 'overloaded', verdict: 'inconclusive', measured: writeMs });
   const verdict = gateVerdict(results, faults);
   const disk = judgeDiskStability(pairs, rules);
   const isMaskedByDiskNoise = (result: MetricRuling): boolean =>

@@ -26,6 +26,7 @@ export type SideFault = Fault & { readonly side: Side };
 export type FaultRuling = { readonly verdict: Verdict } & (
   | Ruling<'fault', { last: SideFault; own: number; others: number }>
   | Ruling<'cut-short'>
+  | Ruling<'overloaded', { measured: number }>
   | Ruling<'not-run', { stage: 'pairs' | 'rounds' }>
 );
 
