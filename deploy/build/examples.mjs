@@ -3,7 +3,7 @@
  *
  *     npm run peers -- 3.6.18 3.7.2 3.7.3 && npm run examples
  *
- * Takes about 20 minutes on an idle host, and needs Chromium in PATH and a writable /var/lib/etcd that no etcd uses.
+ * Takes about 15 minutes on an idle host, and needs Chromium in PATH and a writable /var/lib/etcd that no etcd uses.
  * The results stay in dist/examples/, and are only rendered again. Delete one to measure it again.
  */
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -36,7 +36,7 @@ const EXAMPLES = {
       "run mixed-read-write --endpoints 127.0.0.1:2379 --set reads=0 --sweep clients=1,10,100,1000 --slo 'p99<20ms' --duration 10s",
     hasReport: true,
     needsEtcd: true,
-    sampleEnd: /\n\n {2}[?✗•]/,
+    sampleEnd: /\n\n {2}[!?✗•]/,
   },
 };
 
