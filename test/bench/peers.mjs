@@ -2,7 +2,7 @@
 //
 //   npm run bench -- peers [rounds, 3] [generator,server]
 //
-//   generator  CPU time for a put of 256 bytes at 1,000 and 10,000 a second, on one member of etcd 3.6. Starts are not counted
+//   generator  CPU time for a put of 256 bytes at 1,000 and 5,000 a second, on one member of etcd 3.6. Starts are not counted
 //   server     puts a second of 1,000 clients of etcd's load tool on one member, after a warm-up
 //
 // Each figure is ours / the peer's, from measurements in turn. `npm run peers -- 3.6.18 load-tool` builds the peers. The exit code is 1
@@ -65,7 +65,7 @@ async function loadTool({ endpoints, connection }, clients, ratePerS) {
 }
 
 async function generator() {
-  for (const ratePerS of [1_000, 10_000]) {
+  for (const ratePerS of [1_000, 5_000]) {
     await withTarget(ETCD, async (target) => {
       const ours = warmGenerator(target.endpoints[0]);
       const send = (seconds) =>

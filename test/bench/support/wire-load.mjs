@@ -57,7 +57,10 @@ const makers = {
         : grpc.credentials.createSsl(readFileSync(tls.caFile), readFileSync(tls.keyFile), readFileSync(tls.certFile));
     // Node.js refuses an IP address as the TLS server name.
     const options = { 'grpc.use_local_subchannel_pool': 1, 'grpc.ssl_target_name_override': 'localhost' };
-    const clients = Array.from({ length: connections }, () => new grpc.Client(`127.0.0.1:${port}`, credentials, options));
+    const clients = Array.from(
+      { length: connections },
+      () => new grpc.Client(`127.0.0.1:${port}`, credentials, options),
+    );
     const deadline = Date.now() + 10_000;
     await Promise.all(
       clients.map(
