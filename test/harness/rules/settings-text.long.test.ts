@@ -73,7 +73,7 @@ describeWithPeers(['etcd'], 'a real etcd starts, with no setting below its defau
     );
     for (const result of [stored(600), plan]) {
       const { stdout } = await runCli(['report', result, '--format', 'html']);
-      const blocks = stdout.match(/(?<=>)(--[a-z-]+=\d+\n?)+(?=<)/g) ?? [];
+      const blocks = stdout.replaceAll(/<\/?span[^>]*>/g, '').match(/(?<=<code>)(--[a-z-]+=\d+\n?)+(?=<)/g) ?? [];
       expect(blocks.join()).toContain('--heartbeat-interval');
       for (const block of new Set(blocks)) await expectStart(block, 'flags');
     }

@@ -6,7 +6,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { runCli } from '../../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 
-const SHORT = '--duration 1s --set keys=4 --set clients=2 --set rate=6 --set reads=50%';
+/** On a busy host, one request of 5 MB can take a second. */
+const SHORT = '--duration 3s --set keys=4 --set clients=2 --set rate=6 --set reads=50%';
 
 function newDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));

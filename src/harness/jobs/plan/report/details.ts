@@ -148,7 +148,7 @@ function inputFacts({ inputs, answer, managed }: Plan): Fact[] {
     );
   // Only the inputs about the network have an id, and a provider runs that.
   const shown = inputs.filter(({ name, id }) => !isRepeated(name) && !(managed && id));
-  return Object.entries({ measured: 'Measured', assumed: 'Defaults' }).map(([origin, label]) => [
+  return Object.entries({ measured: 'Measured', given: 'Given', assumed: 'Defaults' }).map(([origin, label]) => [
     label,
     shown.flatMap((input) => (input.origin === origin ? input.name : [])).join('; '),
   ]);
