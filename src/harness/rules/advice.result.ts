@@ -1,5 +1,6 @@
 /** Builds the etcd setting recommendations that are stored in results. */
 import { adviseCapacity, adviseProbedCapacity } from './capacity.ts';
+import { findUnsafeCheck } from './disk/stored.ts';
 import type { AdviceInput } from './evidence.ts';
 import { timeouts, timeoutsForPeers, type ProbedPeer } from './timeouts.ts';
 import type { Probe, Recommendation } from '../results/run/index.ts';
@@ -16,10 +17,9 @@ export function peerTimeouts(probes: readonly Probe[], peers: readonly ProbedPee
 /** Returns the settings for a new member on a probed disk. Without a peer RTT, the timeouts are for typical ones. */
 export function probeRecommendations(probe: Probe): Recommendation[] {
   const measured = probeTimeouts(probe);
-  const { sizing, partial, liveEtcd, checks } = probe;
-  const isDurable = checks.every(({ id, verdict }) => id !== 'safety' || verdict === 'pass');
+  const { sizing, partial, liveEtcd } = probe;
   // Only a finished probe with a sizing has reproduced a whole member. A running etcd's own settings may be higher.
-  if (sizing === undefined || partial || !isDurable || liveEtcd) return measured;
+  if (sizing === undefined || partial || findUnsafeCheck(probe) || liveEtcd) return measured;
   const advised = measured.length > 0 ? measured : timeoutsForPeers([probe], []).map(recommendation);
   return [...advised, ...adviseProbedCapacity(sizing).map(recommendation)];
 }

@@ -123,7 +123,7 @@ describe('advice never lowers a timeout or sets too small a quota', () => {
         const plan = storedPlan({ cluster, source: '', disks: [], growthPerMonth: 0, nowMs: 0 });
         expect(plan.order.sizing.quotaBytes).toBeGreaterThan(fileBytes);
         // Kubespray's snapshot count must be lowered.
-        expect(active(planSettingsText(plan, as)).filter((line) => !line.includes('snapshot_count'))).toEqual([]);
+        expect(active(planSettingsText(plan, as))).toEqual(as === 'kubespray' ? ['etcd_snapshot_count: "10000"'] : []);
       }),
       { numRuns: 8, examples: [[GIB / 8, 'kubespray']] },
     );

@@ -14,7 +14,7 @@ import { slowWakeUpMs } from './cause.ts';
 import { mayBeBurst } from './credits.ts';
 import { isOnlyOverloaded } from './load-dependence.ts';
 import { probedWrites } from './probed-writes.ts';
-import { diskFsyncMs, findBlockingCheck } from './stored.ts';
+import { diskFsyncMs, findBlockingCheck, findUnsafeCheck } from './stored.ts';
 import { UNCONFIRMED_MISS } from '../knee-search.ts';
 import { minSpeed, MAX_BURST_BUCKET_S } from '../planning/need.ts';
 import type { Writes } from '../planning/predicted-latency.ts';
@@ -241,7 +241,7 @@ function extractQuantiles(latency: Latency, share = 1): QuantilePoint[] {
 }
 
 function objectionKind(probe: Probe): NonNullable<DiskModel['objection']>['kind'] {
-  if (probe.checks.some(({ id, verdict }) => id === 'safety' && verdict !== 'pass')) return 'durability';
+  if (findUnsafeCheck(probe)) return 'durability';
   return measuredLimit(probe) && isOnlyOverloaded(probe) ? 'load' : undefined;
 }
 

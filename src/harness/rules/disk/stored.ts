@@ -76,3 +76,8 @@ export function harmfulNeighbours(phases: Readonly<NonNullable<Probe['phases']>>
     .filter((phase) => phase.beside.length > 1 && phase.verdict === 'fail')
     .flatMap((phase) => phase.beside.slice(1));
 }
+
+/** The durability check, if the probe's fsyncs may not have reached the disk. */
+export function findUnsafeCheck({ checks }: Probe): Check | undefined {
+  return checks.find(({ id, verdict }) => id === 'safety' && verdict !== 'pass');
+}

@@ -8,6 +8,7 @@ import {
   type SearchResult,
 } from '../../../rules/knee-search.ts';
 import { lacksSamples, likelyVerdict } from '../../../rules/disk/checks.ts';
+import { findUnsafeCheck } from '../../../rules/disk/stored.ts';
 import { HOST_DOUBTS, isHostCheck } from '../../../rules/disk/host.ts';
 import {
   isLimitRemedy,
@@ -36,7 +37,7 @@ export function timingChecks(probe: Probe): Check[] {
 
 /** A short trial has too few samples for confidence, so its measured values decide. */
 export function findDiskMiss(probe: Probe, isFull: boolean): DiskMiss | undefined {
-  const unsafe = probe.checks.find(({ id, verdict }) => id === 'safety' && verdict !== 'pass');
+  const unsafe = findUnsafeCheck(probe);
   if (unsafe) return { check: unsafe, ...UNMEASURED };
   // If an etcd starts on the disk, the probe protects it by not sending the load.
   if (probe.liveEtcd?.pacedToPerS) return { check: timingChecks(probe)[0]!, ...UNMEASURED };

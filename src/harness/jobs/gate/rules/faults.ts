@@ -30,6 +30,14 @@ export type FaultRuling = { readonly verdict: Verdict } & (
   | Ruling<'not-run', { stage: 'pairs' | 'rounds' }>
 );
 
+/** Source: docs/internals/validation.md, where the p99 of a request was about this many peer round trips. */
+const MAX_WRITE_ROUND_TRIPS = 4;
+
+/** If the median write of both sides is one that etcd logs as slow, they mostly wait for the host, which hides a regression. */
+export function overloadedWriteMs(linkRttMs = 0): number {
+  return DEFAULT_THRESHOLDS.slowApply.value + MAX_WRITE_ROUND_TRIPS * linkRttMs;
+}
+
 interface SliceResponses {
   readonly total: { scheduled: number; completed: number; errorCodes: readonly string[] };
   readonly operations: Readonly<Record<string, { readonly completed: number }>>;

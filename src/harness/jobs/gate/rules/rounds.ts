@@ -1,6 +1,5 @@
 /** Splits a gate's time budget between the pairs and the cluster rounds. */
 import type { MetricResult } from '../../../results/gate.ts';
-import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 
 /** With fewer rounds, chance alone would decide the verdict too often. */
 export const MIN_ROUNDS = 3;
@@ -28,14 +27,6 @@ export function planRounds(budgetS: number): { count: number; loadS: number } {
 export function nextRoundLoadS(fullLoadS: number, results: readonly Pick<MetricResult, 'worseIn'>[]): number {
   const isClean = results.length > 0 && results.every(({ worseIn }) => !worseIn);
   return isClean ? Math.max(LOAD_S.min, Math.ceil(fullLoadS / 2)) : fullLoadS;
-}
-
-/** Source: docs/internals/validation.md, where the p99 of a request was about this many peer round trips. */
-const MAX_WRITE_ROUND_TRIPS = 4;
-
-/** If the median write of both sides is one that etcd logs as slow, they mostly wait for the host, which hides a regression. */
-export function overloadedWriteMs(linkRttMs = 0): number {
-  return DEFAULT_THRESHOLDS.slowApply.value + MAX_WRITE_ROUND_TRIPS * linkRttMs;
 }
 
 /** The default time budgets. A `--time-budget` is split in the same proportion. */
