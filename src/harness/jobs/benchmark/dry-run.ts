@@ -122,14 +122,14 @@ async function previewOnCluster(
     // Clients without a rate have no estimate. The room is their limit.
     if (growthBytes > roomBytes && growthBytes < Infinity)
       warnings.unshift(
-        `The run would stop early, unless a compaction frees space: it writes about ${formatBytes(growthBytes)}, but ${roomText(roomBytes, fullest)}. ${noRoomWarning(fullest, false, suggested).text}`,
+        `The run would stop early, unless a compaction frees space: it writes about ${formatBytes(growthBytes)}, but ${roomText(roomBytes, fullest)}. ${noRoomWarning({ size: fullest }, false, suggested).text}`,
       );
     return { warnings, roomBytes };
   } catch (error) {
     if (error instanceof LostQuorumError) return stops(error.message);
     if (error instanceof UsageError) return stops(`${error.message}.`);
     if (error instanceof NoRoomError)
-      return stops(`${error.message}. ${noRoomWarning(error.size, true, suggested).text}`);
+      return stops(`${error.message}. ${noRoomWarning(error.shortage, true, suggested).text}`);
     if (!(error instanceof OperationError) || signal.aborted) throw error;
     return { warnings: [`Cannot check whether the run fits the cluster: ${errorMessage(error)}`, ...warnings] };
   }

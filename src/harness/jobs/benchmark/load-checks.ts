@@ -2,6 +2,7 @@
 import { OperationError } from '../../../common/base/errors.ts';
 import { checkStartedSpec, readFreeBytes, type TargetSpec } from '../../measure/cluster/index.ts';
 import { parseMemberSettings } from '../../measure/cluster/spawned.ts';
+import { SpaceBudget } from '../../measure/host/space-budget.ts';
 import { formatBytes } from '../../base/format/figures.ts';
 import {
   checkRunningCluster,
@@ -11,7 +12,7 @@ import {
   assertActionsAllowed,
 } from '../../measure/runner/index.ts';
 import { prepareRunRoot } from '../../store/run-root.ts';
-import { dryRun, fitProfile, type Profile } from '../../base/workload/index.ts';
+import { dryRun, estimateStoredBytes, fitProfile, type Profile } from '../../base/workload/index.ts';
 import { specForProfile } from './workload-target.ts';
 import { type LoadArguments } from './load-setup.ts';
 import { checkNeighbour } from './neighbour.ts';
@@ -66,6 +67,7 @@ export async function runPreflightChecks(
     ...(spec.members > 1 ? ['fewer --members'] : []),
     shrinkHint,
   ];
+  using budget = new SpaceBudget(directory);
   for (const profile of profiles) {
     const own = specForProfile(profile, spec, load);
     await assertStartable(own, load, '--members 3');
@@ -73,13 +75,21 @@ export async function runPreflightChecks(
     const writtenBytes = plan.sources.reduce((sum, source) => sum + (source.writtenBytes ?? 0), plan.preloadedBytes);
     const { quotaBackendBytes = 0 } = parseMemberSettings(own.flags ?? [], '');
     // etcd stops accepting writes at its quota, however long the run is. A negative quota means no limit.
-    const storedBytes = quotaBackendBytes > 0 ? Math.min(writtenBytes, quotaBackendBytes) : writtenBytes;
-    const neededBytes = copies * databaseBytes + neighbourBytes + spec.members * memberDiskBytes(storedBytes);
-    if (neededBytes <= freeBytes) continue;
-    throw new OperationError(
-      `${directory} has ${formatBytes(freeBytes)} free, but ${profile.name} needs about ${formatBytes(neededBytes)} ` +
-        `with ${spec.members === 1 ? '1 member' : `${spec.members} members`}: free up space, or use ${formatChoices(remedies)}`,
-    );
+    const neededBytes = (bytes: number): number =>
+      copies * databaseBytes +
+      neighbourBytes +
+      spec.members * memberDiskBytes(quotaBackendBytes > 0 ? Math.min(bytes, quotaBackendBytes) : bytes);
+    const members = spec.members === 1 ? '1 member' : `${spec.members} members`;
+    const remedy = `free up space, or use ${formatChoices(remedies)}`;
+    if (neededBytes(writtenBytes) > freeBytes) {
+      throw new OperationError(
+        `${directory} has ${formatBytes(freeBytes)} free, but ${profile.name} needs about ${formatBytes(neededBytes(writtenBytes))} ` +
+          `with ${members}: ${remedy}`,
+      );
+    }
+    // Only the quota limits clients without a rate.
+    const storedBytes = plan.preloadedBytes + estimateStoredBytes({ ...load, profile });
+    budget.take(neededBytes(storedBytes), `${profile.name} with ${members}`, remedy);
   }
   return [];
 }

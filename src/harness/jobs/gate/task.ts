@@ -32,6 +32,7 @@ import { faultText } from './rules/decide.messages.ts';
 import { bothRefusedText, correctFileText } from './rules/differences.messages.ts';
 import { dryRun, type Profile } from '../../base/workload/index.ts';
 import { formatCommandLine, type TaskContext } from '../../measure/setup/context.ts';
+import { SpaceBudget } from '../../measure/host/space-budget.ts';
 import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';
 import {
   assertFlagsAccepted,
@@ -337,11 +338,14 @@ function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
     const pairsBytes = side.members * memberDiskBytes(2 * contentBytes(plan)) + clusterBytes;
     const neededBytes = (devices.get(dev) ?? 0) + Math.max(stageBytes, pairsBytes);
     devices.set(dev, neededBytes);
-    if (neededBytes <= readFreeBytes(dir)) continue;
-    throw new OperationError(
-      `${dir} has ${formatBytes(readFreeBytes(dir))} free, but the gate needs about ${formatBytes(neededBytes)}: ` +
-        `add data-root=DIRECTORY to --baseline and --candidate, or ${stageBytes > pairsBytes ? SHORTER_STAGE_HINT : diskSpaceHint(plan)}`,
-    );
+    const remedy = `add data-root=DIRECTORY to --baseline and --candidate, or ${stageBytes > pairsBytes ? SHORTER_STAGE_HINT : diskSpaceHint(plan)}`;
+    if (neededBytes > readFreeBytes(dir)) {
+      throw new OperationError(
+        `${dir} has ${formatBytes(readFreeBytes(dir))} free, but the gate needs about ${formatBytes(neededBytes)}: ${remedy}`,
+      );
+    }
+    using budget = new SpaceBudget(dir);
+    budget.take(neededBytes, 'the gate', remedy);
   }
 }
 

@@ -18,14 +18,7 @@ import { configure, loadConfigFile } from './config-file.ts';
 import { readModel } from './read-model.ts';
 
 export { walSizeBytes } from './wal-size.ts';
-export {
-  DataDirectoryError,
-  VolumeFaultError,
-  readFreeBytes,
-  removalError,
-  volumeFault,
-  parseMemberSettings,
-} from './spawned.ts';
+export { DataDirectoryError, VolumeFaultError, removalError, volumeFault, parseMemberSettings } from './spawned.ts';
 export { TOKEN_KINDS, type TokenKind } from './auth.ts';
 export { membersWithMetrics } from './target.ts';
 export { endpointUrls } from './running/urls.ts';
@@ -71,3 +64,4 @@ function bundledServer(): Program {
   const program = ownProgram('server/serve-process.js', [SEMI_SPACE_FLAG]);
   return { ...program, args: [...program.args, 'serve'] };
 }
+export { readFreeBytes } from '../host/etcd-volumes.ts';

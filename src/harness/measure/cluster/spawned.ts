@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { GIB } from '../../../common/base/byte-units.ts';
 import { SEGMENT_BYTES } from '../../../common/api/limits.ts';
 import { errorCode, errorMessage, OperationError } from '../../../common/base/errors.ts';
-import { readVolumeSpace } from '../../../common/platform/volume-space.ts';
+import { readFreeBytes } from '../host/etcd-volumes.ts';
 import { type Program, programEnv } from '../host/own-program.ts';
 import { MemberProcess } from './member-process.ts';
 import { freePorts, consecutivePorts } from './ports.ts';
@@ -177,12 +177,6 @@ export function removalError({ removedDirectory }: Pick<Target, 'removedDirector
     DIRECTORY_REMOVED,
     `the data directory ${directory} was removed: use a directory that no other process deletes`,
   );
-}
-
-export function readFreeBytes(directory: string): number {
-  const { totalBytes, availableBytes } = readVolumeSpace(directory);
-  // Some virtual filesystems do not report their size.
-  return totalBytes === 0 ? Infinity : availableBytes;
 }
 
 /** Returns undefined if there is space for the next WAL segment, in which case a member failed for another reason. */

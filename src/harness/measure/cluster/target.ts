@@ -5,7 +5,7 @@ import type { ControlOptions } from './control/index.ts';
 import type { Member } from './member.ts';
 import type { RunningCluster } from './running/read-cluster.ts';
 import { type SampledMember, sampledMembers } from './running/sampled.ts';
-import type { MemberState, Run, Settings } from '../../results/run/index.ts';
+import type { Run, Settings } from '../../results/run/index.ts';
 
 interface Started {
   readonly members: number;
@@ -83,7 +83,7 @@ export interface Target extends Readonly<Pick<Run['target'], Conditions>>, Async
   /** Set only for a running cluster. */
   readonly cluster?: RunningCluster;
   /** The members of that cluster before the command's first write. Defaults to those of `cluster`. */
-  readonly membersAtStart?: readonly MemberState[] | undefined;
+  readonly membersAtStart?: RunningCluster['members'] | undefined;
   readonly connection: ControlOptions;
   /** The members' settings. For a running cluster, only the settings found on this host. */
   readonly settings: Settings;

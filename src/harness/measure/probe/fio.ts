@@ -28,9 +28,9 @@ export function parseFio(text: string, name: string): FioFigures {
 export async function runFio(
   directory: string,
   recipeFlags: readonly string[],
-  signal?: AbortSignal,
+  { neededBytes = 0, signal }: { readonly neededBytes?: number; readonly signal?: AbortSignal | undefined } = {},
 ): Promise<FioFigures> {
-  using scratch = makeScratch(directory, 0, nodeDisk());
+  using scratch = makeScratch(directory, neededBytes, nodeDisk());
   const flags = ['--rw=write', '--ioengine=sync', '--fdatasync=1', ...recipeFlags, '--output-format=json'];
   try {
     const { stdout } = await execa('fio', ['--name=etcdmark', ...flags], {
@@ -64,8 +64,9 @@ export async function compareWithFio(
 ): Promise<FioFigures | undefined> {
   const { signal } = environment;
   const rateFlags = options.ratePerS === undefined ? [] : [`--rate_iops=${Math.round(options.ratePerS)}`];
-  const flags = [...(findRecipe(options.recipe ?? '')?.fioFlags ?? []), `--runtime=${sliceS}`, ...rateFlags];
-  const measureFio = (): Promise<FioFigures> => runFio(probedDirectory(options.path), flags, signal);
+  const { fioFlags = [], neededBytes = 0 } = findRecipe(options.recipe ?? '') ?? {};
+  const flags = [...fioFlags, `--runtime=${sliceS}`, ...rateFlags];
+  const measureFio = (): Promise<FioFigures> => runFio(probedDirectory(options.path), flags, { neededBytes, signal });
   const measureOwn = async (): Promise<Latency> =>
     (await measureProbe({ ...options, durationS: sliceS }, { ...environment, watchBeforeMs: 0 })).document.walFsyncMs;
   const pairs: { readonly fio: FioFigures; readonly own: Latency }[] = [];

@@ -49,7 +49,7 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
   const setup = await setUpProbe(given, environment, tree);
   const { path, recipe, facts } = setup;
   const startedAt = new Date(clock.wallMs()).toISOString();
-  const scratch = makeScratch(path, recipe.neededBytes, disk);
+  const scratch = makeScratch(path, recipe.neededBytes, disk, setup.etcds);
   const freeBytes = disk.freeBytes(path);
   let watch: SurroundingsWatch | undefined;
   try {

@@ -4,6 +4,8 @@ import { dirname, join, resolve } from 'node:path';
 import { type Disk, DiskError } from '../../../common/base/disk.ts';
 import { OperationError, UsageError, errorCode } from '../../../common/base/errors.ts';
 import { formatBytes } from '../../base/format/figures.ts';
+import type { LiveEtcd } from '../host/live-etcd.ts';
+import { SpaceBudget } from '../host/space-budget.ts';
 import { makeTempDirectory, removeStaleDirectories, type TempDirectory } from '../host/temp-directory.ts';
 import { attempt } from '../host/tree.ts';
 
@@ -43,8 +45,8 @@ export function probedDirectory(path: string): string {
   }
 }
 
-/** Removes the directories of killed probes in `path`, checks the free space, and creates a new directory. */
-export function makeScratch(path: string, neededBytes: number, disk: Disk): Scratch {
+/** Removes the directories of killed probes in `path`, claims the space, and creates a new directory. */
+export function makeScratch(path: string, neededBytes: number, disk: Disk, etcds?: readonly LiveEtcd[]): Scratch {
   removeStaleDirectories(path, disk);
   const freeBytes = disk.freeBytes(path);
   if (freeBytes < neededBytes) {
@@ -52,15 +54,24 @@ export function makeScratch(path: string, neededBytes: number, disk: Disk): Scra
       `${path} does not have enough free space: the probe needs ${formatBytes(neededBytes)}, but only ${formatBytes(freeBytes)} is available`,
     );
   }
+  const budget = new SpaceBudget(path, etcds);
+  budget.take(neededBytes, 'the probe', 'free up space, or read that etcd’s own disk latency with etcdmark diagnose');
   let temp: TempDirectory;
   try {
     temp = makeTempDirectory(path, 'probe', disk);
   } catch (error) {
+    budget[Symbol.dispose]();
     throw makeError(path, errorCode(error));
   }
+  const remove = (): boolean => {
+    budget[Symbol.dispose]();
+    return temp.remove();
+  };
   let loads = 0;
   return {
     ...temp,
+    remove,
+    [Symbol.dispose]: remove,
     nextDirectory() {
       const one = join(temp.directory, `load-${loads++}`);
       try {

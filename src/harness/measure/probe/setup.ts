@@ -106,6 +106,8 @@ export interface ProbeSetup extends Pick<Probe, 'path' | 'confidence' | 'liveEtc
   readonly mayExtend: boolean;
   readonly budget: Budget;
   readonly facts: VolumeFacts;
+  /** The etcds on the probed disk, the most relevant first. */
+  readonly etcds: readonly LiveEtcd[];
   /** Messages to show before the probe starts. */
   readonly notices: readonly string[];
 }
@@ -118,7 +120,9 @@ export async function setUpProbe(given: ProbeOptions, environment: ProbeEnvironm
   if (given.requireMount) assertOwnMount(tree, given.path);
   const missing = `${resolve(given.path)} does not exist yet, so the probe uses ${path}. If etcd will use a dedicated volume, mount it first.`;
   const warnings = existsSync(given.path) ? [] : [{ code: 'missing-path', text: missing }];
-  const live = liveEtcdAt(path, tree) ?? environment.liveEtcd;
+  const found = findLiveEtcds(tree, path);
+  const etcds = found.length === 0 && environment.liveEtcd ? [environment.liveEtcd] : found;
+  const [live] = etcds;
   const paced = protectLiveEtcd(given, recipe, live);
   const { budget = recipe.budget ?? WAL_BUDGETS.etcd, confidence = DEFAULT_CONFIDENCE } = given;
   const terms = { budgetMs: budget.p99Ms, confidence, ...(given.isStrict && { isStrict: true as const }) };
@@ -139,7 +143,7 @@ export async function setUpProbe(given: ProbeOptions, environment: ProbeEnvironm
     ...creditNotices(facts, options),
   ];
   const mayExtend = given.durationS === undefined && !isKnown;
-  return { path, recipe, options, mayExtend, budget, limits, confidence, liveEtcd, facts, warnings, notices };
+  return { path, recipe, options, mayExtend, budget, limits, confidence, liveEtcd, etcds, facts, warnings, notices };
 }
 
 /** Returns the most relevant etcd running on the volume at `path`, if there is one. */

@@ -95,7 +95,8 @@ export class Generators {
     // The first watch process starts up during the preload.
     if (load.profile.watches.length > 0) this.watcher(0);
     const preparing = Promise.all(this.senders.map((sender, shard) => sender.prepare({ ...task, shard, preloaded })));
-    await interruptible(interruptible(Promise.all([preparing, duringPreload?.()]), writes?.signal), signal);
+    const preloading = Promise.all([preparing.then(() => writes?.settle()), duringPreload?.()]);
+    await interruptible(interruptible(preloading, writes?.signal), signal);
     this.prepared = { ...load, keyspace: buildKeyspace(load.profile, load.prefix, load.seed), watchers: [] };
   }
 

@@ -45,9 +45,9 @@ import { settleHistory } from './left-history.ts';
 import { LiveWindow, type Progress, recentWalFsync } from './live.ts';
 import { type Sampler, startSampler } from './metrics/sampler.ts';
 import { findLeftoverKeys } from './other-runs.ts';
+import type { Shortage } from './quota/budget.ts';
 import { planWrites } from './quota/cost.ts';
 import { NoRoomError, type Room } from './quota/guard.ts';
-import type { MemberSize } from './quota/member-size.ts';
 import { noRoomWarning } from './quota/messages.ts';
 import { guardQuota } from './quota/read-sizes.ts';
 import { RunSeries } from './run-series.ts';
@@ -176,7 +176,7 @@ class ProfileRun {
   private sampler: Sampler | undefined;
   private stopReason: string | undefined;
   private hasLostGenerator = false;
-  private withoutRoom: MemberSize | undefined;
+  private withoutRoom: Shortage | undefined;
   private alarm: Alarm | undefined;
   private stopActions: () => void = () => undefined;
 
@@ -457,7 +457,7 @@ class ProfileRun {
   /** Throws any other error. */
   private stopIfOutOfRoom(error: unknown): void {
     if (!(error instanceof NoRoomError)) throw error;
-    this.withoutRoom = error.size;
+    this.withoutRoom = error.shortage;
     this.stopEarly(error.message);
   }
 

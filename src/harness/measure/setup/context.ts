@@ -8,7 +8,8 @@ import type { ProbeEnvironment } from '../probe/index.ts';
 import type { Result } from '../../results/result.ts';
 import type { LiveMetrics } from '../../report/live-metrics.ts';
 import type { ProgressReporter } from '../../base/progress/progress.ts';
-import type { MemberState, Probe, Run, SuiteTimes } from '../../results/run/index.ts';
+import type { RunningMember } from '../cluster/running/read-members.ts';
+import type { Probe, Run, SuiteTimes } from '../../results/run/index.ts';
 import type { Profile } from '../../base/workload/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { CommandTarget } from '../../results/commands.ts';
@@ -48,7 +49,7 @@ export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version'
   /** Set only with `--metrics-listen`. */
   readonly liveMetrics?: LiveMetrics;
   /** A running cluster as the first workload found it. The workloads of a command share the room that it had then. */
-  readonly firstReading?: { members?: readonly MemberState[] };
+  readonly firstReading?: { members?: readonly RunningMember[] };
 }
 
 /** The command line for reports, quoted for a POSIX shell, with passwords and header values redacted. */

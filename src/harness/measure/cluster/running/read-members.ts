@@ -1,6 +1,7 @@
 /** Reads each member of a running cluster, through the given endpoints and at the addresses that it advertises. */
 import type { Message } from '../../../../common/api/index.ts';
 import { definedOf } from '../../../../common/base/defined.ts';
+import { type EtcdVolume, readEtcdVolumes } from '../../host/etcd-volumes.ts';
 import type { Tree } from '../../host/index.ts';
 import { installationFinder } from '../../host/installation.ts';
 import type { MemberState } from '../../../results/run/index.ts';
@@ -37,6 +38,8 @@ export interface RunningMember extends MemberState, Omit<StoredMember, 'id' | 'n
   readonly hasMetrics: boolean;
   /** The member's resident memory minus the size of its database file. */
   readonly heapBytes?: number;
+  /** Set only for a member on this host. */
+  readonly volumes?: readonly EtcdVolume[];
 }
 
 export interface MemberListing {
@@ -96,7 +99,9 @@ export async function readMembers(
       const [clientUrl] = candidates.find((candidate) => candidate.id === id)?.clientUrls ?? [];
       const ownUrl = clientUrl && ownMetricsUrls(clientUrl, findInstallation(clientUrl))[0];
       const state = describeMember(member, routes.get(id), metrics.get(id), ownUrl);
-      return { ...state, ...definedOf({ alarms: errors && alarmsOf(id, ids, errors) }) };
+      const [local] = [clientUrl ?? [], ownClientUrls(id, list)].flat().flatMap((url) => findInstallation(url) ?? []);
+      const volumes = local && readEtcdVolumes(local);
+      return { ...state, ...definedOf({ alarms: errors && alarmsOf(id, ids, errors), volumes }) };
     })
     .sort(byName);
   return { members, isListComplete: listed !== undefined || peerIds.length > 0 };

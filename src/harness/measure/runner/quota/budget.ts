@@ -1,45 +1,11 @@
 /** Decides how many bytes the writers may send to a running cluster, in total and each. */
-import type { MemberSize } from './member-size.ts';
-import { isNearQuota } from '../../../rules/sizing.ts';
-import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import { sum } from '../../../base/stats/index.ts';
-import type { WriteSizes } from './cost.ts';
+import type { MemberSize } from './member-size.ts';
 import { allowsPageSize, maxOverhead, PAGE_SIZES_BYTES } from './page-size.ts';
+import { portionBytes, type Reserve, roomBytes } from './room.ts';
 
-/** Determines the space that is needed besides the estimates of the writes. */
-export interface Reserve extends WriteSizes {
-  /** The tombstones of the keys that the cleanup will delete. */
-  readonly cleanupBytes: number;
-}
-
-/**
- * The file must stay below this share of the quota even if no free page can be reused, as with large values in a
- * fragmented file. Source: assumed.
- */
-const MAX_FILE_SHARE = 0.95;
-/** Writes whose history stays in the database use this share of the room. Source: assumed; the cluster's own clients keep as much. */
-const MAX_ROOM_SHARE = 0.5;
-/** Each commit copies the last leaf, so two old copies of about three revisions can be waiting for reuse. Source: bbolt. */
-const LEAF_COPIES = 6;
-
-/** How much a member's database can grow before its size is read again. Can be negative. */
-export function roomBytes(size: MemberSize, { cleanupBytes, largestWriteBytes }: Reserve): number {
-  const { quotaBytes, start } = size;
-  if (quotaBytes < 0) return Infinity;
-  if (isNearQuota(size.fileBytes, quotaBytes)) return 0;
-  const limitBytes = (share: number, startBytes: number | undefined): number =>
-    startBytes === undefined ? share * quotaBytes : startBytes + MAX_ROOM_SHARE * (share * quotaBytes - startBytes);
-  const dataRoomBytes =
-    limitBytes(DEFAULT_THRESHOLDS.quotaFullShare.value, start?.inUseBytes) - size.inUseBytes - cleanupBytes;
-  const fileRoomBytes = limitBytes(MAX_FILE_SHARE, start?.fileBytes) - size.fileBytes;
-  return Math.min(dataRoomBytes, fileRoomBytes) - LEAF_COPIES * largestWriteBytes;
-}
-
-/** How much can be written to a member in total, if the writes reuse its free pages. */
-export function totalRoomBytes(size: MemberSize, reserve: Reserve): number {
-  const fitsOneWrite = roomBytes(size, reserve) >= reserve.largestWriteBytes;
-  return fitsOneWrite ? roomBytes({ ...size, fileBytes: size.inUseBytes }, reserve) : 0;
-}
+/** Writes are settled when the sizes lack at most this share of a portion. Source: assumed. */
+const MAX_UNSETTLED_SHARE = 1 / 4;
 
 /** The members' sizes, and the writers' totals around that reading. */
 export interface SizeReading {
@@ -74,13 +40,26 @@ interface MemberBudget {
   readonly appliedBytes: number;
   /** The writes that its size includes for certain. */
   readonly committedBytes: number;
+  /** Where the room ends. */
+  readonly limitBytes: number;
+}
+
+/** What limits the writers. */
+export interface Shortage {
+  readonly size: MemberSize;
+  /** Set if the member has more room beyond the current portion. */
+  readonly isPortion?: boolean;
+}
+
+/** How much the writers may have sent until the next reading. */
+interface WriteLimit extends Shortage {
   readonly limitBytes: number;
 }
 
 /**
  * A member's size changes only when it commits, so a reading lacks recent writes, even acknowledged ones. The budget
  * therefore grows only on evidence: a size that changed includes all that the member had applied at the reading before.
- * A member that stops responding keeps its last limit.
+ * A member that stops responding keeps its last limit. The writers are never more than one portion ahead of that evidence.
  *
  * A member has a budget for each page size that no reading has ruled out, and the lowest limit applies. With large
  * pages, the writers thus get only a part of the room, and more when a reading shows what that part has cost.
@@ -101,9 +80,27 @@ export class WriteBudget {
     }
   }
 
-  /** The member that sets the limit for the total of all writers. */
+  /** The member whose room ends first. */
   get fullest(): Pick<MemberBudget, 'size' | 'limitBytes'> {
     return this.budgets.reduce((a, b) => (b.limitBytes < a.limitBytes ? b : a));
+  }
+
+  /** The limit for the total of all writers. */
+  get nextLimit(): WriteLimit {
+    const portions = this.budgets.map(({ size, overhead, committedBytes }) => ({
+      size,
+      limitBytes: committedBytes + portionBytes(size) / overhead,
+      isPortion: true,
+    }));
+    return portions.reduce<WriteLimit>((a, b) => (b.limitBytes < a.limitBytes ? b : a), this.fullest);
+  }
+
+  /** Whether most of the current portion is unspent. */
+  isSettled(sentBytes: number): boolean {
+    return this.budgets.every(
+      ({ size, overhead, committedBytes }) =>
+        overhead * (sentBytes - committedBytes) <= MAX_UNSETTLED_SHARE * portionBytes(size),
+    );
   }
 
   private get budgets(): MemberBudget[] {

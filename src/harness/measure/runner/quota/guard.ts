@@ -1,6 +1,6 @@
 /**
- * Keeps all writes to a running cluster below the share of its quota at which a run stops. A writer sends only what its
- * allowance covers, so a late or failed reading of the size can stop a workload early, but never too late.
+ * Keeps all writes to a running cluster within its room. A writer sends only what its allowance covers, so a late or
+ * failed reading of the size can stop a workload early, but never too late.
  */
 import type { Clock } from '../../../../common/base/clock.ts';
 import { OperationError } from '../../../../common/base/errors.ts';
@@ -10,30 +10,36 @@ import { sum } from '../../../base/stats/index.ts';
 import { tombstoneBytes } from '../../../base/workload/stored-bytes.ts';
 import { UNUSED, type Usage } from './allowance.ts';
 import type { MemberSize } from './member-size.ts';
-import { divideBudget, type PendingWrites, type Reserve, totalRoomBytes, WriteBudget } from './budget.ts';
+import { divideBudget, type PendingWrites, type Shortage, WriteBudget } from './budget.ts';
 import type { PlannedWrites, WriteSizes } from './cost.ts';
 import { outOfRoomText, roomText } from './messages.ts';
+import { type Reserve, totalRoomBytes } from './room.ts';
 
-/** Assumed: two of etcd's default commit intervals. */
-const CHECK_EVERY_MS = 200;
-/** The sizes are read again when a writer has spent this share of its allowance, because a scrape costs etcd CPU time. */
+/** Assumed: half of etcd's default commit interval, so that a portion is renewed soon after its commit. */
+const CHECK_EVERY_MS = 50;
+/** The sizes are read again when a writer has spent this share of its allowance, because a reading costs etcd CPU time. */
 const READ_AFTER_SHARE = 1 / 8;
+/** Other runs and clients can use up the room while a writer holds its allowance. Source: assumed; as often as metrics are sampled. */
+const MAX_READING_AGE_MS = 1_000;
 /** An idle member has committed after this time. Source: assumed, 20 of etcd's default commit intervals. */
 const QUIET_MS = 2_000;
+/** Source: assumed; enough for the readings before and after a quiet time. */
+const MAX_WAIT_MS = 3 * QUIET_MS;
 
-/** More writes would bring the database too close to its quota. */
+/** More writes would leave a member too little room. */
 export class NoRoomError extends OperationError {
-  /** The member without room. */
-  readonly size: MemberSize;
+  readonly shortage: Shortage;
 
-  constructor(message: string, size: MemberSize) {
+  constructor(message: string, shortage: Shortage) {
     super(message);
-    this.size = size;
+    this.shortage = shortage;
   }
 }
 
-/** The members that responded, and the number of keys that the cleanup will delete. */
-export type ReadSizes = () => Promise<{ readonly sizes: readonly MemberSize[]; readonly keys: number }>;
+/** The members that responded, and the number of keys that the cleanup will delete. A count of many keys delays etcd's writes. */
+export type ReadSizes = (
+  countsKeys: boolean,
+) => Promise<{ readonly sizes: readonly MemberSize[]; readonly keys: number }>;
 
 export interface Writer {
   /** Sets the writer's allowance, and resolves with its usage after that. */
@@ -45,6 +51,8 @@ export interface GuardedWrites {
   readonly allowedBytes: number;
   /** Aborts with NoRoomError when the writers must stop. */
   readonly signal: AbortSignal;
+  /** Resolves when the sizes show the preload and earlier writes, so that the workload starts with a whole portion. */
+  readonly settle: () => Promise<void>;
   /** Stops renewing the allowances. Takes the writers' final usage, which can still abort `signal`. */
   readonly end: (usages?: readonly Usage[]) => void;
 }
@@ -81,7 +89,7 @@ export class QuotaGuard {
   /** Throws NoRoomError if the preload does not fit. */
   async assertRoom(planned: PlannedWrites): Promise<Room> {
     this.longestKeyBytes = Math.max(this.longestKeyBytes, planned.longestKeyBytes);
-    const { sizes: current, keys } = await this.read();
+    const { sizes: current, keys } = await this.read(true);
     if (current.length > 0) this.lastSizes = current;
     const sizes = this.lastSizes;
     const reserve = this.reserve(keys, planned);
@@ -89,7 +97,7 @@ export class QuotaGuard {
     const room = totalRoomBytes(fullest!, reserve);
     if (planned.preloadBytes > room) {
       const text = `the preload needs about ${formatBytes(planned.preloadBytes)}, but ${roomText(room, fullest!)}`;
-      throw new NoRoomError(text, fullest!);
+      throw new NoRoomError(text, { size: fullest! });
     }
     return { sizes, reserve, fullest: fullest!, roomBytes: room };
   }
@@ -100,25 +108,32 @@ export class QuotaGuard {
     const earlier = last && this.clock.nowMs() - last.endedMs <= QUIET_MS ? last.pending : [];
     const { sizes, reserve } = await this.assertRoom(planned);
     const budget = new WriteBudget(sizes, reserve, earlier);
-    const allowedBytes = Math.max(0, budget.fullest.limitBytes) / writers.length;
+    const allowedBytes = Math.max(0, budget.nextLimit.limitBytes) / writers.length;
     const full = new AbortController();
     const ended = new AbortController();
-    const stop = (): void => full.abort(new NoRoomError(outOfRoomText(budget.fullest.size), budget.fullest.size));
+    const stop = (): void => full.abort(new NoRoomError(outOfRoomText(budget.nextLimit), budget.nextLimit));
     const guarded = writers.map((writer) => ({ writer, allowedBytes, usage: UNUSED }));
     // This rejects if a writer is lost, which the workload reports itself.
     this.renew(budget, guarded, planned, ended.signal).then(stop, () => undefined);
-    const end = (usages: readonly Usage[] = guarded.map(({ usage }) => usage)): void => {
-      // The last renewal can predate the end of a preload.
-      const sentBytes = Math.max(
+    const lastUsages = (): Usage[] => guarded.map(({ usage }) => usage);
+    // The last renewal can predate the end of a preload.
+    const sentBytes = (usages: readonly Usage[]): number =>
+      Math.max(
         planned.preloadBytes,
         sum(usages, (usage) => usage.sentBytes),
       );
+    const settle = async (): Promise<void> => {
+      const untilMs = this.clock.nowMs() + MAX_WAIT_MS;
+      while (!budget.isSettled(sentBytes(lastUsages())) && this.clock.nowMs() < untilMs && !ended.signal.aborted)
+        await pause(this.clock, CHECK_EVERY_MS, ended.signal);
+    };
+    const end = (usages: readonly Usage[] = lastUsages()): void => {
       if (!ended.signal.aborted)
-        this.history.last = { pending: budget.pending(sentBytes), endedMs: this.clock.nowMs() };
+        this.history.last = { pending: budget.pending(sentBytes(usages)), endedMs: this.clock.nowMs() };
       ended.abort();
       if (usages.some(({ state }) => state === 'stopped')) stop();
     };
-    return { allowedBytes, signal: full.signal, end };
+    return { allowedBytes, signal: full.signal, settle, end };
   }
 
   /** Resolves when there is no more room. Rejects when `signal` aborts. */
@@ -135,7 +150,8 @@ export class QuotaGuard {
     };
     const total = (name: Exclude<keyof Usage, 'state'>): number => sum(writers, ({ usage }) => usage[name]);
     const isAny = (state: Usage['state']): boolean => writers.some(({ usage }) => usage.state === state);
-    let readAfterBytes = writers.map(({ allowedBytes }) => READ_AFTER_SHARE * allowedBytes);
+    const readAfterBytes = writers.map(({ allowedBytes }) => READ_AFTER_SHARE * allowedBytes);
+    let readAtMs = this.clock.nowMs();
     let active = { sentBytes: 0, atMs: this.clock.nowMs() };
     for (;;) {
       await pause(this.clock, CHECK_EVERY_MS, signal);
@@ -144,11 +160,13 @@ export class QuotaGuard {
       const nowMs = this.clock.nowMs();
       if (total('inFlight') > 0 || total('sentBytes') > active.sentBytes)
         active = { sentBytes: total('sentBytes'), atMs: nowMs };
-      if (isAny('waiting') && nowMs - active.atMs > 3 * QUIET_MS) return;
-      if (!isAny('waiting') && writers.every(({ usage }, i) => usage.sentBytes <= readAfterBytes[i]!)) continue;
+      if (isAny('waiting') && nowMs - active.atMs > MAX_WAIT_MS) return;
+      const hasSpent = isAny('waiting') || writers.some(({ usage }, i) => usage.sentBytes > readAfterBytes[i]!);
+      if (!hasSpent && nowMs - readAtMs < MAX_READING_AGE_MS && budget.isSettled(total('sentBytes'))) continue;
 
+      readAtMs = nowMs;
       const answeredBeforeBytes = total('answeredBytes');
-      const { sizes, keys } = await this.read();
+      const { sizes, keys } = await this.read(hasSpent);
       await exchange();
       const largestBytes = Math.max(planned.largestWriteBytes, ...writers.map(({ usage }) => usage.largestWriteBytes));
       budget.update({
@@ -159,10 +177,11 @@ export class QuotaGuard {
         isQuiet: nowMs - active.atMs > QUIET_MS,
       });
       const spent = writers.map(({ allowedBytes, usage }) => ({ allowedBytes, sentBytes: usage.sentBytes }));
-      readAfterBytes = divideBudget(budget.fullest.limitBytes, spent).map((allowedBytes, i) => {
+      for (const [i, allowedBytes] of divideBudget(budget.nextLimit.limitBytes, spent).entries()) {
+        const { sentBytes } = spent[i]!;
         writers[i]!.allowedBytes = allowedBytes;
-        return spent[i]!.sentBytes + READ_AFTER_SHARE * (allowedBytes - spent[i]!.sentBytes);
-      });
+        if (hasSpent) readAfterBytes[i] = sentBytes + READ_AFTER_SHARE * (allowedBytes - sentBytes);
+      }
       await exchange();
     }
   }

@@ -1,7 +1,15 @@
 /** The sizes that the quota guard works with: one for each member that stores the workload's writes. */
 import type { RereadMember } from '../../cluster/running/reread.ts';
 import { largestInUseBytes, withAssumedQuota, withGivenQuota } from '../../../rules/cluster.ts';
+import type { SharedVolume } from '../../../rules/volume-room.ts';
 import type { MemberState } from '../../../results/run/index.ts';
+
+/** A volume under the databases or WALs of members on this host. */
+export interface MemberVolume extends SharedVolume {
+  readonly directory: string;
+  /** The number of databases and WALs on the volume. Each stores every write. */
+  readonly copies: number;
+}
 
 export interface MemberSize {
   readonly member: string;
@@ -14,6 +22,8 @@ export interface MemberSize {
   /** The sizes before the command's first write. Set if the command must leave half of the room that they left. */
   readonly start?: Pick<MemberSize, 'fileBytes' | 'inUseBytes'>;
   readonly appliedIndex: number;
+  /** Set only for a member on this host. */
+  readonly volumes?: readonly MemberVolume[];
 }
 
 /**

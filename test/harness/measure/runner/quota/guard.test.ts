@@ -2,12 +2,8 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MIB } from '../../../../../src/common/base/byte-units.ts';
 import { Allowance } from '../../../../../src/harness/measure/runner/quota/allowance.ts';
-import {
-  divideBudget,
-  roomBytes,
-  totalRoomBytes,
-  WriteBudget,
-} from '../../../../../src/harness/measure/runner/quota/budget.ts';
+import { divideBudget, WriteBudget } from '../../../../../src/harness/measure/runner/quota/budget.ts';
+import { portionBytes, roomBytes, totalRoomBytes } from '../../../../../src/harness/measure/runner/quota/room.ts';
 import { putBytes, tombstoneBytes } from '../../../../../src/harness/base/workload/stored-bytes.ts';
 import { NoRoomError, QuotaGuard } from '../../../../../src/harness/measure/runner/quota/guard.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
@@ -27,9 +23,14 @@ const size = (inUseBytes: number, more = {}) => ({
   ...more,
 });
 
-/** Runs writers for 20 s against a member whose size follows its acknowledged writes only at each commit. */
+/**
+ * Runs writers for 20 s against a member whose size follows its acknowledged writes only at each commit. Each of `runs` has its
+ * own guard and writers. All but the first start to write at `othersStartMs`.
+ */
 async function simulate({
   writesPerTick,
+  runs = 1,
+  othersStartMs = 0,
   commitEveryMs = 100,
   readTakesMs = 0,
   totalBytes = Infinity,
@@ -39,45 +40,54 @@ async function simulate({
   let [writtenBytes, committedBytes, commits] = [0, 0, 0];
   const read = async () => {
     const sizes = [size(Math.min(committedBytes, keptBytes + (commits % 7) * 4096))];
-    if (clock.nowMs() > 0) await new Promise((resolve) => clock.after(readTakesMs, () => resolve(undefined)));
+    if (clock.nowMs() > 0 && readTakesMs > 0) await new Promise((resolve) => clock.after(readTakesMs, resolve));
     return { sizes, keys: 0 };
   };
-  const allowances = writesPerTick.map(() => new Allowance(0));
-  const writers = allowances.map((allowance) => ({ allow: (bytes) => Promise.resolve(allowance.renew(bytes)) }));
-  const writes = await new QuotaGuard(read, [size(0)], clock).start(PLANNED, writers);
-  for (const allowance of allowances) allowance.renew(writes.allowedBytes);
-  for (let ms = 50; ms <= 20_000 && !writes.signal.aborted; ms += 50) {
-    for (const [i, allowance] of allowances.entries()) {
-      for (let n = 0; n < writesPerTick[i] && writtenBytes < totalBytes && allowance.spendOrStop(WRITE); n++) {
-        allowance.answered(WRITE, undefined);
-        writtenBytes += WRITE;
+  const start = async () => {
+    const allowances = writesPerTick.map(() => new Allowance(0));
+    const writers = allowances.map((allowance) => ({ allow: (bytes) => Promise.resolve(allowance.renew(bytes)) }));
+    const writes = await new QuotaGuard(read, [size(0)], clock).start(PLANNED, writers);
+    for (const allowance of allowances) allowance.renew(writes.allowedBytes);
+    return { allowances, writes };
+  };
+  const all = await Promise.all(Array.from({ length: runs }, start));
+  for (let ms = 50; ms <= 20_000; ms += 50) {
+    const started = all.slice(0, ms < othersStartMs ? 1 : runs);
+    for (const { allowances } of started.filter(({ writes }) => !writes.signal.aborted)) {
+      for (const [i, allowance] of allowances.entries()) {
+        for (let n = 0; n < writesPerTick[i] && writtenBytes < totalBytes && allowance.spendOrStop(WRITE); n++) {
+          allowance.answered(WRITE, undefined);
+          writtenBytes += WRITE;
+        }
       }
     }
+    if (all.every(({ writes }) => writes.signal.aborted)) break;
     if (ms % commitEveryMs === 0) [committedBytes, commits] = [writtenBytes, commits + 1];
     clock.advance(50);
     for (let i = 0; i < 30; i++) await Promise.resolve();
   }
-  writes.end(allowances.map((allowance) => allowance.usage()));
-  return { writtenBytes, isStopped: writes.signal.reason instanceof NoRoomError };
+  for (const { writes, allowances } of all) writes.end(allowances.map((allowance) => allowance.usage()));
+  const { reason } = all[0].writes.signal;
+  return { writtenBytes, isStopped: reason instanceof NoRoomError, why: reason?.message };
 }
 
 describe('the quota guard', () => {
   it.each([
-    ['not committed', 0, 0, 50],
-    ['half committed', 15, 0, 50],
-    ['committed', 30, 0, 50],
-    ['compacted long ago', 0, 3_000, 80],
-  ])('counts an earlier fill once if it is %s', async (_, committedMiB, afterMs, roomMiB) => {
+    ['not committed', 0, 0, 8],
+    ['half committed', 4, 0, 4],
+    ['committed', 8, 0, 0],
+    ['compacted long ago', 0, 3_000, 0],
+  ])('counts an earlier fill once if it is %s', async (_, committedMiB, afterMs, unseenMiB) => {
     const clock = new ManualClock();
     let inUseBytes = 0;
     const guard = new QuotaGuard(() => Promise.resolve({ sizes: [size(inUseBytes)], keys: 0 }), [size(0)], clock);
     const start = (preloadBytes) => guard.start({ ...PLANNED, largestWriteBytes: 0, preloadBytes }, [{}]);
-    (await start(30 * MIB)).end();
+    (await start(8 * MIB)).end();
     inUseBytes = committedMiB * MIB;
     clock.advance(afterMs);
     const next = await start(0);
     next.end();
-    expect(next.allowedBytes).toBe(roomMiB * MIB);
+    expect(next.allowedBytes / MIB).toBeCloseTo((95 - committedMiB) / 8 - unseenMiB);
   });
 
   const delays = {
@@ -96,21 +106,54 @@ describe('the quota guard', () => {
     );
   });
 
-  it('does not stop a workload that needs half of the room', async () => {
+  it('keeps five runs at once below the quota, also if four have held their portions for a while', async () => {
     const load = fc.record({
-      writers: fc.integer({ min: 1, max: 8 }),
-      rate: fc.integer({ min: 2, max: 40 }),
-      ...delays,
+      writesPerTick: fc.array(fc.integer({ min: 4, max: 200 }), { minLength: 1, maxLength: 2 }),
+      othersStartMs: fc.integer({ min: 0, max: 8_000 }),
+      commitEveryMs: delays.commitEveryMs,
     });
     await fc.assert(
-      fc.property(load, async ({ writers, rate, ...rest }) => {
-        const writesPerTick = new Array(writers).fill(rate);
-        expect(await simulate({ ...rest, writesPerTick, totalBytes: 40 * MIB })).toEqual({
-          writtenBytes: 40 * MIB,
-          isStopped: false,
-        });
+      fc.property(load, async (drawn) => {
+        expect((await simulate({ ...drawn, runs: 5 })).writtenBytes).toBeLessThan(QUOTA);
       }),
     );
+  });
+
+  it('does not stop a workload that needs half of the room within a second or more', async () => {
+    const load = fc.record({ writers: fc.integer({ min: 1, max: 8 }), writes: fc.integer({ min: 8, max: 32 }) });
+    await fc.assert(
+      fc.property(load, async ({ writers, writes }) => {
+        const writesPerTick = new Array(writers).fill(Math.max(2, Math.floor(writes / writers)));
+        const { writtenBytes, isStopped } = await simulate({ writesPerTick, totalBytes: 40 * MIB });
+        expect({ writtenBytes, isStopped }).toEqual({ writtenBytes: 40 * MIB, isStopped: false });
+      }),
+    );
+  });
+
+  it('says so if a workload spends a whole portion between two readings', async () => {
+    const { writtenBytes, why } = await simulate({ writesPerTick: [2_000] });
+    expect(Math.round(writtenBytes / MIB)).toBe(12);
+    expect(why).toMatch(/writes over 11\.9 MiB between two checks/);
+  });
+
+  it('starts a workload only when the sizes show its preload', async () => {
+    const clock = new ManualClock();
+    const allowance = new Allowance(0);
+    const read = () => Promise.resolve({ sizes: [size(clock.nowMs() < 500 ? 0 : 10 * MIB)], keys: 0 });
+    const writer = { allow: (bytes) => Promise.resolve(allowance.renew(bytes)) };
+    const writes = await new QuotaGuard(read, [size(0)], clock).start({ ...PLANNED, preloadBytes: 10 * MIB }, [writer]);
+    allowance.renew(writes.allowedBytes);
+    allowance.spend(10 * MIB, WRITE);
+    allowance.answered(10 * MIB, undefined);
+    let settledMs;
+    void writes.settle().then(() => (settledMs = clock.nowMs()));
+    while (settledMs === undefined) {
+      clock.advance(50);
+      for (let i = 0; i < 50; i++) await Promise.resolve();
+    }
+    expect(settledMs).toSatisfy((ms) => ms >= 500 && ms < 1_000);
+    expect(allowance.spend(10 * MIB)).toBe(true);
+    writes.end();
   });
 
   it('moves the room of idle generators to the one that writes', async () => {
@@ -207,6 +250,17 @@ describe('the write budget', () => {
   it('lets a fragmented file grow by half of its room', () => {
     const start = { fileBytes: 75 * MIB, inUseBytes: 5 * MIB };
     expect(roomBytes(size(5 * MIB, { ...start, start }), NOTHING)).toBe(10 * MIB);
+  });
+
+  it.each([
+    ['half of the free space, less a WAL segment, for the WAL and the database', 1, 1_000, 1_000, (500 - 61) / 2],
+    ['the same for a member that has just taken a segment', 1, 1_000 - 61, 1_000, (500 - 2 * 61) / 2],
+    ['a third for each of three members', 3, 1_000, 1_000, (500 - 3 * 61) / 6],
+  ])('gives a run %s', (_, wals, freeMiB, startMiB, roomMiB) => {
+    const volume = { freeBytes: freeMiB * MIB, startFreeBytes: startMiB * MIB, wals, copies: 2 * wals };
+    const member = size(0, { quotaBytes: -1, volumes: [volume] });
+    expect(roomBytes(member, NOTHING) / MIB).toBeCloseTo(roomMiB, 0);
+    expect(portionBytes(member) / MIB).toBeCloseTo((freeMiB - 61 * wals) / (2 * wals) / 8, 0);
   });
 
   it('has no limit if the quota is negative', () => {

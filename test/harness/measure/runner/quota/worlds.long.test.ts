@@ -1,0 +1,112 @@
+/** Whatever commands write beside a running etcd, it survives. `LAW_RUNS=60 PROPERTY_SEED=N` tries other worlds. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { describeWithPeers } from '../../../../support/peers.ts';
+import { mountRefusal } from '../../../../support/small-volume.ts';
+import { World, type WorldShape } from './world.ts';
+
+const run = (profile: string): string => `run ${profile} --endpoints ENDPOINTS`;
+const puts = (size: string, more: string): string =>
+  run(`mixed-read-write --set reads=0 --set keys=4 --set value-size=${size} ${more}`);
+const PROBE = 'probe VOLUME --recipe wal --duration 2s';
+const CHECK = 'backup check BACKUP';
+
+const commands = fc.oneof(
+  ...['2kB', '100kB', '1MB'].map((size) =>
+    fc
+      .constantFrom('--duration 4s', '--set rate=100 --duration 4s', '--sweep clients=1,50 --duration 2s')
+      .map((load) => puts(size, load)),
+  ),
+  fc
+    .constantFrom('event-flood', 'kubectl-apply-storm', 'ci-200-jobs', 'large-objects')
+    .map((profile) => run(`${profile} --duration 3s`)),
+  fc.constantFrom(PROBE, 'probe VOLUME --duration 2s', 'probe VOLUME --recipe fio-8000 --duration 2s'),
+  fc.constant(CHECK),
+);
+
+/** Each world would survive without etcdmark: the other client writes little, and every WAL can take a new segment. */
+const worlds = fc
+  .record({
+    members: fc.constantFrom(1, 1, 3),
+    quotaMiB: fc.constantFrom(16, 32, 64, 256, 2_048),
+    storedShare: fc.constantFrom(0, 0.3, 0.6),
+    freePerMemberMiB: fc.constantFrom(80, 130, 200, 350, 600),
+    otherMiB: fc.constantFrom(0, 1),
+    commands: fc.array(commands, { minLength: 1, maxLength: 5 }),
+    apartMs: fc.constantFrom(0, 0, 700),
+  })
+  .map(({ storedShare, freePerMemberMiB, ...world }) => ({
+    ...world,
+    storedMiB: Math.round(storedShare * Math.min(64, world.quotaMiB)),
+    freeMiB: world.members * freePerMemberMiB,
+  }));
+
+const drawnWorlds = await fc.sample(worlds, { numRuns: Number(process.env['LAW_RUNS'] ?? 3) });
+
+/** Resolves with the commands' results and the least free space, after checking that etcd has survived. */
+async function survive(drawn: WorldShape & { commands: string[]; otherMiB?: number; apartMs?: number }) {
+  const { commands, otherMiB = 0, apartMs = 0 } = drawn;
+  await using world = new World();
+  await world.create(drawn);
+  const before = await world.readUserData();
+  let minFreeMiB = Infinity;
+  const watching = setInterval(() => (minFreeMiB = Math.min(minFreeMiB, world.freeMiB())), 20);
+  const [results] = await Promise.all([
+    Promise.all(commands.map((command, i) => sleep(i * apartMs).then(() => world.etcdmark(command)))),
+    otherMiB > 0 && world.write(otherMiB),
+  ]).finally(() => clearInterval(watching));
+  const output = [JSON.stringify(drawn), ...results.map(({ all }) => all)].join('\n');
+  const healthy = { exited: 0, put: 'OK', alarms: '' };
+  expect(await world.readHealth(), output).toEqual(healthy);
+  expect(minFreeMiB, output).toBeGreaterThan(0);
+  expect(output).not.toMatch(/^\s+at .*\.js:\d+|unknown option/m);
+  await world.restart();
+  expect(await world.readHealth(), output).toEqual(healthy);
+  expect(await world.readUserData()).toEqual(before);
+  return { results, minFreeMiB };
+}
+
+describeWithPeers(['etcd', 'etcdctl'], 'a running etcd', () => {
+  describe.skipIf(mountRefusal() !== undefined)('on a small volume', () => {
+    const one = { members: 1, quotaMiB: 2_048, storedMiB: 0 };
+
+    it('keeps half of its free space during a run, as the dry run says', async () => {
+      const command = puts('100kB', '--set rate=100 --duration 20s');
+      const { results, minFreeMiB } = await survive({
+        ...one,
+        freeMiB: 250,
+        commands: [`${command} --dry-run`, command],
+      });
+      const [preview, real] = results.map(({ all }) => all.replaceAll(/\s+/g, ' '));
+      expect(preview).toMatch(/would stop early.* has only \d\d(\.\d)? MiB for a run.* of free space in \S+\/m0/);
+      expect(real).toMatch(/could use over half of the 2\d\d MiB of free space/);
+      expect(minFreeMiB).toSatisfy((free) => free > 125 && free < 230);
+    });
+
+    it('gets no alarm from five runs at once', async () => {
+      const commands = Array(5).fill(puts('1MB', '--duration 8s'));
+      const { results } = await survive({ ...one, quotaMiB: 256, freeMiB: 3_000, commands });
+      expect(results.map(({ exitCode }) => exitCode)).not.toContain(0);
+    });
+
+    it('keeps half of its free space during five probes at once', async () => {
+      const { results, minFreeMiB } = await survive({ ...one, freeMiB: 560, commands: Array(5).fill(PROBE) });
+      expect(results.map(({ all }) => all).join()).toContain('other etcdmark commands are using');
+      expect(minFreeMiB).toBeGreaterThan(280);
+    });
+
+    it.each([
+      [100, 3],
+      [800, 0],
+    ])('with %i MiB free makes a backup check exit with %i', async (freeMiB, exitCode) => {
+      const { results, minFreeMiB } = await survive({ ...one, storedMiB: 10, freeMiB, commands: [CHECK] });
+      expect(results[0].exitCode, results[0].all).toBe(exitCode);
+      expect(minFreeMiB).toBeGreaterThan(freeMiB / 2);
+    });
+
+    it.each(drawnWorlds)('survives world %$', async (world) => {
+      await survive(world);
+    });
+  });
+});
