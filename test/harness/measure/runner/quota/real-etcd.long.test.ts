@@ -76,14 +76,15 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
     expect(run.historyLeft).toBeUndefined();
     await expect(etcd.control.range({ key: 'a', revision: 2 })).rejects.toThrow(/compacted/);
     await etcd.expectWritable();
-    expect((await etcd.control.status({})).dbSize).toBeGreaterThan(0.4 * quotaMiB * MIB);
+    // A workload that is too fast for the room stops after its first portion, of 12%.
+    expect((await etcd.control.status({})).dbSize).toBeGreaterThan(0.08 * quotaMiB * MIB);
   });
 
   it('leave half of the room without --allow-compaction, as the dry run says', async () => {
     const etcd = await startEtcd(16);
-    const load = `${puts('100kB', 2)} --set rate=100 --duration 30s`;
+    const load = `${puts('100kB', 2)} --set rate=6 --duration 30s`;
     const preview = await etcd.run(`${load} --dry-run`);
-    expect(preview.warnings).toEqual([expect.stringMatching(/would stop early.*about 3\d\d MiB, but .* only 5\./)]);
+    expect(preview.warnings).toEqual([expect.stringMatching(/would stop early.*about \d\d(\.\d)? MiB, but .* only 5\./)]);
     const run = await etcd.run(load);
     expect(codes(run)).toContain('no-room');
     const { dbSize, dbSizeInUse } = await etcd.control.status({});
@@ -96,7 +97,7 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
 
   it('share that half among the points of a sweep', async () => {
     const etcd = await startEtcd(16);
-    const load = `${puts('100kB', 2)} --sweep rate=8,9,10,11,12,13,14 --duration 1s`;
+    const load = `${puts('100kB', 2)} --sweep rate=4,5,6,7,8,9 --duration 2s`;
     expect((await etcd.run(`${load} --dry-run`)).warnings).toContainEqual(expect.stringContaining('would stop early'));
     const { runs } = await etcd.run(load);
     expect([runs.length > 1, codes(runs.at(-1))]).toEqual([true, expect.arrayContaining(['no-room'])]);
@@ -155,7 +156,7 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
     const etcd = await startEtcd(16);
     const { exitCode, stderr } = await etcd.cli(`${puts('100kB', 100)} --find-knee --slo p99<1s --duration 200s`);
     expect(exitCode).toBe(1);
-    expect(stderr).toMatch(/search stopped early.*half of the room.*80% of its 16 MiB quota.*--allow-compaction/s);
+    expect(stderr).toMatch(/search stopped early.*(half of the room|too fast for the room).*--allow-compaction/s);
     await etcd.expectWritable();
   });
 
@@ -198,7 +199,7 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
       await expect(fill(14 * MIB)).rejects.toThrow(/needs about 14\.\d MiB.*--database-size/);
       await fill(6 * MIB);
       const slice = await side.prepare(loads, largePuts(), 1, signal);
-      await expect(slice(clock.nowMs())).rejects.toThrow(/past 80% of its 16 MiB quota/);
+      await expect(slice(clock.nowMs())).rejects.toThrow(/past 80% of its 16 MiB quota|too fast for the room/);
     } finally {
       await loads.quit();
       await side.close();

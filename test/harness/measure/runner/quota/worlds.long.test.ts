@@ -72,7 +72,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'a running etcd', () => {
     const one = { members: 1, quotaMiB: 2_048, storedMiB: 0 };
 
     it('keeps half of its free space during a run, as the dry run says', async () => {
-      const command = puts('100kB', '--set rate=100 --duration 20s');
+      const command = puts('100kB', '--set rate=30 --duration 30s');
       const { results, minFreeMiB } = await survive({
         ...one,
         freeMiB: 250,
