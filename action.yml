@@ -129,7 +129,7 @@ runs:
             ;;
           99)
             echo 'verdict=fail' >> "$GITHUB_OUTPUT"
-            echo '::error title=etcdmark gate::The candidate regressed or did not start. See the job summary for details.'
+            echo '::error title=etcdmark gate::The candidate regressed, did not start, or has a setting that can stop all writes. See the job summary for details.'
             ;;
         esac
         exit "$code"

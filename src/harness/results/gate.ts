@@ -67,8 +67,8 @@ const MetricResultSchema = object({
   member: text.optional(),
   /** The reason why more pairs would not decide the metric. */
   obstacle: z.enum(['one-sided', 'generator']).optional(),
-  /** Set if the result is about the configuration: a difference is not tested, or etcd does not start with a file. */
-  configuration: z.enum(['untested', 'refused']).optional(),
+  /** Set if the result is about the configuration: a difference is not tested, etcd does not start with a file, or a setting can stop all writes. */
+  configuration: z.enum(['untested', 'refused', 'stops-writes']).optional(),
 }).refine(({ interval, ratio }) => interval === undefined || ratio !== undefined, 'a ratio is missing');
 export type MetricResult = z.infer<typeof MetricResultSchema>;
 
@@ -150,13 +150,27 @@ const DifferenceSchema = object({
   partOf: texts.optional(),
   /** The expiry date of the entry that accepts the difference without a test. */
   acceptedUntil: text.optional(),
+  /** Set if the difference fails the gate until it is accepted. `warning` says why. */
+  canStopWrites: flag.optional(),
   warning: text.optional(),
 });
 export type Difference = z.infer<typeof DifferenceSchema>;
 
-/** The differences that keep a gate from passing. */
+/** The differences that make a gate inconclusive. */
 export function untestedDifferences(differences: readonly Difference[] = []): Difference[] {
-  return differences.filter((each) => !each.isTested && each.affectsPerformance && each.acceptedUntil === undefined);
+  return blockingDifferences(differences).filter(({ canStopWrites }) => !canStopWrites);
+}
+
+/** The differences that fail a gate. */
+export function riskyDifferences(differences: readonly Difference[] = []): Difference[] {
+  return blockingDifferences(differences).filter(({ canStopWrites }) => canStopWrites);
+}
+
+/** The differences that keep a gate from passing until they are accepted. */
+export function blockingDifferences(differences: readonly Difference[] = []): Difference[] {
+  return differences.filter(
+    (each) => (each.canStopWrites || (!each.isTested && each.affectsPerformance)) && each.acceptedUntil === undefined,
+  );
 }
 
 export const GateSchema = documentSchema('gate', {

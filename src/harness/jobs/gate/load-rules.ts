@@ -25,7 +25,7 @@ interface RuleArguments {
 
 interface LoadedRules extends Pick<GateOptions, 'rulesFor'> {
   readonly notes: readonly string[];
-  /** Marks the untested differences that are accepted. */
+  /** Marks the differences that are accepted. */
   readonly accept: (comparison: SideComparison) => SideComparison;
 }
 

@@ -16,9 +16,10 @@ import { type Trial, tryConfigFile } from '../../measure/cluster/trial-start.ts'
 import { listDifferences } from './measure/differences.ts';
 import { splitRepair } from './measure/repair.ts';
 import { FROM_IMAGE } from './measure/side.ts';
+import { readSpaceSettings } from './measure/space-settings.ts';
 import { BrokenFileError } from '../../measure/host/config/config.ts';
 import { parseImage } from '../../measure/host/config/read-file.ts';
-import type { Difference, Side } from '../../results/gate.ts';
+import { type Difference, riskyDifferences, type Side } from '../../results/gate.ts';
 import {
   BUNDLED_SYNTAX_TEXT,
   differencesText,
@@ -27,6 +28,7 @@ import {
   UNREADABLE_BASELINE_TEXT,
   type VersionMismatch,
 } from './rules/differences.messages.ts';
+import { findSmallQuota, type SmallQuota } from './rules/write-risks.ts';
 import { CandidateError } from './candidate-error.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { releaseVersion, resolveEtcd } from '../../measure/setup/targets/released-etcd.ts';
@@ -99,7 +101,7 @@ function assertNoMistake(file: LoadedSide['file']): void {
 }
 
 export interface SideComparison {
-  /** Undefined unless the gate starts both sides, and they have a configuration file or differ in an ignored flag. */
+  /** Undefined unless the gate starts both sides, and they have a configuration file or a difference that needs to be accepted. */
   readonly differences?: readonly Difference[];
   /** etcd's message for each side that does not start. */
   readonly refusals: Readonly<Partial<Record<Side, string>>>;
@@ -131,7 +133,9 @@ export async function compareSides(
   if (baseline.refusal)
     return {
       refusals,
-      ...(mayRepair(baseline, candidate) ? compareRepair(baseline, candidate, baseline.refusal) : { notes: [] }),
+      ...(mayRepair(baseline, candidate)
+        ? compareRepair(baseline, candidate, baseline.refusal)
+        : compareRisks(baseline, candidate)),
     };
   const configured = async (side: LoadedSpec): Promise<ConfiguredSpec> => {
     const { spec, ...others } = await configure(side.file ? await withBinary(side, downloads, context) : side);
@@ -142,7 +146,10 @@ export async function compareSides(
   const isImageTested = before !== undefined && after !== undefined && before !== after;
   const sides = [await configured(baseline), await configured(candidate)] as const;
   const differences = listDifferences(...sides).filter(({ name }) => name !== IMAGE_TAG || !isImageTested);
-  const isListed = (baseline.file ?? candidate.file) !== undefined || differences.some(({ isTested }) => !isTested);
+  const isListed =
+    (baseline.file ?? candidate.file) !== undefined ||
+    differences.some(({ isTested }) => !isTested) ||
+    riskyDifferences(differences).length > 0;
   const notes = [
     ...unread,
     ...(sides[1].ignored ?? []).map(ignoredSettingText),
@@ -171,7 +178,23 @@ function compareRepair(baseline: LoadedSpec, candidate: LoadedSpec, refusal: str
   if (baseline.file === undefined) return { notes: [UNREADABLE_BASELINE_TEXT] };
   const { repair, others } = splitRepair(baseline, candidate, refusal);
   const notes = repair.length === 0 ? [] : [differencesText('Changed by the repair, and not measured', repair)];
-  return { differences: others, notes: [...notes, ...repair.flatMap(({ warning }) => warning ?? [])] };
+  return { differences: others, notes };
+}
+
+/** A baseline that does not start makes a gate inconclusive, which must not hide a setting that can stop all writes. */
+function compareRisks(baseline: LoadedSpec, candidate: LoadedSpec): Omit<SideComparison, 'refusals'> {
+  const differences = riskyDifferences(listDifferences(applyConfigFile(baseline), applyConfigFile(candidate)));
+  return { ...(differences.length > 0 && { differences }), notes: [] };
+}
+
+/** Returns the candidate's quota if the backup does not fit it. */
+export function checkBackupFits(
+  { baseline, candidate }: Readonly<Record<Side, TriedSide>>,
+  backupBytes: number,
+): SmallQuota | undefined {
+  if (!isStarted(baseline) || !isStarted(candidate)) return undefined;
+  const [before, after] = [readSpaceSettings(applyConfigFile(baseline)), readSpaceSettings(applyConfigFile(candidate))];
+  return findSmallQuota(before, after, backupBytes);
 }
 
 /** Whether an edit cannot have changed how a release starts. A job that cannot download that release still gets its verdict then. */

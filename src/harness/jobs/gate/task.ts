@@ -19,7 +19,7 @@ import {
 import { changesBetween, parseSide } from './measure/side.ts';
 import { collectEnvironment } from '../../measure/host/environment.ts';
 import { pinningLauncher } from '../../measure/host/pinning.ts';
-import { type Difference, type GateDocument, type Side } from '../../results/gate.ts';
+import { type Difference, type GateDocument, riskyDifferences, type Side } from '../../results/gate.ts';
 import { METRIC_NAMES } from './rules/metrics.ts';
 import { UPGRADE_PRESET } from './rules/upgrade.ts';
 import { formatBytes } from '../../base/format/figures.ts';
@@ -49,15 +49,21 @@ import {
 import { memberSpec } from '../../measure/setup/targets/target-options.ts';
 import { loadSelectedProfiles } from '../../measure/setup/options/selected-profiles.ts';
 import { statedCluster } from '../../measure/setup/options/your-cluster.ts';
-import { admit } from '../../measure/cluster/admission.ts';
+import { admit, normalizeArguments } from '../../measure/cluster/admission.ts';
+import type { Entry } from '../../measure/host/config/config.ts';
 import { PROGRAM } from './measure/differences.ts';
+import { QUOTA, readSpaceSettings } from './measure/space-settings.ts';
+import { raisedQuotaText } from './rules/write-risks.messages.ts';
+import type { SmallQuota } from './rules/write-risks.ts';
+import { isNearQuota } from '../../rules/sizing.ts';
+import { variableSetting } from '../../measure/host/config/setting-names.ts';
 import { adviseTls, adviseVersions, upgradeAdviser } from './advice.ts';
 import { loadRules } from './load-rules.ts';
 import { checkRunningSide, noteRunningSides, withGivenQuota } from './running-sides.ts';
 import {
   blameCandidate,
+  checkBackupFits,
   compareSides,
-  type LoadedSide,
   loadSides,
   mayRepair,
   resolveSide,
@@ -170,23 +176,28 @@ async function prepareGate(
   const notes = [...mismatches, ...advice, ...comparison.notes];
   assertComparable(sides, mismatches, args);
   const maySkip = sides.baseline.file && sides.candidate.file && !args.isSelfTest;
-  if (Object.keys(refusals).length > 0 || (maySkip && differences?.every(({ isTested }) => !isTested)))
-    return () => Promise.resolve(skipGate({ ...comparison, notes }, sides, args, context));
+  const smallQuota = args.backup && !args.isSelfTest ? checkBackupFits(sides, args.backup.bytes) : undefined;
+  const canStopWrites = smallQuota !== undefined || riskyDifferences(differences).length > 0;
+  if (Object.keys(refusals).length > 0 || canStopWrites || (maySkip && differences?.every(({ isTested }) => !isTested)))
+    return () => Promise.resolve(skipGate({ ...comparison, notes, smallQuota }, sides, args, context));
   for (const text of mismatches) context.progress.note(text);
   assertSpace(parsed, plan);
   const generators = args.generators ?? chooseGeneratorCount(plan.scenarios.map(({ profile }) => profile));
   assertOpenFileLimit(generators);
   const running: CheckedCluster[] = [];
-  const ready = async (loaded: LoadedSide): Promise<TargetSpec> => {
-    const side = withFlags(await resolveSide(loaded, args, context), plan);
+  const ready = async (name: Side): Promise<TargetSpec> => {
+    const loaded = sides[name];
+    const resolved = await resolveSide(loaded, args, context);
+    if (crowdsBackup(resolved, plan)) notes.push(raisedQuotaText(name));
+    const side = withFlags(resolved, plan);
     if (side.kind === 'endpoints') running.push(await checkRunningSide(side.connection, args));
     else await assertStartable(side, args, 'members=3 on both sides');
     // The trial start covers a real etcd.
     if (side.kind === 'bundled' && loaded.file) await assertFlagsAccepted({ ...side, members: 1 }, context);
     return side;
   };
-  const baseline = await ready(sides.baseline);
-  const candidate = await ready(sides.candidate).catch(blameCandidate);
+  const baseline = await ready('baseline');
+  const candidate = await ready('candidate').catch(blameCandidate);
   const clusterNotes = await noteRunningSides(running, args.isSelfTest === true);
   const changes = listChanges((sides.baseline.file ?? sides.candidate.file) && differences, args);
   const setup = { changes, baseline, candidate, plan, generators, rulesFor, loads, isUpgrade, differences };
@@ -213,12 +224,12 @@ function assertComparable(
 }
 
 function skipGate(
-  { differences, refusals, notes }: SideComparison,
+  { differences, refusals, notes, smallQuota }: SideComparison & { readonly smallQuota: SmallQuota | undefined },
   sides: Readonly<Record<Side, TriedSide>>,
   args: CheckedArgs,
   context: TaskContext,
 ): GateDocument {
-  const outcome = describeSkipped(differences, refusals, mayRepair(sides.baseline, sides.candidate));
+  const outcome = describeSkipped(differences, refusals, mayRepair(sides.baseline, sides.candidate), smallQuota);
   const describeSide = (side: Side): GateDocument[Side] => ({
     target: withoutSecrets(args[side]),
     ...definedOf({ version: sides[side].version }),
@@ -317,11 +328,28 @@ function contentBytes({ databaseBytes, scenarios }: GatePlan): number {
   return databaseBytes + preloadedBytes(scenarios.map(({ profile }) => profile));
 }
 
+/** Whether a side sets a quota that the backup and the workload could fill. */
+function crowdsBackup(side: TargetSpec, plan: GatePlan): boolean {
+  if (side.kind === 'endpoints' || plan.backup === undefined || contentBytes(plan) === 0) return false;
+  const { quotaBytes = Infinity, isQuotaSet } = readSpaceSettings({ spec: side, details: [] });
+  return isQuotaSet && isNearQuota(contentBytes(plan), quotaBytes);
+}
+
 /** Adds the flags that the plan needs. The side's own flags come last, so that they take precedence. */
 function withFlags(side: TargetSpec, plan: GatePlan): TargetSpec {
   if (side.kind === 'endpoints') return side;
-  const flags = [...plan.scenarios.flatMap(({ profile }) => profile.memberFlags), ...(side.flags ?? [])];
-  return { ...side, flags: withQuotaFor(contentBytes(plan), flags, plan.backup && 'a smaller backup') };
+  const { flags: typed, env } = normalizeArguments(side);
+  const isQuota = ([name]: Entry): boolean => variableSetting(name) === QUOTA;
+  // etcd does not start with both a flag and its variable, so the quota is always a flag.
+  const variables = Object.entries(env);
+  const own = [...variables.filter(isQuota).map(([, value]) => `--${QUOTA}=${value || 0}`), ...typed];
+  const kept = crowdsBackup(side, plan) ? own.filter((flag) => !flag.startsWith(`--${QUOTA}=`)) : own;
+  const flags = [...plan.scenarios.flatMap(({ profile }) => profile.memberFlags), ...kept];
+  return {
+    ...side,
+    flags: withQuotaFor(contentBytes(plan), flags),
+    env: Object.fromEntries(variables.filter((variable) => !isQuota(variable))),
+  };
 }
 
 /** Checks free space. During the pairs, each member needs room for its data and one copy. Both are deleted before the cluster stage. */

@@ -15,7 +15,7 @@ import { PLAN_OPTIONS, type PlanArguments } from './options.ts';
 import { DEFAULT_MEMBERS } from '../../measure/setup/targets/options.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { countVoters, oldestVersion } from '../../rules/cluster.ts';
-import { parseAutoCompaction } from '../../rules/planning/compaction.ts';
+import { hasDurationAsRevisions, parseAutoCompaction } from '../../rules/planning/compaction.ts';
 import { isManagedProvider } from '../../rules/planning/managed.ts';
 import { resolveConflicts } from '../../measure/setup/options/conflicts.ts';
 import type * as Observers from './observe.ts';
@@ -93,7 +93,8 @@ function statedCompaction({
   autoCompactionMode,
   autoCompactionRetention,
 }: PlanArguments): StatedCompaction {
-  const auto = parseAutoCompaction(definedOf({ autoCompactionMode, autoCompactionRetention }));
+  const flags = definedOf({ autoCompactionMode, autoCompactionRetention });
+  const auto = hasDurationAsRevisions(flags) ? undefined : parseAutoCompaction(flags);
   if (auto !== undefined || (autoCompactionMode ?? autoCompactionRetention) === undefined)
     return { everyS: compactionInterval, auto };
   throw new UsageError(

@@ -1,4 +1,5 @@
 /** How etcd's history is compacted, and how much history that keeps. */
+import { parseGoDurationMs } from '../../../common/base/duration.ts';
 import { DURATION_MS, parseQuantity } from '../../../common/base/units.ts';
 import type { Compaction } from '../../results/current-state.ts';
 import type { Settings } from '../../results/run/index.ts';
@@ -40,14 +41,17 @@ export function minHistoryS(compaction: Compaction, writesPerS: number): number 
   }
 }
 
+/** etcd takes the nanoseconds of such a duration for a number of revisions. Source: etcd's parseCompactionRetention. */
+export function hasDurationAsRevisions({ autoCompactionMode, autoCompactionRetention = '' }: Settings): boolean {
+  return autoCompactionMode === 'revision' && Boolean(parseGoDurationMs(autoCompactionRetention));
+}
+
 /** Reads etcd's two auto-compaction flags. Undefined if the retention is unknown or invalid. */
-export function parseAutoCompaction({
-  autoCompactionMode,
-  autoCompactionRetention: text,
-}: Settings): Compaction | undefined {
+export function parseAutoCompaction(settings: Settings): Compaction | undefined {
+  const { autoCompactionMode, autoCompactionRetention: text } = settings;
   if (text === undefined) return undefined;
-  const count = /^\d+$/.test(text) ? Number(text) : undefined;
-  if (count === 0) return NO_COMPACTION;
+  const count = /^\+?\d+$/.test(text) ? Number(text) : undefined;
+  if (count === 0 || parseGoDurationMs(text) === 0 || hasDurationAsRevisions(settings)) return NO_COMPACTION;
   if (autoCompactionMode === 'revision')
     return count === undefined ? undefined : { mode: 'revision', revisions: count };
   // A number without a unit is in hours.

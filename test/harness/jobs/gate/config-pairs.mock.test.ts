@@ -5,8 +5,6 @@ import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { UsageError } from '../../../../src/common/base/errors.ts';
-import { applyConfigFile, loadConfigFile } from '../../../../src/harness/measure/cluster/config-file.ts';
-import { listDifferences } from '../../../../src/harness/jobs/gate/measure/differences.ts';
 import { runCli } from '../../../support/cli.ts';
 import { describeWithPeers, findPeer } from '../../../support/peers.ts';
 
@@ -57,7 +55,7 @@ it.each(REFUSED)('fails %s with the bundled server', async (name, exitCode, mess
 it.each([
   ['--max-walls=3', '--max-wals=3', 0, /Like a new file.*did you mean max-wals/],
   ['max-wals: [3', 'max-wals: 3', 0, /Like a new file.*not valid YAML.*no change was compared/],
-  ['max-wals: "3"', 'max-wals: 3\nquota-backend-bytes: 1000000', 3, /quota is lowered.*Not tested: quota/],
+  ['max-wals: "3"', 'max-wals: 3\nquota-backend-bytes: 1000000', 99, /quota is lowered.*Can stop all writes: quota/],
   ['cluster: { etcd: { extraArgs: { max-walls: 3 } } }', 'machine: { sysctls: { a: 1 } }', 3, /Not tested: machine/],
   ['cluster: { etcd: {} }', 'cluster: { etcd: { extraArgs: { max-wals: 3 } } }', 2, /measures .*max-wals=3/],
   ['--max-walls=3 --data-dir=/ssd', '--max-wals=3 --data-dir=/nfs', 3, /Not tested: data-dir\./],
@@ -95,6 +93,7 @@ it.each([
   ['08-garbage-collection', 3, /Not tested: .*enable-garbage-collector/],
   ['09-write-limits', 3, /Not tested: .*priority-and-fairness.*max-mutating-requests-inflight/],
   ['10-talos-port', 0, /Not checked: listen-metrics-urls/],
+  ['11-compaction-removed', 99, /Automatic compaction is turned off/],
   ['12-generated-secret', 0, /Not checked: .*checksum.*Secret\[store\].data.password/],
   ['13-other-workload', 0, /Not checked: Deployment\[web\]/],
   ['14-hardening', 0, /Not checked: container.securityContext/],
@@ -111,15 +110,6 @@ it.each([
   ['37-unsupported-arch', 0, /Not checked: ETCD_UNSUPPORTED_ARCH/],
 ])('judges only the performance of %s', async (name, exitCode, message) => {
   expect(await gate('bundled', ...pair(name, EDITS))).toEqual([exitCode, expect.stringMatching(message)]);
-});
-
-it('warns if an edit turns compaction off', () => {
-  const [before, after] = pair('11-compaction-removed', EDITS).map((path) =>
-    applyConfigFile(loadConfigFile({ kind: 'bundled', members: 1, flags: [`--config-file=${path}`] })),
-  );
-  expect(listDifferences(before, after)).toMatchObject([
-    { isTested: true, warning: expect.stringContaining('turned off') },
-  ]);
 });
 
 it.each([[['--baseline=old.yaml', '--candidate=new.yaml']], [['old.yaml', 'new.yaml']]])(
@@ -178,7 +168,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     ['09-same-quantity', 0, /settings are unchanged/],
     ['11-wrapped-string', 0, /Not checked: advertise-client-urls/],
     ['12-merge-key', 2, /measures .*snapshot-count=30000/],
-    ['31-compaction-off', 3, /Not tested: .*etcd-compaction-interval 5m → 0s/],
+    ['31-compaction-off', 99, /Can stop all writes: .*etcd-compaction-interval 5m → 0s/],
     ['32-implied-version', 3, /Not tested: kubernetesVersion/],
     ['33-host', 3, /Not tested: machine.sysctls/],
     ...REFUSED,

@@ -7,7 +7,7 @@ import { applyConfigFile, loadConfigFile } from '../../../../src/harness/measure
 import { listDifferences } from '../../../../src/harness/jobs/gate/measure/differences.ts';
 import { acceptDifferences } from '../../../../src/harness/jobs/gate/measure/rules-file.ts';
 import { parseDocuments } from '../../../../src/harness/measure/host/config/documents.ts';
-import { untestedDifferences } from '../../../../src/harness/results/gate.ts';
+import { blockingDifferences } from '../../../../src/harness/results/gate.ts';
 import { CONFIG_FORMATS } from '../../../support/config-files.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-scope-'));
@@ -24,7 +24,7 @@ function load(text: string, ...flags: string[]) {
 }
 const compare = (before: string, after: string) =>
   listDifferences(applyConfigFile(load(before)), applyConfigFile(load(after)));
-const blocking = (differences) => untestedDifferences(differences).map(({ name }) => name);
+const blocking = (differences) => blockingDifferences(differences).map(({ name }) => name);
 const words = (text: string) => text.split(/\s+/);
 
 const [TALOS, KUBEADM, K3S] = ['cluster: { etcd: {} }\n---\n', 'kind: ClusterConfiguration\n', 'cluster-init: true\n'];
@@ -553,16 +553,6 @@ it.each([
 it("takes an advertised URL from the side's own flags", () => {
   const text = 'ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:2379';
   expect(load(text, '--advertise-client-urls=http://a:2379').file.refusal).toBeUndefined();
-});
-
-it.each([
-  ['--auto-compaction-retention=1h', '--auto-compaction-retention=0', true],
-  ['--auto-compaction-retention=1h', '--auto-compaction-retention=2h', false],
-  ['--auto-compaction-retention=0', '--auto-compaction-retention=1h', false],
-  [K3S, `${K3S}kube-apiserver-arg: etcd-compaction-interval=0s`, true],
-  [`${K3S}kube-apiserver-arg: etcd-compaction-interval=1m`, K3S, false],
-])('warns that the edit from %j to %j turns compaction off: %s', (before, after, isOff) => {
-  expect(compare(before, after).map(({ warning }) => warning !== undefined)).toEqual([isOff]);
 });
 
 it.each([

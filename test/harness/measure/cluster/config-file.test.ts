@@ -174,14 +174,6 @@ it.each([
   ['client-transport-security: { max-wals: 1 }', []],
 ])('applies to etcd what %j would', (text, flags) => expect(apply(text).spec.flags).toEqual(flags));
 
-it.each([
-  ['quota-backend-bytes: 2147483648', 'quota-backend-bytes: 214748364', 'lowered from 2 GiB to 205 MiB'],
-  ['quota-backend-bytes: 8589934592', 'name: a', 'lowered from 8 GiB to 2 GiB'],
-  ['name: a', 'quota-backend-bytes: 8589934592', undefined],
-])('warns only if the quota is lowered from %j to %j', (before, after, warning) => {
-  expect(listDifferences(apply(before), apply(after))[0].warning).toEqual(warning && expect.stringContaining(warning));
-});
-
 const script = (text: string): string =>
   manifest({}).replace('- etcd', `- sh\n    - -c\n    - ${JSON.stringify(text)}`);
 

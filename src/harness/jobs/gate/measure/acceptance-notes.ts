@@ -3,17 +3,22 @@ import type { Difference } from '../../../results/gate.ts';
 
 type Acceptance = Readonly<Record<'difference' | 'until' | 'reason', string>>;
 
-export function acceptanceText({ difference, until, reason }: Acceptance, isValid: boolean): string {
-  return isValid
-    ? `The difference in ${difference} is not tested, and accepted until ${until}: ${reason}`
-    : `The accepted difference in ${difference} expired after ${until}: ${reason}`;
+export function acceptanceText(
+  { difference, until, reason }: Acceptance,
+  isValid: boolean,
+  canStopWrites: boolean,
+): string {
+  if (!isValid) return `The accepted difference in ${difference} expired after ${until}: ${reason}`;
+  return canStopWrites
+    ? `The difference in ${difference} can stop all writes, and is accepted until ${until}: ${reason}`
+    : `The difference in ${difference} is not tested, and accepted until ${until}: ${reason}`;
 }
 
 export function wholeListText({ difference }: Acceptance, names: readonly string[]): string {
   return `Warning: the entry for ${difference} accepts the whole list, including later changes. Accept only ${names.join(', ')} instead.`;
 }
 
-/** `named` is the untested difference with the entry's name, if only the entry's value does not match. */
+/** `named` is the difference with the entry's name, if only the entry's value does not match. */
 export function unusedAcceptanceText({ difference }: Acceptance, named: Difference | undefined): string {
   if (named === undefined)
     return `The entry for ${difference} matches no untested difference. If its change is already merged, remove it. Otherwise, use the exact name.`;

@@ -3,7 +3,7 @@ import { definedOf } from '../../../../common/base/defined.ts';
 import { withoutSecrets } from '../../../../common/base/secrets.ts';
 import { admit } from '../../../measure/cluster/admission.ts';
 import type { ConfiguredSpec } from '../../../measure/cluster/config-file.ts';
-import { parseMemberSettings, type StartedSpec } from '../../../measure/cluster/index.ts';
+import type { StartedSpec } from '../../../measure/cluster/index.ts';
 import { ORDER } from '../../../measure/host/config/argument-lists.ts';
 import { STARTUP_COMMAND } from '../../../measure/host/config/command.ts';
 import type { Detail, Entry } from '../../../measure/host/config/config.ts';
@@ -11,8 +11,8 @@ import { withoutEqualGates } from '../../../measure/host/config/feature-gates.ts
 import { stableName } from '../../../measure/host/config/setting-names.ts';
 import { mergeFlags, settingDetails } from '../../../measure/host/config/settings.ts';
 import type { Difference } from '../../../results/gate.ts';
-import { formatBytes } from '../../../base/format/figures.ts';
 import { canonicalValue } from './quantities.ts';
+import { markWriteRisks } from './space-settings.ts';
 import { isUncheckedSetting } from './unchecked.ts';
 
 export const PROGRAM = 'etcd';
@@ -54,23 +54,17 @@ export function listDifferences(baseline: ConfiguredSpec, candidate: ConfiguredS
       ...describe(change),
       isTested: false,
       affectsPerformance: kind === 'untested',
-      ...compactionWarning(change),
       ...(kind === 'outOfScope' && { isOutOfScope: true }),
       ...(kind === 'untested' && partOf.length > 0 && { partOf: partOf.map((name) => withoutSecrets(name)) }),
     }));
   };
-  return [
-    ...tested.map((change) => ({
-      ...describe(change),
-      isTested: true,
-      affectsPerformance: true,
-      ...quotaWarning(change),
-      ...compactionWarning(change),
-    })),
+  const all = [
+    ...tested.map((change) => ({ ...describe(change), isTested: true, affectsPerformance: true })),
     ...list('untested'),
     ...list('unchecked'),
     ...list('outOfScope'),
   ];
+  return markWriteRisks(all, baseline, candidate);
 }
 
 function isMeasurable({ before, after }: Change): boolean {
@@ -180,38 +174,6 @@ function describe({ name, before, after }: Change): Pick<Difference, 'name' | 'b
   // Both sides have a command, even if one only starts etcd.
   if (name === STARTUP_COMMAND) return { name };
   return { name: withoutSecrets(name), ...(isPublic ? values : onlyIn && { onlyIn }) };
-}
-
-/** No measurement shows a smaller quota, because the gate's database is small. */
-function quotaWarning({ name, before, after }: Change): Pick<Difference, 'warning'> {
-  if (name !== 'quota-backend-bytes') return {};
-  const [fromBytes, toBytes] = [before, after].map((side) => {
-    const bytes = parseMemberSettings(
-      side.map(({ value }) => `--${name}=${value}`),
-      '',
-    ).quotaBackendBytes!;
-    // A negative value disables the quota.
-    return bytes < 0 ? Infinity : bytes;
-  });
-  const from = fromBytes === Infinity ? 'unlimited' : formatBytes(fromBytes!);
-  return toBytes! < fromBytes!
-    ? {
-        warning: `The quota is lowered from ${from} to ${formatBytes(toBytes!)}. etcd rejects writes if its database is larger.`,
-      }
-    : {};
-}
-
-/** Nor does a short benchmark show history that is never compacted. Unlike etcd, the API server compacts by default. */
-function compactionWarning({ name, before, after }: Change): Pick<Difference, 'warning'> {
-  const isOwn = name === 'auto-compaction-retention';
-  if (!isOwn && !name.includes('etcd-compaction-interval')) return {};
-  const isOff = (side: readonly Detail[]): boolean =>
-    side.length === 0 ? isOwn : /^(0+[a-z]*)+$/.test(side.at(-1)!.value);
-  return isOff(after) && !isOff(before)
-    ? {
-        warning: `${isOwn ? 'Automatic' : "The API server's"} compaction is turned off. Unless something else compacts the history, the database grows until etcd rejects writes.`,
-      }
-    : {};
 }
 
 function joinValues(details: readonly Detail[]): string {

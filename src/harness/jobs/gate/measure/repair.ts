@@ -29,7 +29,8 @@ export function splitRepair(
   const isNamed = ({ name }: Difference): boolean => letters.includes(name.replace(/^auto-|-/g, ''));
   const all = listDifferences(applyConfigFile(baseline), applyConfigFile(candidate));
   const repair = all.filter((each) => {
-    const { name } = each;
+    const { name, canStopWrites } = each;
+    if (canStopWrites) return false;
     const isUnknown = unknownFlags.includes(name) || refusal.includes(`not defined: -${name}`);
     if (isRemoved(each) && (isUnknown || name.endsWith('(overridden)'))) return true;
     return isTuning(name) && isNamed(each) && (name !== 'unsafe-no-fsync' || isRemoved(each));

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { MistakeError, UsageError } from '../../../../common/base/errors.ts';
 import { mistakeText } from '../../../../common/base/schema-mistakes.ts';
 import { type Dimension, DURATION_MS, parseQuantity, SHARE, SIZE_BYTES } from '../../../../common/base/units.ts';
-import { type Difference, untestedDifferences } from '../../../results/gate.ts';
+import { blockingDifferences, type Difference } from '../../../results/gate.ts';
 import { formatPercent } from '../../../base/format/figures.ts';
 import {
   defaultLimits,
@@ -62,7 +62,7 @@ const JUSTIFICATION = {
 };
 
 const AcceptedDifferenceSchema = z.strictObject({
-  /** The name of a difference that the gate cannot test. */
+  /** The name of a difference that the gate cannot test, or that can stop all writes. */
   difference: z.string().min(1),
   /** Accepts only this value of the candidate. */
   to: z.union([z.string(), z.number(), z.boolean()]).transform(String).optional(),
@@ -170,7 +170,7 @@ export function acceptRegressions(rules: readonly Rule[], data: unknown, file: s
   };
 }
 
-/** Marks the untested differences that are still accepted on `today`. The notes say which entries apply, have expired or match nothing. */
+/** Marks the differences that are still accepted on `today`. The notes say which entries apply, have expired or match nothing. */
 export function acceptDifferences(
   differences: readonly Difference[],
   data: unknown,
@@ -180,21 +180,25 @@ export function acceptDifferences(
   const entries = parseAccepted(data, file)
     .filter((entry) => 'difference' in entry)
     .sort((a, b) => b.until.localeCompare(a.until));
-  const untested = untestedDifferences(differences);
-  const matches = new Map(untested.map((each) => [each, entries.find((entry) => covers(entry, each))]));
+  const blocking = blockingDifferences(differences);
+  const matches = new Map(blocking.map((each) => [each, entries.find((entry) => covers(entry, each))]));
   const describe = (entry: (typeof entries)[number]): string[] => {
-    const covered = untested.filter((each) => covers(entry, each));
+    const covered = blocking.filter((each) => covers(entry, each));
     if (covered.length === 0)
       return [
         unusedAcceptanceText(
           entry,
-          untested.find(({ name }) => name === entry.difference),
+          blocking.find(({ name }) => name === entry.difference),
         ),
       ];
     if (!covered.some((each) => matches.get(each) === entry)) return [];
     const parts = covered.map(({ name }) => name).filter((name) => name !== entry.difference);
     const isValid = today <= entry.until;
-    return [acceptanceText(entry, isValid), ...(isValid && parts.length > 0 ? [wholeListText(entry, parts)] : [])];
+    const canStopWrites = covered.some((each) => each.canStopWrites);
+    return [
+      acceptanceText(entry, isValid, canStopWrites),
+      ...(isValid && parts.length > 0 ? [wholeListText(entry, parts)] : []),
+    ];
   };
   return {
     differences: differences.map((each) => {

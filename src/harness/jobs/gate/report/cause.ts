@@ -6,7 +6,8 @@ import {
   type Explanation,
   type GateDocument,
   type MetricResult,
-  untestedDifferences,
+  blockingDifferences,
+  riskyDifferences,
 } from '../../../results/gate.ts';
 import { metricOf } from '../rules/metrics.ts';
 import { formatBytes, formatMs } from '../../../base/format/figures.ts';
@@ -41,7 +42,9 @@ export function acceptSection(gate: ResultOf<'gate'>): Blocks {
   const advice =
     'Save this to a file, or add its entries to the one you have. Edit the reason, and rerun with --accepted FILE:';
   const failed = failedMetrics(gate.results);
-  if (failed.length === 0) return section('To accept the untested differences', paragraph(advice), paste(file, 'yaml'));
+  const title =
+    riskyDifferences(gate.differences).length > 0 ? 'To accept the risk' : 'To accept the untested differences';
+  if (failed.length === 0) return section(title, paragraph(advice), paste(file, 'yaml'));
   const basis = failed.some(({ metric }) => metricOf(metric).better === 'higher')
     ? 'Each entry has headroom, so that a rerun can pass. For throughput, upTo is the added time per request.'
     : 'Each entry has headroom, so that a rerun can pass.';
@@ -53,7 +56,7 @@ const ACCEPTED_DAYS = 120;
 /** Assumed: the time to merge a change. The entry would also accept a later change of the same field. */
 const ACCEPTED_DIFFERENCE_DAYS = 14;
 
-/** Generates an `--accepted` file that lets these regressions and untested differences pass. Undefined if there are none. */
+/** Generates an `--accepted` file that lets these regressions and differences pass. Undefined if there are none. */
 export function acceptedFile(
   gate: Pick<GateDocument, 'results' | 'startedAt' | 'candidate' | 'differences'>,
 ): string | undefined {
@@ -65,7 +68,7 @@ export function acceptedFile(
     const key = result.metric.includes('.') ? JSON.stringify(result.metric) : result.metric;
     return `  - { metric: ${key}, ${acceptedLimit(result)}, until: ${until(ACCEPTED_DAYS)}, reason: ${reason} }`;
   });
-  for (const { name, candidate } of untestedDifferences(gate.differences)) {
+  for (const { name, candidate } of blockingDifferences(gate.differences)) {
     entries.push(
       `  - difference: ${JSON.stringify(name)}`,
       ...(candidate === undefined ? [] : [`    to: ${JSON.stringify(candidate)}`]),

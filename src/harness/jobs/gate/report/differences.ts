@@ -1,15 +1,16 @@
 /** Describes what differs between the sides of a gate, and labels candidates by that. */
-import { type Difference, type GateDocument, untestedDifferences } from '../../../results/gate.ts';
+import { type Difference, type GateDocument, riskyDifferences, untestedDifferences } from '../../../results/gate.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { pluralize } from '../../../base/format/figures.ts';
 import { differencesText, IMPLIED_VERSION_TEXT, NOT_VALIDATED_TEXT } from '../rules/differences.messages.ts';
+import { WRITE_RISK_STEP } from '../rules/write-risks.messages.ts';
 import type { Item } from '../../../report/blocks.ts';
 import { gateSummary } from './summary.ts';
 
 /** Half a terminal line. If several settings need more, the candidate is labeled by its file. */
 const MAX_LABEL_CHARS = 40;
 
-export const UNTESTED_STEP =
+const UNTESTED_STEP =
   'Review and accept the untested differences, or deploy both versions and compare them with --baseline HOST:PORT --candidate HOST:PORT';
 
 export function summaryWithDifferences(gate: ResultOf<'gate'>): ReturnType<typeof gateSummary> {
@@ -33,11 +34,16 @@ export function summaryWithDifferences(gate: ResultOf<'gate'>): ReturnType<typeo
     verdict,
     text: isUntestedOnly ? untestedText : summary.text,
     notes: [...differenceNotes(gate), ...(summary.notes ?? [])],
-    next: [...(summary.next ?? []), ...(needsOtherTest(gate) ? [UNTESTED_STEP] : [])],
+    next: [...(summary.next ?? []), ...differenceSteps(gate)],
   };
 }
 
-export function needsOtherTest({ verdict, differences }: Pick<GateDocument, 'verdict' | 'differences'>): boolean {
+export function differenceSteps(gate: Pick<GateDocument, 'verdict' | 'differences'>): string[] {
+  if (riskyDifferences(gate.differences).length > 0) return [WRITE_RISK_STEP];
+  return needsOtherTest(gate) ? [UNTESTED_STEP] : [];
+}
+
+function needsOtherTest({ verdict, differences }: Pick<GateDocument, 'verdict' | 'differences'>): boolean {
   return verdict === 'inconclusive' && untestedDifferences(differences).length > 0;
 }
 
@@ -45,14 +51,18 @@ export function needsOtherTest({ verdict, differences }: Pick<GateDocument, 'ver
 export function differenceNotes({ verdict, differences }: Pick<GateDocument, 'verdict' | 'differences'>): Item[] {
   if (differences === undefined) return [];
   const unchecked = differences.filter(({ affectsPerformance }) => !affectsPerformance);
+  const risky = riskyDifferences(differences);
+  // The headline has the warnings that fail the gate.
+  const warnings = new Set(differences.flatMap((each) => (risky.includes(each) ? [] : (each.warning ?? []))));
   const note = (title: string, listed: readonly Difference[], mark?: Item['mark']): Item[] =>
     listed.length === 0 ? [] : [{ mark, text: differencesText(title, listed) }];
   return [
     ...note(
       'Changed',
-      differences.filter(({ isTested }) => isTested),
+      differences.filter((each) => each.isTested && !risky.includes(each)),
     ),
-    ...differences.flatMap(({ warning }): Item[] => (warning ? [{ mark: 'warning', text: warning }] : [])),
+    ...note('Can stop all writes', risky, 'fail'),
+    ...[...warnings].map((text): Item => ({ mark: 'warning', text })),
     ...note('Not tested', untestedDifferences(differences), 'inconclusive'),
     ...untestedDifferences(differences).flatMap(({ name }) =>
       name === 'kubernetesVersion' ? { text: IMPLIED_VERSION_TEXT } : [],

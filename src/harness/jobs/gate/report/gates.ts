@@ -31,13 +31,7 @@ import { sideText, toChartChange } from './report.ts';
 import { reproduceSection } from '../../../report/parts/common.ts';
 import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 import { listText } from '../../../rules/look-up.messages.ts';
-import {
-  candidateLabels,
-  needsOtherTest,
-  summaryWithDifferences,
-  UNTESTED_STEP,
-  differenceNotes,
-} from './differences.ts';
+import { candidateLabels, differenceSteps, summaryWithDifferences, differenceNotes } from './differences.ts';
 
 type Gates = ResultOf<'gates'>;
 
@@ -90,10 +84,7 @@ export function describeGates(gates: Gates, { summary }: ReportOptions = {}): Bl
         (text) => ({ text }),
       ),
     ],
-    next: [
-      ...new Set(steps.map((step) => nextStepText(step))),
-      ...(documents.some(needsOtherTest) ? [UNTESTED_STEP] : []),
-    ],
+    next: [...new Set(steps.map((step) => nextStepText(step))), ...new Set(documents.flatMap(differenceSteps))],
   });
   if (summary) return head;
   const all = table(candidateTable(gates, metrics));

@@ -5,6 +5,7 @@ import {
   type Difference,
   type GateDocument,
   type MetricResult,
+  riskyDifferences,
   type Side,
   untestedDifferences,
 } from '../../../results/gate.ts';
@@ -17,6 +18,8 @@ import {
   repairedBaselineText,
   SKIPPED_TEXTS,
 } from './differences.messages.ts';
+import { smallQuotaText } from './write-risks.messages.ts';
+import type { SmallQuota } from './write-risks.ts';
 
 type DescribedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
 
@@ -63,6 +66,7 @@ export function describeSkipped(
   differences: readonly Difference[] | undefined,
   { baseline, candidate }: Readonly<Partial<Record<Side, string>>>,
   isEdit = false,
+  smallQuota?: SmallQuota,
 ): DescribedDecision {
   const outcome = (...results: MetricResult[]): DescribedDecision => ({
     verdict: results[0]?.verdict ?? 'pass',
@@ -71,6 +75,13 @@ export function describeSkipped(
     disk: { verdict: 'pass', text: SKIPPED_TEXTS.disk },
   });
   if (candidate) return outcome(unmeasuredResult('fail', refusedCandidateText(candidate), 'refused'));
+  const risks = smallQuota
+    ? [smallQuotaText(smallQuota)]
+    : [...new Set(riskyDifferences(differences).map(({ warning }) => warning))];
+  if (risks.length > 0) {
+    const failed = withUntested(outcome(unmeasuredResult('fail', risks.join(' '), 'stops-writes')), differences);
+    return { ...failed, notes: baseline ? [refusedBaselineText(baseline)] : [] };
+  }
   if (baseline && isEdit) {
     const repaired = outcome(unmeasuredResult('pass', SKIPPED_TEXTS.repaired));
     return { ...withUntested(repaired, differences), notes: [repairedBaselineText(baseline)] };
