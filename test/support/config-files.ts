@@ -41,6 +41,10 @@ export const CONFIG_FORMATS = {
   kubeadmV1beta3: format(kubeadm('v1beta3'), (name, value) => `      ${name}: "${value}"`),
   kubeadmV1beta4: format(kubeadm('v1beta4'), (name, value) => `    - name: ${name}\n      value: "${value}"`),
   k3s: format('token: s3cret\netcd-arg:\n', (name, value) => `- "--${name}=${value}"`),
+  talosMember: format(
+    'machine:\n  type: controlplane\n  token: s3cret\n---\napiVersion: v1alpha1\nkind: EtcdMemberConfig\nextraArgs:\n',
+    (name, value) => `  ${name}: ${value}`,
+  ),
   talos: format(
     'kind: HostnameConfig\n---\nmachine:\n  token: s3cret\ncluster:\n  inlineManifests:\n  - contents: |\n      {{ .Labels }}\n  etcd:\n    extraArgs:\n',
     (name, value) => `      ${name}: ${value}`,

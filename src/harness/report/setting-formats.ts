@@ -9,6 +9,7 @@ export const SETTING_FORMATS = [
   'k3s',
   'rke2',
   'talos',
+  'talos-legacy',
   'kubespray',
   'openshift',
 ] as const;

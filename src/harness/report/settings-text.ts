@@ -146,10 +146,19 @@ ${lines((name, value) => `Environment=${variable(name)}=${value}`)}`;
 ${restart(format === 'k3s' ? 'k3s' : 'rke2-server')}# Check: grep -E 'heartbeat|election|quota' /var/lib/rancher/${format}/server/db/etcd/config
 etcd-arg+:
 ${lines((name, value) => `  - ${quoted(`${name}=${value}`)}`)}`;
-    // Source: Talos documentation, "etcd Maintenance".
+    // Source: Talos documentation, "etcd Maintenance", and the release notes of Talos 1.15.
     case 'talos':
-      return `# Apply this patch to the machine configuration of every control-plane node.
-${restart('the node')}cluster:
+      return `# For Talos 1.15 and later. If the machine configuration still has cluster.etcd, use --format talos-legacy.
+${KEEP_HIGHER_COMMENT}# The patch restarts etcd: patch one control-plane node at a time, and wait until each is healthy.
+apiVersion: v1alpha1
+kind: EtcdMemberConfig
+extraArgs:
+${lines((name, value) => `  ${name}: ${quoted(value)}`)}`;
+    case 'talos-legacy':
+      return `# For a machine configuration with cluster.etcd. If it has an EtcdMemberConfig document, use --format talos.
+${KEEP_HIGHER_COMMENT}# Patch one control-plane node at a time, and wait until each is healthy.
+# Since Talos 1.15, the patch restarts etcd. On earlier versions, reboot the node after the patch.
+cluster:
   etcd:
     extraArgs:
 ${lines((name, value) => `      ${name}: ${quoted(value)}`)}`;

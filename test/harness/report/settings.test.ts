@@ -131,7 +131,8 @@ it('includes timeouts in a snippet only if the distribution’s defaults are too
   expect(words(await render(started(apart(130)), 'markdown'))).toContain(
     '--heartbeat-interval=130 --election-timeout=1300 --quota-backend-bytes=8589934592',
   );
-  for (const name of ['kubeadm before 1.31', 'Talos']) expect(lines[name]).toContain('"1300"');
+  for (const name of ['kubeadm before 1.31', 'Talos 1.15 and later', 'Talos with cluster.etcd'])
+    expect(lines[name]).toContain('"1300"');
   for (const name of ['k3s', 'RKE2', 'Kubespray']) expect(lines[name]).not.toMatch(/election.timeout[=:]/);
   expect(lines['OpenShift']).toContain('"controlPlaneHardwareSpeed": "Slower"');
 });

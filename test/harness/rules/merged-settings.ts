@@ -31,7 +31,8 @@ export function merged(text: string, format: MergedFormat): Values {
     systemd: () => matches(/(?<=^\[Service\]$[^]*)^Environment=(ETCD_[A-Z_]+)=(.*)$/gm),
     k3s: rancher,
     rke2: rancher,
-    talos: () => Object.entries(at('cluster', 'etcd', 'extraArgs') as Values),
+    talos: () => Object.entries(at('extraArgs') as Values),
+    'talos-legacy': () => Object.entries(at('cluster', 'etcd', 'extraArgs') as Values),
     kubespray: () => Object.entries(at() as Values).map(([name, value]) => [name.toUpperCase(), value]),
   }[format]();
   const flag = (name: unknown): string =>

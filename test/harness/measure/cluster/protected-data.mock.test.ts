@@ -170,7 +170,10 @@ describeWithPeers(['etcd'], 'a stopped member', () => {
     'is untouched by the trial start and the gate of a %s file',
     (name, format) => {
       const file = write(name, format(name === 'yaml' || name === 'k3s' ? ALL_AS_KEYS : ALL));
-      return expectUntouched(gate(`config=${file}`), { quotedYaml: /unmarshal/, talos: /allow/ }[name]);
+      return expectUntouched(
+        gate(`config=${file}`),
+        { quotedYaml: /unmarshal/, talos: /allow/, talosMember: /allow/ }[name],
+      );
     },
   );
 

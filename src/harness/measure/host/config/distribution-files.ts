@@ -40,6 +40,10 @@ const TALOS_DEFAULTS: Defaults = [
 ];
 const TALOS_DEPLOYMENT =
   /^(name|data-dir|listen-(peer|client)-urls|(peer-)?(auto-tls|client-cert-auth|(cert|key|trusted-ca)-file))$/;
+const TALOS_1_15_DENIED = ['listen-client-http-urls', 'tls-min-version'];
+const TALOS_MEMBER_FIELDS = ['image', 'extraArgs', 'advertisedSubnets', 'listenSubnets'];
+const TALOS_CA_FIELDS = ['issuingCA', 'acceptedCAs'];
+const PATCH_DIRECTIVE = '$patch';
 
 /** Source: kubernetes cmd/kubeadm/app/phases/etcd/local.go. */
 const KUBEADM_DEFAULTS: Defaults = [
@@ -196,6 +200,7 @@ function rancherLiteral(value: string): string | string[] {
 }
 
 export function readTalos(document: Mapping): EtcdConfig | undefined {
+  if (isTalosEtcdDocument(document)) return readTalosEtcdDocument(document);
   const machine = asMapping(document['machine']);
   const { etcd, ...cluster } = asMapping(document['cluster']);
   const isControlPlane = /^(controlplane|init)$/.test(asText(machine['type'])) || 'apiServer' in cluster;
@@ -218,6 +223,40 @@ export function readTalos(document: Mapping): EtcdConfig | undefined {
     ],
     refusal: denied && `Talos does not allow ${denied} in extraArgs`,
   };
+}
+
+/** Talos 1.15 splits cluster.etcd into these documents. Source: talos pkg/machinery/config/types/etcd. */
+function isTalosEtcdDocument({ kind }: Mapping): boolean {
+  return kind === 'EtcdMemberConfig' || kind === 'EtcdCAConfig';
+}
+
+/** The fields keep their names in cluster.etcd, so that moving them to these documents is no difference. */
+function readTalosEtcdDocument({ apiVersion, kind, ...fields }: Mapping): EtcdConfig {
+  const known = kind === 'EtcdCAConfig' ? TALOS_CA_FIELDS : TALOS_MEMBER_FIELDS;
+  assertSpelling(Object.keys(fields), known);
+  const unknown = Object.keys(fields).find((name) => !known.includes(name) && name !== PATCH_DIRECTIVE);
+  if (unknown !== undefined)
+    throw new BrokenFileError(
+      `unknown setting '${/^[\w.-]*/.exec(unknown)![0]}' in ${asText(kind)}: use ${known.join(', ')}`,
+    );
+  const { issuingCA, ...others } = fields;
+  const { cert, ...ca } = asMapping(issuingCA);
+  const config = readTalos({ cluster: { etcd: { ...others, ca: issuingCA && { ...ca, crt: cert } } } })!;
+  const denied = Object.keys(asMapping(fields['extraArgs'])).find((name) => TALOS_1_15_DENIED.includes(name));
+  const refusals = [
+    apiVersion !== 'v1alpha1' && `Talos needs apiVersion: v1alpha1 in ${asText(kind)}`,
+    Array.isArray(fields['extraArgs']) && 'Talos needs extraArgs as a mapping',
+    denied && `Talos does not allow ${denied} in extraArgs`,
+  ];
+  return { ...config, refusal: refusals.find(Boolean) || config.refusal };
+}
+
+export function findTalosConflict(documents: readonly Mapping[]): string | undefined {
+  const isKept = (section: unknown): boolean =>
+    typeof section === 'object' && section !== null && asMapping(section)[PATCH_DIRECTIVE] !== 'delete';
+  const document = documents.find((each) => isTalosEtcdDocument(each) && isKept(each));
+  const hasSection = documents.some(({ cluster }) => isKept(asMapping(cluster)['etcd']));
+  return document && hasSection ? `Talos does not allow cluster.etcd beside ${asText(document['kind'])}` : undefined;
 }
 
 /** A patch that does not mention etcd leaves it with Talos' defaults. */

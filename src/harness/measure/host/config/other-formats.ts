@@ -6,7 +6,7 @@ export const GENERATED_FILE_TEXT =
 const FLAG_LIST = 'pass a file with its etcd flags or ETCD_ variables, one per line';
 const KUBEADM = 'pass the output of kubectl -n kube-system get configmap kubeadm-config -o yaml';
 /** Source: the Talos configuration reference, EtcdConfig. */
-const TALOS_ETCD_FIELD = /^(image|ca|extraArgs|subnet|(advertised|listen)Subnets)$/;
+const TALOS_ETCD_FIELD = /^(image|ca|extraArgs|subnet|(advertised|listen)Subnets|\$patch)$/;
 const HELM_KEY = /^(replicaCount|replicas|image|global|persistence|resources|extraEnvVars|(full)?nameOverride)$/;
 
 const hasGroup = (group: string) => (document: Mapping) => asText(document['apiVersion']).includes(group);
@@ -26,7 +26,7 @@ const FORMATS: readonly (readonly [matches: (document: Mapping) => boolean, name
   [
     hasKey(/^(talosVersion|talosImageURL)$/),
     'a talhelper configuration',
-    'pass the patch with cluster.etcd, or a control plane file from talhelper genconfig',
+    'pass the patch with EtcdMemberConfig or cluster.etcd, or a control plane file from talhelper genconfig',
   ],
   [
     ({ op, path }) => Boolean(op && path),

@@ -2,7 +2,7 @@
 import { UsageError } from '../../../../common/base/errors.ts';
 import { BrokenFileError, type EtcdConfig, type Mapping } from './config.ts';
 import { documentDetails } from './details.ts';
-import { readKubeadm, readRancher, readTalos, readTalosPatch } from './distribution-files.ts';
+import { findTalosConflict, readKubeadm, readRancher, readTalos, readTalosPatch } from './distribution-files.ts';
 import { listAmbiguousMerges, parseDocuments, parseFirstLiterals } from './documents.ts';
 import { isEnvironmentFile, readEnvironmentFile } from './environment-file.ts';
 import { isEtcdYaml, readEtcdYaml } from './etcd-yaml.ts';
@@ -78,7 +78,7 @@ function readDocuments(documents: readonly Mapping[], format: Format, read: Read
       ...images.slice(0, -1).map((value) => ({ name: 'image (overridden)', value })),
     ],
     warnings: configs.flatMap(({ warnings = [] }) => warnings),
-    refusal: configs.find(({ refusal }) => refusal)?.refusal,
+    refusal: configs.find(({ refusal }) => refusal)?.refusal ?? findTalosConflict(documents),
     mistake:
       describeOtherFormat(documents.filter((_, i) => results[i])) ?? configs.find(({ mistake }) => mistake)?.mistake,
   };
