@@ -52,7 +52,7 @@ import { statedCluster } from '../../measure/setup/options/your-cluster.ts';
 import { admit, normalizeArguments } from '../../measure/cluster/admission.ts';
 import type { Entry } from '../../measure/host/config/config.ts';
 import { PROGRAM } from './measure/differences.ts';
-import { QUOTA, readSpaceSettings } from './measure/space-settings.ts';
+import { QUOTA, readSpaceSettings, withoutQuotaRisk } from './measure/space-settings.ts';
 import { raisedQuotaText } from './rules/write-risks.messages.ts';
 import type { SmallQuota } from './rules/write-risks.ts';
 import { isNearQuota } from '../../rules/sizing.ts';
@@ -224,11 +224,17 @@ function assertComparable(
 }
 
 function skipGate(
-  { differences, refusals, notes, smallQuota }: SideComparison & { readonly smallQuota: SmallQuota | undefined },
+  {
+    differences: listed,
+    refusals,
+    notes,
+    smallQuota,
+  }: SideComparison & { readonly smallQuota: SmallQuota | undefined },
   sides: Readonly<Record<Side, TriedSide>>,
   args: CheckedArgs,
   context: TaskContext,
 ): GateDocument {
+  const differences = smallQuota ? withoutQuotaRisk(listed) : listed;
   const outcome = describeSkipped(differences, refusals, mayRepair(sides.baseline, sides.candidate), smallQuota);
   const describeSide = (side: Side): GateDocument[Side] => ({
     target: withoutSecrets(args[side]),

@@ -198,7 +198,9 @@ describe('with a backup', () => {
     ['accepted', 'bundled', flags(small), [`--accepted=${write(`schemaVersion: 1\naccepted: [${entry}]`)}`]],
     ['unchanged', file(CONFIG_FORMATS.yaml(small)), file(CONFIG_FORMATS.yaml(small)), []],
   ])('fails a quota below its size that is %s', async (_, baseline, candidate, options) => {
-    expect(await gate(baseline, candidate, snapshot, ...options)).toEqual(fails("does not fit the candidate's quota"));
+    expect(await gate(baseline, candidate, snapshot, ...options)).toEqual(
+      fails(/does not fit the candidate's quota(?!.*To accept)/),
+    );
   });
 
   it.each([

@@ -68,6 +68,14 @@ export function markWriteRisks(
   return findWriteRisks(readSpaceSettings(baseline), readSpaceSettings(candidate)).reduce(markRisk, [...differences]);
 }
 
+/** For a quota that the backup does not fit, which no entry can accept. */
+export function withoutQuotaRisk(differences: readonly Difference[] = []): Difference[] {
+  return differences.map((each) => {
+    const { canStopWrites: _canStopWrites, warning: _warning, ...unmarked } = each;
+    return CAUSES['lower-quota'][1].test(each.name) ? unmarked : each;
+  });
+}
+
 function markRisk(differences: Difference[], risk: WriteRisk): Difference[] {
   const [name, settings] = CAUSES[risk.id];
   const mark = { affectsPerformance: true, canStopWrites: true, warning: writeRiskText(risk) };

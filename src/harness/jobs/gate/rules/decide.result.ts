@@ -75,9 +75,10 @@ export function describeSkipped(
     disk: { verdict: 'pass', text: SKIPPED_TEXTS.disk },
   });
   if (candidate) return outcome(unmeasuredResult('fail', refusedCandidateText(candidate), 'refused'));
-  const risks = smallQuota
-    ? [smallQuotaText(smallQuota)]
-    : [...new Set(riskyDifferences(differences).map(({ warning }) => warning))];
+  const risks = [
+    ...(smallQuota ? [smallQuotaText(smallQuota)] : []),
+    ...new Set(riskyDifferences(differences).map(({ warning }) => warning)),
+  ];
   if (risks.length > 0) {
     const failed = withUntested(outcome(unmeasuredResult('fail', risks.join(' '), 'stops-writes')), differences);
     return { ...failed, notes: baseline ? [refusedBaselineText(baseline)] : [] };
