@@ -156,7 +156,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     ['08-nproc', 2, /measures .*backend-batch-limit=5/],
     ['09-cluster-api', 2, /Cluster API/],
     ['14-k3s-bare-arg', 2, /measures (?!.*unsafe-no-fsync)/],
-    ['14-rke2-variable', 2, /measures (?!.*quota-backend-bytes=8589934592)/],
+    ['14-rke2-variable', 99, /quota is lowered from 8 GiB to 2 GiB/],
     ['01-other-image', 0, /settings are unchanged.*Not checked: cluster.scheduler.image/],
     ['02-api-server', 0, /Not checked: cluster.apiServer.extraArgs.oidc-client-id/],
     ['03-add-ons', 0, /Not checked: disable; disable-helm-controller/],
