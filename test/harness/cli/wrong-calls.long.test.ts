@@ -170,6 +170,10 @@ describe('command-line error reporting', () => {
       /--duration is given twice: remove one of them/,
     ],
     [['run', 'event-flood', '--members', '1', '--members=2'], 2, /--members is given twice: remove one of them/],
+    [['run', 'event-flood', '--prefix', '/größe'], 2, /--prefix: '\/größe' is not a key prefix: .* ASCII/],
+    [['run', 'event-flood', '--prefix', '/测试'], 2, /--prefix: .* ASCII/],
+    [['run', 'event-flood', '--prefix', '/a\tb'], 2, /--prefix: .* ASCII/],
+    [['diagnose', '--offline', '--etcd-prefix', '/größe'], 2, /--etcd-prefix: .* ASCII/],
     [['run', 'event-flood', '--prefix', ''], 2, /--prefix: '' is not a key prefix/],
     [['run', 'event-flood', '--prefix', '/bench/'], 2, /--prefix: '\/bench\/' is not a key prefix/],
     [

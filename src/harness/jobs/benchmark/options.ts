@@ -10,16 +10,16 @@ import {
   withRules,
   type Rule,
 } from '../../measure/setup/options/options.ts';
-import { commaSeparated } from '../../measure/setup/options/value-kinds.ts';
+import { keyPrefix, commaSeparated } from '../../measure/setup/options/value-kinds.ts';
 import { EXECUTABLE_OPTION, KUBERNETES_OPTIONS } from './remote-options.ts';
 import { STEADY_PROFILE } from '../../base/profiles/names.ts';
 import { YOUR_CLUSTER } from '../../measure/setup/options/your-cluster.ts';
 import { parseSlo } from '../../base/workload/slo.ts';
 
-const keyPrefix: ValueKind<string> = {
-  placeholder: 'PREFIX',
+const runPrefix: ValueKind<string> = {
+  ...keyPrefix,
   parse: (value, flag) => {
-    if (value !== '' && !value.endsWith('/')) return value;
+    if (value !== '' && !value.endsWith('/')) return keyPrefix.parse(value, flag);
     throw new UsageError(`${flag}: '${value}' is not a key prefix: write it without a trailing slash, such as /bench`);
   },
 };
@@ -38,7 +38,7 @@ export const RUN_OPTIONS = {
     isList: false,
     isSettable: true,
   },
-  prefix: option('--prefix', keyPrefix, 'Key prefix for the workload (default: /etcdmark/registry)'),
+  prefix: option('--prefix', runPrefix, 'Key prefix for the workload (default: /etcdmark/registry)'),
   findKnee: toggle('--find-knee', 'Measure the capacity: the max throughput that meets the SLO'),
   slo: listOption(
     '--slo',

@@ -26,6 +26,15 @@ export const profileName = text('PROFILE', { reads: 'file', choices: 'profiles' 
 export const diskModelName = text('MODEL', { reads: 'file', choices: 'disk-models' });
 export const commaSeparated = (item: string): ValueKind<string> => text(`${item},...`, { isCommaSeparated: true });
 
+/** Keys are sent with one byte per character, and printed in commands. Only printable ASCII is the same in both. */
+export const keyPrefix: ValueKind<string> = {
+  placeholder: 'PREFIX',
+  parse: (value, flag) => {
+    if (/^[ -~]*$/.test(value)) return value;
+    throw new UsageError(`${flag}: '${value}' is not a key prefix: use only printable ASCII characters`);
+  },
+};
+
 export function oneOf<const Choice extends string>(
   choices: readonly Choice[],
   placeholder?: string,

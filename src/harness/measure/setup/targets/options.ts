@@ -1,6 +1,7 @@
 /** The options that select a cluster, or describe the members to start. */
 import { grouped, listOption, option, secret, toggle, withRules, type Option, type Rule } from '../options/options.ts';
 import {
+  keyPrefix,
   bytesSuchAs,
   existingDirectory,
   milliseconds,
@@ -36,7 +37,7 @@ export const CONNECTION_OPTIONS = {
     commaSeparated('URL'),
     'Metrics URLs of the members (default: the client endpoints)',
   ),
-  etcdPrefix: option('--etcd-prefix', text('PREFIX'), 'Kubernetes key prefix (default: detected)'),
+  etcdPrefix: option('--etcd-prefix', keyPrefix, 'Kubernetes key prefix (default: detected)'),
 };
 
 /** For commands that write to a running cluster. */
