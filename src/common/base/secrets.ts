@@ -14,6 +14,12 @@ const USER_BEFORE_HOST = /(^|[\s"'=,])([^\s"'=,:/@]+):[^\s"'/][^\s"']*@(?=[\w.[\
  */
 const USER_WORD = /(\buser=[^\s:]*):(?!PASSWORD['"])\S+/g;
 
+/**
+ * Matches the query of a URL, where any parameter can be a token: after `scheme://` or a port, or any `?name=` within a word.
+ * A quote, an escape of JSON or a punctuation mark at the end of the word is kept.
+ */
+const URL_QUERY = /\?(?:(?<=[^\s?]\?)(?=[\w.%[\]-]+=)|(?<=(?::\/\/|:\d)[^\s?]{0,2000}\?))(?:[^\s"\\]*[^\s"'\\:,.;)])/g;
+
 /** Matches a secret environment variable, such as `API_TOKEN=value`, in `gate --baseline` or `--candidate`. */
 const SECRET_VARIABLE = /\b([A-Z0-9_]*(?:PASSWORD|SECRET|_TOKEN|_KEY))=[^\s'"]+/g;
 /** etcd's flags that take a secret. A discovery URL contains its token. */
@@ -29,12 +35,19 @@ export function endsWithSecretFlag(word = ''): boolean {
   return new RegExp(`${SECRET_FLAG_NAME}$`).test(word);
 }
 
+/** The `?` may also be part of a password. The patterns for those need the `@` that ends it, with the host and port. */
+function hideQuery(query: string): string {
+  if (!query.includes('@')) return '?HIDDEN';
+  return `?HIDDEN@${/@([\w.[\]:-]+:\d+)\/?$/.exec(query)?.[1] ?? ''}`;
+}
+
 export function withoutSecrets(text: string): string {
   return text
     .replace(PRIVATE_KEY, 'PRIVATE-KEY')
     .replace(USER_WORD, '$1:PASSWORD')
     .replace(SECRET_VARIABLE, '$1=PASSWORD')
     .replace(SECRET_FLAG, '$1=PASSWORD')
+    .replace(URL_QUERY, hideQuery)
     .replace(URL_WITH_USER, '$1PASSWORD@')
     .replace(USER_BEFORE_HOST, '$1$2:PASSWORD@');
 }

@@ -158,7 +158,7 @@ function createContext(
     progress,
     stdout: outputTo(stdout),
     // Messages quote paths and other untrusted text, which may contain control characters.
-    stderr: outputTo(stderr, (text) => text.split('\n').map(printable).join('\n')),
+    stderr: outputTo(stderr, (text) => withoutSecrets(text).split('\n').map(printable).join('\n')),
     save: async (flag, path, text) => {
       assertNotAnInput(flag, path, inputs);
       await writeNewFile(flag, path, text, 'force' in args && args.force === true);

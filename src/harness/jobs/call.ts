@@ -2,7 +2,8 @@
  * Runs a task for the public API. Options are parsed with the command's option table, so the API has the same defaults
  * and validation as the flags.
  */
-import { nearest, UsageError } from '../../common/base/errors.ts';
+import { nearest, OperationError, UsageError } from '../../common/base/errors.ts';
+import { withoutSecrets } from '../../common/base/secrets.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { silentLogger } from '../../common/platform/log.ts';
 import { projectVersion } from '../../common/platform/process.ts';
@@ -21,7 +22,21 @@ import {
 import { parseResult } from '../store/parse-result.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
 
-export async function callTask<Table extends OptionTable, Outcome>(
+export function callTask<Table extends OptionTable, Outcome>(
+  ...args: Parameters<typeof runTask<Table, Outcome>>
+): Promise<Outcome> {
+  return runTask(...args).catch((error: unknown) => {
+    throw withSafeMessage(error);
+  });
+}
+
+/** Messages quote the options, and callers log them. Other errors, such as the caller's own abort reason, are left alone. */
+function withSafeMessage(error: unknown): unknown {
+  if (!(error instanceof UsageError || error instanceof OperationError)) return error;
+  return Object.assign(error, { stack: withoutSecrets(error.stack ?? ''), message: withoutSecrets(error.message) });
+}
+
+async function runTask<Table extends OptionTable, Outcome>(
   command: string,
   table: Table,
   options: TaskOptions,

@@ -30,6 +30,6 @@ export function connectionSettings(
 /** Defaults to plain HTTP, because metrics ports rarely use TLS even if the client port does. */
 function metricsUrl(address: string): string {
   const url = (address.includes('://') ? address : `http://${address}`).replace(/(:\d+)(\/metrics)?\/?$/, '$1');
-  if (/^https?:\/\/[^/@]+:\d+$/.test(url) && URL.canParse(url)) return url;
+  if (/^https?:\/\/[^/@?#]+:\d+$/.test(url) && URL.canParse(url)) return url;
   throw new UsageError('--metrics-endpoints needs a host and a port for each member: write http://10.0.0.1:2381');
 }
