@@ -12,6 +12,8 @@ const connection = (target: object) => ({
 });
 
 it.each([
+  ['keys-left', buildCleanupCommand('/p', connection({}))],
+  ['keys-of-other-run', buildCleanupCommand('/p', connection({}), false)],
   ['keys-left', buildCleanupCommand('/p', connection({ userName: 'root' }))],
   ['leases-of-other-run', buildRevokeCommand(TAG, connection({ userName: 'root' }))],
   ['leases-of-other-run', buildRevokeCommand(TAG, connection({ variables: ['ETCDCTL_WRITE_OUT'] }))],

@@ -68,19 +68,54 @@ export async function cleanUp(
   return { code: 'keys-left', text };
 }
 
-/** Builds a POSIX shell command that does what `cleanUp` does. */
-export function buildCleanupCommand(prefix: ByteString, connection: ControlOptions): string {
-  const deleteKeys = etcdctlCommand(`del --prefix ${shellWord(`${prefix}/`)}`, explicitTarget(connection));
-  return `${deleteKeys} && ${buildRevokeCommand(leaseTagFor(prefix), connection)}`;
+/**
+ * Builds a POSIX shell command that does what `cleanUp` does. It deletes the keys last, and stops at the first error, because a user
+ * who may not list the leases can find them only through the keys.
+ */
+export function buildCleanupCommand(prefix: ByteString, connection: ControlOptions, mayListLeases = true): string {
+  const target = explicitTarget(connection);
+  const withKeys = (command: string): string =>
+    // etcdctl would take a leading dash for a flag.
+    prefix.startsWith('-')
+      ? `${etcdctlCommand(`${command} --prefix`, target)} -- ${shellWord(`${prefix}/`)}`
+      : etcdctlCommand(`${command} --prefix ${shellWord(`${prefix}/`)}`, target);
+  const tag = leaseTagFor(prefix);
+  // Only a successful response has a count. The fields are decimal.
+  const attached = `${withoutFormat(target)}${withKeys('get -w fields')} | grep -E '^"(Lease|Count)"'`;
+  const revoke = mayListLeases
+    ? revokeListed(tag, target)
+    : `ids=$(${attached}) && ${revokeEach(`printf '%x\\n' $(echo "$ids" | cut -d: -f2 | sort -u)`, tag, target)}`;
+  return inSubshell(`${revoke} && ${withKeys('del')}`, target);
 }
 
 /** Builds a POSIX shell command that revokes the leases with this tag. */
 export function buildRevokeCommand(tag: bigint, connection: ControlOptions): string {
   const target = explicitTarget(connection);
-  const isSet = (name: string): boolean => target.variables?.includes(name) === true;
-  const list = `${isSet('ETCDCTL_WRITE_OUT') ? 'env -u ETCDCTL_WRITE_OUT ' : ''}${etcdctlCommand('lease list', target)}`;
-  const revoke = `${list} | grep '^${tag.toString(16)}' | while read -r id; do ${etcdctlCommand('lease revoke "$id"', target)}; done`;
-  return target.userName === undefined || isSet('ETCDCTL_PASSWORD') ? revoke : `(${ASK_FOR_PASSWORD}; ${revoke})`;
+  return inSubshell(revokeListed(tag, target), target);
+}
+
+function revokeListed(tag: bigint, target: CommandTarget): string {
+  const list = `${withoutFormat(target)}${etcdctlCommand('lease list', target)}`;
+  return `ids=$(${list}) && ${revokeEach('echo "$ids"', tag, target)}`;
+}
+
+/** Revokes the IDs with this tag that `printIds` prints. A lease may have expired since it was listed. */
+function revokeEach(printIds: string, tag: bigint, target: CommandTarget): string {
+  const revoke = `out=$(${etcdctlCommand('lease revoke "$id"', target)} 2>&1)`;
+  const unlessExpired = `case $out in *'lease not found'*) ;; *) echo "$out" >&2; exit 1;; esac`;
+  return `for id in $(${printIds} | grep '^${tag.toString(16)}'); do ${revoke} || ${unlessExpired}; done`;
+}
+
+/** The start of a command whose output must not depend on the variables in the user's shell. */
+function withoutFormat({ variables = [] }: CommandTarget): string {
+  const set = variables.filter((name) => name === 'ETCDCTL_WRITE_OUT' || name === 'ETCDCTL_HEX');
+  return set.map((name) => `env -u ${name} `).join('');
+}
+
+/** A subshell keeps `exit` and the password away from the user's shell. */
+function inSubshell(command: string, { userName, variables = [] }: CommandTarget): string {
+  const hasPassword = userName === undefined || variables.includes('ETCDCTL_PASSWORD');
+  return hasPassword ? `(${command})` : `(${ASK_FOR_PASSWORD}; ${command})`;
 }
 
 /** The endpoints are explicit, because the shell's environment may point to another cluster. */

@@ -24,7 +24,8 @@ export async function findLeftoverKeys(
   connection: ControlOptions,
 ): Promise<Warning[]> {
   const warnings: Warning[] = [];
-  const leases = await groupLeasesByRun(control);
+  const listed = await listLeases(control);
+  const leases = groupLeasesByRun(listed ?? []);
   const rangeEnd = prefixEnd(`${prefix}/`);
   let loadedBytes = 0;
   for (let key = `${prefix}/`, i = 0; i < MAX_RUNS && loadedBytes < MAX_LOADED_BYTES; i++) {
@@ -43,8 +44,9 @@ export async function findLeftoverKeys(
     const ids = leases.get(tag);
     leases.delete(tag);
     const left = ids ? `${pluralize(count, 'key')} and ${pluralize(ids.length, 'lease')}` : pluralize(count, 'key');
-    const command = buildCleanupCommand(`${prefix}/${name}`, connection);
-    const text = `another run has ${left} in this cluster. If that run has ended, delete them with: ${command}`;
+    const command = buildCleanupCommand(`${prefix}/${name}`, connection, listed !== undefined);
+    const unlisted = listed ? '' : ' This user cannot list leases, so any without keys stay until they expire.';
+    const text = `another run has ${left} in this cluster.${unlisted} If that run has ended, delete them with: ${command}`;
     warnings.push({ code: 'keys-of-other-run', text });
   }
   for (const [tag, ids] of [...leases].slice(0, MAX_RUNS)) {
@@ -58,8 +60,7 @@ export async function findLeftoverKeys(
 }
 
 /** Returns the lease IDs of each tag. */
-async function groupLeasesByRun(control: ControlClient): Promise<Map<bigint, bigint[]>> {
-  const ids = (await listLeases(control)) ?? [];
+function groupLeasesByRun(ids: readonly bigint[]): Map<bigint, bigint[]> {
   return Map.groupBy(
     ids.filter((id) => leaseTagOf(id) !== undefined),
     (id) => leaseTagOf(id)!,

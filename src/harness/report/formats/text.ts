@@ -84,7 +84,7 @@ function withItems(block: Block, kept: number): Block {
 
 /** A command after a colon, up to the end of the text. Another sentence cannot follow it, except inside quotes. */
 const FINAL_COMMAND =
-  /(?<=: )(?:etcdmark|etcdctl|etcdutl|talosctl|kubectl|env -u|\(printf|fio(?= --)) (?:'[^']*'|\\'|(?!\. \p{Lu})[^'\\])*$/u;
+  /(?<=: )(?:etcdmark|etcdctl|etcdutl|talosctl|kubectl|env -u|\(printf|\(ids=\S+|fio(?= --)) (?:'[^']*'|\\'|(?!\. \p{Lu})[^'\\])*$/u;
 /** A command with flags inside a sentence, with the word after each flag. */
 const INLINE_COMMAND = /(?<!\S)(?:etcdmark|etcdctl)(?: (?!with )[\w/][\w/-]*){1,2}(?: --\S+(?: (?!--)\S+)?)+/u;
 const COMMAND = new RegExp(` ?(${FINAL_COMMAND.source}|${INLINE_COMMAND.source}) ?`, 'u');

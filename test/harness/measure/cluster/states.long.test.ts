@@ -269,15 +269,13 @@ describeWithNewEtcd('a running cluster', () => {
       expectCell(result ? worstVerdict(reasons.map(({ verdict }) => verdict)) : `refused ${exitCode}`, said, row.run);
       if (result) expect(result.target.members).toBe(count);
       if (/small-down|quorum/.test(name)) await members.heal();
-      const cleanup = result?.warnings.find(({ code }) => code === 'keys-left')?.text.match(/etcdctl del.*/)[0];
+      const cleanup = result?.warnings.find(({ code }) => code === 'keys-left')?.text.split(' with: ')[1];
       expect(cleanup !== undefined).toBe(name === 'lose-quorum');
       if (cleanup) {
         expect(result.historyLeft.bytes).toBeGreaterThan(0);
         await readUserData(members);
         const env = { PATH: `${dirname(peerPath('etcdctl'))}:${process.env.PATH}` };
-        const { stderr } = spawnSync('sh', ['-c', cleanup], { env, encoding: 'utf8' });
-        // A lease can expire after the command has listed it.
-        expect(stderr.split('\n').filter((line) => line && !line.includes('requested lease not found'))).toEqual([]);
+        expect(spawnSync('sh', ['-c', cleanup], { env, encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
       }
       if (name === 'two-clusters') expect((await members.at('m4', (etcd) => etcd.status({}))).header!.revision).toBe(1);
       expect(await readUserData(members)).toEqual(cluster.userData);

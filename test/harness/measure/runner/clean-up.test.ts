@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { apiError } from '../../../../src/common/api/index.ts';
 import { OperationError } from '../../../../src/common/base/errors.ts';
 import { type ControlClient, EndpointError } from '../../../../src/harness/measure/cluster/control/index.ts';
-import { cleanUp } from '../../../../src/harness/measure/runner/clean-up.ts';
+import { buildCleanupCommand, cleanUp } from '../../../../src/harness/measure/runner/clean-up.ts';
 import { buildLeaseId, leaseTagFor } from '../../../../src/harness/measure/runner/lease-ids.ts';
 
 const ownId = (number: number): bigint => buildLeaseId(leaseTagFor('/p'), number);
@@ -100,7 +100,7 @@ describe('cleanUp', () => {
     const { control, revoked } = clusterOf(['/p/a'], [ownId(1)], { at });
     const endpoints = [{ text: 'm1' }, { text: 'm2' }];
     const warning = await cleanUp({ ...control, endpoints } as unknown as ControlClient, '/p', { endpoints: [] });
-    expect(warning).toEqual(code && { code, text: expect.stringMatching(/^m2 did not respond.*: etcdctl del /) });
+    expect(warning).toEqual(code && { code, text: expect.stringMatching(/^m2 did not respond.* && etcdctl del /) });
     expect(revoked).toEqual([ownId(1)]);
   });
 
@@ -115,13 +115,11 @@ describe('cleanUp', () => {
   it('warns which keys may remain and how to delete them if the cluster does not answer', async () => {
     const refused = new OperationError('127.0.0.1:1 refuses the connection');
     const { control } = clusterOf(['/p/a'], [], { deleteRange: () => Promise.reject(refused) });
-    const flag = '--endpoints=http://etcd.example:2379';
     expect(await cleanUp(control, '/p', { endpoints: ['etcd.example:2379'] })).toEqual({
       code: 'keys-left',
       text:
         'cleanup failed (127.0.0.1:1 refuses the connection), so keys under /p/ and their leases may remain. ' +
-        `Delete them with: etcdctl del --prefix /p/ ${flag} && etcdctl lease list ${flag} | ` +
-        `grep '^${leaseTagFor('/p').toString(16)}' | while read -r id; do etcdctl lease revoke "$id" ${flag}; done`,
+        `Delete them with: ${buildCleanupCommand('/p', { endpoints: ['http://etcd.example:2379'] })}`,
     });
   });
 });

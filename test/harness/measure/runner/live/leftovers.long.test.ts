@@ -89,6 +89,28 @@ describeWithPeers(['etcd', 'etcdctl'], 'the leftovers of a run', () => {
     await sh(buildCleanupCommand(RUN, { ...connection, commandTarget }), { env });
   });
 
+  it('are removed under a prefix that starts with a dash', async () => {
+    await control.put({ key: '-a b/key', value });
+    await sh(buildCleanupCommand('-a b', connection, false));
+    expect((await control.range({ key: '-a b/key' })).count).toBe(0);
+  });
+
+  it('are removed even if a lease expires after it was listed', async () => {
+    await grant(ownId(1), `${RUN}/a`);
+    await grant(ownId(2));
+    const expire = `command etcdctl --endpoints=${etcd.endpoint} lease revoke ${ownId(1).toString(16)} >&2`;
+    const etcdctl = `etcdctl() { command etcdctl "$@" && if [ "$2" = list ]; then ${expire}; fi; }`;
+    await sh(`${etcdctl}; ${buildCleanupCommand(RUN, connection)}`);
+  });
+
+  it('keep their keys if a lease cannot be revoked', async () => {
+    await grant(ownId(1), `${RUN}/a`);
+    const etcdctl = 'etcdctl() { [ "$2" != revoke ] && command etcdctl "$@"; }';
+    await expect(sh(`${etcdctl}; ${buildCleanupCommand(RUN, connection)}`)).rejects.toMatchObject({ exitCode: 1 });
+    expect((await contents()).keys).toContain(`${RUN}/a`);
+    await sh(buildCleanupCommand(RUN, connection));
+  });
+
   it('do not exist after a run whose TTL etcd lengthened, which warns about that', async () => {
     const written = {
       schemaVersion: 1,
@@ -123,6 +145,20 @@ describeWithPeers(['etcd', 'etcdctl'], 'the leftovers of a run', () => {
     onTestFinished(() => limited.close());
     await findLeftoverKeys(limited, '/etcdmark', connection);
     expect(await cleanUp(limited, RUN, connection)).toBeUndefined();
+    expect(await contents()).toEqual(before);
+
+    await grant(ownId(1), `${RUN}/compact_rev_key`);
+    await grant(ownId(2), `${RUN}/pods/a`);
+    await control.put({ key: `${RUN}/pods/b`, value });
+    const left = await contents();
+    const asBench = { ...connection, commandTarget: { endpoints: [], userName: 'bench' } };
+    const denied = sh(buildCleanupCommand(RUN, asBench), { input: 'bench\n' });
+    await expect(denied).rejects.toThrow('permission denied');
+    const [warning] = await findLeftoverKeys(limited, '/etcdmark', asBench);
+    const command = warning!.text.split(' with: ')[1]!;
+    await expect(sh(command, { input: 'wrong\n' })).rejects.toThrow('authentication failed');
+    expect(await contents()).toEqual(left);
+    await sh(command, { input: 'bench\n' });
     expect(await contents()).toEqual(before);
 
     for (const number of [1, 2, 3]) await grant(ownId(number));
