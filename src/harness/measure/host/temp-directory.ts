@@ -5,9 +5,19 @@
  * holds a lock on it. The lock is released when the process exits and, unlike a PID, is valid across containers.
  */
 import { randomBytes } from 'node:crypto';
-import { lstatSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statfsSync } from 'node:fs';
+import {
+  closeSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  statfsSync,
+} from 'node:fs';
 import { lutimes, rm } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import type { Disk, DiskLock } from '../../../common/base/disk.ts';
 import { errorCode } from '../../../common/base/errors.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
@@ -55,8 +65,13 @@ export function makeTempDirectory(
   if (lock !== undefined) renameSync(locked + UNLOCKED, locked);
   const touch = (): void => void lutimes(directory, new Date(), new Date()).catch(() => undefined);
   const touching = setInterval(touch, TOUCH_EVERY_MS).unref();
+  // On Linux, this descriptor still leads to the directory after its volume was detached or its parent was renamed.
+  let parentFd = attempt(() => openSync(parent, 'r'));
   const remove = (): boolean => {
-    const isGone = tryRemove(directory);
+    const byDescriptor = parentFd === undefined || tryRemove(`/proc/self/fd/${parentFd}/${basename(directory)}`);
+    const isGone = tryRemove(directory) && byDescriptor;
+    if (parentFd !== undefined) closeSync(parentFd);
+    parentFd = undefined;
     lock?.release();
     lock = undefined;
     clearInterval(touching);

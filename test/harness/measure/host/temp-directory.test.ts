@@ -1,5 +1,14 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -84,4 +93,16 @@ it('keeps user files when it removes a partial result', () => {
   for (const name of ['run.json', 'notes']) writeFileSync(join(root, name), '');
   expect(removeIfUnused(root, 'run.json')).toEqual([join(root, 'notes')]);
   expect(readdirSync(root)).toEqual(['notes']);
+});
+
+describeOnLinux('a directory whose path leads elsewhere, as after umount -l,', () => {
+  it('is removed', () => {
+    const [before, after] = [join(root, 'before'), join(root, 'after')];
+    mkdirSync(before);
+    const temp = makeTempDirectory(before, 'probe');
+    writeFileSync(join(temp.directory, 'wal'), 'data');
+    renameSync(before, after);
+    mkdirSync(before);
+    expect([temp.remove(), readdirSync(after)]).toEqual([true, []]);
+  });
 });
