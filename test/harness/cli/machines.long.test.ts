@@ -81,6 +81,15 @@ it.each([24, 64])('exits with an error before the probe starts if the open file 
   ]);
 });
 
+it('exits with an error before the probe writes anything if the virtual memory limit is 2 GB', async () => {
+  const script = 'mkdir limited; ulimit -v 2000000; "$@"; echo "$?"; ls -A limited';
+  const { stdout, stderr } = await execa({ cwd: folder })`sh -c ${script} sh ${process.execPath} ${MAIN} probe limited`;
+  expect([stdout, stderr]).toEqual([
+    '1',
+    expect.stringMatching(/^etcdmark: the virtual memory limit .*ulimit -v \d+$/),
+  ]);
+});
+
 it('assesses a disk with a virtual memory limit of 4 GB', async () => {
   const script = 'ulimit -v 4000000; exec "$@"';
   const options = { cwd: folder, reject: false };

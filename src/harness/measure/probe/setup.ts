@@ -1,4 +1,5 @@
 /** Resolves a probe's options and defaults, and restricts them to protect a running etcd. */
+import { assertAddressSpace } from '../../../common/platform/limits.ts';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Clock } from '../../../common/base/clock.ts';
@@ -115,6 +116,7 @@ export interface ProbeSetup extends Pick<Probe, 'path' | 'confidence' | 'liveEtc
 export async function setUpProbe(given: ProbeOptions, environment: ProbeEnvironment, tree: Tree): Promise<ProbeSetup> {
   const recipe = resolveRecipe(given);
   const path = probedDirectory(given.path);
+  assertAddressSpace();
   if (given.mustExist && !existsSync(given.path))
     throw new OperationError(`the directory ${given.path} was removed: use a directory that no other process deletes`);
   if (given.requireMount) assertOwnMount(tree, given.path);
