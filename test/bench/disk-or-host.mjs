@@ -15,7 +15,7 @@ import { gzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import { probeResult } from '../../dist/harness/rules/disk/probe.result.js';
 import { etcdHealth } from './support/etcd-health.mjs';
-import { freezing, HOSTS } from './support/noisy-host.mjs';
+import { freezing, HOSTS, WITHOUT_SIGCONT } from './support/noisy-host.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';
 import { onStack, STACKS } from './support/stacks.mjs';
 
@@ -42,7 +42,7 @@ function runOn({ faults, stack }, words, { settings, prefix = [], disturb, detac
   const [command, ...rest] = [...prefix, process.execPath, ...words];
   if (stack) return onStack({ ...stack, ...settings }, command, ...rest);
   return withSlowVolume({ SYNC_MS: 0.3, TMPDIR: '/dev/shm', ...faults, ...settings }, async (path) => {
-    const child = execa(command, [...rest, path], { reject: false, detached });
+    const child = execa(command, [...rest, path], { reject: false, detached, env: WITHOUT_SIGCONT });
     const [{ stdout, stderr }] = await Promise.all([child, disturb?.(child)]);
     if (stdout === '') throw new Error(stderr);
     return JSON.parse(stdout);

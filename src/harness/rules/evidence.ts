@@ -1,4 +1,5 @@
 /** Selects the disk and network measurements that recommendations are based on. */
+import { wasSuspended } from '../results/run/faults.ts';
 import { diskVerdictOf, isMeasured } from '../results/run/index.ts';
 import type { Band, Facts, MeasuredRun, PeerRtt, Probe, Settings, Verdict } from '../results/run/index.ts';
 import { isNetworkDelay, linkRttMs } from './peer-rtt.ts';
@@ -60,7 +61,7 @@ export function diskLatency({ run }: AdviceInput): DiskLatency | undefined {
 
 /** Returns the longest fsync attributable to the disk, in the probe or under load. */
 export function longestFsync(run: MeasuredRun): TimedEvidence {
-  const members = { id: 'members-longest', measured: longestFsyncMs(run) } as const;
+  const members = { id: 'members-longest', measured: wasSuspended(run) ? 0 : longestFsyncMs(run) } as const;
   const probe = decidingProbe(run);
   return probe ? decidingStall([members, longestProbedFsync(probe)]) : members;
 }
@@ -75,7 +76,7 @@ export function decidingStall(stalls: readonly TimedEvidence[]): TimedEvidence {
 export function longestProbedFsync(probe: Probe): TimedEvidence {
   const verdict = diskVerdictOf(probe);
   const { path } = probe;
-  const stallMs = verdict === 'inconclusive' ? 0 : longestProbedMs(probe);
+  const stallMs = verdict === 'inconclusive' || wasSuspended(probe) ? 0 : longestProbedMs(probe);
   const pauseMs = probe.hostDelays?.longestPauseMs ?? 0;
   return decidingStall([
     { id: 'probed-longest', measured: stallMs, path },

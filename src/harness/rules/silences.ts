@@ -1,4 +1,5 @@
 /** Finds the elections that a leader survived, and for how long it had been silent. */
+import { wasSuspended } from '../results/run/faults.ts';
 import { filterByKind, isNear, type MemberEvent } from '../results/diagnosis/events.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { LEADER_READ_EVERY_MS, MAX_SILENCE_MS, type MemberSample } from '../results/diagnosis/timeline.ts';
@@ -162,6 +163,7 @@ export function loggedSilences(
 
 /** A profile that pauses or kills members causes its elections on purpose. */
 export function runSilences(run: MeasuredRun): Silence[] {
+  if (wasSuspended(run)) return [];
   const { events = [], target } = run;
   if (events.some(({ kind }) => kind === 'fault')) return [];
   // A member also reports a change if it loses contact with the leader and finds it again. The run's count excludes those.

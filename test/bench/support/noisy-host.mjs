@@ -8,6 +8,13 @@ import { execa } from 'execa';
 
 const MAIN = join(import.meta.dirname, '../../../dist/main.js');
 
+/** The environment of a command that is frozen. A hypervisor sends no SIGCONT, so the command must not listen for it. */
+export const WITHOUT_SIGCONT = {
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(
+    "const { on } = process; process.on = (name, listener) => (name === 'SIGCONT' ? process : on.call(process, name, listener));",
+  )}`,
+};
+
 /** Stops the command and its children, as a hypervisor stops a guest. */
 export const freezing =
   (frozenMs, runningMs, isDue = () => true) =>
@@ -51,7 +58,11 @@ export const HOSTS = {
 export async function etcdmarkOnHost(host, ...words) {
   // A detached process has its own session, to which the kernel gives as much CPU as to all busy loops together.
   const detached = host !== 'busy-cpus';
-  const child = execa(process.execPath, [MAIN, ...words, '--json', '--quiet'], { reject: false, detached });
+  const child = execa(process.execPath, [MAIN, ...words, '--json', '--quiet'], {
+    reject: false,
+    detached,
+    env: WITHOUT_SIGCONT,
+  });
   const [{ stdout, stderr }] = await Promise.all([child, HOSTS[host](child)]);
   if (stdout === '') throw new Error(stderr);
   return JSON.parse(stdout);

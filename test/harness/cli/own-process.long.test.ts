@@ -52,6 +52,25 @@ describeWithPeers(['bash'], 'the etcdmark process', () => {
     expect(exitCode).toBe(1);
   });
 
+  it.each([
+    ['probe', 'probe --rate 20 --live-etcd-at-risk'],
+    ['run', 'run event-flood --members 1 --rate-scale 0.1'],
+  ])('gives a suspended %s no verdict, and derives no timeout from the pause', async (_, words) => {
+    const child = shell(`exec ${ETCDMARK} ${words} --duration 6s --verbose --json`);
+    let log = '';
+    child.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()));
+    await vi.waitUntil(() => log.includes('"p99Ms"'), PATIENT);
+    child.kill('SIGSTOP');
+    await sleep(2_000);
+    child.kill('SIGCONT');
+    const { exitCode, stdout } = await child;
+    const result = JSON.parse(stdout) as { warnings: unknown[] };
+    expect(result).toMatchObject({ verdict: 'inconclusive', text: expect.stringContaining('was suspended') });
+    expect(result.warnings).toContainEqual(expect.objectContaining({ code: 'suspended' }));
+    expect(result).not.toHaveProperty('hostDelays');
+    expect(exitCode).toBe(3);
+  });
+
   it.runIf(isLinux)('exits with 130 after an interrupt, even if writing stdout fails', async () => {
     const child = shell(`exec ${ETCDMARK} probe --rate 20 --duration 1h --verbose >/dev/full`);
     let log = '';

@@ -22,7 +22,7 @@ import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { findObstacle, FULL_TRIAL_S, fullTrialProfile, shortTrialProfile } from './knee-trials.ts';
 import { runSearch, type SearchState } from '../../measure/setup/search.ts';
 import { definedOf } from '../../../common/base/defined.ts';
-import { GENERATOR_LOST, NO_ROOM } from '../../results/run/faults.ts';
+import { GENERATOR_LOST, NO_ROOM, wasSuspended } from '../../results/run/faults.ts';
 import { etcdmarkCommand } from '../../results/commands.ts';
 
 export interface Trial {
@@ -293,6 +293,7 @@ export async function runTrial(
     }
     if (mayCompact) await compactHistory(control);
   });
+  if (wasSuspended(run)) return runTrial(options, onRun);
   const miss = whyMissed(rejudge?.(run, rateScale) ?? run);
   return { ratePerS, total, miss, walFsyncP99Ms: run.server.walFsyncMs.p99 ?? undefined };
 }

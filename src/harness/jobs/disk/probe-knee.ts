@@ -12,6 +12,7 @@ import type { Probe } from '../../results/run/index.ts';
 import { loadText, trialText } from '../../rules/disk/probe-knee.messages.ts';
 import { fitProfile, MAX_CHAINS } from '../../base/workload/index.ts';
 import { plannedWrites, type ProbedLoad } from '../plan/index.ts';
+import { wasSuspended } from '../../results/run/faults.ts';
 import { type JudgedEnvironment, runProbe } from './run-probe.ts';
 import { runSearch } from '../../measure/setup/search.ts';
 import { DEFAULT_BUDGET_S } from './probe-options.ts';
@@ -55,7 +56,7 @@ export async function runProbeWithKnee(options: KneeOptions, environment: Judged
     onProgress: (state) => onProgress?.({ ...state, phase, leftS: leftS() }),
   });
   const given = await runProbe({ ...options, durationS: fullS }, { ...environment, ...reporter(loadText(1, size)) });
-  if (given.partial) return given;
+  if (given.partial || wasSuspended(given)) return given;
   const first = judgeTrial({ scale: 1, isFull: true, probe: given, writes: options.plan });
   const largest = findLargest(options, given);
   const trialS = (isFull: boolean): number => (isFull ? fullS : SHORT_SHARE * fullS);
@@ -81,6 +82,7 @@ export async function runProbeWithKnee(options: KneeOptions, environment: Judged
     const own = { random: seededRandom(seed), watchBeforeMs: 0, onPartial: undefined, onSync: undefined };
     const endS = elapsedS() + load.trial.drainS + load.durationS;
     const probe = await runProbe(load, { ...environment, ...reporter(phaseOf(next)), ...own });
+    if (wasSuspended(probe) && !probe.partial && leftS() > 0) return run(next, history);
     overheadS = Math.max(0, elapsedS() - endS);
     const trial = judgeTrial({ ...next, probe, writes: load.plan });
     if (probe.partial && trial.fault?.check.verdict !== 'fail') throw new OperationError('the trial was interrupted');

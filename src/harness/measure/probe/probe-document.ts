@@ -24,7 +24,11 @@ export interface Outcome extends Pick<Observations, 'unfinishedStep' | 'bulkHang
 }
 
 interface DocumentParts
-  extends ProbeSetup, Outcome, Pick<Observations, 'clockStepUs' | 'countsFlushes' | 'before'>, Surroundings {
+  extends
+    ProbeSetup,
+    Outcome,
+    Pick<Observations, 'clockStepUs' | 'countsFlushes' | 'before' | 'suspendedMs'>,
+    Surroundings {
   readonly startedAt: string;
   readonly freeBytes: number;
   /** The space available to etcd. */
@@ -37,6 +41,8 @@ interface DocumentParts
 export function probeDocument(parts: DocumentParts): MeasuredProbe {
   const { result, budget, facts, liveEtcd } = parts;
   const { main } = result;
+  // The control cannot tell the host's delays from a suspension.
+  const hostDelays = parts.suspendedMs ? undefined : parts.hostDelays;
   const { method, ...rest } = result.probe;
   const { databaseBytes, peerRttMs } = parts.options.cluster ?? {};
   // Next to a running etcd, the probe neither runs the cluster's workload nor simulates a compaction.
@@ -76,7 +82,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     }),
     ...(isStrict && { isStrict }),
     ...(isStrictHost && { isStrictHost }),
-    ...definedOf({ hostDelays: parts.hostDelays }),
+    ...definedOf({ hostDelays }),
     p99IntervalMs: main.p99IntervalMs,
     confidence: parts.confidence,
     budgetMs: budget.p99Ms,
@@ -112,8 +118,8 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     slowTimeShare: rest.load && main.slowTimeShare,
     durationFlag: flag,
     wakeUpMs: slowWakeUpMs(rest.traits, budget.p99Ms),
-    cpuWaitShare: parts.hostDelays?.lateShare ?? 0,
-    stolenShare: worstStealShare(parts.hostDelays),
+    cpuWaitShare: hostDelays?.lateShare ?? 0,
+    stolenShare: worstStealShare(hostDelays),
     reachedLimits: reachedLimits(facts.limits, rest.traits, parts.activity),
   };
   return {

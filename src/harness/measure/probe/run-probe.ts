@@ -8,6 +8,7 @@ import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import type { Interrupt } from '../../../common/platform/interrupt.ts';
 import { countersBetween, diskCounters, hostTree, otherWriters, processWrites } from '../host/index.ts';
 import { MAX_LISTED_WRITERS } from '../host/activity.ts';
+import { type SuspensionWatch, watchSuspensions } from '../host/suspensions.ts';
 import { attempt, type Tree } from '../host/tree.ts';
 import type { MeasuredProbe } from '../../rules/disk/probe.ts';
 import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
@@ -51,6 +52,8 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
   const startedAt = new Date(clock.wallMs()).toISOString();
   const scratch = makeScratch(path, recipe.neededBytes, disk, setup.etcds);
   const freeBytes = disk.freeBytes(path);
+  using suspensions = watchSuspensions();
+  const { suspendedMs } = suspensions;
   let watch: SurroundingsWatch | undefined;
   try {
     const names = facts.disks.map((disk) => disk.name);
@@ -71,6 +74,7 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
         ...outcome,
         startedAt,
         before,
+        suspendedMs: suspendedMs(),
         ...read(outcome.result.main, idleWritesPerS),
         during: countersBetween(countersBefore, countersAfter ?? diskCounters(tree, names)),
         countsFlushes: Boolean(countersBefore?.flushes),
@@ -83,7 +87,7 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
       });
     const { onPartial } = environment;
     const onOutcome = onPartial && ((outcome: Outcome): void => onPartial(buildProbe(outcome)));
-    const outcome = await runRecipe(setup, scratch, watch, environment, { onOutcome, stopCounting });
+    const outcome = await runRecipe(setup, scratch, watch, environment, { onOutcome, stopCounting, suspendedMs });
     if (before === undefined || before.writesPerS <= DEFAULT_THRESHOLDS.deviceWrites.value) return buildProbe(outcome);
     // The writes before the probe may have been the end of an earlier job.
     const after = await measureBackgroundLoad(tree, names, clock, watchBeforeMs, environment.signal);
@@ -117,19 +121,25 @@ async function runRecipe(
   {
     onOutcome,
     stopCounting,
-  }: Pick<RecipeContext, 'stopCounting'> & { onOutcome: ((soFar: Outcome) => void) | undefined },
+    suspendedMs,
+  }: Pick<RecipeContext, 'stopCounting'> &
+    Pick<SuspensionWatch, 'suspendedMs'> & { onOutcome: ((soFar: Outcome) => void) | undefined },
 ): Promise<Outcome> {
   const report = (progress: Omit<ProbeProgress, 'path'>): void => onProgress?.({ path: options.path, ...progress });
   let leftS = options.durationS;
   let longestSync: Probe['longestSync'];
   let bulkHangMs = 0;
   let isProlonged = false;
+  let hasToldSuspension = false;
   const measureContext = { runner, host, clock, signal, onSecond: () => {} };
   const measureStep: RecipeContext['measure'] = async (name, spec, { step, ...own } = {}) => {
     const measuring = measureOptions(context, spec, own);
     const phase = step === undefined ? name : `step ${step.number} of ${step.count}, ${name}`;
     const onSecond = (elapsedS: number, { p99, max }: Latency): void => {
+      const isNewlySuspended = !hasToldSuspension && suspendedMs() > 0;
+      hasToldSuspension ||= isNewlySuspended;
       report({
+        ...(isNewlySuspended && { notice: 'The probe was suspended, so its result will be inconclusive.' }),
         phase,
         elapsedS,
         leftS: Math.max(0, leftS - elapsedS),
@@ -141,7 +151,7 @@ async function runRecipe(
     report({ phase, elapsedS: 0, leftS, p99Ms: undefined });
     const onPartial = onOutcome && ((soFar: Measurement): void => onOutcome(partialOutcome(soFar, phase)));
     const shouldExtend = (soFar: Measurement): boolean => {
-      if (!measuring.shouldExtend?.(soFar)) return false;
+      if (suspendedMs() > 0 || !measuring.shouldExtend?.(soFar)) return false;
       leftS += measuring.maxDurationS;
       const notice = `The result for ${path} is not clear yet. Extending the probe to at most 5 min.`;
       const progress = { phase, elapsedS: soFar.durationS, leftS: measuring.maxDurationS, p99Ms: undefined };

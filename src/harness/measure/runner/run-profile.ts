@@ -53,12 +53,13 @@ import { guardQuota } from './quota/read-sizes.ts';
 import { RunSeries } from './run-series.ts';
 import { type Alarm, readAlarm } from './alarms.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
+import { type SuspensionWatch, watchSuspensions } from '../host/suspensions.ts';
 import { assertSafe, chooseRunPrefix } from './safety.ts';
 import { cleanUp } from './clean-up.ts';
 import { type RunParts, summarize, type RunMeasurements } from './summarize.ts';
 import type { SecondRecord } from './worker/recorder.ts';
 import { retryWhile } from '../cluster/retries.ts';
-import { ALARM, GENERATOR_LOST, INTERRUPTED } from '../../results/run/faults.ts';
+import { ALARM, GENERATOR_LOST, INTERRUPTED, SUSPENDED, suspendedText } from '../../results/run/faults.ts';
 
 /** Open-loop arrivals are skipped beyond this many in flight. Source: assumed; at 10,000/s the server has then stalled for 4 s. */
 const MAX_IN_FLIGHT = 40_000;
@@ -174,6 +175,8 @@ class ProfileRun {
   private generators: Generators | undefined;
   private mayHaveWritten = false;
   private sampler: Sampler | undefined;
+  /** Starts with the sampler, because an earlier pause is in no measurement. */
+  private suspensions: SuspensionWatch | undefined;
   private stopReason: string | undefined;
   private hasLostGenerator = false;
   private withoutRoom: Shortage | undefined;
@@ -285,8 +288,10 @@ class ProfileRun {
     });
     const { alarm, withoutRoom } = this;
     const isPreload = reported.loads.length === 0;
+    const suspendedMs = this.suspensions!.suspendedMs();
     const warnings = [
       ...parts.warnings,
+      ...(suspendedMs > 0 ? [{ code: SUSPENDED, text: suspendedText(suspendedMs) }] : []),
       ...(alarm ? [{ code: ALARM, text: alarm.text }] : []),
       ...(withoutRoom && !alarm ? [noRoomWarning(withoutRoom, isPreload, target.connection.commandTarget)] : []),
       ...keySizeWarnings(this.profile, this.prefix),
@@ -296,6 +301,7 @@ class ProfileRun {
 
   /** Stops the generators and deletes the keys. Returns a warning if the cluster does not respond. */
   async close(): Promise<Warning | undefined> {
+    this.suspensions?.[Symbol.dispose]();
     await this.stopSampling();
     await this.generators?.quit();
     if (!this.mayHaveWritten) return undefined;
@@ -384,6 +390,8 @@ class ProfileRun {
 
   private startSampler(startMs: number, onRound: OnRound): Promise<Sampler> {
     const { target, clock } = this.options;
+    this.suspensions?.[Symbol.dispose]();
+    this.suspensions = watchSuspensions();
     const members = membersWithMetrics(target);
     const findInstallation = installationFinder(hostTree());
     return startSampler({

@@ -1,5 +1,5 @@
 /** What can spoil a run: failed consistency checks, faults of its volume, and early stops. */
-import { formatCount } from '../../base/format/figures.ts';
+import { formatCount, formatMs } from '../../base/format/figures.ts';
 import type { Audit, Run } from './run.ts';
 
 /** Describes the violations, falling back to their counts. Empty if the consistency check passed. */
@@ -45,6 +45,17 @@ export const GENERATOR_LOST = 'generator-lost';
 
 /** The stop reason of a run that a signal ended. */
 export const INTERRUPTED = 'interrupted';
+
+/** The warning code of a run or probe that the user suspended. Its timings include that pause, so they prove nothing. */
+export const SUSPENDED = 'suspended';
+
+export function wasSuspended({ warnings = [] }: Pick<Run, 'warnings'>): boolean {
+  return warnings.some(({ code }) => code === SUSPENDED);
+}
+
+export function suspendedText(suspendedMs: number): string {
+  return `etcdmark was suspended for ${formatMs(suspendedMs)} (Ctrl-Z or SIGSTOP), so the timings are not valid.`;
+}
 
 /** The warning code of a run that stopped before it could fill a running cluster. */
 export const NO_ROOM = 'no-room';

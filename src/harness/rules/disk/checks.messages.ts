@@ -120,6 +120,7 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   'coarse-clock': ['the host’s clock resolution is too low', 'Switch to a high-resolution clock source.'],
   unfinished: ['the probe had not finished', 'Run the probe again.'],
   interrupted: ['the test was interrupted', 'Run the command again, and let it finish.'],
+  suspended: ['the probe was suspended', 'Run the command again, and do not suspend it.'],
   'search-error': ['an error ended the search', 'Fix the error, and run the command again.'],
   'unclear-stall': [
     'the disk stalled during the search, which could not tell whether its own load was the cause',

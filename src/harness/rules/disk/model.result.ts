@@ -19,6 +19,7 @@ import { UNCONFIRMED_MISS } from '../knee-search.ts';
 import { minSpeed, MAX_BURST_BUCKET_S } from '../planning/need.ts';
 import type { Writes } from '../planning/predicted-latency.ts';
 import { isMeasured, type Latency, type Probe, type ProbeKnee } from '../../results/run/index.ts';
+import { wasSuspended } from '../../results/run/faults.ts';
 import { histogramFrom } from '../../results/histogram.ts';
 import {
   type FailedLoad,
@@ -75,7 +76,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       ...saturationLimit(probe, writesPerSync),
       ...(probe.traits?.bytesPerS ? [flatLimit('bytes', probe.traits.bytesPerS)] : []),
     ],
-    ...(stalls && { stalls }),
+    ...(stalls && !wasSuspended(probe) && { stalls }),
     ...(objection && { objection }),
     volume: definedOf({
       sizeBytes: probe.database?.roomBytes ?? probe.volume.freeBytes ?? undefined,

@@ -5,6 +5,7 @@ import type { DurabilityProblem } from './types.ts';
 import type { Observations, ProbeWarning } from './warnings.ts';
 import { pluralize, formatBytes, formatMs, formatNumber, formatPercent } from '../../base/format/figures.ts';
 import { type Check, type Probe, type Warning } from '../../results/run/index.ts';
+import { suspendedText } from '../../results/run/faults.ts';
 import { joinSentences } from '../sentences.messages.ts';
 import { checkNames, flushesText, describeDurabilityProblem, remedyText } from './checks.messages.ts';
 
@@ -95,6 +96,7 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
       `Another process (${activity!.topWriter!.command}) used this disk at up to ${formatBytes(measured)}/s. The result includes that load.`,
     unfinished: ({ unfinishedStep }) =>
       `This result was saved while the probe was still running, and covers only this step: ${unfinishedStep}.`,
+    suspended: ({ suspendedMs }) => suspendedText(suspendedMs!),
     interrupted: () => 'The results cover only the time before the interruption.',
     'cpu-saturated': ({ cpuUse }) =>
       `The host’s CPUs were saturated: other processes used ${formatNumber(cpuUse!.otherCpus)} of ${pluralize(cpuUse!.allCpus, 'CPU')}. Storage that runs on these CPUs can be slower as a result.`,

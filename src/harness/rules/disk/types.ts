@@ -26,6 +26,7 @@ export type DoubtCode =
   | 'coarse-clock'
   | 'unfinished'
   | 'interrupted'
+  | 'suspended'
   | 'search-error'
   | 'unclear-stall'
   | 'cpu-wait'

@@ -25,6 +25,8 @@ export interface Observations {
   /** The step that was still running when the probe was saved. */
   readonly unfinishedStep?: string;
   readonly isInterrupted?: boolean | undefined;
+  /** The time for which the user suspended the probe. */
+  readonly suspendedMs?: number | undefined;
   /** Whether the interval of the p99 has an upper bound. */
   readonly bounded: boolean;
   readonly medianUs: number;
@@ -76,6 +78,12 @@ const NETWORK_FILESYSTEM = /^(nfs|cifs|smb|9p|virtiofs|fuse|ceph|glusterfs|lustr
 const role = 'explanation';
 
 const WARNINGS = {
+  // The pause also lets the disk rest, and is followed by a backlog of writes.
+  suspended: {
+    role,
+    doubt: { checks: checksAffectedIn('percentile', 'rate', 'maximum'), rulesOut: ['pass', 'inconclusive', 'fail'] },
+    applies: ({ suspendedMs }) => suspendedMs,
+  },
   memory: { doubt: DOUBTS_DURABILITY, applies: ({ facts }) => facts.class.storage === 'memory' },
   overlay: { doubt: DOUBTS_DURABILITY, applies: ({ facts }) => facts.class.name === 'overlay' },
   'network-filesystem': {
@@ -134,7 +142,7 @@ const WARNINGS = {
   // Replaces `cpu-wait` if the disk fails regardless.
   'some-cpu-wait': { role, applies: () => false },
   'steal-time': { role, applies: ({ stolenShare }) => stolenShare > LIMITS.cpuStopped.value },
-  'bulk-hang': { applies: ({ bulkHangMs = 0 }) => bulkHangMs >= stallLimitMs() },
+  'bulk-hang': { applies: ({ bulkHangMs = 0, suspendedMs }) => !suspendedMs && bulkHangMs >= stallLimitMs() },
   'slow-wake-up': { applies: ({ wakeUpMs }) => wakeUpMs },
   'slow-fsync-time': { applies: ({ slowTimeShare = 0 }) => slowTimeShare >= LIMITS.slowFsyncTime.value },
   'compaction-weight': { applies: ({ needsCompactionWeight }) => needsCompactionWeight },

@@ -1,5 +1,5 @@
 /** Messages for the reasons behind a run's verdict. */
-import { NO_ROOM } from '../../results/run/faults.ts';
+import { NO_ROOM, SUSPENDED } from '../../results/run/faults.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Confounder } from './excuses.ts';
 import type { Intervention } from './interventions.ts';
@@ -58,6 +58,10 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
       next,
     };
   },
+  suspended: (_, { warnings }) => ({
+    note: warnings!.find(({ code }) => code === SUSPENDED)!.text,
+    next: remedyText(SUSPENDED),
+  }),
   'expired-leases': ({ leases }) => ({ note: `${expiredLeasesText(leases)}.` }),
   'volume-full': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),
   'directory-removed': (_, run) => ({ note: `The results are not valid, because ${volumeFaultText(run)}.` }),

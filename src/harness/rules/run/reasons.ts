@@ -15,7 +15,7 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { DISK_METRICS, hasObservedMembers, memberChecks } from './disks.ts';
 import { findElectionConfounder, findMissConfounder, meetsThreshold } from './excuses.ts';
 import { isRead } from './request-mix.ts';
-import { GENERATOR_LOST, REQUEST_TOO_LARGE } from '../../results/run/faults.ts';
+import { GENERATOR_LOST, REQUEST_TOO_LARGE, wasSuspended } from '../../results/run/faults.ts';
 import { findInterventions } from './interventions.ts';
 import type { RunRuling } from './rulings.ts';
 import { settleByProbe, WORKLOAD_PROBE_METRIC } from './workload-probe.ts';
@@ -30,10 +30,12 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
   const { audit, disk, workloadProbe, partial } = run;
   const unsafe = unsafeVolume(run);
   const fault = volumeFaultCode(run);
+  const isSuspended = wasSuspended(run);
   // A consistency check without requests proves nothing. A probe without a workload has no such check and is judged alone.
   const isEmpty = run.total.scheduled === 0 && audit !== undefined && !partial && !fault;
   const all: (RunRuling | false | undefined)[] = [
     fault && { id: fault, metric: 'total.errors', verdict: 'inconclusive' },
+    isSuspended && { id: 'suspended', metric: 'suspended', verdict: 'inconclusive' },
     audit && { id: 'audit', metric: 'audit', verdict: listViolations(audit).length > 0 ? 'fail' : 'pass' },
     disk && probeRuling(disk),
     workloadProbe && {
@@ -51,7 +53,7 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
         intervention: findInterventions(run)[0],
       },
     isEmpty && NOTHING_MEASURED,
-    ...(fault || !hasObservedMembers(run)
+    ...(fault || isSuspended || !hasObservedMembers(run)
       ? []
       : workloadAndDiskRulings(run).map((ruling) => settleByProbe(ruling, run))),
     !fault && diskModelRuling(run),
@@ -66,6 +68,7 @@ const ALWAYS_DECIDING: readonly RunRuling['id'][] = [
   'audit',
   'nothing-measured',
   'cut-short',
+  'suspended',
   'volume-full',
   'volume-failed',
 ];

@@ -292,3 +292,23 @@ it('suggests no narrower gate if no profile fits the time budget', async () => {
   const { verdict, narrower } = JSON.parse((await runCli([...COMMAND, '--time-budget=10s', '--json'])).stdout);
   expect([verdict, narrower]).toEqual(['inconclusive', undefined]);
 });
+
+it.each([
+  ['an election', { leaderChanges: 1 }, 'pass'],
+  ['failed requests', { failed: 400 }, 'pass'],
+  ['late watch events', { lateWatches: ['an event was late'] }, 'pass'],
+  ['a lost key', { violations: ['a key is lost'] }, 'fail'],
+])('judges a suspended gate by what the pause cannot explain: %s', async (_, fault, verdict) => {
+  let isSuspended = false;
+  const suspendOnce: Fault = (pair) => {
+    if (pair !== 2 || isSuspended) return {};
+    isSuspended = true;
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 120);
+    process.emit('SIGCONT');
+    return fault;
+  };
+  simulate([], [suspendOnce]);
+  const result = await gate(OPTIONS);
+  expect(result.verdict).toBe(verdict);
+  if (verdict === 'pass') expect(JSON.stringify(result)).toContain('The gate was suspended');
+});

@@ -1,5 +1,5 @@
 /** The report of one run: verdict, cause, findings, settings and measurements. */
-import { LEFTOVERS, NO_ROOM } from '../../../results/run/faults.ts';
+import { LEFTOVERS, NO_ROOM, SUSPENDED } from '../../../results/run/faults.ts';
 import { isSecondaryFinding } from '../../../rules/findings.ts';
 import { fellBehind } from '../../../rules/run/schedule.ts';
 import { causeText } from '../../../rules/findings.messages.ts';
@@ -47,7 +47,7 @@ export function describeRun(run: Run, options: ReportOptions = {}, subject = run
   const advice = options.summary ? withoutTrialSizing(fullAdvice) : fullAdvice;
   // These warnings already appear as reasons.
   const warnings = (run.warnings ?? []).filter(
-    ({ code }) => !['cut-short', NO_ROOM, 'no-metrics', volumeFaultCode(run)].includes(code),
+    ({ code }) => !['cut-short', SUSPENDED, NO_ROOM, 'no-metrics', volumeFaultCode(run)].includes(code),
   );
   const { checks, notes, passed } = runChecks(run, options.summary);
   const [action, ...more] = reasons[0]?.verdict === verdict && isExplained(reasons, cause) ? cause.steps : [];

@@ -1,10 +1,11 @@
 /** Runs a gate until it has a verdict or runs out of time: first the pairs, then the cluster rounds. */
 import { UsageError } from '../../../../common/base/errors.ts';
 import type { TargetSpec } from '../../../measure/cluster/index.ts';
+import { watchSuspensions } from '../../../measure/host/suspensions.ts';
 import { decide, type Decision } from '../rules/decide.ts';
 import { SIDES, type GateDocument, type Pair, type Round } from '../../../results/gate.ts';
 import type { ProgressReporter } from '../../../base/progress/progress.ts';
-import { isCausedBySide, overloadedWriteMs } from '../rules/faults.ts';
+import { isCausedBySide, overloadedWriteMs, type SideFault } from '../rules/faults.ts';
 import { isClusterMetric, METRIC_NAMES, type MetricName, type Rule } from '../rules/metrics.ts';
 import { failedMetrics } from '../rules/ranking.ts';
 import { SideLog, extractSideFailures } from './both-sides.ts';
@@ -38,6 +39,7 @@ export interface GateMeasurement
 const FAILOVER_MEMBERS = 3;
 /** Assumed: a busy host can make one start fail, but this many failed starts mean that the baseline is misconfigured. */
 const MAX_FIRST_STARTS = 3;
+const SUSPENDED_WARNING = 'The gate was suspended (Ctrl-Z or SIGSTOP). The measurement in progress was discarded.';
 /** These metrics are measured while no workload runs, so profiling a workload would not explain them. */
 const UNPROFILED_METRICS: readonly MetricName[] = [
   'failoverMs',
@@ -85,7 +87,8 @@ class Gate {
   pairMeter: PairRunner;
   private readonly roundMeter: RoundRunner | undefined;
   private readonly options: GateOptions;
-  private readonly startMs: number;
+  /** Moves forward by the length of each suspension, which must not use up the budget. */
+  private startMs: number;
   /** Aborts profiling if it takes too long. */
   private readonly explainTimeout = new AbortController();
 
@@ -227,8 +230,26 @@ class Gate {
     return this.options.rulesFor(METRIC_NAMES.filter(isClusterMetric));
   }
 
+  /** Discards a measurement during which the user suspended the gate, with its faults. Only a wrong answer cannot come from the pause. */
+  private async unlessSuspended<T>(measure: () => Promise<T>): Promise<T | undefined> {
+    const { faults, warnings } = this.log;
+    const earlier = faults.length;
+    using suspensions = watchSuspensions();
+    const isWrongAnswer = ({ id }: SideFault): boolean => id === 'wrong-answer';
+    const measured = await measure().catch((error: unknown) => {
+      const stands = suspensions.suspendedMs() === 0 || this.options.signal.aborted;
+      if (stands || extractSideFailures(error).some(({ fault }) => isWrongAnswer(fault))) throw error;
+      return undefined;
+    });
+    if (suspensions.suspendedMs() === 0) return measured;
+    faults.push(...faults.splice(earlier).filter(isWrongAnswer));
+    this.startMs += suspensions.suspendedMs();
+    if (!warnings.includes(SUSPENDED_WARNING)) warnings.push(SUSPENDED_WARNING);
+    return undefined;
+  }
+
   /**
-   * Retries `measure` when a side fails to serve the workload. Resolves with undefined if the candidate is at fault, or if both
+   * Retries `measure` after a suspension, or when a side fails to serve the workload. Resolves with undefined if the candidate is at fault, or if both
    * sides have failed and time is up.
    */
   private async withRetries<T>(measure: () => Promise<T>, untilS: number): Promise<T | undefined> {
@@ -236,7 +257,8 @@ class Gate {
     const { faults, warnings, versions } = this.log;
     for (;;) {
       try {
-        return await measure();
+        const measured = await this.unlessSuspended(measure);
+        if (measured !== undefined || this.elapsedS() >= untilS) return measured;
       } catch (error) {
         signal.throwIfAborted();
         const failures = extractSideFailures(error);
