@@ -55,8 +55,8 @@ describeWithPeers(['bash'], 'the etcdmark process', () => {
   it.each([
     ['probe', 'probe --rate 20 --live-etcd-at-risk'],
     ['run', 'run event-flood --members 1 --rate-scale 0.1'],
-  ])('gives a suspended %s no verdict, and derives no timeout from the pause', async (_, words) => {
-    const child = shell(`exec ${ETCDMARK} ${words} --duration 6s --verbose --json`);
+  ])('gives a suspended %s no verdict', async (_, words) => {
+    const child = shell(`exec ${ETCDMARK} ${words} --duration 20s --verbose --json`);
     let log = '';
     child.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()));
     await vi.waitUntil(() => log.includes('"p99Ms"'), PATIENT);

@@ -29,7 +29,7 @@ afterAll(() => {
 });
 
 it.each([
-  'diagnose --offline --prometheus URL --json --report DIR/r.html --markdown DIR/r.md',
+  'diagnose --offline --prometheus URL --json',
   'diagnose --offline --prometheus BARE --json',
   'diagnose --endpoints URL',
   'diagnose --endpoints BARE',

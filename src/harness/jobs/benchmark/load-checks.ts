@@ -1,4 +1,5 @@
 /** Preflight checks that run before a workload starts, while the host is still idle. */
+import { assertAddressSpace } from '../../../common/platform/limits.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { checkStartedSpec, readFreeBytes, type TargetSpec } from '../../measure/cluster/index.ts';
 import { parseMemberSettings } from '../../measure/cluster/spawned.ts';
@@ -42,6 +43,7 @@ export async function runPreflightChecks(
     for (const profile of profiles) assertWatchesFit(profile);
     assertOpenFileLimit(load.generators ?? chooseGeneratorCount(profiles.map((profile) => fitProfile(profile, load))));
   }
+  if (spec.kind === 'bundled') assertAddressSpace();
   const neighbourBytes = checkNeighbour(spec, load);
   if (load.output !== undefined) await prepareRunRoot(load.output);
   if (spec.kind === 'endpoints') {

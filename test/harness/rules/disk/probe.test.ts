@@ -12,6 +12,7 @@ import { judged, observed, traitsOf } from './observations.ts';
 const probe = judged();
 const stalled = { longestSync: { durationMs: 900, step: 'a' } };
 const busy = { observations: observed('sata-ssd', { cpuWaitShare: 0.5 }) };
+const suspended = { observations: observed('sata-ssd', { suspendedMs: 2_000 }) };
 const live = (verdict: Verdict): Partial<Probe> => ({ liveEtcd: { evidence: 'an etcd runs here', verdict } });
 /** So many of 1,000 syncs take 30 ms. */
 const slow = (count: number): Partial<Probe> => ({ walFsyncMs: timed(1000, count, 30) });
@@ -21,6 +22,8 @@ describe('a disk probe', () => {
     ['with fast syncs on a busy CPU', 'pass', undefined, [{}, busy]],
     ['with slow syncs on a busy CPU', 'inconclusive', 'cpu-wait', [slow(100), busy]],
     ['with a stall on a busy CPU', 'fail', undefined, [stalled, busy]],
+    ['with a stall and a suspension', 'inconclusive', 'suspended', [stalled, suspended]],
+    ['with fast syncs and a suspension', 'inconclusive', 'suspended', [{}, suspended]],
     ['that imitates fio and has a stall', 'pass', undefined, [stalled, { isLikeFio: true }]],
     ['just below the fsync limit on a busy CPU', 'inconclusive', 'near-limit', [slow(9), busy]],
     ['just over the fsync limit on a busy CPU', 'inconclusive', 'cpu-wait', [slow(11), busy]],
