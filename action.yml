@@ -65,7 +65,7 @@ runs:
     # This also puts Node.js 26 on the PATH of the caller's later steps.
     - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
       with:
-        node-version: 26
+        node-version: ^26.10
         # The cache would be keyed on the caller's lockfile, not on etcdmark's.
         package-manager-cache: false
     - name: Build etcdmark

@@ -41,7 +41,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
         with:
-          node-version: 26
+          node-version: ^26.10
           package-manager-cache: false
       - run: npm run build:release
       - name: Check that the executable has the tag's version, and runs the bundled server

@@ -10,8 +10,8 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 const stamp = join(root, 'node_modules', '.etcdmark-setup');
 
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-if (major < 26 || (major === 26 && minor < 1)) {
-  console.error(`etcdmark needs Node.js 26.1 or newer, but this is ${process.versions.node}`);
+if (major < 26 || (major === 26 && minor < 10)) {
+  console.error(`etcdmark needs Node.js 26.10 or newer, but this is ${process.versions.node}`);
   process.exit(1);
 }
 

@@ -1,5 +1,5 @@
-/** The oldest supported Node.js, as in `engines` in package.json. Before 26.1, `statfs` does not report the size of a block. */
-export const OLDEST_NODE = '26.1.0';
+/** The oldest supported Node.js, as in `engines` in package.json. Before 26.10, zlib reads only the first frame of a zstd file. */
+export const OLDEST_NODE = '26.10.0';
 
 /** Returns an error message if this version of Node.js is too old. npm only warns about it during an installation. */
 export function nodeVersionError(version: string = process.versions.node): string | undefined {

@@ -18,14 +18,14 @@ it('accepts the versions that package.json requires', () => {
 });
 
 it.each([
-  ['dist/main.js', '26.0.0'],
+  ['dist/main.js', '26.9.0'],
   ['dist/main.js', '24.16.0'],
   ['dist/harness/index.js', '24.16.0'],
-  ['deploy/build/setup.mjs', '26.0.0'],
+  ['deploy/build/setup.mjs', '26.9.0'],
   ['deploy/build/setup.mjs', '24.16.0'],
 ])('%s refuses Node.js %s', (file, version) => {
   const { status, stderr } = runAs(version, file);
-  expect(stderr).toContain(`etcdmark needs Node.js 26.1 or newer, but this is ${version}`);
+  expect(stderr).toContain(`etcdmark needs Node.js 26.10 or newer, but this is ${version}`);
   expect(status).toBe(1);
 });
 

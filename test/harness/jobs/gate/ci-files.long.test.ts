@@ -238,7 +238,7 @@ describe('the GitHub action', () => {
       1,
       /^::error .*apt-get install libatomic1.*\n$/,
     ],
-    ['v26.1.0', 0, 0, /^built\n$/],
+    ['v26.10.0', 0, 0, /^built\n$/],
   ])('checks for libatomic before the build, if Node.js prints %s', (output, code, expected, log) => {
     const programs = mkdtempSync(join(folder, 'programs-'));
     writeFileSync(join(programs, 'node'), `#!/bin/sh\necho '${output}' >&2; exit ${code}`, { mode: 0o755 });

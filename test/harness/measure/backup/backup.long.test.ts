@@ -118,9 +118,11 @@ describe('a compressed backup', () => {
   const zstd = file('backup.db.zst', zstdCompressSync(BACKUP));
 
   const skippableFrame = Buffer.from('502a4d180400000000000000', 'hex');
-  const pzstd = file('parallel.db.zst', Buffer.concat([skippableFrame, zstdCompressSync(BACKUP)]));
+  const frames = [BACKUP.subarray(0, 20_000), BACKUP.subarray(20_000)].map((part) => zstdCompressSync(part));
+  const concatenated = file('concatenated.db.zst', Buffer.concat(frames));
+  const pzstd = file('parallel.db.zst', Buffer.concat(frames.flatMap((frame) => [skippableFrame, frame])));
 
-  it.each([zstd, pzstd])('restores a zstd backup (%#)', async (path) => {
+  it.each([zstd, concatenated, pzstd])('restores a zstd backup (%#)', async (path) => {
     const { stdout, exitCode } = await runCli(['backup', 'check', path, '--json', '--data-root', dataRoot]);
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', keys: 122, hash: '1c66d54' });
     expect([exitCode, readdirSync(dataRoot)]).toEqual([0, []]);
