@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./profile.schema.json
 schemaVersion: 1
 name: defrag-under-load
-description: Defragments one member at a time under load. Each member blocks requests while it is defragmented
+description: Defragments one member at a time under load. A blocking defragmentation delays the member's requests until it ends
 leavesOut: client failover to another member during defragmentation
 
 warmup: 3s # assumed

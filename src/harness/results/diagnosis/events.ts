@@ -65,7 +65,8 @@ type OrdinaryKind =
   | 'database-open'
   | 'snapshot-receiving'
   | 'snapshot'
-  | 'defragment';
+  | 'defragment'
+  | 'non-blocking-defragment';
 export type EventKind = ProblemKind | OrdinaryKind | 'election';
 
 /** Why a start failed. */

@@ -1,5 +1,6 @@
 /** The causes that only a run can find, because it knows its load generator, its injected faults and the latency to explain. */
-import type { RunEvent } from '../../../results/run/index.ts';
+import { spanEndS } from '../../../results/merged-series.ts';
+import type { MeasuredRun, RunEvent } from '../../../results/run/index.ts';
 import { sum } from '../../../base/stats/index.ts';
 import type { DiagnosisContext, ClusterFinding, Place } from '../context.ts';
 
@@ -21,10 +22,20 @@ export function lateGenerator({ miss }: DiagnosisContext): LoadCause | undefined
 export function plannedFault({ miss }: DiagnosisContext): LoadCause | undefined {
   const fault = miss?.run.events?.find(
     ({ t, kind, durationMs = 0 }) =>
-      (kind === 'fault' || (kind === 'defrag' && miss.explains(durationMs))) &&
+      (kind === 'fault' || (kind === 'defrag' && miss.explains(durationMs) && blockedRequests(miss.run, t, durationMs))) &&
       miss.samples.some((sample) => Math.abs(sample.t - t) <= 1 + (miss.slowMs + durationMs) / 1_000),
   );
   return fault && { id: 'planned-fault', cause: 'pause', fault };
+}
+
+/** Source: assumed; a blocked member delays its first request for nearly the whole defragmentation. */
+const MIN_BLOCKED_SHARE = 0.5;
+
+/** Whether a request waited for most of a defragmentation, or failed during it. A non-blocking one serves requests meanwhile. */
+function blockedRequests({ series }: MeasuredRun, fromS: number, durationMs: number): boolean {
+  // A blocked request completes just after the defragmentation, which may be in the next second.
+  const during = series.filter((second) => spanEndS(second) > fromS && second.t <= fromS + durationMs / 1_000 + 1);
+  return during.some(({ errors, responseMs }) => errors > 0 || (responseMs.max ?? 0) >= MIN_BLOCKED_SHARE * durationMs);
 }
 
 export function addedLinks({ miss }: DiagnosisContext): LoadCause | undefined {

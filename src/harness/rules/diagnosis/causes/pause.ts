@@ -7,7 +7,7 @@ import {
   type ObservedMember,
 } from '../context.ts';
 import { countOver } from '../../../results/run/buckets.ts';
-import { isNear, longestEvent, filterByKind } from '../../../results/diagnosis/events.ts';
+import { isNear, longestEvent, filterByKind, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { stalledHeartbeats } from '../member-disk.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 import { STALL_MS, hadPeerTraffic } from './absence.ts';
@@ -68,12 +68,25 @@ export function pausedMember(context: DiagnosisContext): PauseCause | undefined 
 export function defragmentation({ events }: DiagnosisContext): PauseCause | undefined {
   const slowest = longestEvent(filterByKind(events, 'slow-request', 'slow-answer'));
   if (slowest === undefined || (slowest.ms ?? 0) < STALL_MS) return undefined;
-  const blocking = filterByKind(events, 'defragment').find(
+  const blocking = listDefragmentationPauses(events).find(
     ({ member, t, ms = 0 }) =>
       member === slowest.member && ms >= STALL_MS && overlap({ t, ms }, { t: slowest.t, ms: slowest.ms! }),
   );
   if (blocking === undefined) return undefined;
   return { id: 'defragmentation', cause: 'pause', member: blocking.member, measured: blocking.ms!, toS: blocking.t };
+}
+
+/** Source: assumed; etcd logs the start and the end of a defragmentation without delay. */
+const DEFRAGMENT_LOG_DELAY_S = 1;
+
+/** A non-blocking defragmentation logs its total duration like a blocking one, but pauses the member only at its end. */
+function listDefragmentationPauses(events: readonly MemberEvent[]): MemberEvent[] {
+  const nonBlocking = filterByKind(events, 'non-blocking-defragment');
+  const isBlocking = ({ member, t, ms = 0 }: MemberEvent): boolean =>
+    !nonBlocking.some(
+      (other) => other.member === member && [t - ms / 1_000, t].some((edge) => isNear(other, edge, DEFRAGMENT_LOG_DELAY_S)),
+    );
+  return [...filterByKind(events, 'defragment').filter(isBlocking), ...nonBlocking];
 }
 
 interface Pause {

@@ -20,6 +20,10 @@ const late = (atS: number, by: string): string =>
   warn(atS, 'leader failed to send out heartbeat on time', { 'exceeded-duration': by });
 const probed = (error: string, peer = B): string =>
   [100, 105, 110].map((t) => warn(t, 'prober detected unhealthy status', { 'remote-peer-id': peer, error })).join('');
+const DEFRAGMENT_START = zap(30, 'defragmenting (non-blocking)');
+const DEFRAGMENT_END = zap(50, 'finished defragmenting directory', { took: '20s' });
+const stoppedFor = (took: string): string => zap(50, 'non-blocking defragmentation', { stopTheWorldDuration: took });
+const slowWrite = (atS: number): string => warn(atS, 'apply request took too long', { took: '2s' });
 const REFUSED = 'dial tcp 192.0.2.12:2380: connect: connection refused';
 
 describe.each([
@@ -162,6 +166,25 @@ it.each([
   ],
 ])('diagnoses a log that shows %s with the cause code "%s"', async (_, cause, lines) => {
   expect((await fromFiles('log', started(0, 2) + lines)).cause).toBe(cause);
+});
+
+it.each([
+  ['a short pause', DEFRAGMENT_START + slowWrite(40) + DEFRAGMENT_END + stoppedFor('20ms')],
+  ['a short pause during the slow write', DEFRAGMENT_END + stoppedFor('20ms') + slowWrite(50.5)],
+  ['a long pause after the slow write', slowWrite(40) + DEFRAGMENT_END + stoppedFor('3s')],
+  ['no logged pause', DEFRAGMENT_START + slowWrite(40) + DEFRAGMENT_END],
+])('does not blame a non-blocking defragmentation with %s', async (_, lines) => {
+  const diagnosis = await fromFiles('log', started(0, 2) + lines);
+  expect(diagnosis.cause).not.toBe('pause');
+  expect(JSON.stringify(diagnosis)).not.toMatch(/defragmentation blocked/i);
+});
+
+it.each([
+  ['the pause of a non-blocking', DEFRAGMENT_START + DEFRAGMENT_END + stoppedFor('3s') + slowWrite(50), '3 s'],
+  ['all of a later, blocking', zap(10, 'non-blocking defragmentation') + DEFRAGMENT_END + slowWrite(50), '20 s'],
+])('blames %s defragmentation', async (_, lines, duration) => {
+  const diagnosis = await fromFiles('log', started(0, 2) + lines);
+  expect(JSON.stringify(diagnosis)).toContain(`Defragmentation blocked m1 for ${duration}`);
 });
 
 it('counts log events, and counts an election once if two members log it', async () => {

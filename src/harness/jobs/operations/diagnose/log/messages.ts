@@ -75,6 +75,11 @@ const MESSAGES: readonly (readonly [RegExp, Classifier])[] = [
   [/message exceeded backend quota/, 'no-space'],
   [/hash mismatch|found different hash values|hashes must match|snap file is corrupt/, 'corrupt'],
   [/^finished defragmenting directory/, ({ fields }) => ({ kind: 'defragment', ms: parseDurationMs(fields['took']) })],
+  // Source: etcd 3.8, server/storage/backend. The first message has no duration, and the second has that of the pause.
+  [
+    /^defragmenting \(non-blocking\)|^non-blocking defragmentation/,
+    ({ fields }) => ({ kind: 'non-blocking-defragment', ms: parseDurationMs(fields['stopTheWorldDuration']) }),
+  ],
   [/^finished scheduled compaction(?: at \d+ \(took ([^\s)]+)\))?/, ifSlow('compaction')],
   [/^opened backend db/, ifSlow('database-open')],
   [
