@@ -49,6 +49,13 @@ spec:
                     exit 1
                   elif [ "$code" != 0 ]; then
                     echo "The backup could not be checked (see above), but may be valid: $new.unchecked" >&2
+                    # A damaged predecessor would make every later check inconclusive.
+                    code=0
+                    [ -z "$last" ] || etcdmark backup check "$last" --etcd etcd --data-root "$SCRATCH" || code=$?
+                    if [ "$code" = 99 ]; then
+                      mv "$last" "$last.bad"
+                      echo "ERROR: the previous backup is no longer usable, and was renamed to $last.bad." >&2
+                    fi
                     exit 1
                   fi
                   mv "$new.unchecked" "$new"

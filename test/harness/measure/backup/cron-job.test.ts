@@ -61,6 +61,19 @@ for (const [name, failure] of Object.entries(FAILURES)) {
   });
 }
 
+itOnLinux('sets a damaged previous backup aside, so that the next check can pass', () => {
+  for (let i = 0; i < 2; i++) expect(runJob()).toBe(0);
+  const CHECK = 'case "$*" in *--previous*-102.*) exit 3 ;; *-102.*) exit 99 ;; esac';
+  expect([runJob({ CHECK }), runJob({ CHECK })]).toEqual([1, 0]);
+  expect(files()).toEqual([
+    'etcd-101.etcdmark.db',
+    'etcd-102.etcdmark.db.bad',
+    'etcd-103.etcdmark.db.unchecked',
+    'etcd-104.etcdmark.db',
+    ...FOREIGN,
+  ]);
+});
+
 itOnLinux('keeps the newest files of each kind of failure, also without a good backup', () => {
   for (const CHECK of ['exit 3', 'exit 99']) for (let i = 0; i < 3; i++) expect(runJob({ CHECK })).toBe(1);
   expect(files()).toEqual([
