@@ -167,6 +167,9 @@ const BACKUP = {
   /** The hash in hexadecimal, as `snapshot status` prints it. */
   hash: text.optional(),
   kinds: listOf(object({ name: text, count: number })).optional(),
+  /** False if the file has no checksum, which `--skip-hash-check` accepts. */
+  isChecksumVerified: z.boolean().optional(),
+  hasNoSpaceAlarm: z.boolean().optional(),
 };
 
 /** The top-level fields describe the last file, and `files` has the result for each file. */

@@ -5,10 +5,20 @@ import type { Ruling } from './ruling.ts';
 /** The outcome of reading and restoring one file. */
 export interface BackupEvidence {
   readonly file: string;
-  /** Why the file could not be read. */
-  readonly unread?: { readonly why: string; readonly isDamaged: boolean };
-  readonly figures?: { readonly keys: number; readonly bytes: number };
+  /** Why the file could not be read or restored. */
+  readonly error?: { readonly why: string; readonly isDamaged: boolean };
+  readonly figures?: BackupFigures | undefined;
   readonly restored?: Restored | undefined;
+}
+
+export interface BackupFigures {
+  readonly revision: number;
+  readonly keys: number;
+  readonly bytes: number;
+  readonly hash: string;
+  readonly kinds: readonly { readonly name: string; readonly count: number }[];
+  readonly isChecksumVerified: boolean;
+  readonly hasNoSpaceAlarm: boolean;
 }
 
 export interface Restored {
@@ -21,7 +31,7 @@ export interface Restored {
 }
 
 export type BackupRuling = { readonly verdict: Verdict } & (
-  | Ruling<'damaged' | 'unread' | 'differs', { why: string }>
+  | Ruling<'damaged' | 'unchecked' | 'differs', { why: string }>
   | Ruling<'empty'>
   | Ruling<'few-keys', { keys: number; maxKeys: number; minShare: number }>
   | Ruling<'locked' | 'restores', { restoreS: number; keys: number; bytes: number }>
@@ -30,20 +40,22 @@ export type BackupRuling = { readonly verdict: Verdict } & (
 
 /** Compares the key count with the `previous` backups and with those checked in the same call (`beside`). */
 export function judgeBackup(
-  { unread, figures: { keys, bytes } = { keys: 0, bytes: 0 }, restored }: BackupEvidence,
+  { error, figures, restored }: BackupEvidence,
   { previous, beside }: Readonly<Record<'previous' | 'beside', readonly BackupEvidence[]>>,
   minShare: number,
 ): BackupRuling {
-  if (unread?.isDamaged) return { id: 'damaged', verdict: 'fail', why: unread.why };
-  if (unread) return { id: 'unread', verdict: 'inconclusive', why: unread.why };
+  if (error?.isDamaged) return { id: 'damaged', verdict: 'fail', why: error.why };
+  if (restored?.difference) return { id: 'differs', verdict: 'fail', why: restored.difference };
+  const maxKeys = Math.max(0, ...[...previous, ...beside].map((backup) => backup.figures?.keys ?? 0));
+  if (figures !== undefined && figures.keys > 0 && figures.keys < minShare * maxKeys)
+    return { id: 'few-keys', verdict: 'fail', keys: figures.keys, maxKeys, minShare };
+  if (error) return { id: 'unchecked', verdict: 'inconclusive', why: error.why };
   // Only an empty backup is skipped by the restore.
-  if (restored === undefined) return { id: 'empty', verdict: 'fail' };
-  const { restoreS, difference, isLocked } = restored;
-  if (difference) return { id: 'differs', verdict: 'fail', why: difference };
-  const maxKeys = Math.max(0, ...[...previous, ...beside].map(({ figures }) => figures?.keys ?? 0));
-  if (keys < minShare * maxKeys) return { id: 'few-keys', verdict: 'fail', keys, maxKeys, minShare };
+  if (figures === undefined || restored === undefined) return { id: 'empty', verdict: 'fail' };
+  const { keys, bytes } = figures;
+  const { restoreS, isLocked } = restored;
   if (isLocked) return { id: 'locked', verdict: 'inconclusive', restoreS, keys, bytes };
-  const [other] = previous.flatMap((backup) => (backup.unread ? { file: backup.file, why: backup.unread.why } : []));
+  const [other] = previous.flatMap((backup) => (backup.error ? { file: backup.file, why: backup.error.why } : []));
   if (other) return { id: 'previous-unread', verdict: 'inconclusive', restoreS, ...other };
   return { id: 'restores', verdict: 'pass', restoreS, keys, bytes };
 }

@@ -35,7 +35,6 @@ describe('command-line error reporting', () => {
     [['probe', '--json=yes'], 2, /--json takes no value: remove '=yes'/],
     [['probe', '/dev/null/etcd'], 2, /\/dev\/null\/etcd has a file as a parent: specify etcd’s data directory/],
     [['backup', 'check'], 2, /no backup file given: run etcdmark backup check FILE/],
-    [['backup', 'check', 'no-such.db'], 1, /no-such\.db: no such file/],
     [['plan', '--nodes=150', '--rtt', '70ms'], 2, /unknown flag --rtt: .*--peer-rtt-ms/],
     [['plan', '--nodes=150', '--disk', directory], 2, /is a directory.* etcdmark probe .* --save-model/],
     [['plan', '--nodes=150', '--jobs', '200,400,800'], 2, /one value.* --find-knee/],

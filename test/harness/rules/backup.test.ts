@@ -2,9 +2,11 @@ import { expect, it } from 'vitest';
 import { judgeBackup, type BackupEvidence } from '../../../src/harness/rules/backup.ts';
 
 const restored = { restoreS: 1, difference: undefined, isLocked: false };
-const good: BackupEvidence = { file: 'a', figures: { keys: 50, bytes: 1 }, restored };
-const withKeys = (keys: number): BackupEvidence => ({ ...good, figures: { keys, bytes: 1 } });
-const unread = (isDamaged: boolean): BackupEvidence => ({ file: 'b', unread: { why: 'why', isDamaged } });
+const figures = { revision: 1, keys: 50, bytes: 1, hash: '0', kinds: [], isChecksumVerified: true, hasNoSpaceAlarm: false };
+const good: BackupEvidence = { file: 'a', figures, restored };
+const unrestored: BackupEvidence = { file: 'a', figures, error: { why: 'no space', isDamaged: false } };
+const withKeys = (keys: number): BackupEvidence => ({ ...good, figures: { ...figures, keys } });
+const unread = (isDamaged: boolean): BackupEvidence => ({ file: 'b', error: { why: 'why', isDamaged } });
 
 it.each<[string, string, BackupEvidence, BackupEvidence[]]>([
   ['with half the keys of the previous backup', 'pass', good, [withKeys(100)]],
@@ -12,6 +14,8 @@ it.each<[string, string, BackupEvidence, BackupEvidence[]]>([
   ['whose predecessor is damaged', 'inconclusive', good, [unread(true)]],
   ['that is damaged', 'fail', unread(true), []],
   ['that is encrypted', 'inconclusive', unread(false), []],
+  ['whose restore failed', 'inconclusive', unrestored, []],
+  ['with too few keys, whose restore failed', 'fail', unrestored, [withKeys(101)]],
   ['that is empty', 'fail', { ...withKeys(0), restored: undefined }, []],
   ['whose keys differ after a restore', 'fail', { ...good, restored: { ...restored, difference: 'a key' } }, []],
   ['that requires authentication', 'inconclusive', { ...good, restored: { ...restored, isLocked: true } }, []],

@@ -2,10 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { errorMessage, OperationError, UsageError } from '../../../common/base/errors.ts';
 import { readBolt } from '../../../common/bolt/reader.ts';
-import { storedRevisions } from '../../../common/bolt/revisions.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { checksumMatches } from '../../../common/platform/snapshot-checksum.ts';
+import { scanBackup } from '../../measure/backup/inspect.ts';
 import { unpackBackup } from '../../measure/backup/unpack.ts';
 import { controlOptions, EndpointError } from '../../measure/cluster/control/index.ts';
 import type { RunningCluster } from '../../measure/cluster/running/read-cluster.ts';
@@ -119,27 +118,21 @@ async function readBackup(path: string, signal: AbortSignal): Promise<Backup> {
   try {
     const file = nodeDisk().open(unpacked.path, 'read');
     try {
-      const bolt = readBolt(file);
-      const isChecksumValid = await checksumMatches(file, () => Promise.resolve());
-      if (isChecksumValid === false) throw new Error('the checksum does not match');
-      let revision = 0;
-      for (const { main } of storedRevisions(bolt)) revision = main;
-      const version = [...bolt.entries('cluster')].find(
-        ({ key }) => Buffer.from(key).toString() === 'clusterVersion',
-      )?.value;
+      const { revision, isChecksumVerified, version } = await scanBackup(file, { signal, withoutChecksum: undefined });
       return {
         path,
         revision,
         fileBytes: file.sizeBytes(),
         isPacked: unpacked.path !== path,
-        lacksChecksum: isChecksumValid === undefined,
-        members: storedMembers(bolt),
-        version: version && Buffer.from(version).toString(),
+        lacksChecksum: !isChecksumVerified,
+        members: storedMembers(readBolt(file)),
+        version: version && `${version}.0`,
       };
     } finally {
       file.close();
     }
   } catch (error) {
+    signal.throwIfAborted();
     throw new OperationError(`cannot read --snapshot ${path} as an etcd backup: ${errorMessage(error)}`);
   }
 }

@@ -1,5 +1,6 @@
 /** Checks etcd backups: integrity, restorability, restore time and contents. */
 import { basename } from 'node:path';
+import { errorMessage } from '../../../common/base/errors.ts';
 import { BoltDamage } from '../../../common/bolt/reader.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import type { BackupEvidence } from '../../rules/backup.ts';
@@ -7,7 +8,7 @@ import type { ProgressReporter, Step } from '../../base/progress/progress.ts';
 import { inspectBackup } from './inspect.ts';
 import { estimateFilePassS } from './time-estimate.ts';
 import { restoreBackup, type RestoreOptions, type RestorePhase } from './restore.ts';
-import { UnpackError, unpackBackup } from './unpack.ts';
+import { unpackBackup } from './unpack.ts';
 
 export interface CheckOptions extends Omit<RestoreOptions, 'onPhase'> {
   readonly progress: ProgressReporter;
@@ -17,12 +18,11 @@ export interface CheckOptions extends Omit<RestoreOptions, 'onPhase'> {
   readonly previous: readonly string[];
 }
 
+/** Returns evidence for every file, whatever happens to the others. Rejects only if interrupted. */
 export async function checkBackups(
   files: readonly string[],
   options: CheckOptions,
 ): Promise<Record<'previous' | 'beside', BackupEvidence[]>> {
-  // Fail early on a bad path, before spending minutes on the other files.
-  for (const path of [...files, ...options.previous]) nodeDisk().open(path, 'read').close();
   const previousSteps = options.previous.map(planFileSteps);
   const fileSteps = files.map(planFileSteps);
   options.progress.plan([
@@ -54,16 +54,19 @@ async function checkFile(steps: FileSteps, restores: boolean, given: CheckOption
   const { file } = steps;
   const options = { ...given, onPhase: (phase: RestorePhase) => given.progress.begin(steps[phase]) };
   options.progress.begin(steps.reading);
+  let figures: BackupEvidence['figures'];
   try {
     await using unpacked = await unpackBackup(file, options);
     const opened = nodeDisk().open(unpacked.path, 'read');
     const found = await inspectBackup(opened, !options.skipHashCheck, options.signal).finally(() => opened.close());
-    const { revision, keys, bytes, hash, kinds } = found;
-    const figures = { revision, keys: keys.size, bytes, hash: hash.toString(16), kinds };
+    const { revision, keys, bytes, hash, kinds, isChecksumVerified, alarms } = found;
+    const hasNoSpaceAlarm = alarms.includes('NOSPACE');
+    figures = { revision, keys: keys.size, bytes, hash: hash.toString(16), kinds, isChecksumVerified, hasNoSpaceAlarm };
     const restored = restores && keys.size > 0 ? await restoreBackup(unpacked.path, found, options) : undefined;
     return { file, figures, restored };
   } catch (error) {
-    if (!(error instanceof BoltDamage || error instanceof UnpackError)) throw error;
-    return { file, unread: { why: error.message, isDamaged: error instanceof BoltDamage } };
+    options.signal.throwIfAborted();
+    // Only damage that was found in the file counts against the backup. Any other error may be the host's.
+    return { file, figures, error: { why: errorMessage(error), isDamaged: error instanceof BoltDamage } };
   }
 }

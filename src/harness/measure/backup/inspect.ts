@@ -1,7 +1,6 @@
-/** Scans a whole etcd backup, like `etcdutl snapshot status`, and verifies its integrity. */
+/** Validates a whole etcd backup, for `backup check` and `--snapshot`. */
 import { decodeKeyValue } from '../../../common/api/key-value.ts';
-import { readRevisionKey } from '../../../common/api/revision-key.ts';
-import { bytesFrom, byteStringFrom, type ByteString } from '../../../common/base/bytes.ts';
+import { bytesFrom, type ByteString } from '../../../common/base/bytes.ts';
 import { crc32c } from '../../../common/base/crc32c.ts';
 import { joinCrc32c } from '../../../common/base/crc32c-join.ts';
 import type { DiskFile } from '../../../common/base/disk.ts';
@@ -12,17 +11,16 @@ import { inferKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import { areKubernetesPaths, decodeKey } from '../cluster/resources.ts';
 import { resourceTypePrefix } from '../cluster/resource-counts.ts';
 import { Contents, type Write } from './contents.ts';
+import { readRecords, type Records } from './records.ts';
 
-export interface Scan {
+export interface Scan extends Records {
   /** The file size without its checksum. */
   readonly bytes: number;
   /** The hash that `etcdutl snapshot status` reports. */
   readonly hash: number;
   readonly revision: number;
-  /** Exceeds `revision` if the last writes were deletions that have since been compacted. */
-  readonly compactedRevision: number;
-  /** Whether authentication is enabled in the backup. */
-  readonly hasAuth: boolean;
+  /** False if the file has no checksum. */
+  readonly isChecksumVerified: boolean;
 }
 
 export interface Inspection extends Scan {
@@ -61,7 +59,10 @@ interface ScanOptions {
   readonly onWrite?: (write: Write) => void;
 }
 
-/** Verifies a backup without collecting its keys, so memory use stays low for any file size. */
+/**
+ * Verifies a backup without collecting its keys, so memory use stays low for any file size. Rejects with BoltDamage if
+ * the backup is unusable.
+ */
 export async function scanBackup(file: File, { signal, withoutChecksum, onWrite }: ScanOptions): Promise<Scan> {
   const yieldToEventLoop = async (): Promise<void> => {
     await new Promise((resolve) => setImmediate(resolve));
@@ -75,13 +76,15 @@ export async function scanBackup(file: File, { signal, withoutChecksum, onWrite 
       `the file has no checksum, so it is truncated or was copied from a data directory; ${withoutChecksum}`,
     );
   }
-  if (!bolt.buckets.includes(REVISION_BUCKET))
-    throw new BoltDamage('the file has no key bucket, so it is not an etcd database');
+  const missing = [REVISION_BUCKET, 'meta'].find((name) => !bolt.buckets.includes(name));
+  if (missing !== undefined) throw new BoltDamage(`the file has no ${missing} bucket, so it is not an etcd database`);
+  const records = readRecords(bolt);
+  if (records.alarms.includes('CORRUPT')) {
+    throw new BoltDamage('the backup was taken during a CORRUPT alarm; use an earlier backup');
+  }
 
   let hash = 0;
   let revision = 0;
-  let compactedRevision = 0;
-  let hasAuth = false;
   let entriesRead = 0;
   for (const { name, entries } of bolt.all()) {
     hash = crc32c(bytesFrom(name), hash);
@@ -96,15 +99,11 @@ export async function scanBackup(file: File, { signal, withoutChecksum, onWrite 
         // An empty value only marks the revision. etcdutl writes it with --bump-revision.
         const written = isTombstone || value.length > 0 ? storedKey(value, main) : undefined;
         onWrite?.({ key: written, isTombstone, revision, valueCrc, entryCrc, entryBytes });
-      } else if (name === 'meta' && byteStringFrom(key).endsWith('CompactRev')) {
-        compactedRevision = Math.max(compactedRevision, readRevisionKey(value)?.main ?? 0);
-      } else if (name === 'auth') {
-        hasAuth ||= byteStringFrom(key) === 'authEnabled' && value[0] === 1;
       }
       if (++entriesRead % ENTRIES_PER_YIELD === 0) await yieldToEventLoop();
     }
   }
-  return { bytes: bolt.sizeBytes, hash, revision, compactedRevision, hasAuth };
+  return { ...records, bytes: bolt.sizeBytes, hash, revision, isChecksumVerified: isChecksumValid === true };
 }
 
 function storedKey(encoded: Uint8Array, revision: number): ByteString {

@@ -1,11 +1,13 @@
 /** Restores a backup into a temporary member, and compares every key with the backup. */
 import { GIB } from '../../../common/base/byte-units.ts';
 import type { Clock } from '../../../common/base/clock.ts';
+import { OperationError } from '../../../common/base/errors.ts';
 import { type ControlOptions, withControl } from '../cluster/control/index.ts';
+import { assertExecutable } from '../cluster/member-process.ts';
 import type { Restored } from '../../rules/backup.ts';
 import { compareKeys } from './compare.ts';
 import type { Inspection } from './inspect.ts';
-import { slowPassMs, startFromBackup } from './start.ts';
+import { explainOlderEtcd, slowPassMs, startFromBackup } from './start.ts';
 
 export type RestorePhase = 'restoring' | 'comparing';
 
@@ -25,6 +27,7 @@ const MIN_QUOTA_BYTES = 2 * GIB;
 
 export async function restoreBackup(path: string, backup: Inspection, options: RestoreOptions): Promise<Restored> {
   const { etcd, dataRoot, clock, signal, onPhase } = options;
+  if (etcd !== undefined) await assertExecutable(etcd);
   const startedMs = clock.nowMs();
   // The quota must fit the restored database, or the member rejects writes.
   const flags = [`--quota-backend-bytes=${Math.max(MIN_QUOTA_BYTES, 2 * backup.bytes)}`];
@@ -33,8 +36,13 @@ export async function restoreBackup(path: string, backup: Inspection, options: R
   await using target = await startFromBackup(
     etcd === undefined ? { kind: 'bundled', ...shared } : { kind: 'etcd', binary: etcd, ...shared },
     { path, bytes: backup.bytes },
-    { clock, signal, isOnlyReader: true },
-  );
+    { clock, signal, isOnlyReader: true, allowsNoSpace: true },
+  ).catch(async (error: unknown) => {
+    signal.throwIfAborted();
+    // etcd 3.4 does start from newer data, so the versions only explain a failure.
+    const tooOld = etcd === undefined ? undefined : await explainOlderEtcd(etcd, backup.version);
+    throw tooOld === undefined ? error : new OperationError(tooOld);
+  });
   const restoreS = Math.round(clock.nowMs() - startedMs) / 1000;
   if (backup.hasAuth && options.user === undefined) return { restoreS, difference: undefined, isLocked: true };
   onPhase('comparing');

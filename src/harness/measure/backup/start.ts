@@ -9,6 +9,7 @@ import { execa } from 'execa';
 import type { Clock } from '../../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { startTarget, type StartedSpec, type Target } from '../cluster/index.ts';
+import { readEtcdVersion } from '../cluster/member-process.ts';
 import { RESTORE_TOOLS } from '../cluster/release.ts';
 import { redactLogLine } from '../cluster/safe-log.ts';
 import type { PrepareMember } from '../cluster/spawned.ts';
@@ -80,6 +81,14 @@ export function findRestoreTool(etcd: string): string {
   throw new OperationError(
     `etcdutl is required to restore the backup: install it in the same directory as ${etcd}, or in PATH`,
   );
+}
+
+/** Returns a message if the binary is older than the cluster that the backup is from. */
+export async function explainOlderEtcd(binary: string, version: string | undefined): Promise<string | undefined> {
+  const binaryVersion = (await readEtcdVersion(binary))?.match(/^\d+\.\d+/)?.[0];
+  if (binaryVersion === undefined || version === undefined) return undefined;
+  if (binaryVersion.localeCompare(version, 'en', { numeric: true }) >= 0) return undefined;
+  return `the backup is from etcd ${version}, but ${binary} is ${binaryVersion} and cannot read newer data: use etcd ${version} or later`;
 }
 
 async function runRestore(

@@ -1,24 +1,26 @@
-import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { gunzipSync, gzipSync, zstdCompressSync } from 'node:zlib';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { execa } from 'execa';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
+import { realClock } from '../../../../src/common/platform/clock.ts';
 import { compiledEntry } from '../../../../src/common/platform/process.ts';
 import { BoltDamage } from '../../../../src/common/bolt/reader.ts';
 import { inspectBackup, type Inspection } from '../../../../src/harness/measure/backup/inspect.ts';
+import { startFromBackup } from '../../../../src/harness/measure/backup/start.ts';
 import { unpackBackup } from '../../../../src/harness/measure/backup/unpack.ts';
 import { connectControl } from '../../../../src/harness/measure/cluster/control/index.ts';
+import type { BackupDocument } from '../../../../src/harness/results/documents.ts';
+import { readEtcdVersion } from '../../../../src/harness/measure/cluster/member-process.ts';
 import { runCli } from '../../../support/cli.ts';
 import { CRON_JOB } from '../../../support/cron-job.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { startRealEtcd } from '../../../support/real-etcd.ts';
+import { alarm, BACKUP, inMemory, signed, UNUSABLE, withRecords } from './edited.ts';
 
-/** Described in test/common/bolt/reader.test.ts. */
-const BACKUP = gunzipSync(readFileSync(join(import.meta.dirname, '../../../common/bolt/etcd-3.6.db.gz')));
 const DATABASE = BACKUP.subarray(0, -32);
 
 const directory = mkdtempSync(join(tmpdir(), 'etcdmark-backup-'));
@@ -36,17 +38,57 @@ function changed(bytes: Buffer, at: number): Buffer {
   return copy;
 }
 
-/** Adds the checksum that belongs to the bytes, as if they had been damaged before the backup. */
-function signed(database: Buffer): Buffer {
-  return Buffer.concat([database, createHash('sha256').update(database).digest()]);
-}
-
 /** Where the page begins that leads to the pages with the keys. */
 function branchPage(): number {
   for (let at = 2 * 4096; ; at += 4096) if (DATABASE.readUInt16LE(at + 8) === 1) return at;
 }
 
+async function check(...args: string[]): Promise<BackupDocument & { exitCode: number }> {
+  const { exitCode, stdout } = await runCli(['backup', 'check', ...args, '--json', '--quiet']);
+  return { ...(JSON.parse(stdout) as BackupDocument), exitCode };
+}
+
+const GOOD = file('good.db', BACKUP);
+const NO_SPACE = file('nospace.db', withRecords(alarm(1, 1), alarm(2, 1)));
+const CORRUPT = file('corrupt.db', withRecords(alarm(1, 2)));
+
 describe('backup check', () => {
+  it('gives each file its own result', async () => {
+    const { files, exitCode } = await check(join(directory, 'missing.db'), directory, CORRUPT, NO_SPACE, GOOD);
+    expect(files.map(({ verdict, text }) => `${verdict}: ${text}`)).toEqual([
+      expect.stringMatching(/^inconclusive: .*missing\.db: no such file/),
+      expect.stringMatching(/^inconclusive: .*it is a directory/),
+      expect.stringMatching(/^fail: .*CORRUPT alarm/),
+      expect.stringMatching(/^pass: .*NOSPACE alarm.*alarm disarm\.$/),
+      expect.stringMatching(/^pass: .*60 KiB\.$/),
+    ]);
+    expect(exitCode).toBe(99);
+  });
+
+  it('does not blame a backup for a wrong --etcd', async () => {
+    const { files, exitCode } = await check(GOOD, NO_SPACE, '--etcd', join(directory, 'no-etcd'));
+    const text: unknown = expect.stringMatching(/could not be checked: cannot start .*no-etcd: file not found/);
+    expect(files).toMatchObject([0, 1].map(() => ({ verdict: 'inconclusive', keys: 122, text })));
+    expect(exitCode).toBe(3);
+  });
+
+  it('says which checksums --skip-hash-check left unverified', async () => {
+    const { files } = await check(file('copied.db', DATABASE), GOOD, '--skip-hash-check');
+    expect(files.map((one) => [one.verdict, one.isChecksumVerified, one.text.includes('was not verified')])).toEqual([
+      ['pass', false, true],
+      ['pass', true, false],
+    ]);
+  });
+
+  it.each([
+    ['run', 'mixed-read-write'],
+    ['runbook', 'restore'],
+  ])('shares its validation with %s --snapshot', async (...command) => {
+    const damaged = file('version.db', withRecords(['cluster', 'clusterVersion', '3/6.0']));
+    const { exitCode, stderr } = await runCli([...command, '--snapshot', damaged]);
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining('the cluster version is corrupt')]);
+  });
+
   it.each<[string, Uint8Array | string, RegExp]>([
     ['an empty file', '', /the file is empty/],
     ['a file that was cut off', BACKUP.subarray(0, 30_000), /cut off: it has 30000 bytes instead of 61440/],
@@ -99,7 +141,7 @@ const STORED = ['backup-k3s.zip', 'backup-openshift.db.gz'].map((name) => join(i
 
 function inspected(bytes: Buffer, needsChecksum = true): Promise<Inspection> {
   return inspectBackup(
-    { sizeBytes: () => bytes.length, read: (into, at) => bytes.subarray(at).copy(into) },
+    inMemory(bytes),
     needsChecksum,
     signal,
   );
@@ -196,6 +238,24 @@ describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
     const { exitCode, stdout } = await runCli(args);
     expect(stdout).toMatch(/^✓ Backup restored in .*: 122 keys, 60 KiB\./);
     expect(exitCode).toBe(0);
+  });
+
+  it('passes a backup with a NOSPACE alarm', async () => {
+    expect(await check(NO_SPACE, '--etcd', peerPath('etcd'))).toMatchObject({ exitCode: 0, hasNoSpaceAlarm: true });
+  });
+
+  it.for(UNUSABLE)('fails a backup that etcd cannot start from: %s (%#)', async ([reason, record], { skip }) => {
+    const binary = peerPath('etcd');
+    if (!(await readEtcdVersion(binary))?.startsWith('3.6.')) skip('other versions read other records');
+    const bytes = withRecords(record);
+    const path = file('unusable.db', bytes);
+    const start = async (): Promise<void> => {
+      const options = { clock: realClock(), signal };
+      await (await startFromBackup({ kind: 'etcd', binary, members: 1 }, { path, bytes: bytes.length }, options)).stop();
+    };
+    await expect(start()).rejects.toThrow(/exited unexpectedly|failed to restore/);
+    const text: unknown = expect.stringContaining(reason);
+    expect(await check(path, '--etcd', binary)).toMatchObject({ exitCode: 99, text });
   });
 
   it('saves, checks and rotates backups with the CronJob script, which fails on a bad backup', async () => {

@@ -11,7 +11,7 @@ export function buildBackupResult(
 ): BackupDocument {
   const files = all.beside.map((backup) => ({
     file: backup.file,
-    ...describeBackupRuling(judgeBackup(backup, all, minShare)),
+    ...describeBackupRuling(judgeBackup(backup, all, minShare), backup.figures),
     ...backup.figures,
     ...(backup.restored && { restoreS: backup.restored.restoreS }),
   }));

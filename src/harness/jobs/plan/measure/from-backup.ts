@@ -5,7 +5,7 @@ import type { DiskFile } from '../../../../common/base/disk.ts';
 import { OperationError } from '../../../../common/base/errors.ts';
 import { readBolt, type BoltReader } from '../../../../common/bolt/reader.ts';
 import { storedRevisions } from '../../../../common/bolt/revisions.ts';
-import { readClusterVersion, storedAlarms } from '../../../measure/backup/for-workload.ts';
+import { readRecords } from '../../../measure/backup/records.ts';
 import { COMPACTION_KEY, inferKubernetesPrefix } from '../../../measure/cluster/key-prefix.ts';
 import { isBuiltInResource } from '../../../measure/cluster/resources.ts';
 import { formatSeconds } from '../../../base/format/figures.ts';
@@ -137,13 +137,14 @@ export async function observeBackup(
   const span = measuredS
     ? formatSeconds(measuredS)
     : `${formatSeconds(compactEveryS)} to ${formatSeconds(2 * compactEveryS)}`;
+  const { alarms, version } = readRecords(bolt);
   return {
     ...(isKubernetes
       ? { warnings: sharedEtcdWarnings(store.root, otherControlPlanes.count()) }
       : { retention, warnings: [...warnings, NO_RATES] }),
     source: historyS ? `an etcd backup with ${span} of write history` : 'an etcd backup',
-    present: { fileBytes, inUseBytes, alarms: storedAlarms(bolt) },
-    version: readClusterVersion(bolt),
+    present: { fileBytes, inUseBytes, alarms },
+    version,
     compactEveryS: measuredEveryS,
     ...(isStopped && { isCompactionStopped: true }),
     sizeSpread: 1.05,
