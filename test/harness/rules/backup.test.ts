@@ -2,7 +2,15 @@ import { expect, it } from 'vitest';
 import { judgeBackup, type BackupEvidence } from '../../../src/harness/rules/backup.ts';
 
 const restored = { restoreS: 1, difference: undefined, isLocked: false };
-const figures = { revision: 1, keys: 50, bytes: 1, hash: '0', kinds: [], isChecksumVerified: true, hasNoSpaceAlarm: false };
+const figures = {
+  revision: 1,
+  keys: 50,
+  bytes: 1,
+  hash: '0',
+  kinds: [],
+  isChecksumVerified: true,
+  hasNoSpaceAlarm: false,
+};
 const good: BackupEvidence = { file: 'a', figures, restored };
 const unrestored: BackupEvidence = { file: 'a', figures, error: { why: 'no space', isDamaged: false } };
 const withKeys = (keys: number): BackupEvidence => ({ ...good, figures: { ...figures, keys } });

@@ -65,7 +65,9 @@ export function readRecords(bolt: BoltReader): Records {
   );
   const users = read('a user record', ['authUsers'], (entry) => decodeUser(entry, version));
   read('a role record', ['authRoles'], isValidRole);
-  const hasAuth = bolt.entries('auth').some(({ key, value }) => byteStringFrom(key) === 'authEnabled' && value[0] === 1);
+  const hasAuth = bolt
+    .entries('auth')
+    .some(({ key, value }) => byteStringFrom(key) === 'authEnabled' && value[0] === 1);
   // etcd enforces this while authentication is enabled, and its health check depends on it.
   if (hasAuth && !users.some(({ name, roles }) => name === 'root' && roles.includes('root')))
     throw new BoltDamage('authentication is enabled, but the root user or its root role is missing');
@@ -101,7 +103,8 @@ function decodeUser(entry: BoltEntry, version: string | undefined): User | undef
 }
 
 function isValidRole(entry: BoltEntry): boolean {
-  for (const permission of splitNamedRecord('Role', entry)(SCHEMA.Role.keyPermission)) codecs.Permission.decode(permission);
+  for (const permission of splitNamedRecord('Role', entry)(SCHEMA.Role.keyPermission))
+    codecs.Permission.decode(permission);
   return true;
 }
 
@@ -111,7 +114,7 @@ function isValidRole(entry: BoltEntry): boolean {
  */
 function splitNamedRecord(message: 'User' | 'Role', { key, value }: BoltEntry): (field: FieldRow) => Uint8Array[] {
   const fields = new Map<number, Uint8Array[]>();
-  for (const reader = new Reader(value); reader.pos < reader.end; ) {
+  for (const reader = new Reader(value); reader.pos < reader.end;) {
     const tag = reader.tag();
     if ((tag & 7) === WIRE_BYTES) {
       const length = reader.length();

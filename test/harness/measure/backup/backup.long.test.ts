@@ -140,11 +140,7 @@ const { signal } = new AbortController();
 const STORED = ['backup-k3s.zip', 'backup-openshift.db.gz'].map((name) => join(import.meta.dirname, name));
 
 function inspected(bytes: Buffer, needsChecksum = true): Promise<Inspection> {
-  return inspectBackup(
-    inMemory(bytes),
-    needsChecksum,
-    signal,
-  );
+  return inspectBackup(inMemory(bytes), needsChecksum, signal);
 }
 
 describe('a compressed backup', () => {
@@ -251,7 +247,9 @@ describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
     const path = file('unusable.db', bytes);
     const start = async (): Promise<void> => {
       const options = { clock: realClock(), signal };
-      await (await startFromBackup({ kind: 'etcd', binary, members: 1 }, { path, bytes: bytes.length }, options)).stop();
+      await (
+        await startFromBackup({ kind: 'etcd', binary, members: 1 }, { path, bytes: bytes.length }, options)
+      ).stop();
     };
     await expect(start()).rejects.toThrow(/exited unexpectedly|failed to restore/);
     const text: unknown = expect.stringContaining(reason);

@@ -28,13 +28,19 @@ export function withRecords(...records: readonly StoredRecord[]): Buffer {
       bolt.entries(name).map(({ key, value }) => [Buffer.from(key).toString('latin1'), Buffer.from(value)]),
     );
     for (const [bucket, key, value] of records) if (bucket === name) values.set(key, Buffer.from(value, 'latin1'));
-    const entries = [...values.keys()].sort().map((key) => ({ key: Buffer.from(key, 'latin1'), value: values.get(key)! }));
+    const entries = [...values.keys()]
+      .sort()
+      .map((key) => ({ key: Buffer.from(key, 'latin1'), value: values.get(key)! }));
     return { name, entries: () => entries };
   });
   return signed(Buffer.concat(Array.from(writeBolt(buckets).pages(), (page) => Buffer.from(page))));
 }
 
-export const alarm = (member: number, type: number): StoredRecord => ['alarm', String.fromCharCode(8, member, 16, type), ''];
+export const alarm = (member: number, type: number): StoredRecord => [
+  'alarm',
+  String.fromCharCode(8, member, 16, type),
+  '',
+];
 
 /** etcd 3.6 does not become healthy after a restore with any of these. */
 export const UNUSABLE: readonly (readonly [reason: string, record: StoredRecord])[] = [
@@ -45,7 +51,7 @@ export const UNUSABLE: readonly (readonly [reason: string, record: StoredRecord]
   ['the compacted revision is corrupt', ['meta', 'finishedCompactRev', '\0'.repeat(17)]],
   ['a lease record is corrupt', ['lease', '\0\0\0\0\0\0\0\x01', '\x08\x01\x17\x90\x1c']],
   ['a user record is corrupt', ['authUsers', 'root', '\x0f\x04root']],
-  ['a role record is corrupt', ['authRoles', 'root', '\x0a\x05root']],
+  ['a role record is corrupt', ['authRoles', 'reader', '\x0a\x07reader']],
   ['the authentication revision is corrupt', ['auth', 'authRevision', '\x01']],
   ['a member record is corrupt', ['members', '8g', '{}']],
   ['the record of a removed member is corrupt', ['members_removed', '8g', 'removed']],

@@ -101,15 +101,18 @@ it.each([
   ['served requests meanwhile', {}, 'cpu-limit'],
   ['delayed a request until its end', { max: 7_900 }, 'planned-fault'],
   ['made requests time out', { errors: 3 }, 'planned-fault'],
-])('blames a defragmentation only if it blocked: the member %s', (_, change: { max?: number; errors?: number }, code) => {
-  const run = recorded('cpu-limit');
-  const events = [{ t: 2, kind: 'defrag', member: 'm1', text: 'defragmented', durationMs: 8_000 } as const];
-  const { max, errors = 0 } = change;
-  const series = run.series.map((second) =>
-    second.t === 10 ? { ...second, errors, responseMs: { ...second.responseMs, ...(max && { max }) } } : second,
-  );
-  expect(runResult({ ...run, series, events }).cause?.code).toBe(code);
-});
+])(
+  'blames a defragmentation only if it blocked: the member %s',
+  (_, change: { max?: number; errors?: number }, code) => {
+    const run = recorded('cpu-limit');
+    const events = [{ t: 2, kind: 'defrag', member: 'm1', text: 'defragmented', durationMs: 8_000 } as const];
+    const { max, errors = 0 } = change;
+    const series = run.series.map((second) =>
+      second.t === 10 ? { ...second, errors, responseMs: { ...second.responseMs, ...(max && { max }) } } : second,
+    );
+    expect(runResult({ ...run, series, events }).cause?.code).toBe(code);
+  },
+);
 
 it.each([
   ['links', 'slow-network', true],

@@ -20,9 +20,13 @@ const BACKUP: Wording<BackupRuling, string> = {
 };
 
 const NOT_VERIFIED = 'The checksum was not verified (--skip-hash-check), so changed values would go unnoticed.';
-const NO_SPACE = 'The backup has a NOSPACE alarm, so a restored cluster rejects writes until you run etcdctl alarm disarm.';
+const NO_SPACE =
+  'The backup has a NOSPACE alarm, so a restored cluster rejects writes until you run etcdctl alarm disarm.';
 
-export function describeBackupRuling(ruling: BackupRuling, figures: BackupFigures | undefined): { verdict: Verdict; text: string } {
+export function describeBackupRuling(
+  ruling: BackupRuling,
+  figures: BackupFigures | undefined,
+): { verdict: Verdict; text: string } {
   const sentences = [lookUpWording(BACKUP, ruling, undefined)];
   if (figures?.isChecksumVerified === false) sentences.push(NOT_VERIFIED);
   if (figures?.hasNoSpaceAlarm) sentences.push(NO_SPACE);

@@ -22,7 +22,8 @@ export function lateGenerator({ miss }: DiagnosisContext): LoadCause | undefined
 export function plannedFault({ miss }: DiagnosisContext): LoadCause | undefined {
   const fault = miss?.run.events?.find(
     ({ t, kind, durationMs = 0 }) =>
-      (kind === 'fault' || (kind === 'defrag' && miss.explains(durationMs) && blockedRequests(miss.run, t, durationMs))) &&
+      (kind === 'fault' ||
+        (kind === 'defrag' && miss.explains(durationMs) && blockedRequests(miss.run, t, durationMs))) &&
       miss.samples.some((sample) => Math.abs(sample.t - t) <= 1 + (miss.slowMs + durationMs) / 1_000),
   );
   return fault && { id: 'planned-fault', cause: 'pause', fault };

@@ -84,7 +84,8 @@ function listDefragmentationPauses(events: readonly MemberEvent[]): MemberEvent[
   const nonBlocking = filterByKind(events, 'non-blocking-defragment');
   const isBlocking = ({ member, t, ms = 0 }: MemberEvent): boolean =>
     !nonBlocking.some(
-      (other) => other.member === member && [t - ms / 1_000, t].some((edge) => isNear(other, edge, DEFRAGMENT_LOG_DELAY_S)),
+      (other) =>
+        other.member === member && [t - ms / 1_000, t].some((edge) => isNear(other, edge, DEFRAGMENT_LOG_DELAY_S)),
     );
   return [...filterByKind(events, 'defragment').filter(isBlocking), ...nonBlocking];
 }
