@@ -20,7 +20,8 @@ import { checkNeighbour } from './neighbour.ts';
 import { formatChoices } from '../../measure/setup/options/options.ts';
 import { assertStartable } from '../../measure/setup/targets/started-members.ts';
 import { admit } from '../../measure/cluster/admission.ts';
-import { assertOpenFileLimit, memberDiskBytes } from '../../measure/setup/targets/member-checks.ts';
+import { memberDiskBytes } from '../../measure/cluster/disk-usage.ts';
+import { assertOpenFileLimit } from '../../measure/setup/targets/member-checks.ts';
 
 /** Remote load generators, whose memory is unknown here. */
 interface RemoteGenerators {

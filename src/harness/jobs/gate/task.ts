@@ -34,11 +34,7 @@ import { dryRun, type Profile } from '../../base/workload/index.ts';
 import { formatCommandLine, type TaskContext } from '../../measure/setup/context.ts';
 import { SpaceBudget } from '../../measure/host/space-budget.ts';
 import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';
-import {
-  assertFlagsAccepted,
-  assertOpenFileLimit,
-  memberDiskBytes,
-} from '../../measure/setup/targets/member-checks.ts';
+import { assertFlagsAccepted, assertOpenFileLimit } from '../../measure/setup/targets/member-checks.ts';
 import type { Values } from '../../measure/setup/options/options.ts';
 import {
   assertStartable,
@@ -50,6 +46,7 @@ import { memberSpec } from '../../measure/setup/targets/target-options.ts';
 import { loadSelectedProfiles } from '../../measure/setup/options/selected-profiles.ts';
 import { statedCluster } from '../../measure/setup/options/your-cluster.ts';
 import { admit, normalizeArguments } from '../../measure/cluster/admission.ts';
+import { memberDiskBytes } from '../../measure/cluster/disk-usage.ts';
 import type { Entry } from '../../measure/host/config/config.ts';
 import { PROGRAM } from './measure/differences.ts';
 import { QUOTA, readSpaceSettings, withoutQuotaRisk } from './measure/space-settings.ts';

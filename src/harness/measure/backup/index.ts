@@ -1,16 +1,18 @@
 /** Checks etcd backups: integrity, restorability, restore time and contents. */
+import { tmpdir } from 'node:os';
 import { basename } from 'node:path';
 import { errorMessage } from '../../../common/base/errors.ts';
 import { BoltDamage } from '../../../common/bolt/reader.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import type { BackupEvidence } from '../../rules/backup.ts';
 import type { ProgressReporter, Step } from '../../base/progress/progress.ts';
+import { SpaceBudget } from '../host/space-budget.ts';
 import { inspectBackup } from './inspect.ts';
 import { estimateFilePassS } from './time-estimate.ts';
 import { restoreBackup, type RestoreOptions, type RestorePhase } from './restore.ts';
 import { unpackBackup } from './unpack.ts';
 
-export interface CheckOptions extends Omit<RestoreOptions, 'onPhase'> {
+export interface CheckOptions extends Omit<RestoreOptions, 'onPhase' | 'budget'> {
   readonly progress: ProgressReporter;
   /** Accept a database that was copied from a data directory. */
   readonly skipHashCheck: boolean;
@@ -52,10 +54,11 @@ function planFileSteps(file: string): FileSteps {
 
 async function checkFile(steps: FileSteps, restores: boolean, given: CheckOptions): Promise<BackupEvidence> {
   const { file } = steps;
-  const options = { ...given, onPhase: (phase: RestorePhase) => given.progress.begin(steps[phase]) };
-  options.progress.begin(steps.reading);
+  given.progress.begin(steps.reading);
   let figures: BackupEvidence['figures'];
   try {
+    using budget = new SpaceBudget(given.dataRoot ?? tmpdir());
+    const options = { ...given, budget, onPhase: (phase: RestorePhase) => given.progress.begin(steps[phase]) };
     await using unpacked = await unpackBackup(file, options);
     const opened = nodeDisk().open(unpacked.path, 'read');
     const found = await inspectBackup(opened, !options.skipHashCheck, options.signal).finally(() => opened.close());
@@ -65,7 +68,7 @@ async function checkFile(steps: FileSteps, restores: boolean, given: CheckOption
     const restored = restores && keys.size > 0 ? await restoreBackup(unpacked.path, found, options) : undefined;
     return { file, figures, restored };
   } catch (error) {
-    options.signal.throwIfAborted();
+    given.signal.throwIfAborted();
     // Only damage that was found in the file counts against the backup. Any other error may be the host's.
     return { file, figures, error: { why: errorMessage(error), isDamaged: error instanceof BoltDamage } };
   }

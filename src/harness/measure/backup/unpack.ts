@@ -1,16 +1,18 @@
 /** Opens a plain, gzip, zstd or zip (k3s, RKE2) backup. The format is detected from the contents, not the file name. */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { pipeline as chain } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
+import { MIB } from '../../../common/base/byte-units.ts';
 import { errorCode, errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { INPUT_LIMITS, limitText, type InputLimit } from '../../../common/base/input-limits.ts';
 import { BoltDamage } from '../../../common/bolt/reader.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { readFreeBytes } from '../cluster/index.ts';
 import { startWatchdog } from '../cluster/watchdog.ts';
+import { NoSpaceError, SpaceBudget } from '../host/space-budget.ts';
 import { makeTempDirectory } from '../host/temp-directory.ts';
 import { openZip, ZIP_START, type ZippedFile } from '../host/zip.ts';
 
@@ -22,6 +24,8 @@ interface UnpackOptions {
   /** Parent directory for the decompressed copy. Defaults to the system temporary directory. */
   readonly dataRoot?: string | undefined;
   readonly limit?: InputLimit;
+  /** Shared with what the command writes to `dataRoot` afterward. */
+  readonly budget?: SpaceBudget;
 }
 
 /** Disposal removes the decompressed copy, if there is one. It never rejects. */
@@ -61,8 +65,10 @@ const FILE_SIGNATURES: readonly (readonly [name: string, start: string, at?: num
   ['gpg', '\x8c'],
 ];
 
-/** Source: assumed; leaves room for other processes, such as an etcd on the same disk. */
+/** Source: assumed; leaves room for other processes. */
 const MAX_FREE_SPACE_FRACTION = 0.8;
+/** The uncompressed size is unknown in advance, so its space is taken in portions. Source: assumed; an eighth of a WAL segment. */
+const PORTION_BYTES = 8 * MIB;
 
 /** Decompresses a backup if necessary. Rejects with BoltDamage or UnpackError. */
 export async function unpackBackup(file: string, options: UnpackOptions): Promise<Unpacked> {
@@ -79,7 +85,8 @@ export async function unpackBackup(file: string, options: UnpackOptions): Promis
     cleanup.use(startWatchdog(temp.directory));
     cleanup.use(temp);
     path = join(temp.directory, 'db');
-    const chunks = limitSize(decompress(file), temp.directory, options.limit);
+    using budget = options.budget ?? new SpaceBudget(dirname(temp.directory));
+    const chunks = limitSize(decompress(file), temp.directory, budget, options.limit);
     // Flush now, so that the kernel does not write the file back during a measurement.
     await pipeline(chunks, createWriteStream(path, { mode: 0o600, flush: true }), { signal: options.signal });
   } catch (error) {
@@ -94,6 +101,7 @@ export async function unpackBackup(file: string, options: UnpackOptions): Promis
 
 function explainFailure(error: unknown, format: string): UnpackError | BoltDamage {
   if (error instanceof UnpackError) return error;
+  if (error instanceof NoSpaceError) return new UnpackError(error.message);
   if (error instanceof Error && 'syscall' in error) return new UnpackError(`decompression failed: ${error.message}`);
   if (ZSTD_OPTION_ERRORS.includes(errorCode(error) ?? '')) {
     return new UnpackError('the zstd file needs a dictionary or a window over 128 MiB; decompress the file first');
@@ -119,10 +127,12 @@ function detectFormat(path: string): string | undefined {
 async function* limitSize(
   chunks: AsyncIterable<Buffer>,
   dir: string,
+  budget: SpaceBudget,
   limit: InputLimit = INPUT_LIMITS.backup,
 ): AsyncGenerator<Buffer> {
   const freeBytes = readFreeBytes(dir);
-  let bytes = 0;
+  const remedy = 'decompress the file on another disk first';
+  let [bytes, takenBytes] = [0, 0];
   for await (const chunk of chunks) {
     bytes += chunk.length;
     if (bytes > limit.max)
@@ -130,7 +140,11 @@ async function* limitSize(
         `the uncompressed size exceeds the limit of ${limitText(limit)}; decompress the file first`,
       );
     if (bytes > MAX_FREE_SPACE_FRACTION * freeBytes) {
-      throw new UnpackError(`not enough free space in ${join(dir, '..')}; decompress the file on another disk first`);
+      throw new UnpackError(`not enough free space in ${dirname(dir)}; ${remedy}`);
+    }
+    if (bytes > takenBytes) {
+      budget.take(chunk.length + PORTION_BYTES, 'the next part of the decompressed backup', remedy);
+      takenBytes = bytes + PORTION_BYTES;
     }
     yield chunk;
   }

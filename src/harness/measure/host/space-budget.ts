@@ -26,7 +26,7 @@ export function readClaimedBytes(device: number): number {
   return sum([...claims], ([, bytes]) => Number(bytes));
 }
 
-/** One command's budget in one directory. It has no limit unless a running etcd uses the disk. Disposal withdraws the claim. */
+/** One command's budget in one directory. It has no limit unless a running etcd uses the disk. Disposal only withdraws the claim. */
 export class SpaceBudget implements Disposable {
   private readonly directory: string;
   private readonly start: Omit<SharedVolume, 'freeBytes'> | undefined;

@@ -1,14 +1,10 @@
 /** Checks that the members that etcdmark starts can run on this host. */
-import { KEPT_SEGMENTS, SEGMENT_BYTES } from '../../../../common/api/limits.ts';
 import { OperationError } from '../../../../common/base/errors.ts';
 import { unlessInterrupted } from '../../../../common/platform/interrupt.ts';
 import { softLimit } from '../../../../common/platform/limits.ts';
 import { startTarget, type StartedSpec } from '../../cluster/index.ts';
 import { CONNECT_DEFAULTS } from '../../runner/index.ts';
 import type { TaskContext } from '../context.ts';
-
-/** The active WAL segment and the preallocated next one. */
-const RESERVED_SEGMENTS = 2;
 
 /** Assumed: a member that rejects its flags has exited by then. */
 const TRIAL_START_MS = 10_000;
@@ -21,12 +17,6 @@ export async function assertFlagsAccepted(spec: StartedSpec, { clock, signal }: 
     timeout,
   );
   await target?.stop();
-}
-
-/** One member's disk usage: the WAL, including preallocated segments, and the database. */
-export function memberDiskBytes(writtenBytes: number): number {
-  const logBytes = Math.min(writtenBytes, KEPT_SEGMENTS * SEGMENT_BYTES);
-  return RESERVED_SEGMENTS * SEGMENT_BYTES + logBytes + writtenBytes;
 }
 
 /** File descriptors that this process or a member needs without any clients. Source: assumed. */
