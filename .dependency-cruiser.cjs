@@ -3,8 +3,8 @@ const folders = (part, names) => names.split(' ').map((name) => `src/${part}/${n
 
 const COMMON = folders('common', 'base/ api/ bolt/ platform/ disk-models/ wire/');
 const SERVER = folders('server', 'raft/ mvcc/ auth/ config/ disk/ metrics/ peer/ member/ api/ start/');
-const BASE = folders('harness/base', 'vendor/ stats/ format/ progress/ workload/ profiles/');
-const JUDGING = [...BASE, ...folders('harness', 'results/ rules/')];
+const BASE = folders('harness/base', 'vendor/ stats/ format/ progress/');
+const JUDGING = [...BASE, ...folders('harness', 'workload/[^/]+$ workload/profiles/ results/ rules/')];
 const MEASURE = folders('harness/measure', 'host/ cluster/ backup/ probe/ runner/ capacity/ remote/ setup/');
 const JOBS = folders('harness/jobs', 'plan/ gate/ operations/ benchmark/ disk/ [^/]+$');
 const HARNESS = [
@@ -37,7 +37,9 @@ module.exports = {
     ...inOrder(SERVER),
     ...inOrder(HARNESS),
     // These also cover a directory that is not listed above.
-    ...inOrder(folders('harness', 'base/ results/ rules/ report/ measure/ store/ jobs/[^/]+/ jobs/[^/]+$ index cli/')),
+    ...inOrder(
+      folders('harness', 'base/ workload/ results/ rules/ report/ measure/ store/ jobs/[^/]+/ jobs/[^/]+$ index cli/'),
+    ),
     // $2 is the job of the importing file.
     forbidExcept('job-bypasses-an-index', [JOB], [JOB], ['src/harness/jobs/$2/', JOB_INDEX]),
     forbidExcept(

@@ -47,7 +47,7 @@ export default tseslint.config(
         {
           patterns: [
             {
-              regex: String.raw`^(?!.*/(base|common|results)/)(?!.*\.messages\.ts$)`,
+              regex: String.raw`^(?!.*/(base|common|results|workload)/)(?!.*\.messages\.ts$)`,
               // Only types and constants. The table CHECKS holds rules.
               allowTypeImports: true,
               importNamePattern: '^[a-z]|^CHECKS$',

@@ -46,7 +46,7 @@ export const PASSES = {
     peers: [ETCD, NEWER_ETCD],
   },
   load: {
-    files: long('harness/(base|rules|measure/runner|jobs/gate)/'),
+    files: long('harness/(base|workload|rules|measure/runner|jobs/gate)/'),
     packages: [...FUSE, 'openssl'],
     peers: [ETCD],
   },

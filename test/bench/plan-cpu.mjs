@@ -16,7 +16,7 @@ import { sumRates } from '../../dist/harness/measure/capacity/estimate/requests.
 import { deriveObjects } from '../../dist/harness/measure/capacity/sources/from-profile.js';
 import { cpuUse, leaderLoad } from '../../dist/harness/rules/planning/cpu.js';
 import { sum } from '../../dist/harness/base/stats/index.js';
-import { composeProfile, parseProfile } from '../../dist/harness/base/workload/index.js';
+import { composeProfile, parseProfile } from '../../dist/harness/workload/index.js';
 import { FITTED, HELD_OUT } from './support/cpu-workloads.mjs';
 import { ETCD, etcdmark, scratch } from './support/etcdmark.mjs';
 import { median } from './support/load.mjs';

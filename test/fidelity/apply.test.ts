@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { loadProfiles } from '../../src/harness/base/profiles/load.ts';
-import { measuredMs } from '../../src/harness/base/workload/index.ts';
-import { countsOf } from '../harness/base/workload/sent.ts';
+import { loadProfiles } from '../../src/harness/workload/profiles/load.ts';
+import { measuredMs } from '../../src/harness/workload/index.ts';
+import { countsOf } from '../harness/workload/sent.ts';
 import { type Case, compared, type Counted, loadOf, nameOf, writtenResource } from './apply-cases.ts';
 
 const { cases } = JSON.parse(readFileSync(join(import.meta.dirname, '../golden/kubernetes/applied.json'), 'utf8')) as {

@@ -6,11 +6,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { loadProfile, profileNames } from '../../src/harness/measure/runner/index.ts';
-import { buildKeyspace, startModel, newLedger } from '../../src/harness/base/workload/index.ts';
-import type { Source } from '../../src/harness/base/workload/index.ts';
-import { PODS, constant, profileOf } from '../harness/base/workload/profiles.ts';
-import { Store } from '../harness/base/workload/store.ts';
-import { walk } from '../harness/base/workload/walk.ts';
+import { buildKeyspace, startModel, newLedger } from '../../src/harness/workload/index.ts';
+import type { Source } from '../../src/harness/workload/index.ts';
+import { PODS, constant, profileOf } from '../harness/workload/profiles.ts';
+import { Store } from '../harness/workload/store.ts';
+import { walk } from '../harness/workload/walk.ts';
 import { shapesOfProfile } from './profile-shapes.ts';
 import type { Distilled } from './record.ts';
 

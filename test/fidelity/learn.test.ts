@@ -15,7 +15,7 @@ import { realClock } from '../../src/common/platform/clock.ts';
 import { resourceTypeFromKey } from '../../src/harness/measure/capacity/sources/store.ts';
 import { startTarget, type Target } from '../../src/harness/measure/cluster/index.ts';
 import { runProfile } from '../../src/harness/measure/runner/run-profile.ts';
-import { parseProfile } from '../../src/harness/base/workload/index.ts';
+import { parseProfile } from '../../src/harness/workload/index.ts';
 import { runCli } from '../support/cli.ts';
 import { describeWithNewEtcd, peerPath } from '../support/peers.ts';
 import type { ApiClient } from './api-client.ts';

@@ -1,11 +1,11 @@
 /** Finds the shapes of all requests of a profile, by running its models with a store in memory. */
-import { buildKeyspace, startModel, newLedger, watchRequest } from '../../src/harness/base/workload/index.ts';
-import type { Call, Keyspace, Operation, Profile, Source } from '../../src/harness/base/workload/index.ts';
+import { buildKeyspace, startModel, newLedger, watchRequest } from '../../src/harness/workload/index.ts';
+import type { Call, Keyspace, Operation, Profile, Source } from '../../src/harness/workload/index.ts';
 import { METHODS } from '../../src/common/api/index.ts';
 import type { MessageInput, MessageName } from '../../src/common/api/index.ts';
 import { codecs } from '../../src/common/wire/messages/index.ts';
-import { Store } from '../harness/base/workload/store.ts';
-import { walk } from '../harness/base/workload/walk.ts';
+import { Store } from '../harness/workload/store.ts';
+import { walk } from '../harness/workload/walk.ts';
 import { shapeOf } from './shape.ts';
 import type { KeyNames } from './shape.ts';
 

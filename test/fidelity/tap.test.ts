@@ -2,8 +2,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { METHODS } from '../../src/common/api/index.ts';
 import { leanLoadClient } from '../../src/harness/measure/runner/client/lean.ts';
-import type { LoadRequest, Reply } from '../../src/harness/base/workload/index.ts';
-import { watchRequest } from '../../src/harness/base/workload/index.ts';
+import type { LoadRequest, Reply } from '../../src/harness/workload/index.ts';
+import { watchRequest } from '../../src/harness/workload/index.ts';
 import { realClock } from '../../src/common/platform/clock.ts';
 import { GrpcServer, tcpNetwork } from '../../src/common/wire/index.ts';
 import { listen } from '../../src/common/wire/transport/port.ts';

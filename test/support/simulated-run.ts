@@ -3,13 +3,13 @@ import { seededRandom } from '../../src/common/base/random.ts';
 import type { Target } from '../../src/harness/measure/cluster/index.ts';
 import type { Reading } from '../../src/harness/measure/cluster/metrics/readings.ts';
 import { runResult } from '../../src/harness/rules/run/run.result.ts';
-import { loadProfile } from '../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../src/harness/workload/profiles/load.ts';
 import type { Run } from '../../src/harness/results/run/index.ts';
 import { MemberLog } from '../../src/harness/measure/runner/metrics/member-log.ts';
 import { RunSeries } from '../../src/harness/measure/runner/run-series.ts';
 import { summarize } from '../../src/harness/measure/runner/summarize.ts';
 import { phaseEndsMs, Recorder } from '../../src/harness/measure/runner/worker/recorder.ts';
-import { fitProfile, newLedger } from '../../src/harness/base/workload/index.ts';
+import { fitProfile, newLedger } from '../../src/harness/workload/index.ts';
 import { buildRun } from './run-builder.ts';
 
 /** A member without `walMs` has no metrics. */

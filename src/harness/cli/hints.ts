@@ -1,7 +1,7 @@
 /** Improves the error of a wrong call with what the profiles know. Only a wrong call loads this module. */
 import { existsSync } from 'node:fs';
 import { nearest, UsageError } from '../../common/base/errors.ts';
-import { parameterNames, profileNames, profileText } from '../base/profiles/load.ts';
+import { parameterNames, profileNames, profileText } from '../workload/profiles/load.ts';
 import { isPositional, type Option } from '../measure/setup/options/options.ts';
 import {
   BENCHMARK_FLAG_HINTS,

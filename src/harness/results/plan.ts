@@ -12,7 +12,7 @@ import { HostSchema } from './plan-limits.ts';
 import { dates, KindSchema, REMEDY_IDS, SIZES } from './plan-parts.ts';
 import * as replaced from './plan-replaced.ts';
 import { PLAN_SCHEMA_VERSION } from './plan-terms.ts';
-import { PaceSchema } from '../base/workload/index.ts';
+import { PaceSchema } from '../workload/index.ts';
 import { EstimateSchema as estimate, MaintenanceSchema } from './run/maintenance.ts';
 import { MANAGED_PROVIDERS } from './kinds.ts';
 

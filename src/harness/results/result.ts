@@ -9,7 +9,7 @@ import * as documents from './documents.ts';
 import { documentSchema, listOf, object, text, texts, verdict } from './run/fields.ts';
 import { ProbeSchema } from './run/probe.ts';
 import { RunSchema } from './run/run.ts';
-import { DryRunSchema, type Profile } from '../base/workload/index.ts';
+import { DryRunSchema, type Profile } from '../workload/index.ts';
 import { RunbookSchema } from './runbook.ts';
 
 export const RESULT_SCHEMAS = {

@@ -1,6 +1,6 @@
 /** The limits that several rules share or that reports cite, each with its unit and source. */
 import { GIB, MIB } from '../../common/base/byte-units.ts';
-import { MIN_COMPLETED_SHARE } from '../base/workload/slo.ts';
+import { MIN_COMPLETED_SHARE } from '../workload/slo.ts';
 
 export interface Limit {
   readonly value: number;

@@ -8,7 +8,7 @@ import { type Result, RESULT_SCHEMAS } from '../results/result.ts';
 import { parseProbe, parseRun, type Probe } from '../results/run/index.ts';
 import { type JsonObject, parseDocument, parseJson } from '../results/run/parse.ts';
 import { object, text } from '../results/run/fields.ts';
-import { ParametersSchema } from '../base/workload/index.ts';
+import { ParametersSchema } from '../workload/index.ts';
 import { isFilledIn, upgradeResult } from './upgrade.ts';
 
 const SCHEMAS: Readonly<Record<Result['kind'], z.ZodType>> = {

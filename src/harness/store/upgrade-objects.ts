@@ -5,9 +5,9 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { COUNT, parseQuantity } from '../../common/base/units.ts';
 import { deriveObjects, hasKnownRates } from '../measure/capacity/sources/from-profile.ts';
-import { loadProfile, loadProfiles, profileNames } from '../base/profiles/load.ts';
+import { loadProfile, loadProfiles, profileNames } from '../workload/profiles/load.ts';
 import type { LoadObjects, Run } from '../results/run/index.ts';
-import { fitProfile } from '../base/workload/index.ts';
+import { fitProfile } from '../workload/index.ts';
 
 /**
  * The objects of a run's workload. Earlier releases did not separate them from the cluster's objects, and the first stored only the

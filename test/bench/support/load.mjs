@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { Generator } from '../../../dist/harness/measure/runner/worker/generator.js';
 import { latencyFromCounts } from '../../../dist/harness/measure/runner/collect.js';
-import { composeProfile, parseProfile } from '../../../dist/harness/base/workload/index.js';
+import { composeProfile, parseProfile } from '../../../dist/harness/workload/index.js';
 import { realClock } from '../../../dist/common/platform/clock.js';
 
 export const CONNECTIONS = 10;

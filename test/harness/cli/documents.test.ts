@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { composeProfile, dryRun, parseProfile, idleSourcesWarning } from '../../../src/harness/base/workload/index.ts';
-import { MODELS } from '../../../src/harness/base/workload/models.ts';
+import { composeProfile, dryRun, parseProfile, idleSourcesWarning } from '../../../src/harness/workload/index.ts';
+import { MODELS } from '../../../src/harness/workload/models.ts';
 import { optionsOf, parseOptions, wordsOf } from '../../support/command-lines.ts';
 import { COMMANDS } from '../../support/commands.ts';
 

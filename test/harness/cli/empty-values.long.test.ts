@@ -9,7 +9,7 @@ import { parseModel } from '../../../src/common/disk-models/model-file.ts';
 import { acceptRegressions, parseRules } from '../../../src/harness/jobs/gate/measure/rules-file.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { readPrices } from '../../../src/harness/jobs/plan/price-file.ts';
-import { parseProfile } from '../../../src/harness/base/workload/profile.ts';
+import { parseProfile } from '../../../src/harness/workload/profile.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-empty-'));
 afterAll(() => rmSync(folder, { recursive: true }));

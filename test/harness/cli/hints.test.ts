@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { parameterNames, profileNames, profileText } from '../../../src/harness/base/profiles/load.ts';
+import { parameterNames, profileNames, profileText } from '../../../src/harness/workload/profiles/load.ts';
 import { RUN_USAGE } from '../../../src/harness/cli/usage/run.ts';
 import { runCli } from '../../support/cli.ts';
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFile
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { profileText } from '../../../src/harness/base/profiles/load.ts';
+import { profileText } from '../../../src/harness/workload/profiles/load.ts';
 import { renderJUnit } from '../../../src/harness/jobs/junit.ts';
 import { renderPrometheusText } from '../../../src/harness/jobs/prometheus-text.ts';
 import { runCli } from '../../support/cli.ts';

@@ -6,7 +6,7 @@ import { afterAll, expect, it } from 'vitest';
 import { parseOptions } from '../../support/command-lines.ts';
 import { controlOptions, settingsFromEnvironment } from '../../../src/harness/measure/cluster/control/index.ts';
 import { loadProfile } from '../../../src/harness/measure/runner/index.ts';
-import { parseSlo } from '../../../src/harness/base/workload/slo.ts';
+import { parseSlo } from '../../../src/harness/workload/slo.ts';
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 

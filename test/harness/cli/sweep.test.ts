@@ -16,7 +16,7 @@ import { sweepsToShow } from '../../../src/harness/jobs/benchmark/report/sweeps.
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { GENERATOR_LOST } from '../../../src/harness/results/run/faults.ts';
 import { withSlo } from '../../../src/harness/measure/runner/objective.ts';
-import { parseSlo } from '../../../src/harness/base/workload/slo.ts';
+import { parseSlo } from '../../../src/harness/workload/slo.ts';
 import { parseSweep } from '../../../src/harness/jobs/benchmark/sweep-option.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';

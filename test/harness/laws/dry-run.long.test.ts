@@ -6,10 +6,10 @@ import {
   loadProfiles,
   parameterNames,
   profileNames,
-} from '../../../src/harness/base/profiles/load.ts';
+} from '../../../src/harness/workload/profiles/load.ts';
 import type { LoadClient } from '../../../src/harness/measure/runner/client/index.ts';
 import { sum } from '../../../src/harness/base/stats/index.ts';
-import { DueHeap } from '../../../src/harness/base/workload/control-loop.ts';
+import { DueHeap } from '../../../src/harness/workload/control-loop.ts';
 import {
   dryRun,
   fitProfile,
@@ -17,10 +17,10 @@ import {
   type Profile,
   type Reply,
   TAIL_MS,
-} from '../../../src/harness/base/workload/index.ts';
-import { MODELS } from '../../../src/harness/base/workload/models.ts';
+} from '../../../src/harness/workload/index.ts';
+import { MODELS } from '../../../src/harness/workload/models.ts';
 import { drive, ManualTime } from '../measure/runner/worker/driven.ts';
-import { constant, PODS, profileOf } from '../base/workload/profiles.ts';
+import { constant, PODS, profileOf } from '../workload/profiles.ts';
 
 const TOLERANCE = 0.1;
 const SERVICE_MS = 0.01;

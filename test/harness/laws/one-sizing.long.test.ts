@@ -5,7 +5,7 @@ import { withAdvice } from '../../../src/harness/rules/run/run.result.ts';
 import { capacityFacts } from '../../../src/harness/measure/capacity/sources/from-run.ts';
 import { deriveObjects } from '../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { plan, render } from '../../../src/harness/index.ts';
-import { loadProfiles } from '../../../src/harness/base/profiles/load.ts';
+import { loadProfiles } from '../../../src/harness/workload/profiles/load.ts';
 import { type Block, flat } from '../../../src/harness/report/blocks.ts';
 import type { Chart } from '../../../src/harness/report/charts/draw.ts';
 import type { Result } from '../../../src/harness/results/result.ts';

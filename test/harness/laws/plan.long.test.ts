@@ -5,7 +5,7 @@ import { capacityFacts } from '../../../src/harness/measure/capacity/sources/fro
 import { deriveObjects } from '../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { plan, type PlanOptions } from '../../../src/harness/index.ts';
 import { plannedSize } from '../../../src/harness/rules/planning/chosen.ts';
-import { loadProfiles } from '../../../src/harness/base/profiles/load.ts';
+import { loadProfiles } from '../../../src/harness/workload/profiles/load.ts';
 import { withAdvice } from '../../../src/harness/rules/run/run.result.ts';
 import { serializeRun, type Run } from '../../../src/harness/results/run/index.ts';
 import { buildRun } from '../../support/run-builder.ts';

@@ -8,7 +8,7 @@ import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { deriveObjects } from '../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { canBeNamedVolume } from '../../../src/harness/rules/disk/credits.ts';
 import { findNamedVolume } from '../../../src/harness/jobs/plan/rules/named-volume.ts';
-import { loadProfiles } from '../../../src/harness/base/profiles/load.ts';
+import { loadProfiles } from '../../../src/harness/workload/profiles/load.ts';
 import { runProbeWithKnee } from '../../../src/harness/jobs/disk/probe-knee.ts';
 import { describedLoad, workloadFromPlan } from '../../../src/harness/jobs/plan/probed-load.ts';
 import { withShortBaseline } from '../../../src/harness/jobs/benchmark/short-baseline.ts';

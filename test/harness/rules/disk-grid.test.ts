@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runResult, stoppedRun } from '../../../src/harness/rules/run/run.result.ts';
 import { deriveObjects } from '../../../src/harness/measure/capacity/sources/from-profile.ts';
-import { loadProfile } from '../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../src/harness/workload/profiles/load.ts';
 import { render, renderText } from '../../../src/harness/jobs/reports.ts';
 import { renderJUnit } from '../../../src/harness/jobs/junit.ts';
 import { latencyFromDurations } from '../../../src/harness/results/histogram.ts';

@@ -17,7 +17,7 @@ import { currentDatabase } from '../../rules/current-database.ts';
 import { learnProfile } from '../../jobs/plan/learn/watch-cluster.ts';
 import { printable } from '../../report/formats/characters.ts';
 import { formatBytes } from '../../base/format/figures.ts';
-import { parseProfile } from '../../base/workload/index.ts';
+import { parseProfile } from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { clusterSettings } from '../../measure/setup/targets/target-options.ts';
 import { LEARN_USAGE } from '../usage/learn.ts';

@@ -18,7 +18,7 @@ import {
   profileJsonSchema,
   idleSourcesWarning,
   profileWarnings,
-} from '../../base/workload/index.ts';
+} from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { print } from '../print.ts';
 import { PROFILES_USAGE } from '../usage/profiles.ts';

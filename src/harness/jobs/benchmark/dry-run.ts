@@ -18,7 +18,7 @@ import {
   NoRoomError,
   withCompaction,
 } from '../../measure/runner/index.ts';
-import type { DryRun } from '../../base/workload/estimate.ts';
+import type { DryRun } from '../../workload/estimate.ts';
 import {
   largestSize,
   dryRun,
@@ -26,7 +26,7 @@ import {
   fitProfile,
   keySizeWarnings,
   type Profile,
-} from '../../base/workload/index.ts';
+} from '../../workload/index.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { resolveMemberArguments, withSnapshot } from '../../measure/setup/targets/started-members.ts';
 import { resolveWorkload, type RunArguments } from './task.ts';

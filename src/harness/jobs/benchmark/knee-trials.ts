@@ -4,8 +4,8 @@ import { BURST } from '../../rules/disk/writes.ts';
 import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
 import type { JobLoad, Knee, Run } from '../../results/run/index.ts';
 import { sum } from '../../base/stats/index.ts';
-import { dryRun, fitProfile, isCompactor, measuredMs, type Profile, writeChains } from '../../base/workload/index.ts';
-import { ObjectSchema } from '../../base/workload/schema.ts';
+import { dryRun, fitProfile, isCompactor, measuredMs, type Profile, writeChains } from '../../workload/index.ts';
+import { ObjectSchema } from '../../workload/schema.ts';
 import type { MeasureRunOptions } from './measure-run.ts';
 
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;

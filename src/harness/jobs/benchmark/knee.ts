@@ -15,7 +15,7 @@ import { missText } from '../../rules/load.messages.ts';
 import { formatMs, formatRate } from '../../base/format/figures.ts';
 import { listViolations, volumeFaultText, type JobLoad, type Knee, type Run } from '../../results/run/index.ts';
 import { fitScalabilityLaw, sum } from '../../base/stats/index.ts';
-import { fitProfile, measuredMs, type Profile, dryRun } from '../../base/workload/index.ts';
+import { fitProfile, measuredMs, type Profile, dryRun } from '../../workload/index.ts';
 import { type Slo, withSlo } from '../../measure/runner/objective.ts';
 import { compactHistory } from '../../measure/runner/compact-history.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';

@@ -13,7 +13,7 @@ import {
   assertActionsAllowed,
 } from '../../measure/runner/index.ts';
 import { prepareRunRoot } from '../../store/run-root.ts';
-import { dryRun, estimateStoredBytes, fitProfile, type Profile } from '../../base/workload/index.ts';
+import { dryRun, estimateStoredBytes, fitProfile, type Profile } from '../../workload/index.ts';
 import { specForProfile } from './workload-target.ts';
 import { type LoadArguments } from './load-setup.ts';
 import { checkNeighbour } from './neighbour.ts';

@@ -4,7 +4,7 @@ import { estimateBackupPassS } from '../../measure/backup/time-estimate.ts';
 import type { TargetSpec } from '../../measure/cluster/index.ts';
 import type { Step } from '../../base/progress/progress.ts';
 import { sum } from '../../base/stats/index.ts';
-import type { Profile } from '../../base/workload/index.ts';
+import type { Profile } from '../../workload/index.ts';
 import { runDurationS } from './knee.ts';
 import type { WithBackup } from '../../measure/setup/targets/started-members.ts';
 

@@ -16,7 +16,7 @@ import { measuredPace } from '../../measure/runner/measured-pace.ts';
 import { type RunProfileOptions, runProfile } from '../../measure/runner/run-profile.ts';
 import type { RunParts } from '../../measure/runner/summarize.ts';
 import { saturationEvidence } from '../../rules/load.messages.ts';
-import { fitProfile } from '../../base/workload/index.ts';
+import { fitProfile } from '../../workload/index.ts';
 
 /** Run options, plus the metadata that the Run document stores with the measurement. */
 export interface MeasureRunOptions extends RunProfileOptions {

@@ -33,7 +33,7 @@ import {
   type Profile,
   idleSourcesWarning,
   profileWarnings,
-} from '../../base/workload/index.ts';
+} from '../../workload/index.ts';
 import { commandLineFor, type TaskContext } from '../../measure/setup/context.ts';
 import type { LoadSteps } from './load-steps.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';

@@ -12,9 +12,9 @@ import {
 } from '../../measure/setup/options/options.ts';
 import { keyPrefix, commaSeparated } from '../../measure/setup/options/value-kinds.ts';
 import { EXECUTABLE_OPTION, KUBERNETES_OPTIONS } from './remote-options.ts';
-import { STEADY_PROFILE } from '../../base/profiles/names.ts';
+import { STEADY_PROFILE } from '../../workload/profiles/names.ts';
 import { YOUR_CLUSTER } from '../../measure/setup/options/your-cluster.ts';
-import { parseSlo } from '../../base/workload/slo.ts';
+import { parseSlo } from '../../workload/slo.ts';
 
 const runPrefix: ValueKind<string> = {
   ...keyPrefix,

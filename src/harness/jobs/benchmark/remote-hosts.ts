@@ -6,7 +6,7 @@ import type { Agent, StartedAgents } from '../../measure/remote/channel.ts';
 import type { KubernetesOptions } from '../../measure/remote/job.ts';
 import { minVolumeFor, USABLE_SHARE } from '../../rules/sizing.ts';
 import { WAL_BUDGETS, type ProbeOptions } from '../../measure/probe/index.ts';
-import { profileNames } from '../../base/profiles/load.ts';
+import { profileNames } from '../../workload/profiles/load.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { hostExecutable } from './host-executable.ts';
 import type { Values } from '../../measure/setup/options/options.ts';

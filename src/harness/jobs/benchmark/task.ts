@@ -9,7 +9,7 @@ import type { Step } from '../../base/progress/progress.ts';
 import { loadChartLibrary } from '../../report/charts/draw.ts';
 import type { Facts, Run, Sizing } from '../../results/run/index.ts';
 import { assertActionsAllowed, findLatencySlo, type RunProfileOptions, withSlo } from '../../measure/runner/index.ts';
-import { fitProfile, type Profile } from '../../base/workload/index.ts';
+import { fitProfile, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { runDurationS, searchBudgetS, searchKnee } from './knee.ts';
 import { FULL_TRIAL_S } from './knee-trials.ts';

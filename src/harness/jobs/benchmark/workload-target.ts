@@ -25,7 +25,7 @@ import {
   type MaintenanceTimes,
 } from '../../measure/runner/index.ts';
 import { flagValues } from '../../results/run/member-flags.ts';
-import type { Profile } from '../../base/workload/index.ts';
+import type { Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { startNeighbour, neighbourFlags } from './neighbour.ts';
 import { definedOf } from '../../../common/base/defined.ts';

@@ -20,7 +20,7 @@ import {
   type Warning,
 } from '../../results/run/index.ts';
 import { bundleAssessment } from '../../store/bundles.ts';
-import type { Profile } from '../../base/workload/index.ts';
+import type { Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { DEFAULT_WORKLOAD_S } from './assess-options.ts';
 

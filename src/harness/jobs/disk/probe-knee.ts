@@ -10,7 +10,7 @@ import { scaleWrites } from '../../rules/planning/need.ts';
 import { expectedProbeS, liveEtcdAt, MIN_COMPLETE_PROBE_S, type ProbeOptions } from '../../measure/probe/index.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { loadText, trialText } from '../../rules/disk/probe-knee.messages.ts';
-import { fitProfile, MAX_CHAINS } from '../../base/workload/index.ts';
+import { fitProfile, MAX_CHAINS } from '../../workload/index.ts';
 import { plannedWrites, type ProbedLoad } from '../plan/index.ts';
 import { wasSuspended } from '../../results/run/faults.ts';
 import { type JudgedEnvironment, runProbe } from './run-probe.ts';

@@ -30,7 +30,7 @@ import { storeProfiles } from './store-profiles.ts';
 import { describeDecision, describeSkipped, withUntested } from './rules/decide.result.ts';
 import { faultText } from './rules/decide.messages.ts';
 import { bothRefusedText, correctFileText } from './rules/differences.messages.ts';
-import { dryRun, type Profile } from '../../base/workload/index.ts';
+import { dryRun, type Profile } from '../../workload/index.ts';
 import { formatCommandLine, type TaskContext } from '../../measure/setup/context.ts';
 import { SpaceBudget } from '../../measure/host/space-budget.ts';
 import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';

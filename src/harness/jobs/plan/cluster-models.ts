@@ -8,7 +8,7 @@ import {
 } from '../../measure/capacity/sources/observed.ts';
 import { EVENT_TTL_S, typicalCluster, type Cluster } from '../../measure/capacity/estimate/cluster.ts';
 import { UNSEEN_RETENTION } from '../../measure/capacity/sources/store.ts';
-import { PODS_PER_NODE } from '../../base/workload/index.ts';
+import { PODS_PER_NODE } from '../../workload/index.ts';
 import type { PlanOptions } from './solve/subject.ts';
 import type { Trend } from './measure/from-history.ts';
 import type { StatedCluster } from '../../results/run/index.ts';

@@ -2,8 +2,8 @@
 import { hasKnownRates, observeProfile } from '../../measure/capacity/sources/from-profile.ts';
 import { LONG_JOB_S } from '../../measure/capacity/defaults.ts';
 import type { Observed } from '../../measure/capacity/sources/observed.ts';
-import { loadProfiles, parameterNames } from '../../base/profiles/load.ts';
-import { computePace, type Pace, type Profile } from '../../base/workload/index.ts';
+import { loadProfiles, parameterNames } from '../../workload/profiles/load.ts';
+import { computePace, type Pace, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { activeCompactionS, type PlanArguments } from './options.ts';
 import { selectProfileNames, loadSelectedProfiles } from '../../measure/setup/options/selected-profiles.ts';

@@ -1,7 +1,7 @@
 /** Reads the file of --plan. */
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { readUserText } from '../../../common/platform/user-file.ts';
-import { profileText } from '../../base/profiles/load.ts';
+import { profileText } from '../../workload/profiles/load.ts';
 import type { Result } from '../../results/result.ts';
 import type { StoredPlan } from '../../results/plan.ts';
 import { parseResult } from '../../store/parse-result.ts';

@@ -3,7 +3,7 @@ import { DEFAULT_MAX_REQUEST_BYTES } from '../../../common/api/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
-import { PODS_PER_NODE, type Pace } from '../../base/workload/index.ts';
+import { PODS_PER_NODE, type Pace } from '../../workload/index.ts';
 import type { Observed } from '../../measure/capacity/sources/observed.ts';
 import { isWorkloadOnly, type Cluster, type Size } from '../../measure/capacity/estimate/cluster.ts';
 import { maxBy } from './solve/disks/covering.ts';

@@ -20,7 +20,7 @@ export { parseBudget, WAL_BUDGETS } from './recipes/budgets.ts';
 export type { RecipeOptions } from './recipes/recipe.ts';
 export { measureProbe, expectedProbeS } from './run-probe.ts';
 export { LIVE_RATE_PER_S, MIN_COMPLETE_PROBE_S } from './recipes/member.ts';
-export { DEFAULT_PROFILE } from '../../base/profiles/names.ts';
+export { DEFAULT_PROFILE } from '../../workload/profiles/names.ts';
 export { liveEtcdAt, type ProbeEnvironment, type ProbeOptions, type ProbeProgress } from './setup.ts';
 export { NotOwnerError, probedDirectory } from './scratch.ts';
 export { describeVolume } from './probe-document.ts';

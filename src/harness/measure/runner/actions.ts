@@ -10,7 +10,7 @@ import type { Member, MemberFaults, Target } from '../cluster/index.ts';
 import { AlarmAction } from '../../../common/api/index.ts';
 import { pluralize } from '../../base/format/figures.ts';
 import type { RunEvent } from '../../results/run/index.ts';
-import type { Action, Profile } from '../../base/workload/index.ts';
+import type { Action, Profile } from '../../workload/index.ts';
 import { compactHistory } from './compact-history.ts';
 import { pause } from '../../../common/platform/clock.ts';
 

@@ -1,7 +1,7 @@
 /** Aggregates the generators' counts by request class and by phase. */
 import { type Histogram, latencyFrom, newHistogram } from '../../results/histogram.ts';
 import type { Latency, OperationStats, Operations, Phase } from '../../results/run/index.ts';
-import { oversampledClasses, type Profile, timedPhases } from '../../base/workload/index.ts';
+import { oversampledClasses, type Profile, timedPhases } from '../../workload/index.ts';
 import type { ClassRecord, SparseCounts } from './worker/recorder.ts';
 import { sum } from '../../base/stats/index.ts';
 

@@ -12,7 +12,7 @@ import { parseMemberSettings, type Target } from '../cluster/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
 import { isNearQuota } from '../../rules/sizing.ts';
 import { formatBytes } from '../../base/format/figures.ts';
-import { buildKeyspace, measuredMs, type Profile } from '../../base/workload/index.ts';
+import { buildKeyspace, measuredMs, type Profile } from '../../workload/index.ts';
 import { connectLoadClient } from './client/index.ts';
 import { buildConnectOptions } from './generators.ts';
 import { Allowance } from './quota/allowance.ts';

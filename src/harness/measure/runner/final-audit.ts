@@ -8,7 +8,7 @@ import type { Interrupt } from '../../../common/platform/interrupt.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import { prefixRange } from '../cluster/key-ranges.ts';
 import type { Audit } from '../../results/run/index.ts';
-import { type FoundKey, KeyAudit, MAX_VIOLATION_LINES, type ObjectSpace } from '../../base/workload/index.ts';
+import { type FoundKey, KeyAudit, MAX_VIOLATION_LINES, type ObjectSpace } from '../../workload/index.ts';
 import { readPages } from '../cluster/pages.ts';
 import { auditWatches } from './watches.ts';
 import type { Reports } from './generators.ts';

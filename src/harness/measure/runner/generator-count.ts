@@ -2,7 +2,7 @@
 import { MIB } from '../../../common/base/byte-units.ts';
 import { hostFacts } from '../host/environment.ts';
 import { sum } from '../../base/stats/index.ts';
-import { dryRun, buildLevels, peakLevel, type Profile } from '../../base/workload/index.ts';
+import { dryRun, buildLevels, peakLevel, type Profile } from '../../workload/index.ts';
 
 /** Request rate per generator, which uses about a third of a CPU. Source: `npm run bench -- peers`. */
 const GENERATOR_REQUESTS_PER_S = 10_000;

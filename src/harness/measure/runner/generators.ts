@@ -4,7 +4,7 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { type Interrupt, interruptible, onInterrupt, unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { type ControlClient, isTransient } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
-import { buildKeyspace, type Keyspace, type LedgerReport, newLedger } from '../../base/workload/index.ts';
+import { buildKeyspace, type Keyspace, type LedgerReport, newLedger } from '../../workload/index.ts';
 import type { ClientKind, ConnectOptions } from './client/index.ts';
 import { planWrites } from './quota/cost.ts';
 import type { GuardedWrites, QuotaGuard } from './quota/guard.ts';

@@ -18,7 +18,7 @@ export {
   listProfileErrors,
   profileNames,
   profileText,
-} from '../../base/profiles/load.ts';
+} from '../../workload/profiles/load.ts';
 export { fillDatabase, withCompaction, withQuotaFor } from './fill.ts';
 export { timeWrites } from './link-writes.ts';
 export { startRestored, timeMaintenance, type MaintenanceTimes } from './restored.ts';
@@ -46,7 +46,7 @@ export {
 export { warmUp } from './warm-up.ts';
 export type { Progress } from './live.ts';
 export { NoRoomError } from './quota/guard.ts';
-export { DEFAULT_PREFIX } from '../../base/workload/index.ts';
+export { DEFAULT_PREFIX } from '../../workload/index.ts';
 export { measureRoom, type RunProfileOptions } from './run-profile.ts';
 export type { RunParts } from './summarize.ts';
 export { assertWatchesFit, hasLaggingWatches } from './watches.ts';

@@ -3,7 +3,7 @@
  * same for all runs, five that are derived from the run's prefix, and six that number the lease. The first ten are its tag.
  */
 import type { ByteString } from '../../../common/base/bytes.ts';
-import { hashText } from '../../base/workload/index.ts';
+import { hashText } from '../../workload/index.ts';
 
 /**
  * In an ID that etcd chooses, the fifth digit is the top of a 40-bit millisecond clock, which is not 4 between September

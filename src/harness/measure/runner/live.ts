@@ -5,7 +5,7 @@ import { newHistogram } from '../../results/histogram.ts';
 import type { LiveFigures, RequestCounts } from '../../base/progress/progress.ts';
 import { quantileMs } from '../../results/run/buckets.ts';
 import { sum } from '../../base/stats/index.ts';
-import { buildLevels, measuredMs, type Profile, timedPhases } from '../../base/workload/index.ts';
+import { buildLevels, measuredMs, type Profile, timedPhases } from '../../workload/index.ts';
 import { addCounts } from './collect.ts';
 import type { MemberLog } from './metrics/member-log.ts';
 import type { SecondRecord } from './worker/recorder.ts';

@@ -2,7 +2,7 @@
 import { formatSeconds } from '../../base/format/figures.ts';
 import type { Facts, Run, Warning } from '../../results/run/index.ts';
 import { sum } from '../../base/stats/index.ts';
-import { measuredMs, type Pace, computePace, type Profile } from '../../base/workload/index.ts';
+import { measuredMs, type Pace, computePace, type Profile } from '../../workload/index.ts';
 
 /**
  * Computes the timing from the mean write latency of the run of `profile`. That latency is unknown after errors or a

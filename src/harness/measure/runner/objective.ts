@@ -1,7 +1,7 @@
 /** Parses and applies the SLOs given with `--slo`. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { firstResponseLimit, parsePercentile } from '../../results/run/index.ts';
-import { type ErrorSlo, type Profile, type Slo, sloThresholds } from '../../base/workload/index.ts';
+import { type ErrorSlo, type Profile, type Slo, sloThresholds } from '../../workload/index.ts';
 
 export type { Slo };
 

@@ -6,7 +6,7 @@ import { readFirstKeys } from '../cluster/key-ranges.ts';
 import { withoutCache } from '../cluster/non-members.ts';
 import { pluralize } from '../../base/format/figures.ts';
 import type { Warning } from '../../results/run/index.ts';
-import { readStamp } from '../../base/workload/index.ts';
+import { readStamp } from '../../workload/index.ts';
 import { buildCleanupCommand, buildRevokeCommand, listLeases } from './clean-up.ts';
 import { leaseTagFor, leaseTagOf } from './lease-ids.ts';
 

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { mapDefined } from '../../../common/base/defined.ts';
 import { pluralize } from '../../base/format/figures.ts';
-import type { Profile } from '../../base/workload/index.ts';
+import type { Profile } from '../../workload/index.ts';
 
 type Entry = [path: string, value: string | number];
 

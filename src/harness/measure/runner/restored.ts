@@ -9,7 +9,7 @@ import { volumeFault, type ListedRange, type StartedSpec, type Target } from '..
 import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import type { Snapshot } from '../../results/run/index.ts';
 import { sum } from '../../base/stats/index.ts';
-import { type Profile, rangeScanOf } from '../../base/workload/index.ts';
+import { type Profile, rangeScanOf } from '../../workload/index.ts';
 import { compactHistory } from './compact-history.ts';
 
 export type MaintenanceTimes = Omit<Snapshot, 'listedObjects'>;

@@ -28,7 +28,7 @@ import {
   keySizeWarnings,
   measuredMs,
   TAIL_MS,
-} from '../../base/workload/index.ts';
+} from '../../workload/index.ts';
 import { assertActionsAllowed, runActions } from './actions.ts';
 import type { ClientKind } from './client/index.ts';
 import { everySecond } from './every-second.ts';

@@ -4,7 +4,7 @@ import { backgroundTimers } from '../../../common/platform/clock.ts';
 import { INTERRUPT_GRACE_MS } from '../../../common/platform/interrupt.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
-import type { LedgerReport, Profile } from '../../base/workload/index.ts';
+import type { LedgerReport, Profile } from '../../workload/index.ts';
 import { buildConnectOptions, Generators } from './generators.ts';
 import type { QuotaGuard } from './quota/guard.ts';
 

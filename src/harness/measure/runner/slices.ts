@@ -15,7 +15,7 @@ import {
   modelDefinitionOf,
   preloadedObjects,
   type Profile,
-} from '../../base/workload/index.ts';
+} from '../../workload/index.ts';
 import { sum } from '../../base/stats/index.ts';
 import { findLeader } from './actions.ts';
 import { timeDefragmentation } from './defrag-stall.ts';

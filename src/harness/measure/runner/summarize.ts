@@ -16,7 +16,7 @@ import type {
   MeasuredRun,
 } from '../../results/run/index.ts';
 import { shareOfTime, steadyState, sum } from '../../base/stats/index.ts';
-import { measuredMs, type Profile, timedPhases } from '../../base/workload/index.ts';
+import { measuredMs, type Profile, timedPhases } from '../../workload/index.ts';
 import type { Alarm } from './alarms.ts';
 import { warnIfTtlChanged } from './changed-ttls.ts';
 import { isRequestTooLarge, TOO_LARGE_TEXT } from './client/too-large.ts';

@@ -7,7 +7,7 @@ import { errorMessage } from '../../../common/base/errors.ts';
 import type { Interrupt } from '../../../common/platform/interrupt.ts';
 import { withControl } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
-import { composeProfile, parseProfile, type Profile } from '../../base/workload/index.ts';
+import { composeProfile, parseProfile, type Profile } from '../../workload/index.ts';
 import { runProfile } from './run-profile.ts';
 import { compactHistory } from './compact-history.ts';
 

@@ -16,7 +16,7 @@ import {
   type LedgerEntry,
   type LedgerReport,
   type Profile,
-} from '../../base/workload/index.ts';
+} from '../../workload/index.ts';
 import type { Generator, WatchConfig, WatchReport } from './worker/generator.ts';
 
 /** Measured: each of 20,000 watches retains 2.3 kB. The rest is an assumed allowance for opening watches and for reports. */

@@ -10,7 +10,7 @@ import type { LiveMetrics } from '../../report/live-metrics.ts';
 import type { ProgressReporter } from '../../base/progress/progress.ts';
 import type { RunningMember } from '../cluster/running/read-members.ts';
 import type { Probe, Run, SuiteTimes } from '../../results/run/index.ts';
-import type { Profile } from '../../base/workload/index.ts';
+import type { Profile } from '../../workload/index.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { CommandTarget } from '../../results/commands.ts';
 

@@ -8,7 +8,7 @@ import {
   formatSeconds,
   formatPercent,
 } from '../../base/format/figures.ts';
-import { DEFAULT_CONTROLLER_QPS, type JobsPace, type Pace, type RolloutPace } from '../../base/workload/index.ts';
+import { DEFAULT_CONTROLLER_QPS, type JobsPace, type Pace, type RolloutPace } from '../../workload/index.ts';
 import { joined, roughly } from './phrases.ts';
 
 /** Returns an empty string if the workload has no rollout and no jobs. */

@@ -1,5 +1,5 @@
 /** Looks up arbitrary percentiles by name. */
-import { parsePercentile, RESPONSE_METRIC } from '../../base/workload/index.ts';
+import { parsePercentile, RESPONSE_METRIC } from '../../workload/index.ts';
 import { histogramFrom } from '../histogram.ts';
 import type { Latency } from './latency.ts';
 import { isMeasured } from './latency-values.ts';

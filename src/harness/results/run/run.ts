@@ -4,7 +4,7 @@ import { StatedClusterSchema } from './cluster.ts';
 import { KneeSchema } from './knee.ts';
 import { LatencySchema } from './latency.ts';
 import { MemberStateSchema } from './members.ts';
-import { PaceSchema, ThresholdSchema } from '../../base/workload/index.ts';
+import { PaceSchema, ThresholdSchema } from '../../workload/index.ts';
 import { ANSWER, EnvironmentSchema, ProbeSchema, VolumeSchema, WarningSchema } from './probe.ts';
 import { SizingSchema } from './sizing.ts';
 import { storedObject } from './stored-object.ts';

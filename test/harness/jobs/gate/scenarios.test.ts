@@ -9,7 +9,7 @@ import { groupByProcess } from '../../../../src/harness/jobs/gate/measure/schedu
 import { parseSide } from '../../../../src/harness/jobs/gate/measure/side.ts';
 import { condenseProfile, splitIntoTurns } from '../../../../src/harness/jobs/gate/measure/turns.ts';
 import { loadProfile, withQuotaFor } from '../../../../src/harness/measure/runner/index.ts';
-import { planOperations, type Operation, type Profile } from '../../../../src/harness/base/workload/index.ts';
+import { planOperations, type Operation, type Profile } from '../../../../src/harness/workload/index.ts';
 import { runCli } from '../../../support/cli.ts';
 
 const naming = (name: string) => ({ profile: [name], loads: name.startsWith('gate/') ? [] : [loadProfile(name)] });

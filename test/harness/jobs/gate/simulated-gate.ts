@@ -10,7 +10,7 @@ import { isClusterMetric, type Rule } from '../../../../src/harness/jobs/gate/ru
 import { DEFAULT_BUDGET_S } from '../../../../src/harness/jobs/gate/rules/rounds.ts';
 import type { Pair } from '../../../../src/harness/results/gate.ts';
 import { hasCompaction } from '../../../../src/harness/measure/runner/index.ts';
-import { measuredMs } from '../../../../src/harness/base/workload/index.ts';
+import { measuredMs } from '../../../../src/harness/workload/index.ts';
 
 /** Gates of etcd 3.6 against itself on two CPUs. gate/replication was recorded in gates of its own. */
 const RECORDINGS = JSON.parse(

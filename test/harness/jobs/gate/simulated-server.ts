@@ -3,7 +3,7 @@ import { seededRandom } from '../../../../src/common/base/random.ts';
 import type { Reading } from '../../../../src/harness/measure/cluster/metrics/readings.ts';
 import { DUTY_CYCLE } from '../../../../src/harness/jobs/gate/measure/turns.ts';
 import type { Observer, SecondRecord, Slice } from '../../../../src/harness/measure/runner/index.ts';
-import { measuredMs, type Profile } from '../../../../src/harness/base/workload/index.ts';
+import { measuredMs, type Profile } from '../../../../src/harness/workload/index.ts';
 import { bucketsOf } from './rules/runs.ts';
 
 /** Beyond the margin of every metric. */

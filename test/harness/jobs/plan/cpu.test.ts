@@ -13,9 +13,9 @@ import { computeCpuUse } from '../../../../src/harness/jobs/plan/solve/estimate/
 import { observeMetrics } from '../../../../src/harness/jobs/plan/measure/apiserver.ts';
 import { withObjects } from '../../../../src/harness/jobs/plan/measure/given-objects.ts';
 import { parseMetrics } from '../../../../src/harness/measure/cluster/metrics/text.ts';
-import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/workload/profiles/load.ts';
 import { assumedCluster, clusterFromLoad } from '../../../../src/harness/jobs/plan/cluster-models.ts';
-import { composeProfile, parseProfile, type Profile } from '../../../../src/harness/base/workload/index.ts';
+import { composeProfile, parseProfile, type Profile } from '../../../../src/harness/workload/index.ts';
 
 /** 1,000 keys of 1 kB. Each source has 100 operations per second unless it says otherwise. */
 function profileOf(sources: object[], fields: object = {}): Profile {

@@ -6,7 +6,7 @@ import { capacityFacts } from '../../../../src/harness/measure/capacity/sources/
 import { computeTrend, withTrend } from '../../../../src/harness/jobs/plan/measure/from-history.ts';
 import { deriveObjects } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { currentDatabase } from '../../../../src/harness/rules/current-database.ts';
-import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/workload/profiles/load.ts';
 import { withTestedQuota } from '../../../../src/harness/report/parts/planned.ts';
 import { planSettingsText } from '../../../../src/harness/report/parts/plan-settings.ts';
 import { workloadFromPlan } from '../../../../src/harness/jobs/plan/probed-load.ts';

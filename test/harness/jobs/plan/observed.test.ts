@@ -20,7 +20,7 @@ import {
 } from '../../../../src/harness/measure/capacity/sources/observed.ts';
 import { observeProfile } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { parseMetrics } from '../../../../src/harness/measure/cluster/metrics/text.ts';
-import { loadProfiles } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfiles } from '../../../../src/harness/workload/profiles/load.ts';
 import { loadProfile } from '../../../../src/harness/measure/runner/index.ts';
 import { storedPlan } from './planned.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';

@@ -7,7 +7,7 @@ import { withAdvice } from '../../../../src/harness/rules/run/run.result.ts';
 import { capacityFacts } from '../../../../src/harness/measure/capacity/sources/from-run.ts';
 import { deriveObjects } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { render } from '../../../../src/harness/index.ts';
-import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/workload/profiles/load.ts';
 import { type Run, serializeRun } from '../../../../src/harness/results/run/index.ts';
 import { runCli } from '../../../support/cli.ts';
 import { buildProbe } from '../../../support/run-builder.ts';

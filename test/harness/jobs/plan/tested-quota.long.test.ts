@@ -4,7 +4,7 @@ import { runResult } from '../../../../src/harness/rules/run/run.result.ts';
 import { capacityFacts } from '../../../../src/harness/measure/capacity/sources/from-run.ts';
 import { deriveObjects } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { render } from '../../../../src/harness/index.ts';
-import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/workload/profiles/load.ts';
 import { SETTING_FORMATS } from '../../../../src/harness/report/setting-formats.ts';
 import type { Run, Sizing } from '../../../../src/harness/results/run/index.ts';
 import { bundleAssessment } from '../../../../src/harness/store/bundles.ts';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { deriveObjects } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
-import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/workload/profiles/load.ts';
 import type { Plan } from '../../../../src/harness/results/plan.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { plannedNeeds } from '../../../../src/harness/store/capacity-inputs.ts';

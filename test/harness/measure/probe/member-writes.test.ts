@@ -10,8 +10,8 @@ import { recordedTree } from '../../../support/recorded-tree.ts';
 import { COMMITTING, UNCOMMITTED_BYTES } from '../../../../src/harness/measure/probe/load/load.ts';
 import { commitsLoad } from '../../../../src/harness/measure/probe/load/database-load.ts';
 import { writeQueue } from '../../../../src/harness/measure/probe/load/write-queue.ts';
-import { loadProfile, loadProfiles } from '../../../../src/harness/base/profiles/load.ts';
-import { hasPacedWrites, writeChains } from '../../../../src/harness/base/workload/index.ts';
+import { loadProfile, loadProfiles } from '../../../../src/harness/workload/profiles/load.ts';
+import { hasPacedWrites, writeChains } from '../../../../src/harness/workload/index.ts';
 
 it('batches due writes into one fsync, delays dependent writes during a commit, and repeats the cycle', () => {
   const backend = new Int32Array(2);

@@ -7,7 +7,7 @@ import { realClock } from '../../../../src/common/platform/clock.ts';
 import { fsyncHistogram } from '../../../../src/harness/jobs/disk/fleet/watch-disk.ts';
 import type { ProbeOptions } from '../../../../src/harness/measure/probe/index.ts';
 import type { WorkerRunner } from '../../../../src/harness/measure/probe/load/worker-runner.ts';
-import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/workload/profiles/load.ts';
 import { probeText, probeVerdictLine } from '../../../../src/harness/jobs/disk/report/probe-line.ts';
 import { schemaWarning, type Probe } from '../../../../src/harness/results/run/index.ts';
 import { runProbe, type JudgedEnvironment } from '../../../../src/harness/jobs/disk/run-probe.ts';

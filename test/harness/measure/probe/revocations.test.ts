@@ -7,9 +7,9 @@ import { appendLoad } from '../../../../src/harness/measure/probe/load/member-lo
 import { fixedSize } from '../../../../src/harness/measure/probe/load/record-sizes.ts';
 import { stallLog } from '../../../../src/harness/measure/probe/load/stall-log.ts';
 import { plannedChains } from '../../../../src/harness/measure/probe/recipes/member.ts';
-import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/workload/profiles/load.ts';
 import { plannedNeeds } from '../../../../src/harness/store/capacity-inputs.ts';
-import { writeChains } from '../../../../src/harness/base/workload/index.ts';
+import { writeChains } from '../../../../src/harness/workload/index.ts';
 import { runCli } from '../../../support/cli.ts';
 
 const cycleMs = 10_000;

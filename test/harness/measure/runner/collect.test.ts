@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { collectClasses } from '../../../../src/harness/measure/runner/collect.ts';
 import type { ClassRecord } from '../../../../src/harness/measure/runner/worker/recorder.ts';
-import { constant, PODS, profileOf } from '../../base/workload/profiles.ts';
+import { constant, PODS, profileOf } from '../../workload/profiles.ts';
 
 const profile = profileOf({
   phases: [

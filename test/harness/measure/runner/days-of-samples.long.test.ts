@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/workload/profiles/load.ts';
 import { spanEndS, MergedSeries } from '../../../../src/harness/results/merged-series.ts';
 import { MemberLog } from '../../../../src/harness/measure/runner/metrics/member-log.ts';
 import { RunSeries } from '../../../../src/harness/measure/runner/run-series.ts';
@@ -10,7 +10,7 @@ import {
   buildKeyspace,
   type LedgerReport,
   newLedger,
-} from '../../../../src/harness/base/workload/index.ts';
+} from '../../../../src/harness/workload/index.ts';
 
 const profile = loadProfile('event-flood');
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { chooseGeneratorCount, type HostResources } from '../../../../src/harness/measure/runner/generator-count.ts';
 import { loadProfile } from '../../../../src/harness/measure/runner/index.ts';
-import { PODS, profileOf } from '../../base/workload/profiles.ts';
+import { PODS, profileOf } from '../../workload/profiles.ts';
 
 const GIB = 2 ** 30;
 const LARGE: HostResources = { cpuCount: 64, memoryBytes: 256 * GIB };

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../../src/common/base/errors.ts';
 import { findKnee, type Trial, formatTrial, plannedLoadShare } from '../../../../src/harness/jobs/benchmark/knee.ts';
-import { parseSlo } from '../../../../src/harness/base/workload/slo.ts';
+import { parseSlo } from '../../../../src/harness/workload/slo.ts';
 import { KneeSchema } from '../../../../src/harness/results/run/knee.ts';
 import { emptyOperationStats } from '../../../support/run-builder.ts';
 import { latencyFromDurations } from '../../../../src/harness/results/histogram.ts';
-import { loadProfile, loadProfiles } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile, loadProfiles } from '../../../../src/harness/workload/profiles/load.ts';
 import { fullTrialProfile, shortTrialProfile } from '../../../../src/harness/jobs/benchmark/knee-trials.ts';
 import { growingLoad, jobLoadOf } from '../../../../src/harness/jobs/plan/solve/growing-load.ts';
 import { sum } from '../../../../src/harness/base/stats/index.ts';
 import { clusterWithJobs } from '../../../../src/harness/jobs/plan/probed-load.ts';
-import { fitProfile, measuredMs, writeChains } from '../../../../src/harness/base/workload/index.ts';
+import { fitProfile, measuredMs, writeChains } from '../../../../src/harness/workload/index.ts';
 
 const BASE_PER_S = 100;
 

@@ -5,7 +5,7 @@ import { everySecond } from '../../../../src/harness/measure/runner/every-second
 import { LiveWindow, recentWalFsync } from '../../../../src/harness/measure/runner/live.ts';
 import type { SecondRecord } from '../../../../src/harness/measure/runner/worker/recorder.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
-import { constant, PODS, profileOf } from '../../base/workload/profiles.ts';
+import { constant, PODS, profileOf } from '../../workload/profiles.ts';
 
 const windowFor = (arrivals: object = constant('100/s')): LiveWindow =>
   new LiveWindow(

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { assertWatchesFit } from '../../../../src/harness/measure/runner/index.ts';
-import type { Profile } from '../../../../src/harness/base/workload/index.ts';
+import type { Profile } from '../../../../src/harness/workload/index.ts';
 
 const HEAP_BYTES = 512 * 2 ** 20;
 const withWatches = (...counts: number[]): Profile =>

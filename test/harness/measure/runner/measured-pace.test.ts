@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { loadProfiles } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfiles } from '../../../../src/harness/workload/profiles/load.ts';
 import { coverageText, paceText } from '../../../../src/harness/report/parts/pace.ts';
 import type { Facts, Run } from '../../../../src/harness/results/run/index.ts';
 import { measuredPace, warnIfTooShortForJobs } from '../../../../src/harness/measure/runner/measured-pace.ts';
-import { fitProfile, computePace } from '../../../../src/harness/base/workload/index.ts';
+import { fitProfile, computePace } from '../../../../src/harness/workload/index.ts';
 import { buildRun } from '../../../support/run-builder.ts';
 
 const [storm, jobs] = loadProfiles(['kubectl-apply-storm', 'ci-200-jobs'], {

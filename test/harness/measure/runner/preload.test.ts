@@ -1,15 +1,10 @@
 import { expect, it } from 'vitest';
 import { realClock } from '../../../../src/common/platform/clock.ts';
-import { loadProfile, loadProfiles } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile, loadProfiles } from '../../../../src/harness/workload/profiles/load.ts';
 import type { LoadClient } from '../../../../src/harness/measure/runner/client/index.ts';
 import { Allowance } from '../../../../src/harness/measure/runner/quota/allowance.ts';
 import { preload } from '../../../../src/harness/measure/runner/worker/preload.ts';
-import {
-  buildKeyspace,
-  newLedger,
-  type ModelContext,
-  type Profile,
-} from '../../../../src/harness/base/workload/index.ts';
+import { buildKeyspace, newLedger, type ModelContext, type Profile } from '../../../../src/harness/workload/index.ts';
 
 const TIMED_OUT = { code: 'UNAVAILABLE', message: 'etcdserver: request timed out' };
 

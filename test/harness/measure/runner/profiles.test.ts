@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { judgeRun } from '../../../../src/harness/rules/run/reasons.ts';
 import { loadProfile, profileNames, profileText } from '../../../../src/harness/measure/runner/index.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
-import { dryRun, profileJsonSchema } from '../../../../src/harness/base/workload/index.ts';
+import { dryRun, profileJsonSchema } from '../../../../src/harness/workload/index.ts';
 import { buildRun } from '../../../support/run-builder.ts';
 
 describe('the built-in workload profiles', () => {

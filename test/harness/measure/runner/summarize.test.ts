@@ -3,7 +3,7 @@ import { latencyFromDurations } from '../../../../src/harness/results/histogram.
 import { emptyLatency, type SeriesPoint } from '../../../../src/harness/results/run/index.ts';
 import { judgeSteadyState } from '../../../../src/harness/measure/runner/summarize.ts';
 import { simulatedRun } from '../../../support/simulated-run.ts';
-import { PODS, constant, profileOf } from '../../base/workload/profiles.ts';
+import { PODS, constant, profileOf } from '../../workload/profiles.ts';
 import { saturation } from '../../../../src/harness/rules/saturation.ts';
 
 describe('load generator saturation', () => {

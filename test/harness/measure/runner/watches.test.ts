@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { loadProfile } from '../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../src/harness/workload/profiles/load.ts';
 import type { Generator } from '../../../../src/harness/measure/runner/worker/generator.ts';
 import { auditWatches, waitForWatches, supportsProgress } from '../../../../src/harness/measure/runner/watches.ts';
-import { buildKeyspace, newLedger } from '../../../../src/harness/base/workload/index.ts';
+import { buildKeyspace, newLedger } from '../../../../src/harness/workload/index.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 describe('supportsProgress', () => {

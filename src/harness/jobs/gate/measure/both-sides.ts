@@ -30,7 +30,7 @@ import {
   type SliceLoads,
   type MaintenanceTimes,
 } from '../../../measure/runner/index.ts';
-import type { Profile } from '../../../base/workload/index.ts';
+import type { Profile } from '../../../workload/index.ts';
 import { countWalFsyncs } from './figures.ts';
 import { CLUSTER_STAGE_MEMBERS, type GatePlan } from './scenarios.ts';
 import { admit } from '../../../measure/cluster/admission.ts';

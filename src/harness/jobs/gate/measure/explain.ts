@@ -7,7 +7,7 @@ import { SIDES, type Explanation, type Side } from '../../../results/gate.ts';
 import { diffProfiles, memoryGrowth, timeGrowth, type Growth, type Stacks } from '../rules/growth.ts';
 import { isAllocation, isMemory, isPeerTraffic, isClusterMetric, type MetricName } from '../rules/metrics.ts';
 import { hasCompaction, hasLaggingWatches, type Slice } from '../../../measure/runner/index.ts';
-import { measuredMs } from '../../../base/workload/index.ts';
+import { measuredMs } from '../../../workload/index.ts';
 import type { ObserverFactory } from './both-sides.ts';
 import type { PairRunner, PairOptions } from './pairs.ts';
 import {

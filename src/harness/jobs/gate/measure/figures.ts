@@ -5,7 +5,7 @@ import { shareOfTime, sum, nearestRank } from '../../../base/stats/index.ts';
 import type { Syncs } from '../rules/faults.ts';
 import { generatorFigure, type METRICS, type MetricName } from '../rules/metrics.ts';
 import type { Slice, SliceTarget } from '../../../measure/runner/index.ts';
-import type { Profile } from '../../../base/workload/index.ts';
+import type { Profile } from '../../../workload/index.ts';
 import { DUTY_CYCLE, takesTurns } from './turns.ts';
 
 type MetricValue = number | undefined;

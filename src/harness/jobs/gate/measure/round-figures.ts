@@ -6,7 +6,7 @@ import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import type { Round, Side } from '../../../results/gate.ts';
 import { largest, median, smallest, sum } from '../../../base/stats/index.ts';
 import type { SecondRecord, Slice } from '../../../measure/runner/index.ts';
-import { measuredMs, type Profile } from '../../../base/workload/index.ts';
+import { measuredMs, type Profile } from '../../../workload/index.ts';
 import { p50, countWrites } from './figures.ts';
 
 /** The raw measurements of one side in one round. */

@@ -3,7 +3,7 @@ import type { Target } from '../../../measure/cluster/index.ts';
 import type { Reading } from '../../../measure/cluster/metrics/readings.ts';
 import { SIDES, type Round, type Side } from '../../../results/gate.ts';
 import { SLICE_START_AFTER_MS, SliceLoads, type SecondRecord, type Slice } from '../../../measure/runner/index.ts';
-import { measuredMs, type Profile } from '../../../base/workload/index.ts';
+import { measuredMs, type Profile } from '../../../workload/index.ts';
 import {
   asClusters,
   BothSides,

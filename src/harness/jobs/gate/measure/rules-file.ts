@@ -14,7 +14,7 @@ import {
   type Rule,
   type Unit,
 } from '../rules/metrics.ts';
-import { dryRun, PercentSchema, type Profile } from '../../../base/workload/index.ts';
+import { dryRun, PercentSchema, type Profile } from '../../../workload/index.ts';
 import { acceptanceText, unusedAcceptanceText, wholeListText } from './acceptance-notes.ts';
 import { canonicalValue } from './quantities.ts';
 

@@ -4,7 +4,7 @@ import type { Backup } from '../../../measure/backup/for-workload.ts';
 import type { TargetSpec } from '../../../measure/cluster/index.ts';
 import { BUDGET_S, DEFAULT_BUDGET_S, planRounds } from '../rules/rounds.ts';
 import { hasCompaction, hasLargePreload, loadProfile, mayWrite } from '../../../measure/runner/index.ts';
-import { isCompactor, type Profile } from '../../../base/workload/index.ts';
+import { isCompactor, type Profile } from '../../../workload/index.ts';
 import {
   DEFAULT_EXTRACTORS,
   customProfileExtractor,

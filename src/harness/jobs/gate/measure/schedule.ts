@@ -5,7 +5,7 @@ import { metricStatuses, nextPair, type MetricStatus, type NextPair } from '../r
 import { nextRoundLoadS } from '../rules/rounds.ts';
 import type { Pair } from '../../../results/gate.ts';
 import { mayWrite } from '../../../measure/runner/index.ts';
-import { measuredMs } from '../../../base/workload/index.ts';
+import { measuredMs } from '../../../workload/index.ts';
 import { DISK_HISTOGRAMS } from './figures.ts';
 import { measuresDisk, type ClusterStage, type Scenario } from './scenarios.ts';
 

@@ -14,7 +14,7 @@ import {
   rangeScanOf,
   type Source,
   withPlainSources,
-} from '../../../base/workload/index.ts';
+} from '../../../workload/index.ts';
 import { hasCompaction, hasLaggingWatches } from '../../../measure/runner/index.ts';
 import { sum } from '../../../base/stats/index.ts';
 

@@ -6,7 +6,7 @@ import type { Random } from '../../../../common/base/random.ts';
 import { COMPACT_EVERY_S } from '../../../measure/capacity/estimate/cluster.ts';
 import type { Observed } from '../../../measure/capacity/sources/observed.ts';
 import { sum } from '../../../base/stats/index.ts';
-import { splitGrantedTtl } from '../../../base/workload/index.ts';
+import { splitGrantedTtl } from '../../../workload/index.ts';
 import { anonymizeResourceTypes } from './neutral-names.ts';
 
 export type Change = 'create' | 'update' | 'delete';

@@ -13,7 +13,7 @@ import { minVolumeFor } from '../../../rules/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import { defaultSnapshotCount, isBefore36 } from '../../../rules/wal.ts';
 import type { Guess } from '../../../results/plan-answer.ts';
-import { DEFAULT_CONTROLLER_QPS, PODS_PER_NODE, REQUESTS_PER_JOB } from '../../../base/workload/index.ts';
+import { DEFAULT_CONTROLLER_QPS, PODS_PER_NODE, REQUESTS_PER_JOB } from '../../../workload/index.ts';
 import { maxBy } from './disks/covering.ts';
 import { hasCustomResources } from '../../../measure/capacity/estimate/assumed-size.ts';
 import type { Cluster } from '../../../measure/capacity/estimate/cluster.ts';

@@ -6,7 +6,7 @@ import { defaultSnapshotCount, isBefore36 } from '../../../rules/wal.ts';
 import type { LoadObjects, Settings } from '../../../results/run/index.ts';
 import type { Contents, Plan } from '../../../results/plan.ts';
 import { sum } from '../../../base/stats/index.ts';
-import { PODS_PER_NODE } from '../../../base/workload/index.ts';
+import { PODS_PER_NODE } from '../../../workload/index.ts';
 import type { Compaction } from '../../../results/current-state.ts';
 import { APISERVER_COMPACTION } from '../../../rules/planning/compaction.ts';
 

@@ -1,6 +1,6 @@
 /** The uncertainty in the objects and writes of CI jobs whose profile parameters are left at their defaults. */
 import type { LoadObjects } from '../../../results/run/index.ts';
-import type { Profile } from '../../../base/workload/index.ts';
+import type { Profile } from '../../../workload/index.ts';
 
 export type AssumedInput = NonNullable<LoadObjects['kinds'][number]['assumedInputs']>[number];
 

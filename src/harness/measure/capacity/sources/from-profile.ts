@@ -11,7 +11,7 @@ import {
   type Profile,
   type Source,
   type Values,
-} from '../../../base/workload/index.ts';
+} from '../../../workload/index.ts';
 import { BURST } from '../../../rules/disk/writes.ts';
 import { sum } from '../../../base/stats/index.ts';
 import { listAssumedInputs, assumedParameters } from './assumed-parameters.ts';

@@ -9,7 +9,7 @@ import {
   rangeScanOf,
   type Reads,
   type Source,
-} from '../../../base/workload/index.ts';
+} from '../../../workload/index.ts';
 import { buildRates, type KnownRates, sumRates, VALUES_PER_EVENT } from '../estimate/requests.ts';
 
 /** One of the profile's objects at steady state. */

@@ -2,7 +2,7 @@
 import type { RecordSizes } from './record-sizes.ts';
 import type { DiskError } from '../../../../common/base/disk.ts';
 import type { CompactionSize } from '../../../rules/disk/writes.ts';
-import type { WriteChain } from '../../../base/workload/index.ts';
+import type { WriteChain } from '../../../workload/index.ts';
 
 /** Appends records with a sync after each. Files are prepared in advance. */
 export interface AppendSpec {

@@ -4,7 +4,7 @@
  *
  * Source: etcd 3.6, server/etcdserver/raft.go and server/storage/backend/batch_tx.go.
  */
-import type { WriteChain } from '../../../base/workload/index.ts';
+import type { WriteChain } from '../../../workload/index.ts';
 import { COMMITTING, MAX_GROUP_COMMIT_BYTES, REVOCATIONS, type Schedule, UNCOMMITTED_BYTES } from './load.ts';
 
 /** The time from the end of an fsync to the client's next write. Assumed to cover the apply and a round trip within one zone. */

@@ -1,7 +1,7 @@
 /** Builds one write schedule that is as demanding as each of several, without adding them up. */
 import { BURST } from '../../../rules/disk/writes.ts';
 import { sum } from '../../../base/stats/index.ts';
-import type { WriteChain } from '../../../base/workload/index.ts';
+import type { WriteChain } from '../../../workload/index.ts';
 
 type Chains = readonly WriteChain[];
 type Measure = (chain: WriteChain) => number;

@@ -2,7 +2,7 @@
 import { ALLOWED_SLOW_SHARE } from '../../../rules/disk/percentile.ts';
 import { BACKEND_COMMITS_PER_S } from '../../../rules/disk/writes.ts';
 import { ascending, nearestRank } from '../../../base/stats/index.ts';
-import type { WriteChain } from '../../../base/workload/index.ts';
+import type { WriteChain } from '../../../workload/index.ts';
 
 const MAX_GAP_MS = 100;
 const LEASE_BYTES = 1000;

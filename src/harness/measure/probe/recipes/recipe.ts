@@ -9,7 +9,7 @@ import { SEGMENT_BYTES } from '../../../../common/api/limits.ts';
 import type { AppendSpec, LoadShape, LoadSpec, NeighbourName } from '../load/load.ts';
 import type { MeasureContext, Measurement, MeasureOptions } from '../load/measurement.ts';
 import { KUBERNETES_RECORD_SIZES, meanBytes, type RecordSizes } from '../load/record-sizes.ts';
-import type { Profile } from '../../../base/workload/index.ts';
+import type { Profile } from '../../../workload/index.ts';
 import type { Budget } from './budgets.ts';
 
 /** The free space that a WAL needs: two segments in use, one being removed, and the part of a record beyond a segment. */

@@ -3,7 +3,7 @@ import { Client, connectivityState, Metadata, type ServiceError } from '@grpc/gr
 import { GrpcCode, METHODS } from '../../../../common/api/index.ts';
 import { errorMessage } from '../../../../common/base/errors.ts';
 import { createChannelSecurity } from '../../cluster/control/grpc-tls.ts';
-import type { LoadRequest } from '../../../base/workload/index.ts';
+import type { LoadRequest } from '../../../workload/index.ts';
 import { codecs } from '../../../../common/wire/messages/index.ts';
 import { parseAddress } from './lean.ts';
 import { NO_REPLY, RequestMessage, dispatchWatchResponse, decodeReply, loadError } from './messages.ts';

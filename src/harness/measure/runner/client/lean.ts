@@ -18,7 +18,7 @@ import {
   UnaryClientCall,
 } from '../../../../common/wire/index.ts';
 import { codecs } from '../../../../common/wire/messages/index.ts';
-import type { LoadMethod, LoadRequest } from '../../../base/workload/index.ts';
+import type { LoadMethod, LoadRequest } from '../../../workload/index.ts';
 import { NO_REPLY, RequestMessage, dispatchWatchResponse, decodeReply, loadError, CODECS } from './messages.ts';
 import { RangeSkimmer } from './range-skimmer.ts';
 import type { LoadCaller, LoadClient, LoadClientOptions } from './types.ts';

@@ -3,7 +3,7 @@ import { EventType, GrpcCode, SCHEMA } from '../../../../common/api/index.ts';
 import { keyOf } from '../../../../common/api/key-value.ts';
 import { Reader } from '../../../../common/api/protobuf.ts';
 import { codecs } from '../../../../common/wire/messages/index.ts';
-import type { LoadMethod, LoadRequest, Reply } from '../../../base/workload/index.ts';
+import type { LoadMethod, LoadRequest, Reply } from '../../../workload/index.ts';
 import type { LoadError, LoadWatchHandlers } from './types.ts';
 
 export const CODECS = {

@@ -5,7 +5,7 @@
 import { SCHEMA } from '../../../../common/api/index.ts';
 import { keyOf } from '../../../../common/api/key-value.ts';
 import { Reader } from '../../../../common/api/protobuf.ts';
-import type { Reply } from '../../../base/workload/index.ts';
+import type { Reply } from '../../../workload/index.ts';
 import { decodeReply, NO_REPLY } from './messages.ts';
 import type { ListMethod } from './types.ts';
 

@@ -1,6 +1,6 @@
 /** Sends lists with RangeStream, and falls back to Range if the target lacks it, as kube-apiserver 1.37 does. */
 import type { Clock } from '../../../../common/base/clock.ts';
-import type { LoadRequest } from '../../../base/workload/index.ts';
+import type { LoadRequest } from '../../../workload/index.ts';
 import type { ListMethod, LoadCaller, LoadClient } from './types.ts';
 
 /** After an Unimplemented status, no stream is tried for this long. Source: kube-apiserver 1.37, pkg/storage. */

@@ -2,7 +2,7 @@
 import type { MessageInput } from '../../../../common/api/index.ts';
 import type { TlsOptions } from '../../cluster/control/index.ts';
 import type { ListedRange } from '../../cluster/index.ts';
-import type { LoadRequest, Reply, WatchedEvent } from '../../../base/workload/index.ts';
+import type { LoadRequest, Reply, WatchedEvent } from '../../../workload/index.ts';
 
 export interface LoadError {
   /** Name of the gRPC code, such as `UNAVAILABLE`. */

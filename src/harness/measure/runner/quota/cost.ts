@@ -1,7 +1,7 @@
 /** Estimates what is known about a workload's writes before it starts. */
 import type { ByteString } from '../../../../common/base/bytes.ts';
-import { buildBlankKeyspace, type Profile, standingTtlS } from '../../../base/workload/index.ts';
-import { LEASE_BYTES, putBytes } from '../../../base/workload/stored-bytes.ts';
+import { buildBlankKeyspace, type Profile, standingTtlS } from '../../../workload/index.ts';
+import { LEASE_BYTES, putBytes } from '../../../workload/stored-bytes.ts';
 
 /** A larger preload is extrapolated from its first objects. */
 const MAX_SAMPLES = 60_000;

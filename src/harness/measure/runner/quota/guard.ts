@@ -7,7 +7,7 @@ import { OperationError } from '../../../../common/base/errors.ts';
 import { pause } from '../../../../common/platform/clock.ts';
 import { formatBytes } from '../../../base/format/figures.ts';
 import { sum } from '../../../base/stats/index.ts';
-import { tombstoneBytes } from '../../../base/workload/stored-bytes.ts';
+import { tombstoneBytes } from '../../../workload/stored-bytes.ts';
 import { UNUSED, type Usage } from './allowance.ts';
 import type { MemberSize } from './member-size.ts';
 import { divideBudget, type PendingWrites, type Shortage, WriteBudget } from './budget.ts';

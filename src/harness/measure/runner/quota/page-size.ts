@@ -3,7 +3,7 @@
  * the kernel that created the file. etcd does not report that size, but it reports whole numbers of pages.
  */
 import type { MemberSize } from './member-size.ts';
-import { FILL_SHARE, PAGE_BYTES } from '../../../base/workload/stored-bytes.ts';
+import { FILL_SHARE, PAGE_BYTES } from '../../../workload/stored-bytes.ts';
 import type { WriteSizes } from './cost.ts';
 
 /** Source: Linux on amd64, macOS on arm64, and Linux on ppc64 and some arm64 hosts. */

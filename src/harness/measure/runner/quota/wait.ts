@@ -1,10 +1,10 @@
 /** Sends the requests of a preload or a fill, which can wait for their allowance. */
 import type { Clock } from '../../../../common/base/clock.ts';
 import { sum } from '../../../base/stats/arithmetic.ts';
-import type { LoadRequest, Reply } from '../../../base/workload/index.ts';
+import type { LoadRequest, Reply } from '../../../workload/index.ts';
 import type { LoadClient, LoadError } from '../client/index.ts';
 import type { Allowance } from './allowance.ts';
-import { requestBytes } from '../../../base/workload/stored-bytes.ts';
+import { requestBytes } from '../../../workload/stored-bytes.ts';
 
 export interface WaitOptions {
   readonly clock: Clock;

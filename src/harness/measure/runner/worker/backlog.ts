@@ -2,7 +2,7 @@
  * Hands out the send times of a closed loop with a rate. Overdue operations are dropped and counted when the phases end, and also
  * when the warm-up ends, or a slow target would spend the measured time on operations that are not measured.
  */
-import type { ClosedLoop, OperationPlan } from '../../../base/workload/index.ts';
+import type { ClosedLoop, OperationPlan } from '../../../workload/index.ts';
 import type { Recorder } from './recorder.ts';
 
 /**

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../../../../common/base/clock.ts';
 import { FreeList } from '../../../../common/base/allocation.ts';
-import { DueHeap } from '../../../base/workload/control-loop.ts';
+import { DueHeap } from '../../../workload/control-loop.ts';
 import type {
   Call,
   ClosedLoop,
@@ -17,11 +17,11 @@ import type {
   Reply,
   RevisionChecker,
   Script,
-} from '../../../base/workload/index.ts';
+} from '../../../workload/index.ts';
 import type { LoadCaller, LoadClient, LoadError } from '../client/index.ts';
 import { openAndCloseWatch } from '../client/watch-call.ts';
 import type { Allowance } from '../quota/allowance.ts';
-import { requestBytes } from '../../../base/workload/stored-bytes.ts';
+import { requestBytes } from '../../../workload/stored-bytes.ts';
 import { Backlog } from './backlog.ts';
 import { WAKE_INTERVAL_MS } from './pacer-shared.ts';
 import type { Pacer } from './pacer.ts';

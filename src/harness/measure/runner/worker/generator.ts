@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import type { ByteString } from '../../../../common/base/bytes.ts';
 import { OperationError } from '../../../../common/base/errors.ts';
 import { ownProgram, programEnv } from '../../host/own-program.ts';
-import type { LedgerReport, Profile } from '../../../base/workload/index.ts';
+import type { LedgerReport, Profile } from '../../../workload/index.ts';
 import type { ChangedTtl, ConnectOptions, ListMethod } from '../client/index.ts';
 import type { Usage } from '../quota/allowance.ts';
 import type { ClassRecord, SecondRecord, SparseCounts } from './recorder.ts';

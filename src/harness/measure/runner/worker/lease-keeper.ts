@@ -3,8 +3,8 @@
  * the final report. These renewals are not measured.
  */
 import type { Clock, Timer } from '../../../../common/base/clock.ts';
-import { DueHeap } from '../../../base/workload/control-loop.ts';
-import { type Ledger, RENEWALS_PER_TTL } from '../../../base/workload/index.ts';
+import { DueHeap } from '../../../workload/control-loop.ts';
+import { type Ledger, RENEWALS_PER_TTL } from '../../../workload/index.ts';
 import type { LoadClient } from '../client/index.ts';
 
 /** Source: assumed; a small part of the time between two renewals at the shortest TTL. */

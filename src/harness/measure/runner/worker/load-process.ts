@@ -19,7 +19,7 @@ import {
   planOperations,
   selectShard,
   writingShards,
-} from '../../../base/workload/index.ts';
+} from '../../../workload/index.ts';
 import { type LoadClient, connectLoadClient, withOwnLeases } from '../client/index.ts';
 import { everySecond } from '../every-second.ts';
 import { Allowance } from '../quota/allowance.ts';

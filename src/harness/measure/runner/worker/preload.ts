@@ -16,7 +16,7 @@ import {
   type Reply,
   standingTtlS,
   type TargetObject,
-} from '../../../base/workload/index.ts';
+} from '../../../workload/index.ts';
 import type { LoadClient } from '../client/index.ts';
 import { isRequestTooLarge, TOO_LARGE_TEXT } from '../client/too-large.ts';
 import type { LoadError } from '../client/types.ts';

@@ -4,7 +4,7 @@
  * response arrived.
  */
 import { bucketIndex, bucketLowerBoundUs } from '../../../results/histogram-layout.ts';
-import { type Profile, timedPhases } from '../../../base/workload/index.ts';
+import { type Profile, timedPhases } from '../../../workload/index.ts';
 import type { LoadError } from '../client/index.ts';
 
 /** Requests of one class in one phase, as the generator sends them to the runner. */

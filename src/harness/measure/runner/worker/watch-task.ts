@@ -2,7 +2,7 @@
 import type { Clock } from '../../../../common/base/clock.ts';
 import { OperationError } from '../../../../common/base/errors.ts';
 import type { LoadClient, LoadWatch } from '../client/index.ts';
-import { WatchChecker, readStamp, watchRequest } from '../../../base/workload/index.ts';
+import { WatchChecker, readStamp, watchRequest } from '../../../workload/index.ts';
 import type { WatchConfig, WatchReport, WatchTaskConfig } from './generator.ts';
 import { bucketOf, newCounts, sparse } from './recorder.ts';
 

@@ -1,8 +1,8 @@
 /** Loads the profiles that the cluster options select. */
 import { UsageError } from '../../../../common/base/errors.ts';
-import { loadProfiles, parameterNames, findProfilesForParameters } from '../../../base/profiles/load.ts';
-import { STEADY_PROFILE } from '../../../base/profiles/names.ts';
-import type { Profile } from '../../../base/workload/index.ts';
+import { loadProfiles, parameterNames, findProfilesForParameters } from '../../../workload/profiles/load.ts';
+import { STEADY_PROFILE } from '../../../workload/profiles/names.ts';
+import type { Profile } from '../../../workload/index.ts';
 import type { TaskContext } from '../context.ts';
 import { type ClusterArguments } from './your-cluster.ts';
 

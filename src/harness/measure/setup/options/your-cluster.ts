@@ -1,6 +1,6 @@
 /** The options that describe the user's cluster, shared by all commands. */
 import { UsageError } from '../../../../common/base/errors.ts';
-import { PODS_PER_NODE, type Profile } from '../../../base/workload/index.ts';
+import { PODS_PER_NODE, type Profile } from '../../../workload/index.ts';
 import { pairs } from './label-option.ts';
 import { grouped, listOption, option, shorthand, type ValueKind, type Values } from './options.ts';
 import { bytes, wholeNumber, profileName } from './value-kinds.ts';

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { runResult, stoppedRun } from '../../../../../src/harness/rules/run/run.result.ts';
 import { isGenericBenchmark } from '../../../../../src/harness/rules/run/benchmark.ts';
-import { loadProfile } from '../../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../../src/harness/workload/profiles/load.ts';
 import { deriveObjects } from '../../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { runChecks } from '../../../../../src/harness/jobs/benchmark/report/checks.ts';
 import { runFigures } from '../../../../../src/harness/jobs/benchmark/report/figures.ts';
@@ -12,7 +12,7 @@ import { buildSnippets, combineAdvice } from '../../../../../src/harness/report/
 import { render } from '../../../../../src/harness/jobs/reports.ts';
 import { actionDurations } from '../../../../../src/harness/results/run/actions.ts';
 import { withSlo } from '../../../../../src/harness/measure/runner/objective.ts';
-import { parseSlo } from '../../../../../src/harness/base/workload/slo.ts';
+import { parseSlo } from '../../../../../src/harness/workload/slo.ts';
 import { bundleAssessment } from '../../../../../src/harness/store/bundles.ts';
 import { RUN, total } from '../../gate/rules/runs.ts';
 

@@ -10,7 +10,7 @@ import {
   type LearnOptions,
   computeReadRates,
 } from '../../../../../src/harness/jobs/plan/learn/watch-cluster.ts';
-import { buildKeyspace, parseProfile, type Profile } from '../../../../../src/harness/base/workload/index.ts';
+import { buildKeyspace, parseProfile, type Profile } from '../../../../../src/harness/workload/index.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 
 const SECRET = 'hunter2';

@@ -4,7 +4,7 @@ import type { Duplex } from '../../../../../src/common/base/network.ts';
 import { leanLoadClient, Routes } from '../../../../../src/harness/measure/runner/client/lean.ts';
 import type { LoadCaller, LoadError } from '../../../../../src/harness/measure/runner/client/index.ts';
 import { METHODS } from '../../../../../src/common/api/index.ts';
-import type { LoadRequest } from '../../../../../src/harness/base/workload/index.ts';
+import type { LoadRequest } from '../../../../../src/harness/workload/index.ts';
 import { GrpcServer } from '../../../../../src/common/wire/index.ts';
 import { codecs } from '../../../../../src/common/wire/messages/index.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';

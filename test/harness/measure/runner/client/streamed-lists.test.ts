@@ -3,7 +3,7 @@ import { GrpcCode } from '../../../../../src/common/api/index.ts';
 import type { LoadClient } from '../../../../../src/harness/measure/runner/client/index.ts';
 import { loadError, NO_REPLY } from '../../../../../src/harness/measure/runner/client/messages.ts';
 import { withStreamedLists } from '../../../../../src/harness/measure/runner/client/streamed-lists.ts';
-import type { LoadRequest } from '../../../../../src/harness/base/workload/index.ts';
+import type { LoadRequest } from '../../../../../src/harness/workload/index.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 
 const LIST = { method: 'range', request: { key: 'a', rangeEnd: 'b' }, isList: true } as const;

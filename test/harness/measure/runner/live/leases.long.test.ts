@@ -6,7 +6,7 @@ import { realClock } from '../../../../../src/common/platform/clock.ts';
 import { connectControl, type ControlClient } from '../../../../../src/harness/measure/cluster/control/index.ts';
 import { startTarget, type Target } from '../../../../../src/harness/measure/cluster/index.ts';
 import { runProfile, type RunProfileOptions } from '../../../../../src/harness/measure/runner/run-profile.ts';
-import { composeProfile, parseProfile, type Profile } from '../../../../../src/harness/base/workload/index.ts';
+import { composeProfile, parseProfile, type Profile } from '../../../../../src/harness/workload/index.ts';
 import { describeWithPeers, peerPath } from '../../../../support/peers.ts';
 import { CLEAN_AUDIT } from '../../../../support/run-builder.ts';
 

@@ -13,7 +13,7 @@ import { buildCleanupCommand, cleanUp } from '../../../../../src/harness/measure
 import { buildLeaseId, leaseTagFor } from '../../../../../src/harness/measure/runner/lease-ids.ts';
 import { findLeftoverKeys } from '../../../../../src/harness/measure/runner/other-runs.ts';
 import { runProfile } from '../../../../../src/harness/measure/runner/run-profile.ts';
-import { composeProfile, parseProfile } from '../../../../../src/harness/base/workload/index.ts';
+import { composeProfile, parseProfile } from '../../../../../src/harness/workload/index.ts';
 import { describeWithPeers, peerPath } from '../../../../support/peers.ts';
 import { type RealEtcd, startRealEtcd } from '../../../../support/real-etcd.ts';
 

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
 import { startTarget } from '../../../../../src/harness/measure/cluster/index.ts';
 import { collectEnvironment } from '../../../../../src/harness/measure/host/environment.ts';
-import { loadProfile } from '../../../../../src/harness/base/profiles/load.ts';
+import { loadProfile } from '../../../../../src/harness/workload/profiles/load.ts';
 import { loadRun } from '../../../../../src/harness/store/read-result.ts';
 import { writeRunDirectory } from '../../../../../src/harness/jobs/run-directory.ts';
 import { partialRunWriter } from '../../../../../src/harness/store/run-root.ts';

@@ -17,7 +17,7 @@ import { compactHistory } from '../../../../../src/harness/measure/runner/compac
 import { connectControl, type ControlClient } from '../../../../../src/harness/measure/cluster/control/index.ts';
 import { Caller } from '../../../../../src/harness/measure/cluster/control/caller.ts';
 import { startTarget, type Target } from '../../../../../src/harness/measure/cluster/index.ts';
-import { composeProfile, parseProfile, type Profile } from '../../../../../src/harness/base/workload/index.ts';
+import { composeProfile, parseProfile, type Profile } from '../../../../../src/harness/workload/index.ts';
 import { metricAt } from '../../../../../src/harness/results/run/index.ts';
 import { RunSchema } from '../../../../../src/harness/results/run/run.ts';
 import { realClock } from '../../../../../src/common/platform/clock.ts';

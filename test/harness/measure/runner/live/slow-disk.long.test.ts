@@ -7,7 +7,7 @@ import { loadProfile, type RunParts, type RunProfileOptions } from '../../../../
 import { connectControl } from '../../../../../src/harness/measure/cluster/control/index.ts';
 import { startTarget, type Target } from '../../../../../src/harness/measure/cluster/index.ts';
 import { runProfile } from '../../../../../src/harness/measure/runner/run-profile.ts';
-import type { Profile } from '../../../../../src/harness/base/workload/index.ts';
+import type { Profile } from '../../../../../src/harness/workload/index.ts';
 import { realClock } from '../../../../../src/common/platform/clock.ts';
 
 const clock = realClock();

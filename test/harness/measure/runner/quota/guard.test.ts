@@ -4,7 +4,7 @@ import { MIB } from '../../../../../src/common/base/byte-units.ts';
 import { Allowance } from '../../../../../src/harness/measure/runner/quota/allowance.ts';
 import { divideBudget, WriteBudget } from '../../../../../src/harness/measure/runner/quota/budget.ts';
 import { portionBytes, roomBytes, totalRoomBytes } from '../../../../../src/harness/measure/runner/quota/room.ts';
-import { putBytes, tombstoneBytes } from '../../../../../src/harness/base/workload/stored-bytes.ts';
+import { putBytes, tombstoneBytes } from '../../../../../src/harness/workload/stored-bytes.ts';
 import { NoRoomError, QuotaGuard } from '../../../../../src/harness/measure/runner/quota/guard.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KIB, MIB } from '../../../../../src/common/base/byte-units.ts';
 import { WriteBudget } from '../../../../../src/harness/measure/runner/quota/budget.ts';
-import { putBytes } from '../../../../../src/harness/base/workload/stored-bytes.ts';
+import { putBytes } from '../../../../../src/harness/workload/stored-bytes.ts';
 import { maxOverhead } from '../../../../../src/harness/measure/runner/quota/page-size.ts';
 
 const KEY_BYTES = 50;

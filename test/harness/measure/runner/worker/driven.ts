@@ -11,10 +11,10 @@ import {
   planOperations,
   type Profile,
   RevisionChecker,
-} from '../../../../../src/harness/base/workload/index.ts';
+} from '../../../../../src/harness/workload/index.ts';
 import type { LoadClient, LoadError } from '../../../../../src/harness/measure/runner/client/index.ts';
-import { PODS, profileOf } from '../../../base/workload/profiles.ts';
-import { Store } from '../../../base/workload/store.ts';
+import { PODS, profileOf } from '../../../workload/profiles.ts';
+import { Store } from '../../../workload/store.ts';
 import type { Clock } from '../../../../../src/common/base/clock.ts';
 import type { Pacer } from '../../../../../src/harness/measure/runner/worker/pacer.ts';
 

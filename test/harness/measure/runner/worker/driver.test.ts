@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { NO_REPLY } from '../../../../../src/harness/measure/runner/client/messages.ts';
-import type { Store } from '../../../base/workload/store.ts';
-import { DueHeap } from '../../../../../src/harness/base/workload/control-loop.ts';
-import { iterateEntries, planOperations, selectShard } from '../../../../../src/harness/base/workload/index.ts';
-import { constant, PODS, profileOf } from '../../../base/workload/profiles.ts';
+import type { Store } from '../../../workload/store.ts';
+import { DueHeap } from '../../../../../src/harness/workload/control-loop.ts';
+import { iterateEntries, planOperations, selectShard } from '../../../../../src/harness/workload/index.ts';
+import { constant, PODS, profileOf } from '../../../workload/profiles.ts';
 import { ManualTime, drive, getsAt, server } from './driven.ts';
 
 describe('an open-loop load generator', () => {

@@ -1,6 +1,6 @@
 import { afterAll, expect, it } from 'vitest';
 import { Generator, type LoadTaskConfig } from '../../../../../src/harness/measure/runner/worker/generator.ts';
-import { constant, PODS, profileOf } from '../../../base/workload/profiles.ts';
+import { constant, PODS, profileOf } from '../../../workload/profiles.ts';
 
 const generator = new Generator();
 afterAll(() => generator.quit());

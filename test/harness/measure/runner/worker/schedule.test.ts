@@ -1,7 +1,7 @@
 /** What the driver records of a load that a slow server stretches. */
 import { expect, it } from 'vitest';
 import { loadProfile } from '../../../../../src/harness/measure/runner/index.ts';
-import { fitProfile, type Profile } from '../../../../../src/harness/base/workload/index.ts';
+import { fitProfile, type Profile } from '../../../../../src/harness/workload/index.ts';
 import { drive, ManualTime, server } from './driven.ts';
 
 async function driven(profile: Profile, options: Parameters<typeof server>[1]) {

@@ -5,9 +5,9 @@ import { loadProfile } from '../../../../../src/harness/measure/runner/index.ts'
 import { planWrites } from '../../../../../src/harness/measure/runner/quota/cost.ts';
 import { LeaseKeeper } from '../../../../../src/harness/measure/runner/worker/lease-keeper.ts';
 import { preload } from '../../../../../src/harness/measure/runner/worker/preload.ts';
-import { buildKeyspace, fitProfile, newLedger, standingTtlS } from '../../../../../src/harness/base/workload/index.ts';
+import { buildKeyspace, fitProfile, newLedger, standingTtlS } from '../../../../../src/harness/workload/index.ts';
 import { runCli } from '../../../../support/cli.ts';
-import { constant, profileOf } from '../../../base/workload/profiles.ts';
+import { constant, profileOf } from '../../../workload/profiles.ts';
 import { drive, ManualTime } from './driven.ts';
 
 const LEASES = 300;
