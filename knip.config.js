@@ -1,6 +1,6 @@
 import { ENTRIES } from './deploy/build/entries.mjs';
 
-const programs = ['main', 'cli/main', 'harness/index', 'standalone/{main,thread,lmdb-addon}'];
+const programs = ['main', 'harness/index', 'standalone/{main,thread,lmdb-addon}'];
 
 export default {
   entry: [...programs, ...ENTRIES].map((entry) => `src/${entry}.ts!`),

@@ -25,7 +25,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        pass: [start, lint, short, install, server, plan, storage, cluster, load, cli, released]
+        pass: [lint, start, short, install, server, plan, storage, cluster, load, cli, released]
     env:
       # The checkout belongs to another user than the container's root.
       GIT_CONFIG_COUNT: 1

@@ -1,15 +1,16 @@
 /** The passes of CI cover every test once, and provide the programs that their tests ask for. */
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { filesOf, listTestFiles, PASSES } from '../../.ci/passes.mjs';
+import { filesOf, listTestFiles, namesOf, PASSES } from '../../.ci/passes.mjs';
 
 const ROOT = join(import.meta.dirname, '../..');
 const read = (path) => readFileSync(join(ROOT, path), 'utf8');
 const names = Object.keys(PASSES);
+const ciNames = namesOf('ci');
 const files = Object.fromEntries(names.map((name) => [name, filesOf(name)]));
 
 it('has every test file in exactly one pass', () => {
@@ -39,8 +40,8 @@ const OWN_CHECKS = [
   [/\bhasFio\b =/, 'fio'],
   [/pkg-config[ \w-]* fuse3/, 'libfuse3-dev'],
 ];
-/** Every pass needs bash, and Go builds the peers. Only .ci/release tests the image. */
-const NOT_INSTALLED = ['bash', 'go', 'podman', 'runc'];
+/** Every pass needs bash, and Go builds the peers. */
+const NOT_INSTALLED = ['bash', 'go'];
 
 it.each(names)('installs the programs that the tests of %s need', (name) => {
   const { packages = [], peers = [] } = PASSES[name];
@@ -69,34 +70,50 @@ it('fails if it cannot read the passes', async () => {
   expect(exitCode).not.toBe(0);
 });
 
-it.each([
-  ['nothing', []],
-  ['tsc', ['lint']],
-  ['test:install', ['install']],
-  ['test/harness/jobs/plan/acceptance', ['plan']],
-])('runs and reports every pass if %s fails', async (failing, failed) => {
+/** Runs a copy of the scripts, in which a command fails if its arguments contain `failing`. */
+async function runWithStubs(failing, ...args) {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-ci-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   cpSync(join(ROOT, '.ci'), join(root, '.ci'), { recursive: true });
-  symlinkSync(join(ROOT, 'test'), join(root, 'test'));
+  for (const path of ['test', 'package.json']) symlinkSync(join(ROOT, path), join(root, path));
+  mkdirSync(join(root, 'dist'));
   const stub = (path, text) => writeFileSync(join(root, path), `#!/bin/sh\n${text}\n`, { mode: 0o700 });
-  for (const path of ['npm', 'npx', '.ci/lint']) stub(path, `case "$*" in *${failing}*) exit 1 ;; esac`);
+  for (const path of ['npm', 'npx', 'go', 'micromamba', '.ci/lint', '.ci/gate', 'dist/etcdmark'])
+    stub(path, `case "$0 $*" in *${failing}*) exit 1 ;; esac`);
   stub('dpkg-query', 'echo install ok installed');
   const env = { PATH: `${root}:${process.env.PATH}` };
-  const { exitCode, stdout } = await execa({ cwd: root, env, reject: false })`.ci/run`;
-  const summary = stdout.split('\n').slice(-names.length - 1, -1);
-  expect(summary.map((line) => line.replace(/ +\d+ s +/, ' '))).toEqual(
-    names.map((name) => `${name} ${failed.includes(name) ? 'FAILED' : 'passed'}`),
-  );
-  expect(exitCode).toBe(failed.length);
+  const { exitCode, stdout, stderr } = await execa({ cwd: root, env, reject: false })`.ci/run ${args}`;
+  const summary = stdout.split('\n\n').at(-1).split('\n').slice(0, -1);
+  return { exitCode, stderr, summary: summary.map((line) => line.replace(/ +\d+ s +/, ' ')) };
+}
+
+it.each([
+  ['ci', 'nothing', []],
+  ['ci', '.ci/lint', ['lint']],
+  ['ci', 'test:install', ['install']],
+  ['ci', 'test/harness/laws/', ['plan', 'storage']],
+  ['release', 'nothing', []],
+  ['release', 'micromamba', ['kubernetes', 'oldest-node']],
+  ['release', 'follow-advice', ['etcd-versions']],
+])('runs and reports every pass of %s if %s fails', async (stage, failing, failed) => {
+  expect(await runWithStubs(failing, ...(stage === 'ci' ? [] : ['--release']))).toEqual({
+    exitCode: failed.length > 0 ? 1 : 0,
+    stderr: failed.length > 0 ? `To repeat what failed: .ci/run ${failed.join(' ')}` : '',
+    summary: namesOf(stage).map((name) => `${name} ${failed.includes(name) ? 'FAILED' : 'passed'}`),
+  });
 });
 
-it('runs every pass for a pull request, with pinned actions and read-only permissions', () => {
-  const { permissions, jobs } = parse(read('.github/workflows/ci.yml'));
-  const { strategy, steps } = jobs.pass;
-  expect([permissions, strategy.matrix.pass]).toEqual([{ contents: 'read' }, names]);
+it('runs the passes of CI for a pull request, and new seeds every night', () => {
+  const [ci, nightly] = ['ci', 'nightly'].map((name) => parse(read(`.github/workflows/${name}.yml`)));
+  const commands = ({ steps }) => steps.flatMap(({ run }) => run ?? []);
+  expect([ci.jobs.pass.strategy.matrix.pass, commands(ci.jobs.pass)]).toEqual([
+    ciNames,
+    ['.ci/run ${{ matrix.pass }}'],
+  ]);
+  expect(commands(nightly.jobs.seeds)).toEqual([`.ci/run ${namesOf('nightly').join(' ')}`]);
+  expect([ci.permissions, nightly.permissions]).toEqual([{ contents: 'read' }, { contents: 'read' }]);
+  const steps = [...ci.jobs.pass.steps, ...nightly.jobs.seeds.steps];
   expect(steps.filter(({ uses }) => uses && !/@[0-9a-f]{40}$/.test(uses))).toEqual([]);
-  expect(steps.flatMap(({ run }) => run ?? [])).toEqual(['.ci/run ${{ matrix.pass }}']);
 });
 
 it('names every pass in CONTRIBUTING.md', () => {

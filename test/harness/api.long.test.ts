@@ -93,15 +93,15 @@ it('the library prints nothing, stores nothing, and changes no signal handlers o
 });
 
 it('loads the package and its subpaths with require()', async () => {
-  const code = `[require('etcdmark').probe, require('etcdmark/package.json'), require('etcdmark/dist/harness/index.js').plan].map(({ name }) => name).join()`;
+  const code = `[require('etcdmark').probe, require('etcdmark/package.json'), require('etcdmark').plan].map(({ name }) => name).join()`;
   expect((await node(['-p', code])).stdout).toBe('probe,etcdmark,plan');
 });
 
 it('exports the documented paths, and no others', () => {
   const { resolve } = createRequire(join(project, 'program.js'));
-  const documented = ['dist/harness/index.d.ts', 'dist/main.js', 'dist/cli/main.js', 'profiles/gate/one-writer.yaml'];
+  const documented = ['dist/main.js', 'profiles/gate/one-writer.yaml'];
   for (const path of documented) expect(resolve(`etcdmark/${path}`)).toBe(realpathSync(join(ROOT, path)));
-  expect(() => resolve('etcdmark/dist/common/base/errors.js')).toThrow('not defined by "exports"');
+  expect(() => resolve('etcdmark/dist/harness/index.js')).toThrow('not defined by "exports"');
 });
 
 it('plan() returns the same capacity plan as the CLI command recorded in its result', async () => {

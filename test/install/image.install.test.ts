@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync }
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
-import { describe, afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { CRON_JOB } from '../support/cron-job.ts';
 import { describeWithPeers, peerPath } from '../support/peers.ts';
 import { startRealEtcd } from '../support/real-etcd.ts';
@@ -16,12 +16,7 @@ it('has an image for every Dockerfile', async () => {
   expect(stdout).toEqual(Object.keys(IMAGES));
 });
 
-// Building the images takes minutes, so CI leaves them to .ci/release.
-const describeImage = process.env['WITHOUT_IMAGE']
-  ? (name, body) => describe.skip(`${name} (skipped: WITHOUT_IMAGE is set)`, body)
-  : (name, body) => describeWithPeers(['podman', 'runc', 'etcd', 'etcdctl'], name, body);
-
-describeImage('the container images', () => {
+describeWithPeers(['podman', 'runc', 'etcd', 'etcdctl'], 'the container images', () => {
   let folder: string;
   let runRoot: string;
   let podman: string[];

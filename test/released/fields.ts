@@ -15,5 +15,7 @@ export function filesIn(folder: string, ending: string): string[] {
 export function lostValues(stored: unknown, read: unknown, path = ''): string[] {
   if (typeof stored !== 'object' || stored === null) return stored === read ? [] : [path];
   if (typeof read !== 'object' || read === null || Array.isArray(read) !== Array.isArray(stored)) return [path];
-  return Object.entries(stored).flatMap(([key, one]) => lostValues(one, Reflect.get(read, key), `${path}.${key}`));
+  // The checks of a probe from before 1.0 are rebuilt.
+  const kept = { ...read, checks: Reflect.get(read, 'superseded')?.checks ?? Reflect.get(read, 'checks') };
+  return Object.entries(stored).flatMap(([key, one]) => lostValues(one, Reflect.get(kept, key), `${path}.${key}`));
 }

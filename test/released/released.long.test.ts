@@ -53,6 +53,7 @@ describe.each(releases)('the files that release %s stored', (release) => {
     async (name) => {
       const read = await readResult(at(name));
       expect(upgradeResult(read)).toEqual(read);
+      expect(JSON.parse(JSON.stringify(read))).toEqual(read);
     },
   );
 
@@ -130,9 +131,4 @@ const profilesByText = new Map(profiles.map((path) => [readFileSync(path, 'utf8'
 
 it.each([...profilesByText.values()])('still accepts the stored profile %s', async (name) => {
   await outputOf('profiles', 'check', join(RELEASES, name));
-});
-
-it('starts the command line from dist/cli/main.js', () => {
-  const { version } = readJson(join(ROOT, 'package.json')) as { version: string };
-  expect(String(execFileSync(process.execPath, [join(ROOT, 'dist/cli/main.js'), '--version']))).toBe(`${version}\n`);
 });

@@ -1,9 +1,12 @@
-/** Prints progress, and then the skipped tests, so that a passing run says what it did not check. Vitest adds failures and totals. */
+/**
+ * Prints progress, the time of each slow file, the skipped tests, and the command that repeats each failed file. Vitest adds
+ * failures and totals.
+ */
 import type { Reporter, TestModule, TestSpecification } from 'vitest/node';
 
 const PROGRESS_LINES = 10;
-/** Files that take longer are listed with their time. */
-const SLOW_FILE_MS = 60_000;
+/** Files that take longer are listed with their time. `SLOW_FILE_S=0` lists every file. */
+const SLOW_FILE_MS = 1_000 * Number(process.env['SLOW_FILE_S'] ?? 30);
 
 export default class ProgressReporter implements Reporter {
   private files = 0;
@@ -27,7 +30,21 @@ export default class ProgressReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
     const lines = modules.flatMap(skippedIn).sort();
     if (lines.length > 0) console.log(`\nSkipped:\n${lines.join('\n')}`);
+    const commands = modules.filter((module) => !module.ok()).map(repeatCommand);
+    if (commands.length > 0) console.log(`\nTo repeat the failures:\n${commands.join('\n')}`);
   }
+}
+
+function repeatCommand({ relativeModuleId: file }: TestModule): string {
+  const variables = ['PROPERTY_SEED', 'ETCD', 'ETCDCTL'].flatMap((name) =>
+    process.env[name] ? `${name}=${process.env[name]}` : [],
+  );
+  const script = /\.install\./.test(file)
+    ? 'run test:install'
+    : /\.(long|mock|alone)\./.test(file)
+      ? 'run test:long'
+      : 'test';
+  return `  ${[...variables, 'npm', script, '--', file].join(' ')}`;
 }
 
 /** One line for each skipped test, or for its group if all of that was skipped. */

@@ -9,7 +9,6 @@ import { judgedRung } from '../rules/disk/steps.ts';
 import { WINDOW_S } from '../rules/disk/windows.ts';
 import { doubtText, NO_HEADROOM, remedyText, toStoredCheck } from '../rules/disk/checks.messages.ts';
 import { notMeasuredText } from '../rules/disk/probe.messages.ts';
-import { CheckSchema } from '../results/run/check.ts';
 import { type Check, isMeasured, type Probe } from '../results/run/index.ts';
 import { type Lacking, supersede } from './superseded.ts';
 
@@ -29,7 +28,7 @@ function withoutInterruptedPass(probe: Probe): Probe {
 /** Releases before 1.0 stored no p99 check, or no doubt and next step. Their checks could also fail in an inconclusive probe. */
 function withCurrentChecks(probe: Probe): Probe {
   const { verdict, next, superseded = {} } = probe;
-  // The JSON of an upgraded probe has a next step, but still the stored checks. Releases up to 1.9.0 added `upgradedChecks` to it.
+  // Releases up to 2.0.0 gave an upgraded probe a next step, but kept its stored checks. Up to 1.9.0, they added `upgradedChecks`.
   const wasUpgraded = 'upgradedChecks' in probe || ('checks' in superseded && !('verdict' in superseded));
   const hasChecks = probe.checks[0]?.verdict === verdict && probe.checks.some(({ id }) => id === 'wal-fsync');
   // In any release, a pass may have no next step.
@@ -37,10 +36,7 @@ function withCurrentChecks(probe: Probe): Probe {
   const checks = rebuildChecks(probe);
   const rebuilt = { ...probe, checks, ...definedOf({ next: next ?? checks[0]!.next }) };
   if (probe.checks.length === 0) return rebuilt;
-  // Rules and reports get the rebuilt checks. JSON must return every stored value at its path, so it gets the stored ones.
-  const stored = CheckSchema.array().safeParse(superseded['checks']).data ?? probe.checks;
-  Object.defineProperty(checks, 'toJSON', { value: () => stored });
-  return { ...rebuilt, superseded: { ...superseded, checks: stored } };
+  return { ...rebuilt, superseded: { checks: probe.checks, ...superseded } };
 }
 
 /** Rebuilds the checks. The deciding check comes first and keeps the stored verdict. */

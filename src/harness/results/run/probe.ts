@@ -408,7 +408,7 @@ export const ProbeSchema = storedObject({
   wear: storedObject({ bytesPerYear: quantity, enduranceBytes: quantity.optional() }).optional(),
   /** The probe was extended because a result was close to a limit. */
   isProlonged: z.boolean().optional(),
-  /** The checks, with the deciding one first. They include `wal-fsync`, unless the JSON has them as they are in `superseded`. */
+  /** The checks, with the deciding one first. They include `wal-fsync`. */
   checks: z.array(CheckSchema),
   superseded: SupersededSchema.optional(),
   /** The id of the check that decided against a pass. If it is absent, the p99 decided. */

@@ -84,7 +84,9 @@ describeWithPeers(['etcd'], 'writes to a running etcd with a small quota', () =>
     const etcd = await startEtcd(16);
     const load = `${puts('100kB', 2)} --set rate=6 --duration 30s`;
     const preview = await etcd.run(`${load} --dry-run`);
-    expect(preview.warnings).toEqual([expect.stringMatching(/would stop early.*about \d\d(\.\d)? MiB, but .* only 5\./)]);
+    expect(preview.warnings).toEqual([
+      expect.stringMatching(/would stop early.*about \d\d(\.\d)? MiB, but .* only 5\./),
+    ]);
     const run = await etcd.run(load);
     expect(codes(run)).toContain('no-room');
     const { dbSize, dbSizeInUse } = await etcd.control.status({});
