@@ -8,6 +8,7 @@ import { writeWarnings } from '../../measure/cluster/running/warnings.ts';
 import { readAlarm } from '../../measure/runner/alarms.ts';
 import { planWrites } from '../../measure/runner/quota/cost.ts';
 import { noRoomWarning, roomText } from '../../measure/runner/quota/messages.ts';
+import { totalRoomBytes, withNewSegments } from '../../measure/runner/quota/room.ts';
 import { assertNoKubernetes, assertQuotasKnown } from '../../measure/runner/safety.ts';
 import { formatBytes, formatSeconds } from '../../base/format/figures.ts';
 import { sum } from '../../base/stats/index.ts';
@@ -118,11 +119,23 @@ async function previewOnCluster(
     if (alarm !== undefined) return stops(alarm.text);
     if (!allowKubernetes) warnings.push(...(await kubernetesWarnings(target.connection)));
     assertQuotasKnown(cluster);
-    const { roomBytes, fullest } = await measureRoom({ profile, target, prefix, seed, clock, allowCompaction });
+    const { roomBytes, fullest, sizes, reserve } = await measureRoom({
+      profile,
+      target,
+      prefix,
+      seed,
+      clock,
+      allowCompaction,
+    });
+    const tight = sizes.map(withNewSegments).find((size) => growthBytes > totalRoomBytes(size, reserve));
     // Clients without a rate have no estimate. The room is their limit.
     if (growthBytes > roomBytes && growthBytes < Infinity)
       warnings.unshift(
         `The run would stop early, unless a compaction frees space: it writes about ${formatBytes(growthBytes)}, but ${roomText(roomBytes, fullest)}. ${noRoomWarning({ size: fullest }, false, suggested).text}`,
+      );
+    else if (tight && growthBytes < Infinity)
+      warnings.unshift(
+        `The run can stop early, if ${tight.member} starts a new WAL segment meanwhile. ${noRoomWarning({ size: tight }, false, suggested).text}`,
       );
     return { warnings, roomBytes };
   } catch (error) {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it, vi } from 'vitest';
+import { findSmallQuota } from '../../../../src/harness/jobs/gate/rules/write-risks.ts';
 import { UsageError } from '../../../../src/common/base/errors.ts';
 import { render } from '../../../../src/harness/jobs/reports.ts';
 import { parseResult } from '../../../../src/harness/store/parse-result.ts';
@@ -201,6 +202,12 @@ describe('with a backup', () => {
     expect(await gate(baseline, candidate, snapshot, ...options)).toEqual(
       fails(/does not fit the candidate's quota(?!.*To accept)/),
     );
+  });
+
+  it('fails a removed quota if the backup is over the default, but not two files without one', () => {
+    const [set, unset] = [true, false].map((isQuotaSet) => ({ quotaBytes: (isQuotaSet ? 8 : 2) * GIB, isQuotaSet }));
+    expect(findSmallQuota(set, unset, 3 * GIB)).toEqual({ quotaBytes: 2 * GIB, backupBytes: 3 * GIB });
+    expect(findSmallQuota(unset, unset, 3 * GIB)).toBeUndefined();
   });
 
   it.each([

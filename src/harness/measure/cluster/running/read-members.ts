@@ -100,7 +100,7 @@ export async function readMembers(
       const ownUrl = clientUrl && ownMetricsUrls(clientUrl, findInstallation(clientUrl))[0];
       const state = describeMember(member, routes.get(id), metrics.get(id), ownUrl);
       const [local] = [clientUrl ?? [], ownClientUrls(id, list)].flat().flatMap((url) => findInstallation(url) ?? []);
-      const volumes = local && readEtcdVolumes(local);
+      const volumes = local && readEtcdVolumes(tree, local);
       return { ...state, ...definedOf({ alarms: errors && alarmsOf(id, ids, errors), volumes }) };
     })
     .sort(byName);

@@ -76,7 +76,13 @@ export function unreadText(members: readonly MemberState[]): string {
 
 /** For a command that writes. */
 export function writeWarnings(cluster: RunningCluster): Warning[] {
-  return [...clusterWarnings(cluster), ...quorumWarnings(cluster.members)];
+  return [...clusterWarnings(cluster), ...quorumWarnings(cluster.members), ...volumeWarnings(cluster.members)];
+}
+
+function volumeWarnings(members: readonly RunningMember[]): Warning[] {
+  const unread = members.filter(({ volumes }) => volumes?.every(({ holds }) => holds !== 'database'));
+  const text = `This user cannot read the free space of ${namesOf(unread)}, so only the quota limits the run. To protect the volume too, run as root.`;
+  return unread.length > 0 ? [{ code: 'volume-unread', text }] : [];
 }
 
 /** A member that this host cannot reach may be down or only hidden. With fewer than a quorum in reach, some must be hidden. */

@@ -29,7 +29,8 @@ export function volumeReader(members: Members, atStart: Members): (sizes: readon
     const byDevice = new Map<number, MemberVolume>();
     return sizes.map((size) => {
       const { volumes = [] } = members.find(({ name }) => name === size.member) ?? {};
-      return { ...size, volumes: volumes.map((one) => byDevice.getOrInsertComputed(one.device, () => read(one))) };
+      const sized = volumes.filter(({ freeBytes }) => freeBytes < Infinity);
+      return { ...size, volumes: sized.map((one) => byDevice.getOrInsertComputed(one.device, () => read(one))) };
     });
   };
 }

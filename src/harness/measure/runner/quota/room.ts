@@ -1,4 +1,5 @@
 /** How much a member can take: the room below its quota and, if it runs on this host, on its volumes. */
+import { SEGMENT_BYTES } from '../../../../common/api/limits.ts';
 import { isNearQuota } from '../../../rules/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import { MAX_ROOM_SHARE, spareBytes, volumeRoomBytes } from '../../../rules/volume-room.ts';
@@ -31,6 +32,12 @@ export function roomBytes(size: MemberSize, { cleanupBytes, largestWriteBytes }:
 export function totalRoomBytes(size: MemberSize, reserve: Reserve): number {
   const fitsOneWrite = roomBytes(size, reserve) >= reserve.largestWriteBytes;
   return fitsOneWrite ? roomBytes({ ...size, fileBytes: size.inUseBytes }, reserve) : 0;
+}
+
+/** The member if each WAL on its volumes takes a new segment with the next write, which cannot be foreseen. */
+export function withNewSegments(size: MemberSize): MemberSize {
+  const volumes = size.volumes?.map((one) => ({ ...one, freeBytes: one.freeBytes - one.wals * SEGMENT_BYTES }));
+  return volumes ? { ...size, volumes } : size;
 }
 
 /** How much a run may write to a member before a reading shows it. */

@@ -58,11 +58,16 @@ export class World implements AsyncDisposable {
   }
 
   /** Runs a command as a user would on this host. Its temporary files go to the members' volume. */
-  etcdmark(command: string) {
+  etcdmark(command: string, launcher: string[] = []) {
     const words = { ENDPOINTS: this.endpoints, VOLUME: this.volume.path, BACKUP: this.backup };
     const args = command.split(' ').map((word) => words[word] ?? word);
     const env = { TMPDIR: join(this.volume.path, 'tmp') };
-    return execa(process.execPath, [MAIN, ...args], { cwd: this.root, env, reject: false, all: true });
+    return execa('env', [...launcher, process.execPath, MAIN, ...args], {
+      cwd: this.root,
+      env,
+      reject: false,
+      all: true,
+    });
   }
 
   /** Another client, which writes `mib` within a few seconds. */

@@ -84,6 +84,20 @@ describeWithPeers(['etcd', 'etcdctl'], 'a running etcd', () => {
       expect(minFreeMiB).toSatisfy((free) => free > 125 && free < 230);
     });
 
+    it('limits another user’s run too, and says if a WAL segment can end it', async () => {
+      await using world = new World();
+      await world.create({ ...one, freeMiB: 250 });
+      // This user can read the checkout, but not the files of other users' processes.
+      const asNobody =
+        'setpriv --reuid=65534 --clear-groups --inh-caps=+dac_read_search --ambient-caps=+dac_read_search';
+      const preview = async (rate: number) => {
+        const command = puts('100kB', `--set rate=${rate} --duration 10s --dry-run --json`);
+        return JSON.parse((await world.etcdmark(command, asNobody.split(' '))).stdout).warnings;
+      };
+      expect(await preview(100)).toEqual([expect.stringMatching(/would stop early.*free space in \S+\/volume\./)]);
+      expect(await preview(10)).toEqual([expect.stringMatching(/can stop early, if m0 starts a new WAL segment/)]);
+    });
+
     it('gets no alarm from five runs at once', async () => {
       const commands = Array(5).fill(puts('1MB', '--duration 8s'));
       const { results } = await survive({ ...one, quotaMiB: 256, freeMiB: 3_000, commands });
