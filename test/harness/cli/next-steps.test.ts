@@ -156,6 +156,7 @@ it('hard-codes no commands that connect to a cluster in src/harness messages, ex
     /^(measure\/probe\/other-tools|jobs\/plan\/options|jobs\/benchmark\/verify-timeouts)\.ts: /,
     // These are about the etcd on the host that runs the command.
     /^rules\/disk\/checks\.messages\.ts: To check whether this still happens/,
+    /^measure\/probe\/scratch\.ts: free up space/,
     /^jobs\/plan\/report\/lines\.ts: The disk is modeled/,
     /^jobs\/disk\/fleet\/probe-fleet\.ts: .* cannot monitor the etcd leader/,
   ];

@@ -153,13 +153,15 @@ async function runAction(
     const code = condition.slice(3, -2).replace(/\w+\.[\w.-]+/g, (name) => JSON.stringify(valueOf(name)));
     return (status === 0 || code.includes('cancelled()')) && runInNewContext(code, { cancelled: () => false }) === true;
   };
+  // NODE_OPTIONS hides the etcds of other tests.
+  const { PATH, NODE_OPTIONS } = process.env;
   const variables = Object.entries(context).filter(([name]) => /^GITHUB_|_proxy$/i.test(name));
   for (const step of action.runs.steps.slice(2)) {
     if (!('run' in step) || !shouldRun(step.if)) continue;
     const stepEnv = Object.entries(step.env).map(([name, text]) => [name, expand(text)] as const);
     const { exitCode = 1, all } = await execa('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', step.run], {
       cwd: place,
-      env: { PATH: process.env['PATH'] ?? '', ...Object.fromEntries([...variables, ...stepEnv]) },
+      env: { PATH, NODE_OPTIONS, ...Object.fromEntries([...variables, ...stepEnv]) },
       extendEnv: false,
       stdin: 'ignore',
       all: true,

@@ -1,6 +1,6 @@
-/** A real etcd cluster on a small volume, with a user's data. Only etcdctl writes and reads it, so it can judge etcdmark. */
+/** A real etcd cluster on a small volume, with a user's data. Only etcd's own tools reach it, so it can judge etcdmark. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,6 @@ import { SmallVolume } from '../../../../support/small-volume.ts';
 
 const MIB = 2 ** 20;
 const MAIN = join(import.meta.dirname, '../../../../../dist/main.js');
-const VALUE_BYTES = 500_000;
 const PATIENCE = { timeout: 60_000, interval: 100 };
 
 export interface WorldShape {
@@ -46,7 +45,9 @@ export class World implements AsyncDisposable {
     await this.start();
     const lease = (await this.etcdctl('lease grant 3600')).split(' ')[1];
     await this.etcdctl(`put --lease ${lease} /user/leased`, 'value');
-    for (let i = 0; i * VALUE_BYTES < storedMiB * MIB; i++) await this.put(`/user/${i}`, VALUE_BYTES);
+    // Each commit copies the last values, so larger ones would fill a small quota by themselves.
+    const valueBytes = Math.min(1_000_000, quotaMiB * 8_000);
+    for (let i = 0; i * valueBytes < storedMiB * MIB; i++) await this.put(`/user/${i}`, valueBytes);
     await execa(peerPath('etcdctl'), ['--endpoints', clients[0], 'snapshot', 'save', this.backup]);
     mkdirSync(join(this.volume.path, 'tmp'));
     this.volume.resize(4_096 - Math.floor(this.freeMiB()) + freeMiB);
@@ -81,7 +82,7 @@ export class World implements AsyncDisposable {
   /** The user's keys with their values, revisions and leases, and all leases of the cluster. */
   async readUserData() {
     const { kvs } = JSON.parse(await this.etcdctl('get --prefix /user/ --write-out json'));
-    return { kvs, leases: await this.etcdctl('lease list') };
+    return { kvs: kvs.map((kv) => ({ ...kv, value: hash('sha256', kv.value) })), leases: await this.etcdctl('lease list') };
   }
 
   /** etcd checks its quota at a write, against the size at the last commit. A snapshot forces a commit. */
@@ -92,7 +93,7 @@ export class World implements AsyncDisposable {
         timeout: 30_000,
       });
     const exited = this.members.filter(({ exitCode, signalCode }) => (exitCode ?? signalCode) !== null).length;
-    const put = await this.put('/other', 1).catch((error) => error.stderr);
+    const put = await this.etcdctl('put /other', 'value').catch((error) => error.stderr);
     return { exited, put, alarms: await this.etcdctl('alarm list').catch((error) => error.stderr) };
   }
 
@@ -107,8 +108,12 @@ export class World implements AsyncDisposable {
     rmSync(this.root, { recursive: true, force: true });
   }
 
-  private put(key: string, bytes: number): Promise<string> {
-    return this.etcdctl(`put ${key}`, randomBytes(bytes).toString('base64').slice(0, bytes));
+  /** Uses etcd's HTTP gateway, which is much cheaper than starting etcdctl. */
+  private async put(key: string, bytes: number): Promise<void> {
+    const body = JSON.stringify({ key: btoa(key), value: randomBytes(bytes).toString('base64') });
+    const response = await fetch(`${this.endpoints.split(',')[0]}/v3/kv/put`, { method: 'POST', body });
+    const text = await response.text();
+    if (!response.ok) throw new Error(text);
   }
 
   private async etcdctl(command: string, input = ''): Promise<string> {

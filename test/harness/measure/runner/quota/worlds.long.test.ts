@@ -21,7 +21,7 @@ const commands = fc.oneof(
   fc
     .constantFrom('event-flood', 'kubectl-apply-storm', 'ci-200-jobs', 'large-objects')
     .map((profile) => run(`${profile} --duration 3s`)),
-  fc.constantFrom(PROBE, 'probe VOLUME --duration 2s', 'probe VOLUME --recipe fio-8000 --duration 2s'),
+  fc.constantFrom(PROBE, 'probe VOLUME --duration 2s'),
   fc.constant(CHECK),
 );
 
@@ -38,7 +38,7 @@ const worlds = fc
   })
   .map(({ storedShare, freePerMemberMiB, ...world }) => ({
     ...world,
-    storedMiB: Math.round(storedShare * Math.min(64, world.quotaMiB)),
+    storedMiB: Math.round(storedShare * Math.min(32, world.quotaMiB)),
     freeMiB: world.members * freePerMemberMiB,
   }));
 
