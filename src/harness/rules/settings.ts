@@ -38,7 +38,7 @@ export type TimeoutState = Pick<CurrentState, keyof Timeouts | 'distribution'>;
 /** Source: k3s pkg/etcd/etcd.go, which RKE2 uses too. */
 export const K3S_TIMEOUTS: Timeouts = { heartbeatMs: 500, electionMs: 5_000 };
 /** Defaults above etcd's. Source: kubespray roles/etcd_defaults/defaults/main.yml. */
-const DISTRIBUTION_TIMEOUTS: Readonly<Record<string, Timeouts>> = {
+export const DISTRIBUTION_TIMEOUTS: Readonly<Record<string, Timeouts>> = {
   k3s: K3S_TIMEOUTS,
   rke2: K3S_TIMEOUTS,
   kubespray: { heartbeatMs: 250, electionMs: 5_000 },

@@ -17,6 +17,8 @@ const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 /** The alert threshold of the largest quota that etcd recommends. For a given cluster, use `maxDatabaseBytes`. */
 export const MAX_DATABASE_BYTES = quotaFullShare.value * quotaMax.value;
 
+export const STANDARD_QUOTAS_BYTES = [quotaDefault.value, 2 * quotaDefault.value, quotaMax.value];
+
 /** The database size and current quota of an existing etcd. */
 export interface CurrentDatabase {
   /** Undefined if the source does not show them. The sizes and the quota are then those of the whole cluster. */
@@ -146,7 +148,7 @@ export function minQuotaFor(databaseBytes: number, { fileBytes = 0, quotaBytes =
   if (quotaBytes >= quotaMax.value && bytes < quotaBytes) return quotaBytes;
   const fits = (quota: number): boolean => quota > 0 && !isNearQuota(bytes, quota);
   const step = quotaDefault.value;
-  const standardQuota = [quotaBytes, step, 2 * step, quotaMax.value].find(fits);
+  const standardQuota = [quotaBytes, ...STANDARD_QUOTAS_BYTES].find(fits);
   return standardQuota ?? (Math.floor(bytes / quotaFullShare.value / step) + 1) * step;
 }
 
@@ -209,11 +211,22 @@ export function minVolumeFor(quotaBytes: number, walBytes = IDLE_WAL_BYTES): num
   return DATABASE_COPIES * quotaBytes + walBytes;
 }
 
-/** Adds the volume sizes. The recommended size leaves room for the filesystem, or for one backup if that is larger. */
+/** The size that leaves room for the filesystem, or for one backup if that is larger. It judges a volume that exists. */
+export function neededVolumeBytes({
+  minVolumeBytes,
+  databaseBytes,
+}: Pick<Sizing, 'minVolumeBytes' | 'databaseBytes'>): number {
+  return Math.max(minVolumeBytes / USABLE_SHARE, minVolumeBytes + databaseBytes);
+}
+
+/** The size to buy for a need. */
+export function roundUpVolume(bytes: number): number {
+  return VOLUME_STEP_BYTES * Math.ceil(bytes / VOLUME_STEP_BYTES);
+}
+
 export function withVolumeSizes(sizing: Omit<Sizing, 'minVolumeBytes' | 'volumeBytes'>): Sizing {
-  const minVolumeBytes = minVolumeFor(sizing.quotaBytes, sizing.walBytes);
-  const bytes = Math.max(minVolumeBytes / USABLE_SHARE, minVolumeBytes + sizing.databaseBytes);
-  return { ...sizing, minVolumeBytes, volumeBytes: VOLUME_STEP_BYTES * Math.ceil(bytes / VOLUME_STEP_BYTES) };
+  const sized = { ...sizing, minVolumeBytes: minVolumeFor(sizing.quotaBytes, sizing.walBytes) };
+  return { ...sized, volumeBytes: roundUpVolume(neededVolumeBytes(sized)) };
 }
 
 /** Merges sizings into one that covers all of their workloads. */

@@ -93,7 +93,7 @@ it('recommends the same quota and volume size throughout a plan report', async (
     const { volumeBytes, minVolumeBytes } = result.order.sizing;
     const [recommendedGiB, minimumGiB] = [volumeBytes / GIB, minVolumeBytes / GIB];
     const row = result.answer.rows.find(({ resource }) => resource === 'sizeBytes');
-    if (row) expect(row.atHorizon).toBe(volumeBytes);
+    if (row) expect(10 * GIB * Math.ceil(row.atHorizon / (10 * GIB))).toBe(volumeBytes);
     expect(minimumGiB).toBeGreaterThan((2 * quotaBytes) / GIB);
     expect(recommendedGiB).toBeGreaterThan(minimumGiB);
     for (const size of all(text, `(?:each volume to|requires volumes of) ${SIZE}`))

@@ -60,9 +60,10 @@ it.each([
   [`${WRITER} --etcd-version 3.4`, 'short', ['snapshot-count']],
   [`${WRITER} --etcd-version 3.6`, 'fits', []],
   ['--provider eks --set system=tekton --jobs 104', 'unknown', ['measure-database']],
-  ['--nodes 120 --jobs 300 --disk gp3', 'tight', ['raise-quota']],
-  ['--nodes 3000 --growth 0 --instance m7i.xlarge --etcd-version 3.6', 'short', ['raise-quota', 'larger-host']],
-  ['--nodes 800 --instance r6i.large --dedicated-host', 'fits', []],
+  ['--nodes 120 --jobs 300 --disk gp3', 'short', ['raise-quota']],
+  ['--nodes 3000 --growth 0 --instance m7i.xlarge --etcd-version 3.6', 'short', ['raise-quota', 'larger-host', 'measure-database']],
+  ['--nodes 800 --instance r6i.large --dedicated-host', 'unknown', ['measure-database']],
+  ['--nodes 800 --instance r6i.large --dedicated-host --quota 4GiB', 'fits', []],
   ['--nodes 2000 --distribution openshift --cpus 32 --memory 128GiB --disk gp3', 'unknown', ['measure-control-plane']],
   ['--nodes 400 --cpus 4 --memory 8GB --distribution k3s --disk gp3', 'fits', []],
   ['--nodes 400 --cpus 4 --memory 6GiB --distribution k3s --disk gp3', 'tight', ['larger-host']],
@@ -122,7 +123,7 @@ it('names the quota that the jobs need, and the instance’s cap, when the quota
     render(await plan(`--nodes 50 --jobs 300 --instance ${type} --disk gp3:50GiB --quota 2GiB`), 'text', {
       summary: true,
     });
-  expect(await on('m6i.xlarge')).toMatch(/raise\sthe\squota\sto\s8\sGiB/i);
+  expect(await on('m6i.xlarge')).toMatch(/raise\sthe\squota\sto\s4\sGiB/i);
   expect(await on('m6i.large')).toMatch(/77\sMiB\/s \(instance\)/);
 });
 

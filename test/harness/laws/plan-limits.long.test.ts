@@ -37,7 +37,7 @@ it.each([5, 60, 300])('recommends a host that carries the %i jobs asked about', 
 it('dates the current quota as the outlook does, and raises it for free', async () => {
   const result = await plan('--nodes=400 --disk=gp3 --quota=512MiB');
   expect(result.answer.actions.at(-1)).toMatchObject({ id: 'raise-quota', kind: 'setting', day: result.outlook.day });
-  expect(result.order.sizing.quotaBytes).toBe(8 * GIB);
+  expect(result.order.sizing.quotaBytes).toBe(2 * GIB);
 });
 
 it.each(['hdd', 'sd-card'])('lets %s carry nothing', async (disk) => {

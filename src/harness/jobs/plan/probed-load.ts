@@ -2,6 +2,8 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { hasKnownRates, observeProfile } from '../../measure/capacity/sources/from-profile.ts';
+import { DEFAULT_HORIZON } from '../../measure/capacity/defaults.ts';
+import { withRetention } from '../../measure/capacity/space/sizing.ts';
 import type { Cluster } from '../../measure/capacity/estimate/cluster.ts';
 import { defaultSizing, growingLoad, type GrowingLoad, jobLoadOf } from './solve/growing-load.ts';
 import { plannedSize } from '../../rules/planning/chosen.ts';
@@ -118,7 +120,19 @@ function selectWorkload(args: LoadDescription, profiles: readonly Profile[]): Pr
   // If no profile has a known write rate, the probe uses its default workload, which is unrelated to the node count.
   const cluster = statedCluster(profile ? args : { ...args, nodes: undefined, pods: undefined }, probed);
   const jobs = otherProfiles.length > 0 || args.isReplayed ? undefined : jobsWorkload(profile, sizeBytes);
-  return { ...(jobs ?? (profile && { profile, otherProfiles })), database, cluster };
+  const replayed = (): ProbedLoad | undefined =>
+    profile && { profile, otherProfiles, ...definedOf({ plannedDatabase: plannedMemory(probed, sizeBytes) }) };
+  return { ...(jobs ?? replayed()), database, cluster };
+}
+
+/** The memory that a plan reserves for the most demanding profile. The probe's own database decides the maintenance times. */
+function plannedMemory(profiles: readonly Profile[], databaseBytes: number | undefined): ProbedLoad['plannedDatabase'] {
+  const [largest] = profiles
+    .filter((profile) => hasKnownRates(profile) && hasPacedWrites(profile))
+    .map((profile) => withRetention(clusterFromLoad(observeProfile(profile), databaseBytes), DEFAULT_HORIZON))
+    .map((cluster) => probedCluster(cluster).database())
+    .sort((a, b) => b.reserveBytes - a.reserveBytes);
+  return largest && { fileBytes: largest.fileBytes, reserveBytes: largest.reserveBytes };
 }
 
 /** A probe does not know etcd's version, so its memory reservation assumes today's default snapshot count, and says so. */

@@ -18,7 +18,7 @@ import { OPENSHIFT_QUOTA_BYTES } from '../../rules/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
 import type { ManagedProvider, Plan, Version2Plan } from '../../results/plan.ts';
 import { formatBytes, formatMs } from '../../base/format/figures.ts';
-import { clusterField, type StatedCluster } from '../../results/run/index.ts';
+import { clusterField } from '../../results/run/index.ts';
 import { largeQuotaText } from '../../rules/maintenance.messages.ts';
 import { commandLineFor, type TaskContext } from '../../measure/setup/context.ts';
 import { givenFlags } from '../../measure/setup/options/options.ts';
@@ -88,7 +88,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     isStrict: args.strictCommits,
     peerRttMs: args.peerRttMs ?? known.peerRttMs,
     nowMs: context.clock.wallMs(),
-    target: resolveWhatIf(clusters, args.whatIf, stated),
+    target: resolveWhatIf(clusters, args.whatIf),
     givenParameters,
     arePodsGiven: (stated.pods ?? args.whatIf?.pods) !== undefined,
     isGrowthAssumed: growth.origin === 'assumed',
@@ -168,6 +168,7 @@ function withOptions(
   return {
     ...withGivenSize(cluster, args.databaseBytes, args.databaseInUse),
     ...(present && { present }),
+    distribution,
     ...(distribution === 'openshift' && { defaultQuotaBytes: OPENSHIFT_QUOTA_BYTES, isSnapshotCountFixed: true }),
     // k3s runs etcd in the same process as the rest of the control plane.
     ...(distribution === 'k3s' && { heap: undefined }),
@@ -194,6 +195,7 @@ function planWarnings(plan: Plan, args: PlanArguments, { managed, named, prices 
     : [
         ...largeQuotaWarnings(plan),
         ...peerRttWarnings(plan),
+        ...evenMemberWarnings(plan),
         ...(args.instance ? instanceWarnings(args.instance, named) : []),
       ];
   const priceWarnings = prices?.listWarnings(planned) ?? [];
@@ -234,6 +236,14 @@ function instanceWarnings(
 function largeQuotaWarnings(plan: Plan): string[] {
   const { sizing, maintenance } = plannedSize(plan).order;
   return sizing.maxQuotaBytes && maintenance ? [largeQuotaText(sizing.maxQuotaBytes, maintenance)] : [];
+}
+
+function evenMemberWarnings({ members }: Plan): string[] {
+  const text =
+    members === 2
+      ? 'A cluster of 2 members stops if either one fails. Use 3 members.'
+      : `A cluster of ${members} members tolerates no more failures than one of ${members - 1}. Use an odd number of members.`;
+  return members % 2 === 0 ? [text] : [];
 }
 
 function peerRttWarnings({ network }: Plan): string[] {
@@ -278,11 +288,7 @@ function inputOrigin(given: unknown, measured: unknown): Input['origin'] {
 }
 
 /** Validates --what-if. Scaling is proportional, so each scaled count must start above zero. */
-function resolveWhatIf(
-  clusters: readonly Cluster[],
-  whatIf: Size | undefined,
-  stated: StatedCluster,
-): Size | undefined {
+function resolveWhatIf(clusters: readonly Cluster[], whatIf: Size | undefined): Size | undefined {
   if (whatIf === undefined) return undefined;
   for (const name of ['nodes', 'pods'] as const) {
     if (whatIf[name] !== undefined && clusters.every((cluster) => cluster[name] === 0)) {
@@ -297,10 +303,9 @@ function resolveWhatIf(
       '--what-if: this cluster has no CI jobs: describe the current jobs first, such as --nodes 50 --set jobs=200',
     );
   }
-  const arePodsAssumed =
-    stated.pods === undefined &&
-    (stated.nodes !== undefined || clusters.some(({ leftOut }) => leftOut === 'operators'));
-  return { pods: arePodsAssumed && whatIf.nodes ? PODS_PER_NODE * whatIf.nodes : undefined, ...whatIf };
+  // Nodes bring their pods.
+  const { nodes, pods } = maxBy(clusters, (cluster) => cluster.nodes);
+  return { pods: whatIf.nodes && (pods * whatIf.nodes) / nodes, ...whatIf };
 }
 
 function hasValue([, value]: readonly [string, string]): boolean {

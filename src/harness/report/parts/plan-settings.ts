@@ -1,7 +1,8 @@
 /** A plan's `settings` as a line, a card and snippets. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { formatBytes, formatCount, formatMs } from '../../base/format/figures.ts';
+import { formatBytes, formatMonth, formatCount, formatMs } from '../../base/format/figures.ts';
 import { NEVER_LOWERED_DEFAULTS } from '../../rules/settings.ts';
+import { neededVolumeBytes } from '../../rules/sizing.ts';
 import type { Plan } from '../../results/plan.ts';
 import { resizeFirstText } from '../../rules/sizing.messages.ts';
 import type { Blocks, Figure, FigurePanel } from '../blocks.ts';
@@ -10,7 +11,7 @@ import { isTimeout } from '../settings-text.ts';
 import { joined } from './phrases.ts';
 import { SETTINGS_TITLE } from '../settings/setting-rows.ts';
 import { type Snippets, snippetsSection, snippetText } from '../settings/snippets.ts';
-import { findAction, findRow, isNewCluster, plannedSize, shownDisk } from './stored-plan.ts';
+import { findAction, findRow, grows, isNewCluster, plannedSize, shownDisk } from './stored-plan.ts';
 
 type Setting = Plan['settings'][number];
 
@@ -56,10 +57,10 @@ export function settingsText(plan: Plan): string {
 }
 
 /** What the settings need of the volume and the host. */
-function settingsNote(plan: Plan): string {
+function settingsNote(plan: Plan, until = ''): string {
   // The reservation covers today's file, which a host that needs a defragmentation cannot hold.
   const bytes = findAction(plan, 'shrink-file') ? undefined : plan.host?.reserveBytes;
-  const reserve = bytes !== undefined && `Reserve ${formatBytes(bytes)} for etcd, with no memory limit.`;
+  const reserve = bytes !== undefined && `Reserve ${formatBytes(bytes)} for etcd${until}, with no memory limit.`;
   return joined([quotaVolumeText(plan), reserve], ' ');
 }
 
@@ -68,12 +69,17 @@ function quotaVolumeText(plan: Plan): string | undefined {
   const quota = plan.settings.find(({ setting }) => setting === 'quota-backend-bytes');
   if (!quota || isStep(plan, quota) || Number(quota.recommended) <= (findRow(plan, 'quotaBytes')?.has ?? Infinity))
     return undefined;
-  const { volumeBytes } = plannedSize(plan).order.sizing;
-  const isHeld = (findRow(plan, 'sizeBytes')?.has ?? 0) >= volumeBytes;
-  return isHeld ? undefined : `That quota needs a ${formatBytes(volumeBytes)} volume.`;
+  const { sizing } = plannedSize(plan).order;
+  const isHeld = (findRow(plan, 'sizeBytes')?.has ?? 0) >= neededVolumeBytes(sizing);
+  return isHeld ? undefined : `That quota needs a ${formatBytes(sizing.volumeBytes)} volume.`;
 }
 
-export function settingsCard(plan: Plan, note = settingsNote(plan)): FigurePanel {
+/** A card stands apart from the rows, so it names the date that its reservation is for. */
+function cardNote(plan: Plan): string {
+  return settingsNote(plan, grows(plan) ? ` through ${formatMonth(plan.horizon.until)}` : '');
+}
+
+export function settingsCard(plan: Plan, note = cardNote(plan)): FigurePanel {
   const notes: Partial<Record<Setting['answer'], string>> = { change: 'change', set: 'or yours, if higher' };
   const figures = plan.settings.map((setting): Figure => {
     const { label, value } = wordsOf(setting);

@@ -13,12 +13,20 @@ export interface Setup {
   readonly quota: Quota;
   readonly snapshotCount: number;
   /** The steps that free space. Undefined until they are taken. */
-  readonly remedies?: readonly Remedy[] | undefined;
+  readonly remedies?: Remedies | undefined;
   readonly volume?: Volume | undefined;
   readonly host?: Host | undefined;
   readonly network?: Plan['network'];
   /** The multiple of today's load that a run sustained. Set only if the plan needs more. */
   readonly testedLoad?: number | undefined;
+}
+
+export interface Remedies {
+  /** The month in which the steps are taken. Only compaction is turned on at once. */
+  readonly month: number;
+  readonly steps: readonly Remedy[];
+  /** The cluster keeps its objects and writes, although a step says to remove some. */
+  readonly skipsRemovals?: boolean;
 }
 
 export interface Quota {
@@ -83,6 +91,8 @@ export interface Demand {
   /** The part of `disk` that is fast to compute. */
   readonly writes: () => WriteLoad;
   readonly disk: () => DiskLoad;
+  /** The size below which a volume is short. A raise of the quota that only an estimate calls for does not count. */
+  readonly minVolumeBytes: () => number;
   readonly memory: () => MemoryUse;
   /** The memory in each case that a measurement would rule out. */
   readonly highMemory: () => readonly { readonly use: MemoryUse; readonly measure: Measurement }[];
@@ -112,11 +122,16 @@ export interface Check {
 /** One per resource. Returns undefined if the resource is not checked. */
 export type Rule = (setup: Setup, demand: Demand) => Check | undefined;
 
-export function stateOf({ has, hasMinimum, hasMargin, high, fault }: Check): State {
+export function stateOf(check: Check): State {
+  const { hasMinimum, hasMargin, fault } = check;
   if (!hasMinimum) return 'short';
   if (fault) return fault.state;
   if (!hasMargin) return 'tight';
-  return high && high.need > (has ?? 0) ? 'unknown' : 'fits';
+  return lacksHighEstimate(check) ? 'unknown' : 'fits';
+}
+
+export function lacksHighEstimate({ has, high }: Check): boolean {
+  return high !== undefined && high.need > (has ?? 0);
 }
 
 /** What would settle a check. Undefined unless it is unknown. */

@@ -54,7 +54,7 @@ interface Shortfall {
 export type FitRuling =
   | DiskState['ruling']
   | Ruling<'beyond-limits', { verdict: Verdict }>
-  | Ruling<'below-minimum' | 'undecided', { verdict: Verdict; check: ReturnType<typeof judgeDisk>[number] }>
+  | Ruling<'below-minimum' | 'undecided', { verdict: Verdict; check: DiskCheck }>
   | Ruling<
       'below-recommended' | 'unknown-savings' | 'slow-revocations',
       { verdict: Verdict; measured: number; needed: number }
@@ -98,7 +98,28 @@ function isVerifiedByProbe(model: DiskModel, load: WriteLoad): boolean {
   return modelQuantileMs(model, 0.99) < thinMargin.value * walFsyncHealthyP99.value && hasMinimumSpeed(model, load, 0);
 }
 
-/** Lists the resources that fall short. No margin is required if a probe has verified the volume for this load. */
+/** How a resource is compared with a load: with which burst allowance, and whether it needs the safety margin. */
+interface Comparison {
+  readonly burstAllowanceS: number;
+  readonly needsMargin: boolean;
+}
+
+/** What a resource must meet. A probe that has verified the volume replaces the margin, and a probed size is all usable. */
+function requiredComparison(model: DiskModel, load: WriteLoad, resource: keyof Resources): Comparison {
+  const isMeasured = model.confidence === 'measured' && (resource === 'sizeBytes' || isVerifiedByProbe(model, load));
+  return isMeasured
+    ? { burstAllowanceS: model.savedS ?? MAX_BURST_BUCKET_S, needsMargin: false }
+    : { burstAllowanceS: model.savedS ?? 0, needsMargin: true };
+}
+
+/** The most favorable comparison that a probe under this load could justify. */
+function bestCaseComparison(model: DiskModel, load: WriteLoad): Comparison {
+  const mayPassProbe =
+    model.confidence === 'measured' && model.objection?.verdict !== 'fail' && !restsOnCredits(model, load);
+  return { burstAllowanceS: model.savedS ?? MAX_BURST_BUCKET_S, needsMargin: !mayPassProbe };
+}
+
+/** Lists the resources that fall short. */
 export function shortfalls(
   model: DiskModel,
   load: DiskLoad,
@@ -106,20 +127,18 @@ export function shortfalls(
   speed = speedUnderLoad(model, load),
 ): Omit<Shortfall, 'needs'>[] {
   const resources = knownResources(model, speed, sizeBytes);
-  const isProbed = model.confidence === 'measured';
-  const isVerified = isProbed && isVerifiedByProbe(model, load);
-  const mayPassProbe = isProbed && model.objection?.verdict !== 'fail' && !restsOnCredits(model, load);
-  const { savedS: maxSavedS = MAX_BURST_BUCKET_S } = model;
   const { basis, ruling } = diskState(model, load);
+  const exceedsMeasuredLimit = basis === 'measured' && ruling.verdict !== 'pass';
+  const limitingResource = exceedsMeasuredLimit ? (ruling.limit.resource ?? 'iops') : undefined;
   return RESOURCES.flatMap((resource) => {
     const has = resources[resource] ?? Infinity;
+    // A measurement replaces the estimates of the speed.
     if (basis !== 'estimated' && resource !== 'sizeBytes')
-      return basis === 'measured' && ruling.verdict !== 'pass' && resource === (ruling.limit.resource ?? 'iops')
-        ? { resource, has, isAssumed: false }
-        : [];
-    const hasMargin = !isVerified && !(isProbed && resource === 'sizeBytes');
-    if (isSufficient(resource, has, load, hasMargin ? (model.savedS ?? 0) : maxSavedS, hasMargin)) return [];
-    return { resource, has, isAssumed: isSufficient(resource, has, load, maxSavedS, !mayPassProbe) };
+      return resource === limitingResource ? { resource, has, isAssumed: false } : [];
+    const meets = ({ burstAllowanceS, needsMargin }: Comparison): boolean =>
+      isSufficient(resource, has, load, burstAllowanceS, needsMargin);
+    if (meets(requiredComparison(model, load, resource))) return [];
+    return { resource, has, isAssumed: meets(bestCaseComparison(model, load)) };
   });
 }
 
@@ -142,46 +161,74 @@ function exactSpeed(model: DiskModel, load: WriteLoad, speed: Speed): Speed | un
   return limits.length === 0 || doCreditsLast(baselineSpeed(limits), load) ? undefined : baselineSpeed(limits);
 }
 
-/** Judges a disk against a load. A disk below the minimum fails. */
+type DiskCheck = ReturnType<typeof judgeDisk>[number];
+
+/** Compares the disk with the minimum. If a measurement decides its speed, only its size is left to check. */
+function checkMinimum(model: DiskModel, load: DiskLoad, sizeBytes: number, speed: Speed): DiskCheck[] {
+  const checks = judgeDisk([
+    {
+      has: knownResources(model, speed, sizeBytes),
+      exact: exactSpeed(model, load, speed),
+      minimum: minimumNeed(load, model.savedS),
+      doubts: model.confidence === 'measured' ? probeDoubts(model) : [],
+    },
+  ]);
+  return diskState(model, load).basis === 'estimated' ? checks : checks.filter(({ id }) => id === 'size');
+}
+
+function judgeMinimum(checks: readonly DiskCheck[]): FitRuling[] {
+  return checks.flatMap((check): FitRuling[] => {
+    const { verdict } = check;
+    return verdict === 'pass' ? [] : [{ id: verdict === 'fail' ? 'below-minimum' : 'undecided', verdict, check }];
+  });
+}
+
+/** A shortfall that a burst allowance may cover is reported only if no other one is certain. */
+function judgeMargin(lacks: readonly Shortfall[]): FitRuling[] {
+  const certain = lacks.filter(({ isAssumed }) => !isAssumed);
+  return (certain.length > 0 ? certain : lacks).map(({ resource, has, needs, isAssumed }) => ({
+    id: isAssumed ? 'unknown-savings' : 'below-recommended',
+    verdict: 'inconclusive',
+    measured: has,
+    needed: needs,
+    unit: UNITS[resource],
+  }));
+}
+
+/** A report shows one fsync p99 per disk, which includes the wait for its IOPS limit. */
+function syncP99AtLimitMs(model: DiskModel, { basis, ruling }: DiskState, { iops }: Speed): number {
+  const measuredMs = basis === 'measured' && ruling.verdict === 'pass' ? ruling.limit.conditions?.syncP99Ms : undefined;
+  return measuredMs ?? Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / iops);
+}
+
+/** Judges a disk against a load: by its latency or its probe, by the minimum, and by the margin. The worst finding decides. */
 export function judgeFit(
   model: DiskModel,
   load: DiskLoad,
   sizeBytes = Infinity,
   speed = speedUnderLoad(model, load),
 ): DiskJudgement & { readonly ruling: FitRuling } {
+  const state = diskState(model, load);
   const isProbed = model.confidence === 'measured';
-  const has = knownResources(model, speed, sizeBytes);
-  const minimum = minimumNeed(load, model.savedS);
-  const { basis, ruling: own } = diskState(model, load);
-  const isEstimated = basis === 'estimated';
-  const checks = judgeDisk([
-    { has, exact: exactSpeed(model, load, speed), minimum, doubts: isProbed ? probeDoubts(model) : [] },
-  ]).filter(({ id }) => isEstimated || id === 'size');
+  const isEstimated = state.basis === 'estimated';
+  const checks = checkMinimum(model, load, sizeBytes, speed);
   const lacks = shortfallsWithNeeds(model, load, sizeBytes, speed);
-  const others: FitRuling[] = isEstimated ? judgeRevocations(model, load) : [];
-  for (const check of checks) {
-    const { verdict } = check;
-    if (verdict !== 'pass') others.push({ id: verdict === 'fail' ? 'below-minimum' : 'undecided', verdict, check });
-  }
-  const certain = lacks.filter(({ isAssumed }) => !isAssumed);
-  for (const { resource, has: measured, needs: needed, isAssumed } of certain.length > 0 ? certain : lacks) {
-    const id = isAssumed ? 'unknown-savings' : 'below-recommended';
-    others.push({ id, verdict: 'inconclusive', measured, needed, unit: UNITS[resource] });
-  }
-  // The probe's own finding takes precedence.
-  const all = isProbed && (!isEstimated || model.objection) ? [own, ...others] : [...others, own];
-  const ruling = worstFirst(all)[0]!;
-  const atLimitMs = basis === 'measured' && own.verdict === 'pass' ? own.limit.conditions?.syncP99Ms : undefined;
-  const syncP99Ms = atLimitMs ?? Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / speed.iops);
+  const estimates = [
+    ...(isEstimated ? judgeRevocations(model, load) : []),
+    ...judgeMinimum(checks),
+    ...judgeMargin(lacks),
+  ];
+  // Among equal verdicts, the probe's own finding takes precedence.
+  const hasProbeFinding = isProbed && (!isEstimated || model.objection !== undefined);
+  const ruling = worstFirst(hasProbeFinding ? [state.ruling, ...estimates] : [...estimates, state.ruling])[0]!;
+  const syncP99Ms = syncP99AtLimitMs(model, state, speed);
+  const hasMinimum = checks.every(({ verdict }) => verdict !== 'fail');
+  const hasMargin = lacks.every(({ isAssumed }) => isAssumed);
   return {
     verdict: ruling.verdict,
-    // A report shows one fsync p99 per disk, which includes the wait for its IOPS limit.
     ruling: ruling.id === 'p99' || ruling.id === 'assumed' ? { ...ruling, measured: syncP99Ms } : ruling,
     syncP99Ms,
-    meetsOrder:
-      isProbed && !restsOnCredits(model, load)
-        ? checks.every((check) => check.verdict !== 'fail')
-        : certain.length === 0,
+    meetsOrder: isProbed && !restsOnCredits(model, load) ? hasMinimum : hasMargin,
   };
 }
 

@@ -6,6 +6,7 @@ import type { Resources } from '../../results/run/index.ts';
 import { firstTrue } from '../../base/stats/index.ts';
 import { isWithinLimits } from '../disk/checks.ts';
 import { DEVICE_WRITES_PER_SYNC } from '../disk/writes.ts';
+import { neededVolumeBytes } from '../sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { type PredictedLatency, predictLatency, type Writes } from './predicted-latency.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
@@ -87,7 +88,7 @@ export function isSufficient(
   savedS: number,
   hasMargin: boolean,
 ): boolean {
-  if (resource === 'sizeBytes') return has >= load.sizing[hasMargin ? 'volumeBytes' : 'minVolumeBytes'];
+  if (resource === 'sizeBytes') return has >= (hasMargin ? neededVolumeBytes(load.sizing) : load.sizing.minVolumeBytes);
   if (hasMargin && resource === 'iops' && has < MIN_RECOMMENDED_IOPS) return false;
   const steps = Math.floor(has / (hasMargin ? SAFETY_FACTOR : 1) / STEPS[resource]);
   return (

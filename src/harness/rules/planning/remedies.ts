@@ -1,6 +1,5 @@
 /** Selects ways to reduce the database size. */
 import type { ManagedProvider, RemedyId, Contents } from '../../results/plan.ts';
-import type { Sizing } from '../../results/run/sizing.ts';
 import type { Ruling } from '../ruling.ts';
 import { MANAGED_SERVICES } from './managed.ts';
 
@@ -86,7 +85,7 @@ export function removalRemedy(name: string, writer = '', isKubernetes = true): R
 
 /** Whether a remedy is a setting or a routine operation. The others remove objects, or need another cluster. */
 export function canBeSet({ id, share }: Remedy): boolean {
-  return share === undefined && id !== 'find-objects' && id !== 'split-data' && id !== 'move-events';
+  return share === undefined && id !== 'split-data' && id !== 'move-events';
 }
 
 /** Users of a managed service can delete their own objects, but set only what the service exposes. */
@@ -96,14 +95,6 @@ export function canChange(id: Remedy['id'], managed: ManagedProvider | undefined
     id.startsWith('prune-') ||
     (id === 'shorter-event-ttl' && MANAGED_SERVICES[managed].hasEventTtl === true)
   );
-}
-
-/** The step that replaces a quota of `quotaBytes` with a larger one, if that is needed and possible. */
-export function largerQuota(quotaBytes: number, recommended: Sizing, managed: ManagedProvider | undefined): Remedy[] {
-  const { largestQuotaBytes: needed = 0 } = managed
-    ? MANAGED_SERVICES[managed]
-    : { largestQuotaBytes: recommended.quotaBytes };
-  return needed > quotaBytes ? [{ id: managed ? 'larger-tier' : 'raise-quota', needed, savesBytes: 0 }] : [];
 }
 
 /** The most that each remedy can free in a database whose contents are known, largest saving first. Only the JSON lists them. */

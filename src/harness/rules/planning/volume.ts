@@ -1,6 +1,7 @@
 /** The rules of a volume: its size, its IOPS, its throughput, and its health. */
 import { type DiskModel, isUnlisted, modelQuantileMs, type Speed } from '../../../common/disk-models/index.ts';
 import { worstFirst } from '../../results/run/index.ts';
+import { neededVolumeBytes } from '../sizing.ts';
 import { type Check, compareAmounts, type Demand, type Fault, NO_AMOUNTS, type Rule, type Setup } from './check.ts';
 import { diskState } from './disk-state.ts';
 import { diskSpeed, type FitRuling, isProbablySlow, judgeFit, judgeRevocations, shortfalls } from './fit.ts';
@@ -11,10 +12,14 @@ const NEEDS_PROBE = { state: 'unknown', measure: 'disk' } as const;
 
 export function sizeRule({ volume }: Setup, demand: Demand): Check | undefined {
   if (volume === undefined || volume.sizeBytes === Infinity) return undefined;
-  const { minVolumeBytes, volumeBytes } = demand.disk().sizing;
+  const { sizing } = demand.disk();
   // A probe measures free space, which needs no allowance for the filesystem.
-  const need = volume.model.confidence === 'measured' ? minVolumeBytes : volumeBytes;
-  return { resource: 'sizeBytes', basis: volume.basis, ...compareAmounts(volume.sizeBytes, minVolumeBytes, need) };
+  const need = volume.model.confidence === 'measured' ? sizing.minVolumeBytes : neededVolumeBytes(sizing);
+  return {
+    resource: 'sizeBytes',
+    basis: volume.basis,
+    ...compareAmounts(volume.sizeBytes, demand.minVolumeBytes(), need),
+  };
 }
 
 function speedRule(resource: keyof Speed): Rule {
@@ -75,7 +80,7 @@ export const CAPACITY_RULES = [...SPEED_RULES, confirmedHealthRule];
 /** Judges a probed volume as if it were large enough. */
 function judgeSpeed(model: DiskModel, load: DiskLoad): FitRuling {
   const { sizing } = load;
-  return judgeFit(model, { ...load, sizing: { ...sizing, minVolumeBytes: 0, volumeBytes: 0 } }).ruling;
+  return judgeFit(model, { ...load, sizing: { ...sizing, minVolumeBytes: 0, databaseBytes: 0 } }).ruling;
 }
 
 /** What speaks against a disk, apart from the amounts of its size and speed. */

@@ -99,7 +99,7 @@ it.each([
   ['--quota=2GiB --nodes=50', 'pass'],
   ['--quota=8GiB --nodes=50', 'fail'],
   ['--nodes=50', 'pass'],
-  ['--quota=2GiB --jobs=400', 'fail'],
+  ['--quota=2GiB --jobs=600', 'fail'],
 ])('judges a 10 GiB volume as the plan for %s does, whichever volume that plan had', async (flags, verdict) => {
   const planFor = (size) => planned(...flags.split(' '), `--disk=gp3:${size}`);
   const { minimum } = plannedNeeds(await planFor('100GiB'));

@@ -23,16 +23,16 @@ it.each([
   ['k3s on its own sizing', '--nodes 350 --months 0 --cpus 2 --memory 4GiB --distribution k3s --disk gp3', 'fits', []],
   ['kubeadm on the sizing of k3s', '--nodes 350 --months 0 --cpus 2 --memory 4GiB --distribution kubeadm --disk gp3', 'tight', ['larger-host']],
   ['400 nodes on 16 GiB today', '--nodes 400 --growth 0 --instance m6i.xlarge --disk gp3', 'fits', []],
-  ['5,000 nodes on 32 GiB', '--nodes 5000 --growth 0 --instance c5.4xlarge --disk gp3:50GiB:9000iops:500MiB/s --quota 8GiB --etcd-version 3.6', 'short', ['larger-host']],
+  ['5,000 nodes on 32 GiB', '--nodes 5000 --growth 0 --instance c5.4xlarge --disk gp3:50GiB:9000iops:500MiB/s --quota 8GiB --etcd-version 3.6', 'short', ['measure-database', 'larger-host']],
   ['less than one more node', '--nodes 24 --instance m5.xlarge --distribution openshift --disk gp3 --growth 1%/year', 'fits', []],
   ['an instance below the minimum', '--nodes 5 --instance t3.nano --dedicated-host --disk gp3 --etcd-version 3.6 --months 0', 'short', ['larger-host']],
   ['a host that fails later', '--nodes 500 --cpus 2 --memory 2GiB --dedicated-host --disk gp3 --growth 5% --etcd-version 3.6 --quota 8GiB', 'short', ['larger-host']],
   ['a slow link', '--nodes 100 --disk gp3 --peer-rtt-ms 40', 'unknown', ['test-network']],
   ['a volume without a margin of space', '--nodes 100 --disk gp3:18GiB --quota 8GiB', 'tight', ['upgrade-volume']],
   ['a small volume that holds the user’s quota', '--nodes 100 --disk gp3:10GiB --quota 2GiB', 'fits', []],
-  ['a small volume, and a quota that only the high estimate exceeds', '--nodes 1000 --disk gp3:10GiB --quota 2GiB --etcd-version 3.6', 'fits', []],
+  ['a small volume, and a quota that only the high estimate exceeds', '--nodes 1000 --disk gp3:10GiB --quota 2GiB --etcd-version 3.6', 'unknown', ['measure-database']],
   ['two small volumes that hold the user’s quota', '--nodes 100 --disk gp3:10GiB,io2:10GiB --quota 2GiB --dedicated-host', 'fits', []],
-  ['a quota that can be raised in time', '--nodes 350 --database-size 1.4GiB --growth 3% --quota 2GiB --disk gp3 --etcd-version 3.6', 'tight', ['compact', 'raise-quota']],
+  ['a quota that can be raised in time', '--nodes 350 --database-size 1.4GiB --growth 3% --quota 2GiB --disk gp3 --etcd-version 3.6', 'fits', ['compact', 'raise-quota']],
   ['a volume too small for the user’s quota', '--nodes 100 --disk gp3:10GiB --quota 8GiB', 'short', ['upgrade-volume']],
   ['a small volume that holds the default quota', '--nodes 100 --disk gp3:10GiB', 'fits', []],
   ['a volume too small for the default quota', '--nodes 100 --disk gp3:4GiB', 'short', ['upgrade-volume']],
@@ -82,11 +82,11 @@ it('shows the user’s volume beside a full quota, but no volume to order', asyn
 });
 
 it.each([
-  ['--nodes 10', 10],
-  ['--nodes 10 --quota 8GiB', 20],
-  ['--nodes 10 --quota 2GiB', 10],
+  ['--nodes 10', 5],
+  ['--nodes 10 --quota 8GiB', 19],
+  ['--nodes 10 --quota 2GiB', 5],
 ])('accepts a volume of the size that it needs for %s', async (flags, sizeGiB) => {
-  expect(row(await plan(`${flags} --disk gp3:100GiB`), 'sizeBytes').today).toBe(sizeGiB * GIB);
+  expect(Math.ceil(row(await plan(`${flags} --disk gp3:100GiB`), 'sizeBytes').today / GIB)).toBe(sizeGiB);
   expect((await plan(`${flags} --disk gp3:${sizeGiB}GiB`)).verdict).toBe('pass');
 });
 

@@ -143,6 +143,7 @@ describe('the resident memory of a member', () => {
     const cluster = {
       ...observedCluster(observed, { members: 3, compaction: APISERVER_COMPACTION }),
       version: running,
+      defaultQuotaBytes: 8 * GIB,
       ...changes,
     };
     const host = { given: { cpus: 8, memoryBytes: hostGiB * GIB }, isDedicated: true };

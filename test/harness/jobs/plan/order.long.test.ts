@@ -93,7 +93,7 @@ it('plans more memory for etcd 3.5, which keeps its Raft log until a snapshot', 
 });
 
 it('sizes the volume for the database, its defragmentation copy and a snapshot', async () => {
-  const plan = await planned('--nodes=5', '--object=secrets=1000000:3kB', '--months=0', '--disk=gp3:29GiB,gp3:30GiB');
+  const plan = await planned('--nodes=5', '--object=secrets=1000000:3kB', '--months=0', '--disk=gp3:19GiB,gp3:22GiB');
   expect([plan.order.sizing.quotaBytes, plan.diskSizeBytes]).toEqual([8 * 2 ** 30, 30 * 2 ** 30]);
   expect(plan.disks.map(({ meetsOrder }) => meetsOrder)).toEqual([false, true]);
 });

@@ -53,6 +53,7 @@ it('names another disk if the current disk cannot be upgraded', async () => {
   // Its burst credits carry today's load, so the row shows no need that its baseline would miss.
   expect(iops).toMatchObject({ state: 'tight', has: 2300, today: null, atHorizon: 2800 });
   expect(answer.actions).toMatchObject([
+    { id: 'measure-database' },
     { id: 'probe' },
     {
       id: 'upgrade-volume',
@@ -62,10 +63,10 @@ it('names another disk if the current disk cannot be upgraded', async () => {
   ]);
 });
 
-it.each(['--nodes=30', '--object=locks=200:500B:200/s'])(
+it.each(['--nodes=30', '--object=locks=200:500B:200/s --auto-compaction-retention=5m'])(
   'fails a volume that is 1 IOPS below the minimum for %s',
   async (flag) => {
-    const planWith = (iops: number) => planned(flag, `--disk=ceph-rbd:50GiB:${iops}iops`);
+    const planWith = (iops: number) => planned(...flag.split(' '), `--disk=ceph-rbd:50GiB:${iops}iops`);
     const { minimum } = (await planWith(1000)).order;
     expect(await planWith(minimum!.iops - 1)).toMatchObject({
       verdict: 'fail',

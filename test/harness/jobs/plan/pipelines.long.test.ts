@@ -104,7 +104,8 @@ it.each([
   ['system=argo jobs=500', 'measure-first'],
   ['system=tekton jobs=20', 'ok'],
   [`${TEKTON} jobs=300`, 'measure-first'],
-  [`${TEKTON} jobs=300 job-duration=15m tasks=10`, 'ok'],
+  [`${TEKTON} jobs=300 job-duration=15m tasks=10`, 'measure-first'],
+  [`${TEKTON} jobs=200 job-duration=15m tasks=10`, 'ok'],
   ['system=argo jobs=500 run-size=300kB pod-size=10kB', 'beyond-limits'],
 ])(
   'passes a plan for CI jobs only if the database fits the quota even if the assumed object sizes are too low (%s: %s)',

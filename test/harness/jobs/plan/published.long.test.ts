@@ -11,7 +11,7 @@ it.each([
   ['--nodes=250', 'gp3', 'pass'],
   ['--nodes=500', 'gp3:3000iops:125MiB/s:220GiB', 'pass'],
   // RKE2's requirements.
-  ['--nodes=1300', 'gp3:20GiB', 'pass'],
+  ['--nodes=1300 --quota=8GiB', 'gp3:20GiB', 'pass'],
   // Gardener's former default.
   ['--nodes=1', 'gp2:80GiB', 'pass'],
 ])('agrees with published sizing guidance for %s on the disk %s (verdict: %s)', async (cluster, disk, expected) => {

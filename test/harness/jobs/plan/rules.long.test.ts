@@ -101,13 +101,16 @@ it('calls the quota unknown if keys accumulate, and gives the time to fill it', 
 describe('a quota that was not read', () => {
   it.each([
     ['--database-size 1500MiB --growth 0', 'fits'],
-    ['--database-size 1900MiB', 'unknown'],
+    ['--database-size 1900MiB', 'short'],
     ['--database-size 2500MiB', 'unknown'],
     ['--database-size 1900MiB --quota 2GiB', 'short'],
     ['--database-size 2500MiB --quota 8GiB', 'fits'],
   ])('with %s is %s', async (flags, state) => {
     const result = await plan(`--nodes 100 ${flags}`);
-    expect([result.answer.state, stepsOf(result).includes('read-quota')]).toEqual([state, state === 'unknown']);
+    expect([result.answer.state, stepsOf(result).includes('read-quota')]).toEqual([
+      state,
+      state !== 'fits' && !flags.includes('--quota'),
+    ]);
   });
 
   it.each([
@@ -279,7 +282,9 @@ it('restores writes before it splits the data', async () => {
 it('gives the size after the steps that its outlook has', async () => {
   const flags = '--object routes=50000:2kB:50/s --database-size 300MiB --quota 2GiB --auto-compaction-retention 1h';
   const result = await plan(flags);
-  expect(result.text).toContain(`or ${formatBytes(result.outlook.byMonth.at(-1).bytes)} after the steps`);
+  expect(result.text).toMatch(
+    new RegExp(`or ${formatBytes(result.outlook.byMonth.at(-1).bytes)} by \\w+ \\d+ after the steps`),
+  );
 });
 
 describe('plan --plan', () => {

@@ -16,11 +16,14 @@ it.each([
   ['--nodes=6 --disk=hdd --format=flags', /^--.*etcdmark: hdd fails this plan/],
   ['--nodes=100 --format=k3s', /etcd-arg\+: - "quota-backend-bytes=8589934592" $/],
   [
-    '--nodes=100 --jobs=200 --disk=gp3:10GiB --format=k3s',
-    /^# Resize the volume to 20 GiB before you set this quota. .*=8589934592"/,
+    '--nodes=100 --jobs=200 --disk=gp3:6GiB --format=k3s',
+    /^# Resize the volume to 20 GiB before you set this quota. .*=4294967296"/,
   ],
   ['--nodes=100 --disk=gp3:10GiB --format=k3s', /^# No changes needed/],
-  ['--nodes=100 --database-size=2GB --format=k3s', /^# quota-backend-bytes: at least 4294967296[^#]*higher. $/],
+  [
+    '--nodes=100 --database-size=2GB --format=k3s',
+    /^# These settings assume .* steps to free space. # quota-backend-bytes: at least 4294967296[^#]*higher. $/,
+  ],
   ['--object=a=50:1kB --compaction-interval=5m --quota=256MiB --format=flags', /^--quota-backend-bytes=268435456 /],
   ['--object=big=10:2MB --disk=gp3', /--max-request-bytes/],
 ])('prints the expected advice for plan %s', async (flags, text) => {

@@ -75,7 +75,11 @@ describe('the deletion of finished runs', () => {
     const [large, small] = await Promise.all(
       ['64GiB', '12GiB'].map((size) => plan(`${options} ${size} --set keep-finished=72h`)),
     );
-    expect([retention(large), retention(small), ids(small)]).toEqual(['6 h', '6 h', ['prune-tekton', 'larger-host']]);
+    expect([retention(large), retention(small), ids(small)]).toEqual([
+      '6 h',
+      '6 h',
+      ['prune-tekton', 'larger-host', 'measure-database'],
+    ]);
     expect(ids(await plan(`${options} 12GiB --set keep-finished=60m`))).toEqual([]);
   });
 
@@ -84,7 +88,7 @@ describe('the deletion of finished runs', () => {
     const [shared, alone] = await Promise.all(
       ['', ' --dedicated-host'].map((flag) => plan(`${options} --set keep-finished=24h${flag}`)),
     );
-    expect(shared.answer.actions[0].day > shared.horizon.from).toBe(true);
+    expect(shared.answer.actions.find(({ id }) => id === 'prune-tekton').day > shared.horizon.from).toBe(true);
     // Twice the memory of 12,500 pods.
     expect(memory(shared).atHorizon - memory(alone).atHorizon).toBeGreaterThan(6.4 * GIB);
   });

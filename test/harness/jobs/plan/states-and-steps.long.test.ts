@@ -13,7 +13,7 @@ const MORE_JOBS = '--nodes 150 --jobs 60 --what-if jobs=200 --instance m5.xlarge
 
 describe('the rows', () => {
   it('warn of a dated step, although the plan passes', async () => {
-    const result = await plan(MORE_JOBS);
+    const result = await plan('--nodes 100 --database-size 1000MiB --quota 2GiB --growth 100MB/month');
     expect([result.verdict, result.answer.state, result.reason]).toEqual(['pass', 'fits', 'ok']);
     expect(row(result, 'quotaBytes')).toMatchObject({ state: 'tight', needsOnlySetting: true });
   });
@@ -91,7 +91,7 @@ describe('what a plan judges', () => {
 
   it.each(['', ' --quota 2GiB'])('needs a larger volume only once the quota is raised%s', async (quota) => {
     const result = await plan(`--nodes 150 --jobs 200 --disk gp3:10GiB${quota}`);
-    const [resize, raise] = result.answer.actions;
+    const [resize, raise] = result.answer.actions.filter(({ kind }) => kind !== 'measurement');
     expect([resize.id, raise.id]).toEqual(['upgrade-volume', 'raise-quota']);
     expect(resize.day.slice(0, 7)).toBe(raise.day.slice(0, 7));
     expect(resize.day > result.horizon.from).toBe(true);
@@ -154,7 +154,7 @@ describe('the steps of a plan', () => {
     ['--nodes 800 --disk gp2:100GiB --database-size 1.7GiB --quota 2GiB', ['raise-quota', 'upgrade-volume']],
     [
       '--nodes 800 --jobs 400 --disk gp2:100GiB --compaction-interval 0 --database-size 1.5GiB --quota 2GiB',
-      ['auto-compact', 'raise-quota', 'upgrade-volume'],
+      ['auto-compact', 'upgrade-volume', 'raise-quota'],
     ],
     [
       '--nodes 300 --disk gp2:10GiB --compaction-interval 0 --database-size 1.95GiB --quota 2GiB',
@@ -252,7 +252,7 @@ describe('the steps of a plan', () => {
   );
 
   it('gives ci-200-jobs no job limit below the 200 jobs that fit', async () => {
-    const { verdict, answer } = await plan('--profile ci-200-jobs --disk gp3 --quota 2.2GiB');
+    const { verdict, answer } = await plan('--profile ci-200-jobs --disk gp3 --quota 2.75GiB');
     expect([verdict, answer.jobLimit]).toEqual(['pass', undefined]);
   });
 
@@ -440,7 +440,9 @@ describe('a limit', () => {
   });
 
   it('of --what-if nodes lists what it does not scale', async () => {
-    const result = await plan('--nodes 50 --pods 1500 --object secrets=5000:10kB --what-if nodes=200 --growth 0');
+    const result = await plan(
+      '--nodes 50 --pods 1500 --object secrets=5000:10kB --what-if nodes=200,pods=1500 --growth 0',
+    );
     expect(deciding(result)).toEqual([expect.stringMatching(/^The change adds no .*secrets/)]);
   });
 });

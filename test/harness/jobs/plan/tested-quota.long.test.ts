@@ -60,7 +60,7 @@ describe.each([
 
   it(`gets ${quotaGiB} GiB and a volume for it from advise and plan --run`, async () => {
     const advice = JSON.parse((await runCli(['advise', fileOf(run), '--json'])).stdout) as { sizing: Sizing };
-    const { order } = await planned('--run', fileOf(run), '--disk=gp3');
+    const { order } = await planned('--run', fileOf(run), '--provider=aws');
     for (const { quotaBytes, minVolumeBytes, walBytes } of [advice.sizing, order.sizing])
       expect([quotaBytes, minVolumeBytes]).toEqual([quotaGiB * GIB, 2 * quotaGiB * GIB + walBytes]);
   });

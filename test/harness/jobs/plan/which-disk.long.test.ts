@@ -23,7 +23,7 @@ describe('the stored comparison', () => {
     const [gp3, io2, fixed] = (await comparison('--jobs=200 --disk=gp3,io2,io2:2800iops')).disks;
     expect([gp3.iops, io2.iops, fixed.iops]).toEqual([3000, 3000, 2800]);
     expect(io2.sustains).toEqual(gp3.sustains);
-    expect(io2.pricePerMonth).toBe((await plan('--jobs=200 --disk=io2:3000iops')).disks[0].pricePerMonth);
+    expect(io2.pricePerMonth).toBe((await plan('--jobs=200 --quota=8GiB --disk=io2:3000iops')).disks[0].pricePerMonth);
   });
 
   it('gives no capacity for a drive class, a shared volume or an unlisted model', async () => {

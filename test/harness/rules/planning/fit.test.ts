@@ -34,7 +34,8 @@ it.each([
   [NEED.iops, NEED.mibPerS, 10, 'pass'],
   [SAVING.iops - 1, NEED.mibPerS, 10, 'inconclusive'],
   [NEED.iops, SAVING.mibPerS - 1, 10, 'inconclusive'],
-  [NEED.iops, NEED.mibPerS, 9, 'inconclusive'],
+  [NEED.iops, NEED.mibPerS, 9, 'pass'],
+  [NEED.iops, NEED.mibPerS, 4.5, 'inconclusive'],
   // It may save up more than is assumed.
   [LEAST.iops, LEAST.mibPerS, 10, 'inconclusive'],
   [LEAST.iops - 1, NEED.mibPerS, 10, 'fail'],

@@ -52,12 +52,15 @@ export function databaseText(plan: Plan): string {
   const isNamed = growthPerMonth + growthBytesPerMonth > 0 && !isAssumed;
   const rate = isNamed ? ` by ${isMeasured ? 'a measured ' : ''}${growthText(plan)}` : '';
   const isCompacted = order.sizing.isMeasured && order.sizing.autoCompaction !== undefined;
-  const after = outlook.byMonth ? formatBytes(outlook.byMonth.at(-1)!.bytes) : isCompacted && later;
+  const after = outlook.byMonth ? formatBytes(outlook.byMonth.at(-1)!.bytes) : later;
   const sizes = [
     today,
     changed && `${changed} after the change`,
     !isCompacted && !(changed ?? today).includes(later) && `growing${rate} to ${later}`,
-    after && (isCompacted || after !== later) && `or ${after} after the steps`,
+    // Without compaction there is no final size to compare with, so the size after the steps names its own date and growth.
+    isCompacted
+      ? `or ${after} by ${formatMonth(plan.horizon.until)} after the steps${rate && `, growing${rate}`}`
+      : after !== later && `or ${after} after the steps`,
   ];
   return `${order.sizing.isMeasured ? 'Database' : 'Estimated database'}: ${joined(sizes, ', ')}.`;
 }

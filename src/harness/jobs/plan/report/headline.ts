@@ -1,7 +1,7 @@
 /** A plan's headline: the decision in at most 25 words, from one of five templates. */
 import { capitalize, formatBytes, formatMonth, formatPercent } from '../../../base/format/figures.ts';
 import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
-import type { AnswerAction, AnswerRow } from '../../../results/plan-answer.ts';
+import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan } from '../../../results/plan.ts';
 import { fillTimeText } from '../../../rules/sizing.messages.ts';
 import { listText } from '../../../rules/look-up.messages.ts';
@@ -77,7 +77,7 @@ function emergencyText(plan: AnsweredPlan): string | undefined {
   if (newKeys && quota.state === 'unknown' && !plan.answer.rows.some(({ state }) => state === 'short'))
     return `${name ?? 'etcd'} may fill its quota in about ${fillTimeText(newKeys.fillsInS)}: it gains more keys than it loses.`;
   if (!isLacking(quota) || orderedHost(plan)) return undefined;
-  const { isMeasured, autoCompaction, quotaBytes, currentQuotaBytes } = plannedSize(plan).order.sizing;
+  const { isMeasured, autoCompaction, quotaBytes } = plannedSize(plan).order.sizing;
   const share = isMeasured && file && quota.has ? file.fileBytes / quota.has : 0;
   const start = `${name ?? 'etcd'} needs space now:`;
   if (share >= DEFAULT_THRESHOLDS.quotaFullShare.value) {
@@ -86,7 +86,7 @@ function emergencyText(plan: AnsweredPlan): string | undefined {
     return `${start} ${database} ${file!.isProjected ? 'would grow to' : 'is at'} ${formatPercent(share)} of ${limit}.`;
   }
   if (!autoCompaction?.fillsInS || findAction(plan, 'auto-compact')?.day !== plan.horizon.from) return undefined;
-  return `${name ?? 'etcd'} needs compaction now: without it, the history fills ${formatBytes(currentQuotaBytes ?? quotaBytes)} in about ${fillTimeText(autoCompaction.fillsInS)}.`;
+  return `${name ?? 'etcd'} needs compaction now: without it, the history fills ${formatBytes(quota.has ?? quotaBytes)} in about ${fillTimeText(autoCompaction.fillsInS)}.`;
 }
 
 function disksText(plan: ComparingPlan<AnsweredPlan>): string {
@@ -96,33 +96,18 @@ function disksText(plan: ComparingPlan<AnsweredPlan>): string {
   return `For ${subjectText(plan)}, ${diskChoiceText(plan)}${need ? `, but etcd needs ${need}` : ''}.`;
 }
 
-/** What the first step for a row does, by its code. Any other step for the quota removes data. */
-const REMEDIES: Readonly<Partial<Record<string, string>>> = {
-  'raise-quota': 'more quota',
-  'larger-tier': 'more quota',
-  'auto-compact': 'compaction',
-  'shorter-retention': 'less history',
-  'compact-sooner': 'less history',
-  compact: 'a defragmentation',
-  defragment: 'a defragmentation',
-  'shrink-file': 'a defragmentation',
-  'fewer-writes': 'less load',
-};
-
 function needText(plan: AnsweredPlan, row: AnswerRow): string {
   const { answer } = plan;
   const { resource, basis, needsOnlySetting } = row;
-  // A new cluster starts with the quota of its row.
-  const isRemedy = ({ id, kind }: AnswerAction): boolean =>
-    kind !== 'measurement' && !(id === 'raise-quota' && basis === 'recommended');
-  const step = answer.actions.find((action) => action.resource === resource && isRemedy(action));
+  const step = answer.actions.find((action) => action.resource === resource && action.kind !== 'measurement');
   if (step?.id === 'snapshot-count' && needsOnlySetting) return 'a lower snapshot count';
   if (findAction(plan, 'no-host') && partOf(row) === 'hosts') return 'larger hosts than any listed';
   if (basis === 'instance') return 'larger instances';
-  // Freeing space may or may not be enough.
-  if (resource === 'quotaBytes' && answer.actions.some(({ isConditional }) => isConditional)) return 'more free quota';
   const { noun, need = `more ${noun}` } = RESOURCE_WORDS[resource];
-  return REMEDIES[step?.id ?? ''] ?? (resource === 'quotaBytes' ? 'a smaller database' : need);
+  if (resource !== 'quotaBytes') return need;
+  // A new cluster starts with the quota of its row.
+  if (basis !== 'recommended' && findAction(plan, 'raise-quota')) return 'more quota';
+  return plan.order.sizing.isMeasured ? 'more free quota' : 'a smaller database';
 }
 
 /** The rows have the rest. */

@@ -43,7 +43,9 @@ function quotaReason(plan: Plan, isUnknown: boolean): Reason {
   if (isUnknown) return 'measure-first';
   if (plan.beyond !== undefined) return 'beyond-limits';
   const isInDoubt = plannedSize(plan).order.restsOnSizes ?? plan.outlook.state === 'uncertain';
-  return isInDoubt ? 'measure-first' : 'shrink-database';
+  const isOnlyRaised =
+    plan.outlook.assumption !== undefined && plan.outlook.steps.every(({ id }) => id === 'raise-quota');
+  return isInDoubt || isOnlyRaised ? 'measure-first' : 'shrink-database';
 }
 
 /** For a plan of release 1.7.0 or earlier that stored no reason. */

@@ -160,7 +160,7 @@ const REMEDIES: Wording<Remedy, readonly [text: string, command?: string], Comma
     `Split the data across several clusters, or limit its growth. Removing objects cannot keep it below ${formatBytes(needed!)}.`,
   ],
   'raise-quota': ({ needed, isConditional, isMinimum, volumeBytes, members }) => [
-    `${isConditional ? 'Unless the compaction frees most of the file, raise' : 'Raise'} the quota to ${formatBytes(needed!)}${isMinimum ? ', unless it is already larger' : ''}. This requires volumes of ${volumeBytes ? `${formatBytes(volumeBytes)} or more` : 'the recommended size'}. ${restartText(members)}`,
+    `${isConditional ? 'Unless the compaction frees most of the file, raise' : 'Raise'} the quota to ${formatBytes(needed!)}${isMinimum ? (isConditional ? ' or more' : ', unless it is already larger') : ''}. This requires volumes of ${volumeBytes ? `${formatBytes(volumeBytes)} or more` : 'the recommended size'}. ${restartText(members)}`,
     `--quota-backend-bytes=${needed}`,
   ],
   // Source: AWS, EKS best practices guide.

@@ -102,7 +102,7 @@ function* aboutAutoCompaction({ today: { cluster } }: Subject): Generator<Assump
 /** Assumed: a part below this share of the database does not change a plan. */
 const MIN_UNSCALED_SHARE = 0.05;
 
-/** --what-if scales only what belongs to the nodes, and to the pods if their number is assumed. */
+/** --what-if scales only what belongs to the nodes and their pods. */
 function* aboutChange({ isResized, today }: Subject, { needsNow, needs }: Estimates): Generator<Assumption> {
   if (!isResized) return;
   const unscaled = needsNow.kinds

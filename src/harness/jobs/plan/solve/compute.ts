@@ -58,7 +58,7 @@ export function computePlan(options: PlanOptions): { plan: ComputedPlan; solutio
     ...definedOf({
       growthBytesPerMonth,
       beyond: findExceededLimit(solution),
-      isQuotaFull: isQuotaFull(today) || undefined,
+      isQuotaFull: isQuotaFull(subject) || undefined,
       managed,
       presentQuotaBytes: currentQuotaBytes === undefined ? cluster.testedQuotaBytes : currentQuotaBytes,
       network: solution.current.network,
@@ -95,11 +95,9 @@ function describeAnswer(solution: Solution, needsNow: ComputedNeeds, needs: Comp
   };
 }
 
-function listWarnings({ workloads, fullest, horizon }: Subject): string[] {
-  return workloads.flatMap(({ cluster, space }) => {
+function listWarnings({ workloads, horizon }: Subject): string[] {
+  return workloads.flatMap(({ cluster }) => {
     const warnings = [...(cluster.warnings ?? []), ...slowListWarnings(grow(cluster, horizon))];
-    if (cluster.workload !== fullest.cluster.workload && space.due?.steps.some(({ savesBytes }) => savesBytes > 0))
-      warnings.push('This workload needs its own steps to stay within the quota. Plan it alone to see them.');
     return workloads.length > 1 ? warnings.map((text) => `${cluster.workload}: ${text}`) : warnings;
   });
 }

@@ -12,7 +12,6 @@ import { pointEstimate, readValue } from '../../../measure/capacity/estimate/est
 import { MONTH_S, scaleAt } from '../../../measure/capacity/estimate/growth.ts';
 import { estimateUsage, expectedDatabaseBytes, modelWalWrites } from '../../../measure/capacity/estimate/needs.ts';
 import { secondsUntilUsed } from '../../../measure/capacity/space/sizing.ts';
-import { isUncompacted } from '../../../measure/capacity/space/space.ts';
 import type { Subject, Workload } from './subject.ts';
 
 /** The volume is added once it is sized, because its name can leave out its size. */
@@ -48,32 +47,35 @@ export function describeSharing({ options, today, workloads }: Subject): Sharing
   return { distribution, apiserver: { bytes, nodes: today.cluster.nodes, liveBytes } };
 }
 
-/** Whether the database is at the alert of a known quota, or has a NOSPACE alarm. */
-export function isQuotaFull({ cluster, overhead }: Workload): boolean {
+/** The quota that an existing cluster is judged with. Undefined if it is not known, and the file is larger than the assumed one. */
+function judgedQuotaBytes({ cluster }: Workload): number | undefined {
+  const { alarms, quotaBytes: assumed } = currentState(cluster);
+  const knownBytes = cluster.present?.quotaBytes ?? configuredQuota(cluster.testedQuotaBytes);
+  const fileBytes = Math.max(cluster.measured?.fileBytes ?? 0, cluster.fileBytes ?? 0);
+  return knownBytes ?? (fileBytes <= assumed.value || alarms.value.length > 0 ? assumed.value : undefined);
+}
+
+/** Whether the database is at the alert of its quota, or has a NOSPACE alarm. */
+export function isQuotaFull({ today, isNew }: Subject): boolean {
+  const { cluster, overhead } = today;
   const isBlocked = currentState(cluster).alarms.value.includes('NOSPACE');
-  return isBlocked || isNearQuota(expectedDatabaseBytes(cluster, overhead), cluster.present?.quotaBytes ?? 0);
+  return isBlocked || (!isNew && isNearQuota(expectedDatabaseBytes(cluster, overhead), judgedQuotaBytes(today) ?? 0));
 }
 
 function currentQuota(subject: Subject): Quota {
   const { cluster, overhead } = subject.today;
   const { quotaBytes: readBytes, unread } = cluster.present ?? {};
   const { alarms, quotaBytes: assumed } = currentState(cluster);
-  const fillsInS = readBytes && isUncompacted(cluster) ? secondsUntilUsed(cluster, overhead, readBytes) : undefined;
-  if (alarms.value.length > 0 || isQuotaFull(subject.today) || (fillsInS ?? Infinity) < IMMINENT_S) {
-    const basis = readBytes && !unread ? 'current' : 'assumed';
-    return { bytes: readBytes ?? assumed.value, basis, fault: { state: 'short' } };
+  const bytes = judgedQuotaBytes(subject.today);
+  const isKnown = !unread && Boolean(readBytes ?? configuredQuota(cluster.testedQuotaBytes));
+  const fillsInS = bytes && !subject.isNew ? secondsUntilUsed(cluster, overhead, bytes) : undefined;
+  if (bytes && (alarms.value.length > 0 || isQuotaFull(subject) || (fillsInS ?? Infinity) < IMMINENT_S))
+    return { bytes, basis: isKnown ? 'current' : 'assumed', fault: { state: 'short' } };
+  if (unread || !bytes) {
+    const fault = { state: 'unknown', measure: 'quota' } as const;
+    return { bytes: assumed.value, basis: 'assumed', atMostBytes: readBytes ?? Infinity, fault };
   }
-  const knownBytes = unread ? undefined : (readBytes ?? configuredQuota(cluster.testedQuotaBytes));
-  const bytes = knownBytes ?? assumed.value;
-  const fileBytes = Math.max(cluster.measured?.fileBytes ?? 0, cluster.fileBytes ?? 0);
-  if (unread || (!knownBytes && isNearQuota(fileBytes, bytes)))
-    return {
-      bytes,
-      basis: 'assumed',
-      atMostBytes: readBytes ?? Infinity,
-      fault: { state: 'unknown', measure: 'quota' },
-    };
-  return { bytes, basis: knownBytes ? 'current' : 'default', fault: findDoubt(subject, bytes) };
+  return { bytes, basis: isKnown ? 'current' : 'default', fault: findDoubt(subject, bytes) };
 }
 
 function findDoubt({ today, horizon }: Subject, quotaBytes: number): Fault | undefined {

@@ -1,9 +1,18 @@
 /** What a cluster asks of a member with a given setup, on any day and at any size. */
 import { newCache } from '../../../../common/base/cache.ts';
 import { worstState } from '../../../rules/planning/answer.ts';
-import { applyRules, type Check, type Demand, type Rule, type Setup, stateOf } from '../../../rules/planning/check.ts';
+import {
+  applyRules,
+  type Check,
+  type Demand,
+  type Remedies,
+  type Rule,
+  type Setup,
+  stateOf,
+} from '../../../rules/planning/check.ts';
 import { wholeCount } from '../../../rules/planning/limits.ts';
-import { isNearQuota, maxQuotaOf, withVolumeSizes } from '../../../rules/sizing.ts';
+import type { Remedy } from '../../../rules/planning/remedies.ts';
+import { isNearQuota, minVolumeFor, withVolumeSizes } from '../../../rules/sizing.ts';
 import type { State } from '../../../results/plan-terms.ts';
 import { worstDatabaseBytes } from '../../../measure/capacity/estimate/assumed-size.ts';
 import { type Cluster, countPods, isWorkloadOnly } from '../../../measure/capacity/estimate/cluster.ts';
@@ -11,9 +20,10 @@ import { grow, MONTH_S, scaleAt, TODAY } from '../../../measure/capacity/estimat
 import { computeCpuUse, computeWriteLoad } from './estimate/load.ts';
 import { highMemoryUsage, memoryUsage } from './estimate/memory.ts';
 import { databaseSize, estimateUsage, expectedDatabaseBytes } from '../../../measure/capacity/estimate/needs.ts';
+import { currentState } from '../../../measure/capacity/estimate/current-state.ts';
+import { applyRemedy } from '../../../measure/capacity/space/remedies.ts';
 import { sizeCluster, uncompactedGrowth } from '../../../measure/capacity/space/sizing.ts';
-import { isUncompacted } from '../../../measure/capacity/space/space.ts';
-import type { Subject, Workload } from './subject.ts';
+import { isMeasured, type Subject, type Workload } from './subject.ts';
 
 export interface WorkloadDemand extends Demand {
   /** The cluster on that day, without the steps that free space. */
@@ -25,9 +35,25 @@ function lazy<Value>(compute: () => Value): () => Value {
   return () => cache(undefined, compute);
 }
 
-/** The contents after the steps that free space. A new cluster is sized for the whole load that was asked about. */
-export function afterRemedies({ isNew }: Subject, { space }: Workload): Cluster {
-  return isNew ? space.tuned : space.after;
+/** Tells apart the lists of steps that differ in their effect. */
+function stepsKey(steps: readonly Remedy[]): string {
+  return steps.map(({ id, kind, needed, share }) => [id, kind, needed, share]).join(';');
+}
+
+const remediedClusters = new WeakMap<Workload, Map<string, Cluster>>();
+
+export function afterSteps(workload: Workload, steps: readonly Remedy[]): Cluster {
+  const last = steps.at(-1);
+  if (last === undefined) return workload.cluster;
+  const known = remediedClusters.getOrInsertComputed(workload, () => new Map());
+  return known.getOrInsertComputed(stepsKey(steps), () =>
+    applyRemedy(afterSteps(workload, steps.slice(0, -1)), last, workload.overhead),
+  );
+}
+
+export function afterRemedies(workload: Workload, remedies: Remedies | undefined): Cluster {
+  const { steps = [], skipsRemovals } = remedies ?? {};
+  return afterSteps(workload, skipsRemovals ? steps.filter(({ share }) => share === undefined) : steps);
 }
 
 /** The hardware holds the database that the remedies leave, and takes the writes before them. `resize` changes today's cluster. */
@@ -39,20 +65,28 @@ export function demandOf(
   resize = (cluster: Cluster): Cluster => cluster,
 ): WorkloadDemand {
   const { horizon, options, isResized } = subject;
-  const { overhead, space } = workload;
+  const { overhead } = workload;
   const withCount = (cluster: Cluster): Cluster => ({
     ...resize(cluster),
     settings: { ...cluster.settings, snapshotCount },
     isSnapshotCountFixed: true,
   });
-  const isRemedied = remedies !== undefined && month >= (space.due?.months ?? Infinity);
-  const start = withCount(isRemedied ? afterRemedies(subject, workload) : workload.cluster);
+  const isRemedied = remedies !== undefined && month >= remedies.month;
+  const start = withCount(isRemedied ? afterRemedies(workload, remedies) : workload.cluster);
   const stored = grow(start, horizon, month);
   const cluster = isRemedied ? grow(withCount(workload.cluster), horizon, month) : stored;
   const bytes = lazy(() => expectedDatabaseBytes(stored, overhead));
   const quotaBytes = (): number => (isNearQuota(bytes(), quota.bytes) ? (quota.nextBytes ?? quota.bytes) : quota.bytes);
   const writes = lazy(() => computeWriteLoad(cluster, options.isStrict));
   const memory = lazy(() => memoryUsage(stored, overhead, quotaBytes()));
+  const disk = lazy(() => {
+    // etcd rejects writes at the quota, so the database never grows beyond it.
+    const databaseBytes = Math.min(bytes(), quotaBytes());
+    // Each volume must hold the largest quota of any member.
+    const heldBytes = Math.max(quotaBytes(), stored.present?.largestQuotaBytes ?? 0);
+    const sizing = withVolumeSizes({ ...sizeCluster(stored, overhead, TODAY), quotaBytes: heldBytes, databaseBytes });
+    return { sizing, databaseBytes, ...writes() };
+  });
   const hasLimits = cluster.hasKubernetes !== false && !options.managed;
   return {
     cluster,
@@ -61,27 +95,25 @@ export function demandOf(
     pods: () => Math.max(stored.pods, countPods(stored)),
     limited: hasLimits ? { nodes: cluster.nodes, pods: cluster.pods } : { nodes: 0, pods: 0 },
     databaseBytes: lazy(() => {
-      const history = remedies === undefined && isUncompacted(start) ? uncompactedGrowth(start, overhead) : undefined;
+      const history = remedies === undefined ? uncompactedGrowth(start, overhead) : undefined;
       return Math.max(bytes(), history ? history.usedBytes + month * MONTH_S * history.growthBytesPerS : 0);
     }),
     highDatabaseBytes: lazy(() => {
       const usage = estimateUsage(stored, overhead);
-      const worstBytes = worstDatabaseBytes(stored, usage);
-      // Growth triggers the alert in time, but an error in today's size does not. Unexplained data may grow with a --what-if.
+      const worstBytes = Math.max(worstDatabaseBytes(stored, usage), isMeasured(stored) ? 0 : usage.databaseBytes.high);
+      // A measured database triggers the alert in time, unless today's size is in doubt. Unexplained data may grow with a --what-if.
       const { high } = isResized && stored.unexplained ? usage.databaseBytes : databaseSize(start, overhead);
-      const mayFill =
-        high >= quota.bytes || isNearQuota(worstBytes, options.managed ? quota.bytes : maxQuotaOf(stored));
+      const mayFill = high >= quota.bytes || isNearQuota(worstBytes, quota.bytes);
       return mayFill ? Math.max(usage.databaseBytes.high, worstBytes) : undefined;
     }),
     writes,
-    disk: lazy(() => {
-      // etcd rejects writes at the quota, so the database never grows beyond it.
-      const databaseBytes = Math.min(bytes(), quotaBytes());
-      // Each volume must hold the largest quota of any member.
-      const heldBytes = Math.max(quotaBytes(), stored.present?.largestQuotaBytes ?? 0);
-      const sizing = withVolumeSizes({ ...sizeCluster(stored, overhead, TODAY), quotaBytes: heldBytes, databaseBytes });
-      return { sizing, databaseBytes, ...writes() };
-    }),
+    disk,
+    minVolumeBytes() {
+      const { minVolumeBytes, walBytes } = disk().sizing;
+      if (subject.isNew || isMeasured(start)) return minVolumeBytes;
+      const ownBytes = start.present?.largestQuotaBytes ?? currentState(start).quotaBytes.value;
+      return Math.min(minVolumeBytes, minVolumeFor(ownBytes, walBytes));
+    },
     memory,
     highMemory: lazy(() => highMemoryUsage(stored, overhead, memory(), quotaBytes())),
     cpu: lazy(() => computeCpuUse(cluster)),
@@ -99,15 +131,14 @@ export class Timeline {
 
   demands(setup: Setup, month = this.subject.horizon.months): readonly WorkloadDemand[] {
     const { quota, snapshotCount, remedies } = setup;
-    const key = [month, quota.bytes, quota.nextBytes, snapshotCount, remedies !== undefined].join();
+    const taken = remedies && (month >= remedies.month ? [remedies.skipsRemovals, stepsKey(remedies.steps)] : 'later');
+    const key = [month, quota.bytes, quota.nextBytes, snapshotCount, taken].join();
     return this.cache(key, () => this.subject.workloads.map((each) => demandOf(this.subject, each, setup, month)));
   }
 
   /** The months in which a need can peak, in order: today, just before the remedies, and the horizon. */
   peakMonths({ remedies }: Setup): number[] {
-    const { workloads, horizon } = this.subject;
-    const dueMonths = remedies ? workloads.flatMap(({ space }) => space.due?.months ?? []) : [];
-    return [...new Set([0, ...dueMonths.map((months) => 0.999 * months), horizon.months])].sort((a, b) => a - b);
+    return [...new Set([0, 0.999 * (remedies?.month ?? 0), this.subject.horizon.months])];
   }
 
   peaks(setup: Setup): WorkloadDemand[] {
@@ -125,8 +156,13 @@ export class Timeline {
 
   /** The first day on which any check passes `test`. Undefined if none does through the horizon. */
   firstDay(rules: readonly Rule[], setup: Setup, test: (check: Check) => boolean): string | undefined {
+    const month = this.firstMonth(rules, setup, test);
+    return month === undefined ? undefined : this.subject.forecast.dueDay(month);
+  }
+
+  firstMonth(rules: readonly Rule[], setup: Setup, test: (check: Check) => boolean): number | undefined {
     const holds = (month: number): boolean => this.checks(rules, setup, month).some(test);
     const month = this.peakMonths(setup).find(holds);
-    return month === undefined ? undefined : this.subject.forecast.firstDay(holds, month);
+    return month === undefined ? undefined : this.subject.forecast.firstMonth(holds, month);
   }
 }

@@ -22,9 +22,12 @@ export class Forecast {
   dayAfter(months: number): string {
     const now = new Date(this.nowMs);
     const year = now.getUTCFullYear();
+    const startMs = (month: number): number =>
+      Math.min(Date.UTC(year, month, now.getUTCDate()), Date.UTC(year, month + 1, 0));
     const month = now.getUTCMonth() + Math.floor(months);
-    const dayMs = Math.min(Date.UTC(year, month, now.getUTCDate()), Date.UTC(year, month + 1, 0));
-    return new Date(dayMs + 1000 * (months % 1) * MONTH_S).toISOString().slice(0, 10);
+    // February is shorter than the average month.
+    const dayMs = Math.min(startMs(month) + 1000 * (months % 1) * MONTH_S, startMs(month + 1));
+    return new Date(dayMs).toISOString().slice(0, 10);
   }
 
   /** Null beyond `maxMonths`. */
@@ -32,11 +35,16 @@ export class Forecast {
     return months <= maxMonths ? this.dayAfter(months) : null;
   }
 
-  /** The first day on which `holds` is true, given that it is in month `by`. That is tomorrow at the earliest, unless it holds now. */
-  firstDay(holds: (month: number) => boolean, by = this.months): string {
-    if (holds(0)) return this.today;
+  /** The months until just before `holds` is true, given that it is in month `by`. Zero only if it holds now. */
+  firstMonth(holds: (month: number) => boolean, by = this.months): number {
+    if (holds(0)) return 0;
     const monthAt = (step: number): number => Math.min(by, step / STEPS_PER_MONTH);
     const step = firstTrue(1, Math.ceil(by * STEPS_PER_MONTH), (each) => holds(monthAt(each)));
-    return this.dayAfter(Math.max(monthAt(step - 1), 86_400 / MONTH_S));
+    return Math.max(monthAt(step - 1), Number.EPSILON);
+  }
+
+  /** What is not due now is due tomorrow at the earliest. */
+  dueDay(months: number): string {
+    return months === 0 ? this.today : this.dayAfter(Math.max(months, 86_400 / MONTH_S));
   }
 }

@@ -1,8 +1,18 @@
 /** Reads a rule from today to the horizon, which gives a row of the answer. */
 import { definedOf } from '../../../../common/base/defined.ts';
 import { isAtLeast, worstState } from '../../../rules/planning/answer.ts';
-import { type Check, lacksMargin, type Rule, type Setup, stateOf } from '../../../rules/planning/check.ts';
+import {
+  type Check,
+  lacksHighEstimate,
+  lacksMargin,
+  type Remedies,
+  type Rule,
+  type Setup,
+  stateOf,
+} from '../../../rules/planning/check.ts';
+import { quotaRule } from '../../../rules/planning/quota.ts';
 import { canBeSet } from '../../../rules/planning/remedies.ts';
+import { maxQuotaOf } from '../../../rules/sizing.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { Timeline } from './demand.ts';
 import { MONTH_S } from '../../../measure/capacity/estimate/growth.ts';
@@ -28,7 +38,7 @@ export function readRow(
   const isPrevented =
     checks.some(({ hasMinimum }) => !hasMinimum) &&
     [0, Math.min(NOTICE_MONTHS, horizon.months)].every((month) => isAvoided(setup, month)) &&
-    (isAvoided(raised) || (remedies!.every(canBeSet) && isAvoided({ ...raised, remedies })));
+    (isAvoided(raised) || (remedies!.steps.every(canBeSet) && isAvoided({ ...raised, remedies })));
   const shownState = (check: Check): AnswerRow['state'] =>
     stateOf(isPrevented ? { ...check, hasMinimum: true } : check);
   const state = worstState(checks.map(shownState));
@@ -36,14 +46,12 @@ export function readRow(
     state === 'fits' ? null : timeline.firstDay(rules, setup, (check) => isAtLeast(shownState(check), state))!;
   const dueDay = state === 'short' ? timeline.firstDay(rules, setup, lacksMargin) : undefined;
   const [now, later] = [timeline.checks(rules, setup, 0), timeline.checks(rules, setup, horizon.months)];
-  const isOpen = checks.some(
-    (check) => shownState(check) === 'unknown' && check.high && check.high.need > (check.has ?? 0),
-  );
-  const isOnlyRaised =
-    now.every((check) => stateOf(check) === 'fits') && remedies!.every(({ id }) => id === 'raise-quota');
-  // A quota passes only if it can wait for its raise, and needs nothing else.
-  const canWait = last.resource === 'quotaBytes' ? isOnlyRaised : now.every((check) => stateOf(check) !== 'unknown');
-  const needsOnlySetting = state === 'tight' && canWait && timeline.state(rules, raised) === 'fits';
+  const isOpen = checks.some((check) => shownState(check) === 'unknown' && lacksHighEstimate(check));
+  const isSettled = (): boolean =>
+    last.resource === 'quotaBytes'
+      ? canWaitForRaise(timeline, setup, remedies!)
+      : now.every((check) => stateOf(check) !== 'unknown') && timeline.state(rules, raised) === 'fits';
+  const needsOnlySetting = state === 'tight' && isSettled();
   return {
     resource: last.resource,
     state,
@@ -58,6 +66,19 @@ export function readRow(
       needsOnlySetting: needsOnlySetting || undefined,
     }),
   };
+}
+
+/** Whether a later raise alone would be enough, even if the steps prefer other settings. Only a measured size shows that it can wait. */
+function canWaitForRaise(timeline: Timeline, setup: Setup, { steps }: Remedies): boolean {
+  const { today, options } = timeline.subject;
+  const largest = { ...setup, quota: { bytes: maxQuotaOf(today.cluster), basis: setup.quota.basis } };
+  return (
+    !options.managed &&
+    steps.every((step) => canBeSet(step) && step.id !== 'auto-compact') &&
+    timeline.state([quotaRule], setup, 0) === 'fits' &&
+    !timeline.checks([quotaRule], setup).some(lacksHighEstimate) &&
+    timeline.state([quotaRule], largest) === 'fits'
+  );
 }
 
 function highestNeed(checks: readonly Check[]): number | null {

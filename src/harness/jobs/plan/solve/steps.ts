@@ -1,6 +1,13 @@
 /** The steps from the current setup to the target: one for each field that changes, and a measurement for each open question. */
 import type { Action, Step } from '../../../rules/planning/answer.ts';
-import { lacksMargin, type Measurement, measurementFor, type Setup, stateOf } from '../../../rules/planning/check.ts';
+import {
+  lacksHighEstimate,
+  lacksMargin,
+  type Measurement,
+  measurementFor,
+  type Setup,
+  stateOf,
+} from '../../../rules/planning/check.ts';
 import { HOST_RULES, memoryRule } from '../rules/host.ts';
 import { kubernetesRule, networkRule, OTHER_RULES } from '../rules/other-rules.ts';
 import { quotaRule } from '../../../rules/planning/quota.ts';
@@ -10,7 +17,7 @@ import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts'
 import type { State } from '../../../results/plan-terms.ts';
 import { withPrice } from './choose-host.ts';
 import type { Choice } from './choose-setup.ts';
-import { describeAccumulation, otherEtcdQuotaBytes } from './current-setup.ts';
+import { describeAccumulation, isQuotaFull, otherEtcdQuotaBytes } from './current-setup.ts';
 import type { Timeline } from './demand.ts';
 import { listVolumeSteps } from './disks/volume-steps.ts';
 import { listSizeAssumptions, openPipelineParameters } from './inputs.ts';
@@ -37,7 +44,8 @@ export function listSteps(timeline: Timeline, current: Setup, choice: Choice, ro
   const raiseDay = remedies.find(isQuotaRaise)?.day;
   const volume = listVolumeSteps(timeline, current, choice, rows, raiseDay);
   // A cluster that is about to reject writes cannot wait for a measurement.
-  const measurement = current.quota.fault?.state === 'short' ? 'later-measurement' : 'measurement';
+  const isUrgent = current.quota.fault?.state === 'short' && !isAssumedFull(timeline.subject, current);
+  const measurement = isUrgent ? 'later-measurement' : 'measurement';
   const rankOfVolumeStep = ({ id, resource }: Action): Rank => {
     if (id === 'probe-new-volume') return 'later-measurement';
     if (id === 'probe' || id === 'check-durability' || id === 'repeat-search') return measurement;
@@ -65,6 +73,13 @@ export function isQuotaRaise(action: Action): boolean {
   return action.id === 'free-space' && action.remedy.id === 'raise-quota';
 }
 
+/** Whether only the assumed quota makes a measured database full. Looking that quota up may then save the other steps. */
+function isAssumedFull(subject: Subject, { quota }: Setup): boolean {
+  const { cluster } = subject.today;
+  const hasAlarm = Boolean(cluster.present?.alarms?.length);
+  return quota.basis === 'assumed' && !hasAlarm && isMeasured(cluster) && isQuotaFull(subject);
+}
+
 /** What is unknown now, or would be after the steps. The volume has its own measurements. */
 function listMeasurements(timeline: Timeline, current: Setup, target: Setup): Action[] {
   const { subject } = timeline;
@@ -74,7 +89,10 @@ function listMeasurements(timeline: Timeline, current: Setup, target: Setup): Ac
   // A quota has one fault, which must not hide the others.
   const { accumulatingBytesPerS, present } = subject.today.cluster;
   if (current.quota.fault && accumulatingBytesPerS) open.set('new-keys', 'quotaBytes');
-  if (present?.unread) open.set('quota', 'quotaBytes');
+  if (present?.unread || isAssumedFull(subject, current)) open.set('quota', 'quotaBytes');
+  // The high estimate reaches the quota's alert before the expected size does.
+  const fitsToday = !subject.isNew && timeline.state([quotaRule], current, 0) === 'fits';
+  if (fitsToday && timeline.checks([quotaRule], current).some(lacksHighEstimate)) open.set('database', 'quotaBytes');
   if (current.quota.fault?.state === 'unknown') open.set(current.quota.fault.measure, 'quotaBytes');
   for (const check of checks) {
     const measure = measurementFor(check);

@@ -22,7 +22,6 @@ import { computeOverhead, expectedDatabaseBytes, type Overhead } from '../../../
 import { Forecast } from './forecast.ts';
 import { type GivenObjects, withObjects } from '../measure/given-objects.ts';
 import { withRetention } from '../../../measure/capacity/space/sizing.ts';
-import { type Resolution, resolveSpace } from '../../../measure/capacity/space/space.ts';
 
 export interface PlanOptions {
   readonly cluster: Cluster;
@@ -73,8 +72,6 @@ interface HostOptions {
 export interface Workload {
   readonly cluster: Cluster;
   readonly overhead: Overhead;
-  /** The steps that keep the database within its quota. */
-  readonly space: Resolution;
 }
 
 export interface Subject {
@@ -85,8 +82,6 @@ export interface Subject {
   readonly workloads: readonly Workload[];
   /** The workload with the largest database today, before any --what-if. The current setup is read from it. */
   readonly today: Workload;
-  /** The workload whose steps the plan lists. */
-  readonly fullest: Workload;
   /** --what-if changes the nodes or the pods. */
   readonly isResized: boolean;
   readonly question: Answer['question'];
@@ -108,11 +103,10 @@ export function describeSubjects(options: PlanOptions): Record<'now' | 'planned'
   const horizon = { months, growthPerMonth, growthBytesPerMonth };
   const all = [options.cluster, ...otherWorkloads].flatMap((cluster) => calibrate(cluster, options, horizon) ?? []);
   if (all.length === 0) throw new UsageError(`${options.source}: no objects or writes to plan for`);
-  const scope = chooseScope(options);
-  const resolve = ({ cluster: given, overhead }: Omit<Workload, 'space'>): Workload => {
-    const cluster = withSlowLists(given, horizon);
-    return { cluster, overhead, space: resolveSpace(cluster, overhead, horizon, scope.isNew) };
-  };
+  const resolve = ({ cluster, overhead }: Workload): Workload => ({
+    cluster: withSlowLists(cluster, horizon),
+    overhead,
+  });
   const current = all.map(resolve);
   const today = maxBy(current, ({ cluster, overhead }) => expectedDatabaseBytes(cluster, overhead));
   const shared = {
@@ -120,19 +114,14 @@ export function describeSubjects(options: PlanOptions): Record<'now' | 'planned'
     horizon,
     forecast: new Forecast(horizon, options.nowMs),
     today,
-    ...scope,
+    ...chooseScope(options),
     ...selectPrices(options),
   };
   const describe = (unsorted: readonly Workload[], isResized: boolean): Subject => {
     const bytesAtHorizon = ({ cluster, overhead }: Workload): number =>
       expectedDatabaseBytes(grow(cluster, horizon), overhead);
     const workloads = unsorted.toSorted((a, b) => bytesAtHorizon(b) - bytesAtHorizon(a));
-    // A smaller --what-if cluster does not help one that is full today.
-    const due = [...workloads, ...current.filter(({ space }) => space.due?.months === 0)].filter(
-      ({ space }) => space.due,
-    );
-    const fullest = due.length > 0 ? maxBy(due, ({ space }) => -space.due!.months) : workloads[0]!;
-    return { ...shared, workloads, fullest, isResized, question: describeQuestion(workloads) };
+    return { ...shared, workloads, isResized, question: describeQuestion(workloads) };
   };
   const now = describe(current, false);
   if (target === undefined) return { now, planned: now };
@@ -142,7 +131,7 @@ export function describeSubjects(options: PlanOptions): Record<'now' | 'planned'
 }
 
 /** Adds the --object types, and matches the measured file and memory. Returns undefined for a workload that stores nothing. */
-function calibrate(given: Cluster, options: PlanOptions, horizon: Horizon): Omit<Workload, 'space'> | undefined {
+function calibrate(given: Cluster, options: PlanOptions, horizon: Horizon): Workload | undefined {
   assertPlannable({ ...options, cluster: given });
   const compacted = withRetention(given, horizon);
   const overhead = computeOverhead(compacted);

@@ -52,8 +52,7 @@ export function worstDatabaseBytes(cluster: Cluster, needs: Needs): number {
   const assumedShare = findAssumedSize(cluster, needs)?.share ?? 0;
   // The range of a pipeline's sizes already covers such an error.
   if (hasAssumedSizes(cluster)) return high;
-  if (assumedShare > 0) return Math.max(high, value * (1 + (MAX_SIZE_ERROR - 1) * assumedShare));
-  return cluster.present?.managed && cluster.measured === undefined ? high : 0;
+  return assumedShare > 0 ? Math.max(high, value * (1 + (MAX_SIZE_ERROR - 1) * assumedShare)) : 0;
 }
 
 function isSizeAssumed(cluster: Cluster, name: string): boolean {

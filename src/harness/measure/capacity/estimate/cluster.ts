@@ -81,6 +81,8 @@ export interface Cluster {
   readonly present?: CurrentDatabase | undefined;
   /** The quota of a run's members; null if unknown, or if etcdmark raised it. A quota in `present` takes precedence. */
   readonly testedQuotaBytes?: number | null;
+  /** The Kubernetes distribution, whose timeouts apply unless others are known. */
+  readonly distribution?: string | undefined;
   /** The distribution's default quota, if it differs from etcd's. */
   readonly defaultQuotaBytes?: number;
   /** The distribution has no setting for `--snapshot-count`. */

@@ -14,9 +14,12 @@ export function currentState(cluster: Cluster): Omit<CurrentState, 'distribution
   const { present = {}, given, settings = {}, measured, compactionOrigin = 'assumed' } = cluster;
   const { quotaBytes, managed, alarms } = present;
   const fileBytes = measured?.fileBytes ?? 0;
-  const isAtQuota = !managed && quotaBytes !== undefined && fileBytes >= (1 - FULL_TOLERANCE) * quotaBytes;
+  const defaultBytes = cluster.defaultQuotaBytes ?? quotaDefault.value;
+  // A larger file disproves the default.
+  const limitBytes = quotaBytes ?? (fileBytes <= defaultBytes ? defaultBytes : Infinity);
+  const isAtQuota = !managed && fileBytes >= (1 - FULL_TOLERANCE) * limitBytes;
   const observed = { heartbeatMs: settings.heartbeatIntervalMs, electionMs: settings.electionTimeoutMs };
-  const { heartbeatMs, electionMs } = resolveTimeouts({ given, observed });
+  const { heartbeatMs, electionMs } = resolveTimeouts({ given, observed, distribution: cluster.distribution });
   return {
     alarms: resolveKnown({ observed: alarms, assumed: isAtQuota ? ['NOSPACE'] : [] }),
     quotaBytes: resolveKnown({
@@ -24,7 +27,7 @@ export function currentState(cluster: Cluster): Omit<CurrentState, 'distribution
       observed: !managed && isQuotaRead(present) ? quotaBytes : undefined,
       assumed:
         (quotaBytes && (present.unread?.assumedBytes ?? quotaBytes)) ??
-        (alarms?.includes('NOSPACE') ? fileBytes : (cluster.defaultQuotaBytes ?? quotaDefault.value)),
+        (alarms?.includes('NOSPACE') ? fileBytes : defaultBytes),
     }),
     compaction: {
       value: cluster.replacedCompaction ?? cluster.compaction,

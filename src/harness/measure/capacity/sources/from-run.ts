@@ -1,14 +1,16 @@
 /** Builds the cluster model and the sizing for a run. */
 import { currentDatabase } from '../../../rules/current-database.ts';
 import { runMembers } from '../../../rules/run/members.ts';
-import { combineSizings, testedQuota } from '../../../rules/sizing.ts';
+import { isWorthwhile } from '../../../rules/planning/remedies.ts';
+import { combineSizings, isNearQuota, maxQuotaOf, testedQuota } from '../../../rules/sizing.ts';
 import { isMeasured, type Facts, type LoadObjects, type Run, type Sizing } from '../../../results/run/index.ts';
 import type { Cluster, UnexplainedSpace } from '../estimate/cluster.ts';
 import { measured } from '../estimate/estimate.ts';
 import { observedLoad } from './from-profile.ts';
-import { databaseSize, computeOverhead } from '../estimate/needs.ts';
+import { withoutSlack } from '../estimate/file-parts.ts';
+import { grow } from '../estimate/growth.ts';
+import { databaseSize, computeOverhead, expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
 import { observedCluster, resolveCompaction, type Observed, type StatedCompaction } from './observed.ts';
-import { resolveSpace } from '../space/space.ts';
 import { sizeCluster, withRetention, withShorterRetention } from '../space/sizing.ts';
 import { DEFAULT_HORIZON } from '../defaults.ts';
 import { UNSEEN_RETENTION } from './store.ts';
@@ -74,14 +76,21 @@ function measuredGrowth({ samples = [], events = [] }: Run): Cluster['measuredGr
   return { usedBytes: last.bytes, growthBytesPerS: (last.bytes - first.bytes) / (last.t - first.t) };
 }
 
+/** Shortens etcd's own retention if the database would reach the quota's alert, and the history is a worthwhile part of it. */
+function withFittingRetention(cluster: Cluster, overhead: Overhead): Cluster {
+  if (cluster.hasKubernetes !== false || cluster.replacedCompaction) return cluster;
+  const bytesOf = (each: Cluster): number => expectedDatabaseBytes(grow(withoutSlack(each), DEFAULT_HORIZON), overhead);
+  const bytes = bytesOf(cluster);
+  if (!isNearQuota(bytes, cluster.present?.quotaBytes ?? maxQuotaOf(cluster))) return cluster;
+  const shorter = withShorterRetention(cluster, overhead, DEFAULT_HORIZON);
+  return isWorthwhile(bytes - bytesOf(shorter), bytes) ? shorter : cluster;
+}
+
 /** The sizing for this workload if it ran continuously, merged with that of the `described` cluster. */
 export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing): Facts {
   const current = withRetention(clusterFromRun(run, objects), DEFAULT_HORIZON);
   const overhead = computeOverhead(current);
-  // Of a plan's steps, a run recommends only those that are etcd settings.
-  const { due } = resolveSpace(current, overhead, DEFAULT_HORIZON);
-  const isTooLong = due?.steps.some(({ id }) => id === 'shorter-retention');
-  const cluster = isTooLong ? withShorterRetention(current, overhead, DEFAULT_HORIZON) : current;
+  const cluster = withFittingRetention(current, overhead);
   const sizing = sizeCluster(cluster, overhead, DEFAULT_HORIZON);
   return {
     objects,

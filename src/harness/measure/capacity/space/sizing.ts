@@ -57,9 +57,14 @@ export function sizeCluster(cluster: Cluster, overhead: Overhead, horizon: Horiz
   return { ...sizing, autoCompaction: { retentionS: retentionOf(cluster), ...definedOf(current) } };
 }
 
+/** Whether nothing compacts the database, as measured, stated or assumed. */
+export function isUncompacted({ replacedCompaction }: Cluster): boolean {
+  return replacedCompaction?.mode === 'none';
+}
+
 /** The used bytes of a database that nothing compacts, and their growth. Undefined if it is compacted, or has no writes. */
 export function uncompactedGrowth(cluster: Cluster, overhead: Overhead): Cluster['measuredGrowth'] {
-  if (cluster.replacedCompaction?.mode !== 'none') return undefined;
+  if (!isUncompacted(cluster)) return undefined;
   const { live, history } = modelSizes(cluster, overhead);
   const { inUseBytes, fileBytes = 0 } = cluster.measured ?? {};
   const growth = cluster.measuredGrowth ?? {

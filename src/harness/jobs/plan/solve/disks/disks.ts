@@ -14,6 +14,7 @@ import {
   type Volume,
 } from '../../../../../common/disk-models/index.ts';
 import { describeEvidence, judgeModel, longestModelledMs } from '../../../../rules/disk-models.ts';
+import { neededVolumeBytes } from '../../../../rules/sizing.ts';
 import type { JudgedDiskOption } from '../../../../rules/planning/computed.ts';
 import { diskNeed, speedNeed } from '../../../../rules/planning/need.ts';
 import { judgeFit, shortfalls, diskSpeed, speedUnderLoad } from '../../../../rules/planning/fit.ts';
@@ -99,7 +100,7 @@ export function upgradeVolume(disk: SizedDisk, load: DiskLoad, needOf: NeedOf = 
   const { sized } = disk;
   if (productOfDisk(disk).product === 'gp2') return enlargedGp2(sized.sizeGiB, load);
   return provisionVolume(disk, {
-    sizeGiB: Math.max(sized.sizeGiB, load.sizing.volumeBytes / GIB),
+    sizeGiB: GIB * sized.sizeGiB >= neededVolumeBytes(load.sizing) ? sized.sizeGiB : load.sizing.volumeBytes / GIB,
     iops: Math.max(sized.iops, iops),
     mibPerS: Math.max(sized.mibPerS, mibPerS),
   });

@@ -6,6 +6,7 @@ import type { Action, Step } from '../../../../rules/planning/answer.ts';
 import { type Check, lacksMargin, type Setup, stateOf } from '../../../../rules/planning/check.ts';
 import type { JudgedDiskOption } from '../../../../rules/planning/computed.ts';
 import { VOLUME_RULES } from '../../../../rules/planning/volume.ts';
+import { roundUpVolume } from '../../../../rules/sizing.ts';
 import type { AnswerResource, AnswerRow } from '../../../../results/plan-answer.ts';
 import type { Resources } from '../../../../results/run/index.ts';
 import type { Choice } from '../choose-setup.ts';
@@ -108,7 +109,12 @@ function replace({ name: diskName }: JudgedDiskOption, lacking: readonly Check[]
     const needs = lacking.filter(({ resource, has, need }) => resource === key && need()! > (has ?? Infinity));
     return needs.length > 0 ? Math.max(...needs.map(({ need }) => need()!)) : undefined;
   };
-  const to = definedOf({ sizeBytes: needed('sizeBytes'), iops: needed('iops'), mibPerS: needed('mibPerS') });
+  const sizeBytes = needed('sizeBytes');
+  const to = definedOf({
+    sizeBytes: sizeBytes && roundUpVolume(sizeBytes),
+    iops: needed('iops'),
+    mibPerS: needed('mibPerS'),
+  });
   return lacking.every(({ resource }) => resource === 'sizeBytes')
     ? { id: 'upgrade-volume', to, diskName, addedPrice: undefined }
     : { id: 'faster-volume', to, diskName };

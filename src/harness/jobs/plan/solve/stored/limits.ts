@@ -21,7 +21,8 @@ export function findExceededLimit({ subject, timeline, current, sizing }: Setups
     const day = timeline.firstDay([kubernetesRule], current, lacksMargin)!;
     exceeded.push({ figure: check.resource === 'pods' ? 'pods' : 'nodes', most: check.has!, day });
   }
-  if (isTooLarge(horizon.months)) exceeded.push({ figure: 'databaseBytes', most, day: forecast.firstDay(isTooLarge) });
+  if (isTooLarge(horizon.months))
+    exceeded.push({ figure: 'databaseBytes', most, day: forecast.dueDay(forecast.firstMonth(isTooLarge)) });
   return exceeded.sort((a, b) => a.day.localeCompare(b.day))[0];
 }
 

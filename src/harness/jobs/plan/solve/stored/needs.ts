@@ -33,8 +33,6 @@ import { findExceededLimit } from './limits.ts';
 
 const YEAR_S = 365.25 * 86_400;
 
-type Modeled = Omit<Workload, 'space'>;
-
 export function describeNeeds(setups: Setups): ComputedNeeds {
   const { subject, timeline, target, sizing, disks, dedicated } = setups;
   const { workloads, horizon, options } = subject;
@@ -54,7 +52,7 @@ export function describeNeeds(setups: Setups): ComputedNeeds {
   const maintained = options.disks.length === 1 ? disks.all[0]!.model : sizedFor;
   const speed = maintained ? speedOf(maintained) : ASSUMED_DISK;
   const sizeChecks = today.map(({ cluster, overhead }, i) => {
-    const usage = workloads[i]!.space.due ? estimateUsage(grow(cluster, horizon), overhead) : usagesLater[i]!;
+    const usage = setups.due ? estimateUsage(grow(cluster, horizon), overhead) : usagesLater[i]!;
     return checkAssumedSizes(cluster, usage, maxDatabaseBytes(sizing));
   });
   const sizes = sizeChecks.find(({ restsOnSizes }) => restsOnSizes) ?? sizeChecks[today.indexOf(largest)]!;
@@ -103,7 +101,7 @@ export function describeNeeds(setups: Setups): ComputedNeeds {
 /** etcd rejects writes at the quota, so the database never grows beyond it. */
 function storedAtHorizon({ subject, target }: Setups, workload: Workload): Cluster {
   const { horizon } = subject;
-  const cluster = afterRemedies(subject, workload);
+  const cluster = afterRemedies(workload, target.remedies);
   const fullScale = expectedGrowthUntil(cluster, workload.overhead, target.quota.bytes, scaleAll);
   if (fullScale < scaleAt(horizon)) return scaleAll(cluster, fullScale);
   return grow(
@@ -113,7 +111,7 @@ function storedAtHorizon({ subject, target }: Setups, workload: Workload): Clust
   );
 }
 
-function largestDatabase(all: readonly Modeled[]): ModeledDatabase {
+function largestDatabase(all: readonly Workload[]): ModeledDatabase {
   const databases = all.map(({ cluster, overhead }) => modelDatabase(cluster, overhead));
   return maxBy(databases, (database) => database(readValue).fileBytes);
 }

@@ -6,13 +6,12 @@ import type { ComputedPlan } from '../../../../rules/planning/computed.ts';
 import { quotaRule } from '../../../../rules/planning/quota.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
 import type { Outlook, Plan } from '../../../../results/plan.ts';
-import { afterRemedies } from '../demand.ts';
+import { afterRemedies, afterSteps } from '../demand.ts';
 import type { Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
 import { grow, MONTH_S, monthsUntil } from '../../../../measure/capacity/estimate/growth.ts';
 import { databaseSize, expectedDatabaseBytes, type Overhead } from '../../../../measure/capacity/estimate/needs.ts';
 import type { Solution } from '../solve.ts';
 import { secondsUntilUsed } from '../../../../measure/capacity/space/sizing.ts';
-import { isUncompacted } from '../../../../measure/capacity/space/space.ts';
 import { lastsUntil } from '../space/space-steps.ts';
 import type { Subject } from '../subject.ts';
 
@@ -21,8 +20,9 @@ const MAX_FORECAST_MONTHS = 240;
 
 export function describeOutlook(solution: Solution): ComputedPlan['outlook'] {
   const { subject, timeline, current, target, sizing, rows, actions } = solution;
-  const { fullest, isNew, horizon } = subject;
-  const { cluster, overhead, space } = fullest;
+  const { workloads, isNew } = subject;
+  const fullest = workloads[0]!;
+  const { cluster, overhead } = fullest;
   const row = rows[0]!;
   // A file above the assumed quota disproves it, so the steps are for the recommended one.
   const { bytes: quotaBytes, fault } = (isNew || row.has === null ? target : current).quota;
@@ -37,22 +37,16 @@ export function describeOutlook(solution: Solution): ComputedPlan['outlook'] {
     },
     ...definedOf({ assumption, newKeys: newKeys && { bytesPerS: newKeys.bytesPerS, fillsInS: newKeys.fillsInS } }),
   };
-  const isDue = space.due !== undefined || (!isNew && timeline.checks([quotaRule], current).some(lacksMargin));
+  const isDue = solution.due !== undefined || (!isNew && timeline.checks([quotaRule], current).some(lacksMargin));
   const due = actions.filter((action) => action.id === 'free-space');
   if (!isDue || due.length === 0)
     return { ...outlook, state: row.state === 'unknown' ? 'uncertain' : 'fits', steps: [] };
   const { day } = due[0]!;
   const isFull =
     row.state === 'short' && (fault?.state === 'short' || databaseSize(cluster, overhead).low >= quotaBytes);
-  const after = afterRemedies(subject, fullest);
-  const months = Math.min(
-    horizon.months,
-    monthsUntil(cluster, overhead, horizon, DEFAULT_THRESHOLDS.quotaFullShare.value * quotaBytes),
-  );
-  const bytes = expectedDatabaseBytes(grow(cluster, horizon, day === subject.forecast.today ? 0 : months), overhead);
-  const { beforeBytes = bytes, afterBytes = bytes, steps = [] } = space.due ?? {};
-  const untilDue = (): Plan['byMonth'] =>
-    sizesByMonth(subject, cluster, overhead).slice(0, Math.floor(space.due!.months));
+  const { month, steps } = target.remedies!;
+  const bytes = expectedDatabaseBytes(cluster, overhead);
+  const { beforeBytes = bytes, afterBytes = bytes } = solution.due ?? {};
   return {
     ...outlook,
     state: isFull ? 'full' : 'outgrows',
@@ -60,9 +54,12 @@ export function describeOutlook(solution: Solution): ComputedPlan['outlook'] {
     steps: due.map(({ remedy }) => remedy),
     beforeBytes,
     afterBytes,
-    lastsUntil: lastsUntil(subject, space.after, sizing),
+    lastsUntil: lastsUntil(subject, afterSteps(fullest, steps), sizing),
     ...(steps.some(({ savesBytes }) => savesBytes > 0) && {
-      byMonth: [...untilDue(), ...sizesByMonth(subject, after, overhead).slice(Math.floor(space.due!.months))],
+      byMonth: [
+        ...sizesByMonth(subject, cluster, overhead).slice(0, Math.floor(month)),
+        ...sizesByMonth(subject, afterRemedies(fullest, target.remedies), overhead).slice(Math.floor(month)),
+      ],
     }),
   };
 }
@@ -76,10 +73,9 @@ export function sizesByMonth({ horizon, forecast }: Subject, cluster: Cluster, o
 
 /** When the file reaches `bytes` if nothing is done. An existing database that nothing compacts stays that way. */
 function reaches(subject: Subject, bytes: number): NonNullable<Outlook['forecast']>['full'] {
-  const { fullest, horizon, forecast, isNew } = subject;
-  const { cluster, overhead } = fullest;
-  const fillsInS =
-    (isNew || !isUncompacted(cluster) ? undefined : secondsUntilUsed(cluster, overhead, bytes)) ?? Infinity;
+  const { workloads, horizon, forecast, isNew } = subject;
+  const { cluster, overhead } = workloads[0]!;
+  const fillsInS = (isNew ? undefined : secondsUntilUsed(cluster, overhead, bytes)) ?? Infinity;
   const monthsOf = (end: 'value' | 'low' | 'high'): number =>
     (cluster.fileBytes ?? 0) >= bytes
       ? 0

@@ -4,6 +4,7 @@ import { isQuotaRead } from '../../../../rules/current-database.ts';
 import type { Quota } from '../../../../rules/planning/check.ts';
 import { longestPlannedSyncMs } from '../../../../rules/planning/chosen.ts';
 import type { ComputedNeeds } from '../../../../rules/planning/computed.ts';
+import { DISTRIBUTION_TIMEOUTS } from '../../../../rules/settings.ts';
 import { plannedTimeouts } from '../../../../rules/timeouts.ts';
 import type { Known } from '../../../../results/current-state.ts';
 import type { Plan } from '../../../../results/plan.ts';
@@ -15,8 +16,15 @@ type Setting = Plan['settings'][number];
 export function recommendSettings(cluster: Cluster, own: Quota, needs: ComputedNeeds, rttMs: number): Setting[] {
   const { present, settings = {} } = cluster;
   const { quotaBytes, snapshotCount, replacedSnapshotCount, autoCompaction } = needs.order.sizing;
-  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longestPlannedSyncMs(needs), settings);
   const current = currentState(cluster);
+  const ownTimeouts = DISTRIBUTION_TIMEOUTS[cluster.distribution ?? ''] && {
+    heartbeatIntervalMs: current.heartbeatMs.value,
+    electionTimeoutMs: current.electionMs.value,
+  };
+  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longestPlannedSyncMs(needs), {
+    ...settings,
+    ...ownTimeouts,
+  });
   const compare = (setting: string, recommended: number, { value }: Known<number>, isKnown: boolean): Setting => {
     // A new cluster has the defaults, but an existing one may have any value.
     if (present !== undefined && !isKnown) return { setting, recommended, answer: 'set' };
@@ -26,7 +34,7 @@ export function recommendSettings(cluster: Cluster, own: Quota, needs: ComputedN
     compare('heartbeat-interval', heartbeatMs, current.heartbeatMs, settings.heartbeatIntervalMs !== undefined),
     compare('election-timeout', electionMs, current.electionMs, settings.electionTimeoutMs !== undefined),
     // A file that casts doubt on the assumed quota may have a larger one.
-    own.atMostBytes === undefined
+    own.atMostBytes === undefined && own.basis !== 'assumed'
       ? compare('quota-backend-bytes', quotaBytes, { ...current.quotaBytes, value: own.bytes }, isQuotaRead(present))
       : ({ setting: 'quota-backend-bytes', recommended: quotaBytes, answer: 'set' } as const),
   ];
