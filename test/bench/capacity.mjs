@@ -9,8 +9,8 @@
 import { tmpdir } from 'node:os';
 import process from 'node:process';
 import { seededRandom } from '../../dist/common/base/random.js';
-import { measured } from '../../dist/harness/measure/capacity/estimate/estimate.js';
-import { estimateUsage } from '../../dist/harness/measure/capacity/estimate/needs.js';
+import { measured } from '../../dist/harness/rules/estimate/estimate.js';
+import { estimateUsage } from '../../dist/harness/rules/estimate/needs.js';
 import { measureScenario } from './support/capacity-run.mjs';
 
 /** Loads of one draw. Their numbers of objects are spread from the fewest to the most. */

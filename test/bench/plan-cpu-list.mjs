@@ -10,7 +10,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import process from 'node:process';
-import { buildRates } from '../../dist/harness/measure/capacity/estimate/requests.js';
+import { buildRates } from '../../dist/harness/rules/estimate/requests.js';
 import { withControl } from '../../dist/harness/measure/cluster/control/index.js';
 import { cpuUse, scannedKeys, scanWeight } from '../../dist/harness/rules/planning/cpu.js';
 import { scratch } from './support/etcdmark.mjs';

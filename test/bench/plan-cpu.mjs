@@ -12,7 +12,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { sumRates } from '../../dist/harness/measure/capacity/estimate/requests.js';
+import { sumRates } from '../../dist/harness/rules/estimate/requests.js';
 import { deriveObjects } from '../../dist/harness/measure/capacity/sources/from-profile.js';
 import { cpuUse, leaderLoad } from '../../dist/harness/rules/planning/cpu.js';
 import { sum } from '../../dist/harness/base/stats/index.js';

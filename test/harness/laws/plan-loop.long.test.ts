@@ -1,7 +1,7 @@
 /** Applies a plan's steps on their due date, and plans again. The second plan asks for nothing more, and never for less. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { MONTH_S } from '../../../src/harness/measure/capacity/estimate/growth.ts';
+import { MONTH_S } from '../../../src/harness/rules/estimate/growth.ts';
 import { render } from '../../../src/harness/index.ts';
 import type { Plan } from '../../../src/harness/results/plan.ts';
 import { planned } from '../jobs/plan/planned.ts';

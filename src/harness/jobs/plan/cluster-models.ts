@@ -6,7 +6,7 @@ import {
   type Observed,
   type StatedCompaction,
 } from '../../measure/capacity/sources/observed.ts';
-import { EVENT_TTL_S, typicalCluster, type Cluster } from '../../measure/capacity/estimate/cluster.ts';
+import { EVENT_TTL_S, typicalCluster, type Cluster } from '../../rules/estimate/cluster.ts';
 import { UNSEEN_RETENTION } from '../../measure/capacity/sources/store.ts';
 import { PODS_PER_NODE } from '../../workload/index.ts';
 import type { PlanOptions } from './solve/subject.ts';

@@ -16,7 +16,7 @@ import { DEFAULT_MEMBERS } from '../../measure/setup/targets/options.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { countVoters, oldestVersion } from '../../rules/cluster.ts';
 import { hasDurationAsRevisions, parseAutoCompaction } from '../../rules/planning/compaction.ts';
-import { isManagedProvider } from '../../rules/planning/managed.ts';
+import { isManagedProvider } from './rules/managed.ts';
 import { resolveConflicts } from '../../measure/setup/options/conflicts.ts';
 import type * as Observers from './observe.ts';
 import { type ClusterDescription, assumedCluster, clusterFromFileSize, clusterFromObjects } from './cluster-models.ts';

@@ -1,6 +1,6 @@
 /** Selects the profiles that a plan covers. */
 import { hasKnownRates, observeProfile } from '../../measure/capacity/sources/from-profile.ts';
-import { LONG_JOB_S } from '../../measure/capacity/defaults.ts';
+import { LONG_JOB_S } from '../../rules/estimate/defaults.ts';
 import type { Observed } from '../../measure/capacity/sources/observed.ts';
 import { loadProfiles, parameterNames } from '../../workload/profiles/load.ts';
 import { computePace, type Pace, type Profile } from '../../workload/index.ts';

@@ -1,6 +1,6 @@
 /** Selects a plan's growth: the given one, a measured one, that of a saved plan, or the default. */
-import { DEFAULT_HORIZON } from '../../measure/capacity/defaults.ts';
-import type { Input } from '../../measure/capacity/estimate/estimate.ts';
+import { DEFAULT_HORIZON } from '../../rules/estimate/defaults.ts';
+import type { Input } from '../../rules/estimate/estimate.ts';
 import type { PlanOptions } from './solve/subject.ts';
 import type { Plan } from '../../results/plan.ts';
 import { growthText } from '../../rules/sizing.messages.ts';

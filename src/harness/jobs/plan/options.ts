@@ -2,9 +2,9 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
 import { PROVIDER_NAMES } from '../../../common/disk-models/index.ts';
-import { DEFAULT_HORIZON } from '../../measure/capacity/defaults.ts';
+import { DEFAULT_HORIZON } from '../../rules/estimate/defaults.ts';
 import type { GivenObjects } from './measure/given-objects.ts';
-import type { Size } from '../../measure/capacity/estimate/cluster.ts';
+import type { Size } from '../../rules/estimate/cluster.ts';
 import { MANAGED_PROVIDERS } from '../../results/kinds.ts';
 import type { Plan } from '../../results/plan.ts';
 import { label } from '../../measure/setup/options/label-option.ts';

@@ -3,7 +3,7 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { splitList } from '../../../common/base/units.ts';
 import { DISK_MODELS, findProvider, PROVIDERS, type ProviderName } from '../../../common/disk-models/index.ts';
 import type { Candidate } from './solve/disks/disks.ts';
-import { isManagedProvider } from '../../rules/planning/managed.ts';
+import { isManagedProvider } from './rules/managed.ts';
 import type { ManagedProvider } from '../../results/plan.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import type { PlanArguments } from './options.ts';

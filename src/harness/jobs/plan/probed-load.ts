@@ -2,9 +2,9 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { hasKnownRates, observeProfile } from '../../measure/capacity/sources/from-profile.ts';
-import { DEFAULT_HORIZON } from '../../measure/capacity/defaults.ts';
-import { withRetention } from '../../measure/capacity/space/sizing.ts';
-import type { Cluster } from '../../measure/capacity/estimate/cluster.ts';
+import { DEFAULT_HORIZON } from '../../rules/estimate/defaults.ts';
+import { withRetention } from '../../rules/estimate/sizing.ts';
+import type { Cluster } from '../../rules/estimate/cluster.ts';
 import { defaultSizing, growingLoad, type GrowingLoad, jobLoadOf } from './solve/growing-load.ts';
 import { plannedSize } from '../../rules/planning/chosen.ts';
 import { type DiskLoad, writeRatesWithBursts } from '../../rules/planning/load.ts';

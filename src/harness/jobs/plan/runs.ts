@@ -1,6 +1,6 @@
 /** Plans from stored runs. */
 import type { Candidate } from './solve/disks/disks.ts';
-import { DEFAULT_HORIZON } from '../../measure/capacity/defaults.ts';
+import { DEFAULT_HORIZON } from '../../rules/estimate/defaults.ts';
 import { observedLoad } from '../../measure/capacity/sources/from-profile.ts';
 import { clusterFromRun } from '../../measure/capacity/sources/from-run.ts';
 import type { StatedCompaction } from '../../measure/capacity/sources/observed.ts';

@@ -2,8 +2,8 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { findInstanceType } from '../../../common/disk-models/instance-types.ts';
-import type { Cluster } from '../../measure/capacity/estimate/cluster.ts';
-import { MIN_GROWTH_DAYS, MONTH_S } from '../../measure/capacity/estimate/growth.ts';
+import type { Cluster } from '../../rules/estimate/cluster.ts';
+import { MIN_GROWTH_DAYS, MONTH_S } from '../../rules/estimate/growth.ts';
 import { DISTRIBUTION_IDS } from '../../measure/host/distributions.ts';
 import { currentVolume, plannedSize } from '../../rules/planning/chosen.ts';
 import type { Plan } from '../../results/plan.ts';

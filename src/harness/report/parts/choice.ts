@@ -1,7 +1,7 @@
 /** The headline of a disk comparison: which disk to use, and why. */
 import { GIB } from '../../../common/base/byte-units.ts';
 import { type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../rules/disk-grid.ts';
-import { isDriveClass } from '../../rules/planning/volume.ts';
+import { isDriveClass } from '../../rules/planning/fit.ts';
 import type { DiskOption, StoredPlan } from '../../results/plan.ts';
 import { formatBytes, formatMs } from '../../base/format/figures.ts';
 import { type Verdict, worstVerdict } from '../../results/run/index.ts';

@@ -1,10 +1,13 @@
 /** Chooses the disk to recommend, and finds a plan's target size, its recommended disk, and the user's current volume. */
 import { type DiskModel, isUnlisted } from '../../../common/disk-models/index.ts';
-import type { ClusterNeeds, Plan } from '../../results/plan.ts';
+import type { ClusterNeeds, DiskOption, Plan } from '../../results/plan.ts';
 import type { Sizing, Verdict } from '../../results/run/index.ts';
 import { equalizedQuota, withVolumeSizes } from '../sizing.ts';
-import type { ComputedNeeds, JudgedDiskOption } from './computed.ts';
-import { type DiskJudgement, isProbablySlow, isRecommendable } from './fit.ts';
+import { type DiskJudgement, type FitRuling, isProbablySlow, isRecommendable } from './fit.ts';
+
+/** A disk and a plan's needs, before their rulings are turned into messages. */
+export type JudgedDiskOption = Omit<DiskOption, 'text' | 'reason'> & { readonly ruling: FitRuling };
+export type ComputedNeeds = Omit<ClusterNeeds, 'disks'> & { readonly disks: readonly JudgedDiskOption[] };
 
 type Needs = ClusterNeeds | ComputedNeeds;
 type PlanWithOrder = Needs & { readonly target?: Needs | undefined };

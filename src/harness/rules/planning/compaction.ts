@@ -58,3 +58,10 @@ export function parseAutoCompaction(settings: Settings): Compaction | undefined 
   const retentionS = count === undefined ? (parseQuantity(text, DURATION_MS) ?? NaN) / 1000 : 3600 * count;
   return retentionS > 0 ? { mode: 'periodic', retentionS } : retentionS === 0 ? NO_COMPACTION : undefined;
 }
+
+/** Assumed: savings below this share of the database are not worth a step. */
+const MIN_SAVED_SHARE = 0.05;
+
+export function isWorthwhile(savesBytes: number, databaseBytes: number): boolean {
+  return savesBytes > MIN_SAVED_SHARE * databaseBytes;
+}

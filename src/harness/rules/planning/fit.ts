@@ -312,3 +312,10 @@ function hasMinimumSpeed(model: DiskModel, load: WriteLoad, savedS = model.saved
     passesDiskChecks(key, speed[key], writeRatesWithBursts(load), terms),
   );
 }
+
+/** Whether the only doubt about a disk is that its model stands for many products. */
+export function isDriveClass(
+  disk: Pick<DiskModel, 'confidence'> & { readonly reason?: string | undefined; readonly iops: number | null },
+): boolean {
+  return disk.reason === 'objection' && disk.confidence !== 'measured' && !Number.isFinite(disk.iops);
+}

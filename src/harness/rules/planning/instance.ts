@@ -8,7 +8,6 @@ import {
   type ProviderName,
 } from '../../../common/disk-models/index.ts';
 import type { ClusterNeeds } from '../../results/plan.ts';
-import type { MemoryUse } from './check.ts';
 import type { CpuUse } from './cpu.ts';
 
 /** Source: etcd's hardware guide. */
@@ -89,4 +88,16 @@ export function chooseInstance(
     }),
     ...(provider === 'metal' && { enduranceBytes: DRIVE_YEARS * writtenBytesPerYear }),
   };
+}
+
+export interface MemoryUse {
+  readonly databaseBytes: number;
+  readonly liveBytes: number;
+  /** What etcd usually uses, with its mapped database and its Raft log. */
+  readonly usedBytes: number;
+  readonly logBytes: number;
+  /** The largest response to a list. */
+  readonly listBytes: number;
+  /** What a running etcd uses beyond `usedBytes`, as last observed and at its observed peak. */
+  readonly excess?: Readonly<Record<'latestBytes' | 'peakBytes', number>> | undefined;
 }

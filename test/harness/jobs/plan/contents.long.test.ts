@@ -7,7 +7,7 @@ import { KeyTable } from '../../../../src/harness/jobs/plan/measure/contents/key
 import { Writers } from '../../../../src/harness/jobs/plan/measure/contents/writer.ts';
 import { observeEtcd } from '../../../../src/harness/jobs/plan/measure/database.ts';
 import { render } from '../../../../src/harness/index.ts';
-import { remediesForFile } from '../../../../src/harness/rules/planning/remedies.ts';
+import { remediesForFile } from '../../../../src/harness/jobs/plan/rules/remedies.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { controlPlaneKeys } from '../../../support/metered-etcd.ts';
 import { fakeWatch } from './fake-watch.ts';

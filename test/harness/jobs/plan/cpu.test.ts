@@ -1,7 +1,7 @@
 /** The request rates that each source supplies, and the CPU use that follows from them. */
 import { describe, expect, it } from 'vitest';
-import { type Cluster, scaleAll, scaleJobs } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
-import { mergeRequests } from '../../../../src/harness/measure/capacity/estimate/requests.ts';
+import { type Cluster, scaleAll, scaleJobs } from '../../../../src/harness/rules/estimate/cluster.ts';
+import { mergeRequests } from '../../../../src/harness/rules/estimate/requests.ts';
 import { listAssumedRequests } from '../../../../src/harness/jobs/plan/solve/estimate/burst-requests.ts';
 import { computeTrend, withTrend } from '../../../../src/harness/jobs/plan/measure/from-history.ts';
 import {

@@ -1,9 +1,9 @@
 /** The measured file bounds the objects that its source has counted. */
 import { describe, expect, it } from 'vitest';
-import { hasCustomResources } from '../../../../src/harness/measure/capacity/estimate/assumed-size.ts';
-import { scaleAll } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
-import { withMeasuredFile } from '../../../../src/harness/measure/capacity/estimate/file-parts.ts';
-import { computeOverhead, estimateUsage } from '../../../../src/harness/measure/capacity/estimate/needs.ts';
+import { hasCustomResources } from '../../../../src/harness/jobs/plan/solve/estimate/assumed-size.ts';
+import { scaleAll } from '../../../../src/harness/rules/estimate/cluster.ts';
+import { withMeasuredFile } from '../../../../src/harness/rules/estimate/file-parts.ts';
+import { computeOverhead, estimateUsage } from '../../../../src/harness/rules/estimate/needs.ts';
 import { observeMetrics } from '../../../../src/harness/jobs/plan/measure/apiserver.ts';
 import { type GivenObjects, withObjects } from '../../../../src/harness/jobs/plan/measure/given-objects.ts';
 import { observedCluster, resolveCompaction } from '../../../../src/harness/measure/capacity/sources/observed.ts';

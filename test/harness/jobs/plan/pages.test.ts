@@ -1,10 +1,10 @@
 /** The overhead of bbolt's pages, against files that etcd 3.6.16 wrote. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
-import { typicalCluster } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
+import { typicalCluster } from '../../../../src/harness/rules/estimate/cluster.ts';
 import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';
-import { computeOverhead } from '../../../../src/harness/measure/capacity/estimate/needs.ts';
-import { simulatePageUse, type WrittenKind } from '../../../../src/harness/measure/capacity/estimate/pages.ts';
+import { computeOverhead } from '../../../../src/harness/rules/estimate/needs.ts';
+import { simulatePageUse, type WrittenKind } from '../../../../src/harness/rules/estimate/pages.ts';
 
 /** As test/bench/support/capacity-run.mjs writes it: the key has 24 bytes besides the name of the kind. */
 function kind(name: string, count: number, valueBytes: number, updatesPerS = 0, createsPerS = 0) {

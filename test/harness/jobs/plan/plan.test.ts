@@ -1,13 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../../src/common/disk-models/index.ts';
-import {
-  typicalCluster,
-  type Cluster,
-  type ObjectKind,
-} from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
+import { typicalCluster, type Cluster, type ObjectKind } from '../../../../src/harness/rules/estimate/cluster.ts';
 import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';
-import { assumed, estimate, measured } from '../../../../src/harness/measure/capacity/estimate/estimate.ts';
-import { indexBytes, estimateUsage } from '../../../../src/harness/measure/capacity/estimate/needs.ts';
+import { assumed, estimate, measured } from '../../../../src/harness/rules/estimate/estimate.ts';
+import { indexBytes, estimateUsage } from '../../../../src/harness/rules/estimate/needs.ts';
 import { syncsPerS } from '../../../../src/harness/rules/disk/writes.ts';
 import { storedPlan } from './planned.ts';
 

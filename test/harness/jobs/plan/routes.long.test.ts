@@ -1,8 +1,8 @@
 /** The same cluster gets the same plan by any route, and a larger one never needs less. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { typicalObjects } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
-import { readValue } from '../../../../src/harness/measure/capacity/estimate/estimate.ts';
+import { typicalObjects } from '../../../../src/harness/rules/estimate/cluster.ts';
+import { readValue } from '../../../../src/harness/rules/estimate/estimate.ts';
 import { capacityFacts } from '../../../../src/harness/measure/capacity/sources/from-run.ts';
 import { deriveObjects } from '../../../../src/harness/measure/capacity/sources/from-profile.ts';
 import { withAdvice } from '../../../../src/harness/rules/run/run.result.ts';

@@ -5,7 +5,7 @@ import { GIB, MIB } from '../../../../src/common/base/byte-units.ts';
 import { findDiskModel } from '../../../../src/common/disk-models/index.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { computeTrend } from '../../../../src/harness/jobs/plan/measure/from-history.ts';
-import { typicalCluster } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
+import { typicalCluster } from '../../../../src/harness/rules/estimate/cluster.ts';
 import { formatBytes } from '../../../../src/harness/base/format/figures.ts';
 import { render } from '../../../../src/harness/index.ts';
 import { currentDatabase } from '../../../../src/harness/rules/current-database.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { GIB, MIB } from '../../../../src/common/base/byte-units.ts';
 import { observedCluster } from '../../../../src/harness/measure/capacity/sources/observed.ts';
 import { highMemoryUsage, memoryUsage } from '../../../../src/harness/jobs/plan/solve/estimate/memory.ts';
-import { computeOverhead } from '../../../../src/harness/measure/capacity/estimate/needs.ts';
+import { computeOverhead } from '../../../../src/harness/rules/estimate/needs.ts';
 import { observeEtcd } from '../../../../src/harness/jobs/plan/measure/database.ts';
 import { findStore } from '../../../../src/harness/measure/capacity/sources/store.ts';
 import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';

@@ -1,8 +1,8 @@
 /** A store that was never compacted has yet to reach its size, with or without Kubernetes. */
 import { expect, it } from 'vitest';
 import { ApiError } from '../../../../src/common/api/index.ts';
-import { withMeasuredFile } from '../../../../src/harness/measure/capacity/estimate/file-parts.ts';
-import { computeOverhead, databaseSize } from '../../../../src/harness/measure/capacity/estimate/needs.ts';
+import { withMeasuredFile } from '../../../../src/harness/rules/estimate/file-parts.ts';
+import { computeOverhead, databaseSize } from '../../../../src/harness/rules/estimate/needs.ts';
 import { observeEtcd } from '../../../../src/harness/jobs/plan/measure/database.ts';
 import { observedCluster, resolveCompaction } from '../../../../src/harness/measure/capacity/sources/observed.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';

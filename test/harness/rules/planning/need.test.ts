@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { growingLoad } from '../../../../src/harness/jobs/plan/solve/growing-load.ts';
-import { typicalCluster } from '../../../../src/harness/measure/capacity/estimate/cluster.ts';
+import { typicalCluster } from '../../../../src/harness/rules/estimate/cluster.ts';
 import { APISERVER_COMPACTION } from '../../../../src/harness/rules/planning/compaction.ts';
 import { diskNeed, isSufficient, speedNeed } from '../../../../src/harness/rules/planning/need.ts';
 import { predictLatency } from '../../../../src/harness/rules/planning/predicted-latency.ts';

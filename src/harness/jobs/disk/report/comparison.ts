@@ -1,7 +1,7 @@
 /** The report that compares disks: a row per disk, and a column per workload. */
 import { workloadReasons } from '../../../rules/assessment.ts';
 import { buildGrid, type DiskGrid, type DiskRow, fsyncLatency, offerVerdict } from '../../../rules/disk-grid.ts';
-import { isDriveClass } from '../../../rules/planning/volume.ts';
+import { isDriveClass } from '../../../rules/planning/fit.ts';
 import { isGenericBenchmark } from '../../../rules/run/benchmark.ts';
 import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import type { DiskResult } from '../../../results/documents.ts';

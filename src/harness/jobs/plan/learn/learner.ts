@@ -3,7 +3,7 @@
  * write are kept, never keys, names or values.
  */
 import type { Random } from '../../../../common/base/random.ts';
-import { COMPACT_EVERY_S } from '../../../measure/capacity/estimate/cluster.ts';
+import { COMPACT_EVERY_S } from '../../../rules/estimate/cluster.ts';
 import type { Observed } from '../../../measure/capacity/sources/observed.ts';
 import { sum } from '../../../base/stats/index.ts';
 import { splitGrantedTtl } from '../../../workload/index.ts';

@@ -1,7 +1,7 @@
 /** Finds keys that accumulate: a watch sees them created steadily and without a lease, and few of them deleted. */
 import type { ByteString } from '../../../../common/base/bytes.ts';
 import { sum } from '../../../base/stats/index.ts';
-import type { Accumulation } from '../../../measure/capacity/estimate/accumulating-bytes.ts';
+import type { Accumulation } from '../../../rules/estimate/accumulating-bytes.ts';
 import type { Write } from './watch-writes.ts';
 
 /** Assumed: fewer new keys of one type are everyday changes. With `MIN_CREATED_PER_DELETED`, this is over 2.5 standard deviations of random churn. */

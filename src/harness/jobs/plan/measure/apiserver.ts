@@ -6,8 +6,8 @@ import { type Metrics, sumMetric } from '../../../measure/cluster/metrics/text.t
 import { formatSeconds, formatPercent } from '../../../base/format/figures.ts';
 import { sum } from '../../../base/stats/index.ts';
 import { type ApiserverAccess, scrapeApiserver } from './apiserver-source.ts';
-import { EVENTS, RENEW_LEASE_S } from '../../../measure/capacity/estimate/cluster.ts';
-import type { KnownRates } from '../../../measure/capacity/estimate/requests.ts';
+import { EVENTS, RENEW_LEASE_S } from '../../../rules/estimate/cluster.ts';
+import type { KnownRates } from '../../../rules/estimate/requests.ts';
 import { type Observed, type ObservedKind, mergeSmallKinds } from '../../../measure/capacity/sources/observed.ts';
 import { findMainEtcd } from './split-etcd.ts';
 import { isCustomResource, resourceName } from '../../../measure/cluster/resources.ts';

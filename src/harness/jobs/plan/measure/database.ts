@@ -6,7 +6,7 @@ import { prefixRange } from '../../../measure/cluster/key-ranges.ts';
 import { formatSeconds } from '../../../base/format/figures.ts';
 import { listText } from '../../../base/format/lists.ts';
 import { sum } from '../../../base/stats/index.ts';
-import { COMPACT_EVERY_S, meanHistoryS } from '../../../measure/capacity/estimate/cluster.ts';
+import { COMPACT_EVERY_S, meanHistoryS } from '../../../rules/estimate/cluster.ts';
 import { NewKeys } from './accumulation.ts';
 import { isCompactionStopped, observeCompaction } from './compaction-interval.ts';
 import {

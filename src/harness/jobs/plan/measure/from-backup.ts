@@ -10,7 +10,7 @@ import { COMPACTION_KEY, inferKubernetesPrefix } from '../../../measure/cluster/
 import { isBuiltInResource } from '../../../measure/cluster/resources.ts';
 import { formatSeconds } from '../../../base/format/figures.ts';
 import { sum } from '../../../base/stats/index.ts';
-import { COMPACT_EVERY_S, meanHistoryS } from '../../../measure/capacity/estimate/cluster.ts';
+import { COMPACT_EVERY_S, meanHistoryS } from '../../../rules/estimate/cluster.ts';
 import { isCompactionStopped, compactionTarget, MASTERLEASES, elapsedFromRenewalsS } from './compaction-interval.ts';
 import { ControlPlaneTally, sharedEtcdWarnings } from './control-planes.ts';
 import { summarizeContents } from './contents/summary.ts';

@@ -6,10 +6,10 @@ import {
   none,
   type Cluster,
   type ObjectKind,
-} from '../../../measure/capacity/estimate/cluster.ts';
-import { readValue } from '../../../measure/capacity/estimate/estimate.ts';
-import { computeOverhead } from '../../../measure/capacity/estimate/needs.ts';
-import { mergeRequests, resizeRange } from '../../../measure/capacity/estimate/requests.ts';
+} from '../../../rules/estimate/cluster.ts';
+import { readValue } from '../../../rules/estimate/estimate.ts';
+import { computeOverhead } from '../../../rules/estimate/needs.ts';
+import { mergeRequests, resizeRange } from '../../../rules/estimate/requests.ts';
 
 /** A resource type with a known count and size. */
 export interface GivenObjects {

@@ -1,5 +1,5 @@
 /** The table of a plan. */
-import { STATE_VERDICTS } from '../../../rules/planning/answer.ts';
+import { STATE_VERDICTS } from '../rules/answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import { sum } from '../../../base/stats/index.ts';

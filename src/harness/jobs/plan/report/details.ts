@@ -9,7 +9,7 @@ import {
   pluralize,
 } from '../../../base/format/figures.ts';
 import { VALIDATED_SIZES } from '../../../rules/planning/limits.ts';
-import { MANAGED_SERVICES } from '../../../rules/planning/managed.ts';
+import { MANAGED_SERVICES } from '../rules/managed.ts';
 import type { DiskOption, Plan } from '../../../results/plan.ts';
 import { publishedLatencyText } from '../../../rules/disk-models.messages.ts';
 import { headroomText } from '../../../rules/load.messages.ts';

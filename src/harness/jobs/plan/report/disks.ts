@@ -1,7 +1,7 @@
 /** The disks that a plan compares. */
 import { GIB } from '../../../../common/base/byte-units.ts';
 import { formatCount, formatMs, formatSeconds, pluralize } from '../../../base/format/figures.ts';
-import { isDriveClass } from '../../../rules/planning/volume.ts';
+import { isDriveClass } from '../../../rules/planning/fit.ts';
 import type { AnsweredPlan, ComparedDisk, DiskOption } from '../../../results/plan.ts';
 import type { Verdict } from '../../../results/run/index.ts';
 import { comparedRangeText } from '../rules/limits.messages.ts';

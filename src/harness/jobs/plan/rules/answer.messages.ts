@@ -1,8 +1,8 @@
 /** Messages for the actions and assumptions of a plan. Texts have no flags, so that a report can open with them. */
 import { definedOf } from '../../../../common/base/defined.ts';
 import { parseVolumeName, throughputText } from '../../../../common/disk-models/index.ts';
-import type { Action, Assumption, Step } from '../../../rules/planning/answer.ts';
-import type { Remedy } from '../../../rules/planning/remedies.ts';
+import type { Action, Assumption, Step } from './answer.ts';
+import type { Remedy } from './remedies.ts';
 import type { CommandTarget } from '../../../results/commands.ts';
 import type { Answer, AnswerAction, AnswerResource } from '../../../results/plan-answer.ts';
 import {

@@ -1,6 +1,7 @@
 /** Builds a plan by adding messages to the computed rulings, remedies and actions. */
-import type { ComputedPlan, JudgedDiskOption } from '../../../rules/planning/computed.ts';
-import type { Remedy } from '../../../rules/planning/remedies.ts';
+import type { ComputedPlan } from './computed.ts';
+import type { JudgedDiskOption } from '../../../rules/planning/chosen.ts';
+import type { Remedy } from './remedies.ts';
 import type { CommandTarget } from '../../../results/commands.ts';
 import { PLAN_SCHEMA_VERSION } from '../../../results/plan-terms.ts';
 import type { DiskOption, Version2Plan } from '../../../results/plan.ts';

@@ -2,14 +2,7 @@
 import { MIB } from '../../../../common/base/byte-units.ts';
 import type { Speed } from '../../../../common/disk-models/index.ts';
 import { findInstanceType } from '../../../../common/disk-models/instance-types.ts';
-import {
-  type Check,
-  compareAmounts,
-  type Demand,
-  type Rule,
-  type Setup,
-  type Sharing,
-} from '../../../rules/planning/check.ts';
+import { type Check, compareAmounts, type Demand, type Rule, type Setup, type Sharing } from './check.ts';
 import { APISERVER_SHARE, controlPlaneBytes, controlPlaneCpus } from './control-plane.ts';
 import { instanceSize, memoryToReserve, MIN_RECOMMENDED_CPUS, SYSTEM_BYTES } from '../../../rules/planning/instance.ts';
 import { isSufficient, MAX_BURST_BUCKET_S, speedNeed } from '../../../rules/planning/need.ts';

@@ -1,5 +1,5 @@
 /** The rules that get a row only if they do not fit: Kubernetes' limits, the load that a run sustained, and the network. */
-import { type Check, compareAmounts, type Demand, NO_AMOUNTS, type Setup } from '../../../rules/planning/check.ts';
+import { type Check, compareAmounts, type Demand, NO_AMOUNTS, type Setup } from './check.ts';
 import { KUBERNETES_LIMITS, wholeCount } from '../../../rules/planning/limits.ts';
 
 /** The limit that the cluster is nearest to. Clusters do run beyond it, so it sets no minimum. */

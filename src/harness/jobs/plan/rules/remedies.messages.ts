@@ -1,6 +1,6 @@
 /** Instructions for reducing the database size. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import type { Remedy } from '../../../rules/planning/remedies.ts';
+import type { Remedy } from './remedies.ts';
 import { type CommandTarget, etcdctlCommand, etcdmarkCommand } from '../../../results/commands.ts';
 import type { Outlook } from '../../../results/plan.ts';
 import { formatBytes, formatMonth, formatRetention, formatSeconds } from '../../../base/format/figures.ts';

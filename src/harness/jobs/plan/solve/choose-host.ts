@@ -8,14 +8,7 @@ import {
   type ProviderName,
 } from '../../../../common/disk-models/index.ts';
 import { INSTANCE_FAMILIES, instanceTypesOf } from '../../../../common/disk-models/instance-types.ts';
-import {
-  type Demand,
-  type Host,
-  lacksMargin,
-  type Rule,
-  type Setup,
-  type Sharing,
-} from '../../../rules/planning/check.ts';
+import { type Demand, type Host, lacksMargin, type Rule, type Setup, type Sharing } from '../rules/check.ts';
 import { cpuNeed, cpuRule, HOST_RULES, memoryNeed, memoryRule } from '../rules/host.ts';
 import { cpusFor, instanceSize } from '../../../rules/planning/instance.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../../rules/planning/need.ts';

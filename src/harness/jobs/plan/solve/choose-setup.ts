@@ -1,5 +1,5 @@
 /** Chooses a setup that fits, in one pass: remedies, quota, snapshot count, volume, host. Each choice reads only earlier ones. */
-import { lacksMargin, type Setup } from '../../../rules/planning/check.ts';
+import { lacksMargin, type Setup } from '../rules/check.ts';
 import { memoryRule } from '../rules/host.ts';
 import { combineSizings, withVolumeSizes } from '../../../rules/sizing.ts';
 import { isBefore36 } from '../../../rules/wal.ts';
@@ -7,7 +7,7 @@ import type { Sizing } from '../../../results/run/index.ts';
 import { chooseHost, type HostOffer } from './choose-host.ts';
 import { afterRemedies, type Timeline } from './demand.ts';
 import { chooseVolume, type DiskChoice } from './disks/choose-volume.ts';
-import { secondsUntilUsed, sizeCluster } from '../../../measure/capacity/space/sizing.ts';
+import { secondsUntilUsed, sizeCluster } from '../../../rules/estimate/sizing.ts';
 import { chooseSpace, type SpaceChoice } from './space/choose-space.ts';
 import type { Subject } from './subject.ts';
 

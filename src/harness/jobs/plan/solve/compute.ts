@@ -1,15 +1,16 @@
 /** Solves a plan, and copies the result into the fields that are stored. Those fields decide nothing. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import { answerState, type DecidedAnswer, STATE_VERDICTS } from '../../../rules/planning/answer.ts';
-import type { ComputedNeeds, ComputedPlan } from '../../../rules/planning/computed.ts';
+import { answerState, type DecidedAnswer, STATE_VERDICTS } from '../rules/answer.ts';
+import type { ComputedPlan } from '../rules/computed.ts';
+import type { ComputedNeeds } from '../../../rules/planning/chosen.ts';
 import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import { listAssumptions } from './assumptions.ts';
 import { isQuotaFull } from './current-setup.ts';
-import { currentState } from '../../../measure/capacity/estimate/current-state.ts';
-import { splitFile } from '../../../measure/capacity/estimate/file-parts.ts';
-import { grow } from '../../../measure/capacity/estimate/growth.ts';
-import { slowListWarnings } from '../../../measure/capacity/estimate/lists.ts';
+import { currentState } from './current-state.ts';
+import { splitFile } from '../../../rules/estimate/file-parts.ts';
+import { grow } from '../../../rules/estimate/growth.ts';
+import { slowListWarnings } from '../../../rules/estimate/lists.ts';
 import { findGuess } from './guess.ts';
 import { mergeInputs } from './inputs.ts';
 import { findJobLimit } from './job-limit.ts';

@@ -1,17 +1,17 @@
 /** The setup that a cluster has. What was not read is a default, and is unknown if that default could decide. */
-import type { Fault, Quota, Setup, Sharing } from '../../../rules/planning/check.ts';
+import type { Fault, Quota, Setup, Sharing } from '../rules/check.ts';
 import { judgeNetwork } from '../rules/network.ts';
-import { IMMINENT_S } from '../../../rules/planning/quota.ts';
+import { IMMINENT_S } from '../rules/quota.ts';
 import { configuredQuota, isNearQuota } from '../../../rules/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import { defaultSnapshotCount } from '../../../rules/wal.ts';
 import type { ClusterNeeds } from '../../../results/plan.ts';
-import type { Cluster } from '../../../measure/capacity/estimate/cluster.ts';
-import { currentState } from '../../../measure/capacity/estimate/current-state.ts';
-import { pointEstimate, readValue } from '../../../measure/capacity/estimate/estimate.ts';
-import { MONTH_S, scaleAt } from '../../../measure/capacity/estimate/growth.ts';
-import { estimateUsage, expectedDatabaseBytes, modelWalWrites } from '../../../measure/capacity/estimate/needs.ts';
-import { secondsUntilUsed } from '../../../measure/capacity/space/sizing.ts';
+import type { Cluster } from '../../../rules/estimate/cluster.ts';
+import { currentState } from './current-state.ts';
+import { pointEstimate, readValue } from '../../../rules/estimate/estimate.ts';
+import { MONTH_S, scaleAt } from '../../../rules/estimate/growth.ts';
+import { estimateUsage, expectedDatabaseBytes, modelWalWrites } from '../../../rules/estimate/needs.ts';
+import { secondsUntilUsed } from '../../../rules/estimate/sizing.ts';
 import type { Subject, Workload } from './subject.ts';
 
 /** The volume is added once it is sized, because its name can leave out its size. */

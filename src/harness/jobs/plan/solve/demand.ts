@@ -1,28 +1,20 @@
 /** What a cluster asks of a member with a given setup, on any day and at any size. */
 import { newCache } from '../../../../common/base/cache.ts';
-import { worstState } from '../../../rules/planning/answer.ts';
-import {
-  applyRules,
-  type Check,
-  type Demand,
-  type Remedies,
-  type Rule,
-  type Setup,
-  stateOf,
-} from '../../../rules/planning/check.ts';
+import { worstState } from '../rules/answer.ts';
+import { applyRules, type Check, type Demand, type Remedies, type Rule, type Setup, stateOf } from '../rules/check.ts';
 import { wholeCount } from '../../../rules/planning/limits.ts';
-import type { Remedy } from '../../../rules/planning/remedies.ts';
+import type { Remedy } from '../rules/remedies.ts';
 import { isNearQuota, minVolumeFor, withVolumeSizes } from '../../../rules/sizing.ts';
 import type { State } from '../../../results/plan-terms.ts';
-import { worstDatabaseBytes } from '../../../measure/capacity/estimate/assumed-size.ts';
-import { type Cluster, countPods, isWorkloadOnly } from '../../../measure/capacity/estimate/cluster.ts';
-import { grow, MONTH_S, scaleAt, TODAY } from '../../../measure/capacity/estimate/growth.ts';
+import { worstDatabaseBytes } from './estimate/assumed-size.ts';
+import { type Cluster, countPods, isWorkloadOnly } from '../../../rules/estimate/cluster.ts';
+import { grow, MONTH_S, scaleAt, TODAY } from '../../../rules/estimate/growth.ts';
 import { computeCpuUse, computeWriteLoad } from './estimate/load.ts';
 import { highMemoryUsage, memoryUsage } from './estimate/memory.ts';
-import { databaseSize, estimateUsage, expectedDatabaseBytes } from '../../../measure/capacity/estimate/needs.ts';
-import { currentState } from '../../../measure/capacity/estimate/current-state.ts';
-import { applyRemedy } from '../../../measure/capacity/space/remedies.ts';
-import { sizeCluster, uncompactedGrowth } from '../../../measure/capacity/space/sizing.ts';
+import { databaseSize, estimateUsage, expectedDatabaseBytes } from '../../../rules/estimate/needs.ts';
+import { currentState } from './current-state.ts';
+import { applyRemedy } from './space/remedies.ts';
+import { sizeCluster, uncompactedGrowth } from '../../../rules/estimate/sizing.ts';
 import { isMeasured, type Subject, type Workload } from './subject.ts';
 
 export interface WorkloadDemand extends Demand {

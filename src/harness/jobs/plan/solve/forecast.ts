@@ -1,6 +1,6 @@
 /** Turns months from today into dates. */
 import { firstTrue } from '../../../base/stats/index.ts';
-import { type Horizon, MONTH_S } from '../../../measure/capacity/estimate/growth.ts';
+import { type Horizon, MONTH_S } from '../../../rules/estimate/growth.ts';
 
 /** 1,000 years, which keeps a date's year at four digits. */
 const MAX_PRINTABLE_MONTHS = 12_000;

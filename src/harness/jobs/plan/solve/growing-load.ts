@@ -5,17 +5,17 @@ import type { DiskLoad, WriteLoad } from '../../../rules/planning/load.ts';
 import { MAX_DATABASE_BYTES } from '../../../rules/sizing.ts';
 import type { JobLoad, ProbeKnee, Sizing } from '../../../results/run/index.ts';
 import type { PlannedDatabase } from '../../../results/run/maintenance.ts';
-import { DEFAULT_HORIZON } from '../../../measure/capacity/defaults.ts';
+import { DEFAULT_HORIZON } from '../../../rules/estimate/defaults.ts';
 import { assertPlannable } from './estimate/bounds.ts';
-import { type Cluster, scaleJobs, scaleNodes } from '../../../measure/capacity/estimate/cluster.ts';
-import { readValue } from '../../../measure/capacity/estimate/estimate.ts';
-import { withMeasuredFile } from '../../../measure/capacity/estimate/file-parts.ts';
-import { expectedGrowthUntil, TODAY } from '../../../measure/capacity/estimate/growth.ts';
+import { type Cluster, scaleJobs, scaleNodes } from '../../../rules/estimate/cluster.ts';
+import { readValue } from '../../../rules/estimate/estimate.ts';
+import { withMeasuredFile } from '../../../rules/estimate/file-parts.ts';
+import { expectedGrowthUntil, TODAY } from '../../../rules/estimate/growth.ts';
 import { computeWriteLoad } from './estimate/load.ts';
 import { modelDatabase } from './estimate/maintenance.ts';
 import { memoryUsage } from './estimate/memory.ts';
-import { computeOverhead, expectedDatabaseBytes, type Overhead } from '../../../measure/capacity/estimate/needs.ts';
-import { sizeCluster, withRetention } from '../../../measure/capacity/space/sizing.ts';
+import { computeOverhead, expectedDatabaseBytes, type Overhead } from '../../../rules/estimate/needs.ts';
+import { sizeCluster, withRetention } from '../../../rules/estimate/sizing.ts';
 
 /** A factor multiplies the cluster's jobs, or its nodes and pods if it has none. */
 export interface GrowingLoad {

@@ -3,7 +3,7 @@ import { definedOf } from '../../../../common/base/defined.ts';
 import type { Guess } from '../../../results/plan-answer.ts';
 import { sum } from '../../../base/stats/index.ts';
 import { withPrice } from './choose-host.ts';
-import { LONG_JOB_S } from '../../../measure/capacity/defaults.ts';
+import { LONG_JOB_S } from '../../../rules/estimate/defaults.ts';
 import { type Solution, solve } from './solve.ts';
 import { describeSubjects, type PlanOptions, type Subject } from './subject.ts';
 

@@ -3,12 +3,12 @@ import { formatBytes, formatMs, formatNumber, formatSeconds, pluralize } from '.
 import { TRANSFER_BYTES_PER_S } from '../../../rules/maintenance.ts';
 import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import { listAssumedRequests } from './estimate/burst-requests.ts';
-import { type Cluster, resizeCluster } from '../../../measure/capacity/estimate/cluster.ts';
-import { estimate, type Figure, type Input } from '../../../measure/capacity/estimate/estimate.ts';
-import { hasAssumedSizes, hasPipelines } from '../../../measure/capacity/estimate/job-objects.ts';
+import { type Cluster, resizeCluster } from '../../../rules/estimate/cluster.ts';
+import { estimate, type Figure, type Input } from '../../../rules/estimate/estimate.ts';
+import { hasAssumedSizes, hasPipelines } from '../../../rules/estimate/job-objects.ts';
 import { MIN_BURST_FACTOR } from './estimate/load.ts';
-import { databaseSize, modelDatabaseSize } from '../../../measure/capacity/estimate/needs.ts';
-import { retentionOf } from '../../../measure/capacity/space/sizing.ts';
+import { databaseSize, modelDatabaseSize } from '../../../rules/estimate/needs.ts';
+import { retentionOf } from '../../../rules/estimate/sizing.ts';
 import type { PlanOptions, Subject, Workload } from './subject.ts';
 
 const { rttAcrossZones } = DEFAULT_THRESHOLDS;

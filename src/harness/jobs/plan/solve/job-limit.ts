@@ -1,9 +1,9 @@
 /** How many jobs fit without a step, by the rules of the rows. */
-import { applyRules, type Check, stateOf } from '../../../rules/planning/check.ts';
+import { applyRules, type Check, stateOf } from '../rules/check.ts';
 import { HOST_RULES } from '../rules/host.ts';
 import { OTHER_RULES } from '../rules/other-rules.ts';
-import { quotaRule } from '../../../rules/planning/quota.ts';
-import { VOLUME_RULES } from '../../../rules/planning/volume.ts';
+import { quotaRule } from '../rules/quota.ts';
+import { VOLUME_RULES } from '../rules/volume.ts';
 import type { Answer } from '../../../results/plan-answer.ts';
 import { firstTrue, roundNumbers } from '../../../base/stats/index.ts';
 import { jobAxis } from './search.ts';

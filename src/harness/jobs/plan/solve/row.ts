@@ -1,6 +1,6 @@
 /** Reads a rule from today to the horizon, which gives a row of the answer. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import { isAtLeast, worstState } from '../../../rules/planning/answer.ts';
+import { isAtLeast, worstState } from '../rules/answer.ts';
 import {
   type Check,
   lacksHighEstimate,
@@ -9,13 +9,13 @@ import {
   type Rule,
   type Setup,
   stateOf,
-} from '../../../rules/planning/check.ts';
-import { quotaRule } from '../../../rules/planning/quota.ts';
-import { canBeSet } from '../../../rules/planning/remedies.ts';
+} from '../rules/check.ts';
+import { quotaRule } from '../rules/quota.ts';
+import { canBeSet } from '../rules/remedies.ts';
 import { maxQuotaOf } from '../../../rules/sizing.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import type { Timeline } from './demand.ts';
-import { MONTH_S } from '../../../measure/capacity/estimate/growth.ts';
+import { MONTH_S } from '../../../rules/estimate/growth.ts';
 
 /** Assumed: the time that a team needs to notice a plan and roll out a setting. */
 const NOTICE_MONTHS = (30 * 86_400) / MONTH_S;

@@ -1,9 +1,9 @@
 /** Judges a setup: one row per resource of a member. Every verdict in the stored plan follows from these rows. */
-import { isAtLeast } from '../../../rules/planning/answer.ts';
-import type { Rule, Setup } from '../../../rules/planning/check.ts';
+import { isAtLeast } from '../rules/answer.ts';
+import type { Rule, Setup } from '../rules/check.ts';
 import { HOST_RULES } from '../rules/host.ts';
 import { OTHER_RULES } from '../rules/other-rules.ts';
-import { quotaRule } from '../../../rules/planning/quota.ts';
+import { quotaRule } from '../rules/quota.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import { RESOURCES } from '../../../results/plan-terms.ts';
 import type { Choice } from './choose-setup.ts';

@@ -1,12 +1,12 @@
 /** Searches for the largest load that passes a test. The search is over absolute sizes, so the size that was asked about plays no part. */
 import { newCache } from '../../../../common/base/cache.ts';
-import type { Setup } from '../../../rules/planning/check.ts';
+import type { Setup } from '../rules/check.ts';
 import { maxGrowthFactor } from '../../../rules/planning/fit.ts';
 import { firstTrue } from '../../../base/stats/index.ts';
 import { demandOf, type WorkloadDemand } from './demand.ts';
-import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs } from '../../../measure/capacity/estimate/cluster.ts';
-import { withoutSlack } from '../../../measure/capacity/estimate/file-parts.ts';
-import { scaleAt } from '../../../measure/capacity/estimate/growth.ts';
+import { type Cluster, isWorkloadOnly, scaleAll, scaleJobs } from '../../../rules/estimate/cluster.ts';
+import { withoutSlack } from '../../../rules/estimate/file-parts.ts';
+import { scaleAt } from '../../../rules/estimate/growth.ts';
 import type { Subject } from './subject.ts';
 
 /** One way to resize a cluster. Returns the demand of each workload that it applies to. */

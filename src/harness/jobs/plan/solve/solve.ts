@@ -1,6 +1,6 @@
 /** A plan is the difference between the setup that a cluster has and one that fits. */
-import type { Action } from '../../../rules/planning/answer.ts';
-import type { Setup } from '../../../rules/planning/check.ts';
+import type { Action } from '../rules/answer.ts';
+import type { Setup } from '../rules/check.ts';
 import type { AnswerRow } from '../../../results/plan-answer.ts';
 import { type Choice, chooseSetup } from './choose-setup.ts';
 import { currentSetup } from './current-setup.ts';

@@ -1,5 +1,5 @@
 /** The steps from the current setup to the target: one for each field that changes, and a measurement for each open question. */
-import type { Action, Step } from '../../../rules/planning/answer.ts';
+import type { Action, Step } from '../rules/answer.ts';
 import {
   lacksHighEstimate,
   lacksMargin,
@@ -7,11 +7,11 @@ import {
   measurementFor,
   type Setup,
   stateOf,
-} from '../../../rules/planning/check.ts';
+} from '../rules/check.ts';
 import { HOST_RULES, memoryRule } from '../rules/host.ts';
 import { kubernetesRule, networkRule, OTHER_RULES } from '../rules/other-rules.ts';
-import { quotaRule } from '../../../rules/planning/quota.ts';
-import { sizeRule } from '../../../rules/planning/volume.ts';
+import { quotaRule } from '../rules/quota.ts';
+import { sizeRule } from '../rules/volume.ts';
 import { isBefore36 } from '../../../rules/wal.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import type { State } from '../../../results/plan-terms.ts';

@@ -9,19 +9,19 @@ import type { Answer } from '../../../results/plan-answer.ts';
 import type { HostSize } from '../../../results/plan-limits.ts';
 import type { ManagedProvider } from '../../../results/plan.ts';
 import type { Headroom } from '../../../results/run/index.ts';
-import { DEFAULT_HORIZON } from '../../../measure/capacity/defaults.ts';
+import { DEFAULT_HORIZON } from '../../../rules/estimate/defaults.ts';
 import { maxBy } from './disks/covering.ts';
 import { type Candidate, describesExistingVolume } from './disks/disks.ts';
 import { assertPlannable } from './estimate/bounds.ts';
-import { type Cluster, isWorkloadOnly, resizeCluster, type Size } from '../../../measure/capacity/estimate/cluster.ts';
-import { withMeasuredFile } from '../../../measure/capacity/estimate/file-parts.ts';
-import { grow, type Horizon } from '../../../measure/capacity/estimate/growth.ts';
-import { withSlowLists } from '../../../measure/capacity/estimate/lists.ts';
+import { type Cluster, isWorkloadOnly, resizeCluster, type Size } from '../../../rules/estimate/cluster.ts';
+import { withMeasuredFile } from '../../../rules/estimate/file-parts.ts';
+import { grow, type Horizon } from '../../../rules/estimate/growth.ts';
+import { withSlowLists } from '../../../rules/estimate/lists.ts';
 import { withUnexplainedHeap } from './estimate/memory.ts';
-import { computeOverhead, expectedDatabaseBytes, type Overhead } from '../../../measure/capacity/estimate/needs.ts';
+import { computeOverhead, expectedDatabaseBytes, type Overhead } from '../../../rules/estimate/needs.ts';
 import { Forecast } from './forecast.ts';
 import { type GivenObjects, withObjects } from '../measure/given-objects.ts';
-import { withRetention } from '../../../measure/capacity/space/sizing.ts';
+import { withRetention } from '../../../rules/estimate/sizing.ts';
 
 export interface PlanOptions {
   readonly cluster: Cluster;

@@ -15,8 +15,8 @@ import {
 import { BURST } from '../../../rules/disk/writes.ts';
 import { sum } from '../../../base/stats/index.ts';
 import { listAssumedInputs, assumedParameters } from './assumed-parameters.ts';
-import { COMPACT_EVERY_S, EVENTS, NODE_LEASES } from '../estimate/cluster.ts';
-import type { Input } from '../estimate/estimate.ts';
+import { COMPACT_EVERY_S, EVENTS, NODE_LEASES } from '../../../rules/estimate/cluster.ts';
+import type { Input } from '../../../rules/estimate/estimate.ts';
 import { type Observed, sampledRateSpread } from './observed.ts';
 import { deriveRequests, describeRange, type StoredObject } from './profile-requests.ts';
 import { isCustomResource, isBuiltInResource, resourceFromPath } from '../../cluster/resources.ts';

@@ -1,18 +1,18 @@
 /** Builds the cluster model and the sizing for a run. */
 import { currentDatabase } from '../../../rules/current-database.ts';
 import { runMembers } from '../../../rules/run/members.ts';
-import { isWorthwhile } from '../../../rules/planning/remedies.ts';
+import { isWorthwhile } from '../../../rules/planning/compaction.ts';
 import { combineSizings, isNearQuota, maxQuotaOf, testedQuota } from '../../../rules/sizing.ts';
 import { isMeasured, type Facts, type LoadObjects, type Run, type Sizing } from '../../../results/run/index.ts';
-import type { Cluster, UnexplainedSpace } from '../estimate/cluster.ts';
-import { measured } from '../estimate/estimate.ts';
+import type { Cluster, UnexplainedSpace } from '../../../rules/estimate/cluster.ts';
+import { measured } from '../../../rules/estimate/estimate.ts';
 import { observedLoad } from './from-profile.ts';
-import { withoutSlack } from '../estimate/file-parts.ts';
-import { grow } from '../estimate/growth.ts';
-import { databaseSize, computeOverhead, expectedDatabaseBytes, type Overhead } from '../estimate/needs.ts';
+import { withoutSlack } from '../../../rules/estimate/file-parts.ts';
+import { grow } from '../../../rules/estimate/growth.ts';
+import { databaseSize, computeOverhead, expectedDatabaseBytes, type Overhead } from '../../../rules/estimate/needs.ts';
 import { observedCluster, resolveCompaction, type Observed, type StatedCompaction } from './observed.ts';
-import { sizeCluster, withRetention, withShorterRetention } from '../space/sizing.ts';
-import { DEFAULT_HORIZON } from '../defaults.ts';
+import { sizeCluster, withRetention, withShorterRetention } from '../../../rules/estimate/sizing.ts';
+import { DEFAULT_HORIZON } from '../../../rules/estimate/defaults.ts';
 import { UNSEEN_RETENTION } from './store.ts';
 
 export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCompaction): Cluster {

@@ -7,8 +7,8 @@ import {
   typicalCluster,
   type Cluster,
   type Quantity,
-} from '../estimate/cluster.ts';
-import { computeOverhead, type Overhead } from '../estimate/needs.ts';
+} from '../../../rules/estimate/cluster.ts';
+import { computeOverhead, type Overhead } from '../../../rules/estimate/needs.ts';
 
 /** Page overhead is always simulated for this many jobs. Otherwise, simulation noise could make more jobs need less space. */
 const SIMULATED_JOBS = 200;

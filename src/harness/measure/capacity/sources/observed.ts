@@ -1,9 +1,9 @@
 /** Builds a cluster model from observations of kube-apiserver metrics, a running etcd, or a backup. */
 import { isCustomResource } from '../../cluster/resources.ts';
 import { sum } from '../../../base/stats/index.ts';
-import { accumulatingBytesPerS, type Accumulation } from '../estimate/accumulating-bytes.ts';
+import { accumulatingBytesPerS, type Accumulation } from '../../../rules/estimate/accumulating-bytes.ts';
 import type { AssumedInput } from './assumed-parameters.ts';
-import { assumed, type Figure, type Input, measured, type Origin } from '../estimate/estimate.ts';
+import { assumed, type Figure, type Input, measured, type Origin } from '../../../rules/estimate/estimate.ts';
 import {
   COMPACT_EVERY_S,
   EVENT_TTL_S,
@@ -14,8 +14,8 @@ import {
   type Cluster,
   type ObjectKind,
   type Quantity,
-} from '../estimate/cluster.ts';
-import { mergeRequests } from '../estimate/requests.ts';
+} from '../../../rules/estimate/cluster.ts';
+import { mergeRequests } from '../../../rules/estimate/requests.ts';
 import { addToTypicalCluster, withJobsMix } from './loads.ts';
 import type { Settings } from '../../../results/run/index.ts';
 import type { Compaction } from '../../../results/current-state.ts';

@@ -10,7 +10,7 @@ import {
   type Reads,
   type Source,
 } from '../../../workload/index.ts';
-import { buildRates, type KnownRates, sumRates, VALUES_PER_EVENT } from '../estimate/requests.ts';
+import { buildRates, type KnownRates, sumRates, VALUES_PER_EVENT } from '../../../rules/estimate/requests.ts';
 
 /** One of the profile's objects at steady state. */
 export interface StoredObject {

@@ -1,5 +1,5 @@
 /** Summarizes the database contents for a plan: totals, the largest resource types and namespaces, and remedies. */
-import { remediesForFile } from '../../../../rules/planning/remedies.ts';
+import { remediesForFile } from '../../rules/remedies.ts';
 import { sum } from '../../../../base/stats/index.ts';
 import type { Contents } from '../../../../results/plan.ts';
 import { type KindTally, type Usage, getOrAddUsage } from './tally.ts';

@@ -1,14 +1,13 @@
 /** Sizes and judges the candidate disks, and chooses the volume to keep, to upgrade to or to order. */
 import { GIB } from '../../../../../common/base/byte-units.ts';
 import { parseVolumeName } from '../../../../../common/disk-models/index.ts';
-import { STATE_VERDICTS } from '../../../../rules/planning/answer.ts';
-import { applyRules, type Setup, stateOf, type Volume } from '../../../../rules/planning/check.ts';
-import { chooseBestDisks } from '../../../../rules/planning/chosen.ts';
-import type { JudgedDiskOption } from '../../../../rules/planning/computed.ts';
+import { STATE_VERDICTS } from '../../rules/answer.ts';
+import { applyRules, type Setup, stateOf, type Volume } from '../../rules/check.ts';
+import { type JudgedDiskOption, chooseBestDisks } from '../../../../rules/planning/chosen.ts';
 import { shortfallsWithNeeds } from '../../../../rules/planning/fit.ts';
 import type { DiskLoad } from '../../../../rules/planning/load.ts';
 import type { DiskNeed } from '../../../../rules/planning/need.ts';
-import { CAPACITY_RULES, VOLUME_RULES } from '../../../../rules/planning/volume.ts';
+import { CAPACITY_RULES, VOLUME_RULES } from '../../rules/volume.ts';
 import type { ClusterNeeds } from '../../../../results/plan.ts';
 import type { Sizing } from '../../../../results/run/index.ts';
 import type { Timeline } from '../demand.ts';

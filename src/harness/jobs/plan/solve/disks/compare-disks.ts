@@ -5,19 +5,17 @@ import { judgeModel } from '../../../../rules/disk-models.ts';
 import { judgeDisk } from '../../../../rules/disk/checks.ts';
 import { EXACT } from '../../../../rules/disk/percentile.ts';
 import type { Window } from '../../../../rules/disk/windows.ts';
-import {
-  applyRules,
-  type Check,
-  type Demand,
-  lacksMargin,
-  type Setup,
-  stateOf,
-} from '../../../../rules/planning/check.ts';
-import { chooseBestDisks } from '../../../../rules/planning/chosen.ts';
-import type { JudgedDiskOption } from '../../../../rules/planning/computed.ts';
+import { applyRules, type Check, type Demand, lacksMargin, type Setup, stateOf } from '../../rules/check.ts';
+import { type JudgedDiskOption, chooseBestDisks } from '../../../../rules/planning/chosen.ts';
 import { diskState } from '../../../../rules/planning/disk-state.ts';
-import { isProbablySlow, judgeRevocations, keepsUp, speedUnderLoad } from '../../../../rules/planning/fit.ts';
-import { CAPACITY_RULES, isDriveClass } from '../../../../rules/planning/volume.ts';
+import {
+  isDriveClass,
+  isProbablySlow,
+  judgeRevocations,
+  keepsUp,
+  speedUnderLoad,
+} from '../../../../rules/planning/fit.ts';
+import { CAPACITY_RULES } from '../../rules/volume.ts';
 import { KUBERNETES_LIMITS } from '../../../../rules/planning/limits.ts';
 import { type WriteLoad, writeRatesWithBursts } from '../../../../rules/planning/load.ts';
 import { MAX_BURST_BUCKET_S } from '../../../../rules/planning/need.ts';

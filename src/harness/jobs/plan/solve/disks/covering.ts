@@ -1,5 +1,5 @@
 /** Combines the figures of workloads that run at different times, so that the result covers each of them. */
-import type { JudgedDiskOption } from '../../../../rules/planning/computed.ts';
+import type { JudgedDiskOption } from '../../../../rules/planning/chosen.ts';
 import type { DiskLoad } from '../../../../rules/planning/load.ts';
 import { type DiskNeed, diskNeed } from '../../../../rules/planning/need.ts';
 import type { Estimate, Needs } from '../../../../results/plan.ts';

@@ -15,7 +15,7 @@ import {
 } from '../../../../../common/disk-models/index.ts';
 import { describeEvidence, judgeModel, longestModelledMs } from '../../../../rules/disk-models.ts';
 import { neededVolumeBytes } from '../../../../rules/sizing.ts';
-import type { JudgedDiskOption } from '../../../../rules/planning/computed.ts';
+import type { JudgedDiskOption } from '../../../../rules/planning/chosen.ts';
 import { diskNeed, speedNeed } from '../../../../rules/planning/need.ts';
 import { judgeFit, shortfalls, diskSpeed, speedUnderLoad } from '../../../../rules/planning/fit.ts';
 import type { DiskLoad } from '../../../../rules/planning/load.ts';

@@ -1,22 +1,15 @@
 /** The rows of the volume: its size, its speed or the load that a probe covers, and its health if that is in doubt. */
 import type { Speed } from '../../../../../common/disk-models/index.ts';
-import {
-  applyRules,
-  type Demand,
-  lacksMargin,
-  type Rule,
-  type Setup,
-  stateOf,
-} from '../../../../rules/planning/check.ts';
+import { applyRules, type Demand, lacksMargin, type Rule, type Setup, stateOf } from '../../rules/check.ts';
 import { diskState } from '../../../../rules/planning/disk-state.ts';
-import { type FitRuling, isCoveredByProbe } from '../../../../rules/planning/fit.ts';
+import { type FitRuling, isCoveredByProbe, isDriveClass } from '../../../../rules/planning/fit.ts';
 import { wholeCount } from '../../../../rules/planning/limits.ts';
 import { speedNeed } from '../../../../rules/planning/need.ts';
-import { findFault, healthRule, isDriveClass, sizeRule, SPEED_RULES } from '../../../../rules/planning/volume.ts';
+import { findFault, healthRule, sizeRule, SPEED_RULES } from '../../rules/volume.ts';
 import type { AnswerRow } from '../../../../results/plan-answer.ts';
 import { worstFirst } from '../../../../results/run/index.ts';
 import type { Timeline } from '../demand.ts';
-import { scaleAt } from '../../../../measure/capacity/estimate/growth.ts';
+import { scaleAt } from '../../../../rules/estimate/growth.ts';
 import { readRow } from '../row.ts';
 import { findScale } from '../search.ts';
 import type { PlannedDisk } from './choose-volume.ts';

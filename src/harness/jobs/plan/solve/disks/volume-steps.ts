@@ -2,10 +2,10 @@
 import { GIB } from '../../../../../common/base/byte-units.ts';
 import { definedOf } from '../../../../../common/base/defined.ts';
 import { parseVolumeName } from '../../../../../common/disk-models/index.ts';
-import type { Action, Step } from '../../../../rules/planning/answer.ts';
-import { type Check, lacksMargin, type Setup, stateOf } from '../../../../rules/planning/check.ts';
-import type { JudgedDiskOption } from '../../../../rules/planning/computed.ts';
-import { VOLUME_RULES } from '../../../../rules/planning/volume.ts';
+import type { Action, Step } from '../../rules/answer.ts';
+import { type Check, lacksMargin, type Setup, stateOf } from '../../rules/check.ts';
+import type { JudgedDiskOption } from '../../../../rules/planning/chosen.ts';
+import { VOLUME_RULES } from '../../rules/volume.ts';
 import { roundUpVolume } from '../../../../rules/sizing.ts';
 import type { AnswerResource, AnswerRow } from '../../../../results/plan-answer.ts';
 import type { Resources } from '../../../../results/run/index.ts';

@@ -3,11 +3,11 @@ import { UsageError } from '../../../../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS, limitText } from '../../../../../common/base/input-limits.ts';
 import { formatPercent } from '../../../../base/format/figures.ts';
 import { sum } from '../../../../base/stats/index.ts';
-import { resizeCluster, type Cluster, type Size } from '../../../../measure/capacity/estimate/cluster.ts';
-import { readValue } from '../../../../measure/capacity/estimate/estimate.ts';
+import { resizeCluster, type Cluster, type Size } from '../../../../rules/estimate/cluster.ts';
+import { readValue } from '../../../../rules/estimate/estimate.ts';
 import type { GivenObjects } from '../../measure/given-objects.ts';
-import { historyAgeS } from '../../../../measure/capacity/estimate/needs.ts';
-import { DEFAULT_HORIZON } from '../../../../measure/capacity/defaults.ts';
+import { historyAgeS } from '../../../../rules/estimate/needs.ts';
+import { DEFAULT_HORIZON } from '../../../../rules/estimate/defaults.ts';
 
 const { plannedParts, plannedGrowth, plannedBytes, plannedWrites } = INPUT_LIMITS;
 /** An object without a value still has its key. */

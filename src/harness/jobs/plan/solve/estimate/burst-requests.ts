@@ -2,10 +2,10 @@
 import { scanWeight } from '../../../../rules/planning/cpu.ts';
 import type { RequestRates } from '../../../../results/run/index.ts';
 import { sum } from '../../../../base/stats/index.ts';
-import type { Cluster, ObjectKind } from '../../../../measure/capacity/estimate/cluster.ts';
-import { type Input, readValue } from '../../../../measure/capacity/estimate/estimate.ts';
-import { kindsWithWholeRanges, rangeKeys } from '../../../../measure/capacity/estimate/lists.ts';
-import { buildRates, VALUES_PER_EVENT } from '../../../../measure/capacity/estimate/requests.ts';
+import type { Cluster, ObjectKind } from '../../../../rules/estimate/cluster.ts';
+import { type Input, readValue } from '../../../../rules/estimate/estimate.ts';
+import { kindsWithWholeRanges, rangeKeys } from '../../../../rules/estimate/lists.ts';
+import { buildRates, VALUES_PER_EVENT } from '../../../../rules/estimate/requests.ts';
 
 /** Assumed for a source without these rates: a controller reads what it writes, and two kube-apiservers watch it. */
 const PER_WRITE = { reads: 1, watchEvents: 2 };

@@ -2,9 +2,9 @@
 import { type CpuUse, cpuUse } from '../../../../rules/planning/cpu.ts';
 import { type WriteLoad, writeRatesWithBursts } from '../../../../rules/planning/load.ts';
 import { burstRequestRates } from './burst-requests.ts';
-import type { Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
-import { readValue } from '../../../../measure/capacity/estimate/estimate.ts';
-import { modelWalWrites, revocationRate } from '../../../../measure/capacity/estimate/needs.ts';
+import type { Cluster } from '../../../../rules/estimate/cluster.ts';
+import { readValue } from '../../../../rules/estimate/estimate.ts';
+import { modelWalWrites, revocationRate } from '../../../../rules/estimate/needs.ts';
 
 /** The minimum burst factor, used because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
 export const MIN_BURST_FACTOR = 3;

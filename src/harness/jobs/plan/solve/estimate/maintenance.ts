@@ -6,11 +6,11 @@ import { PAGE_BYTES } from '../../../../rules/disk/writes.ts';
 import { ASSUMED_DISK, MAINTENANCE_ERROR, maintenanceSeconds, type Operation } from '../../../../rules/maintenance.ts';
 import type { DiskSpeed, MaintainedDatabase, Maintenance } from '../../../../results/run/maintenance.ts';
 import { sum } from '../../../../base/stats/index.ts';
-import { type Cluster, keptCount } from '../../../../measure/capacity/estimate/cluster.ts';
+import { type Cluster, keptCount } from '../../../../rules/estimate/cluster.ts';
 import type { SizedDisk } from '../disks/disks.ts';
-import { estimate, measured, type Read, readValue } from '../../../../measure/capacity/estimate/estimate.ts';
-import { withoutSlack } from '../../../../measure/capacity/estimate/file-parts.ts';
-import { modelDatabaseSize, type Overhead } from '../../../../measure/capacity/estimate/needs.ts';
+import { estimate, measured, type Read, readValue } from '../../../../rules/estimate/estimate.ts';
+import { withoutSlack } from '../../../../rules/estimate/file-parts.ts';
+import { modelDatabaseSize, type Overhead } from '../../../../rules/estimate/needs.ts';
 
 const MODEL_ERROR = measured('maintenance model', 1, 'back-test on etcd 3.6.16', MAINTENANCE_ERROR);
 

@@ -1,21 +1,21 @@
 /** What a member holds in memory, and what it may hold if unmeasured data turns out badly. */
 import { oldestVersion } from '../../../../rules/cluster.ts';
-import type { Demand, MemoryUse } from '../../../../rules/planning/check.ts';
-import { SYSTEM_BYTES } from '../../../../rules/planning/instance.ts';
+import type { Demand } from '../../rules/check.ts';
+import { type MemoryUse, SYSTEM_BYTES } from '../../../../rules/planning/instance.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
 import type { Needs } from '../../../../results/plan.ts';
-import { worstDatabaseBytes } from '../../../../measure/capacity/estimate/assumed-size.ts';
-import { isFromBackup, type Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
-import { pointEstimate, readValue } from '../../../../measure/capacity/estimate/estimate.ts';
-import { withoutSlack } from '../../../../measure/capacity/estimate/file-parts.ts';
-import { hasAssumedSizes } from '../../../../measure/capacity/estimate/job-objects.ts';
+import { worstDatabaseBytes } from './assumed-size.ts';
+import { isFromBackup, type Cluster } from '../../../../rules/estimate/cluster.ts';
+import { pointEstimate, readValue } from '../../../../rules/estimate/estimate.ts';
+import { withoutSlack } from '../../../../rules/estimate/file-parts.ts';
+import { hasAssumedSizes } from '../../../../rules/estimate/job-objects.ts';
 import {
   estimateUsage,
   expectedDatabaseBytes,
   KEY_BYTES,
   logMemoryBytes,
   type Overhead,
-} from '../../../../measure/capacity/estimate/needs.ts';
+} from '../../../../rules/estimate/needs.ts';
 
 /** The largest response that etcd sends. Source: `maxSendBytes` in etcd's server/etcdserver/api/v3rpc/grpc.go. */
 const MAX_RESPONSE_BYTES = 2 ** 31 - 1;

@@ -1,17 +1,18 @@
 /** Chooses the quota and the steps that keep the database within it. Each candidate is a setup, which the quota's rule judges. */
 import { isQuotaRead } from '../../../../rules/current-database.ts';
-import { lacksHighEstimate, lacksMargin, type Remedies, type Setup } from '../../../../rules/planning/check.ts';
-import { quotaRule } from '../../../../rules/planning/quota.ts';
-import { isWorthwhile, type Remedy } from '../../../../rules/planning/remedies.ts';
+import { lacksHighEstimate, lacksMargin, type Remedies, type Setup } from '../../rules/check.ts';
+import { quotaRule } from '../../rules/quota.ts';
+import { isWorthwhile } from '../../../../rules/planning/compaction.ts';
+import type { Remedy } from '../../rules/remedies.ts';
 import { isNearQuota, maxQuotaOf, minQuotaFor, STANDARD_QUOTAS_BYTES } from '../../../../rules/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
-import { currentState } from '../../../../measure/capacity/estimate/current-state.ts';
-import { withoutSlack } from '../../../../measure/capacity/estimate/file-parts.ts';
-import { grow, TODAY } from '../../../../measure/capacity/estimate/growth.ts';
-import { expectedDatabaseBytes } from '../../../../measure/capacity/estimate/needs.ts';
-import { findReclaimable, reclaimStep } from '../../../../measure/capacity/estimate/reclaim.ts';
-import { listSettings, removeLargest } from '../../../../measure/capacity/space/remedies.ts';
-import { isUncompacted, retentionOf } from '../../../../measure/capacity/space/sizing.ts';
+import { currentState } from '../current-state.ts';
+import { withoutSlack } from '../../../../rules/estimate/file-parts.ts';
+import { grow, TODAY } from '../../../../rules/estimate/growth.ts';
+import { expectedDatabaseBytes } from '../../../../rules/estimate/needs.ts';
+import { findReclaimable, reclaimStep } from './reclaim.ts';
+import { listSettings, removeLargest } from './remedies.ts';
+import { isUncompacted, retentionOf } from '../../../../rules/estimate/sizing.ts';
 import { isQuotaFull } from '../current-setup.ts';
 import { afterSteps, type Timeline } from '../demand.ts';
 import { maxBy } from '../disks/covering.ts';

@@ -1,12 +1,13 @@
 /** Adds the step that shrinks the file, and puts the steps into an order that ends with etcd accepting writes. */
-import { isWorthwhile, type Remedy } from '../../../../rules/planning/remedies.ts';
+import { isWorthwhile } from '../../../../rules/planning/compaction.ts';
+import type { Remedy } from '../../rules/remedies.ts';
 import { isNearQuota, maxQuotaOf } from '../../../../rules/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
-import type { Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
-import { withoutSlack } from '../../../../measure/capacity/estimate/file-parts.ts';
-import { grow } from '../../../../measure/capacity/estimate/growth.ts';
-import { expectedDatabaseBytes } from '../../../../measure/capacity/estimate/needs.ts';
-import { findReclaimable, reclaimStep } from '../../../../measure/capacity/estimate/reclaim.ts';
+import type { Cluster } from '../../../../rules/estimate/cluster.ts';
+import { withoutSlack } from '../../../../rules/estimate/file-parts.ts';
+import { grow } from '../../../../rules/estimate/growth.ts';
+import { expectedDatabaseBytes } from '../../../../rules/estimate/needs.ts';
+import { findReclaimable, reclaimStep } from './reclaim.ts';
 import { afterSteps } from '../demand.ts';
 import type { Subject } from '../subject.ts';
 

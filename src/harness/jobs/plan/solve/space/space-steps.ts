@@ -1,15 +1,15 @@
 /** Dates the steps that free space and the raise of the quota. They keep their tested order. */
-import type { Action } from '../../../../rules/planning/answer.ts';
-import { lacksMargin, type Setup } from '../../../../rules/planning/check.ts';
-import { MANAGED_SERVICES } from '../../../../rules/planning/managed.ts';
-import { quotaRule } from '../../../../rules/planning/quota.ts';
-import type { Remedy } from '../../../../rules/planning/remedies.ts';
+import type { Action } from '../../rules/answer.ts';
+import { lacksMargin, type Setup } from '../../rules/check.ts';
+import { MANAGED_SERVICES } from '../../rules/managed.ts';
+import { quotaRule } from '../../rules/quota.ts';
+import type { Remedy } from '../../rules/remedies.ts';
 import { alertThresholdBytes } from '../../../../rules/sizing.ts';
 import type { Sizing } from '../../../../results/run/index.ts';
 import type { Choice } from '../choose-setup.ts';
 import type { Timeline } from '../demand.ts';
-import type { Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
-import { monthsUntil } from '../../../../measure/capacity/estimate/growth.ts';
+import type { Cluster } from '../../../../rules/estimate/cluster.ts';
+import { monthsUntil } from '../../../../rules/estimate/growth.ts';
 import type { Subject } from '../subject.ts';
 
 export function listSpaceSteps(timeline: Timeline, current: Setup, { target, sizing, due }: Choice): Action[] {

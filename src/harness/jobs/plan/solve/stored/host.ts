@@ -1,8 +1,8 @@
 /** The stored `host`, and what the answer says about hardware that has no row. */
 import { definedOf } from '../../../../../common/base/defined.ts';
-import { answerState, STATE_VERDICTS } from '../../../../rules/planning/answer.ts';
-import type { MemoryUse, Setup } from '../../../../rules/planning/check.ts';
-import { memoryToReserve } from '../../../../rules/planning/instance.ts';
+import { answerState, STATE_VERDICTS } from '../../rules/answer.ts';
+import type { Setup } from '../../rules/check.ts';
+import { type MemoryUse, memoryToReserve } from '../../../../rules/planning/instance.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../../../rules/planning/need.ts';
 import { publishedSizing } from '../../rules/published-sizings.ts';
 import type { Answer } from '../../../../results/plan-answer.ts';

@@ -1,11 +1,11 @@
 /** When a cluster reaches a limit of Kubernetes or etcd, or the one that a search measured on its disk. */
-import { lacksMargin } from '../../../../rules/planning/check.ts';
+import { lacksMargin } from '../../rules/check.ts';
 import { diskState } from '../../../../rules/planning/disk-state.ts';
 import { kubernetesRule } from '../../rules/other-rules.ts';
 import { maxDatabaseBytes } from '../../../../rules/sizing.ts';
 import type { Plan } from '../../../../results/plan.ts';
-import { grow, monthsToScale } from '../../../../measure/capacity/estimate/growth.ts';
-import { expectedDatabaseBytes } from '../../../../measure/capacity/estimate/needs.ts';
+import { grow, monthsToScale } from '../../../../rules/estimate/growth.ts';
+import { expectedDatabaseBytes } from '../../../../rules/estimate/needs.ts';
 import { findScale } from '../search.ts';
 import type { Setups } from '../solve.ts';
 

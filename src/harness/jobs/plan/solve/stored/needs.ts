@@ -2,8 +2,7 @@
 import { definedOf } from '../../../../../common/base/defined.ts';
 import { PAGE_BYTES } from '../../../../rules/disk/writes.ts';
 import { ASSUMED_DISK, maintenanceSeconds } from '../../../../rules/maintenance.ts';
-import { downgradePass } from '../../../../rules/planning/chosen.ts';
-import type { ComputedNeeds, JudgedDiskOption } from '../../../../rules/planning/computed.ts';
+import { type ComputedNeeds, type JudgedDiskOption, downgradePass } from '../../../../rules/planning/chosen.ts';
 import { instanceSpeed, memoryNeed } from '../../rules/host.ts';
 import { chooseInstance, cpusFor, instanceSize } from '../../../../rules/planning/instance.ts';
 import { revocationRates } from '../../../../rules/planning/load.ts';
@@ -15,10 +14,10 @@ import { scaleHeadroom } from '../current-setup.ts';
 import { afterRemedies, type WorkloadDemand } from '../demand.ts';
 import { coveringUsage, maxBy, maxOfEach } from '../disks/covering.ts';
 import { provisionVolume, type SizedDisk } from '../disks/disks.ts';
-import { checkAssumedSizes } from '../../../../measure/capacity/estimate/assumed-size.ts';
-import { type Cluster, scaleAll } from '../../../../measure/capacity/estimate/cluster.ts';
-import { readValue } from '../../../../measure/capacity/estimate/estimate.ts';
-import { expectedGrowthUntil, grow, monthsUntil, scaleAt } from '../../../../measure/capacity/estimate/growth.ts';
+import { checkAssumedSizes } from '../estimate/assumed-size.ts';
+import { type Cluster, scaleAll } from '../../../../rules/estimate/cluster.ts';
+import { readValue } from '../../../../rules/estimate/estimate.ts';
+import { expectedGrowthUntil, grow, monthsUntil, scaleAt } from '../../../../rules/estimate/growth.ts';
 import {
   maintenanceFields,
   modelDatabase,
@@ -26,7 +25,7 @@ import {
   planMaintenance,
   volumeSpeed,
 } from '../estimate/maintenance.ts';
-import { estimateUsage, expectedDatabaseBytes } from '../../../../measure/capacity/estimate/needs.ts';
+import { estimateUsage, expectedDatabaseBytes } from '../../../../rules/estimate/needs.ts';
 import type { Setups } from '../solve.ts';
 import type { Workload } from '../subject.ts';
 import { findExceededLimit } from './limits.ts';

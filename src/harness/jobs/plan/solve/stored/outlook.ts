@@ -1,17 +1,17 @@
 /** The stored `outlook` and `byMonth`: the quota's row and its steps, with the database's size over time. */
 import { definedOf } from '../../../../../common/base/defined.ts';
-import { answerState, STATE_VERDICTS } from '../../../../rules/planning/answer.ts';
-import { lacksMargin } from '../../../../rules/planning/check.ts';
-import type { ComputedPlan } from '../../../../rules/planning/computed.ts';
-import { quotaRule } from '../../../../rules/planning/quota.ts';
+import { answerState, STATE_VERDICTS } from '../../rules/answer.ts';
+import { lacksMargin } from '../../rules/check.ts';
+import type { ComputedPlan } from '../../rules/computed.ts';
+import { quotaRule } from '../../rules/quota.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
 import type { Outlook, Plan } from '../../../../results/plan.ts';
 import { afterRemedies, afterSteps } from '../demand.ts';
-import type { Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
-import { grow, MONTH_S, monthsUntil } from '../../../../measure/capacity/estimate/growth.ts';
-import { databaseSize, expectedDatabaseBytes, type Overhead } from '../../../../measure/capacity/estimate/needs.ts';
+import type { Cluster } from '../../../../rules/estimate/cluster.ts';
+import { grow, MONTH_S, monthsUntil } from '../../../../rules/estimate/growth.ts';
+import { databaseSize, expectedDatabaseBytes, type Overhead } from '../../../../rules/estimate/needs.ts';
 import type { Solution } from '../solve.ts';
-import { secondsUntilUsed } from '../../../../measure/capacity/space/sizing.ts';
+import { secondsUntilUsed } from '../../../../rules/estimate/sizing.ts';
 import { lastsUntil } from '../space/space-steps.ts';
 import type { Subject } from '../subject.ts';
 

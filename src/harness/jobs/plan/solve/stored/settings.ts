@@ -1,15 +1,14 @@
 /** The etcd settings of a plan's target. */
 import { formatRetention } from '../../../../base/format/figures.ts';
 import { isQuotaRead } from '../../../../rules/current-database.ts';
-import type { Quota } from '../../../../rules/planning/check.ts';
-import { longestPlannedSyncMs } from '../../../../rules/planning/chosen.ts';
-import type { ComputedNeeds } from '../../../../rules/planning/computed.ts';
+import type { Quota } from '../../rules/check.ts';
+import { type ComputedNeeds, longestPlannedSyncMs } from '../../../../rules/planning/chosen.ts';
 import { DISTRIBUTION_TIMEOUTS } from '../../../../rules/settings.ts';
 import { plannedTimeouts } from '../../../../rules/timeouts.ts';
 import type { Known } from '../../../../results/current-state.ts';
 import type { Plan } from '../../../../results/plan.ts';
-import type { Cluster } from '../../../../measure/capacity/estimate/cluster.ts';
-import { currentState } from '../../../../measure/capacity/estimate/current-state.ts';
+import type { Cluster } from '../../../../rules/estimate/cluster.ts';
+import { currentState } from '../current-state.ts';
 
 type Setting = Plan['settings'][number];
 

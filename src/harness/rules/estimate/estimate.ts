@@ -1,5 +1,5 @@
 /** Uncertain inputs, and the estimates computed from them. */
-import type { Estimate, Plan } from '../../../results/plan.ts';
+import type { Estimate, Plan } from '../../results/plan.ts';
 
 export type Input = Plan['inputs'][number];
 export type Origin = Input['origin'];

@@ -4,10 +4,10 @@
  *
  * The simulation applies bbolt 1.4's rules for leaves (`node.go`: split, rebalance) to a scaled-down number of objects.
  */
-import { COMPACTION_BATCH_REVISIONS } from '../../../../common/api/limits.ts';
-import type { Random } from '../../../../common/base/random.ts';
-import { BACKEND_COMMITS_PER_S, PAGE_BYTES } from '../../../rules/disk/writes.ts';
-import { firstTrue, sum } from '../../../base/stats/index.ts';
+import { COMPACTION_BATCH_REVISIONS } from '../../../common/api/limits.ts';
+import type { Random } from '../../../common/base/random.ts';
+import { BACKEND_COMMITS_PER_S, PAGE_BYTES } from '../disk/writes.ts';
+import { firstTrue, sum } from '../../base/stats/index.ts';
 
 const PAGE_HEADER_BYTES = 16;
 /** An element's header plus its key, which is a 17-byte revision. */

@@ -1,5 +1,5 @@
 /** How a cluster grows. It is resized rather than multiplied, so fixed objects do not grow, and its starting size plays no part. */
-import type { Estimate } from '../../../results/plan.ts';
+import type { Estimate } from '../../results/plan.ts';
 import { type Cluster, scaleAll, scaleNodes } from './cluster.ts';
 import { withoutSlack } from './file-parts.ts';
 import { databaseSize, expectedDatabaseBytes, type Overhead } from './needs.ts';

@@ -1,7 +1,7 @@
 /** The state of a quota, on both sides of each limit. */
 import { expect, it } from 'vitest';
-import { measurementFor, type Quota, stateOf } from '../../../../src/harness/rules/planning/check.ts';
-import { quotaRule } from '../../../../src/harness/rules/planning/quota.ts';
+import { measurementFor, type Quota, stateOf } from '../../../../../src/harness/jobs/plan/rules/check.ts';
+import { quotaRule } from '../../../../../src/harness/jobs/plan/rules/quota.ts';
 
 const ALARM = { fault: { state: 'short' } } as const;
 const UNREAD = { atMostBytes: 400, fault: { state: 'unknown', measure: 'quota' } } as const;

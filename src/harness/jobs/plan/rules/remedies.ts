@@ -1,17 +1,14 @@
 /** Selects ways to reduce the database size. */
-import type { ManagedProvider, RemedyId, Contents } from '../../results/plan.ts';
-import type { Ruling } from '../ruling.ts';
+import type { ManagedProvider, RemedyId, Contents } from '../../../results/plan.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
+import { isWorthwhile } from '../../../rules/planning/compaction.ts';
 import { MANAGED_SERVICES } from './managed.ts';
 
-/** Assumed: savings below this share of the database, or below this size, are not worth reporting. */
-const MIN_SAVING = { share: 0.05, bytes: 20e6 };
-
-export function isWorthwhile(savesBytes: number, databaseBytes: number): boolean {
-  return savesBytes > MIN_SAVING.share * databaseBytes;
-}
+/** Assumed: savings below this size are not worth reporting. */
+const MIN_SAVED_BYTES = 20e6;
 
 function filterWorthwhile(remedies: readonly Remedy[], databaseBytes: number): Remedy[] {
-  return remedies.filter(({ savesBytes }) => savesBytes > MIN_SAVING.bytes && isWorthwhile(savesBytes, databaseBytes));
+  return remedies.filter(({ savesBytes }) => savesBytes > MIN_SAVED_BYTES && isWorthwhile(savesBytes, databaseBytes));
 }
 
 /** For a setting, `measured` is the current value and `needed` the new one, in seconds or bytes. */

@@ -1,8 +1,8 @@
 /** How long a cluster's paged lists take, and which of them cannot finish. */
-import { minHistoryS } from '../../../rules/planning/compaction.ts';
-import { LIST_MARGIN, listDurationS } from '../../../rules/planning/cpu.ts';
-import type { Compaction } from '../../../results/current-state.ts';
-import { sum } from '../../../base/stats/index.ts';
+import { minHistoryS } from '../planning/compaction.ts';
+import { LIST_MARGIN, listDurationS } from '../planning/cpu.ts';
+import type { Compaction } from '../../results/current-state.ts';
+import { sum } from '../../base/stats/index.ts';
 import { type Cluster, isWorkloadKind, type ObjectKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { grow, type Horizon } from './growth.ts';

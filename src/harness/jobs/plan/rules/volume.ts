@@ -1,12 +1,20 @@
 /** The rules of a volume: its size, its IOPS, its throughput, and its health. */
-import { type DiskModel, isUnlisted, modelQuantileMs, type Speed } from '../../../common/disk-models/index.ts';
-import { worstFirst } from '../../results/run/index.ts';
-import { neededVolumeBytes } from '../sizing.ts';
+import { type DiskModel, isUnlisted, modelQuantileMs, type Speed } from '../../../../common/disk-models/index.ts';
+import { worstFirst } from '../../../results/run/index.ts';
+import { neededVolumeBytes } from '../../../rules/sizing.ts';
 import { type Check, compareAmounts, type Demand, type Fault, NO_AMOUNTS, type Rule, type Setup } from './check.ts';
-import { diskState } from './disk-state.ts';
-import { diskSpeed, type FitRuling, isProbablySlow, judgeFit, judgeRevocations, shortfalls } from './fit.ts';
-import type { DiskLoad } from './load.ts';
-import { isSufficient, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
+import { diskState } from '../../../rules/planning/disk-state.ts';
+import {
+  diskSpeed,
+  type FitRuling,
+  isDriveClass,
+  isProbablySlow,
+  judgeFit,
+  judgeRevocations,
+  shortfalls,
+} from '../../../rules/planning/fit.ts';
+import type { DiskLoad } from '../../../rules/planning/load.ts';
+import { isSufficient, MAX_BURST_BUCKET_S, speedNeed } from '../../../rules/planning/need.ts';
 
 const NEEDS_PROBE = { state: 'unknown', measure: 'disk' } as const;
 
@@ -107,11 +115,4 @@ function onlyLacksProbe(model: DiskModel, { id: reason, verdict }: FitRuling): b
   if (verdict === 'fail' || (model.confidence !== 'measured' && isUnlisted(model.name))) return false;
   if (reason === 'assumed') return !isProbablySlow({ ...model, syncP99Ms: modelQuantileMs(model, 0.99) });
   return reason === 'undecided' || isDriveClass({ ...model, ...diskSpeed(model), reason });
-}
-
-/** Whether the only doubt about a disk is that its model stands for many products. */
-export function isDriveClass(
-  disk: Pick<DiskModel, 'confidence'> & { readonly reason?: string | undefined; readonly iops: number | null },
-): boolean {
-  return disk.reason === 'objection' && disk.confidence !== 'measured' && !Number.isFinite(disk.iops);
 }

@@ -1,9 +1,9 @@
 /** The states of a plan's answer, and its actions and assumptions before they get their messages. */
-import type { Answer, AnswerResource, AnswerRow, HostChoice } from '../../results/plan-answer.ts';
-import { type State, STATES } from '../../results/plan-terms.ts';
-import type { Resources, Verdict } from '../../results/run/index.ts';
-import type { Ruling } from '../ruling.ts';
-import type { FitRuling } from './fit.ts';
+import type { Answer, AnswerResource, AnswerRow, HostChoice } from '../../../results/plan-answer.ts';
+import { type State, STATES } from '../../../results/plan-terms.ts';
+import type { Resources, Verdict } from '../../../results/run/index.ts';
+import type { Ruling } from '../../../rules/ruling.ts';
+import type { FitRuling } from '../../../rules/planning/fit.ts';
 import type { Remedy } from './remedies.ts';
 
 export const STATE_VERDICTS: Readonly<Record<State, Verdict>> = {

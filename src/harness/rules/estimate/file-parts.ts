@@ -4,11 +4,10 @@
  * Live data and retained history grow with the load. History that was never compacted and free pages do not grow, because new data
  * reuses their space. Unexplained space is either: the estimate treats it as live data, and its low end as reusable space.
  */
-import { MIB } from '../../../../common/base/byte-units.ts';
-import { AGREEMENT_FACTOR, isLargePart } from '../../../rules/planning/quota.ts';
-import type { Needs, FileParts } from '../../../results/plan.ts';
-import { formatBytes, formatPercent } from '../../../base/format/figures.ts';
-import { sum } from '../../../base/stats/index.ts';
+import { MIB } from '../../../common/base/byte-units.ts';
+import type { Needs, FileParts } from '../../results/plan.ts';
+import { formatBytes, formatPercent } from '../../base/format/figures.ts';
+import { sum } from '../../base/stats/index.ts';
 import { readValue, measured } from './estimate.ts';
 import { KEY_BYTES, type Overhead, modelSizes } from './needs.ts';
 import { type Cluster, isFromBackup, type ObjectKind } from './cluster.ts';
@@ -18,6 +17,14 @@ const NORMAL_FREE_BYTES = 100 * MIB;
 
 /** What an object takes besides its key and value. Source: bbolt's leaf element (16), and etcd's revision key (17) and KeyValue (19). */
 const MIN_ENTRY_BYTES = 52;
+
+/** The history alone changes the size by about this factor between two compactions. */
+const AGREEMENT_FACTOR = 1.25;
+
+/** Whether a part of the database file is more than the usual variation of its size. */
+export function isLargePart(partBytes: number, fileBytes: number): boolean {
+  return (fileBytes - partBytes) * AGREEMENT_FACTOR <= fileBytes;
+}
 
 /** No resource type is larger than the used part of the file. Writes keep their size, because they may go to its largest objects. */
 function withinFile(kind: ObjectKind, inUseBytes: number): ObjectKind {

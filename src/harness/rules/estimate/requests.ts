@@ -1,6 +1,6 @@
 /** The rates of reads, watch events and lease renewals. */
-import { scannedKeys } from '../../../rules/planning/cpu.ts';
-import type { RequestRates } from '../../../results/run/index.ts';
+import { scannedKeys } from '../planning/cpu.ts';
+import type { RequestRates } from '../../results/run/index.ts';
 
 /** A missing rate is unknown. */
 export type KnownRates = Partial<Record<RateName, number>>;

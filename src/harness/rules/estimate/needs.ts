@@ -1,9 +1,9 @@
 /** Estimates a member's resource usage: database size, memory, disk writes, and network traffic. */
-import { newCache } from '../../../../common/base/cache.ts';
-import { normalQuantile } from '../../../../common/base/normal-quantile.ts';
-import { type Random, seededRandom } from '../../../../common/base/random.ts';
-import { BACKEND_COMMITS_PER_S, PAGE_BYTES, syncsPerS } from '../../../rules/disk/writes.ts';
-import { sum } from '../../../base/stats/index.ts';
+import { newCache } from '../../../common/base/cache.ts';
+import { normalQuantile } from '../../../common/base/normal-quantile.ts';
+import { type Random, seededRandom } from '../../../common/base/random.ts';
+import { BACKEND_COMMITS_PER_S, PAGE_BYTES, syncsPerS } from '../disk/writes.ts';
+import { sum } from '../../base/stats/index.ts';
 import { assumed, estimate, type Figure, measured, readValue, type Read } from './estimate.ts';
 import {
   COMPACT_EVERY_S,
@@ -16,8 +16,8 @@ import {
   type Quantity,
 } from './cluster.ts';
 import { type PageUse, simulatePageUse } from './pages.ts';
-import type { Estimate, Needs } from '../../../results/plan.ts';
-import { maxHistoryS } from '../../../rules/planning/compaction.ts';
+import type { Estimate, Needs } from '../../results/plan.ts';
+import { maxHistoryS } from '../planning/compaction.ts';
 
 /** The typical length of `/registry/pods/NAMESPACE/NAME`. */
 export const KEY_BYTES = 60;

@@ -1,6 +1,6 @@
 /** Decides whether a database fits its quota. */
-import { isNearQuota } from '../sizing.ts';
-import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import { isNearQuota } from '../../../rules/sizing.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import type { Check, Demand, Setup } from './check.ts';
 
 /** Assumed: a quota that fills up within a day is as urgent as a full one. */
@@ -23,12 +23,4 @@ export function quotaRule({ quota }: Setup, demand: Demand): Check {
     high: highBytes === undefined ? undefined : { need: highBytes / quotaFullShare.value, measure: 'database' },
     fault,
   };
-}
-
-/** The history alone changes the size by about this factor between two compactions. */
-export const AGREEMENT_FACTOR = 1.25;
-
-/** Whether a part of the database file is more than the usual variation of its size. */
-export function isLargePart(partBytes: number, fileBytes: number): boolean {
-  return (fileBytes - partBytes) * AGREEMENT_FACTOR <= fileBytes;
 }

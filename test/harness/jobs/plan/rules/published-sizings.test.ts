@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { publishedSizing } from '../../../../src/harness/jobs/plan/rules/published-sizings.ts';
+import { publishedSizing } from '../../../../../src/harness/jobs/plan/rules/published-sizings.ts';
 
 it.each([
   ['k3s', 350, 2, 4, false],

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { MIB } from '../../../../src/common/base/byte-units.ts';
-import { APISERVER_SHARE, controlPlaneBytes } from '../../../../src/harness/jobs/plan/rules/control-plane.ts';
+import { MIB } from '../../../../../src/common/base/byte-units.ts';
+import { APISERVER_SHARE, controlPlaneBytes } from '../../../../../src/harness/jobs/plan/rules/control-plane.ts';
 
 // Peaks from docs/internals/validation.md. The last two sizes are not part of the fit.
 it.each([

@@ -1,10 +1,10 @@
 /** Detects whether a plan depends on unmeasured object sizes. */
-import { isCustomResource } from '../../cluster/resources.ts';
-import type { ClusterNeeds, KindNeeds, Needs } from '../../../results/plan.ts';
-import { sum } from '../../../base/stats/index.ts';
-import { type Cluster, TYPICAL_MIX } from './cluster.ts';
-import type { Figure } from './estimate.ts';
-import { hasAssumedSizes, hasPipelines } from './job-objects.ts';
+import { isCustomResource } from '../../../../measure/cluster/resources.ts';
+import type { ClusterNeeds, KindNeeds, Needs } from '../../../../results/plan.ts';
+import { sum } from '../../../../base/stats/index.ts';
+import { type Cluster, TYPICAL_MIX } from '../../../../rules/estimate/cluster.ts';
+import type { Figure } from '../../../../rules/estimate/estimate.ts';
+import { hasAssumedSizes, hasPipelines } from '../../../../rules/estimate/job-objects.ts';
 
 /** Source: Kyverno's own test has about 17 kB of database per policy report, where 1.8 kB are assumed. */
 const MAX_SIZE_ERROR = 10;

@@ -3,7 +3,7 @@ import { isQuotaRead } from '../../../rules/current-database.ts';
 import { resolveTimeouts } from '../../../rules/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import { type CurrentState, resolveKnown } from '../../../results/current-state.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from '../../../rules/estimate/cluster.ts';
 
 const { quotaDefault } = DEFAULT_THRESHOLDS;
 

@@ -1,10 +1,10 @@
 /** Applies the sizing rules to a cluster. */
-import { definedOf } from '../../../../common/base/defined.ts';
-import { chooseRetention, cappedHighEstimate, keepTestedQuota, sizeEtcd } from '../../../rules/sizing.ts';
-import { APISERVER_COMPACTION, RETENTIONS_S } from '../../../rules/planning/compaction.ts';
-import type { Sizing } from '../../../results/run/index.ts';
-import { keptCount, type Cluster } from '../estimate/cluster.ts';
-import { readValue } from '../estimate/estimate.ts';
+import { definedOf } from '../../../common/base/defined.ts';
+import { chooseRetention, cappedHighEstimate, keepTestedQuota, sizeEtcd } from '../sizing.ts';
+import { APISERVER_COMPACTION, RETENTIONS_S } from '../planning/compaction.ts';
+import type { Sizing } from '../../results/run/index.ts';
+import { keptCount, type Cluster } from './cluster.ts';
+import { readValue } from './estimate.ts';
 import {
   databaseSize,
   modelWalWrites,
@@ -13,10 +13,10 @@ import {
   modelSizes,
   historyAgeS,
   expectedDatabaseBytes,
-} from '../estimate/needs.ts';
-import { historyForListsS } from '../estimate/lists.ts';
-import { withoutSlack } from '../estimate/file-parts.ts';
-import { grow, type Horizon } from '../estimate/growth.ts';
+} from './needs.ts';
+import { historyForListsS } from './lists.ts';
+import { withoutSlack } from './file-parts.ts';
+import { grow, type Horizon } from './growth.ts';
 
 /** The quota and the WAL leave room for the growth. `savesMemory` lowers the snapshot count even if the WAL is small. */
 export function sizeCluster(cluster: Cluster, overhead: Overhead, horizon: Horizon, savesMemory = false): Sizing {

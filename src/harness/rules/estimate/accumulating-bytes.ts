@@ -1,5 +1,5 @@
 /** How fast keys that accumulate fill the database. */
-import { sum } from '../../../base/stats/index.ts';
+import { sum } from '../../base/stats/index.ts';
 import { type Cluster, none, type ObjectKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { computeOverhead, modelSizes } from './needs.ts';

@@ -1,9 +1,10 @@
 /** What a compaction and a defragmentation free in an existing file. */
-import { isWorthwhile, type Remedy } from '../../../rules/planning/remedies.ts';
-import type { Cluster } from './cluster.ts';
-import { splitFile } from './file-parts.ts';
-import { grow, type Horizon, scaleAt } from './growth.ts';
-import { estimateUsage, expectedDatabaseBytes, type Overhead } from './needs.ts';
+import { isWorthwhile } from '../../../../rules/planning/compaction.ts';
+import type { Remedy } from '../../rules/remedies.ts';
+import type { Cluster } from '../../../../rules/estimate/cluster.ts';
+import { splitFile } from '../../../../rules/estimate/file-parts.ts';
+import { grow, type Horizon, scaleAt } from '../../../../rules/estimate/growth.ts';
+import { estimateUsage, expectedDatabaseBytes, type Overhead } from '../../../../rules/estimate/needs.ts';
 
 export interface Reclaimable {
   /** Zero if there is no file yet. */

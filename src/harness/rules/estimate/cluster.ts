@@ -1,14 +1,14 @@
 /** The cluster model of a plan: its objects, their write rates, and its etcd configuration. */
 import { assumed, type Figure, type Input, measured, type Read, readValue } from './estimate.ts';
 import { type Requests, scaleRequests } from './requests.ts';
-import type { CurrentDatabase } from '../../../rules/sizing.ts';
-import { defaultSnapshotCount, isBefore36 } from '../../../rules/wal.ts';
-import type { LoadObjects, Settings } from '../../../results/run/index.ts';
-import type { Contents, Plan } from '../../../results/plan.ts';
-import { sum } from '../../../base/stats/index.ts';
-import { PODS_PER_NODE } from '../../../workload/index.ts';
-import type { Compaction } from '../../../results/current-state.ts';
-import { APISERVER_COMPACTION } from '../../../rules/planning/compaction.ts';
+import type { CurrentDatabase } from '../sizing.ts';
+import { defaultSnapshotCount, isBefore36 } from '../wal.ts';
+import type { LoadObjects, Settings } from '../../results/run/index.ts';
+import type { Contents, Plan } from '../../results/plan.ts';
+import { sum } from '../../base/stats/index.ts';
+import { PODS_PER_NODE } from '../../workload/index.ts';
+import type { Compaction } from '../../results/current-state.ts';
+import { APISERVER_COMPACTION } from '../planning/compaction.ts';
 
 /** A number computed from figures. It reads them through `read`, so that an estimate can vary them. */
 export type Quantity = (read: Read) => number;

@@ -1,11 +1,12 @@
 /** A rule compares what a member has with what a cluster asks of it. Every state, date and limit in a plan is a search over `stateOf`. */
-import type { DiskModel } from '../../../common/disk-models/index.ts';
-import type { AnswerResource, AnswerRow } from '../../results/plan-answer.ts';
-import type { HostSize } from '../../results/plan-limits.ts';
-import type { State } from '../../results/plan-terms.ts';
-import type { Plan } from '../../results/plan.ts';
-import type { CpuUse } from './cpu.ts';
-import type { DiskLoad, WriteLoad } from './load.ts';
+import type { DiskModel } from '../../../../common/disk-models/index.ts';
+import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
+import type { HostSize } from '../../../results/plan-limits.ts';
+import type { State } from '../../../results/plan-terms.ts';
+import type { Plan } from '../../../results/plan.ts';
+import type { CpuUse } from '../../../rules/planning/cpu.ts';
+import type { MemoryUse } from '../../../rules/planning/instance.ts';
+import type { DiskLoad, WriteLoad } from '../../../rules/planning/load.ts';
 import type { Remedy } from './remedies.ts';
 
 /** What one member has. A part that is undefined is not checked. */
@@ -60,18 +61,6 @@ export interface Sharing {
   readonly distribution?: string | undefined;
   /** kube-apiserver's resident memory, and the size of the cluster at which it was measured. */
   readonly apiserver?: Readonly<Record<'bytes' | 'nodes' | 'liveBytes', number>> | undefined;
-}
-
-export interface MemoryUse {
-  readonly databaseBytes: number;
-  readonly liveBytes: number;
-  /** What etcd usually uses, with its mapped database and its Raft log. */
-  readonly usedBytes: number;
-  readonly logBytes: number;
-  /** The largest response to a list. */
-  readonly listBytes: number;
-  /** What a running etcd uses beyond `usedBytes`, as last observed and at its observed peak. */
-  readonly excess?: Readonly<Record<'latestBytes' | 'peakBytes', number>> | undefined;
 }
 
 /** What one workload asks of a member on one day. A search needs only some of the figures, so each is computed on demand. */

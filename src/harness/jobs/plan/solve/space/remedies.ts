@@ -1,7 +1,7 @@
 /** The settings and removals that make a database smaller, and what each does to a cluster. */
-import { removalRemedy, canChange, isSystemKind, type Remedy } from '../../../rules/planning/remedies.ts';
-import { isCustomResource } from '../../cluster/resources.ts';
-import { sum } from '../../../base/stats/index.ts';
+import { removalRemedy, canChange, isSystemKind, type Remedy } from '../../rules/remedies.ts';
+import { isCustomResource } from '../../../../measure/cluster/resources.ts';
+import { sum } from '../../../../base/stats/index.ts';
 import { largestKind } from '../estimate/assumed-size.ts';
 import {
   COMPACT_EVERY_S,
@@ -10,17 +10,17 @@ import {
   scaleKind,
   scaleUnexplained,
   type Cluster,
-} from '../estimate/cluster.ts';
-import { readValue } from '../estimate/estimate.ts';
-import { inferEventTtlS, MIN_EVENT_TTL_S } from '../estimate/event-ttl.ts';
-import { withoutSlack } from '../estimate/file-parts.ts';
-import { grow, type Horizon } from '../estimate/growth.ts';
-import { PRUNED_AFTER_S, RUN_RETENTIONS_S, withRunsKeptFor } from '../estimate/job-objects.ts';
-import { historyForListsS } from '../estimate/lists.ts';
-import { type Overhead, estimateUsage, expectedDatabaseBytes } from '../estimate/needs.ts';
-import { withOwnPages } from '../sources/loads.ts';
-import { SMALL_KINDS } from '../sources/observed.ts';
-import { retentionOf, withShorterRetention } from './sizing.ts';
+} from '../../../../rules/estimate/cluster.ts';
+import { readValue } from '../../../../rules/estimate/estimate.ts';
+import { inferEventTtlS, MIN_EVENT_TTL_S } from '../../../../rules/estimate/event-ttl.ts';
+import { withoutSlack } from '../../../../rules/estimate/file-parts.ts';
+import { grow, type Horizon } from '../../../../rules/estimate/growth.ts';
+import { PRUNED_AFTER_S, RUN_RETENTIONS_S, withRunsKeptFor } from '../../../../rules/estimate/job-objects.ts';
+import { historyForListsS } from '../../../../rules/estimate/lists.ts';
+import { type Overhead, estimateUsage, expectedDatabaseBytes } from '../../../../rules/estimate/needs.ts';
+import { withOwnPages } from '../../../../measure/capacity/sources/loads.ts';
+import { SMALL_KINDS } from '../../../../measure/capacity/sources/observed.ts';
+import { retentionOf, withShorterRetention } from '../../../../rules/estimate/sizing.ts';
 
 /** Assumed: a paginated list must finish before its revision is compacted. */
 const MIN_COMPACT_EVERY_S = 60;

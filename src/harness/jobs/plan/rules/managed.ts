@@ -1,6 +1,6 @@
 /** Managed Kubernetes services, whose users can choose neither etcd's disk nor its settings. */
-import { GIB } from '../../../common/base/byte-units.ts';
-import type { ManagedProvider } from '../../results/plan.ts';
+import { GIB } from '../../../../common/base/byte-units.ts';
+import type { ManagedProvider } from '../../../results/plan.ts';
 
 interface ManagedService {
   readonly title: string;
