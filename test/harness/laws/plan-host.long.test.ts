@@ -60,7 +60,7 @@ it.each([
   [`${WRITER} --etcd-version 3.4`, 'short', ['snapshot-count']],
   [`${WRITER} --etcd-version 3.6`, 'fits', []],
   ['--provider eks --set system=tekton --jobs 104', 'unknown', ['measure-database']],
-  ['--nodes 120 --jobs 300 --disk gp3', 'short', ['raise-quota']],
+  ['--nodes 120 --jobs 300 --disk gp3', 'short', ['raise-quota', 'measure-database']],
   ['--nodes 3000 --growth 0 --instance m7i.xlarge --etcd-version 3.6', 'short', ['raise-quota', 'larger-host', 'measure-database']],
   ['--nodes 800 --instance r6i.large --dedicated-host', 'unknown', ['measure-database']],
   ['--nodes 800 --instance r6i.large --dedicated-host --quota 4GiB', 'fits', []],

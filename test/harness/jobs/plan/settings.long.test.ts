@@ -17,7 +17,7 @@ it.each([
   ['--nodes=100 --format=k3s', /etcd-arg\+: - "quota-backend-bytes=8589934592" $/],
   [
     '--nodes=100 --jobs=200 --disk=gp3:6GiB --format=k3s',
-    /^# Resize the volume to 20 GiB before you set this quota. .*=4294967296"/,
+    /^# Resize the volume to 20 GiB before you set this quota. .*at least 4294967296/,
   ],
   ['--nodes=100 --disk=gp3:10GiB --format=k3s', /^# No changes needed/],
   [

@@ -144,7 +144,7 @@ describe('the steps of a plan', () => {
 
   it.each([
     [
-      '--nodes 800 --jobs 400 --disk gp2:18GiB --compaction-interval 0 --database-size 1.5GiB --quota 2GiB',
+      '--nodes 800 --jobs 400 --disk gp2:9GiB --compaction-interval 0 --database-size 1.5GiB --quota 2GiB',
       ['upgrade-volume', 'auto-compact', 'raise-quota'],
     ],
     [
