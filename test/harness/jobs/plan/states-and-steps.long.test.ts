@@ -252,7 +252,7 @@ describe('the steps of a plan', () => {
   );
 
   it('gives ci-200-jobs no job limit below the 200 jobs that fit', async () => {
-    const { verdict, answer } = await plan('--profile ci-200-jobs --disk gp3 --quota 2.75GiB');
+    const { verdict, answer } = await plan('--profile ci-200-jobs --disk gp3 --quota 2.65GiB');
     expect([verdict, answer.jobLimit]).toEqual(['pass', undefined]);
   });
 
