@@ -163,9 +163,10 @@ function chooseSettings(trials: Trials, quotas: readonly number[], maxBytes: num
     const leftBytes = trials.bytesAfter(workload, [...strictest(), values.at(-1)!], 0);
     if (isWorthwhile(bytes - leftBytes, bytes)) worthwhile.push(values);
   }
-  // While a Kubernetes database may be far larger than expected, its parts are too uncertain to tune. A larger quota is safer.
+  // A larger quota is safer if the contents depend on the workload, or a Kubernetes database may be far larger than expected.
   const isInDoubt = trials.timeline.checks([quotaRule], trials.setup(quotas[0]!)).some(lacksHighEstimate);
-  const isTunable = !isInDoubt || workload.cluster.hasKubernetes === false;
+  const isTunable =
+    trials.timeline.subject.workloads.length === 1 && (!isInDoubt || workload.cluster.hasKubernetes === false);
   const smaller = quotas.filter((bytes) => isTunable && bytes < maxBytes);
   const goalBytes = smaller.find((bytes) => trials.lasts(bytes, strictest())) ?? maxBytes;
   const suffices = (steps: readonly Remedy[]): boolean => trials.lasts(goalBytes, steps);
