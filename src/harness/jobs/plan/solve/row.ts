@@ -38,7 +38,8 @@ export function readRow(
   const isPrevented =
     checks.some(({ hasMinimum }) => !hasMinimum) &&
     [0, Math.min(NOTICE_MONTHS, horizon.months)].every((month) => isAvoided(setup, month)) &&
-    (isAvoided(raised) || (remedies!.steps.every(canBeSet) && isAvoided({ ...raised, remedies })));
+    (isAvoided(last.resource === 'quotaBytes' ? withLargestQuota(timeline, setup) : raised) ||
+      (remedies!.steps.every(canBeSet) && isAvoided({ ...raised, remedies })));
   const shownState = (check: Check): AnswerRow['state'] =>
     stateOf(isPrevented ? { ...check, hasMinimum: true } : check);
   const state = worstState(checks.map(shownState));
@@ -68,16 +69,18 @@ export function readRow(
   };
 }
 
-/** Whether a later raise alone would be enough, even if the steps prefer other settings. Only a measured size shows that it can wait. */
+/** A managed service's quota cannot be set. */
+function withLargestQuota({ subject: { today, options } }: Timeline, setup: Setup): Setup {
+  return options.managed ? setup : { ...setup, quota: { bytes: maxQuotaOf(today.cluster), basis: setup.quota.basis } };
+}
+
+/** Whether a later raise alone would be enough, even if the steps prefer other changes. Only a measured size shows that it can wait. */
 function canWaitForRaise(timeline: Timeline, setup: Setup, { steps }: Remedies): boolean {
-  const { today, options } = timeline.subject;
-  const largest = { ...setup, quota: { bytes: maxQuotaOf(today.cluster), basis: setup.quota.basis } };
   return (
-    !options.managed &&
-    steps.every((step) => canBeSet(step) && step.id !== 'auto-compact') &&
+    steps.every(({ id }) => id !== 'auto-compact') &&
     timeline.state([quotaRule], setup, 0) === 'fits' &&
     !timeline.checks([quotaRule], setup).some(lacksHighEstimate) &&
-    timeline.state([quotaRule], largest) === 'fits'
+    timeline.state([quotaRule], withLargestQuota(timeline, setup)) === 'fits'
   );
 }
 
