@@ -30,6 +30,7 @@ import { throwIfInterrupted } from '../../../common/platform/interrupt.ts';
 const HISTORY_S = 30 * 86_400;
 
 export async function readTrend(args: PlanArguments, context: TaskContext): Promise<Trend | undefined> {
+  if (context.measurers?.history) return computeTrend(context.measurers.history());
   const history = await readPrometheusHistory(args, context, HISTORY_S);
   if (history === undefined) return undefined;
   const trend = computeTrend(history);

@@ -8,6 +8,7 @@ import type { ProbeEnvironment } from '../probe/index.ts';
 import type { Result } from '../../results/result.ts';
 import type { LiveMetrics } from '../../report/live-metrics.ts';
 import type { ProgressReporter } from '../../base/progress/progress.ts';
+import type { History } from '../cluster/metrics/history.ts';
 import type { RunningMember } from '../cluster/running/read-members.ts';
 import type { Probe, Run, SuiteTimes } from '../../results/run/index.ts';
 import type { Profile } from '../../workload/index.ts';
@@ -18,6 +19,8 @@ import type { CommandTarget } from '../../results/commands.ts';
 export interface Measurers {
   /** Returns the host and the disk of the next probe. */
   readonly probe?: () => Pick<ProbeEnvironment, 'tree' | 'runner' | 'watchBeforeMs'>;
+  /** Replaces Prometheus as the source of a plan. */
+  readonly history?: () => History;
   readonly workload?: (
     load: { readonly profile: Profile; readonly disk?: Probe | undefined },
     options: { readonly strictCommits?: boolean | undefined },
