@@ -353,6 +353,9 @@ const SharedPlanSchema = documentSchema('plan', {
   })
     .optional()
     .describe('The date and the forecast of the plan that --plan checked.'),
+  identity: object({ clusterId: text.optional(), memberIds: listOf(text) })
+    .optional()
+    .describe('The hexadecimal IDs by which `plan --plan` recognizes the cluster.'),
   options: object({
     ...fields(text.optional(), 'disk', 'distribution', 'etcdVersion'),
     ...fields(flag.optional(), 'strictCommits', 'hasObjects'),

@@ -4,7 +4,7 @@
  * All functions are pure, and those that resample take a seeded `Random`. Intervals do not account for events that never occurred
  * during the measurement.
  */
-export { ascending, interpolatedQuantile, median, nearestRank } from './quantile.ts';
+export { ascending, interpolatedQuantile, median, robustDeviation, nearestRank } from './quantile.ts';
 export { binomialUpperTail, quantileRanks, shareConfidence } from './quantile-interval.ts';
 export { firstTrue } from './arithmetic.ts';
 export { holmAdjusted } from './holm.ts';

@@ -75,6 +75,7 @@ export async function describeCluster(
   const { members: listed = [] } = observed.present ?? {};
   const members = Math.max(countVoters(listed), listed.length === 0 || seen?.mayLackMembers ? DEFAULT_MEMBERS : 0);
   const version = oldestVersion(listed) ?? seen?.version;
+  const memberIds = [...new Set([...listed.flatMap(({ id }) => id ?? []), ...(trend?.memberIds ?? [])])].sort();
   return {
     source: `From ${observed.source}`,
     cluster: {
@@ -84,6 +85,7 @@ export async function describeCluster(
     version,
     apiserverBytes: seen?.apiserverBytes,
     commandTarget: seen?.commandTarget,
+    identity: memberIds.length > 0 ? { ...definedOf({ clusterId: seen?.clusterId }), memberIds } : undefined,
     trend: trend || undefined,
   };
 }

@@ -44,6 +44,7 @@ export type ObservedEtcd = Observed & {
   /** A proxy may hide some of the members. */
   readonly mayLackMembers?: boolean;
   readonly commandTarget?: CommandTarget | undefined;
+  readonly clusterId?: string | undefined;
 };
 
 export async function observe(args: PlanArguments, context: TaskContext): Promise<ObservedEtcd | undefined> {
@@ -106,6 +107,7 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
       heap: { latestBytes: heapBytes, peakBytes: heapBytes },
       settings: localSettings(givenUrls(cluster)),
       mayLackMembers: !isListComplete,
+      clusterId: cluster.id,
       commandTarget: connection.commandTarget,
     };
   };

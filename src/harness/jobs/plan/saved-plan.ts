@@ -1,4 +1,4 @@
-/** `plan --plan SAVED`: plans again for a saved plan's setup and horizon, and measures the growth since then. */
+/** `plan --plan SAVED`: plans again for a saved plan's setup, as far ahead as it looked, and measures the growth since then. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { findInstanceType } from '../../../common/disk-models/instance-types.ts';
@@ -6,13 +6,15 @@ import type { Cluster } from '../../measure/capacity/estimate/cluster.ts';
 import { MIN_GROWTH_DAYS, MONTH_S } from '../../measure/capacity/estimate/growth.ts';
 import { DISTRIBUTION_IDS } from '../../measure/host/distributions.ts';
 import { currentVolume, plannedSize } from '../../rules/planning/chosen.ts';
+import { isLargePart } from '../../rules/planning/quota.ts';
 import type { Plan } from '../../results/plan.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { readStoredPlan } from './plan-file.ts';
-import type { Growth } from './growth.ts';
+import type { Growth, MeasuredGrowth } from './growth.ts';
+import { DAY_S } from './rules/size-trend.ts';
 import type { PlanArguments } from './options.ts';
 
-const DAY_MS = 86_400_000;
+const DAY_MS = 1_000 * DAY_S;
 
 export interface SavedPlan {
   /** The given options, completed by the saved setup. */
@@ -20,8 +22,9 @@ export interface SavedPlan {
   readonly warnings: readonly string[];
   /** Adds the saved values that today's source has not read. */
   readonly complete: (args: PlanArguments, cluster: Cluster) => PlanArguments;
-  /** Undefined unless both sizes were measured, at least a week apart. */
-  readonly measureGrowth: (args: PlanArguments, cluster: Cluster) => number | undefined;
+  readonly identity: Plan['identity'];
+  /** Has nothing unless both sizes were measured. */
+  readonly measureGrowth: (args: PlanArguments, cluster: Cluster) => MeasuredGrowth;
   readonly growth: Growth;
   readonly previous: NonNullable<Plan['previous']>;
 }
@@ -36,10 +39,9 @@ export function readSavedPlan(name: string, given: PlanArguments, context: TaskC
   }
   const saved = readStoredPlan(name, context);
   const today = new Date(context.clock.wallMs()).toISOString().slice(0, 10);
-  const { from, until, months } = saved.horizon;
+  const { from, months } = saved.horizon;
   const elapsedDays = Math.max(0, (Date.parse(today) - Date.parse(from)) / DAY_MS);
   const elapsedMonths = (elapsedDays * DAY_MS) / 1000 / MONTH_S;
-  const monthsLeft = monthNumber(until) - monthNumber(today);
   const disk = savedDisk(saved);
   const hasPlatform = (given.disk ?? given.provider) !== undefined;
   const args: PlanArguments = {
@@ -51,8 +53,7 @@ export function readSavedPlan(name: string, given: PlanArguments, context: TaskC
     strictCommits: given.strictCommits || saved.options?.strictCommits === true,
     peerRttMs: given.peerRttMs ?? saved.cluster?.peerRttMs,
     label: [...Object.entries(saved.labels ?? {}), ...given.label],
-    // A plan whose horizon has come starts another one of the same length.
-    months: given.months ?? (monthsLeft > 0 ? Math.min(months, monthsLeft) : months),
+    months: given.months ?? months,
   };
   const hasLostDisk = !hasPlatform && disk === undefined && currentVolume(saved) !== undefined;
   const { growthPerMonth, growthPerYear, growthBytesPerMonth } = saved;
@@ -63,12 +64,8 @@ export function readSavedPlan(name: string, given: PlanArguments, context: TaskC
       ? ['The saved plan does not name the file of its probed disk, so the disk is not checked. Add --disk.']
       : [],
     complete: (each, cluster) => withUnreadValues(each, cluster, saved),
-    measureGrowth(each, cluster) {
-      const grownBytes = sizeChange(saved, each, cluster);
-      return grownBytes === undefined || elapsedDays < MIN_GROWTH_DAYS
-        ? undefined
-        : Math.max(0, grownBytes) / elapsedMonths;
-    },
+    identity: saved.identity,
+    measureGrowth: (each, cluster) => measureGrowth(saved, each, cluster, elapsedDays),
     growth: { growthPerMonth, origin, ...definedOf({ growthPerYear, growthBytesPerMonth }) },
     previous: {
       day: from,
@@ -80,21 +77,20 @@ export function readSavedPlan(name: string, given: PlanArguments, context: TaskC
 
 /** A size alone says nothing about the writes, so the saved load continues unless the options replace it. */
 function savedLoad(
-  { answer, cluster, profile, profiles, options }: Plan,
+  { answer, cluster, profile, profiles, options, nodes, pods }: Plan,
   given: PlanArguments,
 ): Partial<PlanArguments> {
   if (options?.hasObjects && given.object.length === 0)
     throw new UsageError('the saved plan has objects from --object: give them again, or add --endpoints or --snapshot');
   const names = profiles ?? (profile === undefined ? [] : [profile]);
   const kept = Object.entries(cluster?.parameters ?? {}).filter(([name]) => given.set.every(([own]) => own !== name));
+  // A plan without an answer has the nodes that were given, or else those that it counted.
+  const isCounted = answer === undefined && cluster?.nodes === undefined && names.length === 0 && nodes > 0;
+  const size = isCounted ? { nodes, pods } : { nodes: (answer?.question ?? cluster)?.nodes, pods: cluster?.pods };
   return {
-    ...(given.nodes === undefined && { nodes: answer?.question.nodes, pods: given.pods ?? cluster?.pods }),
+    ...(given.nodes === undefined && { nodes: size.nodes, pods: given.pods ?? size.pods }),
     ...(given.profile.length === 0 && { profile: names, set: [...kept, ...given.set] }),
   };
-}
-
-function monthNumber(day: string): number {
-  return 12 * Number(day.slice(0, 4)) + Number(day.slice(5, 7));
 }
 
 /** The saved forecast between its two nearest months, with its steps taken. */
@@ -105,13 +101,32 @@ function expectedBytes({ outlook, byMonth: unchanged }: Plan, elapsedMonths: num
   return bytesAt(month) + (elapsedMonths - month) * (bytesAt(month + 1) - bytesAt(month));
 }
 
-/** An estimate's error is no growth. The used part counts if both plans measured it, because a defragmentation does not change it. */
-function sizeChange({ file, order, options }: Plan, args: PlanArguments, { measured }: Cluster): number | undefined {
+/** Assumed: within a week, the daily rhythm and compaction enlarge a file that has reached its working size by less than this share. */
+const USUAL_FILE_GROWTH = 0.1;
+
+/**
+ * An estimate's error is no growth. The used part counts if both plans measured it, because a defragmentation does not change it. A plan
+ * that is under a week old gives no long trend, and a rise only if that is beyond the usual variation.
+ */
+function measureGrowth(
+  { file, order, options }: Plan,
+  args: PlanArguments,
+  { measured }: Cluster,
+  elapsedDays: number,
+): MeasuredGrowth {
   const { fileBytes, inUseBytes } = args.databaseBytes
     ? { fileBytes: args.databaseBytes, inUseBytes: args.databaseInUse }
     : (measured ?? {});
-  if (file === undefined || file.isProjected || !order.sizing.isMeasured || fileBytes === undefined) return undefined;
-  return inUseBytes && options?.inUseBytes ? inUseBytes - options.inUseBytes : fileBytes - file.fileBytes;
+  if (file === undefined || file.isProjected || !order.sizing.isMeasured || fileBytes === undefined) return { rises: [] };
+  const [thenBytes, fromBytes] =
+    inUseBytes && options?.inUseBytes ? [options.inUseBytes, inUseBytes] : [file.fileBytes, fileBytes];
+  const grownBytes = Math.max(0, fromBytes - thenBytes);
+  // A plan stores only its date.
+  const bytesPerS = grownBytes / Math.max(1, elapsedDays) / DAY_S;
+  const rises = grownBytes > 0 ? [{ fromBytes, bytesPerS, highBytesPerS: bytesPerS }] : [];
+  if (elapsedDays >= MIN_GROWTH_DAYS) return { growthBytesPerMonth: MONTH_S * bytesPerS, rises };
+  const hasFileGrown = Math.min(grownBytes, fileBytes - file.fileBytes) > USUAL_FILE_GROWTH * file.fileBytes;
+  return { rises: hasFileGrown || isLargePart(grownBytes, fromBytes) ? rises : [] };
 }
 
 function hasRow(saved: Plan, basis: string, ...resources: string[]): boolean {

@@ -6,6 +6,7 @@ import { splitList } from '../../../common/base/units.ts';
 import { PODS_PER_NODE, type Pace } from '../../workload/index.ts';
 import type { Observed } from '../../measure/capacity/sources/observed.ts';
 import { isWorkloadOnly, type Cluster, type Size } from '../../measure/capacity/estimate/cluster.ts';
+import { currentState } from '../../measure/capacity/estimate/current-state.ts';
 import { maxBy } from './solve/disks/covering.ts';
 import { addToTypicalCluster } from '../../measure/capacity/sources/loads.ts';
 import type { Candidate } from './solve/disks/disks.ts';
@@ -25,6 +26,7 @@ import { givenFlags } from '../../measure/setup/options/options.ts';
 import { resolveConflicts } from '../../measure/setup/options/conflicts.ts';
 import { HOST_OPTIONS, PLAN_OPTIONS, type PlanArguments } from './options.ts';
 import { growthInput, selectGrowth } from './growth.ts';
+import { isOtherCluster } from './rules/same-cluster.ts';
 import { makePlan } from './make-plan.ts';
 import { planMemberWarnings } from './member-warnings.ts';
 import { describeCluster, hasProfile, resolveInputSource } from './cluster.ts';
@@ -52,21 +54,27 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ? (await import('./from-profiles.ts')).selectPlannedProfiles(asked, context)
     : { loads: [], warnings: [] };
   const profiles = loads.map(({ profile }) => profile);
-  const { disk, apiserverBytes, trend, ...known } = await describeCluster(asked, loads[0]?.observed, context);
-  const args = saved?.complete(asked, known.cluster) ?? asked;
+  const { disk, apiserverBytes, trend, identity, ...known } = await describeCluster(asked, loads[0]?.observed, context);
+  const isOther = isOtherCluster(saved?.identity, identity);
+  // Another cluster takes neither the name, the quota nor the growth of the saved one.
+  const same = isOther ? undefined : saved;
+  const args = same?.complete(asked, known.cluster) ?? (isOther ? { ...asked, label: given.label } : asked);
   const others = await Promise.all(loads.slice(1).map(({ observed }) => describeCluster(args, observed, context)));
   const stated = { ...known.stated, ...definedOf(statedCluster(args, profiles)) };
-  const growth = selectGrowth(
-    args.growth,
-    trend?.growthBytesPerMonth ?? saved?.measureGrowth(args, known.cluster),
-    saved?.growth,
-  );
+  const { growth, sourceDoubt } = selectGrowth(args.growth, {
+    trend,
+    sinceSaved: same?.measureGrowth(args, known.cluster),
+    saved: same?.growth,
+    isOtherCluster: isOther,
+    isLive: args.endpoints !== undefined,
+    quotaBytes: currentState(withOptions(known.cluster, args, managed, [])).quotaBytes.value,
+  });
   const { growthPerMonth, growthBytesPerMonth, growthPerYear } = growth;
   const inputs: Input[] = [growthInput(growth), ...(managed ? [] : [versionInput(args.etcdVersion, known.version)])];
   const toClusters = (descriptions: readonly { cluster: Cluster }[]): Cluster[] =>
     descriptions
       .map(({ cluster }) => withNodes(cluster, args))
-      .map((cluster, i) => ({ ...withOptions(cluster, args, managed, inputs), workload: loads[i]?.name }));
+      .map((cluster, i) => ({ ...withOptions(cluster, args, managed, inputs), sourceDoubt, workload: loads[i]?.name }));
   const clusters = toClusters([known, ...others]);
   const givenParameters = Object.keys(stated.parameters ?? {});
   const { longJobs, jobsSet } = await describeVariants(args, loads, context);
@@ -109,7 +117,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   return {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
-    ...definedOf({ growthPerYear, history: trend?.history, previous: saved?.previous, diskComparison }),
+    ...definedOf({ growthPerYear, history: trend?.history, previous: same?.previous, identity, diskComparison }),
     options: definedOf({
       disk: managed ? undefined : args.disk,
       distribution: args.distribution,

@@ -31,6 +31,12 @@ export function answerState(rows: readonly AnswerRow[]): State {
   return worstState(rows.map(({ state, needsOnlySetting }) => (needsOnlySetting ? 'fits' : state)));
 }
 
+/** Why the measured sizes cannot show that the quota lasts. */
+export type SourceDoubt =
+  | Ruling<'check-cluster'>
+  | Ruling<'check-scraping', { ageS: number }>
+  | Ruling<'check-growth', { bytesPerS: number; fillsInS: number }>;
+
 /** What to do. Prices are for all members. */
 export type Step =
   | Ruling<'free-space', { remedy: Remedy }>
@@ -58,6 +64,7 @@ export type Step =
     >
   | Ruling<'measure-other-etcd', { measured: number; needed: number }>
   | Ruling<'check-new-keys', { bytesPerS: number; fillsInS: number }>
+  | SourceDoubt
   | Ruling<'read-quota', { members: readonly string[] }>
   | Ruling<'test-network' | 'closer-members', { measured: number }>;
 

@@ -2,10 +2,15 @@
 import type { ByteString } from '../../../../common/base/bytes.ts';
 import { sum } from '../../../base/stats/index.ts';
 import type { Accumulation } from '../../../measure/capacity/estimate/accumulating-bytes.ts';
+import { DEFAULT_THRESHOLDS } from '../../../rules/thresholds.ts';
 import type { Write } from './watch-writes.ts';
 
 /** Assumed: fewer new keys of one type are everyday changes. With `MIN_CREATED_PER_DELETED`, this is over 2.5 standard deviations of random churn. */
 const MIN_ADDED_KEYS = 20;
+/** Fewer keys count if they add this much, which fills the default quota within a day. */
+const MIN_ADDED_BYTES_PER_S = DEFAULT_THRESHOLDS.quotaDefault.value / 86_400;
+/** Such keys must still exceed random churn by this many standard deviations. */
+const MIN_CHURN_DEVIATIONS = 2.5;
 /** Assumed: churn in batches can put this many creations into a watch for each deletion. */
 const MIN_CREATED_PER_DELETED = 2;
 /** Assumed: the middle half of steady creations spans half of the watch, and that of a single rollout far less. */
@@ -35,13 +40,17 @@ export class NewKeys {
     const kept = [...this.#keys].filter(([, { hasLease }]) => !hasLease);
     const added = kept.length - this.#deletedOld;
     const deleted = this.#deletedNew + this.#deletedOld;
-    if (added < MIN_ADDED_KEYS || added + deleted < MIN_CREATED_PER_DELETED * deleted) return undefined;
+    const valueBytes = sum(kept, ([, key]) => key.valueBytes) / kept.length;
+    const isLarge =
+      (added * valueBytes) / watchedS >= MIN_ADDED_BYTES_PER_S &&
+      added >= MIN_CHURN_DEVIATIONS * Math.sqrt(added + 2 * deleted);
+    if ((added < MIN_ADDED_KEYS && !isLarge) || added + deleted < MIN_CREATED_PER_DELETED * deleted) return undefined;
     const createdAtS = (share: number): number => kept[Math.floor(share * kept.length)]![1].atS;
     if (createdAtS(0.75) - createdAtS(0.25) < MIN_SPAN_SHARE * watchedS) return undefined;
     return {
       keysPerS: added / watchedS,
       keyBytes: sum(kept, ([key]) => key.length) / kept.length,
-      valueBytes: sum(kept, ([, { valueBytes }]) => valueBytes) / kept.length,
+      valueBytes,
     };
   }
 }

@@ -102,7 +102,7 @@ async function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;
   } catch (error) {
-    if (error instanceof ApiError) return undefined;
+    if (error instanceof ApiError && (error.name === 'compacted' || error.name === 'permissionDenied')) return undefined;
     throw error;
   }
 }

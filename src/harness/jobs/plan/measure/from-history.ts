@@ -10,28 +10,23 @@ import type { CurrentDatabase } from '../../../rules/sizing.ts';
 import { formatSeconds } from '../../../base/format/figures.ts';
 import { largest, sum } from '../../../base/stats/index.ts';
 import { EVENTS } from '../../../measure/capacity/estimate/cluster.ts';
-import { MIN_GROWTH_DAYS, MONTH_S } from '../../../measure/capacity/estimate/growth.ts';
+import { MIN_GROWTH_DAYS } from '../../../measure/capacity/estimate/growth.ts';
 import { type KnownRates, type Requests, scaleRequests } from '../../../measure/capacity/estimate/requests.ts';
-import type { Plan } from '../../../results/plan.ts';
 import type { MemberState } from '../../../results/run/index.ts';
 import { type CompactionEvidence, isCompactionStopped } from './compaction-interval.ts';
 import { membersFromHistory, recentMembers } from './history-members.ts';
+import { measureSizes, type Sizes } from './history-sizes.ts';
 import type { Observed, ObservedKind } from '../../../measure/capacity/sources/observed.ts';
 
-const DAY_MS = 86_400_000;
-const DAYS_PER_MONTH = MONTH_S / 86_400;
-
-export interface Trend {
+export interface Trend extends Sizes {
   readonly source: string;
   readonly members: readonly MemberState[];
   readonly writesPerS: number;
   readonly peakWritesPerS: number;
   /** Undefined if Prometheus does not store the gRPC metrics. */
   readonly requests?: Requests | undefined;
-  /** Undefined if the history is too short. */
-  readonly growthBytesPerMonth: number | undefined;
-  /** The peak usage of each day, oldest first. */
-  readonly history: NonNullable<Plan['history']>;
+  /** All members that the history has seen, including removed ones. */
+  readonly memberIds: readonly string[];
   readonly heap: NonNullable<Observed['heap']>;
   readonly compaction: CompactionEvidence;
   readonly keys: number | undefined;
@@ -52,8 +47,7 @@ export function computeTrend(history: History): Trend {
     );
   }
   const span = formatSeconds((endMs - readings[0]!.atMs) / 1000);
-  const peaks = listDailyPeaks(readings, endMs);
-  const growthBytesPerMonth = fitMonthlyGrowth(peaks);
+  const sizes = measureSizes(history, endMs);
   const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${MIN_GROWTH_DAYS} days.`;
   const states = membersFromHistory(history);
   return {
@@ -62,15 +56,16 @@ export function computeTrend(history: History): Trend {
     writesPerS: total('writes') / total('seconds'),
     peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
     requests: measureRequests(steps, Math.max(1, countVoters(states))),
-    growthBytesPerMonth,
-    history: peaks.map(([age, bytes]) => ({ day: new Date(endMs - age * DAY_MS).toISOString().slice(0, 10), bytes })),
+    ...sizes,
+    memberIds: members.flatMap(({ id }) => id ?? []),
     heap: { latestBytes: largestHeapBytes(latest), peakBytes: largestHeapBytes(readings.map(({ values }) => values)) },
     compaction: observeCompactions(history, latest, endMs),
     keys: Math.max(...latest.map(({ keys = 0 }) => keys)) || undefined,
     bytesPerWrite: total('bytes') / Math.max(1, total('writes')) || undefined,
     warnings: [
       ...warnings.map((text) => `Prometheus warning: ${text}`),
-      ...(growthBytesPerMonth === undefined ? [tooShort] : []),
+      ...(sizes.growthBytesPerMonth === undefined ? [tooShort] : []),
+      ...(sizes.staleS ? [`The newest sample in Prometheus is ${formatSeconds(sizes.staleS)} old.`] : []),
     ],
   };
 }
@@ -144,31 +139,6 @@ function listIntervals(readings: readonly Reading[]): Interval[] {
   });
 }
 
-type DailyPeak = readonly [ageDays: number, bytes: number];
-
-/** Each day's peak usage, which compaction and defragmentation do not affect. Oldest first. */
-function listDailyPeaks(readings: readonly Reading[], endMs: number): DailyPeak[] {
-  const highest = new Map<number, number>();
-  for (const { atMs, values } of readings) {
-    const age = Math.floor((endMs - atMs) / DAY_MS);
-    const bytes = values.dbInUseBytes ?? values.dbSizeBytes;
-    if (bytes) highest.set(age, Math.max(bytes, highest.get(age) ?? 0));
-  }
-  return [...highest];
-}
-
-/**
- * Fits a straight line. The Theil-Sen estimator (the median slope between all pairs of days) ignores single incidents. A shrinking
- * database counts as zero growth.
- */
-function fitMonthlyGrowth(days: readonly DailyPeak[]): number | undefined {
-  if (days.length < MIN_GROWTH_DAYS) return undefined;
-  const slopes = days
-    .flatMap(([age, bytes], i) => days.slice(i + 1).map(([laterAge, later]) => (later - bytes) / (age - laterAge)))
-    .sort((a, b) => a - b);
-  return Math.max(0, DAYS_PER_MONTH * slopes[slopes.length >> 1]!);
-}
-
 /** etcd's metrics have no resource types. If another source supplies them, its rates are scaled to match the measured total. */
 export function withTrend(
   observed: Observed | undefined,
@@ -205,7 +175,7 @@ export function withTrend(
     })),
     sizeSpread: observed?.sizeSpread ?? 2,
     rateSpread: 1.1,
-    present: combineDatabases(observed?.present, trend.members, givenQuotaBytes),
+    present: combineDatabases(observed?.present, trend, givenQuotaBytes),
     heap: { latestBytes, peakBytes: Math.max(latestBytes, trend.heap.peakBytes) },
     burstFactor: trend.peakWritesPerS / writesPerS || 1,
     warnings: [...(observed?.warnings ?? []), ...trend.warnings],
@@ -233,14 +203,20 @@ function withMeasuredRequests(
   return { mean: { ...requests?.mean, ...mean }, peak };
 }
 
-/** The live members are more current than their history. A backup or kube-apiserver shows no members, but may show a larger file. */
+/**
+ * The live members are more current than their history, which adds the peaks of the last week. A backup or kube-apiserver shows no members,
+ * but may show a larger file.
+ */
 function combineDatabases(
   seen: CurrentDatabase | undefined,
-  members: readonly MemberState[],
+  { members, withPeaks, staleS }: Trend,
   givenQuotaBytes: number | undefined,
 ): CurrentDatabase {
-  if (seen?.members !== undefined) return currentDatabase(withEarlierReading(seen.members, members), givenQuotaBytes);
-  const present = currentDatabase(members, givenQuotaBytes);
+  if (seen?.members !== undefined) {
+    const live = withEarlierReading(seen.members, members);
+    return currentDatabase(staleS ? live : live.map(withPeaks), givenQuotaBytes);
+  }
+  const present = currentDatabase(members.map(withPeaks), givenQuotaBytes);
   return {
     ...present,
     fileBytes: Math.max(present.fileBytes ?? 0, seen?.fileBytes ?? 0),

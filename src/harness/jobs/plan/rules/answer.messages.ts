@@ -158,6 +158,18 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     kind: 'measurement',
     text: `Check that new keys get deleted. At the sampled ${formatBytes(bytesPerS)}/s, they fill the quota in ${formatSeconds(fillsInS)}.`,
   }),
+  'check-cluster': () => ({
+    kind: 'measurement',
+    text: 'The saved plan is for another cluster. Check the address, or save a new plan if the cluster was restored or rebuilt.',
+  }),
+  'check-scraping': ({ ageS }) => ({
+    kind: 'measurement',
+    text: `Check that Prometheus scrapes etcd. The newest sample is ${formatSeconds(ageS)} old.`,
+  }),
+  'check-growth': ({ bytesPerS, fillsInS }) => ({
+    kind: 'measurement',
+    text: `Find out why the database grows by ${formatBytes(86_400 * bytesPerS)} per day. At that rate, it fills the quota in ${formatSeconds(fillsInS)}.`,
+  }),
   'measure-contents': () => ({
     kind: 'measurement',
     text: 'Plan again from a new backup, which shows all objects and writes. A full list takes up to ten times its size in memory.',

@@ -77,6 +77,7 @@ function currentQuota(subject: Subject): Quota {
 }
 
 function findDoubt({ today, horizon }: Subject, quotaBytes: number): Fault | undefined {
+  if (today.cluster.sourceDoubt) return { state: 'unknown', measure: 'source' };
   const { fillsInS = Infinity } = describeAccumulation(today, quotaBytes) ?? {};
   if (fillsInS <= Math.max(1, horizon.months) * MONTH_S) return { state: 'unknown', measure: 'new-keys' };
   const isOtherFull = isNearQuota(today.cluster.otherEtcdBytes ?? 0, otherEtcdQuotaBytes(today.cluster));

@@ -74,6 +74,7 @@ function listMeasurements(timeline: Timeline, current: Setup, target: Setup): Ac
   // A quota has one fault, which must not hide the others.
   const { accumulatingBytesPerS, present } = subject.today.cluster;
   if (current.quota.fault && accumulatingBytesPerS) open.set('new-keys', 'quotaBytes');
+  if (subject.today.cluster.sourceDoubt) open.set('source', 'quotaBytes');
   if (present?.unread) open.set('quota', 'quotaBytes');
   if (current.quota.fault?.state === 'unknown') open.set(current.quota.fault.measure, 'quotaBytes');
   for (const check of checks) {
@@ -95,6 +96,8 @@ function toStep(measure: Measurement, subject: Subject, { quota, network }: Setu
       return { id: 'read-quota', members: cluster.present?.unread?.names ?? [] };
     case 'other-etcd':
       return { id: 'measure-other-etcd', measured: cluster.otherEtcdBytes!, needed: otherEtcdQuotaBytes(cluster) };
+    case 'source':
+      return cluster.sourceDoubt!;
     case 'new-keys':
       return { id: 'check-new-keys', ...describeAccumulation(today, quota.bytes)! };
     case 'database':

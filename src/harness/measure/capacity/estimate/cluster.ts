@@ -8,6 +8,7 @@ import type { Contents, Plan } from '../../../results/plan.ts';
 import { sum } from '../../../base/stats/index.ts';
 import { PODS_PER_NODE } from '../../../workload/index.ts';
 import type { Compaction } from '../../../results/current-state.ts';
+import type { SourceDoubt } from '../../../rules/planning/answer.ts';
 import { APISERVER_COMPACTION } from '../../../rules/planning/compaction.ts';
 
 /** A number computed from figures. It reads them through `read`, so that an estimate can vary them. */
@@ -103,6 +104,7 @@ export interface Cluster {
   readonly measuredGrowth?: Readonly<Record<'usedBytes' | 'growthBytesPerS', number>> | undefined;
   /** The database bytes per second that new keys without a lease add. Set only if a live sample clearly shows them accumulating. */
   readonly accumulatingBytesPerS?: number | undefined;
+  readonly sourceDoubt?: SourceDoubt | undefined;
   /** The objects are in addition to the user's real database. */
   readonly hasRealDatabase?: boolean;
   /** False if another application uses this etcd. */

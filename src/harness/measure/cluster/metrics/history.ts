@@ -1,4 +1,5 @@
 /** Reads the history of one cluster from Prometheus, and converts it into per-member readings. */
+import { definedOf } from '../../../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../../../common/base/errors.ts';
 import { shellWord } from '../../../../common/base/shell.ts';
 import { MEMBERSHIP, type Membership, parseMembership } from './membership.ts';
@@ -32,6 +33,8 @@ export interface MemberHistory {
   /** In time order, at most one per step. Counters are raw values; `changeBetween` handles resets. */
   readonly readings: readonly Reading[];
   readonly scrapes: readonly Scrape[];
+  /** The largest database sizes in each step. A reading misses a peak that is shorter than a step. */
+  readonly sizePeaks?: readonly Pick<Reading, 'atMs' | 'values'>[];
   /** As of the last reading. */
   readonly membership?: Membership;
 }
@@ -108,6 +111,7 @@ async function readMember(server: Prometheus, targets: readonly ScrapeTarget[], 
   const name = scrapeTargetName(targets[0]!);
   const readings = new Map<number, Reading>();
   const scrapes = new Map<number, Scrape>();
+  const sizePeaks: Pick<Reading, 'atMs' | 'values'>[] = [];
   let last = { atS: -Infinity, text: '' };
   const byStep = async (query: string): Promise<Map<number, number>> =>
     new Map((await queryRange(server, query, steps)).flatMap(({ points }) => points));
@@ -126,7 +130,12 @@ async function readMember(server: Prometheus, targets: readonly ScrapeTarget[], 
       readings.set(atS, parseReading(name, scrapedS * 1_000, text));
       if (atS > last.atS) last = { atS, text };
     }
-    const tookS = await byStep(`max_over_time(scrape_duration_seconds{${matchers}}[${steps.stepS}s])`);
+    const peaksOf = (metric: string): Promise<Map<number, number>> =>
+      byStep(`max_over_time(${metric}{${matchers}}[${steps.stepS}s])`);
+    const inUse = await peaksOf(GAUGES.dbInUseBytes);
+    for (const [atS, dbSizeBytes] of await peaksOf(GAUGES.dbSizeBytes))
+      sizePeaks.push({ atMs: atS * 1_000, values: definedOf({ dbSizeBytes, dbInUseBytes: inUse.get(atS) }) });
+    const tookS = await peaksOf('scrape_duration_seconds');
     for (const [atS, up] of await byStep(`min_over_time(up{${matchers}}[${steps.stepS}s])`)) {
       if (scrapes.get(atS)?.isUp === true) continue;
       scrapes.set(atS, { atMs: atS * 1_000, isUp: up === 1, tookMs: (tookS.get(atS) ?? 0) * 1_000 });
@@ -137,6 +146,7 @@ async function readMember(server: Prometheus, targets: readonly ScrapeTarget[], 
     id: targets[0]!.id,
     readings: inOrder(readings),
     scrapes: inOrder(scrapes),
+    sizePeaks,
     membership: parseMembership(last.text),
   };
 }

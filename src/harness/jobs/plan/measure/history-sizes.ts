@@ -1,0 +1,90 @@
+/** Derives today's size and its growth from the database sizes in a history. */
+import type { History, MemberHistory } from '../../../measure/cluster/metrics/history.ts';
+import { MONTH_S } from '../../../measure/capacity/estimate/growth.ts';
+import { largest } from '../../../base/stats/index.ts';
+import type { Plan } from '../../../results/plan.ts';
+import type { MemberState } from '../../../results/run/index.ts';
+import {
+  type DailyPeaks,
+  DAY_S,
+  listRises,
+  measureGrowthBytesPerS,
+  peakOfLastWeek,
+  type Rise,
+  WEEK_DAYS,
+} from '../rules/size-trend.ts';
+import { recentMembers } from './history-members.ts';
+
+const DAY_MS = 1_000 * DAY_S;
+
+export interface Sizes {
+  /** Undefined if the history is too short. */
+  readonly growthBytesPerMonth: number | undefined;
+  readonly rises: readonly Rise[];
+  /** The peak usage of each day, oldest first. */
+  readonly history: NonNullable<Plan['history']>;
+  /** The age of the newest sample, if that is over a day. */
+  readonly staleS: number | undefined;
+  /** Gives a member its largest sizes of the last seven days. */
+  readonly withPeaks: (member: MemberState) => MemberState;
+}
+
+/** `endMs` is the time of the newest sample. */
+export function measureSizes(history: History, endMs: number): Sizes {
+  const { members, toMs } = history;
+  const used = listDailyPeaks(members, 'dbInUseBytes', endMs);
+  const bytesPerS = measureGrowthBytesPerS(used);
+  const ageS = (toMs - endMs) / 1_000;
+  const current = recentMembers(history);
+  return {
+    growthBytesPerMonth: bytesPerS && MONTH_S * bytesPerS,
+    rises: [...listRises(used), ...current.flatMap((member) => listMemberRises(member, endMs, used.length))],
+    history: used
+      .flatMap((bytes, age) => (bytes ? { day: new Date(endMs - age * DAY_MS).toISOString().slice(0, 10), bytes } : []))
+      .reverse(),
+    staleS: ageS > DAY_S ? ageS : undefined,
+    withPeaks(member) {
+      const { id, name, database } = member;
+      if (database === undefined) return member;
+      const own = current.filter((each) => (each.id === undefined ? each.name === name : each.id === id));
+      // All members store the same data, so a new one will reach the usage of those that it replaced.
+      const inUseBytes = Math.max(database.inUseBytes ?? 0, peakOfLastWeek(used));
+      const peakBytes = peakOfLastWeek(listDailyPeaks(own, 'dbSizeBytes', endMs));
+      const fileBytes = Math.max(database.fileBytes, peakBytes, inUseBytes);
+      return { ...member, database: { ...database, fileBytes, ...(database.inUseBytes && { inUseBytes }) } };
+    },
+  };
+}
+
+/** One member can grow alone, also in free pages. The others' larger sizes would hide that. */
+function listMemberRises(member: MemberHistory, endMs: number, clusterDays: number): Rise[] {
+  const used = listDailyPeaks([member], 'dbInUseBytes', endMs);
+  const file = listDailyPeaks([member], 'dbSizeBytes', endMs);
+  // The short history of a new member cannot tell a rise from the weekly rhythm.
+  if (used.length < Math.min(clusterDays, 2 * WEEK_DAYS)) return [];
+  // After a defragmentation, a file grows back to its earlier size.
+  const isRecord = file[0] === largest(file.map((bytes) => bytes ?? 0));
+  const { quotaBytes } = member.readings.at(-1)!.values;
+  return [...listRises(used), ...(isRecord ? listRises(file) : [])].map((rise) => ({ ...rise, quotaBytes }));
+}
+
+/** The file's size stands in for a size in use that Prometheus does not store. */
+function listDailyPeaks(
+  members: readonly MemberHistory[],
+  size: 'dbInUseBytes' | 'dbSizeBytes',
+  endMs: number,
+): DailyPeaks {
+  const peaks: (number | undefined)[] = [];
+  const add = (atMs: number, bytes: number | undefined): void => {
+    const age = Math.max(0, Math.floor((endMs - atMs) / DAY_MS));
+    if (bytes) peaks[age] = Math.max(bytes, peaks[age] ?? 0);
+  };
+  let startMs = endMs;
+  for (const { readings, sizePeaks = [] } of members) {
+    for (const { atMs, values } of [...readings, ...sizePeaks]) add(atMs, values[size] ?? values.dbSizeBytes);
+    startMs = Math.min(startMs, readings[0]?.atMs ?? endMs);
+  }
+  // A history that starts late in its oldest day may lack that day's peak.
+  const days = Math.max(1, Math.round((endMs - startMs) / DAY_MS));
+  return Array.from(peaks.slice(0, days));
+}
