@@ -30,7 +30,11 @@ const CI_PASSES = {
     packages: ['openssl', 'curl', 'nghttp2-client', 'strace', 'iproute2'],
     peers: [ETCD, NEWER_ETCD, 'h2spec'],
   },
-  plan: { files: long('harness/jobs/plan/(?!report/)', 'harness/laws/plan'), packages: ['openssl'], peers: [ETCD] },
+  plan: {
+    files: long('harness/jobs/plan/(?!report/)', 'harness/laws/plan'),
+    packages: ['openssl', 'prometheus'],
+    peers: [ETCD],
+  },
   storage: {
     files: long('harness/measure/(probe|host)/', 'harness/jobs/disk/', 'harness/laws/(?!plan)'),
     packages: [

@@ -32,6 +32,9 @@ const rates = (who) =>
   ]);
 for (const [future, title] of Object.entries(COLUMNS))
   for (const name of listErrors(outcomes, 'plan', future)) console.log(`${title}: ${name}`);
-console.table(Object.fromEntries(['plan', 'line', 'line for 30 days'].map((who) => [who, Object.fromEntries(rates(who))])));
+console.table(
+  Object.fromEntries(['plan', 'line', 'line for 30 days'].map((who) => [who, Object.fromEntries(rates(who))])),
+);
 const falseAlarms = (who) => listErrors(outcomes, who, 'safe').length;
-if (listErrors(outcomes, 'plan', 'full').length > 0 || 2 * falseAlarms('plan') > falseAlarms('line')) process.exitCode = 1;
+if (listErrors(outcomes, 'plan', 'full').length > 0 || 2 * falseAlarms('plan') > falseAlarms('line'))
+  process.exitCode = 1;

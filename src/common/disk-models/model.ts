@@ -64,11 +64,17 @@ export interface DiskModel {
     /** The read or write throughput may be that of a burst. */
     readonly mayBeBurst?: true | undefined;
   };
+  /** What the metrics of the etcd on this disk show. Only capacity planning uses it, so model files omit it. */
+  readonly inService?: InService;
   /** Set for a probed model. */
   readonly probe?: ProbeFacts;
   /** I/O from another process that competes for the volume's rate limits. Set per run, so model files omit it. */
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };
 }
+
+export type InService =
+  | { readonly verdict: 'fail'; readonly text: string }
+  | { readonly verdict: 'pass'; readonly syncP99Ms: number; readonly passedLoad: PassedLoad };
 
 export interface ProbeFacts {
   /** The probe or its trials were shorter than the default, and can have missed stalls. */

@@ -11,6 +11,7 @@ import { UNSEEN_RETENTION } from '../../measure/capacity/sources/store.ts';
 import { PODS_PER_NODE } from '../../workload/index.ts';
 import type { PlanOptions } from './solve/subject.ts';
 import type { Trend } from './measure/from-history.ts';
+import type { DiskUse } from './rules/own-disk.ts';
 import type { ClusterIdentity } from './rules/same-cluster.ts';
 import type { StatedCluster } from '../../results/run/index.ts';
 import type { PlanArguments } from './options.ts';
@@ -26,6 +27,7 @@ export interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'sourc
   readonly stated?: StatedCluster | undefined;
   readonly version?: string | undefined;
   readonly identity?: ClusterIdentity | undefined;
+  readonly diskUse?: readonly DiskUse[] | undefined;
   readonly trend?: Trend | undefined;
   readonly disk?: DiskModel | undefined;
 }

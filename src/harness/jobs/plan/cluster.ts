@@ -86,6 +86,7 @@ export async function describeCluster(
     apiserverBytes: seen?.apiserverBytes,
     commandTarget: seen?.commandTarget,
     identity: memberIds.length > 0 ? { ...definedOf({ clusterId: seen?.clusterId }), memberIds } : undefined,
+    diskUse: trend?.diskUse.some(({ syncs }) => syncs?.count) ? trend.diskUse : seen?.diskUse,
     trend: trend || undefined,
   };
 }

@@ -7,6 +7,8 @@ import { findStore } from '../../measure/capacity/sources/store.ts';
 import { observeApiserver } from './measure/apiserver.ts';
 import { observeBackup } from './measure/from-backup.ts';
 import { observeEtcd } from './measure/database.ts';
+import { diskUseSinceStart } from './measure/disk-use.ts';
+import type { DiskUse } from './rules/own-disk.ts';
 import { withMetricAlarms } from './measure/metric-alarms.ts';
 import { computeTrend, type Trend } from './measure/from-history.ts';
 import type { Observed } from '../../measure/capacity/sources/observed.ts';
@@ -45,6 +47,7 @@ export type ObservedEtcd = Observed & {
   readonly mayLackMembers?: boolean;
   readonly commandTarget?: CommandTarget | undefined;
   readonly clusterId?: string | undefined;
+  readonly diskUse?: readonly DiskUse[];
 };
 
 export async function observe(args: PlanArguments, context: TaskContext): Promise<ObservedEtcd | undefined> {
@@ -91,6 +94,7 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
   const present = currentDatabase(members, args.quota);
   const { fileBytes = 0, inUseBytes, alarms } = present;
   const heapBytes = Math.max(...members.map((member) => member.heapBytes ?? 0));
+  const diskUse = members.map((member) => diskUseSinceStart(member, clock.wallMs()));
   const observe = async (control: ControlClient): Promise<ObservedEtcd> => {
     const reader = proxy === undefined ? control : withoutCache(control);
     const store = await findStore(reader, connection.keyPrefix).catch((error: unknown) => {
@@ -108,6 +112,7 @@ async function observeRunning(args: PlanArguments, context: TaskContext): Promis
       settings: localSettings(givenUrls(cluster)),
       mayLackMembers: !isListComplete,
       clusterId: cluster.id,
+      diskUse,
       commandTarget: connection.commandTarget,
     };
   };

@@ -11,6 +11,7 @@ import type { Plan } from '../../results/plan.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { readStoredPlan } from './plan-file.ts';
 import type { Growth, MeasuredGrowth } from './growth.ts';
+import { OWN_DISK } from './rules/own-disk.ts';
 import { DAY_S } from './rules/size-trend.ts';
 import type { PlanArguments } from './options.ts';
 
@@ -55,7 +56,7 @@ export function readSavedPlan(name: string, given: PlanArguments, context: TaskC
     label: [...Object.entries(saved.labels ?? {}), ...given.label],
     months: given.months ?? months,
   };
-  const hasLostDisk = !hasPlatform && disk === undefined && currentVolume(saved) !== undefined;
+  const hasLostDisk = !hasPlatform && disk === undefined && (currentVolume(saved)?.name ?? OWN_DISK) !== OWN_DISK;
   const { growthPerMonth, growthPerYear, growthBytesPerMonth } = saved;
   const origin = saved.inputs.find((input) => input.name.startsWith('growth of'))?.origin ?? 'assumed';
   return {
@@ -117,7 +118,8 @@ function measureGrowth(
   const { fileBytes, inUseBytes } = args.databaseBytes
     ? { fileBytes: args.databaseBytes, inUseBytes: args.databaseInUse }
     : (measured ?? {});
-  if (file === undefined || file.isProjected || !order.sizing.isMeasured || fileBytes === undefined) return { rises: [] };
+  if (file === undefined || file.isProjected || !order.sizing.isMeasured || fileBytes === undefined)
+    return { rises: [] };
   const [thenBytes, fromBytes] =
     inUseBytes && options?.inUseBytes ? [options.inUseBytes, inUseBytes] : [file.fileBytes, fileBytes];
   const grownBytes = Math.max(0, fromBytes - thenBytes);

@@ -54,7 +54,11 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ? (await import('./from-profiles.ts')).selectPlannedProfiles(asked, context)
     : { loads: [], warnings: [] };
   const profiles = loads.map(({ profile }) => profile);
-  const { disk, apiserverBytes, trend, identity, ...known } = await describeCluster(asked, loads[0]?.observed, context);
+  const { disk, apiserverBytes, trend, identity, diskUse, ...known } = await describeCluster(
+    asked,
+    loads[0]?.observed,
+    context,
+  );
   const isOther = isOtherCluster(saved?.identity, identity);
   // Another cluster takes neither the name, the quota nor the growth of the saved one.
   const same = isOther ? undefined : saved;
@@ -78,14 +82,16 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   const clusters = toClusters([known, ...others]);
   const givenParameters = Object.keys(stated.parameters ?? {});
   const { longJobs, jobsSet } = await describeVariants(args, loads, context);
+  const own =
+    diskUse && !managed ? (await import('./own-disk.ts')).withOwnDisk(named, diskUse, clusters[0]!, args) : undefined;
   const options: PlanOptions = {
     ...known,
     ...(others.length > 0 && { source: profilesSource(profiles.map(({ name }) => name)) }),
     cluster: clusters[0]!,
     otherWorkloads: clusters.slice(1),
     objects: args.object,
-    disks: named ?? (await defaultDisks(disk, args, context)),
-    areDisksAssumed: (named ?? disk ?? prices) === undefined,
+    disks: own?.disks ?? named ?? (await defaultDisks(disk, args, context)),
+    areDisksAssumed: (own?.disks ?? named ?? disk ?? prices) === undefined,
     host: { given: givenHost(args), isDedicated: args.dedicatedHost, distribution: args.distribution, apiserverBytes },
     provider,
     managed,
@@ -129,6 +135,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     warnings: [
       ...warnings,
       ...(saved?.warnings ?? []),
+      ...(own?.warnings ?? []),
       ...(platform.managed ? [] : planMemberWarnings(known.cluster.present?.members ?? [], args)),
       ...planWarnings(plan, args, platform),
     ],

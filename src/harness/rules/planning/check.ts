@@ -90,7 +90,16 @@ export interface Demand {
 }
 
 export type Measurement =
-  'quota' | 'other-etcd' | 'new-keys' | 'source' | 'database' | 'contents' | 'control-plane' | 'disk' | 'load' | 'network';
+  | 'quota'
+  | 'other-etcd'
+  | 'new-keys'
+  | 'source'
+  | 'database'
+  | 'contents'
+  | 'control-plane'
+  | 'disk'
+  | 'load'
+  | 'network';
 
 /** A finding that no amount resolves, such as an alarm, a failed probe or an assumed quota. */
 export type Fault = { readonly state: 'short' } | { readonly state: 'unknown'; readonly measure: Measurement };

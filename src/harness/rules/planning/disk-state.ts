@@ -4,6 +4,7 @@ import type { MeasuredLimit, ProbedWrites } from '../../../common/disk-models/mo
 import type { Verdict } from '../../results/run/index.ts';
 import { judgeModel, type ModelRuling } from '../disk-models.ts';
 import type { Ruling } from '../ruling.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { restsOnCredits } from './credits.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
 import { MAX_BURST_BUCKET_S, passesDiskChecks } from './need.ts';
@@ -41,6 +42,8 @@ const PROVISIONAL: DiskState = { basis: 'untested', ruling: { id: 'provisional',
 type Load = WriteLoad & Partial<Pick<DiskLoad, 'databaseBytes'>>;
 
 export function diskState(model: DiskModel, load: Load): DiskState {
+  const shown = judgeInService(model, load);
+  if (shown) return shown;
   const own = judgeModel(model, wasProbedFor(model, load));
   const searched = compareWithSearch(model, load);
   // Without an objection, the model's latencies are those of a load that the search has judged.
@@ -50,6 +53,28 @@ export function diskState(model: DiskModel, load: Load): DiskState {
   if (own.verdict === 'pass' && wakeUpMs !== undefined && load.writesPerS < MIN_AWAKE_WRITES_PER_S)
     return { basis: 'untested', ruling: { id: 'sleeps', verdict: 'inconclusive', measured: wakeUpMs } };
   return { basis: 'estimated', ruling: own };
+}
+
+/** Source: a plan's default growth of 2% per month for 24 months, which is a factor of 1.61. */
+const MAX_GROWTH_AFTER_PROBE = 1.61;
+
+/** The multiple of a passed load that the pass covers, if the disk's limits allow it. Growth needs an fsync p99 clear of its limit. */
+export function coveredGrowth(syncP99Ms: number): number {
+  const { thinMargin, walFsyncHealthyP99 } = DEFAULT_THRESHOLDS;
+  return syncP99Ms < thinMargin.value * walFsyncHealthyP99.value ? MAX_GROWTH_AFTER_PROBE : 1;
+}
+
+/** A running cluster's own latency counts as a probe of the load that it carried. Known limits decide on any load above that. */
+function judgeInService(model: DiskModel, load: Load): DiskState | undefined {
+  const { inService, limits } = model;
+  if (inService === undefined) return undefined;
+  if (inService.verdict === 'fail')
+    return { basis: 'estimated', ruling: { id: 'objection', verdict: 'fail', objection: inService } };
+  const { syncP99Ms, passedLoad } = inService;
+  const growth = limits.length === 0 ? coveredGrowth(syncP99Ms) : 1;
+  if (!wasProbedFor({ ...model, volume: { passedLoad } }, load, growth)) return undefined;
+  const limit = { text: 'the running cluster', conditions: { databaseBytes: passedLoad.databaseBytes, syncP99Ms } };
+  return { basis: 'measured', ruling: { id: 'measured-limit', verdict: 'pass', limit } };
 }
 
 /**

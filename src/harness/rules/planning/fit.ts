@@ -13,7 +13,7 @@ import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { doCreditsLast, restsOnCredits } from './credits.ts';
 import { type DiskLoad, type WriteLoad, writeRatesWithBursts } from './load.ts';
-import { diskState, type DiskState, wasProbedFor } from './disk-state.ts';
+import { coveredGrowth, diskState, type DiskState, wasProbedFor } from './disk-state.ts';
 import { minimumNeed, isSufficient, passesDiskChecks, SAFETY_FACTOR, MAX_BURST_BUCKET_S, speedNeed } from './need.ts';
 
 /** The disk's IOPS and throughput limits, by default without burst credits. A value is Infinity if no limit is known. */
@@ -84,18 +84,13 @@ function knownResources(model: DiskModel, { iops, mibPerS }: Speed, sizeBytes: n
   return definedOf({ sizeBytes: model.volume?.sizeBytes, iops: known(iops), mibPerS: known(mibPerS) });
 }
 
-/** Source: a plan's default growth of 2% per month for 24 months, which is a factor of 1.61. */
-const MAX_GROWTH_AFTER_PROBE = 1.61;
-
 /**
  * Whether a passed probe stands in for the margin. Above the probed load it does so only for the default growth, and only for a disk with
  * room to spare: its fsync p99 is clear of the limit, and it has the minimum even without a burst allowance.
  */
 function isVerifiedByProbe(model: DiskModel, load: WriteLoad): boolean {
   if (wasProbedFor(model, load)) return true;
-  if (!wasProbedFor(model, load, MAX_GROWTH_AFTER_PROBE)) return false;
-  const { thinMargin, walFsyncHealthyP99 } = DEFAULT_THRESHOLDS;
-  return modelQuantileMs(model, 0.99) < thinMargin.value * walFsyncHealthyP99.value && hasMinimumSpeed(model, load, 0);
+  return wasProbedFor(model, load, coveredGrowth(modelQuantileMs(model, 0.99))) && hasMinimumSpeed(model, load, 0);
 }
 
 /** Lists the resources that fall short. No margin is required if a probe has verified the volume for this load. */

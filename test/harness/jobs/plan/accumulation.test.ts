@@ -8,16 +8,18 @@ interface Series {
   readonly change?: string;
   readonly prefix?: string;
   readonly hasLease?: boolean;
+  readonly valueBytes?: number;
   readonly fromS?: number;
   readonly toS?: number;
 }
 
 function keysPerS(...series: Series[]): number | undefined {
-  const writes = series.flatMap(({ count, change = 'create', prefix = 'new', hasLease = false, fromS = 0, toS = 10 }) =>
-    Array.from({ length: count }, (_, i) => ({
-      atS: fromS + ((toS - fromS) * i) / count,
-      write: { change, hasLease, valueBytes: 1_000, kv: { key: `${prefix}/${i}` } },
-    })),
+  const writes = series.flatMap(
+    ({ count, change = 'create', prefix = 'new', hasLease = false, valueBytes = 1_000, fromS = 0, toS = 10 }) =>
+      Array.from({ length: count }, (_, i) => ({
+        atS: fromS + ((toS - fromS) * i) / count,
+        write: { change, hasLease, valueBytes, kv: { key: `${prefix}/${i}` } },
+      })),
   );
   const keys = new NewKeys();
   for (const { write, atS } of writes.sort((a, b) => a.atS - b.atS)) keys.add(write, atS);
@@ -48,6 +50,8 @@ it.each<[string, Series[], number | undefined]>([
     ],
     10,
   ],
+  ['a few large keys', [{ count: 15, valueBytes: 60_000 }], 1.5],
+  ['churn of a few large keys', [{ count: 15, valueBytes: 60_000 }, deletions(6)], undefined],
   ['a few creations', [{ count: 12 }], undefined],
   [
     'one rollout',

@@ -288,6 +288,13 @@ describe('the compaction of a running etcd', () => {
     expect(await measured('1000')).toBe(180);
   });
 
+  it('is unknown to a user who may not read its key, and a timeout is an error', async () => {
+    const failing = (name: 'permissionDenied' | 'timeout') =>
+      observeCompaction({ range: () => Promise.reject(apiError(name)) }, '/registry/', 0);
+    expect((await failing('permissionDenied')).idleS).toBeUndefined();
+    await expect(failing('timeout')).rejects.toThrow(/timed out/);
+  });
+
   it('has an unknown interval before the first one, after an auto-compaction, and after a restart of kube-apiserver', async () => {
     const cases = [measured('0'), measured('1000', { oldest: 2000 }), measured('1000', { createRevision: 2000 })];
     expect(await Promise.all(cases)).toEqual([undefined, undefined, undefined]);

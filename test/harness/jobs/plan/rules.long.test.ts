@@ -297,7 +297,7 @@ describe('plan --plan', () => {
     const { exitCode, result } = await run(`--plan ${await saved()} --database-size 668MiB`, '2027-04-09');
     expect(result.growthBytesPerMonth / MIB).toBeCloseTo(93, 0);
     expect(result).toMatchObject({
-      horizon: { until: '2029-01-09' },
+      horizon: { until: '2029-04-09' },
       host: { type: 'm6i.4xlarge' },
       options: { distribution: 'rke2' },
     });
@@ -310,7 +310,7 @@ describe('plan --plan', () => {
   it.each([
     ['--database-size 400MiB', '2027-01-12', 0, 0.02],
     ['--database-size 300MiB', '2027-03-09', 0, 0],
-    ['--database-size 1.9GiB', '2027-01-12', 99, 0.02],
+    ['--database-size 1.9GiB', '2027-01-12', 99, 0],
     ['--database-size 1.9GiB --quota 8GiB --growth 0', '2027-03-09', 3, 0],
   ])('with %s on %s exits with %i', async (flags, day, code, growthPerMonth) => {
     const { exitCode, result } = await run(
@@ -336,6 +336,15 @@ describe('plan --plan', () => {
         '2027-06-01',
       );
       expect(result.previous?.expectedBytes, stderr).toBeGreaterThan(0);
+    },
+  );
+
+  it.each(['25d3ced/plan.json', '25d3ced/plan-contents.json', '2722733/plan.json', '876e679/plan-steps.json'])(
+    'takes the nodes of the released %s if only a size is given',
+    async (name) => {
+      const path = join(import.meta.dirname, '../../../golden/released', name);
+      const { result, stderr } = await run(`--plan ${path} --database-size 300MiB`, '2027-06-01');
+      expect(result.nodes, stderr).toBe(name.includes('contents') ? 1 : 100);
     },
   );
 

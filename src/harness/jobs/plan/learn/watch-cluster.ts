@@ -110,7 +110,7 @@ async function grantedTtlS(control: LearnOptions['control'], id: bigint): Promis
     const { grantedTtl } = await control.leaseTimeToLive({ id });
     return grantedTtl > 0 ? grantedTtl : undefined;
   } catch (error) {
-    if (error instanceof ApiError) return undefined;
+    if (error instanceof ApiError && ['leaseNotFound', 'permissionDenied'].includes(error.name)) return undefined;
     throw error;
   }
 }

@@ -102,7 +102,8 @@ async function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;
   } catch (error) {
-    if (error instanceof ApiError && (error.name === 'compacted' || error.name === 'permissionDenied')) return undefined;
+    if (error instanceof ApiError && (error.name === 'compacted' || error.name === 'permissionDenied'))
+      return undefined;
     throw error;
   }
 }

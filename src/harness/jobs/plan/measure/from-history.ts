@@ -15,6 +15,8 @@ import { type KnownRates, type Requests, scaleRequests } from '../../../measure/
 import type { MemberState } from '../../../results/run/index.ts';
 import { type CompactionEvidence, isCompactionStopped } from './compaction-interval.ts';
 import { membersFromHistory, recentMembers } from './history-members.ts';
+import type { DiskUse } from '../rules/own-disk.ts';
+import { diskUseOfLastWeek } from './disk-use.ts';
 import { measureSizes, type Sizes } from './history-sizes.ts';
 import type { Observed, ObservedKind } from '../../../measure/capacity/sources/observed.ts';
 
@@ -27,6 +29,7 @@ export interface Trend extends Sizes {
   readonly requests?: Requests | undefined;
   /** All members that the history has seen, including removed ones. */
   readonly memberIds: readonly string[];
+  readonly diskUse: readonly DiskUse[];
   readonly heap: NonNullable<Observed['heap']>;
   readonly compaction: CompactionEvidence;
   readonly keys: number | undefined;
@@ -57,6 +60,7 @@ export function computeTrend(history: History): Trend {
     peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
     requests: measureRequests(steps, Math.max(1, countVoters(states))),
     ...sizes,
+    diskUse: diskUseOfLastWeek(history),
     memberIds: members.flatMap(({ id }) => id ?? []),
     heap: { latestBytes: largestHeapBytes(latest), peakBytes: largestHeapBytes(readings.map(({ values }) => values)) },
     compaction: observeCompactions(history, latest, endMs),

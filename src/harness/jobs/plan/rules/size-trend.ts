@@ -7,10 +7,14 @@ export const WEEK_DAYS = 7;
 const JUMP_DEVIATIONS = 4;
 /** A recent rise counts if it exceeds that of an earlier week by this many standard deviations of a daily change. */
 const RISE_DEVIATIONS = 3;
-/** A slope's uncertainty, in standard errors. */
-const SLOPE_ERRORS = 2;
+/** The same weekdays of an earlier week explain a rise of up to this multiple of theirs. */
+const RHYTHM_TOLERANCE = 1.5;
+/** A slope's uncertainty, in standard errors. A few days can underestimate the noise by half. */
+const SLOPE_ERRORS = 4;
 /** The noise as a share of the size, if the history is smoother. */
 const MIN_NOISE_SHARE = 0.001;
+/** The most noise that a history of under a week may claim, because a few changes cannot tell noise from growth. */
+const MAX_EARLY_NOISE_SHARE = 0.01;
 /** This many separate jumps up are the way in which a database grows. */
 const MIN_STAIRS = 3;
 /** One day's rise can be a step. */
@@ -53,7 +57,7 @@ export function listRises(peaks: DailyPeaks): Rise[] {
   const fromBytes = peakOfLastWeek(peaks);
   const toRise = (perDay: number, highPerDay: number): Rise[] =>
     perDay > 0 ? [{ fromBytes, bytesPerS: perDay / DAY_S, highBytesPerS: highPerDay / DAY_S }] : [];
-  return [...toRise(slope > error ? slope : 0, slope + error), ...toRise(recent, RISE_SPREAD * recent)];
+  return [...toRise(slope, slope > error ? slope + error : slope), ...toRise(recent, RISE_SPREAD * recent)];
 }
 
 interface Series {
@@ -76,7 +80,10 @@ function describeChanges(peaks: DailyPeaks): Series {
   const weekly = changes.slice(WEEK_DAYS).map((change, age) => (changes[age]! - change) / Math.SQRT2);
   const hasWeeks = weekly.length >= WEEK_DAYS - 1 && seen.length === changes.length;
   const deviation = Math.min(robustDeviation(seen), hasWeeks ? robustDeviation(weekly) : Infinity);
-  return { changes, usualBytes: median(seen), noiseBytes: Math.max(deviation, MIN_NOISE_SHARE * known[0]!.bytes) };
+  const { bytes } = known[0]!;
+  const maxBytes = known.length < WEEK_DAYS ? MAX_EARLY_NOISE_SHARE * bytes : Infinity;
+  const noiseBytes = Math.min(maxBytes, Math.max(deviation, MIN_NOISE_SHARE * bytes));
+  return { changes, usualBytes: median(seen), noiseBytes };
 }
 
 /** The median of the changes over seven days, in bytes per day, without single steps and cleanups. */
@@ -84,7 +91,8 @@ function fitSlope(series: Series): Record<'slope' | 'error', number> {
   const changes = withoutSingleJumps(series);
   const days = Math.min(WEEK_DAYS, changes.length);
   const slopes = changes.slice(days - 1).map((_, age) => sum(changes.slice(age, age + days)) / days);
-  return { slope: median(slopes), error: (SLOPE_ERRORS * series.noiseBytes) / days / Math.sqrt(slopes.length) };
+  const deviation = Math.max(series.noiseBytes / days, robustDeviation(slopes));
+  return { slope: median(slopes), error: (SLOPE_ERRORS * deviation) / Math.sqrt(slopes.length) };
 }
 
 /** Jumps that recur are part of the trend, as are those of a weekly import or cleanup. */
@@ -93,7 +101,8 @@ function withoutSingleJumps({ changes, usualBytes, noiseBytes }: Series): readon
   const isJump = excess.map((bytes) => Math.abs(bytes) > JUMP_DEVIATIONS * noiseBytes);
   const startsStair = (age: number): boolean => isJump[age] === true && excess[age]! > 0;
   if (changes.filter((_, age) => startsStair(age) && !startsStair(age + 1)).length >= MIN_STAIRS) return changes;
-  const sameWeekdays = (age: number): number[] => [age - WEEK_DAYS, age + WEEK_DAYS].flatMap((day) => excess[day] ?? []);
+  const sameWeekdays = (age: number): number[] =>
+    [age - WEEK_DAYS, age + WEEK_DAYS].flatMap((day) => excess[day] ?? []);
   const recurs = excess.map((bytes, age) => isJump[age] && sameWeekdays(age).some((other) => other / bytes > 0.5));
   const isRhythm = (age: number): boolean => recurs[age]! || (sameWeekdays(age).length === 0 && recurs.includes(true));
   return changes.map((change, age) => (isJump[age] && !isRhythm(age) ? usualBytes : change));
@@ -103,16 +112,20 @@ function withoutSingleJumps({ changes, usualBytes, noiseBytes }: Series): readon
 function findRecentSlope({ changes, noiseBytes }: Series): number {
   const withoutCleanups = (fromAge: number, days: number): number[] =>
     changes.slice(fromAge, fromAge + days).filter((change) => change > -JUMP_DEVIATIONS * noiseBytes);
+  const [newest = 0, before = 0] = changes;
+  // A cleanup hides two days of a leak, so the one day since then must do. A day that only refills a dip is no leak.
+  const followsCleanup = before < -JUMP_DEVIATIONS * noiseBytes && newest < -before / 2;
   const slopes = [0];
   for (let days = MIN_RISE_DAYS; days <= Math.min(WEEK_DAYS, changes.length); days++) {
     const recent = withoutCleanups(0, days);
     if (recent.length < MIN_RISE_DAYS) continue;
     const earlier = [1, 2, 3]
-      .filter((weeks) => WEEK_DAYS * weeks + days <= changes.length)
-      .map((weeks) => sum(withoutCleanups(WEEK_DAYS * weeks, days)));
-    const usualBytes = earlier.length > 0 ? Math.max(0, smallest(earlier)) : 0;
+      .map((weeks) => withoutCleanups(WEEK_DAYS * weeks, days))
+      .filter(({ length }) => length >= MIN_RISE_DAYS)
+      .map((same) => (recent.length * sum(same)) / same.length);
+    const usualBytes = earlier.length > 0 ? RHYTHM_TOLERANCE * Math.max(0, smallest(earlier)) : 0;
     // The largest change may be a step.
-    const restBytes = sum(recent) - largest(recent);
+    const restBytes = followsCleanup && recent.length === MIN_RISE_DAYS ? newest : sum(recent) - largest(recent);
     const slope = restBytes / (recent.length - 1);
     const isUnusual = sum(recent) - usualBytes > RISE_DEVIATIONS * noiseBytes;
     const continues = recent[0]! > slope / 2 - noiseBytes;

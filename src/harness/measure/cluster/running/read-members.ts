@@ -13,7 +13,7 @@ import {
   withControl,
 } from '../control/index.ts';
 import { parseMembership } from '../metrics/membership.ts';
-import { parseReading } from '../metrics/readings.ts';
+import { type Figures, parseReading } from '../metrics/readings.ts';
 import { type MetricsSource, ownMetricsUrls } from '../metrics/source.ts';
 import type { StoredMember } from '../stored-members.ts';
 import { alarmsOf } from './alarms.ts';
@@ -38,6 +38,8 @@ export interface RunningMember extends MemberState, Omit<StoredMember, 'id' | 'n
   readonly hasMetrics: boolean;
   /** The member's resident memory minus the size of its database file. */
   readonly heapBytes?: number;
+  /** The member's counters and histograms since it started. */
+  readonly figures?: Figures;
   /** Set only for a member on this host. */
   readonly volumes?: readonly EtcdVolume[];
 }
@@ -172,7 +174,8 @@ function describeMember(
   const text = found?.text ?? '';
   const metricsUrl = found?.metricsUrl ?? ownUrl;
   const status = route?.status;
-  const { values } = parseReading(name, 0, text);
+  const figures = parseReading(name, 0, text);
+  const { values } = figures;
   const fromMetrics = databaseFromMetrics(values);
   // A member gets its name when it first starts.
   const hasStarted = name !== '' || route !== undefined;
@@ -184,6 +187,7 @@ function describeMember(
       version: status?.version ?? parseMembership(text).version,
       database: status ? { ...fromMetrics, ...databaseFromStatus(status) } : fromMetrics,
       heapBytes: heapFromMetrics(values),
+      figures: found && figures,
     }),
     route,
     metrics: metricsUrl === undefined ? undefined : { id, metricsUrl, isShared: found?.isShared },

@@ -48,7 +48,11 @@ const SHAPES = {
   },
   weekly(draw) {
     const [level, swing, offset, form] = [draw(0.1, 0.5), draw(0.05, 0.25), draw(0, 7), Math.floor(draw(0, 3))];
-    const forms = [(at: number) => Number(at < 5), (at: number) => at / 7, (at: number) => Math.sin(at * (Math.PI / 7)) ** 2];
+    const forms = [
+      (at: number) => Number(at < 5),
+      (at: number) => at / 7,
+      (at: number) => Math.sin(at * (Math.PI / 7)) ** 2,
+    ];
     return { size: (day) => level + swing * forms[form]!(phase(day + offset, 7)) };
   },
   step(draw, days) {

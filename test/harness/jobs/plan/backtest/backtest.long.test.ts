@@ -1,0 +1,102 @@
+/** The forecast on histories whose future is known. `npm run bench -- plan-backtest` has the full run. */
+import { describe, expect, it } from 'vitest';
+import { fileSaver } from '../planned.ts';
+import { backtest, historyOf, listCases, listErrors, NOW_MS } from './histories.ts';
+import { planAt, planFor, stepIds } from './plans.ts';
+
+const MIB = 2 ** 20;
+const DAY_MS = 86_400_000;
+const save = fileSaver();
+const since = (day: number, start: number): number => Math.max(0, day - start);
+const flat = (): number => 500;
+
+it('passes no cluster that is full within 30 days, with at most half the false alarms of a line', async () => {
+  const outcomes = await backtest(listCases(1, 84), async (history) => (await planFor(history)).verdict);
+  expect(listErrors(outcomes, 'plan', 'full')).toEqual([]);
+  expect(2 * listErrors(outcomes, 'plan', 'safe').length).toBeLessThanOrEqual(
+    listErrors(outcomes, 'line', 'safe').length,
+  );
+});
+
+describe('a history', () => {
+  it.each<[string, (day: number) => number, string, number]>([
+    ['a leak of a week', (day) => 500 + 120 * since(day, -7), 'fail', 3_652],
+    ['a leak of two days', (day) => 500 + 120 * since(day, -2), 'fail', 3_652],
+    ['a leak that may speed up', (day) => 500 + 25 * since(day, -3), 'inconclusive', 0],
+    ['a cleanup in a steady growth', (day) => 1_000 + 20 * day + (day < -15 ? 400 : 0), 'fail', 609],
+    ['a step', (day) => (day < -15 ? 500 : 900), 'pass', 0],
+    ['a step of yesterday', (day) => (day < -1.2 ? 500 : 900), 'pass', 0],
+    ['a weekly import', (day) => 1_000 + 70 * Math.floor(day / 7), 'fail', 304],
+    ['a weekly cleanup', (day) => 500 + 100 * ((day + 34.5) % 7), 'pass', 0],
+    ['nightly peaks at 94%', (day) => ((day + 30.5) % 1 < 0.1 ? 1_925 : 500), 'fail', 0],
+    ['such a peak eight days ago', (day) => (Math.abs(day + 8) < 0.1 ? 1_925 : 500), 'pass', 0],
+  ])('with %s gets its verdict and growth', async (_, sizeMiB, verdict, mibPerMonth) => {
+    const plan = await planFor(historyOf([sizeMiB]));
+    expect(plan.verdict).toBe(verdict);
+    expect(plan.growthBytesPerMonth! / MIB).toBeCloseTo(mibPerMonth, -1);
+  });
+
+  it.each(['--growth 0', '--months 0'])('does not pass a leak with %s', async (flags) => {
+    const plan = await planFor(historyOf([(day) => 500 + 120 * since(day, -4)]), flags);
+    expect([plan.verdict, stepIds(plan)]).toEqual(['inconclusive', ['check-growth']]);
+  });
+
+  it('does not pass a member whose file alone grows', async () => {
+    const history = historyOf([flat, flat, flat]);
+    for (const { atMs, values } of history.members[1]!.readings)
+      Object.assign(values, { dbSizeBytes: MIB * (500 + 120 * since((atMs - NOW_MS) / DAY_MS, -4)) });
+    expect(stepIds(await planFor(history))).toContain('check-growth');
+  });
+
+  it.each([
+    [0.5, 'pass', []],
+    [14, 'inconclusive', ['check-scraping']],
+  ])('that ended %d days ago gets the verdict %s', async (ageDays, verdict, steps) => {
+    const plan = await planFor(historyOf([flat], { isScraped: (day) => day <= -ageDays }));
+    expect([plan.verdict, stepIds(plan)]).toEqual([verdict, steps]);
+  });
+});
+
+describe('a saved plan', () => {
+  const savedWith = async (flags: string): Promise<string> =>
+    save('saved.json', JSON.stringify(await planAt(NOW_MS, `--nodes 5 ${flags}`)));
+
+  it.each([
+    [0, 172, 99],
+    [5, 172, 99],
+    [1, 33, 0],
+    [5, 34, 0],
+    [91, 36, 0],
+  ])('of 31.5 MiB, after %i days and with %i MiB, exits with %i', async (days, sizeMiB, exitCode) => {
+    const path = await savedWith('--database-size 31.5MiB --quota 256MiB --growth 5MiB/month');
+    const plan = await planAt(NOW_MS + days * DAY_MS, `--plan ${path} --database-size ${sizeMiB}MiB`);
+    expect(plan.exitCode).toBe(exitCode);
+  });
+
+  it.each([
+    [1_150, 1_150, true],
+    [1_000, 950, false],
+  ])('takes a file of %i MiB with %i MiB in use on the next day for a leak: %s', async (fileMiB, usedMiB, isLeak) => {
+    const path = await savedWith('--database-size 1000MiB --database-in-use 800MiB --quota 2GiB --growth 0');
+    const now = `--database-size ${fileMiB}MiB --database-in-use ${usedMiB}MiB`;
+    expect((await planAt(NOW_MS + DAY_MS, `--plan ${path} ${now}`)).exitCode !== 0).toBe(isLeak);
+  });
+
+  it('looks as far ahead as it did when it was made', async () => {
+    const path = await savedWith('--database-size 31.5MiB --quota 256MiB');
+    const { horizon } = await planAt(Date.parse('2029-02-01'), `--plan ${path} --database-size 40MiB`);
+    expect(horizon).toEqual({ from: '2029-02-01', until: '2031-02-01', months: 24 });
+  });
+
+  it.each([
+    [['a0', 'a1', 'a2'], 0, []],
+    [['a0', 'b1', 'b2'], 0, []],
+    [['b0', 'b1', 'b2'], 3, ['check-cluster']],
+  ])('recognizes its cluster or not in the members %j', async (ids, exitCode, steps) => {
+    const history = historyOf([flat, flat, flat]);
+    const path = save('prod.json', JSON.stringify(await planFor(history, '--label prod')));
+    const members = history.members.map((member, i) => ({ ...member, id: ids[i] }));
+    const plan = await planFor({ ...history, members }, `--plan ${path}`);
+    expect([plan.exitCode, stepIds(plan), plan.text!.startsWith('prod')]).toEqual([exitCode, steps, exitCode === 0]);
+  });
+});
