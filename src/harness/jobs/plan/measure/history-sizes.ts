@@ -1,7 +1,7 @@
 /** Derives today's size and its growth from the database sizes in a history. */
 import type { History, MemberHistory } from '../../../measure/cluster/metrics/history.ts';
 import { MONTH_S } from '../../../measure/capacity/estimate/growth.ts';
-import { largest } from '../../../base/stats/index.ts';
+import { largest, median } from '../../../base/stats/index.ts';
 import type { Plan } from '../../../results/plan.ts';
 import type { MemberState } from '../../../results/run/index.ts';
 import {
@@ -16,6 +16,8 @@ import {
 import { recentMembers } from './history-members.ts';
 
 const DAY_MS = 1_000 * DAY_S;
+/** In a shorter history, one step is in half of the changes over a day. */
+const MIN_EARLY_DAYS = 3.25;
 
 export interface Sizes {
   /** Undefined if the history is too short. */
@@ -38,7 +40,11 @@ export function measureSizes(history: History, endMs: number): Sizes {
   const current = recentMembers(history);
   return {
     growthBytesPerMonth: bytesPerS && MONTH_S * bytesPerS,
-    rises: [...listRises(used), ...current.flatMap((member) => listMemberRises(member, endMs, used.length))],
+    rises: [
+      ...listRises(used),
+      ...current.flatMap((member) => listMemberRises(member, endMs, used.length)),
+      ...(bytesPerS === undefined ? current.flatMap((member) => findEarlyRise(member, peakOfLastWeek(used))) : []),
+    ],
     history: used
       .flatMap((bytes, age) => (bytes ? { day: new Date(endMs - age * DAY_MS).toISOString().slice(0, 10), bytes } : []))
       .reverse(),
@@ -66,6 +72,20 @@ function listMemberRises(member: MemberHistory, endMs: number, clusterDays: numb
   const isRecord = file[0] === largest(file.map((bytes) => bytes ?? 0));
   const { quotaBytes } = member.readings.at(-1)!.values;
   return [...listRises(used), ...(isRecord ? listRises(file) : [])].map((rise) => ({ ...rise, quotaBytes }));
+}
+
+/** A cleanup spoils two of a short history's few changes between peaks, but only one day of those between the same times of day. */
+function findEarlyRise({ readings }: MemberHistory, fromBytes: number): Rise[] {
+  const sizes = readings.flatMap(({ atMs, values: { dbSizeBytes, dbInUseBytes: bytes = dbSizeBytes } }) =>
+    bytes ? { atMs, bytes } : [],
+  );
+  if (sizes.length === 0 || sizes.at(-1)!.atMs - sizes[0]!.atMs < MIN_EARLY_DAYS * DAY_MS) return [];
+  const rates = sizes.flatMap(({ atMs, bytes }) => {
+    const before = sizes.findLast((earlier) => earlier.atMs <= atMs - DAY_MS);
+    return before ? (1_000 * (bytes - before.bytes)) / (atMs - before.atMs) : [];
+  });
+  const bytesPerS = median(rates);
+  return bytesPerS > 0 ? [{ fromBytes, bytesPerS, highBytesPerS: bytesPerS }] : [];
 }
 
 /** The file's size stands in for a size in use that Prometheus does not store. */
