@@ -35,14 +35,15 @@ export interface Sizes {
 export function measureSizes(history: History, endMs: number): Sizes {
   const { members, toMs } = history;
   const used = listDailyPeaks(members, 'dbInUseBytes', endMs);
-  const bytesPerS = measureGrowthBytesPerS(used);
+  const whole = withoutPartialDay(used, members, endMs);
+  const bytesPerS = measureGrowthBytesPerS(whole);
   const ageS = (toMs - endMs) / 1_000;
   const current = recentMembers(history);
   return {
     growthBytesPerMonth: bytesPerS && MONTH_S * bytesPerS,
     rises: [
-      ...listRises(used),
-      ...current.flatMap((member) => listMemberRises(member, endMs, used.length)),
+      ...listRises(whole),
+      ...current.flatMap((member) => listMemberRises(member, endMs, whole.length)),
       ...(bytesPerS === undefined ? current.flatMap((member) => findEarlyRise(member, peakOfLastWeek(used))) : []),
     ],
     history: used
@@ -64,8 +65,8 @@ export function measureSizes(history: History, endMs: number): Sizes {
 
 /** One member can grow alone, also in free pages. The others' larger sizes would hide that. */
 function listMemberRises(member: MemberHistory, endMs: number, clusterDays: number): Rise[] {
-  const used = listDailyPeaks([member], 'dbInUseBytes', endMs);
-  const file = listDailyPeaks([member], 'dbSizeBytes', endMs);
+  const used = withoutPartialDay(listDailyPeaks([member], 'dbInUseBytes', endMs), [member], endMs);
+  const file = withoutPartialDay(listDailyPeaks([member], 'dbSizeBytes', endMs), [member], endMs);
   // The short history of a new member cannot tell a rise from the weekly rhythm.
   if (used.length < Math.min(clusterDays, 2 * WEEK_DAYS)) return [];
   // After a defragmentation, a file grows back to its earlier size.
@@ -99,12 +100,13 @@ function listDailyPeaks(
     const age = Math.max(0, Math.floor((endMs - atMs) / DAY_MS));
     if (bytes) peaks[age] = Math.max(bytes, peaks[age] ?? 0);
   };
-  let startMs = endMs;
-  for (const { readings, sizePeaks = [] } of members) {
+  for (const { readings, sizePeaks = [] } of members)
     for (const { atMs, values } of [...readings, ...sizePeaks]) add(atMs, values[size] ?? values.dbSizeBytes);
-    startMs = Math.min(startMs, readings[0]?.atMs ?? endMs);
-  }
-  // A history that starts late in its oldest day may lack that day's peak.
-  const days = Math.max(1, Math.round((endMs - startMs) / DAY_MS));
-  return Array.from(peaks.slice(0, days));
+  return Array.from(peaks);
+}
+
+/** A history that starts late in its oldest day may lack that day's peak, which would look like growth. */
+function withoutPartialDay(peaks: DailyPeaks, members: readonly MemberHistory[], endMs: number): DailyPeaks {
+  const startMs = Math.min(...members.map(({ readings }) => readings[0]?.atMs ?? endMs));
+  return peaks.slice(0, Math.max(1, Math.round((endMs - startMs) / DAY_MS)));
 }
