@@ -1,7 +1,7 @@
 /** Derives today's size and its growth from the database sizes in a history. */
 import type { History, MemberHistory } from '../../../measure/cluster/metrics/history.ts';
 import { MONTH_S } from '../../../measure/capacity/estimate/growth.ts';
-import { largest, median } from '../../../base/stats/index.ts';
+import { largest, median, smallest } from '../../../base/stats/index.ts';
 import type { Plan } from '../../../results/plan.ts';
 import type { MemberState } from '../../../results/run/index.ts';
 import {
@@ -42,7 +42,7 @@ export function measureSizes(history: History, endMs: number): Sizes {
   return {
     growthBytesPerMonth: bytesPerS && MONTH_S * bytesPerS,
     rises: [
-      ...listRises(whole),
+      ...listRises(whole, measureSwingBytes(members, endMs)),
       ...current.flatMap((member) => listMemberRises(member, endMs, whole.length)),
       ...(bytesPerS === undefined ? current.flatMap((member) => findEarlyRise(member, peakOfLastWeek(used))) : []),
     ],
@@ -72,7 +72,17 @@ function listMemberRises(member: MemberHistory, endMs: number, clusterDays: numb
   // After a defragmentation, a file grows back to its earlier size.
   const isRecord = file[0] === largest(file.map((bytes) => bytes ?? 0));
   const { quotaBytes } = member.readings.at(-1)!.values;
-  return [...listRises(used), ...(isRecord ? listRises(file) : [])].map((rise) => ({ ...rise, quotaBytes }));
+  const swingBytes = measureSwingBytes([member], endMs);
+  const rises = (isRecord ? [used, file] : [used]).flatMap((peaks) => listRises(peaks, swingBytes));
+  return rises.map((rise) => ({ ...rise, quotaBytes }));
+}
+
+/** The range of the sizes in use in the last 24 hours. */
+function measureSwingBytes(members: readonly MemberHistory[], endMs: number): number {
+  const sizes = members
+    .flatMap(({ readings }) => readings)
+    .flatMap(({ atMs, values }) => (atMs > endMs - DAY_MS && (values.dbInUseBytes ?? values.dbSizeBytes)) || []);
+  return sizes.length === 0 ? 0 : largest(sizes) - smallest(sizes);
 }
 
 /** A cleanup spoils two of a short history's few changes between peaks, but only one day of those between the same times of day. */

@@ -1,4 +1,4 @@
-/** Finds the growth in a database's daily peaks. Unless they say otherwise, the thresholds were set on seed 1 of test/bench/plan-backtest.mjs. */
+/** Finds the growth in a database's daily peaks. Unless they say otherwise, the thresholds were set on seeds 1 and 2 of test/bench/plan-backtest.mjs. */
 import { largest, median, robustDeviation, smallest, sum } from '../../../base/stats/index.ts';
 
 export const DAY_S = 86_400;
@@ -11,6 +11,8 @@ const RISE_DEVIATIONS = 3;
 const RHYTHM_TOLERANCE = 1.5;
 /** A slope's uncertainty, in standard errors. A few days can underestimate the noise by half. */
 const SLOPE_ERRORS = 4;
+/** The long trend extends over years. With fewer days than this, it must exceed the noise by that much more. */
+const TRUSTED_DAYS = 21;
 /** The noise as a share of the size, if the history is smoother. */
 const MIN_NOISE_SHARE = 0.001;
 /** The most noise that a history of under a week may claim, because a few changes cannot tell noise from growth. */
@@ -45,15 +47,15 @@ export function peakOfLastWeek(peaks: DailyPeaks): number {
 export function measureGrowthBytesPerS(peaks: DailyPeaks): number | undefined {
   if (peaks.filter((bytes) => bytes !== undefined).length < WEEK_DAYS) return undefined;
   const { slope, error } = fitSlope(describeChanges(peaks));
-  return slope > error ? slope / DAY_S : 0;
+  return slope > error * Math.max(1, TRUSTED_DAYS / peaks.length) ? slope / DAY_S : 0;
 }
 
-/** The long trend, and a rise of the last days if there is one. */
-export function listRises(peaks: DailyPeaks): Rise[] {
+/** The long trend, and a rise of the last days if there is one. `swingBytes` is the range of the sizes in the last 24 hours. */
+export function listRises(peaks: DailyPeaks, swingBytes: number): Rise[] {
   if (peaks.length <= MIN_RISE_DAYS || peaks[0] === undefined) return [];
   const series = describeChanges(peaks);
   const { slope, error } = fitSlope(series);
-  const recent = findRecentSlope(series);
+  const recent = findRecentSlope(series, swingBytes);
   const fromBytes = peakOfLastWeek(peaks);
   const toRise = (perDay: number, highPerDay: number): Rise[] =>
     perDay > 0 ? [{ fromBytes, bytesPerS: perDay / DAY_S, highBytesPerS: highPerDay / DAY_S }] : [];
@@ -109,7 +111,7 @@ function withoutSingleJumps({ changes, usualBytes, noiseBytes }: Series): readon
 }
 
 /** The steepest rise of the last two to seven days that continues, in bytes per day. Zero if there is none. */
-function findRecentSlope({ changes, noiseBytes }: Series): number {
+function findRecentSlope({ changes, noiseBytes }: Series, swingBytes: number): number {
   const withoutCleanups = (fromAge: number, days: number): number[] =>
     changes.slice(fromAge, fromAge + days).filter((change) => change > -JUMP_DEVIATIONS * noiseBytes);
   const [newest = 0, before = 0] = changes;
@@ -128,7 +130,8 @@ function findRecentSlope({ changes, noiseBytes }: Series): number {
     const restBytes = followsCleanup && recent.length === MIN_RISE_DAYS ? newest : sum(recent) - largest(recent);
     const slope = restBytes / (recent.length - 1);
     const isUnusual = sum(recent) - usualBytes > RISE_DEVIATIONS * noiseBytes;
-    const continues = recent[0]! > slope / 2 - noiseBytes;
+    // Right after a cleanup, only the last 24 hours show whether the cause has ended too.
+    const continues = (newest > -JUMP_DEVIATIONS * noiseBytes ? newest : swingBytes) > slope / 2 - noiseBytes;
     if (isUnusual && continues && restBytes > RISE_DEVIATIONS * noiseBytes) slopes.push(slope);
   }
   return largest(slopes);
