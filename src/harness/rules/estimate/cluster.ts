@@ -9,6 +9,7 @@ import { sum } from '../../base/stats/index.ts';
 import { PODS_PER_NODE } from '../../workload/index.ts';
 import type { Compaction } from '../../results/current-state.ts';
 import { APISERVER_COMPACTION } from '../planning/compaction.ts';
+import type { SourceDoubt } from '../../jobs/plan/rules/answer.ts';
 
 /** A number computed from figures. It reads them through `read`, so that an estimate can vary them. */
 export type Quantity = (read: Read) => number;
@@ -105,6 +106,7 @@ export interface Cluster {
   readonly measuredGrowth?: Readonly<Record<'usedBytes' | 'growthBytesPerS', number>> | undefined;
   /** The database bytes per second that new keys without a lease add. Set only if a live sample clearly shows them accumulating. */
   readonly accumulatingBytesPerS?: number | undefined;
+  readonly sourceDoubt?: SourceDoubt | undefined;
   /** The objects are in addition to the user's real database. */
   readonly hasRealDatabase?: boolean;
   /** False if another application uses this etcd. */

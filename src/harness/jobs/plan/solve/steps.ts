@@ -89,6 +89,7 @@ function listMeasurements(timeline: Timeline, current: Setup, target: Setup): Ac
   // A quota has one fault, which must not hide the others.
   const { accumulatingBytesPerS, present } = subject.today.cluster;
   if (current.quota.fault && accumulatingBytesPerS) open.set('new-keys', 'quotaBytes');
+  if (subject.today.cluster.sourceDoubt) open.set('source', 'quotaBytes');
   if (present?.unread || isAssumedFull(subject, current)) open.set('quota', 'quotaBytes');
   // The high estimate reaches the quota's alert before the expected size does.
   const fitsToday = !subject.isNew && timeline.state([quotaRule], current, 0) === 'fits';
@@ -113,6 +114,8 @@ function toStep(measure: Measurement, subject: Subject, { quota, network }: Setu
       return { id: 'read-quota', members: cluster.present?.unread?.names ?? [] };
     case 'other-etcd':
       return { id: 'measure-other-etcd', measured: cluster.otherEtcdBytes!, needed: otherEtcdQuotaBytes(cluster) };
+    case 'source':
+      return cluster.sourceDoubt!;
     case 'new-keys':
       return { id: 'check-new-keys', ...describeAccumulation(today, quota.bytes)! };
     case 'database':

@@ -1,0 +1,122 @@
+/** Derives today's size and its growth from the database sizes in a history. */
+import type { History, MemberHistory } from '../../../measure/cluster/metrics/history.ts';
+import { MONTH_S } from '../../../rules/estimate/growth.ts';
+import { largest, median, smallest } from '../../../base/stats/index.ts';
+import type { Plan } from '../../../results/plan.ts';
+import type { MemberState } from '../../../results/run/index.ts';
+import {
+  type DailyPeaks,
+  DAY_S,
+  listRises,
+  measureGrowthBytesPerS,
+  peakOfLastWeek,
+  type Rise,
+  WEEK_DAYS,
+} from '../rules/size-trend.ts';
+import { recentMembers } from './history-members.ts';
+
+const DAY_MS = 1_000 * DAY_S;
+/** In a shorter history, one step is in half of the changes over a day. */
+const MIN_EARLY_DAYS = 3.25;
+
+export interface Sizes {
+  /** Undefined if the history is too short. */
+  readonly growthBytesPerMonth: number | undefined;
+  readonly rises: readonly Rise[];
+  /** The peak usage of each day, oldest first. */
+  readonly history: NonNullable<Plan['history']>;
+  /** The age of the newest sample, if that is over a day. */
+  readonly staleS: number | undefined;
+  /** Gives a member its largest sizes of the last seven days. */
+  readonly withPeaks: (member: MemberState) => MemberState;
+}
+
+/** `endMs` is the time of the newest sample. */
+export function measureSizes(history: History, endMs: number): Sizes {
+  const { members, toMs } = history;
+  const used = listDailyPeaks(members, 'dbInUseBytes', endMs);
+  const whole = withoutPartialDay(used, members, endMs);
+  const bytesPerS = measureGrowthBytesPerS(whole);
+  const ageS = (toMs - endMs) / 1_000;
+  const current = recentMembers(history);
+  return {
+    growthBytesPerMonth: bytesPerS && MONTH_S * bytesPerS,
+    rises: [
+      ...listRises(whole, measureSwingBytes(members, endMs)),
+      ...current.flatMap((member) => listMemberRises(member, endMs, whole.length)),
+      ...(bytesPerS === undefined ? current.flatMap((member) => findEarlyRise(member, peakOfLastWeek(used))) : []),
+    ],
+    history: used
+      .flatMap((bytes, age) => (bytes ? { day: new Date(endMs - age * DAY_MS).toISOString().slice(0, 10), bytes } : []))
+      .reverse(),
+    staleS: ageS > DAY_S ? ageS : undefined,
+    withPeaks(member) {
+      const { id, name, database } = member;
+      if (database === undefined) return member;
+      const own = current.filter((each) => (each.id === undefined ? each.name === name : each.id === id));
+      // All members store the same data, so a new one will reach the usage of those that it replaced.
+      const inUseBytes = Math.max(database.inUseBytes ?? 0, peakOfLastWeek(used));
+      const peakBytes = peakOfLastWeek(listDailyPeaks(own, 'dbSizeBytes', endMs));
+      const fileBytes = Math.max(database.fileBytes, peakBytes, inUseBytes);
+      return { ...member, database: { ...database, fileBytes, ...(database.inUseBytes && { inUseBytes }) } };
+    },
+  };
+}
+
+/** One member can grow alone, also in free pages. The others' larger sizes would hide that. */
+function listMemberRises(member: MemberHistory, endMs: number, clusterDays: number): Rise[] {
+  const used = withoutPartialDay(listDailyPeaks([member], 'dbInUseBytes', endMs), [member], endMs);
+  const file = withoutPartialDay(listDailyPeaks([member], 'dbSizeBytes', endMs), [member], endMs);
+  // The short history of a new member cannot tell a rise from the weekly rhythm.
+  if (used.length < Math.min(clusterDays, 2 * WEEK_DAYS)) return [];
+  // After a defragmentation, a file grows back to its earlier size.
+  const isRecord = file[0] === largest(file.map((bytes) => bytes ?? 0));
+  const { quotaBytes } = member.readings.at(-1)!.values;
+  const swingBytes = measureSwingBytes([member], endMs);
+  const rises = (isRecord ? [used, file] : [used]).flatMap((peaks) => listRises(peaks, swingBytes));
+  return rises.map((rise) => ({ ...rise, quotaBytes }));
+}
+
+/** The range of the sizes in use in the last 24 hours. */
+function measureSwingBytes(members: readonly MemberHistory[], endMs: number): number {
+  const sizes = members
+    .flatMap(({ readings }) => readings)
+    .flatMap(({ atMs, values }) => (atMs > endMs - DAY_MS && (values.dbInUseBytes ?? values.dbSizeBytes)) || []);
+  return sizes.length === 0 ? 0 : largest(sizes) - smallest(sizes);
+}
+
+/** A cleanup spoils two of a short history's few changes between peaks, but only one day of those between the same times of day. */
+function findEarlyRise({ readings }: MemberHistory, fromBytes: number): Rise[] {
+  const sizes = readings.flatMap(({ atMs, values: { dbSizeBytes, dbInUseBytes: bytes = dbSizeBytes } }) =>
+    bytes ? { atMs, bytes } : [],
+  );
+  if (sizes.length === 0 || sizes.at(-1)!.atMs - sizes[0]!.atMs < MIN_EARLY_DAYS * DAY_MS) return [];
+  const rates = sizes.flatMap(({ atMs, bytes }) => {
+    const before = sizes.findLast((earlier) => earlier.atMs <= atMs - DAY_MS);
+    return before ? (1_000 * (bytes - before.bytes)) / (atMs - before.atMs) : [];
+  });
+  const bytesPerS = median(rates);
+  return bytesPerS > 0 ? [{ fromBytes, bytesPerS, highBytesPerS: bytesPerS }] : [];
+}
+
+/** The file's size stands in for a size in use that Prometheus does not store. */
+function listDailyPeaks(
+  members: readonly MemberHistory[],
+  size: 'dbInUseBytes' | 'dbSizeBytes',
+  endMs: number,
+): DailyPeaks {
+  const peaks: (number | undefined)[] = [];
+  const add = (atMs: number, bytes: number | undefined): void => {
+    const age = Math.max(0, Math.floor((endMs - atMs) / DAY_MS));
+    if (bytes) peaks[age] = Math.max(bytes, peaks[age] ?? 0);
+  };
+  for (const { readings, sizePeaks = [] } of members)
+    for (const { atMs, values } of [...readings, ...sizePeaks]) add(atMs, values[size] ?? values.dbSizeBytes);
+  return Array.from(peaks);
+}
+
+/** A history that starts late in its oldest day may lack that day's peak, which would look like growth. */
+function withoutPartialDay(peaks: DailyPeaks, members: readonly MemberHistory[], endMs: number): DailyPeaks {
+  const startMs = Math.min(...members.map(({ readings }) => readings[0]?.atMs ?? endMs));
+  return peaks.slice(0, Math.max(1, Math.round((endMs - startMs) / DAY_MS)));
+}
