@@ -6,7 +6,7 @@ import type { Cluster } from '../../rules/estimate/cluster.ts';
 import { MIN_GROWTH_DAYS, MONTH_S } from '../../rules/estimate/growth.ts';
 import { DISTRIBUTION_IDS } from '../../measure/host/distributions.ts';
 import { currentVolume, plannedSize } from '../../rules/planning/chosen.ts';
-import { AGREEMENT_FACTOR } from '../../rules/estimate/file-parts.ts';
+import { isLargePart } from '../../rules/estimate/file-parts.ts';
 import type { Plan } from '../../results/plan.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { readStoredPlan } from './plan-file.ts';
@@ -128,7 +128,7 @@ function measureGrowth(
   const rises = grownBytes > 0 ? [{ fromBytes, bytesPerS, highBytesPerS: bytesPerS }] : [];
   if (elapsedDays >= MIN_GROWTH_DAYS) return { growthBytesPerMonth: MONTH_S * bytesPerS, rises };
   const hasFileGrown = Math.min(grownBytes, fileBytes - file.fileBytes) > USUAL_FILE_GROWTH * file.fileBytes;
-  return { rises: hasFileGrown || fromBytes >= AGREEMENT_FACTOR * thenBytes ? rises : [] };
+  return { rises: hasFileGrown || isLargePart(grownBytes, fromBytes) ? rises : [] };
 }
 
 function hasRow(saved: Plan, basis: string, ...resources: string[]): boolean {

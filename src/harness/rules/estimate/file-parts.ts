@@ -19,7 +19,7 @@ const NORMAL_FREE_BYTES = 100 * MIB;
 const MIN_ENTRY_BYTES = 52;
 
 /** The history alone changes the size by about this factor between two compactions. */
-export const AGREEMENT_FACTOR = 1.25;
+const AGREEMENT_FACTOR = 1.25;
 
 /** Whether a part of the database file is more than the usual variation of its size. */
 export function isLargePart(partBytes: number, fileBytes: number): boolean {

@@ -137,7 +137,8 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
   const etcd = findPeer('etcd')!;
   const hasFeatureGates = () => execaSync(etcd, ['--version', '--feature-gates='], { reject: false }).exitCode === 0;
 
-  it.each([
+  // Each start of etcd mostly waits for its election.
+  it.concurrent.each([
     ['01-configmap-envfrom', 3, /Not tested: ConfigMap\[tuning\].data.GOGC/],
     ['01-configmap-key', 3, /Not tested: ConfigMap\[tuning\].data.batch-limit/],
     ['02-other-claim', 3, /Not tested: container.volumeMounts\[fast\].mountPath \(removed\)/],
@@ -208,7 +209,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     expect(await gate(etcd, without, obsolete)).toEqual([0, expect.stringContaining('ignores enable-v2')]);
   });
 
-  it.each(readdirSync(SAMPLES))('starts with the sample %s', async (name) => {
+  it.concurrent.each(readdirSync(SAMPLES))('starts with the sample %s', async (name) => {
     expect(await gate(etcd, join(SAMPLES, name), join(SAMPLES, name))).toEqual([0, expect.stringContaining('PASS')]);
   });
 
