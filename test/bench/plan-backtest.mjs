@@ -5,8 +5,7 @@
 // A cluster is full if it reaches its quota within 30 days, and safe if it stays below 80 % of it for the plan's 24 months. A history
 // hides its future if the growth is under two days old, or has added less than eight standard deviations of the noise.
 // The line alarms if it reaches the quota within those 24 months. The thresholds were set on seeds 1 and 2; the default is seed 3.
-// Fails if a full cluster passes, or if the plan has over half of the line's false alarms on histories of a week or more. A shorter
-// history has no long trend, so the plan assumes its default growth.
+// Fails if a full cluster passes, or if the plan has over half of the line's false alarms.
 import process from 'node:process';
 import { Writable } from 'node:stream';
 import { realClock } from '../../dist/common/platform/clock.js';
@@ -36,8 +35,6 @@ for (const [future, title] of Object.entries(COLUMNS))
 console.table(
   Object.fromEntries(['plan', 'line', 'line for 30 days'].map((who) => [who, Object.fromEntries(rates(who))])),
 );
-const long = outcomes.filter(({ days }) => days >= 7);
-const [plan, line] = ['plan', 'line'].map((who) => listErrors(long, who, 'safe').length);
-const safe = long.filter(({ future }) => future === 'safe').length;
-console.log(`False alarms on the ${safe} safe histories of a week or more: plan ${plan}, line ${line}`);
-if (listErrors(outcomes, 'plan', 'full').length > 0 || 2 * plan > line) process.exitCode = 1;
+const falseAlarms = (who) => listErrors(outcomes, who, 'safe').length;
+if (listErrors(outcomes, 'plan', 'full').length > 0 || 2 * falseAlarms('plan') > falseAlarms('line'))
+  process.exitCode = 1;

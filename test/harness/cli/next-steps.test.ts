@@ -82,7 +82,7 @@ const PRINTERS: readonly (readonly [RegExp, ...string[]])[] = [
   [/diagnosis\/run/, 'run', 'assess'],
   [/diagnosis|operations\/rules/, 'diagnose'],
   [/(disk|disk\/report|parts)\/(probe|warnings)/, 'probe', 'assess'],
-  [/plan/, 'plan'],
+  [/plan|rules\/estimate/, 'plan'],
   [/disk-comparison/, 'run'],
   [/backup/, 'backup'],
   [/fleet/, 'fleet'],

@@ -96,8 +96,12 @@ it('recommends the same quota and volume size throughout a plan report', async (
     if (row) expect(10 * GIB * Math.ceil(row.atHorizon / (10 * GIB))).toBe(volumeBytes);
     expect(minimumGiB).toBeGreaterThan((2 * quotaBytes) / GIB);
     expect(recommendedGiB).toBeGreaterThan(minimumGiB);
-    for (const size of all(text, `(?:each volume to|requires volumes of) ${SIZE}`))
-      expect(gibOf(size)).toBe(recommendedGiB);
+    for (const size of all(text, `each volume to ${SIZE}`)) expect(gibOf(size)).toBe(recommendedGiB);
+    // Only a purchase is rounded.
+    for (const size of all(text, `requires volumes of ${SIZE}`))
+      expect(gibOf(size)).toSatisfy(
+        (gib) => gib > Math.max(minimumGiB, recommendedGiB - 10.05) && gib <= recommendedGiB,
+      );
     if (result.verdict === 'pass') {
       expect(result.disks.find(({ name }) => name === result.order.disk)!.sizeGiB).toBeGreaterThan(minimumGiB);
       expect(result.databaseBytes.value).toBeLessThan(result.presentQuotaBytes ?? Infinity);

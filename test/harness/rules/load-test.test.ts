@@ -100,7 +100,11 @@ describe('a search for the maximum rate', () => {
   });
   const byGenerator: Headroom = { ...byDisk(6.39), limit: 'generator', isLowerBound: true };
   const planOf = (headroom: Headroom) =>
-    plan({ run: save(`${headroom.factor}.json`, serializeRun(runResult(searched(headroom)))), disk: 'gp3' });
+    plan({
+      run: save(`${headroom.factor}.json`, serializeRun(runResult(searched(headroom)))),
+      disk: 'gp3',
+      quota: '8GiB',
+    });
 
   it.each([
     ['no missed threshold', limited(oneToHundredMs(alone), 96), undefined],

@@ -26,7 +26,7 @@ export interface SavedPlan {
   readonly identity: Plan['identity'];
   /** Has nothing unless both sizes were measured. */
   readonly measureGrowth: (args: PlanArguments, cluster: Cluster) => MeasuredGrowth;
-  readonly growth: Growth;
+  readonly growth: Growth | undefined;
   readonly previous: NonNullable<Plan['previous']>;
 }
 
@@ -59,6 +59,8 @@ export function readSavedPlan(name: string, given: PlanArguments, context: TaskC
   const hasLostDisk = !hasPlatform && disk === undefined && (currentVolume(saved)?.name ?? OWN_DISK) !== OWN_DISK;
   const { growthPerMonth, growthPerYear, growthBytesPerMonth } = saved;
   const origin = saved.inputs.find((input) => input.name.startsWith('growth of'))?.origin ?? 'assumed';
+  // The rate of a sudden rise held only for that check.
+  const wasRising = origin === 'measured' && saved.answer?.actions.some(({ id }) => id === 'check-growth') === true;
   return {
     args,
     warnings: hasLostDisk
@@ -67,7 +69,7 @@ export function readSavedPlan(name: string, given: PlanArguments, context: TaskC
     complete: (each, cluster) => withUnreadValues(each, cluster, saved),
     identity: saved.identity,
     measureGrowth: (each, cluster) => measureGrowth(saved, each, cluster, elapsedDays),
-    growth: { growthPerMonth, origin, ...definedOf({ growthPerYear, growthBytesPerMonth }) },
+    growth: wasRising ? undefined : { growthPerMonth, origin, ...definedOf({ growthPerYear, growthBytesPerMonth }) },
     previous: {
       day: from,
       expectedBytes: expectedBytes(saved, elapsedMonths),
@@ -128,7 +130,8 @@ function measureGrowth(
   const rises = grownBytes > 0 ? [{ fromBytes, bytesPerS, highBytesPerS: bytesPerS }] : [];
   if (elapsedDays >= MIN_GROWTH_DAYS) return { growthBytesPerMonth: MONTH_S * bytesPerS, rises };
   const hasFileGrown = Math.min(grownBytes, fileBytes - file.fileBytes) > USUAL_FILE_GROWTH * file.fileBytes;
-  return { rises: hasFileGrown || isLargePart(grownBytes, fromBytes) ? rises : [] };
+  if (isLargePart(grownBytes, fromBytes)) return { rises };
+  return { rises: hasFileGrown ? rises.map((rise) => ({ ...rise, mayBeStep: true })) : [] };
 }
 
 function hasRow(saved: Plan, basis: string, ...resources: string[]): boolean {

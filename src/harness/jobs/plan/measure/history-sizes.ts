@@ -18,6 +18,8 @@ import { recentMembers } from './history-members.ts';
 const DAY_MS = 1_000 * DAY_S;
 /** In a shorter history, one step is in half of the changes over a day. */
 const MIN_EARLY_DAYS = 3.25;
+/** Assumed: in a shorter history, the size mostly follows the compactions. */
+const MIN_RISE_MS = 3_600_000;
 
 export interface Sizes {
   /** Undefined if the history is too short. */
@@ -90,13 +92,15 @@ function findEarlyRise({ readings }: MemberHistory, fromBytes: number): Rise[] {
   const sizes = readings.flatMap(({ atMs, values: { dbSizeBytes, dbInUseBytes: bytes = dbSizeBytes } }) =>
     bytes ? { atMs, bytes } : [],
   );
-  if (sizes.length === 0 || sizes.at(-1)!.atMs - sizes[0]!.atMs < MIN_EARLY_DAYS * DAY_MS) return [];
+  const spanMs = sizes.length === 0 ? 0 : sizes.at(-1)!.atMs - sizes[0]!.atMs;
+  if (spanMs < MIN_RISE_MS) return [];
   const rates = sizes.flatMap(({ atMs, bytes }) => {
-    const before = sizes.findLast((earlier) => earlier.atMs <= atMs - DAY_MS);
+    const before = sizes.findLast((earlier) => earlier.atMs <= atMs - Math.min(DAY_MS, spanMs));
     return before ? (1_000 * (bytes - before.bytes)) / (atMs - before.atMs) : [];
   });
   const bytesPerS = median(rates);
-  return bytesPerS > 0 ? [{ fromBytes, bytesPerS, highBytesPerS: bytesPerS }] : [];
+  const mayBeStep = spanMs < MIN_EARLY_DAYS * DAY_MS;
+  return bytesPerS > 0 ? [{ fromBytes, bytesPerS, highBytesPerS: bytesPerS, mayBeStep }] : [];
 }
 
 /** The file's size stands in for a size in use that Prometheus does not store. */

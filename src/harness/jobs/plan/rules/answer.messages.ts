@@ -156,7 +156,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
   }),
   'check-new-keys': ({ bytesPerS, fillsInS }) => ({
     kind: 'measurement',
-    text: `Check that new keys get deleted. At the sampled ${formatBytes(bytesPerS)}/s, they fill the quota in ${formatSeconds(fillsInS)}.`,
+    text: `Check that new keys get deleted. At the sampled ${formatBytes(bytesPerS)}/s, they fill the quota in ${fillsInS < 2 * 86_400 ? formatSeconds(fillsInS) : `${Math.round(fillsInS / 86_400)} days`}.`,
   }),
   'check-cluster': () => ({
     kind: 'measurement',

@@ -32,6 +32,8 @@ export interface Rise {
   readonly fromBytes: number;
   readonly bytesPerS: number;
   readonly highBytesPerS: number;
+  /** Set if the evidence cannot tell the rise from a step. */
+  readonly mayBeStep?: boolean;
   /** Set if the member has reported its own quota. */
   readonly quotaBytes?: number | undefined;
 }
@@ -143,16 +145,18 @@ const NOTICE_S = 30 * DAY_S;
 export interface UrgentRise {
   readonly bytesPerS: number;
   readonly fillsInS: number;
-  /** False if only the high end of the rate fills the quota within 30 days. */
+  /** False if the rise may be a step, or if only the high end of its rate fills the quota within 30 days. */
   readonly isCertain: boolean;
 }
 
 /** The rise that fills the quota first, if any may do so within 30 days. */
 export function findUrgentRise(rises: readonly Rise[], smallestQuotaBytes: number): UrgentRise | undefined {
-  const urgent = rises.flatMap(({ fromBytes, bytesPerS, highBytesPerS, quotaBytes = 0 }) => {
+  const urgent = rises.flatMap(({ fromBytes, bytesPerS, highBytesPerS, mayBeStep, quotaBytes = 0 }) => {
     const roomBytes = Math.max(0, Math.max(quotaBytes, smallestQuotaBytes) - fromBytes);
     const fillsInS = roomBytes / bytesPerS;
-    return roomBytes <= NOTICE_S * highBytesPerS ? { bytesPerS, fillsInS, isCertain: fillsInS <= NOTICE_S } : [];
+    return roomBytes <= NOTICE_S * highBytesPerS
+      ? { bytesPerS, fillsInS, isCertain: !mayBeStep && fillsInS <= NOTICE_S }
+      : [];
   });
   return urgent.sort((a, b) => a.fillsInS - b.fillsInS)[0];
 }

@@ -37,7 +37,7 @@ export function readRow(
   // A shortage that a setting prevents is tight, unless it comes too soon for that.
   const isPrevented =
     checks.some(({ hasMinimum }) => !hasMinimum) &&
-    [0, Math.min(NOTICE_MONTHS, horizon.months)].every((month) => isAvoided(setup, month)) &&
+    noticeMonths(timeline).every((month) => isAvoided(setup, month)) &&
     (isAvoided(last.resource === 'quotaBytes' ? withLargestQuota(timeline, setup) : raised) ||
       (remedies!.steps.every(canBeSet) && isAvoided({ ...raised, remedies })));
   const shownState = (check: Check): AnswerRow['state'] =>
@@ -69,6 +69,11 @@ export function readRow(
   };
 }
 
+/** Today, and the end of the time that a setting takes. */
+function noticeMonths({ subject }: Timeline): number[] {
+  return [0, Math.min(NOTICE_MONTHS, subject.horizon.months)];
+}
+
 /** A managed service's quota cannot be set. */
 function withLargestQuota({ subject: { today, options } }: Timeline, setup: Setup): Setup {
   return options.managed ? setup : { ...setup, quota: { bytes: maxQuotaOf(today.cluster), basis: setup.quota.basis } };
@@ -78,7 +83,7 @@ function withLargestQuota({ subject: { today, options } }: Timeline, setup: Setu
 function canWaitForRaise(timeline: Timeline, setup: Setup, { steps }: Remedies): boolean {
   return (
     steps.every(({ id }) => id !== 'auto-compact') &&
-    timeline.state([quotaRule], setup, 0) === 'fits' &&
+    noticeMonths(timeline).every((month) => timeline.state([quotaRule], setup, month) === 'fits') &&
     !timeline.checks([quotaRule], setup).some(lacksHighEstimate) &&
     timeline.state([quotaRule], withLargestQuota(timeline, setup)) === 'fits'
   );

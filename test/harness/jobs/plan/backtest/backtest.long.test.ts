@@ -41,6 +41,14 @@ describe('a history', () => {
     expect([plan.verdict, stepIds(plan)]).toEqual(['inconclusive', ['check-growth']]);
   });
 
+  it.each([
+    [2, 300, 'inconclusive'],
+    [0.5, 300, 'inconclusive'],
+    [2, 0, 'pass'],
+  ])('of only %d days that adds %i MiB per day gets the verdict %s', async (days, mibPerDay, verdict) => {
+    expect((await planFor(historyOf([(day) => 1_000 + mibPerDay * day], { days }))).verdict).toBe(verdict);
+  });
+
   it('does not pass a member whose file alone grows', async () => {
     const history = historyOf([flat, flat, flat]);
     for (const { atMs, values } of history.members[1]!.readings)
@@ -55,6 +63,16 @@ describe('a history', () => {
     const plan = await planFor(historyOf([flat], { isScraped: (day) => day <= -ageDays }));
     expect([plan.verdict, stepIds(plan)]).toEqual([verdict, steps]);
   });
+});
+
+it.each([
+  ['reaches its alert in half a year', '1.2GiB --growth 70MiB/month', 'pass', 'tight'],
+  ['reaches its alert within 30 days, and is full later', '1.59GiB --growth 380MiB/month', 'inconclusive', 'tight'],
+  ['is full within 30 days', '1.59GiB --growth 500MiB/month', 'fail', 'short'],
+  ['outgrows the largest quota', '0.5GiB --growth 550MiB/month', 'inconclusive', 'tight'],
+])('judges a measured quota that %s', async (_, flags, verdict, state) => {
+  const plan = await planAt(NOW_MS, `--nodes 100 --quota 2GiB --months 12 --database-size ${flags}`);
+  expect([plan.verdict, plan.answer.rows[0]]).toMatchObject([verdict, { resource: 'quotaBytes', state }]);
 });
 
 describe('a saved plan', () => {
@@ -80,6 +98,16 @@ describe('a saved plan', () => {
     const path = await savedWith('--database-size 1000MiB --database-in-use 800MiB --quota 2GiB --growth 0');
     const now = `--database-size ${fileMiB}MiB --database-in-use ${usedMiB}MiB`;
     expect((await planAt(NOW_MS + DAY_MS, `--plan ${path} ${now}`)).exitCode !== 0).toBe(isLeak);
+  });
+
+  it('asks about one small step, and does not keep the rate of a sudden rise', async () => {
+    const path = await savedWith('--database-size 500MiB --quota 2GiB');
+    const stepped = await planAt(NOW_MS + DAY_MS, `--plan ${path} --database-size 560MiB`);
+    expect([stepped.exitCode, stepIds(stepped)]).toEqual([3, ['check-growth']]);
+    const risen = await planAt(NOW_MS + DAY_MS, `--plan ${path} --database-size 700MiB`);
+    const latest = save('latest.json', JSON.stringify(risen));
+    const level = await planAt(NOW_MS + 3 * DAY_MS, `--plan ${latest} --database-size 700MiB`);
+    expect([risen.exitCode, level.exitCode]).toEqual([99, 0]);
   });
 
   it('looks as far ahead as it did when it was made', async () => {

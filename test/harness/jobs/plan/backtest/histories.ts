@@ -97,7 +97,6 @@ const SHAPES = {
 export interface Case {
   readonly name: string;
   readonly shape: string;
-  readonly days: number;
   readonly quotaBytes: number;
   readonly history: History;
   /** `full` within 30 days, or `safe` below etcd's alert through the horizon. `hidden` is full, but the history cannot show it. */
@@ -135,7 +134,6 @@ export function* listCases(seed: number, count: number): Generator<Case> {
     yield {
       name: `${i}: ${shape}, ${days} days, ${quotaMiB} MiB, noise ${noise}`,
       shape,
-      days,
       quotaBytes: quotaMiB * MIB,
       history: historyOf(sizes, { days, quotaMiB, isScraped: truth.isScraped }),
       future: judgeFuture(truth, days, noise),
@@ -192,7 +190,7 @@ function lineFills({ history, quotaBytes }: Case, days: number): boolean {
 }
 
 export type Forecaster = 'plan' | 'line' | 'line for 30 days';
-export type Outcome = Pick<Case, 'name' | 'shape' | 'days' | 'future'> & {
+export type Outcome = Pick<Case, 'name' | 'shape' | 'future'> & {
   readonly alarms: Record<Forecaster, boolean>;
 };
 
@@ -203,10 +201,10 @@ export async function backtest(
 ): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
   for (const each of cases) {
-    const { name, shape, days, future, history } = each;
+    const { name, shape, future, history } = each;
     const plan = (await verdictOf(history)) !== 'pass';
     const lines = { line: lineFills(each, HORIZON_DAYS), 'line for 30 days': lineFills(each, NOTICE_DAYS) };
-    outcomes.push({ name, shape, days, future, alarms: { plan, ...lines } });
+    outcomes.push({ name, shape, future, alarms: { plan, ...lines } });
   }
   return outcomes;
 }

@@ -4,7 +4,7 @@ import { lacksMargin, type Setup } from '../../rules/check.ts';
 import { MANAGED_SERVICES } from '../../rules/managed.ts';
 import { quotaRule } from '../../rules/quota.ts';
 import type { Remedy } from '../../rules/remedies.ts';
-import { alertThresholdBytes } from '../../../../rules/sizing.ts';
+import { alertThresholdBytes, neededVolumeBytes } from '../../../../rules/sizing.ts';
 import type { Sizing } from '../../../../results/run/index.ts';
 import type { Choice } from '../choose-setup.ts';
 import type { Timeline } from '../demand.ts';
@@ -19,7 +19,7 @@ export function listSpaceSteps(timeline: Timeline, current: Setup, { target, siz
   const dueDay = due?.day ?? today;
   const actions = [...steps, ...listLargerTiers(subject, steps, sizing, dueDay)].map((step): Action => {
     const day = step.id === 'auto-compact' ? today : dueDay;
-    const remedy = { ...step, volumeBytes: sizing.volumeBytes, isLater: day !== today };
+    const remedy = { ...step, volumeBytes: neededVolumeBytes(sizing), isLater: day !== today };
     return { id: 'free-space', resource: 'quotaBytes', day, remedy };
   });
   const needed = target.quota.bytes;
