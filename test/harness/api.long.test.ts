@@ -78,7 +78,7 @@ describe('docs/reference/api.md', () => {
   });
 });
 
-it('the library prints nothing, stores nothing, and changes no signal handlers or exit code', async () => {
+it('the library prints nothing, stores nothing, sets no exit code, and listens only for SIGCONT while it measures', async () => {
   const folder = newFolder();
   const etcd = join(project, 'etcd');
   writeFileSync(etcd, `#!/bin/sh\nexec '${process.execPath}' '${ROOT}/dist/main.js' serve "$@"\n`, { mode: 0o755 });
@@ -87,8 +87,8 @@ it('the library prints nothing, stores nothing, and changes no signal handlers o
     process.on('newListener', (name) => String(name).startsWith('SIG') && signals.push(name));
     const { assess } = await import('etcdmark');
     const { runs } = await assess(${JSON.stringify({ ...SHORT, etcd, probeDuration: '1s' })});
-    console.log(runs.length, signals, process.exitCode);`;
-  expect(await evaluate(code, folder)).toMatchObject({ stdout: '1 [] undefined', stderr: '' });
+    console.log(runs.length, [...new Set(signals)], process.listenerCount('SIGCONT'), process.exitCode);`;
+  expect(await evaluate(code, folder)).toMatchObject({ stdout: "1 [ 'SIGCONT' ] 0 undefined", stderr: '' });
   expect(readdirSync(folder)).toEqual([]);
 });
 

@@ -1,7 +1,6 @@
 /** Every command reads a real cluster the same way, in each state that people point etcdmark at. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { createServer } from 'node:http2';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { realClock } from '../../../../src/common/platform/clock.ts';
@@ -13,11 +12,8 @@ import {
   readUserData,
   startInState,
   type StateName,
-  STATES,
 } from '../../../support/cluster-states.ts';
-import { EtcdMembers } from '../../../support/etcd-members.ts';
-import { describeWithNewEtcd, peerPath } from '../../../support/peers.ts';
-import { startRealEtcd } from '../../../support/real-etcd.ts';
+import { peerPath } from '../../../support/peers.ts';
 
 const LIGHT = ['--set=keys=20', '--set=rate=30', '--set=clients=3'];
 /** A preload of 21 MiB, which does not fit a quota of 16 MiB. */
@@ -166,14 +162,19 @@ const TIMED_METRICS = /walFsync|backendCommit|writeWait/;
 const CLUSTER_CHECKS = ['odd number of members', 'one version', 'equal quotas', 'room in the database'];
 
 /** A plan watches the writes for 10 s, and these clusters have none. */
-function hurriedClock() {
+export function hurriedClock() {
   const clock = realClock();
   return { ...clock, after: (delayMs, callback) => clock.after(delayMs / 20, callback) };
 }
 
-const names = (Object.keys(TABLE) as StateName[]).filter((name) => name !== 'mixed' || existsSync(NEWER_ETCD));
+const NAMES = (Object.keys(TABLE) as StateName[]).filter((name) => name !== 'mixed' || existsSync(NEWER_ETCD));
+/** The states mostly wait, so two test files share them. */
+export const ROUTE_STATES = NAMES.filter((name) =>
+  /^(forwarded|balancer|proxy|learner|tls|limited|two-|small)/.test(name),
+);
+export const MEMBER_STATES = NAMES.filter((name) => !ROUTE_STATES.includes(name));
 
-describeWithNewEtcd('a running cluster', () => {
+export function describeStates(names: readonly StateName[]): void {
   describe.each(names)('in the state %s', (name) => {
     const { members: count = 3, profile = 'mixed-read-write', ...row } = TABLE[name];
     let cluster: ClusterInState;
@@ -390,50 +391,4 @@ describeWithNewEtcd('a running cluster', () => {
         ]);
       });
   });
-});
-
-describeWithNewEtcd('two clusters that were started with the same flags', () => {
-  it('have the same IDs, and are still told apart before a write', async () => {
-    // The IDs follow from the name and the advertised peer URL.
-    const flags = [
-      '--initial-advertise-peer-urls=http://localhost:2380',
-      '--initial-cluster=real=http://localhost:2380',
-    ];
-    const [a, b] = await Promise.all([startRealEtcd(flags), startRealEtcd(flags)]);
-    try {
-      const { exitCode, stderr } = await runCli(['run', 'steady-state', '--endpoints', `${a.endpoint},${b.endpoint}`]);
-      expect([exitCode, stderr]).toEqual([2, expect.stringContaining(`${b.endpoint} belongs to a different cluster`)]);
-    } finally {
-      await Promise.all([a.stop(), b.stop()]);
-    }
-  });
-});
-
-describeWithNewEtcd('an advertised address that leads to a different server', () => {
-  it('gets no login', async () => {
-    const members = new EtcdMembers({ isHidden: true });
-    const seen = [];
-    const stranger = createServer((request, response) => {
-      seen.push([request.url, request.headers.token]);
-      response
-        .writeHead(200, {
-          'content-type': 'application/grpc',
-          'grpc-status': '16',
-          'grpc-message': 'etcdserver: invalid auth token',
-        })
-        .end();
-    }).on('sessionError', () => {});
-    try {
-      await members.startAll();
-      const [, , ...login] = await STATES.limited.enter(members);
-      stranger.listen(Number(members.address('m2', 'closed').split(':')[1]), '127.0.0.1');
-      const options = ['--endpoints', members.address('m1'), ...login];
-      await runCli(['plan', ...options], { clock: hurriedClock() });
-      await runCli(['diagnose', '--for=1s', ...options]);
-      expect(new Set(seen.map(String))).toEqual(new Set(['/etcdserverpb.Maintenance/Status,']));
-    } finally {
-      stranger.close();
-      await members.close();
-    }
-  });
-});
+}
