@@ -105,7 +105,7 @@ export const AnswerSchema = object({
     .optional()
     .describe('What an existing cluster needs at the horizon of a disk or host that the user did not describe.'),
   sharedHost: HostChoiceSchema.optional().describe(
-    'The host to order for etcd and the rest of the control plane. `host` has the one for etcd alone.',
+    'Only up to release 2.0.0: the host to order for etcd and the rest of the control plane, which replaces `host`.',
   ),
   jobLimit: object({
     jobs: number,

@@ -64,7 +64,7 @@ export type Requirement = z.infer<typeof RequirementSchema>;
 const HOST_SIZE = fields(number, 'cpus', 'memoryBytes');
 export type HostSize = Readonly<Record<keyof typeof HOST_SIZE, number>>;
 
-/** The user's host, or else the one that is recommended for etcd alone. */
+/** The user's host, or else the one to order, or else the size that it needs. */
 export const HostSchema = object({
   ...HOST_SIZE,
   type: text.optional(),

@@ -8,6 +8,7 @@ import { StatedClusterSchema } from './run/cluster.ts';
 import { confidence } from './documents.ts';
 import { documentSchema, fields, flag, listOf, number, object, text, texts, verdict } from './run/fields.ts';
 import { type Answer, AnswerSchema } from './plan-answer.ts';
+import { CostSchema } from './plan-cost.ts';
 import { HostSchema } from './plan-limits.ts';
 import { dates, KindSchema, REMEDY_IDS, SIZES } from './plan-parts.ts';
 import * as replaced from './plan-replaced.ts';
@@ -171,7 +172,7 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
     restsOnSizes: z.literal(true).optional(),
     /** The custom resource that is most of the database, if its size was assumed. */
     assumedSize: object({ kind: text, ...fields(number, 'valueBytes', 'share') }).optional(),
-    /** `types` is empty if no known instance type is large enough. `enduranceBytes` is set for bare metal. */
+    /** `types` is empty if the host has no instance type. `enduranceBytes` is set for bare metal. */
     machine: object({
       provider: z.enum(PROVIDER_NAMES),
       types: texts,
@@ -186,7 +187,7 @@ const ClusterNeedsSchema = SizedClusterSchema.extend({
       }).optional(),
     })
       .optional()
-      .describe('The recommendation for etcd alone, even if `host` describes the user’s host.'),
+      .describe('The host to order, to keep or to move to. Up to release 2.0.0, one for etcd alone.'),
     /** The name of the recommended disk; null if no candidate qualifies. */
     disk: text.nullable(),
     /** The multiple of the current load that a run's knee search sustained. `isShort` is true if the plan needs more. */
@@ -391,6 +392,7 @@ const SharedPlanSchema = documentSchema('plan', {
   contents: ContentsSchema.optional(),
   settings: listOf(RecommendationSchema.pick({ setting: true, answer: true, recommended: true })),
   prices: object({ currency: text, ...fields(text.optional(), 'region', 'asOf'), sources: texts }),
+  cost: CostSchema.optional().describe('What the plan orders, in the currency of `prices`. Absent up to release 2.0.0.'),
   cluster: StatedClusterSchema.optional(),
   /** The name or file of the profile, if the probe can replay it. Of several `workloads`, the one that writes the most bytes. */
   profile: text.optional(),

@@ -127,16 +127,11 @@ it('has the cost of the actions of each row of the answer', async () => {
 
 it('has the host and the price that a plan orders, in every row', async () => {
   const plan = JSON.parse((await runCli(['plan', '--nodes=300', '--disk=gp3,io2', '--json'])).stdout);
-  const { type, pricePerMonth } = plan.answer.sharedHost;
+  const { type, pricePerMonth } = plan.order.machine.instance;
   for (const row of parse(await render(plan, 'csv'))) {
-    const [storage, total, order] = ['Storage', 'Total', 'Order'].map((name) =>
-      Number(row[`${name} cost (USD/month)`]),
-    );
-    expect([row['Ordered host'], order, total < order]).toEqual([
-      type,
-      expect.closeTo(pricePerMonth + storage, 5),
-      true,
-    ]);
+    const [storage, total] = ['Storage', 'Total'].map((name) => Number(row[`${name} cost (USD/month)`]));
+    // The price of each host is rounded to cents.
+    expect([row['Ordered host'], total]).toEqual([type, expect.closeTo(pricePerMonth + storage, 1)]);
   }
 });
 

@@ -24,6 +24,7 @@ export interface ClusterDescription extends Pick<PlanOptions, 'cluster' | 'sourc
   /** Set for a running cluster. */
   readonly commandTarget?: CommandTarget | undefined;
   readonly apiserverBytes?: number | undefined;
+  readonly apiserverCpus?: number | undefined;
   readonly stated?: StatedCluster | undefined;
   readonly version?: string | undefined;
   readonly identity?: ClusterIdentity | undefined;

@@ -84,6 +84,7 @@ export async function describeCluster(
     },
     version,
     apiserverBytes: seen?.apiserverBytes,
+    apiserverCpus: seen?.apiserverCpus,
     commandTarget: seen?.commandTarget,
     identity: memberIds.length > 0 ? { ...definedOf({ clusterId: seen?.clusterId }), memberIds } : undefined,
     diskUse: trend?.diskUse.some(({ syncs }) => syncs?.count) ? trend.diskUse : seen?.diskUse,

@@ -152,7 +152,7 @@ function savedHost(saved: Plan, { dedicatedHost }: PlanArguments): Partial<PlanA
   if (host === undefined || !(host.isGiven || hasRow(saved, 'recommended', 'memoryBytes'))) return {};
   const { type, cpus, memoryBytes } = (host.isGiven ? undefined : answer?.sharedHost) ?? host;
   const instance = type === undefined ? undefined : findInstanceType(type);
-  const isShared = host.isGiven ? host.isShared : answer?.sharedHost !== undefined;
+  const isShared = host.isShared || answer?.sharedHost !== undefined;
   return { ...(instance ? { instance } : { cpus, memory: memoryBytes }), dedicatedHost: dedicatedHost || !isShared };
 }
 

@@ -28,6 +28,7 @@ import { HOST_OPTIONS, PLAN_OPTIONS, type PlanArguments } from './options.ts';
 import { growthInput, selectGrowth } from './growth.ts';
 import { isOtherCluster } from './rules/same-cluster.ts';
 import { makePlan } from './make-plan.ts';
+import { orderCost } from './report/cost.ts';
 import { planMemberWarnings } from './member-warnings.ts';
 import { describeCluster, hasProfile, resolveInputSource } from './cluster.ts';
 import type { NamedProfile } from './from-profiles.ts';
@@ -54,7 +55,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ? (await import('./from-profiles.ts')).selectPlannedProfiles(asked, context)
     : { loads: [], warnings: [] };
   const profiles = loads.map(({ profile }) => profile);
-  const { disk, apiserverBytes, trend, identity, diskUse, ...known } = await describeCluster(
+  const { disk, apiserverBytes, apiserverCpus, trend, identity, diskUse, ...known } = await describeCluster(
     asked,
     loads[0]?.observed,
     context,
@@ -92,7 +93,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     objects: args.object,
     disks: own?.disks ?? named ?? (await defaultDisks(disk, args, context)),
     areDisksAssumed: (own?.disks ?? named ?? disk ?? prices) === undefined,
-    host: { given: givenHost(args), isDedicated: args.dedicatedHost, distribution: args.distribution, apiserverBytes },
+    host: { given: givenHost(args), isDedicated: args.dedicatedHost, distribution: args.distribution, apiserverBytes, apiserverCpus },
     provider,
     managed,
     prices,
@@ -123,7 +124,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   return {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
-    ...definedOf({ growthPerYear, history: trend?.history, previous: same?.previous, identity, diskComparison }),
+    ...definedOf({ growthPerYear, history: trend?.history, previous: same?.previous, identity, diskComparison, cost: orderCost(plan) }),
     options: definedOf({
       disk: managed ? undefined : args.disk,
       distribution: args.distribution,

@@ -51,8 +51,12 @@ export function speedText(plan: Plan, { iops, mibPerS }: Readonly<Record<'iops' 
 /** Cents are shown below this amount. */
 const MIN_ROUNDED_PRICE = 100;
 
-export function moneyText({ prices: { currency } }: Plan, amount: number): string {
-  const digits = groupDigits(amount.toFixed(amount < MIN_ROUNDED_PRICE && !Number.isInteger(amount) ? 2 : 0));
+export function moneyText(
+  { prices: { currency } }: Plan,
+  amount: number,
+  decimals = amount < MIN_ROUNDED_PRICE && !Number.isInteger(amount) ? 2 : 0,
+): string {
+  const digits = groupDigits(amount.toFixed(decimals));
   return currency === 'USD' ? `$${digits}` : `${digits} ${currency}`;
 }
 

@@ -42,7 +42,7 @@ export function grows({ growthPerMonth, growthBytesPerMonth = 0, horizon, byMont
   return horizon.months > 0 && (growthPerMonth + growthBytesPerMonth > 0 || byMonth.at(-1)!.bytes > byMonth[0]!.bytes);
 }
 
-/** One host for the whole control plane, or else one for etcd alone. Undefined unless the plan orders one. */
+/** Undefined unless the plan orders the hosts. */
 export function orderedHost(plan: AnsweredPlan): HostChoice | undefined {
   if (!isOrder(plan) || findAction(plan, 'no-host')) return undefined;
   const price = plannedSize(plan).order.machine?.instance?.pricePerMonth;
@@ -53,10 +53,4 @@ export function orderedHost(plan: AnsweredPlan): HostChoice | undefined {
 export function orderedVolume(plan: AnsweredPlan): DiskOption | undefined {
   const isChosen = isOrder(plan) || findRow(plan, 'sizeBytes')?.basis === 'recommended';
   return isChosen && !findAction(plan, 'no-host') ? (recommendedDisk(plan) ?? currentVolume(plan)) : undefined;
-}
-
-/** The monthly price of the ordered hosts and volumes. Undefined if either is unknown. */
-export function orderPricePerMonth(plan: AnsweredPlan): number | undefined {
-  const total = (orderedHost(plan)?.pricePerMonth ?? NaN) + (orderedVolume(plan)?.pricePerMonth ?? NaN);
-  return Number.isNaN(total) ? undefined : total;
 }

@@ -43,16 +43,19 @@ type PricedDisk = DiskJudgement & Pick<DiskModel, 'name' | 'confidence'> & { rea
  * The cheapest disks that pass, or else the cheapest that are inconclusive. Disks that are probably too slow rank last. Returns several
  * disks if they tie; an assumed latency within the limit does not break a tie.
  */
-export function chooseBestDisks<Offer extends PricedDisk>(offers: readonly Offer[]): Offer[] {
-  const rankingKey = ({ verdict, pricePerMonth: price, confidence, syncP99Ms }: Offer): number[] => [
-    verdict === 'pass' ? 0 : isProbablySlow({ confidence, syncP99Ms }) ? 2 : 1,
-    price ?? Infinity,
-    confidence === 'low' ? Infinity : syncP99Ms,
+export function chooseBestDisks<Offer extends PricedDisk>(
+  offers: readonly Offer[],
+  priceOf = ({ pricePerMonth }: Offer): number | null => pricePerMonth,
+): Offer[] {
+  const rankingKey = (offer: Offer): number[] => [
+    offer.verdict === 'pass' ? 0 : isProbablySlow(offer) ? 2 : 1,
+    priceOf(offer) ?? Infinity,
+    offer.confidence === 'low' ? Infinity : offer.syncP99Ms,
   ];
   let best = offers.filter((offer) => isRecommendable(offer) && !isUnlisted(offer.name));
   for (const i of [0, 1, 2]) {
-    const bestRank = Math.min(...best.map((offer) => rankingKey(offer)[i]!));
-    best = best.filter((offer) => rankingKey(offer)[i] === bestRank);
+    const ranks = best.map((offer) => rankingKey(offer)[i]!);
+    best = best.filter((_, j) => ranks[j] === Math.min(...ranks));
   }
   return best.sort((a, b) => a.name.localeCompare(b.name, 'en'));
 }

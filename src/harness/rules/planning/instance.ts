@@ -1,27 +1,8 @@
-/** Sizes the instance of one member: its CPUs, its memory, and the instance types that sustain its volume's performance. */
+/** Sizes the host of one member. */
 import { GIB } from '../../../common/base/byte-units.ts';
-import {
-  instancePricePerMonth,
-  findInstanceTypes,
-  type InstanceResources,
-  type PriceList,
-  type ProviderName,
-} from '../../../common/disk-models/index.ts';
-import type { ClusterNeeds } from '../../results/plan.ts';
-import type { CpuUse } from './cpu.ts';
 
 /** Source: etcd's hardware guide. */
 export const MIN_RECOMMENDED_CPUS = 2;
-/** Source: every size in etcd's hardware guide has this ratio. */
-const MEMORY_BYTES_PER_CPU = 4 * GIB;
-
-/** The recommendation is rounded up to a power of two, as instance sizes are. */
-export function cpusFor({ usedCpus, targetCpus }: CpuUse, hostBytes: number): { minimum: number; recommended: number } {
-  return {
-    minimum: Math.ceil(usedCpus),
-    recommended: Math.max(MIN_RECOMMENDED_CPUS, hostBytes / MEMORY_BYTES_PER_CPU, instanceSize(targetCpus)),
-  };
-}
 
 /** Source: fitted to three peaks of etcd 3.6.16. See docs/internals/validation.md. */
 const BASE_BYTES = GIB / 2;
@@ -56,39 +37,6 @@ export function instanceSize(needed: number): number {
 
 /** Assumed: the typical warranty period of a drive. */
 export const DRIVE_YEARS = 5;
-
-interface Deployment {
-  readonly diskName?: string | undefined;
-  readonly writtenBytesPerYear: number;
-  readonly members: number;
-  readonly prices: PriceList;
-}
-
-/** The instance types that meet `need` and can attach the disk. The first is the one that the plan prices. */
-export function chooseInstance(
-  provider: ProviderName,
-  need: InstanceResources,
-  { diskName, writtenBytesPerYear, members, prices }: Deployment,
-): NonNullable<ClusterNeeds['order']['machine']> {
-  const types = findInstanceTypes(provider, need, diskName);
-  const [first] = types;
-  const price = first ? instancePricePerMonth(first, prices) : null;
-  return {
-    provider,
-    types: types.map(({ name }) => name),
-    ...(first && {
-      instance: {
-        type: first.name,
-        cpus: first.cpus,
-        memoryBytes: first.memoryBytes,
-        iops: first.iops,
-        mibPerS: first.mibPerS,
-        pricePerMonth: price && members * price,
-      },
-    }),
-    ...(provider === 'metal' && { enduranceBytes: DRIVE_YEARS * writtenBytesPerYear }),
-  };
-}
 
 export interface MemoryUse {
   readonly databaseBytes: number;

@@ -1,6 +1,5 @@
 /** Volume requirements for a workload. At the minimum, the modeled writes just pass the disk checks. The recommendation adds a margin. */
 import { newCache } from '../../../common/base/cache.ts';
-import { MIB } from '../../../common/base/byte-units.ts';
 import type { Speed } from '../../../common/disk-models/index.ts';
 import type { Resources } from '../../results/run/index.ts';
 import { firstTrue } from '../../base/stats/index.ts';
@@ -24,12 +23,6 @@ export const SAFETY_FACTOR = 2;
 /** The largest known burst allowance, in seconds of unused IOPS. Source: as for `savedS` of gp3. */
 export const MAX_BURST_BUCKET_S = 1;
 
-/**
- * Targets for copying the database. Source: etcd's hardware guide has 10 MB/s for 100 MB and 100 MB/s for 1 GB. The longest time is
- * assumed.
- */
-const COPY_TARGETS = { targetS: 10, enoughBytesPerS: 100e6, longestS: 30 };
-
 /** The increments in which IOPS and throughput are recommended. */
 const STEPS = { iops: 50, mibPerS: 1 };
 const MAX_STEPS = 1e8;
@@ -39,19 +32,14 @@ const MIN_RECOMMENDED_IOPS = roundUp(
   STEPS.iops,
 );
 
-/**
- * Computes what to provision for a new volume, including the throughput to copy the database quickly. An unknown burst allowance counts as
- * zero for the recommendation and as the largest one for the minimum, so that an assumption neither passes nor fails a disk.
- */
-export function diskNeed(load: DiskLoad, savedS?: number): DiskNeed {
+/** What to provision for a new volume. An unknown burst allowance counts as the largest known one, which only a probe can confirm. */
+export function diskNeed(load: DiskLoad, savedS = MAX_BURST_BUCKET_S): DiskNeed {
   const { burstWritesPerS, burstWalBytesPerS } = writeRatesWithBursts(load);
-  const { iops, mibPerS } = speedNeed(load, savedS ?? 0);
   return {
     burstWritesPerS,
     burstBytesPerS: 2 * burstWalBytesPerS,
     sizeBytes: load.sizing.volumeBytes,
-    iops,
-    mibPerS: Math.max(mibPerS, copyMiBPerS(load)),
+    ...speedNeed(load, savedS),
     minimum: minimumNeed(load, savedS),
   };
 }
@@ -70,14 +58,6 @@ export function speedNeed(load: WriteLoad, savedS: number): Speed {
 
 export function withMargin({ iops, mibPerS }: Speed): Speed {
   return { iops: Math.max(SAFETY_FACTOR * iops, MIN_RECOMMENDED_IOPS), mibPerS: SAFETY_FACTOR * mibPerS };
-}
-
-export function copyMiBPerS({ databaseBytes, walBytesPerS }: DiskLoad): number {
-  const forCopy = Math.max(
-    Math.min(databaseBytes / COPY_TARGETS.targetS, COPY_TARGETS.enoughBytesPerS),
-    databaseBytes / COPY_TARGETS.longestS,
-  );
-  return roundUp((forCopy + 2 * walBytesPerS) / MIB, 5);
 }
 
 /** Whether `has` meets the minimum, or with `hasMargin` the need. This check is much faster than the search in `speedNeed`. */

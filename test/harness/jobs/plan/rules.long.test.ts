@@ -226,7 +226,7 @@ describe('an order', () => {
 
   it('names no hardware if no listed host is enough', async () => {
     const result = await plan('--nodes 4000 --pods 3000000 --growth 0 --provider aws');
-    expect([result.verdict, result.answer.sharedHost, stepsOf(result)]).toEqual([
+    expect([result.verdict, result.cost, stepsOf(result)]).toEqual([
       'fail',
       undefined,
       expect.arrayContaining(['no-host']),
@@ -328,7 +328,7 @@ describe('plan --plan', () => {
   it('checks the hardware of an order, and takes no growth from its estimate', async () => {
     const order = await run('--nodes 300 --provider aws', '2027-01-09');
     const { result } = await run(`--plan ${save('order.json', order.stdout)} --database-size 300MiB`, '2027-02-09');
-    expect([result.host.type, rowOf(result, 'quotaBytes').has]).toEqual([order.result.answer.sharedHost.type, 8 * GIB]);
+    expect([result.host.type, rowOf(result, 'quotaBytes').has]).toEqual([order.result.host.type, 8 * GIB]);
     expect([result.growthPerMonth, rowOf(result, 'sizeBytes').basis]).toEqual([0.02, 'current']);
   });
 

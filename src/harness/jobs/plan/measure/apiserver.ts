@@ -29,6 +29,7 @@ const NEEDED_LABELS = Object.fromEntries([
   ...NAMES.requests.map((name) => [name, 'operation'] as const),
 ]);
 const RESIDENT = 'process_resident_memory_bytes';
+const CPU_SECONDS = 'process_cpu_seconds_total';
 const STARTED = 'process_start_time_seconds';
 /** Go collects garbage at least every two minutes, so this metric dates a saved file. */
 const LAST_GC = 'go_memstats_last_gc_time_seconds';
@@ -58,6 +59,7 @@ export async function observeApiserver(target: string, nowMs: number, access: Ap
     STARTED,
     LAST_GC,
     RESIDENT,
+    CPU_SECONDS,
   ];
   const { metrics, isSaved, context, warnings } = await scrapeApiserver(
     target,
@@ -66,15 +68,27 @@ export async function observeApiserver(target: string, nowMs: number, access: Ap
   );
   const residentBytes = sumMetric(metrics, RESIDENT) ?? 0;
   const savedS = sumMetric(metrics, LAST_GC);
-  const observed = observeMetrics(metrics, isSaved ? savedS && 1000 * savedS : nowMs);
+  const atMs = isSaved ? savedS && 1000 * savedS : nowMs;
+  const observed = observeMetrics(metrics, atMs);
   assertWithin(INPUT_LIMITS.kinds, observed.kinds.length, '--apiserver');
   return {
     ...observed,
     ...(residentBytes > 0 && residentBytes <= Number.MAX_SAFE_INTEGER && { apiserverBytes: residentBytes }),
+    apiserverCpus: meanCpuUse(metrics, atMs),
     kinds: mergeSmallKinds(observed.kinds),
     source: context === undefined ? observed.source : `${observed.source} (context ${context})`,
     warnings: [...warnings, ...(observed.warnings ?? [])],
   };
+}
+
+/** Source: the largest instance types have fewer vCPUs, so a higher use is a damaged metric. */
+const MAX_CPUS = 2048;
+
+/** Undefined unless the metrics have the CPU time of a known uptime that is long enough. */
+function meanCpuUse(metrics: Metrics, atMs: number | undefined): number | undefined {
+  const uptimeS = (atMs ?? NaN) / 1000 - (sumMetric(metrics, STARTED) ?? NaN);
+  const cpus = (sumMetric(metrics, CPU_SECONDS) ?? NaN) / uptimeS;
+  return uptimeS >= MIN_UPTIME_S && cpus > 0 && cpus <= MAX_CPUS ? cpus : undefined;
 }
 
 /** A pseudo-operation for the number of objects that list requests read from etcd. */

@@ -3,12 +3,12 @@ import { STATE_VERDICTS } from '../rules/answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import type { AnswerResource, AnswerRow } from '../../../results/plan-answer.ts';
 import { sum } from '../../../base/stats/index.ts';
+import { orderCost } from './cost.ts';
 import { fromText, RESOURCE_WORDS } from './rows.ts';
 import { changeText, whenText } from './steps.ts';
 import {
   hasAnswer,
   orderedHost,
-  orderPricePerMonth,
   plannedSize,
   recommendedDisk,
 } from '../../../report/parts/stored-plan.ts';
@@ -96,27 +96,31 @@ function amountColumns({ answer: { question } }: AnsweredPlan): Columns<AnswerRo
   };
 }
 
-/** The total is for hosts that run only etcd. */
-function planColumns(plan: Plan): Columns<AnswerRow> {
-  const storage = recommendedDisk(plan)?.pricePerMonth ?? null;
-  const instances = (plan.host?.isGiven ? null : plannedSize(plan).order.machine?.instance?.pricePerMonth) ?? null;
+function planColumns(plan: AnsweredPlan): Columns<AnswerRow> {
+  const cost = orderCost(plan);
+  const volume = cost?.items.find(({ kind }) => kind === 'volume') ?? recommendedDisk(plan);
   return {
     'Plan verdict': () => plan.verdict,
-    [`Storage cost (${plan.prices.currency}/month)`]: () => storage,
-    [`Total cost (${plan.prices.currency}/month)`]: () =>
-      storage === null || instances === null ? null : storage + instances,
+    [`Storage cost (${plan.prices.currency}/month)`]: () => volume?.pricePerMonth,
+    [`Total cost (${plan.prices.currency}/month)`]: () => cost?.totalPerMonth,
   };
 }
 
-/** Empty unless the plan orders the hosts. */
+/** The items of the cost table. Empty for what the plan does not order. */
 function orderColumns(plan: AnsweredPlan): Columns<AnswerRow> {
   const host = orderedHost(plan);
+  const { items = [] } = orderCost(plan) ?? {};
+  const [hosts, volumes] = ['host', 'volume'].map((kind) => items.find((item) => item.kind === kind));
+  const unit = `(${plan.prices.currency}/month)`;
   return {
     Members: () => plan.members,
     'Ordered host': () => host?.type,
     'Ordered vCPUs': () => host?.cpus,
     'Ordered memory (bytes)': () => host?.memoryBytes,
-    [`Order cost (${plan.prices.currency}/month)`]: () => host && orderPricePerMonth(plan),
+    [`Host cost ${unit}`]: () => hosts?.pricePerMonth,
+    [`Price per host ${unit}`]: () => hosts?.unitPricePerMonth,
+    'Ordered volume': () => volumes?.name,
+    [`Price per volume ${unit}`]: () => volumes?.unitPricePerMonth,
   };
 }
 

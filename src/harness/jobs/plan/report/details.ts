@@ -10,7 +10,7 @@ import {
 } from '../../../base/format/figures.ts';
 import { VALIDATED_SIZES } from '../../../rules/planning/limits.ts';
 import { MANAGED_SERVICES } from '../rules/managed.ts';
-import type { DiskOption, Plan } from '../../../results/plan.ts';
+import type { AnsweredPlan, DiskOption, Plan } from '../../../results/plan.ts';
 import { publishedLatencyText } from '../../../rules/disk-models.messages.ts';
 import { headroomText } from '../../../rules/load.messages.ts';
 import {
@@ -18,6 +18,7 @@ import {
   collapsed,
   type Fact,
   facts,
+  htmlOnly,
   type Item,
   list,
   note,
@@ -29,16 +30,21 @@ import { maintenanceSection } from '../../../report/parts/maintenance.ts';
 import { ifKnown, joined } from '../../../report/parts/phrases.ts';
 import { paceText } from '../../../report/parts/pace.ts';
 import { databaseContentsSection } from './contents.ts';
+import { costSection, orderCost } from './cost.ts';
 import { listNamedDisks } from './disks.ts';
 import { resourceTypeTable, usageTable, workloadTable } from './estimates.ts';
+import { nextText } from './lines.ts';
 import { partOf } from './rows.ts';
+import { isHint } from './steps.ts';
 import { planSnippets } from '../../../report/parts/plan-settings.ts';
-import { asksWhichDisk, ownVerdict, plannedSize, shownDisk } from '../../../report/parts/stored-plan.ts';
+import { asksWhichDisk, hasAnswer, ownVerdict, plannedSize, shownDisk } from '../../../report/parts/stored-plan.ts';
 import { pricesText, speedText } from '../../../report/parts/plan-words.ts';
 
 export function planDetails(plan: Plan): Blocks {
   const isOwn = plan.managed === undefined;
   return [
+    hasAnswer(plan) && costSection(plan),
+    hasAnswer(plan) && htmlOnly(hintsSection(plan)),
     isOwn && [planSnippets(plan), hardwareSection(plan)],
     section(
       'Database',
@@ -50,6 +56,13 @@ export function planDetails(plan: Plan): Blocks {
     isOwn && maintenanceTimes(plan),
     assumptionsSection(plan),
   ];
+}
+
+/** What a terminal shows in the summary, and a page leaves out of it. */
+function hintsSection(plan: AnsweredPlan): Blocks {
+  const steps = plan.answer.actions.filter(isHint).map(({ text, command }): Item => ({ text, code: command }));
+  const hints = [...steps, nextText(plan) ?? []].flat();
+  return hints.length > 0 && section('Confirm this plan', list(hints));
 }
 
 /** The disks that the plan judged for the user. Empty if its rows have none. */
@@ -70,6 +83,7 @@ function hardwareSection(plan: Plan): Blocks {
   const { minimum, sustained, headroom, burstWritesPerS, sizing } = order;
   const { measuredLimit, cluster } = plan;
   const disks = listDisks(plan);
+  const hasCostTable = hasAnswer(plan) && orderCost(plan) !== undefined;
   return section(
     'Hardware',
     list(disks.map(diskItem)),
@@ -88,12 +102,12 @@ function hardwareSection(plan: Plan): Blocks {
       ],
       [
         'Instance limits',
-        sustained && `At least ${speedText(plan, sustained)} without burst credits, for fast maintenance.`,
+        sustained && `At least ${speedText(plan, sustained)} without burst credits.`,
       ],
       ['Tested', headroom && `The run sustained ${headroomText(headroom)}`],
       ['Probed limit', measuredLimit?.growthFactor ? `The volume sustains ${measuredLimit.text}.` : undefined],
       ['Peer RTT', ifKnown(cluster?.leastWriteMs, (ms) => `Each write takes at least ${formatMs(ms)}.`)],
-      ['Cost', disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? pricesText(plan) : undefined],
+      ['Prices', !hasCostTable && disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? pricesText(plan) : undefined],
     ]),
     workloadTable(plan),
   );

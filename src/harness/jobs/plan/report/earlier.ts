@@ -40,7 +40,7 @@ export function earlierSummary(plan: Version1Plan): Blocks {
   return layOut(
     plan,
     { text, detail: databaseText(plan) },
-    [requirementsTable(plan), list(steps, 'steps')],
+    (hasHints) => [[requirementsTable(plan), list(steps, 'steps')],
     [
       ['Needs', plan.managed || plan.requirements ? undefined : needs],
       ['Settings', plan.managed ? undefined : settingsText(plan)],
@@ -50,9 +50,9 @@ export function earlierSummary(plan: Version1Plan): Blocks {
           ? undefined
           : ifKnown(order.memoryLimitBytes, (bytes) => `Reserve ${formatBytes(bytes)} for etcd.`),
       ],
-      ...listWarnings(plan),
+      ...listWarnings(plan, hasHints),
       ['Next', `An earlier release made this plan on ${plan.horizon.from}. Plan again before you buy.`],
-    ],
+    ]],
   );
 }
 

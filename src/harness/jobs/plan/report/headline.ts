@@ -6,6 +6,7 @@ import type { AnsweredPlan } from '../../../results/plan.ts';
 import { fillTimeText } from '../../../rules/sizing.messages.ts';
 import { listText } from '../../../rules/look-up.messages.ts';
 import { joined } from '../../../report/parts/phrases.ts';
+import { orderCost } from './cost.ts';
 import { diskChoiceText } from './disks.ts';
 import { partOf, RESOURCE_WORDS } from './rows.ts';
 import {
@@ -18,7 +19,6 @@ import {
   isNewCluster,
   orderedHost,
   orderedVolume,
-  orderPricePerMonth,
   plannedSize,
 } from '../../../report/parts/stored-plan.ts';
 import {
@@ -149,7 +149,7 @@ function lacksText(plan: AnsweredPlan): string {
 /** `3 × m7i.2xlarge with 20 GiB gp3 volumes: $888 per month`. Empty if the plan chose no hardware. */
 export function orderedText(plan: AnsweredPlan): string {
   const [host, volume] = [orderedHost(plan), orderedVolume(plan)];
-  const price = host ? orderPricePerMonth(plan) : (volume?.pricePerMonth ?? undefined);
+  const price = orderCost(plan)?.totalPerMonth ?? undefined;
   const hardware = joined([host && hostsText(plan, host), volume && volumesText(volume)], ' with ');
   return joined([hardware, price !== undefined && `${moneyText(plan, price)} per month`], ': ');
 }
@@ -168,7 +168,7 @@ function fitsText(plan: AnsweredPlan): string {
   const until = grows(plan) ? `through ${formatMonth(plan.horizon.until)}` : 'without growth';
   const unknown = listUnknown(plan);
   if (unknown.length > 0) {
-    const nounOf = (row: AnswerRow): string => (partOf(row) === 'disk' ? 'disk' : RESOURCE_WORDS[row.resource].noun);
+    const nounOf = (row: AnswerRow): string => partOf(row) === 'disk' ? 'disk' : row.resource === 'cpus' ? 'CPU use' : RESOURCE_WORDS[row.resource].noun;
     if (findAction(plan, 'read-quota'))
       return `${subjectWith(plan, 'may fit', 'may fit')} ${until}: look up the quota first.`;
     const database = findAction(plan, 'measure-other-etcd') ? 'other etcd' : 'database';

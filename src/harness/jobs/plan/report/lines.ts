@@ -1,4 +1,5 @@
 /** The labeled lines that end a plan's summary. */
+import { parseVolumeName } from '../../../../common/disk-models/index.ts';
 import { findInstanceType } from '../../../../common/disk-models/instance-types.ts';
 import { formatBytes, formatCount, formatNumber, pluralize } from '../../../base/format/figures.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
@@ -10,7 +11,7 @@ import { ifKnown, joined, midSentence, roughly } from '../../../report/parts/phr
 import { largestFact } from './contents.ts';
 import { listDoubts } from './disks.ts';
 import { orderedText, type PlanHeadline } from './headline.ts';
-import { RESOURCE_WORDS } from './rows.ts';
+import { partOf, RESOURCE_WORDS } from './rows.ts';
 import { settingsText } from '../../../report/parts/plan-settings.ts';
 import {
   asksWhichDisk,
@@ -22,26 +23,49 @@ import {
   plannedSize,
   shownDisk,
 } from '../../../report/parts/stored-plan.ts';
-import { throughputOf } from '../../../report/parts/plan-words.ts';
+import { hostsText, throughputOf, volumesText } from '../../../report/parts/plan-words.ts';
 
-export function listLines(plan: AnsweredPlan, { template }: PlanHeadline): Fact[] {
+/** `hasHints` adds the options to try next, which concern only the one who runs the command. */
+export function listLines(plan: AnsweredPlan, { template }: PlanHeadline, hasHints: boolean): Fact[] {
   const disk = shownDisk(plan);
   const workloads = plannedSize(plan).workloads?.map(({ name }) => name);
   return [
     ['Needs', asksWhichDisk(plan) ? diskNeedsText(plan) : undefined],
     ['Order', template === 'order' ? undefined : ifKnown(orderedText(plan) || undefined, (text) => `${text}.`)],
+    ['Hardware', hardwareText(plan)],
     ['Drive', driveText(plan)],
-    ['Unchecked', uncheckedText(plan)],
+    ['Unchecked', uncheckedText(plan, hasHints)],
     ['Probe', disk?.confidence === 'measured' ? disk.note : undefined],
     ['Covers', workloads && `${listText(workloads)}, one at a time.`],
     ['Jobs', jobLimitText(plan)],
     largestFact(plan),
     ['Settings', plan.managed ? undefined : settingsText(plan)],
-    ['Assumes', assumesText(plan)],
+    ['Assumes', assumesText(plan, hasHints)],
     ...(asksWhichDisk(plan) ? listDoubts(plan) : []).map((text): Fact => ['Doubt', text]),
-    ...listWarnings(plan),
-    ['Next', nextText(plan)],
+    ...listWarnings(plan, hasHints),
+    ['Next', hasHints ? nextText(plan) : undefined],
   ];
+}
+
+/** The user's hosts and disk that the rows are for, and what runs on the hosts. An order names its own. */
+function hardwareText(plan: AnsweredPlan): string | undefined {
+  const { host, answer, order } = plan;
+  const hasDisk = !asksWhichDisk(plan) && !orderedVolume(plan) && answer.rows.some((row) => partOf(row) === 'disk');
+  const volumes = hasDisk ? ownVolumesText(plan) : undefined;
+  if (!host?.isGiven && !orderedHost(plan)) return volumes && `${volumes}.`;
+  const hardware = joined([host!.isGiven && hostsText(plan, host!), volumes], ' with ');
+  const isShared = host!.isShared || answer.sharedHost !== undefined;
+  const use = isShared ? 'shared with the control plane' : order.sizing.isKubernetes && 'dedicated to etcd';
+  if (hardware === '') return use ? `The hosts are ${use}.` : undefined;
+  return `${joined([hardware, use], ', ')}.`;
+}
+
+/** A size that the user left out is not named. */
+function ownVolumesText(plan: AnsweredPlan): string | undefined {
+  const disk = shownDisk(plan);
+  if (disk === undefined) return undefined;
+  if (findRow(plan, 'sizeBytes')?.basis === 'current') return volumesText(disk);
+  return `${disk.confidence === 'measured' ? 'probed' : parseVolumeName(disk.name).product} volumes`;
 }
 
 function diskNeedsText(plan: AnsweredPlan): string | undefined {
@@ -60,17 +84,18 @@ function driveText(plan: AnsweredPlan): string | undefined {
   return bytes ? `With power-loss protection, rated for ${formatNumber(roughly(bytes / 1e12))} TBW.` : undefined;
 }
 
-function uncheckedText(plan: AnsweredPlan): string | undefined {
+function uncheckedText(plan: AnsweredPlan, hasHints: boolean): string | undefined {
   const needOf = (resource: AnswerResource): number | undefined =>
     plan.answer.notChecked?.find((each) => each.resource === resource)?.need;
   const { volumeBytes } = plannedSize(plan).order.sizing;
-  const disk = ifKnown(needOf('iops'), (iops) => `${formatBytes(volumeBytes)}, ${formatCount(iops)} IOPS (--disk)`);
+  const disk = ifKnown(needOf('iops'), (iops) => `${formatBytes(volumeBytes)}, ${formatCount(iops)} IOPS`);
   const size = [
     ifKnown(needOf('cpus'), (cpus) => pluralize(cpus, 'vCPU')),
     ifKnown(needOf('memoryBytes'), formatBytes),
   ];
   const host = joined(size, ', ');
-  return joined([disk && `The disk needs ${disk}.`, host && `The hosts need ${host} (--instance).`], ' ');
+  const hint = (option: string): string => (hasHints ? ` (${option})` : '');
+  return joined([disk && `The disk needs ${disk}${hint('--disk')}.`, host && `The hosts need ${host}${hint('--instance')}.`], ' ');
 }
 
 function jobLimitText(plan: AnsweredPlan): string | undefined {
@@ -89,21 +114,20 @@ const MAX_ASSUMES_CHARS = { other: 120, deciding: 165 };
 
 /** Those that decide come first. Beside steps, the others are left to --details. */
 function listAssumptions(plan: AnsweredPlan): { text: string; isDeciding?: boolean | undefined }[] {
-  const { answer, host, order } = plan;
-  const stored = answer.assumptions.map(({ id, text, isDeciding }) => ({
+  const { answer, host } = plan;
+  // The hardware's line says whether the hosts are shared.
+  const others = answer.assumptions.filter(({ id, isDeciding }) => id !== 'shared-host' || isDeciding);
+  const stored = others.map(({ id, text, isDeciding }) => ({
     text: id === 'keep-finished' ? `${text} (off by default)` : text,
     isDeciding: isDeciding === true || id === 'growth',
   }));
-  const ofHost = [
-    orderedHost(plan) && order.sizing.isKubernetes && !answer.sharedHost && 'The hosts run only etcd',
-    findInstanceType(host?.type ?? '')?.isBurstable && 'Unlimited CPU credits',
-  ].flatMap((text) => (text ? { text, isDeciding: true } : []));
+  const ofHost = findInstanceType(host?.type ?? '')?.isBurstable ? [{ text: 'Unlimited CPU credits', isDeciding: true }] : [];
   return [...stored, ...ofHost]
     .filter(({ isDeciding }) => isDeciding || answer.actions.length === 0)
     .sort((a, b) => Number(b.isDeciding) - Number(a.isDeciding));
 }
 
-function assumesText(plan: AnsweredPlan): string | undefined {
+function assumesText(plan: AnsweredPlan, hasHints: boolean): string | undefined {
   const all = listAssumptions(plan);
   const texts = all.map(({ text }, i) => (i === 0 ? text : midSentence(text)));
   const end = all.findIndex(
@@ -111,10 +135,10 @@ function assumesText(plan: AnsweredPlan): string | undefined {
       i > 0 && texts.slice(0, i + 1).join('; ').length > MAX_ASSUMES_CHARS[isDeciding ? 'deciding' : 'other'],
   );
   if (end === -1) return texts.length > 0 ? `${texts.join('; ')}.` : undefined;
-  return `${texts.slice(0, end).join('; ')}${all[end]!.isDeciding ? '; more in --details' : ''}.`;
+  return `${texts.slice(0, end).join('; ')}${all[end]!.isDeciding ? `; more ${hasHints ? 'in --details' : 'below'}` : ''}.`;
 }
 
-export function listWarnings(plan: Plan): Fact[] {
+export function listWarnings(plan: Plan, hasHints: boolean): Fact[] {
   const { maintenance, order } = plannedSize(plan);
   const { rows = [], observedMemoryBytes } = plan.answer ?? {};
   const short = rows.filter(({ unmetNeedBeforeChange }) => unmetNeedBeforeChange !== undefined);
@@ -123,7 +147,7 @@ export function listWarnings(plan: Plan): Fact[] {
   const isMeasuring = findAction(plan, 'measure-database')?.command?.startsWith('--set');
   const texts = [
     nouns.length > 0 &&
-      `Today’s cluster is already short of ${listText(nouns)}. For its steps, plan without --what-if.`,
+      `Today’s cluster is already short of ${listText(nouns)}.${hasHints ? ' For its steps, plan without --what-if.' : ''}`,
     observedMemoryBytes !== undefined &&
       `A member has used ${formatBytes(observedMemoryBytes)} of memory, more than its data and load explain. Before you buy hosts, look for large lists and slow watchers.`,
     !plan.managed && slowRestartText([maintenance, order.maintenance], order.sizing),
@@ -133,7 +157,7 @@ export function listWarnings(plan: Plan): Fact[] {
 }
 
 /** How to replace the plan's weakest evidence, unless a step does that. */
-function nextText(plan: AnsweredPlan): string | undefined {
+export function nextText(plan: AnsweredPlan): string | undefined {
   const { answer, order, managed, command = '' } = plan;
   if (answer.actions.some((action) => action.command?.includes('plan.json')))
     return 'For the probe, save this plan: add --json > plan.json';

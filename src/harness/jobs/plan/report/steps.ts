@@ -27,8 +27,13 @@ function addedText(plan: AnsweredPlan, amount: number): string {
   return `${amount < 0 ? '-' : amount > 0 ? '+' : ''}${moneyText(plan, Math.abs(amount))}`;
 }
 
+/** Whether a step's command is for etcdmark, rather than a change to the cluster. */
+export function isHint({ kind, command }: AnswerAction): boolean {
+  return kind === 'measurement' && command !== undefined;
+}
+
 /** The prices are whole, so that they add up to the total. */
-export function stepsTable(plan: AnsweredPlan): Blocks {
+export function stepsTable(plan: AnsweredPlan, hasHints: boolean): Blocks {
   const { actions } = plan.answer;
   const prices = actions.flatMap(({ addedPricePerMonth: price }) => (price === undefined ? [] : Math.round(price)));
   const isUnpriced = ({ kind, addedPricePerMonth }: AnswerAction): boolean =>
@@ -40,7 +45,7 @@ export function stepsTable(plan: AnsweredPlan): Blocks {
   const steps = actions.map((action) => ({
     when: whenText(plan, action),
     text: changeText(plan, action),
-    code: action.command,
+    code: hasHints || !isHint(action) ? action.command : undefined,
     cost: costText(action),
   }));
   const hasTotal = prices.length > 1 && !actions.some(isUnpriced);

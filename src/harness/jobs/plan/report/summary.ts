@@ -38,11 +38,13 @@ export function describePlanSummary(plan: AnsweredPlan): Blocks {
       ]
     : rowsTable(plan, rows);
   const head = { badge: BADGES[worst], text: headline.text, detail: basisText(plan) };
-  return layOut(plan, head, [tables, stepsTable(plan)], listLines(plan, headline));
+  return layOut(plan, head, (hasHints) => [[tables, stepsTable(plan, hasHints)], listLines(plan, headline, hasHints)]);
 }
 
-/** A page has the settings on a card beside the tables, and not among the lines. */
-export function layOut(plan: Plan, head: Omit<AnswerBlock, 'subject'>, tables: Blocks, lines: readonly Fact[]): Blocks {
+/** A page has the settings on a card beside the tables, and not among the lines. Its hints follow further down. */
+export function layOut(plan: Plan, head: Omit<AnswerBlock, 'subject'>, describeBody: (hasHints: boolean) => [tables: Blocks, lines: readonly Fact[]]): Blocks {
+  const [tables, lines] = describeBody(true);
+  const [pageTables, pageLines] = describeBody(false);
   const shared = {
     subject: joined(['Capacity plan', nameText(plan)]),
     verdict: plan.verdict,
@@ -50,7 +52,7 @@ export function layOut(plan: Plan, head: Omit<AnswerBlock, 'subject'>, tables: B
     ...head,
   };
   const page = {
-    body: flat([tables, facts(lines.filter(([label]) => label !== 'Settings'))]),
+    body: flat([pageTables, facts(pageLines.filter(([label]) => label !== 'Settings'))]),
     panel: plan.managed ? undefined : settingsCard(plan),
     about: joined([plan.source, `planned on ${plan.horizon.from}`]),
   };

@@ -177,7 +177,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
   }),
   'measure-control-plane': () => ({
     kind: 'measurement',
-    text: 'Plan from kube-apiserver’s metrics, because no published sizing covers this many nodes.',
+    text: 'Measure the control plane’s CPU and memory use, on a kube-apiserver that has run for an hour or more.',
     command: '--apiserver ~/.kube/config',
   }),
   'test-load': () => ({

@@ -61,6 +61,8 @@ export interface Sharing {
   readonly distribution?: string | undefined;
   /** kube-apiserver's resident memory, and the size of the cluster at which it was measured. */
   readonly apiserver?: Readonly<Record<'bytes' | 'nodes' | 'liveBytes', number>> | undefined;
+  /** kube-apiserver's mean CPU use, and the number of nodes at which it was measured. */
+  readonly apiserverCpu?: Readonly<Record<'cpus' | 'nodes', number>> | undefined;
 }
 
 /** What one workload asks of a member on one day. A search needs only some of the figures, so each is computed on demand. */

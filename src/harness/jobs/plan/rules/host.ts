@@ -10,6 +10,8 @@ import { hasOwnSizing, type PublishedSizing, publishedSizing } from './published
 
 /** Assumed: the measured control plane has no operators and no real kubelets, so a cluster needs this many times its memory. */
 const CONTROL_PLANE_MARGIN = 2;
+/** Assumed: with bursts and its other components, a control plane needs this many times kube-apiserver's mean CPU use. */
+const APISERVER_CPU_MARGIN = 3;
 const MEMORY_STEP_BYTES = 512 * MIB;
 
 /** Assumed: the kernel's share, or GB for GiB, takes up to a tenth off the size that a host is sold as. */
@@ -34,14 +36,10 @@ function sharedMemory(demand: Demand, sharing: Sharing | undefined): Record<'min
   return { minBytes, neededBytes: CONTROL_PLANE_MARGIN * minBytes };
 }
 
-/** A vendor's table is a need only for that vendor's distribution. */
-function ownTable({ nodes }: Demand, sharing: Sharing | undefined): PublishedSizing | undefined {
-  return hasOwnSizing(sharing?.distribution) ? publishedSizing(nodes, sharing!.distribution) : undefined;
-}
-
-/** A measured kube-apiserver replaces the table. */
-function memoryTable(demand: Demand, sharing: Sharing | undefined): PublishedSizing | undefined {
-  return sharing?.apiserver ? undefined : ownTable(demand, sharing);
+/** A vendor's memory applies only to that vendor's distribution, and a measured kube-apiserver replaces it. */
+function memoryTable({ nodes }: Demand, sharing: Sharing | undefined): PublishedSizing | undefined {
+  const applies = hasOwnSizing(sharing?.distribution) && !sharing?.apiserver;
+  return applies ? publishedSizing(nodes, sharing!.distribution) : undefined;
 }
 
 function estimatedMemory(demand: Demand, sharing: Sharing | undefined, use = demand.memory()): number {
@@ -56,14 +54,22 @@ export function memoryNeed(demand: Demand, sharing: Sharing | undefined, hostByt
   return Math.max(estimatedMemory(demand, sharing), publishedBytes);
 }
 
-function estimatedCpus(demand: Demand, sharing: Sharing | undefined): number {
-  const sharedCpus = sharing ? controlPlaneCpus(demand.writes().writesPerS) : 0;
-  return Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(demand.cpu().targetCpus + sharedCpus));
+/** The vCPUs of the rest of the control plane. Assumed: a measured use grows with the nodes. */
+function sharedCpus(demand: Demand, { apiserverCpu }: Sharing): number {
+  const { cpus = 0, nodes = 0 } = apiserverCpu ?? {};
+  const growth = nodes > 0 ? Math.max(1, demand.nodes / nodes) : demand.scale;
+  return Math.max(controlPlaneCpus(demand.writes().writesPerS), APISERVER_CPU_MARGIN * cpus * growth);
 }
 
-/** The vCPUs with the recommended margin. */
+function estimatedCpus(demand: Demand, sharing: Sharing | undefined): number {
+  const otherCpus = sharing ? sharedCpus(demand, sharing) : 0;
+  return Math.max(MIN_RECOMMENDED_CPUS, Math.ceil(demand.cpu().targetCpus + otherCpus));
+}
+
+/** The vCPUs with the recommended margin. The model has no operators, so a shared host needs a published size until its use is measured. */
 export function cpuNeed(demand: Demand, sharing: Sharing | undefined): number {
-  return Math.max(estimatedCpus(demand, sharing), ownTable(demand, sharing)?.cpus ?? 0);
+  const tableCpus = sharing && !sharing.apiserverCpu ? publishedSizing(demand.nodes, sharing.distribution).cpus : 0;
+  return Math.max(estimatedCpus(demand, sharing), tableCpus);
 }
 
 /** Whether a need is that of the distribution's table, rather than one that is estimated from the load. */
@@ -93,9 +99,13 @@ export function memoryRule({ host }: Setup, demand: Demand): Check | undefined {
 
 export function cpuRule({ host }: Setup, demand: Demand): Check | undefined {
   if (host === undefined) return undefined;
-  const amounts = compareAmounts(host.cpus, demand.cpu().usedCpus, cpuNeed(demand, host.sharing));
-  const check = { resource: 'cpus', basis: host.basis, ...amounts } as const;
-  return host.isUnlisted ? { ...check, has: null, fault: { state: 'short' } } : check;
+  const { cpus: has, basis, sharing } = host;
+  const amounts = compareAmounts(has, demand.cpu().usedCpus, cpuNeed(demand, sharing));
+  const check = { resource: 'cpus', basis, ...amounts } as const;
+  if (host.isUnlisted) return { ...check, has: null, fault: { state: 'short' } };
+  // A table is no measurement, so it calls for one rather than for a purchase.
+  const lacksOnlyTable = !amounts.hasMargin && has >= estimatedCpus(demand, sharing);
+  return lacksOnlyTable ? { ...check, hasMargin: true, fault: { state: 'unknown', measure: 'control-plane' } } : check;
 }
 
 /** An instance's sustained disk limits, which apply only to network volumes. */

@@ -43,14 +43,14 @@ export function hasOwnSizing(distribution = ''): boolean {
 }
 
 /**
- * The distribution's sizing, or else that of RKE2, whose vCPUs are a floor for any order. It is interpolated between the table's rows, so
- * that one more node does not double the need.
+ * The distribution's sizing, or else that of RKE2, which has the fewest vCPUs for separate control-plane processes. The vCPUs are those
+ * of the largest size that the cluster has reached. Memory is interpolated, so that one more node does not double it.
  */
 export function publishedSizing(nodes: number, distribution?: string): PublishedSizing {
   const { name, source, rows } = TABLES[hasOwnSizing(distribution) ? distribution! : 'rke2']!;
   const lower = rows.findLast(([maxNodes]) => maxNodes <= nodes) ?? rows[0]!;
   const upper = rows.find(([maxNodes]) => maxNodes >= nodes) ?? rows.at(-1)!;
   const share = lower === upper ? 0 : (nodes - lower[0]) / (upper[0] - lower[0]);
-  const between = (column: 1 | 2): number => Math.ceil(lower[column] + share * (upper[column] - lower[column]));
-  return { name, cpus: between(1), memoryBytes: between(2) * GIB, source, isBeyondTable: nodes > upper[0] };
+  const memoryBytes = GIB * Math.ceil(lower[2] + share * (upper[2] - lower[2]));
+  return { name, cpus: lower[1], memoryBytes, source, isBeyondTable: nodes > upper[0] };
 }

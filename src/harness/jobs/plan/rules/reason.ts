@@ -30,6 +30,7 @@ function rowReason(plan: AnsweredPlan, { resource, state, basis }: AnswerRow): R
   if (resource === 'networkMs') return 'slow-network';
   if (resource === 'nodes' || resource === 'pods') return 'beyond-limits';
   if (resource === 'memoryBytes' && basis === 'recommended' && state === 'unknown') return 'measure-first';
+  if (resource === 'cpus' && state === 'unknown') return 'measure-first';
   if (resource === 'memoryBytes' || resource === 'cpus' || basis === 'instance') return 'raise-host';
   if (resource === 'listS') return 'shrink-database';
   if (resource === 'runLoad') return 'probe-first';

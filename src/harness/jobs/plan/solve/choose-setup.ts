@@ -4,7 +4,7 @@ import { memoryRule } from '../rules/host.ts';
 import { combineSizings, withVolumeSizes } from '../../../rules/sizing.ts';
 import { isBefore36 } from '../../../rules/wal.ts';
 import type { Sizing } from '../../../results/run/index.ts';
-import { chooseHost, type HostOffer } from './choose-host.ts';
+import { enlargeHost, orderHost } from './choose-host.ts';
 import { afterRemedies, type Timeline } from './demand.ts';
 import { chooseVolume, type DiskChoice } from './disks/choose-volume.ts';
 import { secondsUntilUsed, sizeCluster } from '../../../rules/estimate/sizing.ts';
@@ -18,8 +18,6 @@ export interface Choice {
   readonly sizing: Sizing;
   readonly due: SpaceChoice['due'];
   readonly disks: DiskChoice;
-  /** The host that etcd alone needs. */
-  readonly dedicated: HostOffer;
 }
 
 export function chooseSetup(timeline: Timeline, current: Setup): Choice {
@@ -35,8 +33,12 @@ export function chooseSetup(timeline: Timeline, current: Setup): Choice {
   const sizing = withVolumeSizes({ ...needed, quotaBytes: quota.bytes, quotaReason, databaseBytes });
   const disks = chooseVolume(timeline, settings, sizing);
   const withVolume = { ...settings, volume: disks.target };
-  const { host, dedicated } = chooseHost(timeline, withVolume, disks);
-  return { target: { ...withVolume, host }, sizing, due, disks, dedicated };
+  const host = current.host
+    ? enlargeHost(timeline, withVolume, current.host, disks.diskName)
+    : subject.isOrder && disks.chosen
+      ? orderHost(timeline, withVolume, disks.provider, disks.diskName)
+      : undefined;
+  return { target: { ...withVolume, host }, sizing, due, disks };
 }
 
 function sizeWorkloads(subject: Subject, current: Setup, { remedies }: Setup, isMemorySaved: boolean): Sizing {

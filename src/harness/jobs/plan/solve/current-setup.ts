@@ -40,11 +40,13 @@ export function currentSetup(subject: Subject): Setup {
 
 /** The rest of the control plane. Undefined if etcd is known to run alone. */
 export function describeSharing({ options, today, workloads }: Subject): Sharing | undefined {
-  const { isDedicated, distribution, apiserverBytes: bytes } = options.host ?? {};
+  const { isDedicated, distribution, apiserverBytes: bytes, apiserverCpus: cpus } = options.host ?? {};
   if (isDedicated || workloads.every(({ cluster }) => cluster.hasKubernetes === false)) return undefined;
-  if (!bytes) return { distribution };
+  const { nodes } = today.cluster;
+  const apiserverCpu = cpus === undefined ? undefined : { cpus, nodes };
+  if (!bytes) return { distribution, apiserverCpu };
   const liveBytes = estimateUsage(today.cluster, today.overhead, pointEstimate).liveBytes.value;
-  return { distribution, apiserver: { bytes, nodes: today.cluster.nodes, liveBytes } };
+  return { distribution, apiserverCpu, apiserver: { bytes, nodes, liveBytes } };
 }
 
 /** The quota that an existing cluster is judged with. Undefined if it is not known, and the file is larger than the assumed one. */

@@ -67,6 +67,8 @@ interface HostOptions {
   readonly distribution?: string | undefined;
   /** kube-apiserver's resident memory in today's cluster. */
   readonly apiserverBytes?: number | undefined;
+  /** kube-apiserver's mean CPU use. */
+  readonly apiserverCpus?: number | undefined;
 }
 
 export interface Workload {

@@ -51,6 +51,8 @@ export interface Observed extends Pick<
 > {
   /** kube-apiserver's resident memory. */
   readonly apiserverBytes?: number | undefined;
+  /** kube-apiserver's mean CPU use since it started. */
+  readonly apiserverCpus?: number | undefined;
   /** Defaults to `measured`. */
   readonly origin?: Origin;
   /** The origin of the write rates, if it differs from `origin`. */

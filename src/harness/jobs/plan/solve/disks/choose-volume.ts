@@ -1,6 +1,6 @@
 /** Sizes and judges the candidate disks, and chooses the volume to keep, to upgrade to or to order. */
 import { GIB } from '../../../../../common/base/byte-units.ts';
-import { parseVolumeName } from '../../../../../common/disk-models/index.ts';
+import { findProvider, parseVolumeName, type ProviderName } from '../../../../../common/disk-models/index.ts';
 import { STATE_VERDICTS } from '../../rules/answer.ts';
 import { applyRules, type Setup, stateOf, type Volume } from '../../rules/check.ts';
 import { type JudgedDiskOption, chooseBestDisks } from '../../../../rules/planning/chosen.ts';
@@ -10,6 +10,7 @@ import type { DiskNeed } from '../../../../rules/planning/need.ts';
 import { CAPACITY_RULES, VOLUME_RULES } from '../../rules/volume.ts';
 import type { ClusterNeeds } from '../../../../results/plan.ts';
 import type { Sizing } from '../../../../results/run/index.ts';
+import { orderHost, withPrice } from '../choose-host.ts';
 import type { Timeline } from '../demand.ts';
 import { findScale } from '../search.ts';
 import { coveringNeed, coveringOffer, coveringVolume, maxBy } from './covering.ts';
@@ -33,6 +34,8 @@ export interface DiskChoice {
   /** The chosen disk, or else the current volume. The needs assume its burst allowance. */
   readonly sizedFor: SizedDisk | undefined;
   readonly diskName: string | undefined;
+  /** The one that the user named, or else that of the chosen disk. */
+  readonly provider: ProviderName | undefined;
   /** Undefined unless the user has the judged disk. */
   readonly current: Volume | undefined;
   readonly target: Volume | undefined;
@@ -67,7 +70,11 @@ export function chooseVolume(timeline: Timeline, settings: Setup, sizing: Sizing
     const state = timeline.state(VOLUME_RULES, { ...settings, volume: toVolume(model, hasVolume && i === 0) }, month);
     return { model, offer: { ...coveringOffer(model, priced), verdict: STATE_VERDICTS[state] } };
   });
-  const [chosen, ...tied] = chooseBestDisks(all.map(({ offer }) => offer));
+  const [chosen, ...tied] = chooseBestDisks(
+    all.map(({ offer }) => offer),
+    (offer) => orderPrice(timeline, settings, offer),
+  );
+  const isProduct = chosen !== undefined && chosen.confidence !== 'measured';
   const best = all.find(({ offer }) => offer === chosen);
   const carriedScale = ({ model }: PlannedDisk): number => {
     const setup = { ...settings, volume: toVolume(model, false) };
@@ -94,6 +101,7 @@ export function chooseVolume(timeline: Timeline, settings: Setup, sizing: Sizing
     upgrade,
     sizedFor,
     diskName: (sizedFor ?? judged?.model)?.name,
+    provider: subject.provider ?? (isProduct ? findProvider([chosen, ...tied].map(({ name }) => name)) : undefined),
     current,
     target: upgrade ? toVolume(upgrade.model, false) : (current ?? volume),
     present,
@@ -101,6 +109,17 @@ export function chooseVolume(timeline: Timeline, settings: Setup, sizing: Sizing
     need: coveringNeed(loads, sizedFor?.savedS),
   };
 }
+
+/** A disk decides which hosts can attach it and how fast they are, so an order at one provider compares the sums. */
+function orderPrice(timeline: Timeline, setup: Setup, { name, pricePerMonth }: JudgedDiskOption): number | null {
+  const { subject } = timeline;
+  if (!subject.isOrder || subject.options.provider === undefined || pricePerMonth === null) return pricePerMonth;
+  const host = orderHost(timeline, setup, subject.provider, name);
+  return pricePerMonth + (withPrice(host, subject).pricePerMonth ?? UNPRICED_HOSTS_PER_MONTH);
+}
+
+/** More than any hosts cost, so that a disk without a priced host ranks last, and still by its own price. */
+const UNPRICED_HOSTS_PER_MONTH = 1e12;
 
 function assessVolume(disk: SizedDisk, loads: readonly DiskLoad[]): NonNullable<DiskChoice['present']> {
   // If the disk's name has no size, the recommended size is assumed.

@@ -13,7 +13,6 @@ import {
   type SizedDisk,
   sizeDisk,
   upgradeVolume,
-  type NeedOf,
 } from './disks.ts';
 
 /** The first item with the highest score. `items` must not be empty. */
@@ -61,8 +60,8 @@ export function coveringVolume(disk: Candidate, loads: readonly DiskLoad[], isCu
 }
 
 /** Undefined if the disk cannot be upgraded. */
-export function coveringUpgrade(volume: SizedDisk, loads: readonly DiskLoad[], needOf?: NeedOf): SizedDisk | undefined {
-  return loads.reduce((disk: SizedDisk | undefined, load) => disk && upgradeVolume(disk, load, needOf), volume);
+export function coveringUpgrade(volume: SizedDisk, loads: readonly DiskLoad[]): SizedDisk | undefined {
+  return loads.reduce((disk: SizedDisk | undefined, load) => disk && upgradeVolume(disk, load), volume);
 }
 
 /** Judges a disk by the workload that it handles worst. */

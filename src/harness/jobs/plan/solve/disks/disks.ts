@@ -16,7 +16,7 @@ import {
 import { describeEvidence, judgeModel, longestModelledMs } from '../../../../rules/disk-models.ts';
 import { neededVolumeBytes } from '../../../../rules/sizing.ts';
 import type { JudgedDiskOption } from '../../../../rules/planning/chosen.ts';
-import { diskNeed, speedNeed } from '../../../../rules/planning/need.ts';
+import { diskNeed } from '../../../../rules/planning/need.ts';
 import { judgeFit, shortfalls, diskSpeed, speedUnderLoad } from '../../../../rules/planning/fit.ts';
 import type { DiskLoad } from '../../../../rules/planning/load.ts';
 import { firstTrue } from '../../../../base/stats/index.ts';
@@ -92,11 +92,9 @@ export function withMinIops(disk: SizedDisk, iops: number): SizedDisk {
   return withVolume(disk, sizedVolume(type, { ...disk.sized, iops }, fixed));
 }
 
-export type NeedOf = (load: DiskLoad, savedS: number) => Speed;
-
-/** Upgrades a volume to what the load needs, without lowering any of its values. Faster copies are no reason to upgrade. */
-export function upgradeVolume(disk: SizedDisk, load: DiskLoad, needOf: NeedOf = speedNeed): SizedDisk | undefined {
-  const { iops, mibPerS } = needOf(load, disk.savedS ?? 0);
+/** Upgrades a volume to what the load needs, without lowering any of its values. */
+export function upgradeVolume(disk: SizedDisk, load: DiskLoad): SizedDisk | undefined {
+  const { iops, mibPerS } = diskNeed(load, disk.savedS);
   const { sized } = disk;
   if (productOfDisk(disk).product === 'gp2') return enlargedGp2(sized.sizeGiB, load);
   return provisionVolume(disk, {
@@ -112,7 +110,7 @@ const FASTEST_GP2_GIB = 5_334;
 /** The smallest sufficient gp2 volume, if any. Its size determines both its performance and whether its burst credits last. */
 function enlargedGp2(fromGiB: number, load: DiskLoad): SizedDisk | undefined {
   const gp2Volume = (tens: number): SizedDisk => sizeDisk(findDiskModel(`gp2:${10 * tens}GiB`), load, true);
-  const isEnough = (tens: number): boolean => shortfalls(gp2Volume(tens), load, 10 * tens * GIB).length === 0;
+  const isEnough = (tens: number): boolean => shortfalls(gp2Volume(tens), load, 10 * tens * GIB).every(({ isAssumed }) => isAssumed);
   const tens = firstTrue(Math.ceil(fromGiB / 10), Math.ceil(FASTEST_GP2_GIB / 10), isEnough);
   return fromGiB < FASTEST_GP2_GIB && isEnough(tens) ? gp2Volume(tens) : undefined;
 }

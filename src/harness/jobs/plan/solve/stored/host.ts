@@ -1,20 +1,26 @@
 /** The stored `host`, and what the answer says about hardware that has no row. */
 import { definedOf } from '../../../../../common/base/defined.ts';
 import { answerState, STATE_VERDICTS } from '../../rules/answer.ts';
-import type { Setup } from '../../rules/check.ts';
+import type { Host as SetupHost, Setup } from '../../rules/check.ts';
 import { type MemoryUse, memoryToReserve } from '../../../../rules/planning/instance.ts';
 import { MAX_BURST_BUCKET_S, speedNeed } from '../../../../rules/planning/need.ts';
 import { publishedSizing } from '../../rules/published-sizings.ts';
 import type { Answer } from '../../../../results/plan-answer.ts';
 import type { Host } from '../../../../results/plan-limits.ts';
-import { neededHost, orderedSharing, withPrice } from '../choose-host.ts';
+import { neededHost, orderedSharing, roundUpHost } from '../choose-host.ts';
 import { describeSharing } from '../current-setup.ts';
-import type { Solution } from '../solve.ts';
+import type { Setups, Solution } from '../solve.ts';
 
-/** The user's host, or else the one for etcd alone. */
+/** The target's host, or else the size that a host needs which the user has not described. */
+export function plannedHost({ subject, timeline, target }: Setups): Omit<SetupHost, 'basis'> {
+  const sharing = orderedSharing(subject);
+  return target.host ?? { ...roundUpHost(neededHost(timeline.peaks(target), sharing)), sharing };
+}
+
+/** The user's host, or else the planned one. */
 export function describeHost(solution: Solution): Host {
-  const { timeline, current, target, dedicated, rows } = solution;
-  const { cpus, memoryBytes, type, sharing } = current.host ?? dedicated.host;
+  const { timeline, current, target, rows } = solution;
+  const { cpus, memoryBytes, type, sharing } = current.host ?? plannedHost(solution);
   const reserveFor = (setup: Setup): number =>
     Math.max(...timeline.peaks(setup).map((each) => memoryToReserve(each.memory())));
   const reserveBytes = reserveFor(target);
@@ -54,7 +60,7 @@ function describeControlPlane({ subject, timeline, target }: Solution): Host['co
 
 export function describeHostAnswer(
   solution: Solution,
-): Pick<Answer, 'notChecked' | 'sharedHost' | 'unseenMemoryBytes' | 'observedMemoryBytes'> {
+): Pick<Answer, 'notChecked' | 'unseenMemoryBytes' | 'observedMemoryBytes'> {
   const { subject, timeline, current, target } = solution;
   const { host, volume } = target;
   // A host must hold today's database until the steps are done, and no step lowers its snapshot count.
@@ -72,8 +78,6 @@ export function describeHostAnswer(
   });
   return definedOf({
     notChecked: notChecked.length > 0 ? notChecked : undefined,
-    sharedHost:
-      host?.basis === 'recommended' && host.sharing && !host.isUnlisted ? withPrice(host, subject) : undefined,
     unseenMemoryBytes: unseenMemoryBytes(solution) || undefined,
     observedMemoryBytes: observedMemoryBytes(solution),
   });

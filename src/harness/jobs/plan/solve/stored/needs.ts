@@ -3,13 +3,15 @@ import { definedOf } from '../../../../../common/base/defined.ts';
 import { PAGE_BYTES } from '../../../../rules/disk/writes.ts';
 import { ASSUMED_DISK, maintenanceSeconds } from '../../../../rules/maintenance.ts';
 import { type ComputedNeeds, type JudgedDiskOption, downgradePass } from '../../../../rules/planning/chosen.ts';
-import { instanceSpeed, memoryNeed } from '../../rules/host.ts';
-import { chooseInstance, cpusFor, instanceSize } from '../../../../rules/planning/instance.ts';
+import { instanceSpeed } from '../../rules/host.ts';
+import { DRIVE_YEARS } from '../../../../rules/planning/instance.ts';
 import { revocationRates } from '../../../../rules/planning/load.ts';
 import { diskNeed } from '../../../../rules/planning/need.ts';
 import { maxDatabaseBytes } from '../../../../rules/sizing.ts';
-import type { WorkloadNeeds } from '../../../../results/plan.ts';
+import type { ClusterNeeds, WorkloadNeeds } from '../../../../results/plan.ts';
 import type { DiskSpeed } from '../../../../results/run/maintenance.ts';
+import type { Sharing } from '../../rules/check.ts';
+import { neededHost, withPrice } from '../choose-host.ts';
 import { scaleHeadroom } from '../current-setup.ts';
 import { afterRemedies, type WorkloadDemand } from '../demand.ts';
 import { coveringUsage, maxBy, maxOfEach } from '../disks/covering.ts';
@@ -28,14 +30,15 @@ import {
 import { estimateUsage, expectedDatabaseBytes } from '../../../../rules/estimate/needs.ts';
 import type { Setups } from '../solve.ts';
 import type { Workload } from '../subject.ts';
+import { plannedHost } from './host.ts';
 import { findExceededLimit } from './limits.ts';
 
 const YEAR_S = 365.25 * 86_400;
 
 export function describeNeeds(setups: Setups): ComputedNeeds {
-  const { subject, timeline, target, sizing, disks, dedicated } = setups;
+  const { subject, timeline, target, sizing, disks } = setups;
   const { workloads, horizon, options } = subject;
-  const { chosen, sizedFor, present, priced, diskName } = disks;
+  const { chosen, sizedFor, present, priced } = disks;
   const withCount = (cluster: Cluster): Cluster => ({
     ...cluster,
     settings: { ...cluster.settings, snapshotCount: target.snapshotCount },
@@ -68,23 +71,22 @@ export function describeNeeds(setups: Setups): ComputedNeeds {
   // Each fsync rewrites the last page of the WAL.
   const writtenBytesPerYear =
     YEAR_S * Math.max(...usagesLater.map((uses) => uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES));
-  const machine =
-    dedicated.provider &&
-    chooseInstance(dedicated.provider, dedicated.need, { ...priced[0]!, diskName, writtenBytesPerYear });
+  const host = plannedHost(setups);
+  const machine = describeMachine(setups, writtenBytesPerYear);
   return {
     nodes: largest.cluster.nodes,
     pods: largest.cluster.pods,
     ...coveringUsage(today.map(({ cluster, overhead }) => estimateUsage(cluster, overhead))),
     ...maintenanceFields(planMaintenance(database, speed)),
-    ...(workloads.length > 1 && { workloads: demands.map((demand) => summarizeWorkload(demand, sizedFor?.savedS)) }),
+    ...(workloads.length > 1 && { workloads: demands.map((demand) => summarizeWorkload(demand, sizedFor?.savedS, host.sharing)) }),
     diskSizeBytes: sizeBytes,
-    machineMemoryBytes: dedicated.need.memoryBytes,
+    machineMemoryBytes: host.memoryBytes,
     disks: offers,
     order: {
       ...need,
       ...maxOfEach(priced.map(({ load }) => revocationRates(load))),
-      cpus: dedicated.need.cpus,
-      minimum: { ...need.minimum, cpus: Math.max(...demands.map((demand) => cpusFor(demand.cpu(), 0).minimum)) },
+      cpus: host.cpus,
+      minimum: { ...need.minimum, cpus: Math.max(...demands.map((demand) => Math.ceil(demand.cpu().usedCpus))) },
       disk: chosen?.name ?? null,
       volume: chosen && sizedFor && (provisionVolume(sizedFor, sizedFor.sized) ?? sizedFor).name,
       sizing,
@@ -95,6 +97,19 @@ export function describeNeeds(setups: Setups): ComputedNeeds {
       ...maintenanceFields(planMaintenance(largestDatabase(later), speed)),
     },
   };
+}
+
+function describeMachine(
+  { subject, target: { host }, disks: { provider, diskName } }: Setups,
+  writtenBytesPerYear: number,
+): ClusterNeeds['order']['machine'] {
+  if (provider === undefined) return undefined;
+  if (provider === 'metal') return { provider, types: [], enduranceBytes: DRIVE_YEARS * writtenBytesPerYear };
+  if (host?.type === undefined) return { provider, types: [] };
+  const { type, cpus, memoryBytes } = host;
+  const { pricePerMonth = null } = withPrice(host, subject);
+  const instance = { type, cpus, memoryBytes, ...instanceSpeed(type, diskName), pricePerMonth };
+  return { provider, types: [type], instance };
 }
 
 /** etcd rejects writes at the quota, so the database never grows beyond it. */
@@ -115,10 +130,9 @@ function largestDatabase(all: readonly Workload[]): ModeledDatabase {
   return maxBy(databases, (database) => database(readValue).fileBytes);
 }
 
-function summarizeWorkload(demand: WorkloadDemand, savedS: number | undefined): WorkloadNeeds {
+function summarizeWorkload(demand: WorkloadDemand, savedS: number | undefined, sharing: Sharing | undefined): WorkloadNeeds {
   const { databaseBytes, walBytesPerS } = demand.disk();
   const { iops, mibPerS } = diskNeed(demand.disk(), savedS);
-  const machineMemoryBytes = instanceSize(memoryNeed(demand, undefined));
-  const cpus = cpusFor(demand.cpu(), machineMemoryBytes).recommended;
+  const { cpus, memoryBytes: machineMemoryBytes } = neededHost([demand], sharing);
   return { name: demand.cluster.workload!, databaseBytes, walBytesPerS, iops, mibPerS, cpus, machineMemoryBytes };
 }
