@@ -215,6 +215,16 @@ function googleSsd(name: 'pd-ssd' | 'pd-balanced', volume: Volume = volumeWithDe
   return { ...persistentDisk(name, title, volume.iops, volume.mibPerS * MIB), note };
 }
 
+function hyperdiskBalanced(
+  { iops, mibPerS }: Speed = volumeWithDefaults(VOLUME_TYPES['hyperdisk-balanced']),
+): DiskModel {
+  return {
+    ...persistentDisk('hyperdisk-balanced', `Hyperdisk Balanced, ${groupDigits(iops)} IOPS`, iops, mibPerS * MIB),
+    sources: [VOLUME_TYPES['hyperdisk-balanced'].source],
+    asOf: '2026-10',
+  };
+}
+
 function azurePremiumV2({ iops, mibPerS }: Speed = volumeWithDefaults(VOLUME_TYPES['azure-premium-v2'])): DiskModel {
   const title = `Azure Premium SSD v2, ${groupDigits(iops)} IOPS`;
   return {
@@ -227,6 +237,7 @@ function azurePremiumV2({ iops, mibPerS }: Speed = volumeWithDefaults(VOLUME_TYP
 const GOOGLE_MODELS: readonly DiskModel[] = [
   googleSsd('pd-ssd'),
   googleSsd('pd-balanced'),
+  hyperdiskBalanced(),
   {
     ...persistentDisk('pd-standard', 'Persistent Disk standard (HDD), 100 GiB', 150, 12 * MIB),
     latency: lognormal(24_000, 0.45, 0.001, 100, 250),
@@ -305,7 +316,6 @@ const unsourced = { sources: [], confidence: 'low', note: UNMEASURED_NOTE } as c
 
 /** Disk models that `etcdmark plan` never recommends, and lists only if the user names them. */
 const UNLISTED: readonly DiskModel[] = [
-  { ...persistentDisk('hyperdisk-balanced', 'Hyperdisk Balanced', 3000, 140 * MIB), ...unsourced },
   {
     ...local,
     ...citeEvidence('sata-ssd-consumer'),
@@ -382,6 +392,7 @@ const MODEL_BUILDERS = new Map(
     io2: (volume) => provisionedIopsModel('io2', volume),
     'pd-ssd': (volume) => googleSsd('pd-ssd', volume),
     'pd-balanced': (volume) => googleSsd('pd-balanced', volume),
+    'hyperdisk-balanced': hyperdiskBalanced,
     'azure-premium-v2': azurePremiumV2,
   } satisfies Record<keyof typeof VOLUME_TYPES, (volume: Volume) => DiskModel>),
 );

@@ -20,6 +20,7 @@ export {
   type InstanceResources,
   type ProviderName,
 } from './providers.ts';
+export { canAttach, listInstanceTypes } from './instance-types.ts';
 export { pricePerMonth, sizedVolume, type PriceList, type Speed, type Volume } from './volume-types.ts';
 export { modelQuantileMs, type ModelledVolume } from './modelled-volume.ts';
 export { modelledDisk, type ModelledDisk, type ModelledDiskOptions } from './modelled-disk.ts';

@@ -14,6 +14,7 @@ export interface InstanceType {
   readonly mibPerS: number;
   /** Whether the CPUs need credits to run at full speed. */
   readonly isBurstable: boolean;
+  readonly isArm: boolean;
   readonly source: string;
 }
 
@@ -26,6 +27,8 @@ interface Family extends Pick<InstanceType, 'provider' | 'source'> {
   /** Defaults to 4. */
   readonly gibPerCpu?: number;
   readonly isBurstable?: boolean;
+  /** Absent if the family cannot attach Hyperdisk Balanced. */
+  readonly hyperdisk?: 'optional' | 'required';
   readonly rows: readonly Row[];
   /** Replaces `rows` for the disk types with higher limits. */
   readonly faster?: ReadonlyMap<string, readonly Row[]>;
@@ -49,12 +52,29 @@ const HYPERDISK_SOURCE =
 
 function withHyperdisk(family: Family, rows: readonly Row[]): Family {
   const faster = new Map(family.faster).set('hyperdisk-balanced', rows);
-  return { ...family, faster, source: `${family.source}; ${HYPERDISK_SOURCE}` };
+  return { ...family, faster, hyperdisk: 'optional', source: `${family.source}; ${HYPERDISK_SOURCE}` };
+}
+
+/** N4 attaches only Hyperdisk. Source, 2026-08: https://github.com/hail-is/hail/pull/15683 */
+function n4(shape: string, gibPerCpu: number): Family {
+  return {
+    provider: 'gcp',
+    pattern: `n4-${shape}-*`,
+    gibPerCpu,
+    rows: ROWS.n4,
+    hyperdisk: 'required',
+    source: HYPERDISK_SOURCE,
+  };
 }
 
 function azure(name: string, series: string, rows: readonly Row[]): Family {
   const source = `Microsoft, uncached limits of ${series} with Premium SSD, read 2027-01: https://github.com/MicrosoftDocs/azure-compute-docs/blob/main/articles/virtual-machines/sizes/general-purpose/${series.toLowerCase()}-series.md`;
   return { provider: 'azure', pattern: `Standard_${name}`, rows, source };
+}
+
+function azureMemoryOptimized(name: string, series: string, rows: readonly Row[]): Family {
+  const source = `Microsoft, uncached limits of ${series}, 2024-08: https://github.com/MicrosoftDocs/azure-compute-docs/blob/main/articles/virtual-machines/sizes/memory-optimized/${series.toLowerCase()}-series.md`;
+  return { provider: 'azure', pattern: `Standard_${name}`, gibPerCpu: 8, rows, source };
 }
 
 /** Limits that several families share. */
@@ -66,7 +86,11 @@ const ROWS = {
   m7g: [['medium', 1, 2500, 39.375], ['large', 2, 3600, 78.75], ['xlarge', 4, 6000, 156.25], ['2xlarge', 8, 12_000, 312.5], ['4xlarge', 16, 20_000, 625], ['8xlarge', 32, 40_000, 1250], ['12xlarge', 48, 60_000, 1875], ['16xlarge', 64, 80_000, 2500]],
   n2: [[2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 20_000, 1200], [32, 32, 50_000, 1200], [48, 48, 50_000, 1200], [64, 64, 80_000, 1200], [96, 96, 80_000, 1200]],
   n2Ssd: [[2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 25_000, 1200], [32, 32, 60_000, 1200], [48, 48, 60_000, 1200], [64, 64, 100_000, 1200], [96, 96, 100_000, 1200]],
+  n4: [[2, 2, 30_000, 240], [4, 4, 30_000, 240], [8, 8, 30_000, 480], [16, 16, 80_000, 1200], [32, 32, 100_000, 1600], [48, 48, 160_000, 2400], [64, 64, 160_000, 2400], [80, 80, 160_000, 2400]],
   dsv3: [[2, 2, 3200, 48], [4, 4, 6400, 96], [8, 8, 12_800, 192], [16, 16, 25_600, 384], [32, 32, 51_200, 768], [48, 48, 76_800, 1152], [64, 64, 80_000, 1200]],
+  dsv5: [[2, 2, 3750, 85], [4, 4, 6400, 145], [8, 8, 12_800, 290], [16, 16, 25_600, 600], [32, 32, 51_200, 865], [48, 48, 76_800, 1315], [64, 64, 80_000, 1735]],
+  dsv6: [[2, 2, 3750, 106], [4, 4, 6400, 212], [8, 8, 12_800, 424], [16, 16, 25_600, 848], [32, 32, 51_200, 1696], [64, 64, 102_400, 3392]],
+  dsv6PremiumV2: [[2, 2, 4167, 124], [4, 4, 8333, 248], [8, 8, 16_667, 496], [16, 16, 33_333, 992], [32, 32, 66_667, 1984], [64, 64, 133_333, 3969]],
 } as const;
 
 // prettier-ignore
@@ -89,7 +113,9 @@ const FAMILIES: readonly Family[] = [
     [[2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 25_000, 1000], [32, 32, 60_000, 1000]]),
   { ...gcp('n1', [[1, 1, 15_000, 204], [2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 20_000, 1200], [32, 32, 50_000, 1200], [64, 64, 100_000, 1200], [96, 96, 100_000, 1200]]), gibPerCpu: 3.75 },
   ...['n2', 'n2d'].map((series) => gcp(series, ROWS.n2, ROWS.n2Ssd)),
-  { provider: 'gcp', pattern: 'n4-standard-*', source: HYPERDISK_SOURCE, rows: [[2, 2, 30_000, 240], [4, 4, 30_000, 240], [8, 8, 30_000, 480], [16, 16, 80_000, 1200], [32, 32, 100_000, 1600], [48, 48, 160_000, 2400], [64, 64, 160_000, 2400], [80, 80, 160_000, 2400]] },
+  { ...gcp('n2', ROWS.n2, ROWS.n2Ssd), pattern: 'n2-highmem-*', gibPerCpu: 8 },
+  n4('standard', 4),
+  n4('highmem', 8),
   withHyperdisk(gcp('c3',
     [[4, 4, 15_000, 240], [8, 8, 15_000, 240], [22, 22, 20_000, 800], [44, 44, 50_000, 1200], [88, 88, 80_000, 1200]],
     [[4, 4, 15_000, 240], [8, 8, 15_000, 240], [22, 22, 25_000, 800], [44, 44, 60_000, 1200], [88, 88, 80_000, 1200]]),
@@ -97,16 +123,21 @@ const FAMILIES: readonly Family[] = [
   { ...azure('B*', 'Bv1', [['2s', 2, 1280, 15, 4], ['2ms', 2, 1920, 22.5], ['4ms', 4, 2880, 35], ['8ms', 8, 4320, 50]]), isBurstable: true },
   azure('D*s_v3', 'Dsv3', ROWS.dsv3),
   azure('D*s_v4', 'Dsv4', ROWS.dsv3),
-  azure('D*s_v5', 'Dsv5', [[2, 2, 3750, 85], [4, 4, 6400, 145], [8, 8, 12_800, 290], [16, 16, 25_600, 600], [32, 32, 51_200, 865], [48, 48, 76_800, 1315], [64, 64, 80_000, 1735], [96, 96, 80_000, 2600]]),
+  azure('D*s_v5', 'Dsv5', [...ROWS.dsv5, [96, 96, 80_000, 2600]]),
+  azureMemoryOptimized('E*s_v5', 'Esv5', [...ROWS.dsv5, [96, 96, 80_000, 2600, 672]]),
   azure('D*as_v5', 'Dasv5', [[2, 2, 3750, 82], [4, 4, 6400, 144], [8, 8, 12_800, 200], [16, 16, 25_600, 384], [32, 32, 51_200, 768], [48, 48, 76_800, 1152], [64, 64, 80_000, 1200], [96, 96, 80_000, 1600]]),
   {
     provider: 'azure',
     pattern: 'Standard_D*s_v6',
-    rows: [[2, 2, 3750, 106], [4, 4, 6400, 212], [8, 8, 12_800, 424], [16, 16, 25_600, 848], [32, 32, 51_200, 1696], [64, 64, 102_400, 3392]],
-    faster: new Map([['azure-premium-v2', [[2, 2, 4167, 124], [4, 4, 8333, 248], [8, 8, 16_667, 496], [16, 16, 33_333, 992], [32, 32, 66_667, 1984], [64, 64, 133_333, 3969]]]]),
+    rows: ROWS.dsv6,
+    faster: new Map([['azure-premium-v2', ROWS.dsv6PremiumV2]]),
     source: 'Microsoft, uncached limits of Dsv6 with Premium SSD and Premium SSD v2, 2024-07: https://github.com/MicrosoftDocs/azure-compute-docs/blob/1dc6d3b8a934/articles/virtual-machines/sizes/general-purpose/dsv6-series.md',
   },
+  { ...azureMemoryOptimized('E*s_v6', 'Esv6', ROWS.dsv6), faster: new Map([['azure-premium-v2', ROWS.dsv6PremiumV2]]) },
 ];
+
+/** AWS marks its Graviton families with a `g`. */
+const ARM_FAMILIES: readonly string[] = ['t4g', 'm6g', 'm7g', 'm8g'];
 
 function familyName({ pattern }: Family): string {
   return pattern.replace(/[.-]?\*/, '');
@@ -128,8 +159,37 @@ export function instanceTypesOf(name: string, diskName = ''): InstanceType[] {
     iops,
     mibPerS: throughput * MIB_PER_THROUGHPUT_UNIT[provider],
     isBurstable,
+    isArm: ARM_FAMILIES.includes(name),
     source,
   }));
+}
+
+const FAMILY_BY_TYPE: ReadonlyMap<string, Family> = new Map(
+  FAMILIES.flatMap((family) => instanceTypesOf(familyName(family)).map(({ type }) => [type, family] as const)),
+);
+
+/** Returns the name of a type's family, such as `m7i` or `Standard_Ds_v5`. */
+export function findFamilyName(type: string): string | undefined {
+  const family = FAMILY_BY_TYPE.get(type);
+  return family && familyName(family);
+}
+
+/** Whether an instance type can attach a disk of its own provider. An unknown type is assumed to attach any disk. */
+export function canAttach(type: string, diskName: string): boolean {
+  const family = FAMILY_BY_TYPE.get(type);
+  if (family === undefined) return true;
+  const { product } = parseVolumeName(diskName);
+  // No AWS family above has an instance store. AWS marks families that have one with a `d`, as in m6id.
+  if (product === 'instance-nvme') return family.provider !== 'aws';
+  if (product === 'hyperdisk-balanced') return family.hyperdisk !== undefined;
+  return !(product.startsWith('pd-') && family.hyperdisk === 'required');
+}
+
+/** Lists the types that an order can have: those that attach the disk and are not burstable, with or without a list price. */
+export function listInstanceTypes(provider: string, diskName = ''): InstanceType[] {
+  return INSTANCE_FAMILIES.flatMap((family) => instanceTypesOf(family, diskName)).filter(
+    (each) => each.provider === provider && !each.isBurstable && canAttach(each.type, diskName),
+  );
 }
 
 function normalize(name: string): string {

@@ -1,7 +1,8 @@
 /** Each provider's disks, list prices and instance types, with the disk performance that the instances sustain without burst credits. */
 import { groupDigits } from '../base/digits.ts';
-import { type PriceList, type Volume, AWS_PRICES, MIB_PER_UNIT, roundedDown, roundedUp } from './volume-types.ts';
-import { instanceTypesOf } from './instance-types.ts';
+import { type PriceList, type Volume, MIB_PER_UNIT, roundedDown, roundedUp } from './volume-types.ts';
+import { findFamilyName, instanceTypesOf } from './instance-types.ts';
+import { AWS_PRICES, AZURE_PRICES, GCP_PRICES, HOURS_PER_MONTH, NO_PRICES } from './list-prices.ts';
 import { parseVolumeName } from './volume-names.ts';
 
 export const PROVIDER_NAMES = ['aws', 'gcp', 'azure', 'metal'] as const;
@@ -48,8 +49,6 @@ function family(name: string, diskName?: string): Instance[] {
     }));
 }
 
-const NO_PRICES: PriceList = { currency: 'USD', sources: [], disks: {} };
-
 export const PROVIDERS: Readonly<Record<ProviderName, Provider>> = {
   aws: {
     title: 'AWS',
@@ -58,28 +57,17 @@ export const PROVIDERS: Readonly<Record<ProviderName, Provider>> = {
     prices: AWS_PRICES,
     source: instanceTypesOf('m7i')[0]?.source,
     families: [family('m7i'), family('m6in')],
-    // Neither family above has an instance store. AWS marks families that have one with a `d`, as in m6id.
     familiesWith: new Map([['instance-nvme', []]]),
   },
   gcp: {
     title: 'Google Cloud',
     pattern: /^(pd|hyperdisk)-/,
-    disks: ['pd-balanced', 'pd-ssd'],
-    prices: {
-      currency: 'USD',
-      region: 'Google Cloud us-central1',
-      asOf: '2025-03',
-      sources: [
-        'Cyclenerd, list prices of Google Cloud before sustained-use discounts, 2025-03: https://github.com/Cyclenerd/google-cloud-pricing-cost-calculator/blob/0166a59ebba7/pricing.yml',
-      ],
-      perCpuHour: { 'n2-standard': 0.048559 },
-      disks: { 'pd-balanced': { perGiB: 0.1 }, 'pd-ssd': { perGiB: 0.17 }, 'pd-standard': { perGiB: 0.04 } },
-    },
+    disks: ['pd-balanced', 'pd-ssd', 'hyperdisk-balanced'],
+    prices: GCP_PRICES,
     source: instanceTypesOf('n2-standard')[0]?.source,
     families: [family('n2-standard')],
-    // Hyperdisk Balanced is documented for C3 and N4, not for N2. Source: openshift/openshift-docs#86517.
     familiesWith: new Map([
-      ['hyperdisk-balanced', []],
+      ['hyperdisk-balanced', [family('n4-standard')]],
       ['pd-ssd', [family('n2-standard', 'pd-ssd')]],
     ]),
   },
@@ -87,7 +75,7 @@ export const PROVIDERS: Readonly<Record<ProviderName, Provider>> = {
     title: 'Azure',
     pattern: /^azure-/,
     disks: ['azure-premium-v2', 'azure-p20', 'azure-p30'],
-    prices: NO_PRICES,
+    prices: AZURE_PRICES,
     source: instanceTypesOf('Standard_Ds_v6')[0]?.source,
     families: [family('Standard_Ds_v6')],
     familiesWith: new Map([['azure-premium-v2', [family('Standard_Ds_v6', 'azure-premium-v2')]]]),
@@ -121,15 +109,11 @@ export function findInstanceTypes(provider: ProviderName, need: InstanceResource
     .sort((a, b) => a.cpus - b.cpus);
 }
 
-/** Providers bill a month as 730 hours. */
-const HOURS_PER_MONTH = 730;
-
-/** Returns null if the price list does not cover this family. */
+/** Returns null if the price list covers neither this type nor its family. */
 export function instancePricePerMonth(
   { name, cpus }: Pick<Instance, 'name' | 'cpus'>,
-  { perCpuHour }: PriceList,
+  { perCpuHour, perInstanceMonth }: PriceList,
 ): number | null {
-  // `m7i.large` and `n2-standard-2` end with their size.
-  const price = perCpuHour?.[name.replace(/[.-][^.-]+$/, '')];
-  return price === undefined ? null : price * cpus * HOURS_PER_MONTH;
+  const cpuHourPrice = perCpuHour?.[findFamilyName(name) ?? ''];
+  return perInstanceMonth?.[name] ?? (cpuHourPrice === undefined ? null : cpuHourPrice * cpus * HOURS_PER_MONTH);
 }

@@ -138,6 +138,7 @@ function findViolatedRule(type: VolumeType, given: Partial<Volume>): string | un
   if (isOutside(mibPerS, base.mibPerS, max.mibPerS))
     return `supports ${sold(base.mibPerS)} to ${sold(max.mibPerS)} ${unit}`;
   if (!lacksThroughput) return undefined;
+  if (mibPerS < made.mibPerS) return `needs at least ${sold(made.mibPerS)} ${unit} for ${count(made.iops)} IOPS`;
   const perIops = `supports at most ${sold(ratios.mibPerSPerIops)} ${unit} per IOPS`;
   return iops === undefined ? `${perIops} and ${count(ratios.iopsPerGiB)} IOPS per GiB` : perIops;
 }

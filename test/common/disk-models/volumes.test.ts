@@ -43,6 +43,10 @@ const ACCEPTS: Record<keyof typeof VOLUME_TYPES, Accepts> = {
     inRange(gib, 10, 65_536) &&
     iops === Math.min(80_000, 3000 + 6 * gib) &&
     mib === Math.min(1200, 140 + Math.floor((28 * gib) / 100)),
+  'hyperdisk-balanced': (gib, iops, mib) =>
+    inRange(gib, 6, 65_536) &&
+    inRange(iops, 3000, Math.min(160_000, 500 * gib)) &&
+    inRange(mib, Math.max(140, Math.floor(iops / 256)), Math.min(2400, iops / 4)),
   'azure-premium-v2': (gib, iops, mb) =>
     inRange(gib, 1, 65_536) &&
     inRange(iops, 3000, Math.min(80_000, Math.max(3000, 500 * gib))) &&

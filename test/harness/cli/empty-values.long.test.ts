@@ -8,6 +8,7 @@ import { UsageError } from '../../../src/common/base/errors.ts';
 import { parseModel } from '../../../src/common/disk-models/model-file.ts';
 import { acceptRegressions, parseRules } from '../../../src/harness/jobs/gate/measure/rules-file.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
+import { PROVIDERS } from '../../../src/common/disk-models/index.ts';
 import { readPrices } from '../../../src/harness/jobs/plan/price-file.ts';
 import { parseProfile } from '../../../src/harness/workload/profile.ts';
 
@@ -19,11 +20,17 @@ const released = (name: string): unknown => dataOf(`test/golden/released/2722733
 
 function prices(data: unknown): unknown {
   writeFileSync(join(folder, 'prices.yaml'), JSON.stringify(data));
-  return readPrices(join(folder, 'prices.yaml'));
+  return readPrices(join(folder, 'prices.yaml'), PROVIDERS.metal.prices);
 }
 const profile = (data: unknown): unknown => parseProfile(data, 'file');
 const accepted = (data: unknown): unknown => acceptRegressions([], data, 'file', '2027-01-01');
-const PRICES = { currency: 'EUR', region: 'here', asOf: 2027, disks: { gp3: { perGiB: 0.08 } } };
+const PRICES = {
+  currency: 'EUR',
+  region: 'here',
+  asOf: 2027,
+  disks: { gp2: { perGiB: 0.08 } },
+  instances: { 'm7i.large': { perHour: 0.1 } },
+};
 
 /** Of a long list, the first entries stand for all. */
 function emptied(data: unknown, empty: unknown): unknown[] {
@@ -60,9 +67,9 @@ it.each<[string, unknown, (data: unknown) => unknown]>([
 });
 
 it('keeps the asOf date of a price file as written', () => {
-  writeFileSync(join(folder, 'prices.yaml'), 'asOf: 2026.10\ndisks: { gp3: { perGiB: .080, perIops: 5e-3 } }');
-  const disks = { gp3: { perGiB: 0.08, perIops: 0.005 } };
-  expect(readPrices(join(folder, 'prices.yaml'))).toMatchObject({ asOf: '2026.10', disks });
+  writeFileSync(join(folder, 'prices.yaml'), 'asOf: 2026.10\ndisks: { io2: { perGiB: .080, perIops: 5e-3 } }');
+  const disks = { io2: { perGiB: 0.08, perIops: 0.005 } };
+  expect(readPrices(join(folder, 'prices.yaml'), PROVIDERS.metal.prices)).toMatchObject({ asOf: '2026.10', disks });
 });
 
 it('reports a null string field as empty', () => {

@@ -307,7 +307,7 @@ export const PLAN_OPTIONS = {
     'Your disk, or several to compare, as model names or model files',
   ),
   strictCommits: toggle('--strict-commits', 'Size for a backend commit p99 under 25 ms instead of 100 ms'),
-  prices: option('--prices', inputFile, 'YAML file with disk prices to use instead of list prices'),
+  prices: option('--prices', inputFile, 'YAML file with your disk and instance prices'),
 };
 
 export type PlanArguments = Values<typeof PLAN_OPTIONS>;

@@ -35,7 +35,7 @@ describe('the cost', () => {
       '--nodes=3',
       '--provider=aws',
       '--prices',
-      save('p.yaml', 'disks: { gp3: { perGiB: 1 } }'),
+      save('p.yaml', 'currency: EUR\ndisks: { gp3: { perGiB: 1, perIops: 0, perMiBPerS: 0 } }'),
     );
     expect(plan.order.machine!.instance!.pricePerMonth).toBeNull();
   });

@@ -75,8 +75,11 @@ it('accepts the disk aliases nvme and ssd in a price file', async () => {
   expect(JSON.stringify(plan)).not.toContain('unknown disk');
 });
 
-it('replaces all list prices with the --prices file, and rejects an unknown field', async () => {
-  const prices = save('prices.yaml', 'currency: EUR\ndisks:\n  gp3: { perGiB: 1.125 }\n  nvme-plp: { perVolume: 5 }\n');
+it('uses no list prices with a --prices file in another currency, and rejects an unknown field', async () => {
+  const prices = save(
+    'prices.yaml',
+    'currency: EUR\ndisks:\n  gp3: { perGiB: 1.125, perIops: 0, perMiBPerS: 0 }\n  nvme-plp: { perVolume: 5 }\n',
+  );
   const { order, disks } = await planned('--nodes=5', '--disk=gp3,io2,nvme-plp', '--prices', prices);
   expect([order.disk, ...disks.map(({ pricePerMonth }) => pricePerMonth)]).toEqual(['gp3', 67.5, null, 15]);
   const wrong = await runCli(['plan', '--nodes=5', '--prices', save('p.yaml', 'disks: { gp3: { perGB: 1 } }')]);

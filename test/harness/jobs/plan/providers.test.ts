@@ -3,7 +3,6 @@ import { expect, it } from 'vitest';
 import { findInstanceTypes, PROVIDERS } from '../../../../src/common/disk-models/index.ts';
 import { cpusFor, chooseInstance } from '../../../../src/harness/rules/planning/instance.ts';
 import { chooseBestDisks } from '../../../../src/harness/rules/planning/chosen.ts';
-import { readPrices } from '../../../../src/harness/jobs/plan/price-file.ts';
 import { runCli } from '../../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
 
@@ -32,15 +31,10 @@ it.each([
   expect(chooseInstance(provider, { ...SMALL, iops }, deployment).types).toEqual([type]);
 });
 
-it('normalizes the case of disk names and their units in a price file', () => {
-  const path = save('volumes.yaml', 'disks: { "GP3:250mib/s": { perVolume: 1 }, "gp2:100GiB": { perVolume: 2 } }');
-  expect(Object.keys(readPrices(path).disks)).toEqual(['gp3:250MiB/s', 'gp2:100GiB']);
-});
-
 it('chooses the cheapest Google Cloud disk, regardless of the order in --disk', async () => {
   const [one, other] = [
     await planned('--nodes=1', '--disk=pd-ssd,pd-balanced'),
-    await planned('--nodes=1', '--provider=gcp'),
+    await planned('--nodes=1', '--disk=pd-balanced,pd-ssd'),
   ];
   expect([one.order.disk, other.order.disk, one.prices.region]).toEqual([
     'pd-balanced',
@@ -68,8 +62,37 @@ it('refuses the disk of another provider', async () => {
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining('gp3 is only available on AWS')]);
 });
 
+it('refuses a disk that the instance cannot attach', async () => {
+  const { exitCode, stderr } = await runCli(['plan', '--nodes=200', '--instance=n4-standard-4', '--disk=pd-ssd']);
+  expect([exitCode, stderr]).toEqual([
+    2,
+    expect.stringContaining('n4-standard-4 cannot attach pd-ssd: use --disk hyperdisk-balanced'),
+  ]);
+});
+
+it.each([
+  [['--instance=n4-standard-4'], ['hyperdisk-balanced']],
+  [
+    ['--instance=n2-standard-4', '--provider=gcp'],
+    ['pd-balanced', 'pd-ssd'],
+  ],
+])('compares only the disks that the instance can attach, with %j', async (options, names) => {
+  const { disks, order } = await planned('--nodes=1', ...options);
+  expect(disks.map(({ name }) => name).toSorted()).toEqual(names);
+  expect(order.disk).toBe(names[0]);
+});
+
+it("keeps the list prices of the disks' provider that a price file omits", async () => {
+  const prices = save('partial.yaml', 'disks: { pd-ssd: { perGiB: 1 } }');
+  const { disks } = await planned('--nodes=1', '--disk=pd-ssd:100GiB,pd-balanced:100GiB', '--prices', prices);
+  expect(disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([300, 30]);
+});
+
 it('matches disk names in a price file case-insensitively, and warns about a misspelled name', async () => {
-  const prices = save('prices.yaml', 'disks: { GP3: { perGiB: 1 }, io-2: { perGiB: 1 } }');
+  const prices = save(
+    'prices.yaml',
+    'currency: EUR\ndisks: { GP3: { perGiB: 1, perIops: 0, perMiBPerS: 0 }, io-2: { perGiB: 1 } }',
+  );
   const { disks, warnings } = await planned('--nodes=1', '--disk=gp3,io2', '--prices', prices);
   expect(disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([60, null]);
   expect(warnings).toEqual([expect.stringMatching(/price of unknown disk io-2\. Did you mean io2\?/)]);

@@ -409,7 +409,8 @@ describe('a purchase', () => {
   });
 
   it('is no tier that is probably too slow', async () => {
-    const prices = 'currency: EUR\ndisks: { azure-p20: { perVolume: 1 }, azure-premium-v2: { perVolume: 50 } }';
+    const prices =
+      'currency: EUR\ndisks: { azure-p20: { perVolume: 1 }, azure-premium-v2: { perVolume: 50, perGiB: 0, perIops: 0, perMiBPerS: 0 } }';
     const { order } = await plan(`--nodes 500 --disk azure-p10 --prices ${save('prices.yaml', prices)}`);
     expect(order.volume).toMatch(/^azure-premium-v2/);
   });
