@@ -53,7 +53,7 @@ const WORKER_FLAGS = [
 
 /** Files that take several minutes. Without its cache, Vitest orders by file size, so one of them could run last and alone. */
 const SLOWEST =
-  /\/(disk-or-host|search-evidence|probe-proof|assessment|ssh|live-etcd|real-database|error-rates|config-files|worlds|explain|real-etcd|interrupts|machines|states-of-\w+)\.long\.test\.ts$/;
+  /\/(disk-or-host|search-evidence|probe-proof|assessment|ssh|live-etcd|real-database|real-memory|follow-advice|error-rates|config-files|worlds|explain|real-etcd|interrupts|machines|states-of-\w+)\.long\.test\.ts$/;
 
 class SlowestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
