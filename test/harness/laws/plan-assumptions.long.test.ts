@@ -62,19 +62,24 @@ function figuresAndSteps({ answer, order }: Version2Plan) {
 
 const VERDICTS = ['pass', 'inconclusive', 'fail'];
 
-describe.each(CASES)('the plan for %j', (options, smaller, quota) => {
-  it('keeps its figures and steps if an assumed value is stated', async () => {
-    const assumed = await plan(options);
-    for (const { id } of assumed.answer.assumptions.filter(({ id }) => id in STATED)) {
-      const stated = await plan({ ...options, ...STATED[id]!(options) });
-      expect(figuresAndSteps(stated), id).toEqual(figuresAndSteps(assumed));
-    }
-  });
+const NEARLY_FULL = { nodes: 120, 'database-size': '1797MiB', disk: 'gp3:10GiB', instance: 'm6i.xlarge' };
 
-  it(`is no better than that for ${JSON.stringify(smaller)}`, async () => {
-    const [large, small] = [await plan({ ...options, quota }), await plan({ ...options, quota, ...smaller })];
-    expect(VERDICTS.indexOf(small.verdict), `${small.text}\n${large.text}`).toBeLessThanOrEqual(
-      VERDICTS.indexOf(large.verdict),
-    );
-  });
-});
+describe.each([[NEARLY_FULL, { 'database-size': '1500MiB' }, undefined], ...CASES])(
+  'the plan for %j',
+  (options, smaller, quota) => {
+    it('keeps its figures and steps if an assumed value is stated', async () => {
+      const assumed = await plan(options);
+      for (const { id } of assumed.answer.assumptions.filter(({ id }) => id in STATED)) {
+        const stated = await plan({ ...options, ...STATED[id]!(options) });
+        expect(figuresAndSteps(stated), id).toEqual(figuresAndSteps(assumed));
+      }
+    });
+
+    it(`is no better than that for ${JSON.stringify(smaller)}`, async () => {
+      const [large, small] = [await plan({ ...options, quota }), await plan({ ...options, quota, ...smaller })];
+      expect(VERDICTS.indexOf(small.verdict), `${small.text}\n${large.text}`).toBeLessThanOrEqual(
+        VERDICTS.indexOf(large.verdict),
+      );
+    });
+  },
+);

@@ -44,8 +44,9 @@ export function listSteps(timeline: Timeline, current: Setup, choice: Choice, ro
   const raiseDay = remedies.find(isQuotaRaise)?.day;
   const volume = listVolumeSteps(timeline, current, choice, rows, raiseDay);
   // A cluster that is about to reject writes cannot wait for a measurement.
-  const isUrgent = current.quota.fault?.state === 'short' && !isAssumedFull(timeline.subject, current);
-  const measurement = isUrgent ? 'later-measurement' : 'measurement';
+  const measurement = current.quota.fault?.state === 'short' ? 'later-measurement' : 'measurement';
+  const rankOfMeasurement = ({ id }: Action): Rank =>
+    id === 'read-quota' && isAssumedFull(timeline.subject, current) ? 'measurement' : measurement;
   const rankOfVolumeStep = ({ id, resource }: Action): Rank => {
     if (id === 'probe-new-volume') return 'later-measurement';
     if (id === 'probe' || id === 'check-durability' || id === 'repeat-search') return measurement;
@@ -57,7 +58,7 @@ export function listSteps(timeline: Timeline, current: Setup, choice: Choice, ro
       rank: RANKS.indexOf(rankOf(action)),
     }));
   return [
-    ...ranked(listMeasurements(timeline, current, target), () => measurement),
+    ...ranked(listMeasurements(timeline, current, target), rankOfMeasurement),
     ...ranked(remedies, (action) =>
       action.id === 'free-space' && action.remedy.id === 'repair' ? 'repair' : 'remedy',
     ),
