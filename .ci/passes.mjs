@@ -69,6 +69,7 @@ const CI_PASSES = {
 
 export const PASSES = {
   ...CI_PASSES,
+  'full-lint': { ...CI_PASSES.lint, stage: 'release' },
   'server-gate': { stage: 'release' },
   'etcd-versions': {
     stage: 'release',

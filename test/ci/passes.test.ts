@@ -79,9 +79,9 @@ async function runWithStubs(failing, ...args) {
   mkdirSync(join(root, 'dist'));
   const stub = (path, text) => writeFileSync(join(root, path), `#!/bin/sh\n${text}\n`, { mode: 0o700 });
   for (const path of ['npm', 'npx', 'go', 'micromamba', '.ci/lint', '.ci/gate', 'dist/etcdmark'])
-    stub(path, `case "$0 $*" in *${failing}*) exit 1 ;; esac`);
+    stub(path, `case "$0 $* REQUIRE_PEERS=$REQUIRE_PEERS" in *${failing}*) exit 1 ;; esac`);
   stub('dpkg-query', 'echo install ok installed');
-  const env = { PATH: `${root}:${process.env.PATH}` };
+  const env = { PATH: `${root}:${process.env.PATH}`, REQUIRE_PEERS: '' };
   const { exitCode, stdout, stderr } = await execa({ cwd: root, env, reject: false })`.ci/run ${args}`;
   const summary = stdout.split('\n\n').at(-1).split('\n').slice(0, -1);
   return { exitCode, stderr, summary: summary.map((line) => line.replace(/ +\d+ s +/, ' ')) };
@@ -90,9 +90,12 @@ async function runWithStubs(failing, ...args) {
 it.each([
   ['ci', 'nothing', []],
   ['ci', '.ci/lint', ['lint']],
+  ['ci', '--probe-duration', ['start']],
+  ['ci', 'test?REQUIRE_PEERS=1', ['short']],
   ['ci', 'test:install', ['install']],
   ['ci', 'test/harness/laws/', ['plan', 'storage']],
   ['release', 'nothing', []],
+  ['release', '.ci/gate', ['server-gate']],
   ['release', 'micromamba', ['kubernetes', 'oldest-node']],
   ['release', 'follow-advice', ['etcd-versions']],
 ])('runs and reports every pass of %s if %s fails', async (stage, failing, failed) => {
@@ -102,6 +105,28 @@ it.each([
     summary: namesOf(stage).map((name) => `${name} ${failed.includes(name) ? 'FAILED' : 'passed'}`),
   });
 });
+
+it.each(['nothing', 'tsc', 'eslint', 'prettier', 'depcruise', 'knip', 'shellcheck'])(
+  'fails the lint if %s fails',
+  async (failing) => {
+    const bin = mkdtempSync(join(tmpdir(), 'etcdmark-lint-'));
+    onTestFinished(() => rmSync(bin, { recursive: true }));
+    const failIfNamed = `case "\${0##*/} $1" in *${failing}*) exit 1 ;; esac`;
+    for (const [name, text] of Object.entries({
+      npm: '',
+      npx: failIfNamed,
+      shellcheck: failIfNamed,
+      git: 'printf file',
+    }))
+      writeFileSync(join(bin, name), `#!/bin/sh\n${text}\n`, { mode: 0o700 });
+    const { exitCode } = await execa({
+      cwd: ROOT,
+      env: { PATH: `${bin}:${process.env.PATH}` },
+      reject: false,
+    })`.ci/lint --all`;
+    expect(exitCode).toBe(failing === 'nothing' ? 0 : 1);
+  },
+);
 
 it('runs the passes of CI for a pull request, and new seeds every night', () => {
   const [ci, nightly] = ['ci', 'nightly'].map((name) => parse(read(`.github/workflows/${name}.yml`)));

@@ -31,6 +31,9 @@ export type Peer =
   | 'ceph-osd'
   | 'go';
 
+/** Whether a test runs even without a program that it needs, and so fails. */
+export const ARE_PEERS_REQUIRED = Boolean(process.env['REQUIRE_PEERS']);
+
 /** The path of a program, from $ETCD, $ETCDCTL and so on, or from PATH. Undefined if it is not installed. */
 export function findPeer(peer: Peer): string | undefined {
   const named = process.env[peer.toUpperCase()];
@@ -59,7 +62,7 @@ export function describeWithPeers(peers: readonly Peer[], name: string, body: ()
   const missing = peers.filter((peer) => findPeer(peer) === undefined);
   if (missing.length === 0) {
     describe(name, body);
-  } else if (process.env['REQUIRE_PEERS']) {
+  } else if (ARE_PEERS_REQUIRED) {
     describe(name, () => {
       it(`needs ${missing.join(', ')}`, () => {
         throw new Error(`not installed: ${missing.join(', ')}`);

@@ -4,12 +4,13 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } 
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { ARE_PEERS_REQUIRED } from './peers.ts';
 
 const SSHD = '/usr/sbin/sshd';
 /** The variables that make own-processes.cjs apply to an SSH session. */
 const ISOLATION = ['NODE_OPTIONS', 'TEST_OWNER_PROCESS'];
 
-export const hasSshd = existsSync(SSHD);
+export const hasSshd = ARE_PEERS_REQUIRED || existsSync(SSHD);
 
 export interface SshHosts {
   /** Variables for a process whose `ssh` knows the names. */

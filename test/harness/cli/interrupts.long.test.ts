@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { ARE_PEERS_REQUIRED } from '../../support/peers.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { withControl } from '../../../src/harness/measure/cluster/control/index.ts';
 import { startTarget, type Target } from '../../../src/harness/measure/cluster/index.ts';
@@ -33,7 +34,7 @@ const PROBE = { kind: 'probe', partial: true };
 const MEMBER = '--members 1 --output OUTPUT';
 const GATE = 'gate --baseline bundled --profile gate/one-writer';
 const FLEET = 'fleet probe REMOTE --hosts node-1,node-2 --peer-port 23810';
-const hasFio = spawnSync('fio', ['--version']).status === 0;
+const hasFio = ARE_PEERS_REQUIRED || spawnSync('fio', ['--version']).status === 0;
 
 /** The highest `step` of a command line must be the number of steps that it announces. */
 const STOPS: Record<string, readonly Stop[]> = {

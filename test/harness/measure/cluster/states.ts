@@ -13,7 +13,7 @@ import {
   startInState,
   type StateName,
 } from '../../../support/cluster-states.ts';
-import { peerPath } from '../../../support/peers.ts';
+import { ARE_PEERS_REQUIRED, peerPath } from '../../../support/peers.ts';
 
 const LIGHT = ['--set=keys=20', '--set=rate=30', '--set=clients=3'];
 /** A preload of 21 MiB, which does not fit a quota of 16 MiB. */
@@ -167,7 +167,9 @@ export function hurriedClock() {
   return { ...clock, after: (delayMs, callback) => clock.after(delayMs / 20, callback) };
 }
 
-const NAMES = (Object.keys(TABLE) as StateName[]).filter((name) => name !== 'mixed' || existsSync(NEWER_ETCD));
+const NAMES = (Object.keys(TABLE) as StateName[]).filter(
+  (name) => name !== 'mixed' || ARE_PEERS_REQUIRED || existsSync(NEWER_ETCD),
+);
 /** The states mostly wait, so two test files share them. */
 export const ROUTE_STATES = NAMES.filter((name) =>
   /^(forwarded|balancer|proxy|learner|tls|limited|two-|small)/.test(name),
