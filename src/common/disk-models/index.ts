@@ -12,12 +12,10 @@ export { publishedMeasurements, withoutOverwrites, type PublishedMeasurement } f
 export { DISK_ALIASES, parseVolumeName, resolveDiskAlias, volumeName } from './volume-names.ts';
 export {
   instancePricePerMonth,
-  findInstanceTypes,
   PROVIDER_NAMES,
   findProvider,
   PROVIDERS,
   throughputText,
-  type InstanceResources,
   type ProviderName,
 } from './providers.ts';
 export { canAttach, listInstanceTypes } from './instance-types.ts';

@@ -392,7 +392,9 @@ const SharedPlanSchema = documentSchema('plan', {
   contents: ContentsSchema.optional(),
   settings: listOf(RecommendationSchema.pick({ setting: true, answer: true, recommended: true })),
   prices: object({ currency: text, ...fields(text.optional(), 'region', 'asOf'), sources: texts }),
-  cost: CostSchema.optional().describe('What the plan orders, in the currency of `prices`. Absent up to release 2.0.0.'),
+  cost: CostSchema.optional().describe(
+    'What the plan orders, in the currency of `prices`. Absent up to release 2.0.0.',
+  ),
   cluster: StatedClusterSchema.optional(),
   /** The name or file of the profile, if the probe can replay it. Of several `workloads`, the one that writes the most bytes. */
   profile: text.optional(),

@@ -10,7 +10,8 @@ import { planned } from '../jobs/plan/planned.ts';
 
 const GIB = 2 ** 30;
 const RUNS = Number(process.env['LAW_RUNS'] ?? 4);
-const CLOUDS = ['aws', 'gcp', 'azure'] as const;
+/** Azure's disks have no list prices. */
+const CLOUDS = ['aws', 'gcp'] as const;
 type Cloud = (typeof CLOUDS)[number];
 type Needs = Record<'sizeBytes' | 'iops' | 'mibPerS' | 'memoryBytes' | 'cpus', number>;
 

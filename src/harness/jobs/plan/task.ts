@@ -93,7 +93,13 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     objects: args.object,
     disks: own?.disks ?? named ?? (await defaultDisks(disk, args, context)),
     areDisksAssumed: (own?.disks ?? named ?? disk ?? prices) === undefined,
-    host: { given: givenHost(args), isDedicated: args.dedicatedHost, distribution: args.distribution, apiserverBytes, apiserverCpus },
+    host: {
+      given: givenHost(args),
+      isDedicated: args.dedicatedHost,
+      distribution: args.distribution,
+      apiserverBytes,
+      apiserverCpus,
+    },
     provider,
     managed,
     prices,
@@ -124,7 +130,14 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   return {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
-    ...definedOf({ growthPerYear, history: trend?.history, previous: same?.previous, identity, diskComparison, cost: orderCost(plan) }),
+    ...definedOf({
+      growthPerYear,
+      history: trend?.history,
+      previous: same?.previous,
+      identity,
+      diskComparison,
+      cost: orderCost(plan),
+    }),
     options: definedOf({
       disk: managed ? undefined : args.disk,
       distribution: args.distribution,

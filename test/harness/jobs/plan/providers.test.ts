@@ -1,34 +1,20 @@
 /** The choice within one provider, and the machine that passes on the speed of the volume. */
 import { expect, it } from 'vitest';
-import { findInstanceTypes, PROVIDERS } from '../../../../src/common/disk-models/index.ts';
-import { cpusFor, chooseInstance } from '../../../../src/harness/rules/planning/instance.ts';
+import { listInstanceTypes } from '../../../../src/common/disk-models/index.ts';
 import { chooseBestDisks } from '../../../../src/harness/rules/planning/chosen.ts';
 import { runCli } from '../../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
 
 const save = fileSaver();
-const SMALL = { cpus: 2, memoryBytes: 2 ** 31, iops: 3000, mibPerS: 40 };
-
-it.each([
-  ['aws', {}, ['m7i.large', 'm6in.large']],
-  // m7i.xlarge sustains 149 MiB/s.
-  ['aws', { cpus: 4, mibPerS: 175 }, ['m6in.xlarge', 'm7i.2xlarge']],
-  ['aws', { memoryBytes: 2 ** 35 }, ['m7i.2xlarge', 'm6in.2xlarge']],
-  ['gcp', { iops: 15_001 }, ['n2-standard-16']],
-  ['azure', { mibPerS: 106 }, ['Standard_D4s_v6']],
-  ['azure', { iops: 1e6 }, []],
-] as const)('selects %s instance types that meet the requirements %j', (provider, need, types) => {
-  expect(findInstanceTypes(provider, { ...SMALL, ...need }).map(({ name }) => name)).toEqual(types);
-});
 
 it.each([
   ['azure', 'azure-premium-v2:16100iops', 16_100, 'Standard_D8s_v6'],
   ['azure', 'azure-p30', 16_100, 'Standard_D16s_v6'],
   ['gcp', 'pd-ssd', 25_000, 'n2-standard-16'],
   ['gcp', 'pd-balanced', 25_000, 'n2-standard-32'],
-] as const)('chooses the %s instance type by its IOPS limit for the disk type %s', (provider, disk, iops, type) => {
-  const deployment = { diskName: disk, writtenBytesPerYear: 0, members: 3, prices: PROVIDERS[provider].prices };
-  expect(chooseInstance(provider, { ...SMALL, iops }, deployment).types).toEqual([type]);
+] as const)('lists the %s instance types with their IOPS limit for the disk type %s', (provider, disk, iops, type) => {
+  const family = listInstanceTypes(provider, disk).filter((each) => /^(n2-standard|Standard_D\d+s_v6)/.test(each.type));
+  expect(family.find((each) => each.iops >= iops)!.type).toBe(type);
 });
 
 it('chooses the cheapest Google Cloud disk, regardless of the order in --disk', async () => {
@@ -102,15 +88,3 @@ it('recommends under 3,000 IOPS for one node', async () => {
   const { order } = await planned('--nodes=1');
   expect([order.minimum!.iops < 1000, order.iops < 3000]).toEqual([true, true]);
 });
-
-it.each([
-  [0.2, 8, 1, 2],
-  [0.2, 16, 1, 4],
-  [1.1, 8, 2, 4],
-  [1.9, 32, 2, 8],
-])(
-  'bursts that use %d CPUs and %i GiB of memory need at least %i CPUs, with %i recommended',
-  (usedCpus, memoryGiB, minimum, recommended) => {
-    expect(cpusFor({ usedCpus, targetCpus: 2 * usedCpus }, memoryGiB * 2 ** 30)).toEqual({ minimum, recommended });
-  },
-);

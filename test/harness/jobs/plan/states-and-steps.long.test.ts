@@ -320,13 +320,8 @@ describe('the lower snapshot count of a new cluster', () => {
     const options = '--nodes 140 --jobs 100 --provider aws --etcd-version 3.5';
     const light = await plan(`${options} --set job-duration=6m`);
     const newer = await plan('--nodes 140 --jobs 100 --provider aws --set job-duration=6m');
-    expect([light.host.type, action(light, 'snapshot-count').resource]).toEqual([
-      newer.host.type,
-      'memoryBytes',
-    ]);
-    expect(light.cost.items[0].pricePerMonth).toBeLessThanOrEqual(
-      (await plan(options)).cost.items[0].pricePerMonth,
-    );
+    expect([light.host.type, action(light, 'snapshot-count').resource]).toEqual([newer.host.type, 'memoryBytes']);
+    expect(light.cost.items[0].pricePerMonth).toBeLessThanOrEqual((await plan(options)).cost.items[0].pricePerMonth);
   });
 });
 

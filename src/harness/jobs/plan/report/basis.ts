@@ -1,5 +1,12 @@
 /** The sentences below a plan's headline: the database's size, and at most one assumption that decides. */
-import { capitalize, formatBytes, formatCount, formatMonth, formatSeconds, pluralize } from '../../../base/format/figures.ts';
+import {
+  capitalize,
+  formatBytes,
+  formatCount,
+  formatMonth,
+  formatSeconds,
+  pluralize,
+} from '../../../base/format/figures.ts';
 import type { Guess } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import { sum } from '../../../base/stats/index.ts';

@@ -6,12 +6,7 @@ import { sum } from '../../../base/stats/index.ts';
 import { orderCost } from './cost.ts';
 import { fromText, RESOURCE_WORDS } from './rows.ts';
 import { changeText, whenText } from './steps.ts';
-import {
-  hasAnswer,
-  orderedHost,
-  plannedSize,
-  recommendedDisk,
-} from '../../../report/parts/stored-plan.ts';
+import { hasAnswer, orderedHost, plannedSize, recommendedDisk } from '../../../report/parts/stored-plan.ts';
 import { type Columns, type CsvTable, tabulate } from '../../../report/csv/table.ts';
 
 export function planTable(plan: Plan): CsvTable {

@@ -100,14 +100,14 @@ function hardwareSection(plan: Plan): Blocks {
         'Minimum speed',
         minimum && `${speedText(plan, minimum)}, without any margin. A probe fails a volume with less.`,
       ],
-      [
-        'Instance limits',
-        sustained && `At least ${speedText(plan, sustained)} without burst credits.`,
-      ],
+      ['Instance limits', sustained && `At least ${speedText(plan, sustained)} without burst credits.`],
       ['Tested', headroom && `The run sustained ${headroomText(headroom)}`],
       ['Probed limit', measuredLimit?.growthFactor ? `The volume sustains ${measuredLimit.text}.` : undefined],
       ['Peer RTT', ifKnown(cluster?.leastWriteMs, (ms) => `Each write takes at least ${formatMs(ms)}.`)],
-      ['Prices', !hasCostTable && disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? pricesText(plan) : undefined],
+      [
+        'Prices',
+        !hasCostTable && disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? pricesText(plan) : undefined,
+      ],
     ]),
     workloadTable(plan),
   );

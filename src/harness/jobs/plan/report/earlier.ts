@@ -37,10 +37,8 @@ export function earlierSummary(plan: Version1Plan): Blocks {
   const text = plan.text ?? (disk ? `${disk.name}: ${disk.text}.` : 'No disk is sufficient.');
   const steps = plan.outlook.steps.map(({ text, command }) => ({ text, code: command }));
   const needs = `${formatBytes(diskSizeBytes)}, ${speedText(plan, order)} per member, on ${order.cpus} vCPUs and ${formatBytes(machineMemoryBytes)}.`;
-  return layOut(
-    plan,
-    { text, detail: databaseText(plan) },
-    (hasHints) => [[requirementsTable(plan), list(steps, 'steps')],
+  return layOut(plan, { text, detail: databaseText(plan) }, (hasHints) => [
+    [requirementsTable(plan), list(steps, 'steps')],
     [
       ['Needs', plan.managed || plan.requirements ? undefined : needs],
       ['Settings', plan.managed ? undefined : settingsText(plan)],
@@ -52,8 +50,8 @@ export function earlierSummary(plan: Version1Plan): Blocks {
       ],
       ...listWarnings(plan, hasHints),
       ['Next', `An earlier release made this plan on ${plan.horizon.from}. Plan again before you buy.`],
-    ]],
-  );
+    ],
+  ]);
 }
 
 /** The table of release 1.7.0. */

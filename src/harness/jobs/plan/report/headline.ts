@@ -168,7 +168,8 @@ function fitsText(plan: AnsweredPlan): string {
   const until = grows(plan) ? `through ${formatMonth(plan.horizon.until)}` : 'without growth';
   const unknown = listUnknown(plan);
   if (unknown.length > 0) {
-    const nounOf = (row: AnswerRow): string => partOf(row) === 'disk' ? 'disk' : row.resource === 'cpus' ? 'CPU use' : RESOURCE_WORDS[row.resource].noun;
+    const nounOf = (row: AnswerRow): string =>
+      partOf(row) === 'disk' ? 'disk' : row.resource === 'cpus' ? 'CPU use' : RESOURCE_WORDS[row.resource].noun;
     if (findAction(plan, 'read-quota'))
       return `${subjectWith(plan, 'may fit', 'may fit')} ${until}: look up the quota first.`;
     const database = findAction(plan, 'measure-other-etcd') ? 'other etcd' : 'database';

@@ -95,7 +95,10 @@ function uncheckedText(plan: AnsweredPlan, hasHints: boolean): string | undefine
   ];
   const host = joined(size, ', ');
   const hint = (option: string): string => (hasHints ? ` (${option})` : '');
-  return joined([disk && `The disk needs ${disk}${hint('--disk')}.`, host && `The hosts need ${host}${hint('--instance')}.`], ' ');
+  return joined(
+    [disk && `The disk needs ${disk}${hint('--disk')}.`, host && `The hosts need ${host}${hint('--instance')}.`],
+    ' ',
+  );
 }
 
 function jobLimitText(plan: AnsweredPlan): string | undefined {
@@ -121,7 +124,9 @@ function listAssumptions(plan: AnsweredPlan): { text: string; isDeciding?: boole
     text: id === 'keep-finished' ? `${text} (off by default)` : text,
     isDeciding: isDeciding === true || id === 'growth',
   }));
-  const ofHost = findInstanceType(host?.type ?? '')?.isBurstable ? [{ text: 'Unlimited CPU credits', isDeciding: true }] : [];
+  const ofHost = findInstanceType(host?.type ?? '')?.isBurstable
+    ? [{ text: 'Unlimited CPU credits', isDeciding: true }]
+    : [];
   return [...stored, ...ofHost]
     .filter(({ isDeciding }) => isDeciding || answer.actions.length === 0)
     .sort((a, b) => Number(b.isDeciding) - Number(a.isDeciding));

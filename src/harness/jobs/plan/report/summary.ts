@@ -42,7 +42,11 @@ export function describePlanSummary(plan: AnsweredPlan): Blocks {
 }
 
 /** A page has the settings on a card beside the tables, and not among the lines. Its hints follow further down. */
-export function layOut(plan: Plan, head: Omit<AnswerBlock, 'subject'>, describeBody: (hasHints: boolean) => [tables: Blocks, lines: readonly Fact[]]): Blocks {
+export function layOut(
+  plan: Plan,
+  head: Omit<AnswerBlock, 'subject'>,
+  describeBody: (hasHints: boolean) => [tables: Blocks, lines: readonly Fact[]],
+): Blocks {
   const [tables, lines] = describeBody(true);
   const [pageTables, pageLines] = describeBody(false);
   const shared = {

@@ -228,7 +228,9 @@ function* aboutHost({ subject: { isOrder }, timeline, target, rows }: Solution):
   if (sharing === undefined) return;
   const demands = timeline.demands(target);
   const size = rows.filter(({ resource }) => resource === 'cpus' || resource === 'memoryBytes');
-  const deciding = isOrder ? size : size.filter((row) => isLacking(row) || (row.resource === 'cpus' && row.state === 'unknown'));
+  const deciding = isOrder
+    ? size
+    : size.filter((row) => isLacking(row) || (row.resource === 'cpus' && row.state === 'unknown'));
   if (deciding.some(({ resource }) => demands.some((demand) => restsOnTable(resource, demand, sharing)))) {
     const nodes = Math.max(...demands.map((demand) => demand.nodes));
     yield { id: 'published-sizing', name: publishedSizing(nodes, sharing.distribution).name, nodes, isDeciding: true };

@@ -1,6 +1,13 @@
 /** Sizes and judges the candidate disks, and chooses the volume to keep, to upgrade to or to order. */
 import { GIB } from '../../../../../common/base/byte-units.ts';
-import { findProvider, parseVolumeName, type ProviderName } from '../../../../../common/disk-models/index.ts';
+import {
+  canAttach,
+  findProvider,
+  listInstanceTypes,
+  parseVolumeName,
+  type ProviderName,
+  PROVIDERS,
+} from '../../../../../common/disk-models/index.ts';
 import { STATE_VERDICTS } from '../../rules/answer.ts';
 import { applyRules, type Setup, stateOf, type Volume } from '../../rules/check.ts';
 import { type JudgedDiskOption, chooseBestDisks } from '../../../../rules/planning/chosen.ts';
@@ -13,6 +20,7 @@ import type { Sizing } from '../../../../results/run/index.ts';
 import { orderHost, withPrice } from '../choose-host.ts';
 import type { Timeline } from '../demand.ts';
 import { findScale } from '../search.ts';
+import type { Subject } from '../subject.ts';
 import { coveringNeed, coveringOffer, coveringVolume, maxBy } from './covering.ts';
 import type { PricedLoad, SizedDisk } from './disks.ts';
 import { chooseUpgrade } from './upgrade.ts';
@@ -63,7 +71,9 @@ export function chooseVolume(timeline: Timeline, settings: Setup, sizing: Sizing
   const priced = loads.map((load) => ({ load, members: today.cluster.members, prices }));
   const models = options.disks.map((disk) => coveringVolume(disk, loads, hasVolume));
   const present = hasVolume ? assessVolume(models[0]!, loads) : undefined;
-  const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) ? chooseUpgrade(models[0]!, priced) : undefined;
+  const larger = present?.lacks.some(({ isAssumed }) => !isAssumed)
+    ? chooseUpgrade(models[0]!, priced, listPossibleHosts(subject, models[0]!.name))
+    : undefined;
   const all = [...models, ...(larger ? [larger] : [])].map((model, i): PlannedDisk => {
     // Only a probed disk can do worse under today's load than at the horizon.
     const month = model.confidence === 'measured' ? undefined : horizon.months;
@@ -72,7 +82,7 @@ export function chooseVolume(timeline: Timeline, settings: Setup, sizing: Sizing
   });
   const [chosen, ...tied] = chooseBestDisks(
     all.map(({ offer }) => offer),
-    (offer) => orderPrice(timeline, settings, offer),
+    (offer) => rankedPrice(timeline, settings, offer),
   );
   const isProduct = chosen !== undefined && chosen.confidence !== 'measured';
   const best = all.find(({ offer }) => offer === chosen);
@@ -110,11 +120,26 @@ export function chooseVolume(timeline: Timeline, settings: Setup, sizing: Sizing
   };
 }
 
-/** A disk decides which hosts can attach it and how fast they are, so an order at one provider compares the sums. */
-function orderPrice(timeline: Timeline, setup: Setup, { name, pricePerMonth }: JudgedDiskOption): number | null {
+/** The user's instance type, or else every type that can attach the disk. */
+function listPossibleHosts({ options }: Subject, diskName: string): string[] {
+  const [given, provider] = [options.host?.given?.type, findProvider([diskName])];
+  if (given !== undefined) return [given];
+  return provider === undefined ? [] : listInstanceTypes(provider, diskName).map(({ type }) => type);
+}
+
+/**
+ * What ranks a provider's disks. A disk decides which hosts can attach it and how fast they are, so an order compares the sums. Hosts of an
+ * unknown type are assumed to attach the provider's first disk, and a disk that some of those cannot attach ranks last.
+ */
+function rankedPrice(timeline: Timeline, setup: Setup, { name, pricePerMonth }: JudgedDiskOption): number | null {
   const { subject } = timeline;
-  if (!subject.isOrder || subject.options.provider === undefined || pricePerMonth === null) return pricePerMonth;
-  const host = orderHost(timeline, setup, subject.provider, name);
+  const { provider } = subject.options;
+  if (provider === undefined || pricePerMonth === null) return pricePerMonth;
+  if (!subject.isOrder) {
+    const types = listPossibleHosts(subject, PROVIDERS[provider].disks[0]!);
+    return types.every((type) => canAttach(type, name)) ? pricePerMonth : null;
+  }
+  const host = orderHost(timeline, setup, provider, name);
   return pricePerMonth + (withPrice(host, subject).pricePerMonth ?? UNPRICED_HOSTS_PER_MONTH);
 }
 

@@ -110,7 +110,8 @@ const FASTEST_GP2_GIB = 5_334;
 /** The smallest sufficient gp2 volume, if any. Its size determines both its performance and whether its burst credits last. */
 function enlargedGp2(fromGiB: number, load: DiskLoad): SizedDisk | undefined {
   const gp2Volume = (tens: number): SizedDisk => sizeDisk(findDiskModel(`gp2:${10 * tens}GiB`), load, true);
-  const isEnough = (tens: number): boolean => shortfalls(gp2Volume(tens), load, 10 * tens * GIB).every(({ isAssumed }) => isAssumed);
+  const isEnough = (tens: number): boolean =>
+    shortfalls(gp2Volume(tens), load, 10 * tens * GIB).every(({ isAssumed }) => isAssumed);
   const tens = firstTrue(Math.ceil(fromGiB / 10), Math.ceil(FASTEST_GP2_GIB / 10), isEnough);
   return fromGiB < FASTEST_GP2_GIB && isEnough(tens) ? gp2Volume(tens) : undefined;
 }

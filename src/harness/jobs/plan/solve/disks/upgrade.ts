@@ -1,20 +1,31 @@
 /** Chooses the volume that replaces one that falls short, or that costs far more than the load requires. */
-import { findDiskModel, findProvider, parseVolumeName, PROVIDERS } from '../../../../../common/disk-models/index.ts';
+import {
+  canAttach,
+  findDiskModel,
+  findProvider,
+  parseVolumeName,
+  PROVIDERS,
+} from '../../../../../common/disk-models/index.ts';
 import { isProbablySlow, isRecommendable } from '../../../../rules/planning/fit.ts';
 import { coveringOffer, coveringUpgrade, coveringVolume } from './covering.ts';
 import { type PricedLoad, provisionVolume, type SizedDisk } from './disks.ts';
 
 /**
- * The cheapest sufficient volume of the same provider that is no smaller and no less durable. The current type wins a tie, and if prices are
- * unknown. Undefined if there is none.
+ * The cheapest sufficient volume of the same provider that is no smaller and no less durable, and that all of `hostTypes` can attach. The
+ * current type wins a tie, and if prices are unknown. Undefined if there is none.
  */
-export function chooseUpgrade(current: SizedDisk, priced: readonly PricedLoad[]): SizedDisk | undefined {
+export function chooseUpgrade(
+  current: SizedDisk,
+  priced: readonly PricedLoad[],
+  hostTypes: readonly string[],
+): SizedDisk | undefined {
   const loads = priced.map(({ load }) => load);
   const enlarged = coveringUpgrade(current, loads);
   const { durabilityPercent = 0 } = coveringOffer(current, priced);
   const { product } = parseVolumeName(current.name);
   const others = listAlternatives(current, priced).filter((disk) => {
-    if (parseVolumeName(disk.name).product === product) return false;
+    if (parseVolumeName(disk.name).product === product || !hostTypes.every((type) => canAttach(type, disk.name)))
+      return false;
     const offer = coveringOffer(disk, priced);
     return isRecommendable(offer) && !isProbablySlow(offer) && (offer.durabilityPercent ?? 0) >= durabilityPercent;
   });

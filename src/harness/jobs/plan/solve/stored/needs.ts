@@ -78,7 +78,9 @@ export function describeNeeds(setups: Setups): ComputedNeeds {
     pods: largest.cluster.pods,
     ...coveringUsage(today.map(({ cluster, overhead }) => estimateUsage(cluster, overhead))),
     ...maintenanceFields(planMaintenance(database, speed)),
-    ...(workloads.length > 1 && { workloads: demands.map((demand) => summarizeWorkload(demand, sizedFor?.savedS, host.sharing)) }),
+    ...(workloads.length > 1 && {
+      workloads: demands.map((demand) => summarizeWorkload(demand, sizedFor?.savedS, host.sharing)),
+    }),
     diskSizeBytes: sizeBytes,
     machineMemoryBytes: host.memoryBytes,
     disks: offers,
@@ -130,7 +132,11 @@ function largestDatabase(all: readonly Workload[]): ModeledDatabase {
   return maxBy(databases, (database) => database(readValue).fileBytes);
 }
 
-function summarizeWorkload(demand: WorkloadDemand, savedS: number | undefined, sharing: Sharing | undefined): WorkloadNeeds {
+function summarizeWorkload(
+  demand: WorkloadDemand,
+  savedS: number | undefined,
+  sharing: Sharing | undefined,
+): WorkloadNeeds {
   const { databaseBytes, walBytesPerS } = demand.disk();
   const { iops, mibPerS } = diskNeed(demand.disk(), savedS);
   const { cpus, memoryBytes: machineMemoryBytes } = neededHost([demand], sharing);
