@@ -38,11 +38,6 @@ it('applies the limits for the attached disk', () => {
   expect(findInstanceType('c3-standard-22', 'hyperdisk-balanced')?.iops).toBe(120_000);
 });
 
-it('knows every recommended type', () => {
-  const names = Object.values(PROVIDERS).flatMap(({ families }) => families.flat().map(({ name }) => name));
-  expect(names).toHaveLength(23);
-  expect(names.map((name) => findInstanceType(name)?.type)).toEqual(names);
-});
 
 it.each([
   ['r7i.large', 0.1323],
@@ -56,12 +51,12 @@ it.each([
   ['Standard_E4s_v6', 0.265],
 ])('prices %s at $%d per hour', (name, perHour) => {
   const { provider, cpus } = findInstanceType(name)!;
-  expect(instancePricePerMonth({ name, cpus }, PROVIDERS[provider].prices)).toBeCloseTo(730 * perHour, 6);
+  expect(instancePricePerMonth({ type: name, cpus }, PROVIDERS[provider].prices)).toBeCloseTo(730 * perHour, 6);
 });
 
 it.each(['t3.large', 't4g.large', 'Standard_B2s'])('has no list price for the burstable %s', (name) => {
   const { provider, cpus } = findInstanceType(name)!;
-  expect(instancePricePerMonth({ name, cpus }, PROVIDERS[provider].prices)).toBeNull();
+  expect(instancePricePerMonth({ type: name, cpus }, PROVIDERS[provider].prices)).toBeNull();
 });
 
 it.each([

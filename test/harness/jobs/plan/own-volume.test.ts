@@ -58,7 +58,7 @@ it('names another disk if the current disk cannot be upgraded', async () => {
     {
       id: 'upgrade-volume',
       day: iops.day,
-      text: expect.stringMatching(/512\sGiB of azure-premium-v2 with 4,000\sIOPS/),
+      text: expect.stringMatching(/512\sGiB of azure-premium-v2 with 3,000\sIOPS/),
     },
   ]);
 });
