@@ -1,5 +1,5 @@
 /** The providers' on-demand list prices. A disk or an instance type that is missing here has an unknown price. */
-import type { PriceList } from './volume-types.ts';
+import { MIB_PER_MB, type PriceList } from './volume-types.ts';
 
 /** Providers bill a month as 730 hours. */
 export const HOURS_PER_MONTH: number = 730;
@@ -60,13 +60,14 @@ const AZURE_V6_PER_HOUR: Readonly<Record<string, number>> = {
 export const AZURE_PRICES: PriceList = {
   currency: 'USD',
   region: 'Azure eastus',
-  asOf: '2026-10',
+  asOf: 'late 2026',
   sources: [
     'Microsoft, on-demand instance prices as Karpenter lists them, 2026-10: https://github.com/Azure/karpenter-provider-azure/blob/24007299b01b/pkg/providers/pricing/zz_generated.pricing.go',
+    'Prices of Premium SSD v2 as Infracost reports them, 2026-09: https://github.com/justminime/infracost/blob/4b7175950f6a/internal/providers/terraform/azure/testdata/managed_disk_test/managed_disk_test.golden',
   ],
   perCpuHour: { Standard_Ds_v5: 0.048, Standard_Es_v5: 0.063 },
   perInstanceMonth: Object.fromEntries(
     Object.entries(AZURE_V6_PER_HOUR).map(([size, perHour]) => [`Standard_${size}`, perHour * HOURS_PER_MONTH]),
   ),
-  disks: {},
+  disks: { 'azure-premium-v2': { perGiB: 0.0803, perIops: 0.00511, perMiBPerS: 0.04015 / MIB_PER_MB } },
 };

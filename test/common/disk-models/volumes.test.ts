@@ -182,3 +182,18 @@ it('lets only gp3 and io2 volumes accumulate one second of unused IOPS and throu
     'io2:5000iops 1',
   ]);
 });
+
+it.each([
+  ['azure', 'azure-premium-v2:10752GiB:6000iops:500MB/s', 863.39 + 15.33 + 15.06],
+  ['gcp', 'hyperdisk-balanced:100GiB:5000iops:240MiB/s', 8 + 10 + 4],
+] as const)('has the %s list price of %s', (provider, name, perMonth) => {
+  const { product, type, given } = parseVolumeName(name);
+  const price = PROVIDERS[provider].prices.disks[product]!;
+  expect(pricePerMonth(price, smallestVolume(type!, given), type)).toBeCloseTo(perMonth, 1);
+});
+
+it('rejects a Hyperdisk with too little throughput for its IOPS', () => {
+  expect(() => findDiskModel('hyperdisk-balanced:64000iops:140MiB/s')).toThrow(
+    'needs at least 250 MiB/s for 64,000 IOPS',
+  );
+});

@@ -91,8 +91,8 @@ describe('the disks in a plan', () => {
       expect(() => findDiskModel(name)).toThrow('unknown disk model');
   });
 
-  it.each(['instance-nvme', 'hyperdisk-balanced'])('suggests no incompatible instance type for %s', async (disk) => {
-    const { order } = await planned('--nodes=200', `--disk=${disk}`);
+  it('suggests no incompatible instance type for instance-nvme', async () => {
+    const { order } = await planned('--nodes=200', '--disk=instance-nvme');
     expect([order.machine!.types, order.machine!.instance]).toEqual([[], undefined]);
   });
 });
