@@ -4,7 +4,7 @@ import type { Input } from '../../rules/estimate/estimate.ts';
 import { MONTH_S } from '../../rules/estimate/growth.ts';
 import type { PlanOptions } from './solve/subject.ts';
 import type { Plan } from '../../results/plan.ts';
-import type { SourceDoubt } from './rules/answer.ts';
+import type { SourceDoubt } from '../../rules/estimate/cluster.ts';
 import { growthText } from '../../rules/sizing.messages.ts';
 import type { PlanArguments } from './options.ts';
 import type { Trend } from './measure/from-history.ts';

@@ -9,7 +9,13 @@ import { sum } from '../../base/stats/index.ts';
 import { PODS_PER_NODE } from '../../workload/index.ts';
 import type { Compaction } from '../../results/current-state.ts';
 import { APISERVER_COMPACTION } from '../planning/compaction.ts';
-import type { SourceDoubt } from '../../jobs/plan/rules/answer.ts';
+import type { Ruling } from '../ruling.ts';
+
+/** Why the measured sizes cannot show that the quota lasts. */
+export type SourceDoubt =
+  | Ruling<'check-cluster'>
+  | Ruling<'check-scraping', { ageS: number }>
+  | Ruling<'check-growth', { bytesPerS: number; fillsInS: number }>;
 
 /** A number computed from figures. It reads them through `read`, so that an estimate can vary them. */
 export type Quantity = (read: Read) => number;

@@ -20,8 +20,7 @@ const BACKUP: Wording<BackupRuling, string> = {
 };
 
 const NOT_VERIFIED = 'The checksum was not verified (--skip-hash-check), so changed values would go unnoticed.';
-const NO_SPACE =
-  'The backup has a NOSPACE alarm, so a restored cluster rejects writes until you disarm it.';
+const NO_SPACE = 'The backup has a NOSPACE alarm, so a restored cluster rejects writes until you disarm it.';
 
 export function describeBackupRuling(
   ruling: BackupRuling,

@@ -5,6 +5,7 @@ import type { Resources, Verdict } from '../../../results/run/index.ts';
 import type { Ruling } from '../../../rules/ruling.ts';
 import type { FitRuling } from '../../../rules/planning/fit.ts';
 import type { Remedy } from './remedies.ts';
+import type { SourceDoubt } from '../../../rules/estimate/cluster.ts';
 
 export const STATE_VERDICTS: Readonly<Record<State, Verdict>> = {
   fits: 'pass',
@@ -30,12 +31,6 @@ export function isLacking({ state, needsOnlySetting }: Pick<AnswerRow, 'state' |
 export function answerState(rows: readonly AnswerRow[]): State {
   return worstState(rows.map(({ state, needsOnlySetting }) => (needsOnlySetting ? 'fits' : state)));
 }
-
-/** Why the measured sizes cannot show that the quota lasts. */
-export type SourceDoubt =
-  | Ruling<'check-cluster'>
-  | Ruling<'check-scraping', { ageS: number }>
-  | Ruling<'check-growth', { bytesPerS: number; fillsInS: number }>;
 
 /** What to do. Prices are for all members. */
 export type Step =

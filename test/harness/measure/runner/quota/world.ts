@@ -82,7 +82,10 @@ export class World implements AsyncDisposable {
   /** The user's keys with their values, revisions and leases, and all leases of the cluster. */
   async readUserData() {
     const { kvs } = JSON.parse(await this.etcdctl('get --prefix /user/ --write-out json'));
-    return { kvs: kvs.map((kv) => ({ ...kv, value: hash('sha256', kv.value) })), leases: await this.etcdctl('lease list') };
+    return {
+      kvs: kvs.map((kv) => ({ ...kv, value: hash('sha256', kv.value) })),
+      leases: await this.etcdctl('lease list'),
+    };
   }
 
   /** etcd checks its quota at a write, against the size at the last commit. A snapshot forces a commit. */
