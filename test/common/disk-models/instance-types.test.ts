@@ -38,7 +38,6 @@ it('applies the limits for the attached disk', () => {
   expect(findInstanceType('c3-standard-22', 'hyperdisk-balanced')?.iops).toBe(120_000);
 });
 
-
 it.each([
   ['r7i.large', 0.1323],
   ['m6in.xlarge', 0.27846],

@@ -88,7 +88,7 @@ describe.each(INPUTS)('the answer for %j', (options) => {
       const { disks, host } = await plan({ ...options, ...change });
       if (change.disk) return disks[0].pricePerMonth;
       const { prices } = PROVIDERS[findInstanceType(host.type).provider];
-      return 3 * instancePricePerMonth({ name: host.type, cpus: host.cpus }, prices);
+      return 3 * instancePricePerMonth({ type: host.type, cpus: host.cpus }, prices);
     };
     for (const action of actions.filter(({ addedPricePerMonth }) => addedPricePerMonth !== undefined)) {
       const change = optionsAfter(action, result);

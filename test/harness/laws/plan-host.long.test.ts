@@ -26,9 +26,10 @@ describe.each(CLUSTERS)('a plan for %s %s', (size, rest) => {
     const ordered = await first();
     const { basis, has } = ordered.answer.rows[0];
     const quota = basis === 'recommended' ? `--quota=${has}` : '';
-    const owned = await plan(
-      `${size} ${rest} ${quota} --disk=${ordered.order.volume} --instance=${ordered.host.type} --dedicated-host`,
-    );
+    // A measured cluster has hosts, so its plan gives only the size that they need.
+    const { type, cpus, memoryBytes } = ordered.host;
+    const host = type ? `--instance=${type}` : `--cpus=${cpus} --memory=${memoryBytes / GIB}GiB`;
+    const owned = await plan(`${size} ${rest} ${quota} --disk=${ordered.order.volume} ${host} --dedicated-host`);
     // The first plan then gives the memory as a range.
     const isOpen = asksForBackup(owned) && ordered.answer.unseenMemoryBytes > 0 && ordered.verdict === 'pass';
     expect([owned.verdict, owned.host.next]).toEqual([isOpen ? 'inconclusive' : ordered.verdict, undefined]);
@@ -61,7 +62,7 @@ it.each([
   [`${WRITER} --etcd-version 3.6`, 'fits', []],
   ['--provider eks --set system=tekton --jobs 104', 'unknown', ['measure-database']],
   ['--nodes 120 --jobs 300 --disk gp3', 'short', ['raise-quota', 'measure-database']],
-  ['--nodes 3000 --growth 0 --instance m7i.xlarge --etcd-version 3.6', 'short', ['raise-quota', 'larger-host', 'measure-database']],
+  ['--nodes 3000 --growth 0 --instance m7i.xlarge --etcd-version 3.6', 'short', ['raise-quota', 'larger-host', 'measure-control-plane', 'measure-database']],
   ['--nodes 800 --instance r6i.large --dedicated-host', 'unknown', ['measure-database']],
   ['--nodes 800 --instance r6i.large --dedicated-host --quota 4GiB', 'fits', []],
   ['--nodes 2000 --distribution openshift --cpus 32 --memory 128GiB --disk gp3', 'unknown', ['measure-control-plane']],
@@ -97,24 +98,24 @@ it.each(['--instance=m9.huge', '--cpus=4', '--instance=m6i.large --provider=gcp'
   expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/--cpus\s+and\s+--memory/)]);
 });
 
-it('exports the verdict and the cost', async () => {
+it('exports the verdict, and no total for a plan that orders nothing', async () => {
   expect(await render(await plan('--nodes=400 --disk=gp3'), 'csv')).toMatch(
-    /Plan verdict.*Total cost[^]*,pass,0,pass,2.4,223/,
+    /Plan verdict.*Total cost[^]*,pass,0,pass,2.4,,/,
   );
 });
 
 it.each([
-  ['cpus', 2000, 20_000, 6e9, '--instance r6i.large --distribution rke2'],
-  ['memoryBytes', 100, 3000, 4.2e9, '--instance m6i.large --what-if pods=11000'],
-])('runs out of %s beside a measured kube-apiserver', async (resource, nodes, pods, bytes, flags) => {
+  ['cpus', 'unknown', 2000, 20_000, 6e9, '--instance r6i.large --distribution rke2'],
+  ['memoryBytes', 'tight', 100, 3000, 4.2e9, '--instance m6i.large --what-if pods=11000'],
+])('judges %s as %s beside the memory of a kube-apiserver', async (resource, expected, nodes, pods, bytes, flags) => {
   const counts = Object.entries({ nodes, pods }).map(
     ([name, n]) => `apiserver_storage_objects{resource="${name}"} ${n}\n`,
   );
   const file = save('metrics.txt', `${counts.join('')}process_resident_memory_bytes ${bytes}\n`);
   const { verdict, answer } = await plan(`--apiserver ${file} --growth 0% ${flags}`);
-  expect([verdict, answer.rows.filter(({ state }) => state === 'tight')]).toMatchObject([
+  expect([verdict, answer.rows.slice(1).filter(({ state }) => state !== 'fits')]).toMatchObject([
     'inconclusive',
-    [{ resource }],
+    [{ resource, state: expected }],
   ]);
 });
 

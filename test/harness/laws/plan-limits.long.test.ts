@@ -51,13 +51,14 @@ it.each(['gp3-busy', 'azure-p30'])('claims no limit for %s, whose latency is in 
 });
 
 describe('the parts of an order', () => {
-  it.each(['--nodes=20 --churn=90/s --disk=pd-ssd:20GB', '--jobs=600 --provider=gcp', '--jobs=600 --provider=azure'])(
-    'include an instance that can use the recommended speed: %s',
-    async (flags) => {
-      const { order } = await plan(`${flags} --growth=0`);
-      for (const key of ['iops', 'mibPerS']) expect(order.machine.instance[key]).toBeGreaterThanOrEqual(order[key]);
-    },
-  );
+  it.each([
+    '--nodes=20 --churn=90/s --disk=pd-ssd:20GB --instance=n2-standard-2',
+    '--jobs=600 --provider=gcp',
+    '--jobs=600 --provider=azure',
+  ])('include an instance that can use the recommended speed: %s', async (flags) => {
+    const { order } = await plan(`${flags} --growth=0`);
+    for (const key of ['iops', 'mibPerS']) expect(order.machine.instance[key]).toBeGreaterThanOrEqual(order[key]);
+  });
 
   it.each([
     ['--peer-rtt-ms=30', 'pass'],

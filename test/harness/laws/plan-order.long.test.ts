@@ -4,14 +4,13 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { PROVIDERS } from '../../../src/common/disk-models/index.ts';
 import { canAttach, INSTANCE_FAMILIES, instanceTypesOf } from '../../../src/common/disk-models/instance-types.ts';
 import { VOLUME_TYPES, type VolumeType } from '../../../src/common/disk-models/volume-types.ts';
-import { render } from '../../../src/harness/jobs/reports.ts';
+import { render } from '../../../src/harness/index.ts';
 import type { Version2Plan } from '../../../src/harness/results/plan.ts';
 import { planned } from '../jobs/plan/planned.ts';
 
 const GIB = 2 ** 30;
 const RUNS = Number(process.env['LAW_RUNS'] ?? 4);
-/** Azure's disks have no list prices. */
-const CLOUDS = ['aws', 'gcp'] as const;
+const CLOUDS = ['aws', 'gcp', 'azure'] as const;
 type Cloud = (typeof CLOUDS)[number];
 type Needs = Record<'sizeBytes' | 'iops' | 'mibPerS' | 'memoryBytes' | 'cpus', number>;
 
@@ -95,7 +94,9 @@ describe.each(CLOUDS)('an order on %s', (cloud) => {
     const lines = details.slice(details.indexOf('Each per month')).split('\n');
     const [hosts, volumes, sum] = lines.map(amounts).filter((each) => each.length > 0);
     const row = parseFirstRow(await render(order, 'csv'));
-    const headline = new RegExp(`${order.members} × ${type} with [^:]+: (\\S+) per month`).exec(details)![1]!;
+    const headline = new RegExp(`${order.members} × ${type} with [^:]+: (\\S+) per month`).exec(
+      details.replaceAll(/\s+/g, ' '),
+    )![1]!;
     expect(lines.find((line) => line.includes('$'))).toContain(`${type},`);
     expect([row['Ordered host'], order.order.machine!.instance!.type]).toEqual([type, type]);
     expect([sum![0], Number(row['Total cost (USD/month)'])]).toEqual([total, total]);

@@ -1,4 +1,6 @@
-/** Computes a plan and adds its messages. */
+/** Computes a plan and adds its messages and its cost. */
+import { definedOf } from '../../../common/base/defined.ts';
+import { orderCost } from './report/cost.ts';
 import { planResult } from './rules/answer.result.ts';
 import { computePlan } from './solve/compute.ts';
 import type { PlanOptions } from './solve/subject.ts';
@@ -14,5 +16,6 @@ interface MadePlan {
 
 export function makePlan(options: PlanOptions & { readonly commandTarget?: CommandTarget | undefined }): MadePlan {
   const { plan, solution } = computePlan(options);
-  return { plan: planResult(plan, options.commandTarget), setups: solution };
+  const result = planResult(plan, options.commandTarget);
+  return { plan: { ...result, ...definedOf({ cost: orderCost(result) }) }, setups: solution };
 }

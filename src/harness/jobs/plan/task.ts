@@ -28,7 +28,6 @@ import { HOST_OPTIONS, PLAN_OPTIONS, type PlanArguments } from './options.ts';
 import { growthInput, selectGrowth } from './growth.ts';
 import { isOtherCluster } from './rules/same-cluster.ts';
 import { makePlan } from './make-plan.ts';
-import { orderCost } from './report/cost.ts';
 import { planMemberWarnings } from './member-warnings.ts';
 import { describeCluster, hasProfile, resolveInputSource } from './cluster.ts';
 import type { NamedProfile } from './from-profiles.ts';
@@ -130,14 +129,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   return {
     ...plan,
     ...(args.label.some(hasValue) && { labels: Object.fromEntries(args.label.filter(hasValue)) }),
-    ...definedOf({
-      growthPerYear,
-      history: trend?.history,
-      previous: same?.previous,
-      identity,
-      diskComparison,
-      cost: orderCost(plan),
-    }),
+    ...definedOf({ growthPerYear, history: trend?.history, previous: same?.previous, identity, diskComparison }),
     options: definedOf({
       disk: managed ? undefined : args.disk,
       distribution: args.distribution,

@@ -34,9 +34,14 @@ export function hostsText({ members }: Plan, { type, cpus, memoryBytes }: HostCh
     : `${pluralize(members, 'host')} (${pluralize(cpus, 'vCPU')}, ${formatBytes(memoryBytes)})`;
 }
 
-/** `20 GiB gp3 volumes`. The name of a probed disk is a path. */
-export function volumesText({ name, sizeGiB, confidence }: DiskOption): string {
-  return `${formatBytes(sizeGiB * GIB)} ${confidence === 'measured' ? 'probed' : parseVolumeName(name).product} volumes`;
+/** The name of a probed disk is a path. */
+export function productText({ name, confidence }: DiskOption): string {
+  return confidence === 'measured' ? 'probed' : parseVolumeName(name).product;
+}
+
+/** `20 GiB gp3 volumes` */
+export function volumesText(disk: DiskOption): string {
+  return `${formatBytes(disk.sizeGiB * GIB)} ${productText(disk)} volumes`;
 }
 
 /** In the unit of the disk's provider. What a disk has is rounded down, and a need up. */

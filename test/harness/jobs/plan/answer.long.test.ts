@@ -56,14 +56,17 @@ it('marks too few vCPUs for the writes as short', async () => {
 });
 
 it.each([
-  ['kubeadm', 1300, 2],
+  ['kubeadm', 1300, 8],
   ['rke2', 450, 4],
-  ['rke2', 451, 5],
+  ['rke2', 451, 4],
   ['rke2', 1300, 8],
-])('interpolates the vCPUs for %s with %i nodes', async (distribution, nodes, cpus) => {
-  const host = '--cpus 4 --memory 64GiB --disk gp3 --months 0';
-  expect(row(await plan(`--nodes ${nodes} --distribution ${distribution} ${host}`), 'cpus').today).toBe(cpus);
-});
+])(
+  'takes the vCPUs of the largest published size that is reached, for %s with %i nodes',
+  async (distribution, nodes, cpus) => {
+    const host = '--cpus 4 --memory 64GiB --disk gp3 --months 0';
+    expect(row(await plan(`--nodes ${nodes} --distribution ${distribution} ${host}`), 'cpus').today).toBe(cpus);
+  },
+);
 
 it('dates a short quota by the day on which the database exceeds it', async () => {
   const result = await plan(
@@ -146,9 +149,9 @@ it('grows a measured kube-apiserver with the nodes', async () => {
 
 it('dates a host that is large enough today by the arrival of the next whole node', async () => {
   const result = await plan('--nodes 24 --instance m6i.xlarge --distribution openshift --disk gp3:120GiB');
-  expect(result.answer.actions).toMatchObject([{ id: 'larger-host', text: expect.stringContaining('m6i.2xlarge') }]);
+  expect(result.answer.actions).toMatchObject([{ id: 'larger-host', text: expect.stringContaining('r6i.xlarge') }]);
   expect(result.answer.actions[0].day > result.horizon.from).toBe(true);
-  expect(result.answer.actions[0].addedPricePerMonth).toBeCloseTo(3 * 730 * 0.192);
+  expect(result.answer.actions[0].addedPricePerMonth).toBeCloseTo(3 * 730 * (0.252 - 0.192));
 });
 
 describe('the need of a disk', () => {

@@ -43,8 +43,8 @@ describe('the cost', () => {
   it('includes an instance for every member on Google Cloud', async () => {
     const { order } = await planned('--nodes=3', '--provider=gcp', '--members=5');
     expect(order.machine!.instance).toMatchObject({
-      type: 'n2-standard-2',
-      pricePerMonth: expect.closeTo(5 * 730 * 0.097118) as number,
+      type: 'n4-standard-2',
+      pricePerMonth: expect.closeTo(5 * 730 * 0.0907) as number,
     });
   });
 });

@@ -30,8 +30,7 @@ it('projects growth over the planning period, and fails if the cluster outgrows 
   expect(plan.byMonth.at(-1)!.bytes / plan.databaseBytes.value / 1.1 ** 36).toBeCloseTo(1, 1);
   expect(plan.outlook.day! < plan.horizon.until).toBe(true);
   expect(plan.order.databaseBytes.value).toBeLessThanOrEqual(plan.order.sizing.quotaBytes);
-  // No listed host has the memory for it, which decides before the quota does.
-  expect([plan.verdict, plan.reason, plan.beyond !== undefined]).toEqual(['fail', 'raise-host', true]);
+  expect([plan.verdict, plan.reason, plan.beyond !== undefined]).toEqual(['fail', 'beyond-limits', true]);
 });
 
 it.each([

@@ -9,7 +9,7 @@ const save = fileSaver();
 const read = (text: string, provider: ProviderName = 'aws'): PriceFile =>
   readPrices(save('prices.yaml', text), PROVIDERS[provider].prices);
 const monthlyPrices = (prices: PriceFile, ...names: string[]): (number | null)[] =>
-  names.map((name) => instancePricePerMonth({ name, cpus: 2 }, prices));
+  names.map((name) => instancePricePerMonth({ type: name, cpus: 2 }, prices));
 
 it('replaces only the entries that the file has, and names both lists', () => {
   const prices = read(

@@ -33,7 +33,7 @@ describe('the vCPUs of a shared host', () => {
     ['', 'unknown', 8],
     ['process_cpu_seconds_total 3000', 'fits', 2],
     ['process_cpu_seconds_total 200000', 'tight', 7],
-    ['process_cpu_seconds_total NaN', 'unknown', 8],
+    ['process_cpu_seconds_total 1e300', 'unknown', 8],
   ])('follow the use in kube-apiserver’s metrics: %s', async (line, state, need) => {
     const lines = readFileSync(new URL('cases/apiserver-small-cluster.txt', import.meta.url), 'utf8').split('\n');
     const others = lines.filter((each) => !/last_gc|objects\{.*resource="nodes"/.test(each));
@@ -95,13 +95,13 @@ describe('a summary', () => {
     const result = await plan('--nodes 400 --instance m6i.xlarge --disk gp3');
     expect([result.verdict, result.answer.actions, result.cost]).toEqual(['pass', [], undefined]);
     expect(await summary(result)).toContain('3 × m6i.xlarge with gp3 volumes, shared with the control plane.');
-    expect(await summary(result)).not.toContain('Extrapolated');
+    expect(await summary(result)).not.toContain('Extrapolation');
   });
 
   it.each([
-    ['--nodes 50 --cpus 2 --memory 8GiB --dedicated-host', '3 hosts (2 vCPUs, 8 GiB), dedicated to etcd.'],
-    ['--jobs 50 --provider aws', 'The hosts are dedicated to etcd.'],
-    ['--nodes 800 --provider aws', 'Extrapolated above 1,000 nodes.'],
+    ['--nodes 50 --cpus 2 --memory 8GiB --dedicated-host', '3 hosts, dedicated to etcd.'],
+    ['--jobs 50 --provider aws', 'The hosts have Arm CPUs, and are dedicated to etcd.'],
+    ['--nodes 800 --provider aws', 'Extrapolation above 1,000 nodes'],
   ])('says what %s judged', async (options, text) => {
     expect(await summary(await plan(options))).toContain(text);
   });
@@ -111,9 +111,10 @@ describe('a summary', () => {
     async (options) => {
       const result = await plan(options);
       const page = await render(result, 'html');
-      const [top, below] = words(page.slice(page.indexOf('<body'))).split(/Confirm this plan/);
+      const end = page.lastIndexOf('Confirm this plan');
+      const [top, below] = [words(page.slice(page.indexOf('<body'), end)), words(page.slice(end))];
       const hint = /--(json|snapshot|instance|plan) /;
-      expect([hint.test(top!), hint.test(below!), hint.test(await summary(result))]).toEqual([false, true, true]);
+      expect([hint.test(top), hint.test(below), hint.test(await summary(result))]).toEqual([false, true, true]);
     },
   );
 });

@@ -181,7 +181,8 @@ describe('the memory', () => {
 it.each([
   ['', []],
   [' --distribution kubeadm', []],
-  [' --distribution rke2', ['larger-host']],
+  [' --distribution rke2', []],
+  [' --distribution openshift', ['measure-control-plane', 'larger-host']],
 ])('takes a vendor’s table for a need only with its distribution: "%s"', async (flags, steps) => {
   const result = await plan(`--nodes 400 --instance m6i.xlarge --disk gp3${flags}`);
   const ids = result.answer.assumptions.map(({ id }) => id);

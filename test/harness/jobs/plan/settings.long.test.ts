@@ -47,7 +47,7 @@ it('ignores an empty asOf date in a price file, with a warning', async () => {
     '--nodes=5',
     '--disk=gp3',
     '--prices',
-    save('p.yaml', 'asOf:\ndisks: { gp3: { perGiB: 1, perIops: 0, perMiBPerS: 0 } }'),
+    save('p.yaml', 'currency: EUR\nasOf:\ndisks: { gp3: { perGiB: 1, perIops: 0, perMiBPerS: 0 } }'),
   );
   expect([prices.asOf, warnings]).toEqual([undefined, [expect.stringContaining('asOf has no value')]]);
 });

@@ -444,9 +444,9 @@ describe('a limit', () => {
 });
 
 it.each([
-  ['c6i.2xlarge', 1100, 'm7i.4xlarge'],
-  ['c6i.large', 150, 'm7i.large'],
+  ['c6i.2xlarge', 1100, 'r6i.2xlarge'],
+  ['c6i.large', 150, 'm5a.large'],
   ['r6i.large', 1100, 'r6i.2xlarge'],
-])('leaves the family of %s with %i nodes only if memory would take needless vCPUs', async (type, nodes, next) => {
+])('moves from %s with %i nodes to the cheapest host that fits', async (type, nodes, next) => {
   expect((await plan(`--nodes ${nodes} --instance ${type} --disk gp3 --quota 8GiB`)).host.next.type).toBe(next);
 });

@@ -1,16 +1,8 @@
 /** The sentences below a plan's headline: the database's size, and at most one assumption that decides. */
-import {
-  capitalize,
-  formatBytes,
-  formatCount,
-  formatMonth,
-  formatSeconds,
-  pluralize,
-} from '../../../base/format/figures.ts';
+import { capitalize, formatBytes, formatMonth, formatSeconds } from '../../../base/format/figures.ts';
 import type { Guess } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
 import { sum } from '../../../base/stats/index.ts';
-import { VALIDATED_SIZES } from '../../../rules/planning/limits.ts';
 import { growthText } from '../../../rules/sizing.messages.ts';
 import { listText } from '../../../rules/look-up.messages.ts';
 import { joined } from '../../../report/parts/phrases.ts';
@@ -33,24 +25,9 @@ export function basisText(plan: AnsweredPlan): string {
       databaseText(plan),
       shortageText(plan),
       expected ?? (guess && guessText(plan, guess)),
-      extrapolationText(plan),
     ],
     ' ',
   );
-}
-
-/** Names the first validated size that the cluster exceeds by the horizon. A managed cluster's plan estimates no hardware. */
-function extrapolationText(plan: AnsweredPlan): string | undefined {
-  if (plan.managed) return undefined;
-  const { order, writesPerS } = plannedSize(plan);
-  const growth = (1 + plan.growthPerMonth) ** plan.horizon.months;
-  const { nodes, databaseBytes, writesPerS: maxWritesPerS } = VALIDATED_SIZES;
-  const size = [
-    growth * (plan.answer.question.nodes ?? 0) > nodes && pluralize(nodes, 'node'),
-    order.databaseBytes.value > databaseBytes && formatBytes(databaseBytes),
-    growth * writesPerS.value > maxWritesPerS && `${formatCount(maxWritesPerS)} writes/s`,
-  ].find(Boolean);
-  return size ? `Extrapolated above ${size}.` : undefined;
 }
 
 /** Assumed: from this share on, free pages explain why a file does not grow. */

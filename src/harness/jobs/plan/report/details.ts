@@ -43,9 +43,9 @@ import { pricesText, speedText } from '../../../report/parts/plan-words.ts';
 export function planDetails(plan: Plan): Blocks {
   const isOwn = plan.managed === undefined;
   return [
-    hasAnswer(plan) && costSection(plan),
-    hasAnswer(plan) && htmlOnly(hintsSection(plan)),
-    isOwn && [planSnippets(plan), hardwareSection(plan)],
+    isOwn && planSnippets(plan),
+    hasAnswer(plan) && [costSection(plan), htmlOnly(hintsSection(plan))],
+    isOwn && hardwareSection(plan),
     section(
       'Database',
       facts([fileFact(plan)]),

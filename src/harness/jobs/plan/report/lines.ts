@@ -1,9 +1,9 @@
 /** The labeled lines that end a plan's summary. */
-import { parseVolumeName } from '../../../../common/disk-models/index.ts';
 import { findInstanceType } from '../../../../common/disk-models/instance-types.ts';
 import { formatBytes, formatCount, formatNumber, pluralize } from '../../../base/format/figures.ts';
 import type { AnswerResource } from '../../../results/plan-answer.ts';
 import type { AnsweredPlan, Plan } from '../../../results/plan.ts';
+import { VALIDATED_SIZES } from '../../../rules/planning/limits.ts';
 import { listText } from '../../../rules/look-up.messages.ts';
 import type { Fact } from '../../../report/blocks.ts';
 import { slowRestartText } from '../../../report/parts/maintenance.ts';
@@ -23,7 +23,7 @@ import {
   plannedSize,
   shownDisk,
 } from '../../../report/parts/stored-plan.ts';
-import { hostsText, throughputOf, volumesText } from '../../../report/parts/plan-words.ts';
+import { hostsText, productText, throughputOf } from '../../../report/parts/plan-words.ts';
 
 /** `hasHints` adds the options to try next, which concern only the one who runs the command. */
 export function listLines(plan: AnsweredPlan, { template }: PlanHeadline, hasHints: boolean): Fact[] {
@@ -47,25 +47,21 @@ export function listLines(plan: AnsweredPlan, { template }: PlanHeadline, hasHin
   ];
 }
 
-/** The user's hosts and disk that the rows are for, and what runs on the hosts. An order names its own. */
+/** The user's hosts and disk that the rows are for, and what runs on the hosts. The rows have their sizes, and an order names its own. */
 function hardwareText(plan: AnsweredPlan): string | undefined {
   const { host, answer, order } = plan;
   const hasDisk = !asksWhichDisk(plan) && !orderedVolume(plan) && answer.rows.some((row) => partOf(row) === 'disk');
-  const volumes = hasDisk ? ownVolumesText(plan) : undefined;
+  const disk = hasDisk ? shownDisk(plan) : undefined;
+  const volumes = disk && `${productText(disk)} volumes`;
   if (!host?.isGiven && !orderedHost(plan)) return volumes && `${volumes}.`;
-  const hardware = joined([host!.isGiven && hostsText(plan, host!), volumes], ' with ');
+  const hosts = host!.type ? hostsText(plan, host!) : pluralize(plan.members, 'host');
+  const hardware = joined([host!.isGiven && hosts, volumes], ' with ');
   const isShared = host!.isShared || answer.sharedHost !== undefined;
   const use = isShared ? 'shared with the control plane' : order.sizing.isKubernetes && 'dedicated to etcd';
+  const isArm = findInstanceType(orderedHost(plan)?.type ?? '')?.isArm;
+  if (hardware === '' && isArm) return use ? `The hosts have Arm CPUs, and are ${use}.` : 'The hosts have Arm CPUs.';
   if (hardware === '') return use ? `The hosts are ${use}.` : undefined;
   return `${joined([hardware, use], ', ')}.`;
-}
-
-/** A size that the user left out is not named. */
-function ownVolumesText(plan: AnsweredPlan): string | undefined {
-  const disk = shownDisk(plan);
-  if (disk === undefined) return undefined;
-  if (findRow(plan, 'sizeBytes')?.basis === 'current') return volumesText(disk);
-  return `${disk.confidence === 'measured' ? 'probed' : parseVolumeName(disk.name).product} volumes`;
 }
 
 function diskNeedsText(plan: AnsweredPlan): string | undefined {
@@ -119,7 +115,7 @@ const MAX_ASSUMES_CHARS = { other: 120, deciding: 165 };
 function listAssumptions(plan: AnsweredPlan): { text: string; isDeciding?: boolean | undefined }[] {
   const { answer, host } = plan;
   // The hardware's line says whether the hosts are shared.
-  const others = answer.assumptions.filter(({ id, isDeciding }) => id !== 'shared-host' || isDeciding);
+  const others = answer.assumptions.filter(({ id }) => id !== 'shared-host');
   const stored = others.map(({ id, text, isDeciding }) => ({
     text: id === 'keep-finished' ? `${text} (off by default)` : text,
     isDeciding: isDeciding === true || id === 'growth',
@@ -127,9 +123,25 @@ function listAssumptions(plan: AnsweredPlan): { text: string; isDeciding?: boole
   const ofHost = findInstanceType(host?.type ?? '')?.isBurstable
     ? [{ text: 'Unlimited CPU credits', isDeciding: true }]
     : [];
-  return [...stored, ...ofHost]
+  const extrapolation = extrapolationText(plan);
+  const ofSize = extrapolation ? [{ text: extrapolation, isDeciding: true }] : [];
+  return [...ofSize, ...stored, ...ofHost]
     .filter(({ isDeciding }) => isDeciding || answer.actions.length === 0)
     .sort((a, b) => Number(b.isDeciding) - Number(a.isDeciding));
+}
+
+/** Names the first validated size that the cluster exceeds by the horizon. A managed cluster's plan estimates no hardware. */
+function extrapolationText(plan: AnsweredPlan): string | undefined {
+  if (plan.managed) return undefined;
+  const { order, writesPerS } = plannedSize(plan);
+  const growth = (1 + plan.growthPerMonth) ** plan.horizon.months;
+  const { nodes, databaseBytes, writesPerS: maxWritesPerS } = VALIDATED_SIZES;
+  const size = [
+    growth * (plan.answer.question.nodes ?? 0) > nodes && pluralize(nodes, 'node'),
+    order.databaseBytes.value > databaseBytes && `a ${formatBytes(databaseBytes)} database`,
+    growth * writesPerS.value > maxWritesPerS && `${formatCount(maxWritesPerS)} writes/s`,
+  ].find(Boolean);
+  return size ? `Extrapolation above ${size}` : undefined;
 }
 
 function assumesText(plan: AnsweredPlan, hasHints: boolean): string | undefined {

@@ -121,13 +121,13 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
       ? `Probe an idle volume again with this plan, and plan with the saved model${ruling.verdict === 'pass' || ruling.id === 'unknown-savings' ? '' : ` (${fitText(ruling)})`}.`
       : diskName.startsWith('gp3-busy')
         ? 'Give etcd its own volume, or probe a root volume while its usual writers run, and plan again with the saved model.'
-        : `Probe an idle ${isGiven ? 'volume of this type' : `${diskName} volume`} with this plan, and plan again with the saved model.`,
+        : `Probe an idle ${isGiven ? 'volume of this type' : `${diskName} volume`}, and plan with the saved model.`,
     command: 'etcdmark probe DIRECTORY --plan plan.json --save-model disk.json',
   }),
   'probe-new-volume': ({ diskName }) => ({
     id: 'probe',
     kind: 'measurement',
-    text: `Plan again for ${diskName}, and probe an idle volume of that type with the new plan.`,
+    text: `Plan again for ${diskName}, and probe such a volume.`,
     command: 'etcdmark probe DIRECTORY --plan plan.json --save-model disk.json',
   }),
   'repeat-search': () => ({
@@ -175,9 +175,11 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
     text: 'Plan again from a new backup, which shows all objects and writes. A full list takes up to ten times its size in memory.',
     command: '--snapshot BACKUP',
   }),
-  'measure-control-plane': () => ({
+  'measure-control-plane': ({ hasMetrics }) => ({
     kind: 'measurement',
-    text: 'Measure the control plane’s CPU and memory use, on a kube-apiserver that has run for an hour or more.',
+    text: hasMetrics
+      ? 'Measure the control plane’s CPU use, with all metrics of a kube-apiserver that has run for an hour or more.'
+      : 'Measure the control plane’s CPU and memory use.',
     command: '--apiserver ~/.kube/config',
   }),
   'test-load': () => ({

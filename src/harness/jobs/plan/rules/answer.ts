@@ -48,15 +48,9 @@ export type Step =
   | Ruling<'probe-new-volume', { diskName: string }>
   | Ruling<'set-quota', { needed: number }>
   | Ruling<'larger-host', { lacks: readonly AnswerResource[]; to: HostChoice; addedPrice: number | undefined }>
+  | Ruling<'measure-control-plane', { hasMetrics: boolean }>
   | Ruling<'no-host', { to: HostChoice }>
-  | Ruling<
-      | 'measure-contents'
-      | 'measure-control-plane'
-      | 'check-durability'
-      | 'repeat-search'
-      | 'test-load'
-      | 'split-cluster'
-    >
+  | Ruling<'measure-contents' | 'check-durability' | 'repeat-search' | 'test-load' | 'split-cluster'>
   | Ruling<'measure-other-etcd', { measured: number; needed: number }>
   | Ruling<'check-new-keys', { bytesPerS: number; fillsInS: number }>
   | SourceDoubt

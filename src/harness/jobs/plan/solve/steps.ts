@@ -130,7 +130,7 @@ function toStep(measure: Measurement, subject: Subject, { quota, network }: Setu
     case 'contents':
       return { id: 'measure-contents' };
     case 'control-plane':
-      return { id: 'measure-control-plane' };
+      return { id: 'measure-control-plane', hasMetrics: options.host?.apiserverBytes !== undefined };
     case 'network':
       return { id: 'test-network', measured: network!.peerRttMs };
     case 'disk':
