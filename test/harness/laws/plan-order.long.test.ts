@@ -12,7 +12,8 @@ const GIB = 2 ** 30;
 const RUNS = Number(process.env['LAW_RUNS'] ?? 4);
 const CLOUDS = ['aws', 'gcp', 'azure'] as const;
 type Cloud = (typeof CLOUDS)[number];
-type Needs = Record<'sizeBytes' | 'iops' | 'mibPerS' | 'memoryBytes' | 'cpus', number>;
+const HARDWARE = ['sizeBytes', 'iops', 'mibPerS', 'memoryBytes', 'cpus'] as const;
+type Needs = Record<(typeof HARDWARE)[number], number>;
 
 const plan = (options: string): Promise<Version2Plan> => planned(...options.trim().split(/ +/));
 
@@ -68,6 +69,12 @@ function cheapestVolume(cloud: Cloud, disk: string, needs: Needs): number {
   return Infinity;
 }
 
+/** The settings of kube-apiserver that an order starts with, as options of a plan. */
+function setupOptions({ answer }: Version2Plan): string {
+  const settings = answer.actions.flatMap(({ command = '' }) => command.match(/^--(event-ttl|etcd-compaction-interval)=\S+/g) ?? []);
+  return settings.join(' ').replace('--etcd-', '--');
+}
+
 function parseFirstRow(csv: string): Record<string, string> {
   const [names, cells] = csv.split(/\r?\n/).map((line) => line.split(/,(?=(?:[^"]*"[^"]*")*[^"]*$)/));
   return Object.fromEntries(names!.map((name, i) => [name, cells![i]!]));
@@ -105,8 +112,8 @@ describe.each(CLOUDS)('an order on %s', (cloud) => {
     expect(hosts![1]! + volumes![1]!).toBeCloseTo(total, 6);
 
     const use = isShared || load.includes('--dedicated-host') ? '' : '--dedicated-host';
-    const owned = await plan(`${load} ${use} --instance ${type} --disk ${order.order.volume} --quota 8GiB`);
-    const hardware = owned.answer.rows.filter(({ resource }) => resource in needs && resource !== 'quotaBytes');
+    const owned = await plan(`${load} ${use} ${setupOptions(order)} --instance ${type} --disk ${order.order.volume} --quota 8GiB`);
+    const hardware = owned.answer.rows.filter(({ resource }) => HARDWARE.some((each) => each === resource));
     expect(hardware.filter(({ state }) => state === 'tight' || state === 'short')).toEqual([]);
     if (order.verdict === 'pass') expect(owned.verdict).toBe('pass');
   });

@@ -121,7 +121,7 @@ const STEPS: Wording<Step, Words, CommandTarget | undefined> = {
       ? `Probe an idle volume again with this plan, and plan with the saved model${ruling.verdict === 'pass' || ruling.id === 'unknown-savings' ? '' : ` (${fitText(ruling)})`}.`
       : diskName.startsWith('gp3-busy')
         ? 'Give etcd its own volume, or probe a root volume while its usual writers run, and plan again with the saved model.'
-        : `Probe an idle ${isGiven ? 'volume of this type' : `${diskName} volume`}, and plan with the saved model.`,
+        : `Probe an idle ${isGiven ? 'volume of this type' : `${diskName} volume`}, and plan with its model.`,
     command: 'etcdmark probe DIRECTORY --plan plan.json --save-model disk.json',
   }),
   'probe-new-volume': ({ diskName }) => ({
