@@ -71,7 +71,9 @@ function cheapestVolume(cloud: Cloud, disk: string, needs: Needs): number {
 
 /** The settings of kube-apiserver that an order starts with, as options of a plan. */
 function setupOptions({ answer }: Version2Plan): string {
-  const settings = answer.actions.flatMap(({ command = '' }) => command.match(/^--(event-ttl|etcd-compaction-interval)=\S+/g) ?? []);
+  const settings = answer.actions.flatMap(
+    ({ command = '' }) => command.match(/^--(event-ttl|etcd-compaction-interval)=\S+/g) ?? [],
+  );
   return settings.join(' ').replace('--etcd-', '--');
 }
 
@@ -112,7 +114,9 @@ describe.each(CLOUDS)('an order on %s', (cloud) => {
     expect(hosts![1]! + volumes![1]!).toBeCloseTo(total, 6);
 
     const use = isShared || load.includes('--dedicated-host') ? '' : '--dedicated-host';
-    const owned = await plan(`${load} ${use} ${setupOptions(order)} --instance ${type} --disk ${order.order.volume} --quota 8GiB`);
+    const owned = await plan(
+      `${load} ${use} ${setupOptions(order)} --instance ${type} --disk ${order.order.volume} --quota 8GiB`,
+    );
     const hardware = owned.answer.rows.filter(({ resource }) => HARDWARE.some((each) => each === resource));
     expect(hardware.filter(({ state }) => state === 'tight' || state === 'short')).toEqual([]);
     if (order.verdict === 'pass') expect(owned.verdict).toBe('pass');
