@@ -74,10 +74,11 @@ it.each([
   [jobs(200), '--jobs=200'],
 ])('a failed probe quotes the need of its plan, and labels the worst case (%#)', async (load, size) => {
   const [check] = (await virtualProbe({ disk: limitedTo(400) }, load)).checks;
-  const needOn = async (disk) => (await planned(size, '--months=0', `--disk=${disk}`)).disks[0].recommended.iops;
-  expect(check.provision).toEqual({ iops: await needOn('gp3') });
+  const needOn = async (disk) =>
+    (await planned(size, '--months=0', `--disk=${disk}`)).answer.rows.find(({ resource }) => resource === 'iops');
+  expect(check.provision).toEqual({ iops: (await needOn('gp3')).today });
   expect(check.next).toContain(
-    `worst case, without a burst allowance, it takes ${(await needOn('io1')).toLocaleString('en')} IOPS`,
+    `worst case, without a burst allowance, it takes ${(await needOn('io1')).worstCase.today.toLocaleString('en')} IOPS`,
   );
 });
 

@@ -26,8 +26,8 @@ const limited = (iops: number, mibPerS: number): DiskModel => ({
 });
 
 const LOAD = { ...IDLE_CLUSTER, writesPerS: 600, walBytesPerS: 1e6, pods: 150_000, burstFactor: 3 };
-/** For a volume of which it is unknown what it saves up, and for one that saves up a second. */
-const [NEED, SAVING] = [diskNeed(LOAD), diskNeed(LOAD, 1)];
+/** For a volume that saves up nothing, which is the worst case of an unknown one, and for one that saves up a second. */
+const [NEED, SAVING] = [diskNeed(LOAD, 0), diskNeed(LOAD, 1)];
 const LEAST = SAVING.minimum;
 
 it.each([

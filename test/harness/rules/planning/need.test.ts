@@ -16,8 +16,8 @@ it.each([
   [{ pods: 1500 }, { burstWritesPerS: 420 }],
   [{ pods: 150_000 }, { burstWritesPerS: 420 }],
   [{ writesPerS: 2000, burstFactor: 3 }, { burstWritesPerS: 6000 }],
-  [{ databaseBytes: 0.9e9 }, { mibPerS: 90 }],
-  [{ databaseBytes: 6e9 }, { mibPerS: 195 }],
+  // A large database takes longer to copy, but needs no more throughput.
+  [{ databaseBytes: 6e9 }, { mibPerS: diskNeed(IDLE_CLUSTER).mibPerS }],
   [{ sizing: sizeDatabase(0, false) }, { sizeBytes: 20 * GIB, minimum: { sizeBytes: 16 * GIB + 448e6 } }],
 ])('derives from the cluster load %j the disk requirements %j', (load, need) => {
   expect(diskNeed({ ...IDLE_CLUSTER, ...load })).toMatchObject(need);

@@ -22,6 +22,7 @@ import {
   type Item,
   list,
   note,
+  paragraph,
   paste,
   section,
   table,
@@ -60,9 +61,9 @@ export function planDetails(plan: Plan): Blocks {
 
 /** What a terminal shows in the summary, and a page leaves out of it. */
 function hintsSection(plan: AnsweredPlan): Blocks {
-  const steps = plan.answer.actions.filter(isHint).map(({ text, command }): Item => ({ text, code: command }));
-  const hints = [...steps, nextText(plan) ?? []].flat();
-  return hints.length > 0 && section('Confirm this plan', list(hints));
+  const steps = plan.answer.actions.filter(isHint).map(({ text, command }) => [paragraph(text), paste(command)]);
+  const next = nextText(plan);
+  return (steps.length > 0 || next !== undefined) && section('Confirm this plan', steps, paragraph(next));
 }
 
 /** The disks that the plan judged for the user. Empty if its rows have none. */
