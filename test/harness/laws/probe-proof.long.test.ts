@@ -233,7 +233,7 @@ describe('a probe for today’s cluster', () => {
     // A probe can measure as little as 78% of a limit.
     ['--jobs=200', 2400, jobs(200)],
   ])('covers the default growth of %s on %i IOPS', async (size, iops, load) => {
-    expect((await planWith(await probeOn(iops, load), size)).verdict).toBe('pass');
+    expect((await planWith(await probeOn(iops, load), size, '--quota=8GiB')).verdict).toBe('pass');
   });
 
   it('does not cover a faster growth', async () => {
