@@ -41,10 +41,33 @@ describe('the vCPUs of a shared host', () => {
     const file = save('metrics.txt', [...others, ...added, line, ''].join('\n'));
     const result = await plan(`--apiserver ${file} --cpus 4 --memory 64GiB --growth 0%`);
     expect(row(result, 'cpus')).toMatchObject({ state, today: need });
+    if (state !== 'tight') return;
+    const doubled = await plan(`--apiserver ${file} --cpus 4 --memory 64GiB --growth 100%/year --months 12`);
+    expect(row(doubled, 'cpus').atHorizon).toBeGreaterThanOrEqual(2 * (need - 1));
   });
 });
 
 describe('a purchase', () => {
+  const PROBED = new URL('../../../golden/released/f239a75/model.json', import.meta.url).pathname;
+
+  it.each([`n2-standard-2 --disk ${PROBED}`, 'c3-standard-4 --months 48'])(
+    'is no move to a host that may not attach the volume: %s',
+    async (options) => {
+      const { answer } = await plan(`--nodes 400 --quota 8GiB --instance ${options}`);
+      expect(answer.actions.find(({ id }) => id === 'larger-host')!.text).not.toContain('n4-');
+    },
+  );
+
+  it('compares the sums of hosts and disks without --provider too', async () => {
+    const prices = save('hosts.yaml', 'instances: { n2-highmem-2: { perMonth: 40 } }');
+    const { cost } = await plan(`--nodes 250 --disk pd-balanced,hyperdisk-balanced --prices ${prices}`);
+    expect(cost!.items[0]).toMatchObject({ name: expect.stringContaining('n2-highmem-2'), pricePerMonth: 120 });
+  });
+
+  it('names the disk that the instance limits', async () => {
+    expect(await summary(await plan('--nodes 50 --instance t4g.medium --disk gp3'))).toContain('with gp3 volumes');
+  });
+
   it.each([
     ['--jobs 200 --provider aws', 210],
     ['--jobs 500 --provider aws', 276],

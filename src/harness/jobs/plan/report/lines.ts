@@ -50,10 +50,12 @@ export function listLines(plan: AnsweredPlan, { template }: PlanHeadline, hasHin
 /** The user's hosts and disk that the rows are for, and what runs on the hosts. The rows have their sizes, and an order names its own. */
 function hardwareText(plan: AnsweredPlan): string | undefined {
   const { host, answer, order } = plan;
-  const hasDisk = !asksWhichDisk(plan) && !orderedVolume(plan) && answer.rows.some((row) => partOf(row) === 'disk');
+  // The instance can be the limit of a disk's rows.
+  const hasRows = answer.rows.some((row) => partOf(row) === 'disk' || row.basis === 'instance');
+  const hasDisk = !asksWhichDisk(plan) && !orderedVolume(plan) && hasRows;
   const disk = hasDisk ? shownDisk(plan) : undefined;
   const volumes = disk && `${productText(disk)} volumes`;
-  if (!host?.isGiven && !orderedHost(plan)) return volumes && `${volumes}.`;
+  if (!host?.isGiven && !orderedHost(plan)) return volumes && `${volumes.replace(/^probed/, 'Probed')}.`;
   const hosts = host!.type ? hostsText(plan, host!) : pluralize(plan.members, 'host');
   const hardware = joined([host!.isGiven && hosts, volumes], ' with ');
   const isShared = host!.isShared || answer.sharedHost !== undefined;

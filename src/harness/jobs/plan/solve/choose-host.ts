@@ -1,6 +1,8 @@
 /** Chooses the host to order or to move to: the cheapest that meets the needs of the rows. */
 import { definedOf } from '../../../../common/base/defined.ts';
 import {
+  canAttach,
+  findProvider,
   instancePricePerMonth,
   listInstanceTypes,
   type PriceList,
@@ -61,7 +63,12 @@ export function enlargeHost(timeline: Timeline, setup: Setup, host: Host, diskNa
     return { ...host, cpus: enlarged('cpus'), memoryBytes: enlarged('memoryBytes') };
   }
   const own = findInstanceType(host.type)!;
-  const types = listInstanceTypes(own.provider, diskName).filter(({ isArm }) => isArm === own.isArm);
+  // A probed or unnamed volume can be of any type that the current host attaches.
+  const isNamed = diskName !== undefined && findProvider([diskName]) === own.provider;
+  const disks = isNamed ? [] : PROVIDERS[own.provider].disks.filter((name) => canAttach(own.type, name));
+  const types = listInstanceTypes(own.provider, diskName).filter(
+    ({ type, isArm }) => isArm === own.isArm && disks.every((name) => canAttach(type, name)),
+  );
   return { ...host, type: undefined, ...findCheapest(timeline, setup, types, size) };
 }
 

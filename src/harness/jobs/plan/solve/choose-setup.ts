@@ -34,7 +34,7 @@ export function chooseSetup(timeline: Timeline, current: Setup): Choice {
   const disks = chooseVolume(timeline, settings, sizing);
   const withVolume = { ...settings, volume: disks.target };
   const host = current.host
-    ? enlargeHost(timeline, withVolume, current.host, disks.diskName)
+    ? enlargeHost(timeline, withVolume, current.host, disks.target && disks.diskName)
     : subject.isOrder && disks.chosen
       ? orderHost(timeline, withVolume, disks.provider, disks.diskName)
       : undefined;

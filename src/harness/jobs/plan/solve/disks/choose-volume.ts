@@ -133,7 +133,7 @@ function listPossibleHosts({ options }: Subject, diskName: string): string[] {
  */
 function rankedPrice(timeline: Timeline, setup: Setup, { name, pricePerMonth }: JudgedDiskOption): number | null {
   const { subject } = timeline;
-  const { provider } = subject.options;
+  const { provider = subject.isOrder ? findProvider([name]) : undefined } = subject.options;
   if (provider === undefined || pricePerMonth === null) return pricePerMonth;
   if (!subject.isOrder) {
     const types = listPossibleHosts(subject, PROVIDERS[provider].disks[0]!);
