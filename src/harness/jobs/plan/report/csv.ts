@@ -104,7 +104,7 @@ function planColumns(plan: AnsweredPlan): Columns<AnswerRow> {
 /** The items of the cost table. Empty for what the plan does not order. */
 function orderColumns(plan: AnsweredPlan): Columns<AnswerRow> {
   const host = orderedHost(plan);
-  const { items = [] } = orderCost(plan) ?? {};
+  const { items = [], totalPerMonth } = orderCost(plan) ?? {};
   const [hosts, volumes] = ['host', 'volume'].map((kind) => items.find((item) => item.kind === kind));
   const unit = `(${plan.prices.currency}/month)`;
   return {
@@ -116,6 +116,7 @@ function orderColumns(plan: AnsweredPlan): Columns<AnswerRow> {
     [`Price per host ${unit}`]: () => hosts?.unitPricePerMonth,
     'Ordered volume': () => volumes?.name,
     [`Price per volume ${unit}`]: () => volumes?.unitPricePerMonth,
+    [`Order cost ${unit}`]: () => hosts && totalPerMonth,
   };
 }
 
