@@ -59,7 +59,7 @@ describe('backup check', () => {
       expect.stringMatching(/^inconclusive: .*missing\.db: no such file/),
       expect.stringMatching(/^inconclusive: .*it is a directory/),
       expect.stringMatching(/^fail: .*CORRUPT alarm/),
-      expect.stringMatching(/^pass: .*NOSPACE alarm.*alarm disarm\.$/),
+      expect.stringMatching(/^pass: .*NOSPACE alarm.*disarm it\.$/),
       expect.stringMatching(/^pass: .*60 KiB\.$/),
     ]);
     expect(exitCode).toBe(99);
