@@ -1,13 +1,14 @@
 /** Pastes the runbooks for kubeadm. A stand-in for the kubelet runs the first member from its static pod. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { attempt } from '../../../../../src/harness/measure/host/tree.ts';
 import { describeWithPeers } from '../../../../support/peers.ts';
 import { withOperator, type Operator } from './operator.ts';
 
-const manifestIn = (root: string): string =>
-  existsSync(`${root}/manifests/etcd.yaml`) ? readFileSync(`${root}/manifests/etcd.yaml`, 'utf8') : '';
+/** A runbook can move the file at any moment. */
+const manifestIn = (root: string): string => attempt(() => readFileSync(`${root}/manifests/etcd.yaml`, 'utf8')) ?? '';
 
 /** The file `running` holds the pod that runs. */
 async function kubelet({ root, target, start, kill }: Operator, signal: AbortSignal): Promise<void> {
