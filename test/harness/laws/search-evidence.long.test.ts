@@ -93,7 +93,10 @@ it.each(Object.keys(FAULTS))('passes no load that an earlier step failed (fault:
       }
       if (fault !== 'none') return;
       const planned = await plan(model, headroom.jobs);
-      expect([planned.verdict, gridVerdict(planned)]).toEqual(['pass', 'pass']);
+      // From about 900 jobs, the high estimate of the database exceeds the largest quota.
+      const open = planned.answer.rows.filter(({ state }) => state !== 'fits');
+      expect(open).toMatchObject(planned.verdict === 'pass' ? [] : [{ resource: 'quotaBytes', state: 'unknown' }]);
+      expect(gridVerdict(planned)).toBe('pass');
     }),
     { numRuns: 5 },
   ),
