@@ -73,7 +73,7 @@ function splitScript(script: string): Command[] {
 }
 
 /** Lists the commands of `sh -c SCRIPT` and the words around that script, or else the command itself. */
-function listCommands(words: readonly string[]): { shell: readonly string[]; commands: Command[] } {
+export function listCommands(words: readonly string[]): { shell: readonly string[]; commands: Command[] } {
   const at = words.findIndex((word) => /^-[a-z]+$/.test(word) && word.includes('c'));
   if (at === -1 || !words.slice(0, at).some((word) => SHELL.test(word)))
     return { shell: [], commands: [{ words, quoted: words, operators: [] }] };
@@ -99,7 +99,7 @@ export function startsEtcd(words: readonly string[]): boolean {
   return listCommands(words).commands.some(isEtcdCommand);
 }
 
-function isReadByEtcd(variable: string): boolean {
+export function isReadByEtcd(variable: string): boolean {
   return isRuntimeVariable(variable) || isSetting(variableSetting(variable));
 }
 
@@ -111,7 +111,7 @@ function isDeclaration({ words, operators }: Command): boolean {
 }
 
 /** Expands each assignment with the earlier ones. If `isOpen`, an unknown variable becomes `$(NAME)`, which the real host computes. */
-function assign(
+export function assign(
   assignments: readonly Entry[],
   isOpen: boolean,
 ): { variables: Entry[]; expand: (text: string) => string } {
@@ -202,6 +202,8 @@ function readArguments(
       unread.push(quoted[i]!);
     for (const arg of expanded) (/^[$`]/.test(arg) && !awaitsValue(args.at(-1) ?? '') ? unread : args).push(arg);
   }
+  if (/^(grpc-proxy|gateway)$/.test(args[0] ?? ''))
+    throw new UsageError(`etcd ${args[0]} is a proxy, not a member: pass the configuration of a member`);
   const stray = joinFlags(args).findIndex((word) => !FLAG.test(word));
   // The argument can hold a secret.
   if (stray !== -1) throw new UsageError(`etcd's argument ${stray + 1} is not a flag: write it as --NAME=VALUE`);

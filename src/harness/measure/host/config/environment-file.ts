@@ -2,6 +2,7 @@
 import { UsageError } from '../../../../common/base/errors.ts';
 import { parseAssignments, readCommand, splitWords } from './command.ts';
 import { assertCommandSize, type Entry, type EtcdConfig, unreadFileText } from './config.ts';
+import { readLauncher } from './launcher.ts';
 import { GENERATED_FILE_TEXT } from './other-formats.ts';
 import { isRuntimeVariable, variableSetting } from './setting-names.ts';
 
@@ -59,8 +60,10 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
     [...names, ...directives.map(([name]) => name)].some(variableSetting) || COMMENTED_VARIABLE.test(text);
   if (!start && flags.length + appended.length === 0 && !hasVariables) return undefined;
   const others = directives.filter((directive) => directive !== start);
-  const command = start ? splitWords(start[1]) : ['etcd', ...appended];
-  const read = readCommand([...command, ...flags], variables, others.join());
+  const command = start ? splitWords(start[1].replace(/\\$/, '')) : ['etcd', ...appended];
+  const words = [...command, ...flags];
+  const read: EtcdConfig =
+    readLauncher(words, variables, others.join()) ?? readCommand(words, variables, others.join());
   // Either a shell or systemd reads the file. systemd takes a trailing comment as part of the value.
   const comments = lines.flatMap(({ line }) => /^((?:ETCD_|GO|ExecStart)\w*)=.*\s#[^"]*$/.exec(line)?.[1] ?? []);
   const hasExports = lines.some(({ line, section }) => section !== 'Service' && /^export\s/.test(line));
@@ -74,9 +77,10 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
     : lines.some(({ section }) => section === 'Service');
   return {
     ...read,
-    isPartial: read.isPartial || isDropIn || names.some((name) => BITNAMI_VARIABLE.test(name)),
-    unread: [...unread, ...read.unread],
+    isPartial: read.isPartial === true || isDropIn || names.some((name) => BITNAMI_VARIABLE.test(name)),
+    unread: [...unread, ...(read.unread ?? [])],
     warnings: [
+      ...(read.warnings ?? []),
       ...(hasExports ? ['lines with export are applied, but systemd would skip them in an EnvironmentFile'] : []),
       ...[...bare].map(
         (name) =>
@@ -84,7 +88,7 @@ export function readEnvironmentFile(text: string): EtcdConfig | undefined {
       ),
     ],
     details: [
-      ...read.details,
+      ...(read.details ?? []),
       ...others.map(([name, value]) => ({ name, value: value || '""', isPublic: isResourceControl(name, value) })),
       ...comments.map((name) => ({ name: `comment after ${name}`, value: 'set' })),
     ],
@@ -108,7 +112,9 @@ function listLines(text: string): { number: number; line: string; section: strin
   for (const [i, written] of all) {
     const line = written.trim();
     const last = joined.at(-1);
-    if (last?.line.endsWith('\\')) last.line = last.line.slice(0, -1) + written.trimEnd();
+    // In a unit, systemd replaces the backslash with a space.
+    const gap = section === 'Service' ? ' ' : '';
+    if (last?.line.endsWith('\\')) last.line = last.line.slice(0, -1) + gap + written.trimEnd();
     else if (HEADING.test(line)) section = line.slice(1, -1);
     else if (line !== '') joined.push({ number: i + 1, line, section });
   }

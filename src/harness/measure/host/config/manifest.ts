@@ -13,7 +13,7 @@ import {
 import { listDetails } from './details.ts';
 import { listIdleVolumes, markWorkload } from './objects.ts';
 
-const ETCD_IMAGE = /(^|[/-])etcd(-(amd64|arm64))?([:@][^/]*)?$/;
+export const ETCD_IMAGE = /(^|[/-])etcd(-(amd64|arm64))?([:@][^/]*)?$/;
 /** The variables that etcd, Go or the loader can read. */
 const PROCESS_VARIABLE = /^(ETCD_|GO|GRPC_|LD_|PATH$)|_PROXY$/i;
 const ENV_FROM_TEXT = 'the variables from envFrom are not applied: pass them in an environment file instead';
