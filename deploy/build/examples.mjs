@@ -36,7 +36,6 @@ const EXAMPLES = {
       "run mixed-read-write --endpoints 127.0.0.1:2379 --set reads=0 --sweep clients=1,10,100,1000 --slo 'p99<20ms' --duration 10s",
     hasReport: true,
     needsEtcd: true,
-    sampleEnd: /\n\n {2}[!?✗•]/,
   },
 };
 

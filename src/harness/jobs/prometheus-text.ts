@@ -1,5 +1,5 @@
 import { nameDisk } from './disk/rules/disk-names.ts';
-import { isMeasured, type Latency, type Run } from '../results/run/index.ts';
+import { isMeasured, listRequestClasses, type Latency, type Run } from '../results/run/index.ts';
 import { family, seconds, type Labels, type Sample } from '../report/formats/exposition.ts';
 
 const QUANTILES = [
@@ -19,7 +19,7 @@ const WAL_HELP = 'WAL fsync latency, from the disk probe or the members.';
 export function renderPrometheusText(run: Run): string {
   const classes = Object.entries(run.operations);
   const counts = (label: string, of: (stats: Run['total']) => number): Sample[] =>
-    classes.map(([name, stats]) => ({ labels: { class: name, result: label }, value: of(stats) }));
+    listRequestClasses(run).map(([name, stats]) => ({ labels: { class: name, result: label }, value: of(stats) }));
   const families = [
     family('etcdmark_run_info', 'gauge', 'Profile, target and etcdmark version of the run.', [
       {

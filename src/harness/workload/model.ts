@@ -58,6 +58,8 @@ interface WatchCreateCall {
 export type Call = (LoadRequest | WatchCreateCall) & {
   /** The name under which reports show this request, such as `create pods`. */
   readonly class: string;
+  /** Set for one page of a list: the class of the whole list. */
+  readonly pageOf?: string;
   /** The change that the request makes if it succeeds. */
   readonly write?: Write;
 };

@@ -8,6 +8,7 @@ import { hashText } from './keyspace.ts';
 import type { Operation, StartSchedule } from './model.ts';
 import { hasRounds, type Source, modelDefinitionOf } from './models.ts';
 import type { Profile } from './profile.ts';
+import { pageClass } from './read-models.ts';
 import { type Arrivals, phaseLevelRange, type Phase } from './schema.ts';
 import { mix } from './value.ts';
 
@@ -95,7 +96,8 @@ export function oversampledClasses(profile: Profile): string[] {
   const lists = profile.sources.flatMap((source) => {
     if (source.model !== 'list') return [];
     const name = `${source.serializable ? 'serializable ' : ''}list ${profile.objects[source.object]!.resource}`;
-    return { name, isForced: runsAtLeastOnce(source) && expectedOperations(profile, source) < 1 };
+    const isForced = runsAtLeastOnce(source) && expectedOperations(profile, source) < 1;
+    return { name: source.page === 0 ? name : pageClass(name), isForced };
   });
   return lists.map(({ name }) => name).filter((name) => lists.every((list) => list.name !== name || list.isForced));
 }

@@ -154,10 +154,17 @@ function revisionCall({ classes, resourcePrefix }: ObjectSpace): Call {
   return getCall(classes.revision, resourcePrefix.slice(0, -1));
 }
 
+/** The request class of a list's pages, such as `list-page pods` for `list pods`. */
+export function pageClass(listClass: string): string {
+  return listClass.replace('list', 'list-page');
+}
+
 /** Lists page after page, all at the revision of the first page. */
 function listPages(space: ObjectSpace, page: number, exact: boolean, consistency: Consistency): Script {
-  const pageCall = (from: ByteString, revision: number): Call =>
-    withConsistency(listCall(space, from, page, revision), consistency);
+  const pageCall = (from: ByteString, revision: number): Call => {
+    const call = withConsistency(listCall(space, from, page, revision), consistency);
+    return page === 0 ? call : { ...call, class: pageClass(call.class), pageOf: call.class };
+  };
   return scripted(function* () {
     let revision = exact ? (yield send(revisionCall(space))).revision : 0;
     let reply = yield send(pageCall(space.resourcePrefix, revision));

@@ -138,7 +138,7 @@ function simulate(
       const sent = { requests: 1, writtenBytes: valueBytes(call), storedBytes: requestBytes(call), watchEvents };
       const atMs = operation.atMs + offsetMs;
       requests++;
-      classes.add(call.class);
+      classes.add(call.class).add(call.pageOf ?? call.class);
       add(sample.byOffset.getOrInsertComputed(offsetMs, newSums), sent, 1);
       if (atMs >= stopMs) continue;
       add(sample.total, sent, 1);

@@ -44,12 +44,15 @@ function point(clients: string, changes: Partial<Run> = {}, version = '3.6.16'):
     audit: CLEAN_AUDIT,
     target: { ...base.target, version, endpoints: [`127.0.0.1:${20_000 + minute}`] },
     cluster: { parameters: { clients } },
-    profile: { ...base.profile, ratePerS: undefined },
+    profile: { ...base.profile, loop: 'closed', ratePerS: undefined },
     schedule: undefined,
     total: { ...base.total, ratePerS, responseMs: { ...base.total.responseMs, p50: p99 / 2, p99 } },
     ...changes,
   });
 }
+
+/** The same point with requests that arrive on a schedule. */
+const PACED = { schedule: { plannedS: 2, plannedPerS: 100, tookS: 2 } };
 
 /** Runs the command. `change` alters the run of one point. */
 async function sweep(line: string, change: (clients: string) => Partial<Run> = () => ({}), signal?: AbortSignal) {
@@ -138,7 +141,7 @@ describe('run --sweep', () => {
       ],
     });
     expect(json().text).toMatch(
-      /^At least 6,000\/s at p99 < 20 ms; 12,000\/s missed it\. Peak.*12,000\/s at clients=100\./,
+      /^Peak throughput: 12,000\/s with 100 waiting clients\. The largest value that met p99 < 20 ms is clients=10; clients=100 missed it\./,
     );
     expect(readFileSync(csv, 'utf8')).toMatch(
       /Parameter clients,Swept value,SLO,Limited by\n.*,10,10,pass,\n.*\n.*,1000,1000,fail,\n$/,
@@ -150,6 +153,46 @@ describe('run --sweep', () => {
       'clients-1000',
     ]);
     expect(readFileSync(join(output, directories[2]!, 'sweep.html'), 'utf8')).toMatch(/>1000<\/text>/);
+  });
+
+  it('claims no rate for the SLO of waiting clients in any output, and offers the search', async () => {
+    const page = join(root, 'waiting.html');
+    const command = "etcdmark run mixed-read-write --sweep clients=10,100 --slo 'p99<20ms' --duration 5s";
+    const { stdout } = await sweep(`--sweep clients=10,100 --slo p99<20ms --report ${page}`, () => ({ command }));
+    const html = readFileSync(page, 'utf8');
+    for (const output of [stdout, html]) expect(output).not.toMatch(/\/s\s+(at\s+p99|missed)/);
+    expect(html).toContain('Latency by throughput of waiting clients');
+    expect(stdout.replaceAll(/[\s\\]+/g, ' ')).toContain("etcdmark run mixed-read-write --slo 'p99<20ms' --find-knee");
+  });
+
+  it('gives a rate for the SLO if the requests arrive on a schedule', async () => {
+    const { json } = await sweep('--sweep clients=10,100 --slo p99<20ms --json', () => PACED);
+    expect(json().text).toMatch(/^At least 6,000\/s at p99 < 20 ms; 12,000\/s missed it\./);
+  });
+
+  it.each(['text', 'html'] as const)(
+    'gives the cause of the first failing point in %s, and no warnings',
+    async (format) => {
+      const result = (await sweep('--sweep clients=10,100,1000 --slo p99<20ms --json')).json();
+      const runs = result.runs.map((run, i) => ({
+        ...run,
+        warnings: [{ code: 'not-judged', text: 'Ignored (--only-thresholds): a check' }],
+        cause: run.cause && {
+          cause: 'disk',
+          because: `disk ${i} is too slow`,
+          evidence: [],
+          steps: [`Replace disk ${i}.`],
+        },
+      }));
+      const output = await render({ ...result, runs }, format);
+      expect(output).toMatch(/At clients=100: Disk 1 is too slow\.[^]*Replace disk 1/);
+      expect(output).not.toMatch(/Ignored|disk 2/i);
+    },
+  );
+
+  it('keeps the command that removes what a point has left', async () => {
+    const warnings = [{ code: 'keys-left', text: 'keys remain: etcdctl del --prefix /a' }];
+    expect((await sweep('--sweep clients=1,10', () => ({ warnings }))).stdout).toContain('etcdctl del --prefix /a');
   });
 
   it('fails if no point met the SLO', async () => {
@@ -172,7 +215,12 @@ describe('run --sweep', () => {
   });
 
   it.each([
-    ['lost data', { audit: { ...CLEAN_AUDIT, lostWrites: 1 } }, 99, '6,000/s failed the consistency check.'],
+    [
+      'lost data',
+      { audit: { ...CLEAN_AUDIT, lostWrites: 1 } },
+      99,
+      'clients=10 met the SLO but failed the consistency check.',
+    ],
     [
       'stopped early',
       { partial: true, warnings: [{ code: 'no-room', text: 'no room' }] },
@@ -184,21 +232,21 @@ describe('run --sweep', () => {
       clients === '10' ? changes : {},
     );
     expect(exitCode).toBe(code);
-    expect(json().text).toContain(`At least 1,000/s at p99 < 20 ms; ${text}`);
+    expect(json().text).toContain(`p99 < 20 ms is clients=1; ${text}`);
   });
 
   it.each([
-    ['1,10', 'At least 6,000/s at p99 < 50 ms; no point missed it. Peak throughput: at least 6,000/s at clients=10.'],
-    ['100,1000', 'At least 12,000/s at p99 < 50 ms; clients=1000 missed it. Peak throughput: 12,000/s at clients=100.'],
+    ['1,10', /^Peak throughput: at least 6,000\/s with 10 waiting clients.* is clients=10; no point missed it/],
+    ['100,1000', /^Peak throughput: 12,000\/s with 100 waiting clients.* is clients=100; clients=1000 missed it/],
   ])('says what clients=%s leaves open', async (values, text) => {
     const { json } = await sweep(`--sweep clients=${values} --slo p99<50ms --json`);
-    expect(json().text).toBe(text);
+    expect(json().text).toMatch(text);
   });
 
   it('does not expect a higher peak once throughput has leveled off', async () => {
     const total = { ...point('1').total, ratePerS: 6_500 };
     const { json } = await sweep('--sweep clients=10,100 --json', (clients) => (clients === '100' ? { total } : {}));
-    expect(json().text).toBe('Peak throughput: 6,500/s at clients=100.');
+    expect(json().text).toBe('Peak throughput: 6,500/s with 100 waiting clients.');
   });
 
   it('says that no point finished if the first one is interrupted', async () => {
@@ -239,9 +287,10 @@ describe('run --sweep', () => {
   ])('does not blame the SLO for points that met it, but had %s', async (_, changes, failure) => {
     const { stdout } = await sweep('--sweep clients=1,10 --slo p99<10s', () => changes);
     expect(stdout.replaceAll(/\s+/g, ' ')).toContain(
-      `No point passed with an SLO of p99 < 10 s; clients=1 ${failure}.`,
+      `No point passed every check at p99 < 10 s; clients=1 met the SLO but ${failure}.`,
     );
     expect(stdout).not.toContain('missed');
+    expect(stdout.includes('--only-thresholds')).toBe(failure !== 'had too many errors');
   });
 
   it.each([
@@ -258,11 +307,17 @@ describe('run --sweep', () => {
     expect((await sweep(line, change)).stdout).toMatch(/^\?[^]*collected\s+from\s+m5/);
   });
 
+  it('says that an inconclusive point met the SLO, and offers --only-thresholds', async () => {
+    const server = { ...point('1').server, unseenMembers: ['m5'] };
+    const { stdout } = await sweep('--sweep clients=1 --slo p99<20ms', () => ({ server }));
+    expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(/clients=1 met the SLO but was inconclusive.*add --only-thresholds/);
+  });
+
   it('fails a point for an election, as its run does, and the sweep if that is every point', async () => {
     const server = { ...point('1').server, leaderChanges: 1 };
     const { exitCode, json } = await sweep('--sweep clients=1,10 --slo p99<20s --json', () => ({ server }));
     expect([exitCode, json().reason]).toEqual([99, 'server.leaderChanges']);
-    expect(json().text).toContain('clients=1 failed a check of the members');
+    expect(json().text).toContain('clients=1 met the SLO but failed a check of the members');
   });
 
   it('takes the profile’s own latency threshold for the SLO', async () => {
@@ -271,7 +326,7 @@ describe('run --sweep', () => {
       thresholds: [{ metric: 'total.responseMs.p99', comparison: '<', value: 20 }],
     };
     const { json } = await sweep('--sweep clients=10,100 --json', () => ({ profile }));
-    expect(json().text).toContain('At least 6,000/s at p99 < 20 ms; 12,000/s missed it.');
+    expect(json().text).toContain('met p99 < 20 ms is clients=10; clients=100 missed it.');
   });
 
   it.each([
@@ -281,13 +336,6 @@ describe('run --sweep', () => {
     const metrics = { cpuPercent: 30, usedCpus: 0.6, otherProgramsCpus: 1.1, idleCpus: 0, cpuDeniedPercent: 70 };
     const samples = [1, 2].map((t) => ({ t, member: 'm1', metrics }));
     expect((await sweep('--sweep clients=100 --slo p99<29ms', () => ({ facts, samples }))).exitCode).toBe(code);
-  });
-
-  it('gives the number of expired leases beside other checks that --only-thresholds ignores', async () => {
-    const total = { ...point('1').total, errors: point('1').total.scheduled };
-    const changes = { leases: { expired: 300 }, total, facts: { onlyThresholds: true } };
-    const { stdout } = await sweep('--sweep clients=1,10 --slo p99<10s --only-thresholds', () => changes);
-    expect(stdout.match(/300\s+leases\s+expired/g)).toHaveLength(1);
   });
 
   it('fails without --slo if every point misses the profile’s limit', async () => {
@@ -318,8 +366,8 @@ describe('run --sweep', () => {
     const generator = { ...point('1').generator, saturated: true };
     const limited = (value: string) =>
       sweep('--sweep clients=10,100,1000 --slo p99<20ms', (clients) => (clients === value ? { generator } : {}));
-    expect((await limited('100')).stdout).toMatch(/^! At least 6,000.*generator\s+limited/s);
-    expect((await limited('1000')).stdout).toMatch(/^✓ At least 6,000/);
+    expect((await limited('100')).stdout).toMatch(/^! Peak throughput.*generator\s+limited/s);
+    expect((await limited('1000')).stdout).toMatch(/^✓ Peak throughput/);
   });
 
   /** Sweeps a parameter other than the clients. The points at the indexes in `failing` have errors. */
@@ -410,7 +458,7 @@ describe('reports', () => {
     const both = store('both', [...older, ...newer]);
     for (const paths of [[both], [store('older', older), store('newer', newer)]]) {
       const { stdout } = await runCli(['report', ...paths, '--format=markdown']);
-      expect(stdout).toMatch(/at clients=100 \\?\(etcd 3\.6\.16\\?\).*at clients=100 \\?\(etcd 3\.7\.3/);
+      expect(stdout).toMatch(/100 waiting clients \\?\(etcd 3\.6\.16\\?\).*100 waiting clients \\?\(etcd 3\.7\.3/);
       expect(stdout).toContain('Each point is a single run');
     }
     expect(JSON.parse((await runCli(['report', both, '--json'])).stdout).kind).toBe('history');
@@ -443,17 +491,8 @@ describe('reports', () => {
     expect(series.flatMap(({ trends }) => trends.flatMap(({ changes }) => changes))).toEqual([]);
   });
 
-  it('keeps nightly runs on a growing backup in one series', () => {
-    const nights = [1, 2, 3].map((night) => {
-      const [run, sizeBytes] = [point('1'), night * 1e8];
-      const target = { ...run.target, snapshot: { sizeBytes } };
-      return { ...run, target, cluster: { ...run.cluster, databaseBytes: sizeBytes } };
-    });
-    expect(buildHistory(nights).series.map(({ name }) => name)).toEqual(['mixed-read-write']);
-  });
-
   const withLimit = (clients: string, slo: string): Run =>
-    point(clients, { profile: withSlo({ name: 'mixed-read-write', thresholds: [] }, parseSlo(slo)) });
+    point(clients, { ...PACED, profile: withSlo({ name: 'mixed-read-write', thresholds: [] }, parseSlo(slo)) });
 
   it('credits a separate run only with its own SLO', () => {
     const { text } = withHeadline(bundle([withLimit('10', 'p99<20ms'), withLimit('100', 'p99<1s')]));

@@ -15,16 +15,19 @@ export interface Collected {
 /**
  * Aggregates the records of a run. `measuredS` is the actual duration of the measured phases. It is shorter than
  * planned if the run stopped early, and longer if operations were still in flight at the end; the extra time and its
- * requests count toward the last phase. `scheduledS` is the duration with zero latency.
+ * requests count toward the last phase. `scheduledS` is the duration with zero latency. `lists` are whole paged
+ * lists, which count toward no total.
  */
 export function collectClasses(
   records: readonly ClassRecord[],
   profile: Profile,
   measuredS: number,
   scheduledS = measuredS,
+  lists: readonly ClassRecord[] = [],
 ): Collected {
   const warmupPhases = profile.warmup > 0 ? 1 : 0;
-  const measured = records.filter((record) => record.phase >= warmupPhases);
+  const isMeasured = (record: ClassRecord): boolean => record.phase >= warmupPhases;
+  const measured = records.filter(isMeasured);
   const oversampled = oversampledClasses(profile);
   // In a short run, a few large lists would set the p99. The delays that they cause other requests still count.
   const aggregateTotal = (some: readonly ClassRecord[], durationS: number): OperationStats => {
@@ -32,7 +35,8 @@ export function collectClasses(
     return aggregateStats(some, durationS, typical.length > 0 ? typical : some);
   };
   const phases = timedPhases(profile).map(({ startMs, ...phase }, index): Phase => {
-    const inPhase = measured.filter((record) => record.phase === index + warmupPhases);
+    const isInPhase = (record: ClassRecord): boolean => record.phase === index + warmupPhases;
+    const inPhase = measured.filter(isInPhase);
     const startS = startMs / 1_000;
     const leftS = measuredS - (startMs - profile.warmup) / 1_000;
     const plannedS = phase.duration / 1_000;
@@ -47,24 +51,32 @@ export function collectClasses(
       startS,
       durationS,
       ratePerS: total.scheduled / (isLast ? durationS - (measuredS - scheduledS) : durationS),
-      operations: statsByClass(inPhase, durationS),
+      operations: statsByClass(inPhase, lists.filter(isInPhase), durationS),
       total,
     };
   });
   const warmupS = profile.warmup / 1_000;
   const inWarmup = records.filter((record) => record.phase === 0);
   return {
-    operations: statsByClass(measured, measuredS),
+    operations: statsByClass(measured, lists.filter(isMeasured), measuredS),
     total: aggregateTotal(measured, measuredS),
     phases,
     warmup: warmupPhases === 0 ? undefined : { durationS: warmupS, total: aggregateStats(inWarmup, warmupS) },
   };
 }
 
-function statsByClass(records: readonly ClassRecord[], durationS: number): Operations {
-  const names = [...new Set(records.map((record) => record.class))].sort();
-  const recordsForClass = (name: string): ClassRecord[] => records.filter((record) => record.class === name);
-  return Object.fromEntries(names.map((name) => [name, aggregateStats(recordsForClass(name), durationS)]));
+function statsByClass(requests: readonly ClassRecord[], lists: readonly ClassRecord[], durationS: number): Operations {
+  const all = [...requests, ...lists];
+  const names = [...new Set(all.map((record) => record.class))].sort();
+  const entries = names.map((name) => {
+    const isOwn = (record: ClassRecord): boolean => record.class === name;
+    const statsOf = (some: readonly ClassRecord[]): OperationStats => aggregateStats(some.filter(isOwn), durationS);
+    return [
+      name,
+      { ...statsOf(all), ...(lists.some(isOwn) && { paged: statsOf(lists), unpaged: statsOf(requests) }) },
+    ] as const;
+  });
+  return Object.fromEntries(entries);
 }
 
 /** Sums the counts of `records`. Latencies come only from the `timed` records. */

@@ -26,11 +26,15 @@ export interface SliceRequests {
 }
 
 export function aggregateSliceRequests({ loads, watches }: Reports, hasWarmup: boolean): SliceRequests {
-  const records = loads.flatMap(({ classes }) => classes).filter(({ phase }) => !hasWarmup || phase > 0);
-  const kinds = [...new Set(records.map((record) => record.class))].sort();
+  const isMeasured = ({ phase }: ClassRecord): boolean => !hasWarmup || phase > 0;
+  const records = loads.flatMap(({ classes }) => classes).filter(isMeasured);
+  // The end of a slice can cut a paged list short, which is no fault.
+  const lists = loads.flatMap(({ lists = [] }) => lists).filter((record) => isMeasured(record) && record.completed > 0);
+  const all = [...records, ...lists];
+  const kinds = [...new Set(all.map((record) => record.class))].sort();
   return {
     operations: Object.fromEntries(
-      kinds.map((kind) => [kind, aggregateRecords(records.filter((each) => each.class === kind))]),
+      kinds.map((kind) => [kind, aggregateRecords(all.filter((each) => each.class === kind))]),
     ),
     total: aggregateRecords(records),
     deliveryMs: summarizeLatencies(watches === undefined ? [] : [watches.delivery]),

@@ -79,6 +79,7 @@ export function summarize(measured: RunMeasurements): RunParts {
     profile,
     measuredS,
     plannedS,
+    loads.flatMap(({ lists = [] }) => lists),
   );
   const series = seconds.points().map((point) => ({ ...point, ...definedOf({ planned: planned?.requestsIn(point) }) }));
   const generator = { ...generatorStats(measured, elapsedS, total), ...perGeneratorStats(measured) };

@@ -22,7 +22,7 @@ export type { HostDelays, HostSplit } from './host-delays.ts';
 export type { Headroom, JobLoad, Knee, ProbeKnee } from './knee.ts';
 export type { MemberDatabase, MemberState } from './members.ts';
 export type { Sizing } from './sizing.ts';
-export { metricAt } from './metric.ts';
+export { listRequestClasses, metricAt } from './metric.ts';
 export { firstResponseLimit, parsePercentile, RESPONSE_METRIC } from './percentile.ts';
 export { schemaWarning, parseProbe, parseRun, serializeProbe, serializeRun } from './parse.ts';
 export { RUN_SCHEMA_VERSION } from './run.ts';

@@ -1,6 +1,6 @@
 import type { Latency } from './latency.ts';
 import { percentileMs, parsePercentile } from './percentile.ts';
-import type { MeasuredRun } from './run.ts';
+import type { MeasuredRun, OperationStats } from './run.ts';
 
 /** The part of a Run that exists while it is still being measured. */
 type RunMetrics = Pick<MeasuredRun, 'operations' | 'total'> & Partial<Pick<MeasuredRun, 'server'>>;
@@ -27,6 +27,13 @@ export function metricAt(run: RunMetrics, path: string): number | undefined {
   if (memberValues.length > 0) return Math.max(...memberValues);
   const value = walk(run, names);
   return typeof value === 'number' ? value : percentileFromHistogram(run, path);
+}
+
+/** The classes as they add up to `total`: without whole paged lists, whose pages have their own class. */
+export function listRequestClasses({ operations }: RunMetrics): [name: string, stats: OperationStats][] {
+  return Object.entries(operations).flatMap(([name, stats]) =>
+    stats.unpaged?.scheduled === 0 ? [] : [[name, stats.unpaged ?? stats]],
+  );
 }
 
 /** Computes a percentile from the histogram, because a Run stores only the common ones. */

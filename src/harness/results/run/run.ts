@@ -153,7 +153,16 @@ const OperationStatsSchema = storedObject({
 });
 export type OperationStats = z.infer<typeof OperationStatsSchema>;
 
-const OperationsSchema = z.record(z.string(), OperationStatsSchema);
+const OperationsSchema = z.record(
+  z.string(),
+  storedObject({
+    ...OperationStatsSchema.shape,
+    /** Of a class of lists, those that were read in pages, from the first page to the last. `total` counts their pages instead. */
+    paged: OperationStatsSchema.optional(),
+    /** The other lists of a class that has `paged`. */
+    unpaged: OperationStatsSchema.optional(),
+  }),
+);
 export type Operations = z.infer<typeof OperationsSchema>;
 
 /** One point of the time series, `t` seconds after the start. It covers one second, or `spanS` seconds in a long run. */

@@ -1,5 +1,5 @@
 /** Derives a run's mix of reads, writes and watch traffic from its operations table. */
-import type { MeasuredRun, OperationStats, RunSample } from '../../results/run/index.ts';
+import { listRequestClasses, type MeasuredRun, type OperationStats, type RunSample } from '../../results/run/index.ts';
 import { sum } from '../../base/stats/index.ts';
 
 /** The request classes that etcd answers with a Range or a RangeStream. Source: workload/keyspace.ts and mixed-model.ts. */
@@ -13,14 +13,14 @@ export function isRead(name: string): boolean {
   return RANGES.test(name) || OTHER_READS.test(name);
 }
 
-export function rangesPerS({ operations }: MeasuredRun): number {
-  return sum(Object.entries(operations), ([name, { ratePerS }]) => (RANGES.test(name) ? ratePerS : 0));
+export function rangesPerS(run: MeasuredRun): number {
+  return sum(listRequestClasses(run), ([name, { ratePerS }]) => (RANGES.test(name) ? ratePerS : 0));
 }
 
 /** The request classes that read keys, and those that change them. Lease and maintenance requests are in neither. */
-export function splitReadsAndWrites({ operations }: MeasuredRun): Record<'reads' | 'writes', OperationStats[]> {
+export function splitReadsAndWrites(run: MeasuredRun): Record<'reads' | 'writes', OperationStats[]> {
   const matching = (names: RegExp): OperationStats[] =>
-    Object.entries(operations).flatMap(([name, stats]) => (names.test(name) && stats.scheduled > 0 ? stats : []));
+    listRequestClasses(run).flatMap(([name, stats]) => (names.test(name) && stats.scheduled > 0 ? stats : []));
   return { reads: matching(RANGES), writes: matching(WRITES) };
 }
 

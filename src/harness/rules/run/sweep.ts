@@ -6,7 +6,7 @@ import { firstResponseLimit, listViolations, volumeFaultCode, worstFirst } from 
 import type { Reason, Run, Threshold, Verdict } from '../../results/run/index.ts';
 import { cpuShortage, originOf } from '../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { thresholdRulings, UNSEEN_METRIC } from './reasons.ts';
+import { judgeByThresholds, thresholdRulings, UNSEEN_METRIC } from './reasons.ts';
 import { runWaits } from './timeline.ts';
 
 export interface Point extends SweepPoint {
@@ -66,10 +66,22 @@ function countValues(runs: readonly Run[], parameter: string): number {
   return new Set(runs.map((run) => amountOf(run, parameter))).size;
 }
 
-/** A sweep of these parameters asks for a throughput. Any other sweep asks for a value of its parameter. */
+/** Whether larger values of the parameter ask for more throughput. */
 export function setsThroughput(parameter: string): boolean {
   return parameter === 'clients' || parameter === 'rate';
 }
+
+/** Whether a point's clients send only after a response. They send nothing during a pause, so their latency holds for no rate. */
+export function hasWaitingClients(points: readonly Point[]): boolean {
+  return points.some(({ run }) => run.profile.loop !== 'open' && !run.partial && plannedRatePerS(run) === 0);
+}
+
+/** Whether a sweep answers with a rate. Any other sweep answers with a value of its parameter. */
+export function findsRate({ parameter, points }: SomePoints): boolean {
+  return setsThroughput(parameter) && !hasWaitingClients(points);
+}
+
+type SomePoints = Pick<Sweep, 'parameter'> & { readonly points: readonly Point[] };
 
 function toPoint(run: Run, parameter: string, sweep: readonly Run[]): Point {
   const { total, server, watch, profile, verdict } = run;
@@ -128,6 +140,36 @@ export function missOnlySlo(points: readonly Point[]): boolean {
   return points.every((point) => point.verdict === 'pass' || findFailedCheck(point) === 'slo');
 }
 
+/** True if the point has an SLO and met it, whatever its other checks found. */
+export function hasMetSlo({ run, isComplete }: Point): boolean {
+  const rulings = thresholdRulings(run).filter((ruling) => ruling.id === 'limit' && isPartOfSlo(ruling.threshold, run));
+  return isComplete && rulings.length > 0 && rulings.every(({ verdict }) => verdict === 'pass');
+}
+
+/** True if the point did not pass, but would with --only-thresholds. */
+export function passesOnlyThresholds(point: Point): boolean {
+  const { run, verdict } = point;
+  return (
+    verdict !== 'pass' &&
+    hasMetSlo(point) &&
+    judgeByThresholds(run).deciding.every((ruling) => ruling.verdict === 'pass')
+  );
+}
+
+/** The first point that did not pass, the first that failed, and the first that keeps the whole sweep from passing. */
+export function findPointsToExplain(points: readonly Point[]): Point[] {
+  const firsts = [
+    points.find(({ verdict }) => verdict !== 'pass'),
+    points.find(({ verdict }) => verdict === 'fail'),
+    points.find(({ run }) => hasLostData(run)) ?? points.find((point) => !point.isComplete) ?? points.find(lacksMember),
+  ];
+  return points.filter((point) => point.verdict !== 'pass' && firsts.includes(point));
+}
+
+function lacksMember({ run }: Point): boolean {
+  return run.reasons.some(({ metric }) => metric === UNSEEN_METRIC);
+}
+
 function isPartOfSlo(threshold: Threshold, run: Run): boolean {
   const given = givenThresholds(run);
   if (given.length > 0) return given.includes(threshold);
@@ -135,7 +177,7 @@ function isPartOfSlo(threshold: Threshold, run: Run): boolean {
 }
 
 /** Whether a member stalled. That explains a miss, however busy this host was. */
-export function isFaultOfMember({ cause }: Run): boolean {
+function isFaultOfMember({ cause }: Run): boolean {
   return cause?.code === 'paused-member';
 }
 
@@ -157,10 +199,14 @@ function isLimitedByGenerator(run: Run, parameter: string, sweep: readonly Run[]
   return run.generator.saturated && !(setsThroughput(parameter) && sweep.some(refutes));
 }
 
-/** False for a workload without a rate. */
-function hasDeliveredRate({ schedule, profile, total }: Run): boolean {
-  const plannedPerS = schedule?.plannedPerS ?? profile.ratePerS ?? 0;
-  return plannedPerS > 0 && total.ratePerS >= DEFAULT_THRESHOLDS.minCompletedShare.value * plannedPerS;
+/** 0 for a workload without a rate. */
+function plannedRatePerS({ schedule, profile }: Run): number {
+  return schedule?.plannedPerS ?? profile.ratePerS ?? 0;
+}
+
+function hasDeliveredRate(run: Run): boolean {
+  const plannedPerS = plannedRatePerS(run);
+  return plannedPerS > 0 && run.total.ratePerS >= DEFAULT_THRESHOLDS.minCompletedShare.value * plannedPerS;
 }
 
 /** A small shortage can raise a p99, but does not limit throughput. */
@@ -194,7 +240,7 @@ export function mayPeakHigher(points: readonly Point[], peak: Point): boolean {
 
 /** The points around the highest load that meets the thresholds. */
 export interface Bracket {
-  /** The passing point with the highest throughput, or with the largest value if the parameter sets no throughput. */
+  /** The passing point with the highest throughput, or with the largest value if the sweep finds no rate. */
   readonly best: Point | undefined;
   /** The first point above `best` that did not pass. */
   readonly next: Point | undefined;
@@ -206,10 +252,9 @@ export interface Bracket {
   readonly limitedBy: SweepPoint['limitedBy'];
 }
 
-export function findBracket({ parameter, points }: Pick<Sweep, 'parameter'> & { points: readonly Point[] }): Bracket {
+export function findBracket({ parameter, points }: SomePoints): Bracket {
   const passed = points.filter(({ isComplete, verdict }) => isComplete && verdict === 'pass');
-  const isThroughput = setsThroughput(parameter);
-  const best = isThroughput ? findPeak(passed) : passed.at(-1);
+  const best = findsRate({ parameter, points }) ? findPeak(passed) : passed.at(-1);
   const above = points.filter(({ amount }) => amount > (best?.amount ?? -Infinity));
   const next = above.find(({ verdict }) => verdict !== 'pass');
   return {
@@ -218,14 +263,15 @@ export function findBracket({ parameter, points }: Pick<Sweep, 'parameter'> & { 
     failed: above.find(({ verdict }) => verdict === 'fail'),
     failedBelow: points.find((point) => point.verdict === 'fail' && !above.includes(point)),
     // The setup can lower the throughput of a point that passed, but not its value.
-    limitedBy: next?.limitedBy ?? (isThroughput ? best?.limitedBy : undefined),
+    limitedBy: next?.limitedBy ?? (setsThroughput(parameter) ? best?.limitedBy : undefined),
   };
 }
 
 /** True if the first sweep's limit is certainly below a point that the second one passed. */
-export function isBelow(parameter: string, { best, failed, limitedBy }: Bracket, { best: other }: Bracket): boolean {
+export function isBelow(sweep: SomePoints & Bracket, { best: other }: Bracket): boolean {
+  const { best, failed, limitedBy } = sweep;
   if (failed === undefined || other === undefined || (limitedBy ?? failed.limitedBy) !== undefined) return false;
-  if (!setsThroughput(parameter)) return failed.amount <= other.amount;
+  if (!findsRate(sweep)) return failed.amount <= other.amount;
   return RISING_FACTOR * Math.max(failed.ratePerS, best?.ratePerS ?? 0) < other.ratePerS;
 }
 
@@ -249,8 +295,7 @@ const PASSED: SweepRuling = { verdict: 'pass', reason: 'ok' };
 /** A sweep looks for a limit, so it has the verdict of its best point. A point that lacks a member says nothing about that limit. */
 function judgeCompleteSweep({ points }: Sweep): SweepRuling {
   const best = worstFirst(points.toReversed()).at(-1)!;
-  const lacksMember = points.some(({ run }) => run.reasons.some(({ metric }) => metric === UNSEEN_METRIC));
-  if (lacksMember && best.verdict !== 'fail') return { verdict: 'inconclusive', reason: UNSEEN_METRIC };
+  if (points.some(lacksMember) && best.verdict !== 'fail') return { verdict: 'inconclusive', reason: UNSEEN_METRIC };
   if (best.verdict === 'pass') return PASSED;
   const reason = findFailedCheck(best) === 'other' ? decidingReasons(best.run)[0]?.metric : undefined;
   return { verdict: best.verdict, reason: reason ?? 'slo' };

@@ -1,7 +1,13 @@
 /** Estimates where a run's slow requests spent their time. Excuses, causes and the latency breakdown chart share these estimates. */
 import { median } from '../../base/stats/index.ts';
 import { spanEndS } from '../../results/merged-series.ts';
-import { metricAt, type MeasuredRun, type RunSample, type SeriesPoint } from '../../results/run/index.ts';
+import {
+  listRequestClasses,
+  metricAt,
+  type MeasuredRun,
+  type RunSample,
+  type SeriesPoint,
+} from '../../results/run/index.ts';
 import { longestWaitMs, type CpuWait, waitedMs, waitsByMember } from '../cpu-waits.ts';
 import { quantile, type Place, FASTEST_QUANTILE, type TimeSpent } from '../diagnosis/context.ts';
 import { memberChecks } from './disks.ts';
@@ -20,7 +26,7 @@ export function estimateWaits(run: MeasuredRun, missed: readonly string[]): Time
   const [seconds = measured] = [figure, 'max' as const]
     .map((name) => measured.filter(({ responseMs }) => (responseMs[name] ?? 0) >= slowMs / 2))
     .filter((some) => some.length > 0);
-  const { samples: all = [], generator, operations, profile } = run;
+  const { samples: all = [], generator, profile } = run;
   const each = seconds.map((second) =>
     all.filter(({ t, spanS = 1 }) => t > second.t - slowMs / 1_000 && t - spanS < spanEndS(second)),
   );
@@ -58,7 +64,7 @@ export function estimateWaits(run: MeasuredRun, missed: readonly string[]): Time
   const cpuMs = maxKnown(waitsByMember(runWaits(run)).map((waits) => cpuWaitMs(waits, seconds, quick, slowMs)));
   // A list cannot have delayed the requests of seconds in which it did not run.
   const ranIn = (name: string): number => seconds.filter(({ completed }) => completed[name]).length;
-  const listsMs = Object.entries(operations).flatMap(([name, { serviceMs }]) =>
+  const listsMs = listRequestClasses(run).flatMap(([name, { serviceMs }]) =>
     name.startsWith('list') && ranIn(name) >= seconds.length / 2 ? serviceMs.p50 : [],
   );
   const ms = {

@@ -23,7 +23,7 @@ const perRequest = (request: string): Causes => ({
 
 /** By profile name. The reads profile runs one source at a time, so it is listed by source name. */
 const SCENARIOS: Readonly<Record<string, { classes: Causes; values?: Causes }>> = {
-  'paged-lists': { classes: { 'list pods': 'listP50Ms' }, values: { ...perRequest('Page'), rss: 'memoryBytes' } },
+  'paged-lists': { classes: { 'list-page pods': 'listP50Ms' }, values: { ...perRequest('Page'), rss: 'memoryBytes' } },
   'keys-only-lists': { classes: { 'list-keys pods': 'keysOnlyP50Ms' } },
   'count-only-lists': { classes: { 'count pods': 'countP50Ms' } },
   reads: { classes: { 'get pods': 'readP50Ms' }, values: { tail: 'slowReadShare' } },

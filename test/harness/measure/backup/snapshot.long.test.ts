@@ -131,7 +131,10 @@ describeWithPeers(['etcd', 'etcdctl'], 'using a backup as the initial database (
     expect(snapshot!.defragmentedBytes).toBeLessThan(0.7 * snapshot!.sizeBytes);
     expect(Math.min(snapshot!.startS, snapshot!.compactS, snapshot!.defragmentS)).toBeGreaterThan(0);
     // Two lists of three pages. The profile's own pods would fit on one.
-    expect(run.operations['list pods']).toMatchObject({ completed: 6, errors: 0 });
+    expect(run.operations).toMatchObject({
+      'list pods': { completed: 2 },
+      'list-page pods': { completed: 6, errors: 0 },
+    });
     expect([tls, run.audit?.violations, run.facts?.peerRtt?.meanMs]).toEqual([true, [], 40]);
     expect(links!.leaderWriteMs).toBeGreaterThan(40);
     expect(run.operations['update pods']!.responseMs.p50).toBeGreaterThan(40);

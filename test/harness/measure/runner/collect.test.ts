@@ -48,11 +48,11 @@ describe('aggregating request statistics (collectClasses)', () => {
       });
       const records = [
         { ...classRecord(0, 50), response: Uint32Array.of(1_000, 50) },
-        { ...classRecord(0, 1), class: 'list pods', response: Uint32Array.of(900_000, 1) },
+        { ...classRecord(0, 1), class: 'list-page pods', response: Uint32Array.of(900_000, 1) },
       ];
       const { total, operations } = collectClasses(records, check, 10);
       expect([total.completed, Math.round(total.responseMs.max!)]).toEqual([51, maxMs]);
-      expect(operations['list pods']!.responseMs.count).toBe(1);
+      expect(operations['list-page pods']!.responseMs.count).toBe(1);
     },
   );
 

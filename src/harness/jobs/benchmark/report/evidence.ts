@@ -86,7 +86,14 @@ function distributionCharts(run: Run): Blocks {
   ];
 }
 
-function operationsTable({ operations, total, warmup }: Run): Blocks {
+/** Releases up to 2.0.0 stored the pages of a list under the class of the list. */
+function hasPagesAsLists({ operations, profile }: Run): boolean {
+  const hasPages = Object.entries(profile.values ?? {}).some(([path, value]) => path.endsWith('.page') && value !== 0);
+  return hasPages && Object.values(operations).every(({ paged }) => paged === undefined);
+}
+
+function operationsTable(run: Run): Blocks {
+  const { operations, total, warmup } = run;
   const rowOf = ([name, stats]: readonly [string, OperationStats]): string[] => [
     name,
     ...percentiles(stats.responseMs, 'p50', 'p99'),
@@ -96,7 +103,14 @@ function operationsTable({ operations, total, warmup }: Run): Blocks {
     orDash(stats.serviceMs, 'p99'),
     ...[stats.scheduled, stats.completed, stats.skipped].map(formatCount),
   ];
-  const rows = [...Object.entries(operations), ['All', total] as const].map(rowOf);
+  const classes = Object.entries(operations).flatMap(([name, stats]): [string, OperationStats][] => {
+    const { paged, unpaged } = stats;
+    if (paged === undefined)
+      return [[/\blist /.test(name) && hasPagesAsLists(run) ? `${name} (per request)` : name, stats]];
+    const whole: [string, OperationStats] = [`${name} (all pages)`, paged];
+    return unpaged?.scheduled ? [[`${name} (unpaged)`, unpaged], whole] : [whole];
+  });
+  const rows = [...classes, ['All', total] as const].map(rowOf);
   const columns = ['Request', 'p50', 'p99', 'Errors', 'p99.9', 'Max', 'Throughput'];
   const whole = table({
     title: 'By request type',

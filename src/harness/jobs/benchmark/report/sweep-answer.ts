@@ -1,18 +1,22 @@
 /** The answer of one or more sweeps: the highest load that passed, the peak, and the sweep that narrows the answer. */
 import { withOptions } from '../../../../common/base/shell.ts';
 import { parseAnyQuantity } from '../../../../common/base/units.ts';
-import { formatRate } from '../../../base/format/figures.ts';
+import { formatRate, pluralize } from '../../../base/format/figures.ts';
 import {
   type Bracket,
   type FailedCheck,
   findBracket,
   findFailedCheck,
   findPeak,
+  findsRate,
   givenThresholds,
   hasLostData,
+  hasMetSlo,
+  hasWaitingClients,
   isBelow,
   mayPeakHigher,
   missOnlySlo,
+  passesOnlyThresholds,
   type Point,
   setsThroughput,
 } from '../../../rules/run/sweep.ts';
@@ -43,6 +47,9 @@ const SETUP_TEXTS = {
   generator: 'The load generator limited the result.',
 } as const;
 
+const WAITING_TEXT =
+  'Waiting clients send nothing during a pause, so the same throughput at a fixed rate can have a far higher latency.';
+
 const FAILURE_TEXTS: Readonly<Record<FailedCheck, string>> = {
   consistency: 'failed the consistency check',
   slo: 'missed it',
@@ -69,15 +76,28 @@ export function sweepAnswer(sweeps: readonly NamedSweep[]): SweepAnswer {
   const leads = limits.map((limit) => joined([limit.name, limitText(limit)], ': '));
   // At a fixed rate, the throughput only repeats that rate.
   const hasPeak = sweeps.some(
-    ({ parameter, points }) => findPeak(points) && (setsThroughput(parameter) || !points[0].run.profile.ratePerS),
+    ({ parameter, points }) => findPeak(points) && (setsThroughput(parameter) || hasWaitingClients(points)),
   );
   const rankings = rankingTexts(limits);
   const isOpen = ({ best, next, failed, failedBelow }: Limit): boolean =>
     best === undefined || next !== failed || failedBelow !== undefined;
+  const waiting = limits.filter(({ points }) => hasWaitingClients(points));
+  const limitTexts = [[...leads, ...setupTexts].join(' '), ...rankings];
+  // A sweep of waiting clients measures their throughput, so that comes first, unless it would hide that no point passed.
+  const isPeakFirst = limits.every((limit) => waiting.includes(limit) && setsThroughput(limit.parameter) && limit.best);
   return {
-    texts: [[...leads, ...setupTexts].join(' '), ...rankings, ...(hasPeak ? [peakSentence] : [])],
+    texts: [
+      ...(isPeakFirst ? [peakSentence, ...limitTexts] : [...limitTexts, ...(hasPeak ? [peakSentence] : [])]),
+      ...(waiting.some(({ slo }) => slo !== '') ? [WAITING_TEXT] : []),
+    ],
     hasCaveat: setupTexts.length > 0 || limits.some(isOpen),
-    next: [...new Set(limits.flatMap((limit) => narrowingStep(limit) ?? []))],
+    next: [
+      ...new Set(
+        limits.flatMap((limit) =>
+          [onlyThresholdsStep(limit) ?? [], searchStep(limit) ?? narrowingStep(limit) ?? []].flat(),
+        ),
+      ),
+    ],
   };
 }
 
@@ -103,21 +123,24 @@ function sloText(run: Run): string {
 }
 
 function limitText({ parameter, points, slo, best, next, failed, failedBelow }: Limit): string {
-  const isThroughput = setsThroughput(parameter);
+  const isThroughput = findsRate({ parameter, points });
   const label = ({ ratePerS, value, amount, isComplete }: Point): string =>
     isThroughput && isComplete && best !== undefined && amount > best.amount && ratePerS > best.ratePerS
       ? formatRate(ratePerS)
       : `${parameter}=${value}`;
-  const failureText = (point: Point): string => `${label(point)} ${FAILURE_TEXTS[findFailedCheck(point)]}`;
+  const failureText = (point: Point): string => {
+    const failure = point.verdict === 'fail' ? FAILURE_TEXTS[findFailedCheck(point)] : 'was inconclusive';
+    return `${label(point)} ${hasMetSlo(point) ? 'met the SLO but ' : ''}${failure}`;
+  };
   const misses = joined(
     [
       failedBelow && `the smaller ${failureText(failedBelow)}`,
-      next !== failed && `${label(next!)} was inconclusive`,
+      next !== failed && failureText(next!),
       failed && failureText(failed),
     ],
     ', and ',
   );
-  const met = slo === '' ? 'passed' : `${missOnlySlo(points) ? 'met' : 'passed with an SLO of'} ${slo}`;
+  const met = slo === '' ? 'passed' : `${missOnlySlo(points) ? 'met' : 'passed every check at'} ${slo}`;
   if (best === undefined) return `${joined([`No point ${met}`, misses], '; ')}.`;
   const hasLatencyLimit = slo !== '' || best.run.profile.thresholds?.some(({ metric }) => /Ms\b/.test(metric));
   const lead = isThroughput
@@ -129,7 +152,10 @@ function limitText({ parameter, points, slo, best, next, failed, failedBelow }: 
 function peakText({ parameter, points }: NamedSweep): string {
   const peak = findPeak(points);
   if (peak === undefined) return 'not measured';
-  const text = `${formatRate(peak.ratePerS)} at ${parameter}=${peak.value}`;
+  const at = `at ${parameter}=${peak.value}`;
+  const waiting =
+    parameter === 'clients' ? `with ${pluralize(peak.amount, 'waiting client')}` : `with waiting clients ${at}`;
+  const text = `${formatRate(peak.ratePerS)} ${hasWaitingClients([peak]) ? waiting : at}`;
   const doubtful = points.findLast((point) => point.isComplete && point.ratePerS > peak.ratePerS);
   const doubt = doubtful && `, or ${formatRate(doubtful.ratePerS)} at the inconclusive ${parameter}=${doubtful.value}`;
   return `${mayPeakHigher(points, peak) ? 'at least ' : ''}${text}${doubt ?? ''}`;
@@ -141,10 +167,31 @@ function rankingTexts(limits: readonly Limit[]): string[] {
     limits.slice(i + 1).flatMap((b) => (a.slo === b.slo ? [[a, b] as const] : [])),
   );
   if (pairs.length === 0) return [];
-  const close = pairs.filter(([a, b]) => !isBelow(a.parameter, a, b) && !isBelow(a.parameter, b, a));
+  const close = pairs.filter(([a, b]) => !isBelow(a, b) && !isBelow(b, a));
   if (close.length === 0) return ['The limits differ, but these points do not show by how much.'];
   const names = new Set(close.flat().map(({ name }) => name));
   return [`The ranges of ${listText(names)} overlap, so these points do not rank them.`];
+}
+
+function onlyThresholdsStep({ next }: Limit): string | undefined {
+  return next && passesOnlyThresholds(next)
+    ? 'To judge each point by its thresholds alone, add --only-thresholds.'
+    : undefined;
+}
+
+/** More points would not turn a number of waiting clients into a rate. */
+function searchStep({ parameter, points, slo }: Limit): string | undefined {
+  const { run } = points[0]!;
+  if (slo === '' || run.sweep === undefined || !setsThroughput(parameter) || !hasWaitingClients(points))
+    return undefined;
+  const command = withOptions(run.command, {
+    '--report': false,
+    '--sweep': false,
+    '--duration': false,
+    ...(run.target.diskModel !== undefined && { '--disk-model': run.target.diskModel }),
+    '--find-knee': true,
+  });
+  return `Find the rate that meets the SLO: ${command}`;
 }
 
 /** Source: assumed; closer values give answers that differ by little more than the noise of a single run. */

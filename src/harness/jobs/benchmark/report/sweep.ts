@@ -1,17 +1,16 @@
 /** Describes one or more sweeps: a row per point, and latency against throughput. */
-import { LEFTOVERS } from '../../../results/run/faults.ts';
+import { ALARM, LEFTOVERS } from '../../../results/run/faults.ts';
 import {
+  findPointsToExplain,
   hasLostData,
-  isFaultOfMember,
   judgeSweeps,
   missOnlySlo,
   type Point,
   setsThroughput,
 } from '../../../rules/run/sweep.ts';
-import { UNSEEN_METRIC } from '../../../rules/run/reasons.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import { capitalize, formatCount, formatMs, formatRate } from '../../../base/format/figures.ts';
-import { formatCluster, targetText, type Verdict } from '../../../results/run/index.ts';
+import { formatCluster, targetText } from '../../../results/run/index.ts';
 import {
   answer,
   type Blocks,
@@ -29,6 +28,7 @@ import { sweepChart } from './charts/sweep.ts';
 import type { NamedSweep } from './sweeps.ts';
 import { historyNotes, reproduceSection } from '../../../report/parts/common.ts';
 import { ifKnown, joined } from '../../../report/parts/phrases.ts';
+import { isExplained } from './answer.ts';
 import { sweepAnswer } from './sweep-answer.ts';
 import { listText } from '../../../rules/look-up.messages.ts';
 
@@ -52,6 +52,7 @@ export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'
   const partial = result.reason === 'partial' || ruling.reason === 'partial';
   const commands = [...new Set(sweeps.flatMap((sweep) => sweep.points.map((point) => point.run.command)))].join('\n');
   const { texts, hasCaveat, next } = sweepAnswer(sweeps);
+  const causes = sweeps.flatMap((sweep) => findPointsToExplain(sweep.points).map((point) => explain(sweep, point)));
   const [text, ...details] = [...lostDataTexts(sweeps), ...texts, ...ownVerdicts];
   return [
     answer({
@@ -66,11 +67,12 @@ export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'
       comparison: pointTable(sweeps),
       notes: [
         ...unfinishedNotes(sweeps, result),
-        ...pointNotes(sweeps),
+        ...causes.map(({ note }) => note),
+        ...leftoverNotes(sweeps),
         ...tableNotes(sweeps),
         ...historyNotes(result.runs),
       ],
-      next,
+      next: [...new Set([...causes.flatMap(({ step }) => step ?? []), ...next])],
     }),
     htmlOnly(
       section(
@@ -181,37 +183,30 @@ function unfinishedNotes(sweeps: readonly NamedSweep[], { error }: ResultOf<'run
   return [...texts, error].flatMap((text) => (text ? { mark: 'inconclusive', text } : []));
 }
 
-/** Warnings, and unmet checks that the table does not show, such as an election. Each is listed for its first point. */
-function pointNotes(sweeps: readonly NamedSweep[]): Item[] {
-  return sweeps.flatMap((sweep) => {
-    const found = sweep.points.flatMap((point) => {
-      const { reasons, warnings = [] } = point.run;
-      // The table shows that a point stopped early, which leaves all its thresholds open.
-      const isShown = (verdict: Verdict): boolean =>
-        verdict === 'fail' || (verdict === 'inconclusive' && point.isComplete);
-      const unmet = reasons.filter(
-        ({ verdict, metric }) => isShown(verdict) && !/^total\.(responseMs|errors|errorShare)/.test(metric),
-      );
-      const cause = point.verdict === 'fail' && isFaultOfMember(point.run) ? point.run.cause : undefined;
-      const all = [
-        ...(cause ? [{ code: cause.cause, text: cause.because }] : []),
-        // The warning about missing metrics repeats its reason.
-        ...unmet.map(({ metric, text }) => ({ code: metric === UNSEEN_METRIC ? 'no-metrics' : metric, text })),
-        // All checks that --only-thresholds ignores share one code.
-        ...warnings.map(({ code, text }) => ({
-          code: code === 'not-judged' ? text.replaceAll(/[\d.,]+/g, '') : code,
-          text,
-        })),
-      ];
-      return all.map(({ code, text }) => ({ code, text: `At ${pointName(sweep, point)}: ${capitalize(text)}` }));
-    });
-    return found
-      .filter(({ code }, i) => found.findIndex((other) => other.code === code) === i)
-      .map(({ code, text }): Item =>
-        // A period would become part of the command.
-        LEFTOVERS.includes(code)
-          ? { mark: 'warning', text, isEssential: true }
-          : { mark: 'warning', text: text.replace(/\.?$/, '.') },
-      );
+/** Why a point did not pass: its run's cause and first step, or else the check that decided. */
+function explain(sweep: NamedSweep, point: Point): { note: Item; step?: string | undefined } {
+  const { reasons, cause, verdict } = point.run;
+  const note = (...texts: (string | undefined)[]): Item => ({
+    mark: verdict,
+    text: `At ${pointName(sweep, point)}: ${joined(texts, ' ')}`,
+    isEssential: true,
   });
+  if (!isExplained(reasons, cause)) return { note: note(reasons[0]?.text) };
+  const because = `${capitalize(cause.because)}.`;
+  if (cause.cause === 'unknown') return { note: note(reasons[0]!.text, because) };
+  return { note: note(because, cause.evidence[0]), step: cause.steps[0] };
+}
+
+/** What the points have left in a running cluster. Their other warnings are in their own reports. */
+function leftoverNotes(sweeps: readonly NamedSweep[]): Item[] {
+  return sweeps.flatMap((sweep) =>
+    [ALARM, ...LEFTOVERS].flatMap((code) => {
+      const texts = sweep.points.flatMap((point) =>
+        (point.run.warnings ?? []).flatMap((warning) =>
+          warning.code === code ? `At ${pointName(sweep, point)}: ${capitalize(warning.text)}` : [],
+        ),
+      );
+      return texts.slice(0, 1).map((text): Item => ({ mark: 'warning', text, isEssential: true }));
+    }),
+  );
 }

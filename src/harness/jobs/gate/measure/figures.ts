@@ -27,10 +27,10 @@ export const DEFAULT_EXTRACTORS: ReadonlyMap<string, MetricExtractor> = new Map<
       readP50Ms: p50(slice, 'get pods'),
       slowReadShare: slowRequestShare(slice, other, 'get pods'),
       serializableReadP50Ms: p50(slice, 'serializable get pods'),
-      listP50Ms: p50(slice, 'list pods'),
+      listP50Ms: p50(slice, 'list-page pods'),
       keysOnlyP50Ms: p50(slice, 'list-keys pods'),
       countP50Ms: p50(slice, 'count pods'),
-      ...('list pods' in slice.operations
+      ...('list-page pods' in slice.operations
         ? {
             cpuMsPerPage: per(slice.use.cpuMs, slice.total.completed),
             memoryBytes: slice.use.rssBytes,

@@ -1,11 +1,11 @@
 /** Builds the history of runs or gates: each metric over time, and its change points. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import { loadConditions, nameByDifferences } from '../../../results/run/conditions.ts';
 import { metricAt, type Run } from '../../../results/run/index.ts';
 import type { GateDocument, History, HistoryEntry, Series, Trend } from '../../../results/gate.ts';
 import { metricOf } from '../rules/metrics.ts';
 import { RUN_METRICS, runLimit } from '../rules/run-figures.ts';
 import { findSustainedChanges } from '../rules/prediction-interval.ts';
+import { nameRunSeries } from './run-series.ts';
 
 type Gate = Omit<GateDocument, 'pairs'>;
 export type HistoryResult = Run | Gate;
@@ -21,18 +21,6 @@ export function buildHistory(results: readonly HistoryResult[], warnings: readon
     return { name, entries: own.map(toHistoryEntry), trends: trends.filter(({ values }) => values.some(Boolean)) };
   });
   return { schemaVersion: 1, kind: 'history', series, warnings };
-}
-
-/** Runs with different parameters are different series. A new version or host continues a series, because that is the change to find. */
-function nameRunSeries(runs: readonly Run[]): Map<Run, string> {
-  const workloadOf = ({ profile, target }: Run): string =>
-    target.diskModel === undefined ? profile.name : `${profile.name} on ${target.diskModel}`;
-  const entries = [...new Set(runs.map(workloadOf))].flatMap((workload) => {
-    const own = runs.filter((run) => workloadOf(run) === workload);
-    const loads = nameByDifferences(own.map(loadConditions));
-    return own.map((run, i) => [run, loads[i] ? `${workload} (${loads[i]})` : workload] as const);
-  });
-  return new Map(entries);
 }
 
 /**

@@ -45,16 +45,19 @@ const CONDITIONS: Readonly<Partial<Record<string, (value: never) => string>>> = 
   duration: formatSeconds,
 };
 
+export function conditionText(condition: string, value: unknown): string {
+  const shown = CONDITIONS[condition] ?? ((plain: string | number | null): string => String(plain ?? 'unknown'));
+  return shown(value as never);
+}
+
 /** Introduces a check that the baseline missed too. */
 export const NOT_COUNTED = 'Not counted as a regression:';
 
 const HOST_HINT = 'If the host is the change under test, add --machine-changed.';
 
 export const COMPARISON_MESSAGES: Wording<AnyReason | AnyNote, string> = {
-  differs({ condition, values }) {
-    const shown = CONDITIONS[condition] ?? ((value: string | number | null): string => String(value ?? 'unknown'));
-    return `The runs differ in ${condition}: ${(values as never[]).map((value) => shown(value)).join(' vs. ')}.`;
-  },
+  differs: ({ condition, values }) =>
+    `The runs differ in ${condition}: ${values.map((value) => conditionText(condition, value)).join(' vs. ')}.`,
   'wrong-answer': ({ audit }) => `The candidate failed the consistency check: ${listViolations(audit)[0]}`,
   'failed-requests': ({ measured, medianBefore, maxBefore }) =>
     maxBefore === 0

@@ -104,7 +104,7 @@ function hostChangeNotes(
 function judgePairs(baselines: readonly Run[], candidates: readonly Run[], errorRates: ErrorRates): PairReason[] {
   const faults = newFaults(baselines, candidates);
   if (baselines.length === 1) return [...faults, { id: 'one-pair', verdict: 'inconclusive' }];
-  const details = [CPU, MEMORY, ...listSecondaryMetrics(baselines)].filter((metric) =>
+  const details = [CPU, MEMORY, ...listSecondaryMetrics(baselines, candidates)].filter((metric) =>
     isWorthTesting(metric, baselines, candidates),
   );
   const paired = ({ step, path, ...figure }: RunMetric): PairedMetric => ({

@@ -76,7 +76,7 @@ function judgeNewest(earlier: readonly Run[], newest: Run): NightReason[] {
   const faults = newFaults(earlier, [newest]);
   if (newest.partial) return [...faults, { id: 'cut-short', verdict: 'inconclusive' }];
   const measured = NIGHTLY_METRICS.filter(({ path }) => [...earlier, newest].some((run) => metricAt(run, path)));
-  const details = listSecondaryMetrics(earlier).filter((metric) => isWorthTesting(metric, earlier, [newest]));
+  const details = listSecondaryMetrics(earlier, [newest]).filter((metric) => isWorthTesting(metric, earlier, [newest]));
   return [...faults, ...judgeMetrics(measured, earlier, newest), ...judgeMetrics(details, earlier, newest)];
 }
 

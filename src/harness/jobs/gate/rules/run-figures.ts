@@ -71,9 +71,14 @@ const MIN_REQUESTS = 10;
  * Lists the secondary metrics that the totals hide: each request type, watches, and the slowest member's disk. Includes only
  * metrics that most baseline runs measured.
  */
-export function listSecondaryMetrics(baselines: readonly Run[]): RunMetric[] {
+export function listSecondaryMetrics(baselines: readonly Run[], candidates: readonly Run[]): RunMetric[] {
   const { walFsyncP99Ms: wal, backendCommitP99Ms: commit } = METRICS;
-  const kinds = Object.keys(baselines.at(-1)!.operations);
+  // Releases up to 2.0.0 stored the pages of a list under the class that now holds whole lists.
+  const isTimedAlike = (kind: string): boolean =>
+    new Set(
+      [...baselines, ...candidates].flatMap(({ operations: { [kind]: stats } }) => (stats ? 'paged' in stats : [])),
+    ).size === 1;
+  const kinds = Object.keys(baselines.at(-1)!.operations).filter(isTimedAlike);
   return [
     ...kinds.map((kind) => figure(`Latency p50 (${kind})`, `operations.${kind}.responseMs.p50`, P50.step)),
     figure('Watch latency p50', 'watch.deliveryMs.p50', P50.step),

@@ -2,7 +2,7 @@
  * Hands out the send times of a closed loop with a rate. Overdue operations are dropped and counted when the phases end, and also
  * when the warm-up ends, or a slow target would spend the measured time on operations that are not measured.
  */
-import type { ClosedLoop, OperationPlan } from '../../../workload/index.ts';
+import type { Call, ClosedLoop, OperationPlan } from '../../../workload/index.ts';
 import type { Recorder } from './recorder.ts';
 
 /**
@@ -39,6 +39,8 @@ export class Backlog {
   private warmupGap: Gap | undefined;
   private lastGap: Omit<Gap, 'untilMs'> | undefined;
   private operations = 0;
+  /** Set if the loop's operations are paged lists. */
+  private listClass: string | undefined;
   /**
    * The longest that an operation has kept its client by its own waits, such as those between a lease's renewals. An operation
    * that is scheduled less than this before an end can lack a client even with zero latency, so it does not count as missed.
@@ -89,7 +91,8 @@ export class Backlog {
     this.endMs = Math.min(this.endMs, nowMs - this.startMs);
   }
 
-  sent(name: string, isFirst: boolean): void {
+  sent({ class: name, pageOf }: Call, isFirst: boolean): void {
+    this.listClass ??= pageOf;
     let counts = this.classes.get(name);
     if (counts === undefined) this.classes.set(name, (counts = { requests: 0, first: 0 }));
     counts.requests++;
@@ -122,6 +125,8 @@ export class Backlog {
         recorder.planned(startMs + atMs, false, share(requests));
         recorder.waited(name, startMs + atMs, startMs + freeMs, share(first));
       }
+      if (this.listClass !== undefined)
+        recorder.lists.unfinished(this.listClass, startMs + atMs, startMs + freeMs, unsent - counted);
       counted = unsent;
     }
   }

@@ -66,6 +66,8 @@ export class Driver {
   private readonly waiting = new DueHeap<ActiveOperation | LoopClient>();
   private readonly leaseWaiters = new Map<LeaseSlot, { active: ActiveOperation; intendedMs: number }[]>();
   private readonly firstClass: (string | undefined)[] = [];
+  /** Set for the sources whose operations are paged lists. */
+  private readonly listClass: (string | undefined)[] = [];
   /** Finished operations, reused to reduce garbage collection. */
   private readonly idle = new FreeList<ActiveOperation>();
   private readonly backlogs: Backlog[] = [];
@@ -201,7 +203,10 @@ export class Driver {
    */
   private step(active: ActiveOperation, reply: Reply | undefined, intendedMs: number, readyMs = intendedMs): void {
     // Abandon a list after a stop, because the remaining pages of a large backup can take minutes.
-    if (this.stopped && reply?.more === true) return this.finish(active);
+    if (this.stopped && reply?.more === true) {
+      if (active.list) this.options.recorder.lists.unfinished(active.list.class, active.list.intendedMs, intendedMs);
+      return this.finish(active);
+    }
     const step = active.script.next(reply, intendedMs);
     switch (step.kind) {
       case 'send':
@@ -235,8 +240,12 @@ export class Driver {
       return this.abandon(active);
     }
     this.firstClass[active.source] ??= call.class;
-    active.client?.backlog?.sent(call.class, active.requests === 0);
+    active.client?.backlog?.sent(call, active.requests === 0);
     const sentMs = this.sendTimeMs();
+    if (call.pageOf !== undefined) {
+      this.listClass[active.source] = call.pageOf;
+      active.list ??= { class: call.pageOf, intendedMs, sentMs };
+    }
     recorder.sent(readyMs, sentMs);
     recorder.planned(active.plannedMs, active.client === undefined);
     if (call.method === 'leaseRevoke') ledger.revoking(call.request.id ?? 0n);
@@ -266,6 +275,8 @@ export class Driver {
     } else if (error === undefined) {
       const wrote = call.write !== undefined && reply.succeeded;
       recorder.completed(call.class, active.intendedMs, active.sentMs, answeredMs, !reply.succeeded);
+      const { list } = active;
+      if (list && !reply.more) recorder.lists.completed(list.class, list.intendedMs, list.sentMs, answeredMs, false);
       const mayBeStale = call.method === 'range' && call.request.serializable === true;
       if (!mayBeStale) revisions.answered(method, reply.revision, wrote, active.highestAtSend);
       if (wrote) ledger.acknowledged(call.write, reply.revision);
@@ -284,6 +295,7 @@ export class Driver {
 
   private failed(active: ActiveOperation, call: Call, error: LoadError, answeredMs: number): void {
     this.options.recorder.failed(call.class, active.intendedMs, answeredMs, error);
+    if (active.list) this.options.recorder.lists.failed(active.list.class, active.list.intendedMs, answeredMs, error);
     if (call.write !== undefined && error.mayHaveHappened) this.options.ledger.unanswered(call.write);
     const expiredId = findExpiredLease(call, error);
     if (expiredId !== undefined) this.options.ledger.expired(expiredId);
@@ -322,6 +334,8 @@ export class Driver {
     const { recorder, sourceNames, clock } = this.options;
     const name = this.firstClass[source] ?? sourceNames[source]!;
     recorder.skipped(name, intendedMs, clock.nowMs());
+    const listClass = this.listClass[source];
+    if (listClass !== undefined) recorder.lists.skipped(listClass, intendedMs, clock.nowMs());
     recorder.planned(intendedMs, true);
   }
 
@@ -395,6 +409,8 @@ class ActiveOperation implements LoadCaller {
   writeBytes = 0;
   /** How many requests the operation has sent. */
   requests = 0;
+  /** The paged list that the operation is reading, with the intended and actual send times of its first page. */
+  list: { readonly class: string; readonly intendedMs: number; readonly sentMs: number } | undefined = undefined;
   private call: Call | undefined = undefined;
 
   constructor(driver: Driver, script: Script) {
@@ -410,6 +426,7 @@ class ActiveOperation implements LoadCaller {
     this.connection = connection;
     this.client = client;
     this.requests = 0;
+    this.list = undefined;
   }
 
   sent(call: Call, intendedMs: number, sentMs: number, highestAtSend: number): void {

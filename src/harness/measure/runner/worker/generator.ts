@@ -86,6 +86,8 @@ export type FromWorker =
 export interface LoadReport {
   readonly kind: 'load';
   readonly classes: readonly ClassRecord[];
+  /** Whole paged lists. Their pages are in `classes`. */
+  readonly lists?: readonly ClassRecord[];
   /** The first error message of each code. */
   readonly errorTexts: Readonly<Record<string, string>>;
   /** Schedule lag per phase. The warm-up, if any, is the first phase. */

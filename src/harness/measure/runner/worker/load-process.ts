@@ -224,6 +224,7 @@ class LoadTask {
     return {
       kind: 'load',
       classes,
+      lists: this.recorder?.lists.classes() ?? [],
       errorTexts: this.recorder?.errorTexts ?? {},
       scheduleLag: this.recorder?.scheduleLag() ?? [],
       planned: { bySecond: this.recorder?.plannedBySecond ?? [], endMs: this.recorder?.plannedEndMs ?? 0 },

@@ -68,6 +68,7 @@ export class Recorder {
   private secondWarmup: Counts | undefined;
   private readonly warmupPhase: number;
   private secondTouched = false;
+  private wholeLists: Recorder | undefined;
   /** Requests that would be due in each second with zero latency. */
   readonly plannedBySecond: number[] = [];
   /** Due time of the last planned request, relative to the start. */
@@ -88,6 +89,11 @@ export class Recorder {
     this.phaseEndsMs = phaseEndsMs;
     this.onSecond = onSecond;
     this.lag = phaseEndsMs.map(newCounts);
+  }
+
+  /** Records paged lists from their first page to their last. They are kept apart, because their pages already count as requests. */
+  get lists(): Recorder {
+    return (this.wholeLists ??= new Recorder(this.startMs, this.phaseEndsMs, () => {}));
   }
 
   completed(name: string, intendedMs: number, sentMs: number, answeredMs: number, conflict: boolean): void {
@@ -137,6 +143,12 @@ export class Recorder {
     const slot = this.getPhaseCounts(this.getClassCounts(name), intendedMs);
     const bucket = bucketOf(untilMs - intendedMs);
     slot.responseCounts[bucket] = slot.responseCounts[bucket]! + count;
+  }
+
+  /** Counts operations that never ended as skipped, with the time until `untilMs` as a lower bound of their latency. */
+  unfinished(name: string, intendedMs: number, untilMs: number, count = 1): void {
+    this.skipped(name, intendedMs, untilMs, count);
+    this.waited(name, intendedMs, untilMs, count);
   }
 
   /** Records how late the generator sent a request that was ready at `readyMs`. */

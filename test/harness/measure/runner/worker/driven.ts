@@ -93,7 +93,8 @@ export function drive(
     lag: () => latencyFromCounts(recorder.scheduleLag()),
     figures: () => {
       recorder.flush();
-      return collectClasses(recorder.classes(), profile, plan.durationMs / 1_000);
+      const durationS = plan.durationMs / 1_000;
+      return collectClasses(recorder.classes(), profile, durationS, durationS, recorder.lists.classes());
     },
   };
 }

@@ -1,5 +1,5 @@
 /** Plots the latency of sweeps against their throughput. */
-import type { Point } from '../../../../rules/run/sweep.ts';
+import { hasWaitingClients, type Point } from '../../../../rules/run/sweep.ts';
 import { formatMs, formatRate } from '../../../../base/format/figures.ts';
 import { firstResponseLimit, metricAt, parsePercentile, RESPONSE_METRIC } from '../../../../results/run/index.ts';
 import type { NamedSweep } from '../sweeps.ts';
@@ -37,6 +37,9 @@ export function sweepChart(sweeps: readonly NamedSweep[]): Chart | undefined {
   const limit = firstResponseLimit(points[0].run.profile.thresholds);
   const quantile = limit?.quantile ?? 'p99';
   const percentile = `p${parsePercentile(quantile)}`;
+  const isWaiting = sweeps.some((sweep) => hasWaitingClients(sweep.points));
+  // Where a line of waiting clients crosses the SLO would read as a rate that meets it.
+  const limitMs = isWaiting ? undefined : limit?.limitMs;
   const isSingle = sweeps.length === 1;
   const lines = (
     isSingle
@@ -51,16 +54,16 @@ export function sweepChart(sweeps: readonly NamedSweep[]): Chart | undefined {
     ? ' A hollow point was limited by this host’s CPUs or the load generator.'
     : '';
   return {
-    title: isSingle ? 'Latency by throughput' : `Latency ${percentile} by throughput`,
+    title: `Latency${isSingle ? '' : ` ${percentile}`} by throughput${isWaiting ? ' of waiting clients' : ''}`,
     caption: `Each point is one run, labeled with its value of ${parameter}. Lower and further right is better.${hollow} The latency axis uses a log scale.`,
     legend: linesLegend(
       lines.map((line) => line[0]!.series),
-      limit?.limitMs,
+      limitMs,
     ),
     description: `Latency ${percentile} and throughput for each value of ${parameter}.`,
     height: HEIGHT_PX,
     isFullWidth: true,
-    spec: (width) => sweepSpec(lines, limit?.limitMs, width),
+    spec: (width) => sweepSpec(lines, limitMs, width),
     points: () => values.map(({ rate, ms }) => ({ x: rate, y: ms })),
     table: {
       columns: [parameter, 'Line', 'Throughput', 'Latency'],
