@@ -41,7 +41,7 @@ it('keeps the paged and unpaged lists of one resource apart in every count', asy
   const run = { ...BASE, operations, total };
   expect([operations['list pods'].completed, total.completed, sent, rangesPerS(run)]).toEqual([20, 40, 40, 4]);
   expect(renderPrometheusText(run)).toContain('etcdmark_requests_total{class="list pods",result="completed"} 10\n');
-  expect(await render(run, 'markdown')).toMatch(/unpaged.*100 ms.*\n.*all pages.*300 ms.*\n.*list-page pods.*100 ms/);
+  expect(await render(run, 'markdown')).toMatch(/unpaged.*100\sms.*\n.*all pages.*300\sms.*\n.*list-page pods.*100\sms/);
 });
 
 it('fails a list if one of its pages fails', async () => {
