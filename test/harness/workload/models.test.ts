@@ -327,7 +327,9 @@ it.each(['get', 'list', 'list-keys', 'count'])(
   'a %s request can be serializable, and is then reported separately from linearizable ones',
   (model) => {
     const sent: Call[] = [];
-    setUp({ model, object: 'pod', serializable: true, ...(model === 'list' && { page: 0 }) }).run({}, (call) => sent.push(call));
+    setUp({ model, object: 'pod', serializable: true, ...(model === 'list' && { page: 0 }) }).run({}, (call) =>
+      sent.push(call),
+    );
     expect(sent).toMatchObject([{ class: `serializable ${model} pods`, request: { serializable: true } }]);
   },
 );

@@ -16,7 +16,7 @@ function digestOf(profile: Profile): string {
   const { warmup, phases, objects, sources, watches, actions, memberFlags } = profile;
   const requests = sentBy(profile, OPERATIONS).map(({ atMs, call }) => [
     atMs.toFixed(3),
-    call.class,
+    call.pageOf ?? call.class,
     call.write?.object,
     valueBytes(call),
   ]);

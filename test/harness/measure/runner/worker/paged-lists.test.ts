@@ -17,7 +17,8 @@ const BASE = buildRun({ name: 'lists', kind: 'etcd', durationS: 10, events: [] }
 async function measure(sources, { fails, stopMs = 20_000, maxInFlight } = {}) {
   const profile = profileOf({ objects: { pod: PODS }, sources });
   const store = new Store();
-  for (const name of 'abcdef') store.answer({ method: 'put', request: { key: `/p/pods/${name}`, value: Uint8Array.of(1) } });
+  for (const name of 'abcdef')
+    store.answer({ method: 'put', request: { key: `/p/pods/${name}`, value: Uint8Array.of(1) } });
   const time = new ManualTime();
   const client = server(time, { serviceMs: 100, fails }, store);
   const { driver, figures, recorder } = drive(profile, time, client, maxInFlight);
@@ -41,7 +42,9 @@ it('keeps the paged and unpaged lists of one resource apart in every count', asy
   const run = { ...BASE, operations, total };
   expect([operations['list pods'].completed, total.completed, sent, rangesPerS(run)]).toEqual([20, 40, 40, 4]);
   expect(renderPrometheusText(run)).toContain('etcdmark_requests_total{class="list pods",result="completed"} 10\n');
-  expect(await render(run, 'markdown')).toMatch(/unpaged.*100\sms.*\n.*all pages.*300\sms.*\n.*list-page pods.*100\sms/);
+  expect(await render(run, 'markdown')).toMatch(
+    /unpaged.*100\sms.*\n.*all pages.*300\sms.*\n.*list-page pods.*100\sms/,
+  );
 });
 
 it('fails a list if one of its pages fails', async () => {
