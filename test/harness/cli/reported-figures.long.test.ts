@@ -30,7 +30,7 @@ async function run(output: string, ...args: string[]) {
   return JSON.parse((await runCli(['run', ...args, ...target, '--json'])).stdout);
 }
 
-describeWithPeers('on a real etcd', () => {
+describeWithPeers(['etcd'], 'on a real etcd', () => {
   it('a paged list takes as long as its pages together, and its threshold judges that time', async () => {
     writeFileSync(join(root, 'lists.yaml'), LISTS);
     const { operations, total, reasons } = await run('lists', join(root, 'lists.yaml'), '--members=1');
