@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { formatMs } from '../../../src/harness/base/format/figures.ts';
 import { runCli } from '../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 
@@ -22,7 +23,7 @@ sources:
   - { name: whole, model: list, object: a, page: 0, arrivals: { kind: constant, rate: 2/s } }
   - { name: paged, model: list, object: b, page: 50, arrivals: { kind: constant, rate: 2/s } }
 thresholds:
-  - { metric: operations.list paged.responseMs.p50, comparison: '<', value: 60000 }
+  - { metric: operations.list paged.responseMs.p50, comparison: '<', value: 60000, unit: ms }
 `;
 
 async function run(output: string, ...args: string[]) {
@@ -37,7 +38,7 @@ describeWithPeers(['etcd'], 'on a real etcd', () => {
     const { 'list paged': lists, 'list-page paged': pages } = operations;
     expect([lists.completed, pages.completed, total.completed]).toEqual([4, 80, 84]);
     expect(lists.responseMs.mean / pages.responseMs.mean).toBeCloseTo(20, 0);
-    expect(reasons.find(({ metric }) => metric.includes('list paged')).measured).toBe(lists.responseMs.p50);
+    expect(reasons.find(({ metric }) => metric.includes('list paged')).text).toContain(formatMs(lists.responseMs.p50));
   });
 
   it('one member and three members are separate series', async () => {
