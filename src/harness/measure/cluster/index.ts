@@ -8,6 +8,8 @@
 import { resolve } from 'node:path';
 import { isSea } from 'node:sea';
 import { loadEmbeddedAddon } from '../../../common/platform/embedded-addon.ts';
+import { OperationError } from '../../../common/base/errors.ts';
+import type { DiskModel } from '../../../common/disk-models/index.ts';
 import { isModelFile } from '../../../common/disk-models/volume-names.ts';
 import { ownProgram, type Program } from '../host/own-program.ts';
 import { assertExecutable } from './member-process.ts';
@@ -16,7 +18,10 @@ import { spawnCluster, type StartOptions } from './spawned.ts';
 import type { StartedSpec, Target, TargetSpec } from './target.ts';
 import { configure, loadConfigFile } from './config-file.ts';
 import { readModel } from './read-model.ts';
+import { admit } from './admission.ts';
+import { assertDelayed, planFsyncDelay, whyNoFsyncDelay } from './fsync-delay.ts';
 
+export { whyNoFsyncDelay };
 export { walSizeBytes } from './wal-size.ts';
 export { DataDirectoryError, VolumeFaultError, removalError, volumeFault, parseMemberSettings } from './spawned.ts';
 export { TOKEN_KINDS, type TokenKind } from './auth.ts';
@@ -34,15 +39,17 @@ const SEMI_SPACE_FLAG = '--max-semi-space-size=2';
 export async function startTarget(given: TargetSpec, options: StartOptions): Promise<Target> {
   if (given.kind === 'endpoints') return connectToCluster(given.connection, options.readyTimeoutMs);
   const { spec } = await configure(loadConfigFile(given));
-  if (spec.kind === 'etcd') return spawnCluster({ file: spec.binary, args: [] }, spec, options);
-  const program = bundledServer();
+  const program = spec.kind === 'etcd' ? { file: spec.binary, args: [] } : bundledServer();
   const { diskModel, flags = [] } = spec;
   if (diskModel === undefined) return spawnCluster(program, spec, options);
-  // Read the model here too, to reject an invalid one before anything starts and to record its name in the Run.
-  const { name, confidence, objection } = readModel(diskModel);
+  await checkStartedSpec(spec);
+  const model = readModel(diskModel);
+  const { name, confidence, objection } = model;
   const flag = `--experiment-disk-model=${isModelFile(diskModel) ? resolve(diskModel) : diskModel}`;
   return {
-    ...(await spawnCluster(program, { ...spec, flags: [...flags, flag] }, options)),
+    ...(spec.kind === 'etcd'
+      ? await spawnDelayed(program, spec, model, options)
+      : await spawnCluster(program, { ...spec, flags: [...flags, flag] }, options)),
     diskModel: name,
     diskModelConfidence: confidence,
     ...(objection?.verdict === 'fail' && { diskModelFault: { text: objection.text, profile: objection.profile } }),
@@ -51,11 +58,25 @@ export async function startTarget(given: TargetSpec, options: StartOptions): Pro
   };
 }
 
-/** Throws the same errors as `startTarget` if the server cannot be executed, or the disk model does not exist. */
+async function spawnDelayed(etcd: Program, spec: StartedSpec, model: DiskModel, options: StartOptions): Promise<Target> {
+  const { dataRoot, walRoot = dataRoot } = admit(spec);
+  const { fsyncDelay, tracer } = planFsyncDelay(model, walRoot, options.clock);
+  await using onFailure = new AsyncDisposableStack();
+  const target = onFailure.use(await spawnCluster({ ...etcd, tracer }, spec, options));
+  await assertDelayed(target, fsyncDelay);
+  onFailure.move();
+  return { ...target, fsyncDelay };
+}
+
+/** Throws the same errors as `startTarget` if the server cannot be executed, or the disk model cannot be simulated. */
 export async function checkStartedSpec(spec: StartedSpec): Promise<void> {
-  if (spec.kind === 'etcd') return assertExecutable(spec.binary);
-  bundledServer();
-  if (spec.diskModel !== undefined) readModel(spec.diskModel);
+  if (spec.kind === 'etcd') await assertExecutable(spec.binary);
+  else bundledServer();
+  if (spec.diskModel === undefined) return;
+  const { name } = readModel(spec.diskModel);
+  const obstacle = spec.kind === 'etcd' ? await whyNoFsyncDelay() : undefined;
+  if (obstacle !== undefined)
+    throw new OperationError(`cannot simulate the disk ${name} for a real etcd, because ${obstacle}`);
 }
 
 /** Throws OperationError if the standalone executable cannot run the server on this host. */

@@ -37,6 +37,8 @@ interface MemberCommand {
   readonly name: string;
   readonly file: string;
   readonly args: readonly string[];
+  /** A command that execs the member at every start. */
+  readonly tracer?: readonly string[] | undefined;
   readonly env?: Readonly<Record<string, string>> | undefined;
   readonly clientUrl: string;
   readonly dataDir: string;
@@ -79,11 +81,11 @@ export class MemberProcess implements Member {
 
   /** `launcher` is a command that execs the member, such as `taskset -c 1`. */
   start(launcher: readonly string[] = []): void {
-    const { file, args, env, terminateMs = DEFAULT_TERMINATE_MS } = this.command;
+    const { file, args, env, tracer = [], terminateMs = DEFAULT_TERMINATE_MS } = this.command;
     this.expected = false;
     this.failure = undefined;
     this.log = [];
-    const [program, ...words] = [...launcher, file, ...args, ...this.moreArgs];
+    const [program, ...words] = [...launcher, ...tracer, file, ...args, ...this.moreArgs];
     const child = spawn(program!, words, terminateMs, env);
     this.child = child;
     this.command.onProcess?.();

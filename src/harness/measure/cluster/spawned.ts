@@ -60,8 +60,13 @@ export interface StartOptions extends ReadyOptions {
   readonly holdsSecrets?: boolean;
 }
 
+interface Server extends Program {
+  /** A command that execs each member. */
+  readonly tracer?: readonly string[];
+}
+
 /** The program's arguments precede each member's flags. */
-export async function spawnCluster(program: Program, spec: StartedSpec, options: StartOptions): Promise<Target> {
+export async function spawnCluster(program: Server, spec: StartedSpec, options: StartOptions): Promise<Target> {
   const { kind, linkRttMs } = spec;
   const { flags, env, dataRoot, walRoot } = admit(spec);
   const { clock, readyTimeoutMs = READY_TIMEOUT_MS, prepare, holdsSecrets, signal } = options;
@@ -115,6 +120,7 @@ export async function spawnCluster(program: Program, spec: StartedSpec, options:
       const member = new MemberProcess({
         ...plan,
         file: program.file,
+        tracer: program.tracer,
         args: [...program.args, ...own.flags],
         env: programEnv(program, own.env),
         holdsSecrets,

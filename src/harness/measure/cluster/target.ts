@@ -21,13 +21,13 @@ interface Started {
   readonly auth?: TokenKind;
   /** RTT added between any two members. */
   readonly linkRttMs?: number;
+  /** The name (`gp3`) or file of a disk model that slows down each member. A real etcd gets only its typical fsync latency. */
+  readonly diskModel?: string;
 }
 
 export type StartedSpec =
   | (Started & {
       readonly kind: 'bundled';
-      /** The name (`gp3`) or file of a disk model that slows down each member's write-ahead log. */
-      readonly diskModel?: string;
       /** Client port of the first member. All other ports follow consecutively. Defaults to free ports. */
       readonly firstPort?: number;
     })
@@ -62,6 +62,7 @@ type Conditions =
   | 'diskModel'
   | 'diskModelConfidence'
   | 'diskModelFault'
+  | 'fsyncDelay'
   | 'neighbour'
   | 'volume'
   | 'fill'

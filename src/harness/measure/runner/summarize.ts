@@ -230,7 +230,7 @@ function targetInfo({ target, log, alarm }: RunMeasurements): TargetInfo {
   const [quotaBytes] = quotas;
   const largestQuotaBytes = quotas.at(-1) === quotaBytes ? undefined : quotas.at(-1);
   const settings = { ...target.settings, ...definedOf({ quotaBackendBytes: quotaBytes }) };
-  const { diskModel, diskModelConfidence, diskModelFault, neighbour, volume, fill } = target;
+  const { diskModel, diskModelConfidence, diskModelFault, fsyncDelay, neighbour, volume, fill } = target;
   const { isQuotaRaised, isBehindProxy, tls, links, snapshot, flags } = target;
   const spawned = target.kind !== 'endpoints';
   return {
@@ -239,7 +239,7 @@ function targetInfo({ target, log, alarm }: RunMeasurements): TargetInfo {
     members: countVoters(memberList ?? []) || target.members.length,
     endpoints: [...target.endpoints],
     settings,
-    ...definedOf({ diskModel, diskModelConfidence, diskModelFault, neighbour, volume, fill }),
+    ...definedOf({ diskModel, diskModelConfidence, diskModelFault, fsyncDelay, neighbour, volume, fill }),
     ...definedOf({
       largestQuotaBytes,
       memberList,

@@ -69,6 +69,10 @@ export const SnapshotSchema = storedObject({
 });
 export type Snapshot = z.infer<typeof SnapshotSchema>;
 
+/** The median fsync latencies of a disk model and of the real disk. Each fsync was delayed by the difference, if that is positive. */
+const FsyncDelaySchema = storedObject({ modelMs: duration, diskMs: duration });
+export type FsyncDelay = z.infer<typeof FsyncDelaySchema>;
+
 /** The cluster under load. */
 const TargetSchema = storedObject({
   kind: z.enum(TARGET_KINDS),
@@ -86,6 +90,8 @@ const TargetSchema = storedObject({
     /** The fault is not that of a probe: the profile uses up the volume's burst credits. */
     isBaselineShort: z.boolean().optional(),
   }).optional(),
+  /** Set for a real etcd on a disk model, whose latency tail and rate limits were not simulated. */
+  fsyncDelay: FsyncDelaySchema.optional(),
   /** The noisy neighbor that shared the members' disk or disk model. */
   neighbour: z.string().optional(),
   /** The members run on one host, so their peer RTT does not reflect a real network. */

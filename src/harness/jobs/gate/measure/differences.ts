@@ -104,7 +104,7 @@ function appliedDetails({ spec, details }: ConfiguredSpec, flags: readonly Entry
     auth: spec.auth,
     'data-root': dataRoot,
     'wal-dir': walRoot,
-    'disk-model': spec.kind === 'bundled' ? spec.diskModel : undefined,
+    'disk-model': spec.diskModel,
   };
   const defaults = details
     .filter(({ isApplied, isDefault, isTestedDefault }) => isApplied && (isDefault || isTestedDefault))

@@ -85,12 +85,9 @@ export function parseSide(text: string, flag: string, env: Variables, signal: In
     ...(others.length < words.length && { tls: true }),
     ...(dataRoot === undefined ? {} : { dataRoot }),
     ...(settings.has('auth') && { auth: parseTokenKind(settings.get('auth')!, flag) }),
+    ...(settings.has('disk-model') && { diskModel: settings.get('disk-model')! }),
   };
-  const diskModel = settings.get('disk-model');
-  if (what === 'bundled') return { kind: 'bundled', ...shared, ...(diskModel === undefined ? {} : { diskModel }) };
-  if (diskModel !== undefined)
-    throw new UsageError(`${flag}: disk-model only works with the bundled server: start the side with 'bundled'`);
-  return { kind: 'etcd', binary: what, ...shared };
+  return what === 'bundled' ? { kind: 'bundled', ...shared } : { kind: 'etcd', binary: what, ...shared };
 }
 
 /** A file that cannot be read gets its own error once it is passed with `config=`. */

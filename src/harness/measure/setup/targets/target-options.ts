@@ -44,11 +44,11 @@ export function targetSpec(args: Values<typeof TARGET_OPTIONS> & WithMemberEnv, 
   const shared = {
     members: members ?? DEFAULT_MEMBERS,
     flags: configFile === undefined ? etcdFlag : [...etcdFlag, `--config-file=${configFile}`],
-    ...definedOf({ dataRoot, env: memberEnv }),
+    ...definedOf({ dataRoot, diskModel, env: memberEnv }),
     ...memberSpec(args),
   };
   if (etcd !== undefined) return { kind: 'etcd', binary: etcd, ...shared };
-  return { kind: 'bundled', ...shared, ...definedOf({ diskModel }) };
+  return { kind: 'bundled', ...shared };
 }
 
 /**

@@ -1,0 +1,103 @@
+/** Slows down the fsyncs of a real etcd with strace's fault injection, which needs no root. Source: strace(1). */
+import { closeSync, fdatasyncSync, openSync, statSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { newCache } from '../../../common/base/cache.ts';
+import type { Clock } from '../../../common/base/clock.ts';
+import { errorCode, errorMessage, OperationError } from '../../../common/base/errors.ts';
+import { type DiskModel, modelQuantileMs } from '../../../common/disk-models/index.ts';
+import { median } from '../../base/stats/index.ts';
+import type { FsyncDelay } from '../../results/run/index.ts';
+import { makeTempDirectory } from '../host/temp-directory.ts';
+import { HISTOGRAMS } from './metrics/names.ts';
+import { fetchMetrics, METRICS_TIMEOUT_MS } from './metrics/source.ts';
+import { parseMetrics, sumMetric } from './metrics/text.ts';
+import { DataDirectoryError } from './spawned.ts';
+import type { Target } from './target.ts';
+
+/** Assumed: enough appends for a median, of the size of a WAL write. A slow disk stops at the time limit. */
+const SAMPLE = { syncs: 101, bytes: 4096, limitMs: 500 };
+/** Assumed: strace starts a program within this time, even on a busy host. */
+const TRACE_TIMEOUT_MS = 30_000;
+
+/**
+ * The command that execs a member. With -D, the member keeps the process ID, and the tracer is its grandchild in the same process group.
+ *
+ * strace stops a new thread at every system call until its first traced one, so the calls with which Go and glibc start a thread are
+ * traced too. Source: TE_SECCOMP in strace.c.
+ */
+function tracerCommand(delayMs: number): string[] {
+  return [
+    ...['strace', '-D', '-f', '-qq', '--seccomp-bpf', '-o', '/dev/null', '-e', 'signal=none'],
+    ...['-e', 'trace=fdatasync,fsync,sigaltstack,set_robust_list'],
+    ...['-e', `inject=fdatasync,fsync:delay_exit=${Math.ceil(delayMs * 1000)}`, '--'],
+  ];
+}
+
+/** Returns why this host cannot delay fsyncs, as a clause with the remedy, or undefined if it can. */
+export async function whyNoFsyncDelay(): Promise<string | undefined> {
+  if (process.platform !== 'linux') return 'delaying fsyncs needs Linux';
+  const [file, ...args] = tracerCommand(1);
+  const result = await execa(file!, [...args, 'cat', '/proc/self/status'], {
+    reject: false,
+    stdin: 'ignore',
+    env: { LC_ALL: 'C' },
+    timeout: TRACE_TIMEOUT_MS,
+    cleanup: false,
+  });
+  if (errorCode(result) === 'ENOENT') return 'strace is not installed: install strace 5.3 or later';
+  // If strace -D cannot attach or filter, it only prints that, and the program still runs.
+  const complaint = result.stderr.split('\n')[0]!.replace(/^\S*strace: /, '');
+  if (!result.failed && complaint === '' && /^TracerPid:\s*[1-9]/m.test(result.stdout)) return undefined;
+  if (/(unrecognized|invalid) option/.test(complaint)) return 'strace is too old: install strace 5.3 or later';
+  // strace -D allows its own tracing with PR_SET_PTRACER, which is enough for Yama's scope 1. Source: startup_child in strace.c.
+  return (
+    `strace cannot trace processes here (${complaint || (result.shortMessage ?? 'it did not attach')}): ` +
+    'allow ptrace in the seccomp profile, and set kernel.yama.ptrace_scope to 0 or 1'
+  );
+}
+
+/** All clusters on one disk get the same delay, so that the two sides of a gate do not differ by the error of a sample. */
+const cachedDiskMs = newCache<number, number>();
+
+/** `directory` is on the disk of the WAL. `tracer` is empty if that disk is already as slow as the model. */
+export function planFsyncDelay(
+  model: DiskModel,
+  directory: string,
+  clock: Clock,
+): { fsyncDelay: FsyncDelay; tracer: string[] } {
+  const modelMs = model.volume?.unthrottledSyncMs ?? modelQuantileMs(model, 0.5);
+  try {
+    const diskMs = cachedDiskMs(statSync(directory).dev, () => measureFsyncMs(directory, clock));
+    return { fsyncDelay: { modelMs, diskMs }, tracer: modelMs > diskMs ? tracerCommand(modelMs - diskMs) : [] };
+  } catch (error) {
+    throw new DataDirectoryError(`cannot write to ${directory}: ${errorCode(error) ?? errorMessage(error)}`);
+  }
+}
+
+function measureFsyncMs(parent: string, clock: Clock): number {
+  using cleanup = new DisposableStack();
+  const { directory } = cleanup.use(makeTempDirectory(parent));
+  const file = cleanup.adopt(openSync(join(directory, 'fsync-sample'), 'wx'), closeSync);
+  const timesMs: number[] = [];
+  const untilMs = clock.nowMs() + SAMPLE.limitMs;
+  do {
+    writeSync(file, Buffer.alloc(SAMPLE.bytes, 1));
+    const startMs = clock.nowMs();
+    fdatasyncSync(file);
+    timesMs.push(clock.nowMs() - startMs);
+  } while (timesMs.length < SAMPLE.syncs && clock.nowMs() < untilMs);
+  return median(timesMs);
+}
+
+/** Throws OperationError if a member's fsyncs were faster than the delay alone. A wrapper can start etcd out of the tracer's reach. */
+export async function assertDelayed({ members, connection }: Target, { modelMs, diskMs }: FsyncDelay): Promise<void> {
+  for (const { name, clientUrl } of members) {
+    const metrics = parseMetrics(await fetchMetrics(clientUrl, METRICS_TIMEOUT_MS, connection));
+    const [sumS = 0, count = 0] = ['sum', 'count'].map((part) => sumMetric(metrics, `${HISTOGRAMS.walFsync}_${part}`));
+    if (sumS * 1000 < count * (modelMs - diskMs))
+      throw new OperationError(
+        `the disk model did not delay the fsyncs of ${name}: use the etcd binary itself, not a script that starts a container or a service`,
+      );
+  }
+}
