@@ -8,12 +8,17 @@ ARG NODE=node:26-trixie-slim
 ARG BASE=debian:trixie-slim
 
 FROM ${NODE} AS build
+# strace delays the fsyncs of a real etcd. It is copied with its libraries, so that the base image needs no package manager.
+RUN (command -v strace || (apt-get -qq update && apt-get -qq install -y --no-install-recommends strace)) \
+  && mkdir -p /image/usr/local/bin /image/usr/lib \
+  && cp "$(command -v strace)" /image/usr/local/bin/ \
+  && ldd "$(command -v strace)" | grep -oP '=> \K/\S+' | grep -vE '/lib(c|m)\.so' | xargs -r cp -t /image/usr/lib
 WORKDIR /source
 COPY . .
 # Node.js needs libatomic, which slim images do not have.
 RUN npm pack --silent --pack-destination /tmp \
   && npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
-  && mkdir -p /image/opt/etcdmark /image/usr/local/bin /image/usr/lib \
+  && mkdir -p /image/opt/etcdmark \
   && tar -xzf /tmp/etcdmark-*.tgz --strip-components 1 -C /image/opt/etcdmark \
   && mv node_modules /image/opt/etcdmark/ \
   && chmod +x /image/opt/etcdmark/dist/main.js \

@@ -78,6 +78,16 @@ runs:
         npm --prefix "$ETCDMARK" run -s setup
       env:
         ETCDMARK: ${{ github.action_path }}
+    - name: Install strace, which delays etcd's fsyncs
+      shell: bash
+      run: |
+        if [ "$RUNNER_OS" != Linux ] || command -v strace >/dev/null; then exit 0; fi
+        apt=(apt-get -qq)
+        if [ "$(id -u)" != 0 ]; then apt=(sudo -n "${apt[@]}"); fi
+        { "${apt[@]}" update && "${apt[@]}" install -y --no-install-recommends strace; } ||
+          echo '::warning title=etcdmark gate::strace could not be installed, so fsyncs cannot be delayed. Install it on the runner'
+      env:
+        DEBIAN_FRONTEND: noninteractive
     - name: Compare the candidate with the baseline
       id: gate
       shell: bash

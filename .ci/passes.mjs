@@ -47,17 +47,17 @@ const CI_PASSES = {
   },
   cluster: {
     files: long('harness/measure/(cluster|distributions|backup)/', 'harness/jobs/operations/'),
-    packages: [...FUSE, 'etcd-server', 'openssl', 'prometheus', 'victoria-metrics'],
+    packages: [...FUSE, 'etcd-server', 'openssl', 'prometheus', 'victoria-metrics', 'strace'],
     peers: [ETCD, NEWER_ETCD],
   },
   load: {
     files: long('harness/(base|workload|rules|measure/runner|jobs/gate)/'),
-    packages: [...FUSE, 'openssl'],
+    packages: [...FUSE, 'openssl', 'strace'],
     peers: [ETCD],
   },
   cli: {
     files: long('harness/cli/', 'harness/api'),
-    packages: [...SSH, 'openssl', 'prometheus', 'zsh', 'fio'],
+    packages: [...SSH, 'openssl', 'prometheus', 'zsh', 'fio', 'strace'],
     peers: [ETCD],
   },
   released: {
@@ -73,12 +73,17 @@ export const PASSES = {
   'server-gate': { stage: 'release' },
   'etcd-versions': {
     stage: 'release',
-    packages: [...FUSE, 'etcd-server', 'etcd-client', 'openssl'],
+    packages: [...FUSE, 'etcd-server', 'etcd-client', 'openssl', 'strace'],
     peers: [OLDER_ETCD, NEWER_ETCD],
   },
   kubernetes: { stage: 'release', packages: ['openssl'], peers: [ETCD] },
   'oldest-node': { stage: 'release' },
-  image: { stage: 'release', files: /\/image\.install\.test\.ts$/, packages: ['podman', 'runc'], peers: [ETCD] },
+  image: {
+    stage: 'release',
+    files: /\/image\.install\.test\.ts$/,
+    packages: ['podman', 'runc', 'strace'],
+    peers: [ETCD],
+  },
   executable: { stage: 'release' },
   seeds: {
     stage: 'nightly',

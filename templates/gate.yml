@@ -79,6 +79,10 @@ spec:
         git -C "$gate_checkout" checkout -q FETCH_HEAD
       fi
     - npm --prefix "$gate_checkout" run -s setup
+    # strace delays etcd's fsyncs. Installing it needs root, which a shell runner may not have.
+    - |
+      command -v strace >/dev/null || { apt-get -qq update && apt-get -qq install -y --no-install-recommends strace; } ||
+        echo 'etcdmark: strace could not be installed, so fsyncs cannot be delayed: install it on the runner' >&2
   script:
     - |
       gate_note="$gate_checkout/note.md"

@@ -67,6 +67,11 @@ describeWithPeers(['podman', 'runc', 'etcd', 'etcdctl'], 'the container images',
     expect(exitCode, stderr).toBe(0);
   });
 
+  it('has strace, although the base image lacks it', async () => {
+    const { stdout, stderr } = await run('--entrypoint=/usr/local/bin/strace', 'localhost/etcdmark', '--version');
+    expect(stdout, stderr).toContain('strace -- version');
+  });
+
   it('saves and checks a backup with the script of the CronJob', async () => {
     const backups = mkdtempSync(join(folder, 'backups-'));
     const etcd = await startRealEtcd();

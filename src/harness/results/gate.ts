@@ -102,6 +102,7 @@ const SideSchema = object({
   /** The remaining fields are only set for members that the gate started. */
   tls: flag.optional(),
   linkRttMs: number.optional(),
+  diskModel: text.optional(),
   snapshot: SnapshotSchema.optional(),
 });
 

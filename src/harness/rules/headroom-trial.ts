@@ -14,8 +14,9 @@ const UNMEASURED = ['total.scheduled', 'server.unseenMembers'];
 /** Returns why the trial did not meet the SLO, or undefined if it passed. */
 export function whyMissed(run: Run): Miss | undefined {
   const { reasons, cause, target } = run;
-  const baseline = target.diskModelFault?.isBaselineShort && reasons.find(({ metric }) => metric === DISK_MODEL_METRIC);
-  if (baseline) return { reason: baseline, limit: 'disk', isLowerBound: false };
+  const { isBaselineShort, isEstimated } = target.diskModelFault ?? {};
+  const overload = (isBaselineShort ?? isEstimated) && reasons.find(({ metric }) => metric === DISK_MODEL_METRIC);
+  if (overload) return { reason: overload, limit: 'disk', isLowerBound: false };
   // Any other fault of the volume itself does not depend on the rate, and the run after the search reports it.
   const unmet = reasons.filter(
     (reason) => reason.verdict !== 'pass' && !reason.isWarning && !reason.metric.startsWith('target.'),

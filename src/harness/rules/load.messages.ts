@@ -12,7 +12,7 @@ const MISSES: Readonly<Partial<Record<string, string>>> = {
   'total.errors': 'the volume is full',
   'total.scheduled': 'nothing was measured',
   'server.leaderChanges': 'the cluster had an unplanned leader election',
-  'target.diskModelFault': 'the volume would run out of burst credits',
+  'target.diskModelFault': 'the real volume would not sustain this load',
   'server.unseenMembers': 'the metrics of a member are missing',
 };
 

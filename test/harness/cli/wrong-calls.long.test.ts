@@ -118,7 +118,11 @@ describe('command-line error reporting', () => {
     [['run', 'event-flood', '--cacert', 'ca.pem', '--etcd', 'etcd'], 2, /--cacert needs --endpoints/],
     [['probe', '--from-fio', '/nope'], 2, /--from-fio \/nope cannot be read/],
     [['run', 'event-flood', '--find-knee', '--slo', 'fast'], 2, /--slo: 'fast' is not a valid SLO/],
-    [['run', 'event-flood', '--disk-model', 'gp3', '--etcd', 'etcd'], 2, /--disk-model needs the bundled cluster/],
+    [
+      ['run', 'event-flood', '--disk-model', 'gp3', '--etcd', 'etcd', '--neighbour', 'image-pull'],
+      2,
+      /only the bundled server simulates/,
+    ],
     [['run'], 2, /missing argument: etcdmark run <profile>; see etcdmark profiles/],
     [['run', 'event-flud'], 2, /unknown profile "event-flud": did you mean event-flood\?/],
     [['run', 'nope'], 2, /unknown profile "nope": .*kubectl-apply-storm/],

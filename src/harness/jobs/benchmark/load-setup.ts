@@ -41,8 +41,8 @@ async function resolveMembers(args: LoadArguments, context: TaskContext): Promis
   const given = args.endpoints === undefined ? targetSpec({ ...args, etcdFlag }, context) : undefined;
   if (given === undefined || given.kind === 'endpoints') return {};
   const { spec, file } = loadMemberSettings(given, context);
-  // A disk model needs the bundled server.
-  const named = args.diskModel === undefined ? (args.etcd ?? parseImage(file?.image).version) : undefined;
+  // Only the bundled server simulates all of a disk model, so an image tag does not replace it.
+  const named = args.etcd ?? (args.diskModel === undefined ? parseImage(file?.image).version : undefined);
   const binary = named && (await resolveEtcd(named, args, context));
   const loaded = { spec: binary ? ({ ...spec, kind: 'etcd', binary } as const) : spec, file };
   const { flags = [], env } = await configureMembers(loaded, context);

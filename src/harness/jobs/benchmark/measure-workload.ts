@@ -208,7 +208,7 @@ function withCapacity(run: Run, { spec, profile, described, planned, disk }: Loa
 }
 
 function withBurstCredits(run: Run, { spec }: Load): Run {
-  return spec.kind === 'bundled' && spec.diskModel !== undefined ? withShortBaseline(run, spec.diskModel) : run;
+  return spec.kind !== 'endpoints' && spec.diskModel !== undefined ? withShortBaseline(run, spec.diskModel) : run;
 }
 
 /** Returns the trials so far as a partial run if an interrupt, a lost generator or a fault of the volume caused `error`, and otherwise throws it. */

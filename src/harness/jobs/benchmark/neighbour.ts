@@ -19,11 +19,14 @@ export function checkNeighbour(spec: TargetSpec, { neighbour }: NeighbourArgumen
   if (spec.kind === 'endpoints') {
     throw new UsageError('--neighbour only works with members that etcdmark starts: use --etcd instead of --endpoints');
   }
-  if (spec.kind === 'bundled' && spec.diskModel !== undefined) {
-    withNeighbour(readModel(spec.diskModel), neighbour);
-    return 0;
+  if (spec.diskModel === undefined) return NEIGHBOUR_FILE_BYTES;
+  if (spec.kind === 'etcd') {
+    throw new UsageError(
+      '--neighbour competes for a disk model’s IOPS, which only the bundled server simulates: remove --etcd, --disk-model or --neighbour',
+    );
   }
-  return NEIGHBOUR_FILE_BYTES;
+  withNeighbour(readModel(spec.diskModel), neighbour);
+  return 0;
 }
 
 /** With a disk model, each member simulates its own neighbour. */

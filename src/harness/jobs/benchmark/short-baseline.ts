@@ -1,24 +1,31 @@
-/** A simulated volume starts with full burst credits, and a workload is too short to use them up. The plan judges its baseline instead. */
+/**
+ * The plan judges what a simulation leaves out. A workload is too short to use up a volume's burst credits, and a real etcd gets neither
+ * the model's latency tail nor its limits.
+ */
 import { runResult } from '../../rules/run/run.result.ts';
 import { creditLimits } from '../../rules/disk/credits.ts';
 import type { Run } from '../../results/run/index.ts';
+import { hasFixedRates } from '../../store/upgrade-objects.ts';
 import { parseCandidateDisk, planForRuns } from '../plan/index.ts';
 
-/** Fails a run on `diskModel` if its workload uses up the credits, and the volume is then below the minimum. */
+/** Fails a run on `diskModel` if the volume would not sustain its workload. */
 export function withShortBaseline(run: Run, diskModel: string): Run {
-  const text = findShortBaseline(run, diskModel);
-  if (text === undefined) return run;
-  const diskModelFault = { text, profile: run.profile.name, isBaselineShort: true };
-  return runResult({ ...run, target: { ...run.target, diskModelFault } });
+  const diskModelFault = findFault(run, diskModel);
+  return diskModelFault ? runResult({ ...run, target: { ...run.target, diskModelFault } }) : run;
 }
 
-/** Returns the plan's reason why the volume's baseline is too low for the run's workload, or undefined if it is not. */
-function findShortBaseline(run: Run, diskModel: string): string | undefined {
+function findFault(run: Run, diskModel: string): Run['target']['diskModelFault'] {
   const model = parseCandidateDisk(diskModel);
   const hasCredits = creditLimits(model.limits).length > 0;
-  if (!hasCredits) return undefined;
-  const offer = planForRuns([run], [model])?.disks[0];
-  if (offer?.reason !== 'below-minimum') return undefined;
-  const doCreditsLast = offer.withCredits !== undefined;
-  return doCreditsLast ? undefined : offer.text;
+  const isDelayOnly = run.target.fsyncDelay !== undefined;
+  const offer = hasCredits || isDelayOnly ? planForRuns([run], [model])?.disks[0] : undefined;
+  if (offer === undefined) return undefined;
+  const { text, reason, verdict, withCredits } = offer;
+  const profile = run.profile.name;
+  if (hasCredits && reason === 'below-minimum')
+    return withCredits === undefined ? { text, profile, isBaselineShort: true } : undefined;
+  // The fault of a probed disk is already recorded, and a cluster that outgrows etcd does so on any disk.
+  if (!isDelayOnly || verdict !== 'fail' || reason === 'objection' || reason === 'beyond-limits') return undefined;
+  // Clients without a fixed rate would slow down on the real volume, and may still meet their limits.
+  return { text, ...(hasFixedRates(run) && { profile }), isEstimated: true };
 }

@@ -1,4 +1,4 @@
-/** Runs one profile on the bundled cluster with several disk models. */
+/** Runs one profile with several disk models. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { unlessInterrupted } from '../../../common/platform/interrupt.ts';
 import { DataDirectoryError } from '../../measure/cluster/index.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../measure/setup/targets/options.ts';
 import { GENERATORS_OPTION } from '../../measure/setup/load-options.ts';
 import { option, toggle, type Option, withRules } from '../../measure/setup/options/options.ts';
-import { measuredSeconds, seed, text, inputFile } from '../../measure/setup/options/value-kinds.ts';
+import { diskModelName, measuredSeconds, seed, text, inputFile } from '../../measure/setup/options/value-kinds.ts';
 import { withDefaults, YOUR_CLUSTER } from '../../measure/setup/options/your-cluster.ts';
 
 const EXPLAIN = toggle('--explain', 'Profile a regression even on a running cluster; --no-explain disables profiling');
@@ -36,7 +36,7 @@ export const GATE_OPTIONS = {
     ),
     // A started side can match a running cluster's TLS, but not its data or its network.
     {
-      overrides: ['--snapshot', '--link-rtt-ms'],
+      overrides: ['--snapshot', '--link-rtt-ms', '--disk-model'],
       when: ({ runningSides }) => runningSides !== 0,
       error: startedOnlyText,
     },
@@ -63,6 +63,7 @@ export const GATE_OPTIONS = {
     help: 'Peer RTT in ms, only recorded in the result; --link-rtt-ms simulates it',
   },
   ...MEMBER_OPTIONS,
+  diskModel: option('--disk-model', diskModelName, 'Simulate a disk on each side without disk-model=, such as gp3'),
   generators: GENERATORS_OPTION,
   budgetS: option(
     '--time-budget',

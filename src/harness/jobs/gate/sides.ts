@@ -10,7 +10,7 @@ import {
   type LoadedSpec,
   splitConfigPath,
 } from '../../measure/cluster/config-file.ts';
-import { checkStartedSpec, type StartedSpec, type TargetSpec } from '../../measure/cluster/index.ts';
+import { checkStartedSpec, planFsyncDelay, type StartedSpec, type TargetSpec } from '../../measure/cluster/index.ts';
 import { trialSettings } from '../../measure/cluster/trial-settings.ts';
 import { type Trial, tryConfigFile } from '../../measure/cluster/trial-start.ts';
 import { listDifferences } from './measure/differences.ts';
@@ -29,6 +29,7 @@ import {
   type VersionMismatch,
 } from './rules/differences.messages.ts';
 import { findSmallQuota, type SmallQuota } from './rules/write-risks.ts';
+import { fsyncDelayText } from '../../results/run/describe.ts';
 import { CandidateError } from './candidate-error.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
 import { releaseVersion, resolveEtcd } from '../../measure/setup/targets/released-etcd.ts';
@@ -218,6 +219,15 @@ function startedImageVersion({ spec, file, version }: TriedSide): string | undef
 /** Returns members to start that are known to be usable, or a running cluster unchanged. */
 export async function resolveSide(side: LoadedSide, downloads: Downloads, context: TaskContext): Promise<TargetSpec> {
   return isStarted(side) ? configureMembers(await withBinary(side, downloads, context), context) : side.spec;
+}
+
+/** States what the real etcds get of their disk models. */
+export function fsyncDelayNotes(specs: readonly TargetSpec[], { clock }: TaskContext): string[] {
+  const texts = specs.flatMap((spec) => {
+    const delay = planFsyncDelay(spec, clock);
+    return delay ? fsyncDelayText([{ name: (spec as StartedSpec).diskModel!, ...delay }]) : [];
+  });
+  return [...new Set(texts)];
 }
 
 export function blameCandidate(error: unknown): never {

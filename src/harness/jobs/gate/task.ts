@@ -5,7 +5,7 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
 import { withoutSecrets } from '../../../common/base/secrets.ts';
-import { readFreeBytes, type TargetSpec } from '../../measure/cluster/index.ts';
+import { checkDiskModel, readFreeBytes, type TargetSpec } from '../../measure/cluster/index.ts';
 import { SideFailure } from './measure/both-sides.ts';
 import { assertMeasurable, measureGate, type GateOptions } from './measure/measure.ts';
 import { narrowGate } from './measure/narrower.ts';
@@ -61,6 +61,7 @@ import {
   blameCandidate,
   checkBackupFits,
   compareSides,
+  fsyncDelayNotes,
   loadSides,
   mayRepair,
   resolveSide,
@@ -120,13 +121,17 @@ export async function withPreparedGates<T>(
   const args = resolveMemberArguments(GATE_OPTIONS, { ...given, ...counts }, context);
   const loaded = loadSides(
     typed.map((side) =>
-      side.kind === 'endpoints' ? withGivenQuota(side, args.quota) : { ...side, ...memberSpec(args) },
+      side.kind === 'endpoints'
+        ? withGivenQuota(side, args.quota)
+        : { ...definedOf({ diskModel: args.diskModel }), ...side, ...memberSpec(args) },
     ),
     context,
   );
   const specs = loaded.map(({ spec }) => spec);
   protectLiveEtcd(specs, args, 'add data-root=DIRECTORY on another disk to --baseline and --candidate');
   return withSnapshot({ ...args, baseline }, started[0]?.dataRoot, context, async (checked) => {
+    // Check this first, because a host that cannot simulate a disk is no fault of a candidate.
+    for (const spec of specs) await checkDiskModel(spec);
     const gates: PreparedGate[] = [];
     const tried = await trySide(loaded[0]!, args, context);
     for (const [i, candidate] of candidates.entries()) {
@@ -195,6 +200,7 @@ async function prepareGate(
   };
   const baseline = await ready('baseline');
   const candidate = await ready('candidate').catch(blameCandidate);
+  notes.push(...fsyncDelayNotes([baseline, candidate], context));
   const clusterNotes = await noteRunningSides(running, args.isSelfTest === true);
   const changes = listChanges((sides.baseline.file ?? sides.candidate.file) && differences, args);
   const setup = { changes, baseline, candidate, plan, generators, rulesFor, loads, isUpgrade, differences };
@@ -290,8 +296,8 @@ async function runGate(
   const stored = explained && (await storeProfiles(explained, args.output, startedAt));
   const describeSide = (side: Side): GateDocument[Side] => {
     const spec = options[side];
-    const { tls, linkRttMs } = spec.kind === 'endpoints' ? {} : spec;
-    const own = definedOf({ tls, linkRttMs, snapshot: snapshots[side] });
+    const { tls, linkRttMs, diskModel } = spec.kind === 'endpoints' ? {} : spec;
+    const own = definedOf({ tls, linkRttMs, diskModel, snapshot: snapshots[side] });
     return { target: withoutSecrets(args[side]), version: versions[side], ...own };
   };
   return {

@@ -5,15 +5,17 @@ import { execa } from 'execa';
 import { newCache } from '../../../common/base/cache.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import { errorCode, errorMessage, OperationError } from '../../../common/base/errors.ts';
-import { type DiskModel, modelQuantileMs } from '../../../common/disk-models/index.ts';
+import { modelQuantileMs } from '../../../common/disk-models/index.ts';
 import { median } from '../../base/stats/index.ts';
 import type { FsyncDelay } from '../../results/run/index.ts';
 import { makeTempDirectory } from '../host/temp-directory.ts';
+import { admit } from './admission.ts';
 import { HISTOGRAMS } from './metrics/names.ts';
 import { fetchMetrics, METRICS_TIMEOUT_MS } from './metrics/source.ts';
 import { parseMetrics, sumMetric } from './metrics/text.ts';
+import { readModel } from './read-model.ts';
 import { DataDirectoryError } from './spawned.ts';
-import type { Target } from './target.ts';
+import type { Target, TargetSpec } from './target.ts';
 
 /** Assumed: enough appends for a median, of the size of a WAL write. A slow disk stops at the time limit. */
 const SAMPLE = { syncs: 101, bytes: 4096, limitMs: 500 };
@@ -26,7 +28,7 @@ const TRACE_TIMEOUT_MS = 30_000;
  * strace stops a new thread at every system call until its first traced one, so the calls with which Go and glibc start a thread are
  * traced too. Source: TE_SECCOMP in strace.c.
  */
-function tracerCommand(delayMs: number): string[] {
+export function tracerCommand(delayMs: number): string[] {
   return [
     ...['strace', '-D', '-f', '-qq', '--seccomp-bpf', '-o', '/dev/null', '-e', 'signal=none'],
     ...['-e', 'trace=fdatasync,fsync,sigaltstack,set_robust_list'],
@@ -57,21 +59,28 @@ export async function whyNoFsyncDelay(): Promise<string | undefined> {
   );
 }
 
+/** Throws UsageError if the disk model is invalid, and OperationError if this host cannot simulate it. */
+export async function checkDiskModel(spec: TargetSpec): Promise<void> {
+  if (spec.kind === 'endpoints' || spec.diskModel === undefined) return;
+  const { name } = readModel(spec.diskModel);
+  const obstacle = spec.kind === 'etcd' ? await whyNoFsyncDelay() : undefined;
+  if (obstacle !== undefined)
+    throw new OperationError(`cannot simulate the disk ${name} for a real etcd, because ${obstacle}`);
+}
+
 /** All clusters on one disk get the same delay, so that the two sides of a gate do not differ by the error of a sample. */
 const cachedDiskMs = newCache<number, number>();
 
-/** `directory` is on the disk of the WAL. `tracer` is empty if that disk is already as slow as the model. */
-export function planFsyncDelay(
-  model: DiskModel,
-  directory: string,
-  clock: Clock,
-): { fsyncDelay: FsyncDelay; tracer: string[] } {
+/** Compares the disk model of a real etcd with the disk of its WAL. Undefined without either. */
+export function planFsyncDelay(spec: TargetSpec, clock: Clock): FsyncDelay | undefined {
+  if (spec.kind !== 'etcd' || spec.diskModel === undefined) return undefined;
+  const model = readModel(spec.diskModel);
   const modelMs = model.volume?.unthrottledSyncMs ?? modelQuantileMs(model, 0.5);
+  const { dataRoot, walRoot = dataRoot } = admit(spec);
   try {
-    const diskMs = cachedDiskMs(statSync(directory).dev, () => measureFsyncMs(directory, clock));
-    return { fsyncDelay: { modelMs, diskMs }, tracer: modelMs > diskMs ? tracerCommand(modelMs - diskMs) : [] };
+    return { modelMs, diskMs: cachedDiskMs(statSync(walRoot).dev, () => measureFsyncMs(walRoot, clock)) };
   } catch (error) {
-    throw new DataDirectoryError(`cannot write to ${directory}: ${errorCode(error) ?? errorMessage(error)}`);
+    throw new DataDirectoryError(`cannot write to ${walRoot}: ${errorCode(error) ?? errorMessage(error)}`);
   }
 }
 
@@ -91,11 +100,11 @@ function measureFsyncMs(parent: string, clock: Clock): number {
 }
 
 /** Throws OperationError if a member's fsyncs were faster than the delay alone. A wrapper can start etcd out of the tracer's reach. */
-export async function assertDelayed({ members, connection }: Target, { modelMs, diskMs }: FsyncDelay): Promise<void> {
+export async function assertDelayed({ members, connection }: Target, delayMs: number): Promise<void> {
   for (const { name, clientUrl } of members) {
     const metrics = parseMetrics(await fetchMetrics(clientUrl, METRICS_TIMEOUT_MS, connection));
     const [sumS = 0, count = 0] = ['sum', 'count'].map((part) => sumMetric(metrics, `${HISTOGRAMS.walFsync}_${part}`));
-    if (sumS * 1000 < count * (modelMs - diskMs))
+    if (sumS * 1000 < count * delayMs)
       throw new OperationError(
         `the disk model did not delay the fsyncs of ${name}: use the etcd binary itself, not a script that starts a container or a service`,
       );

@@ -8,9 +8,8 @@
 import { resolve } from 'node:path';
 import { isSea } from 'node:sea';
 import { loadEmbeddedAddon } from '../../../common/platform/embedded-addon.ts';
-import { OperationError } from '../../../common/base/errors.ts';
-import type { DiskModel } from '../../../common/disk-models/index.ts';
 import { isModelFile } from '../../../common/disk-models/volume-names.ts';
+import type { FsyncDelay } from '../../results/run/index.ts';
 import { ownProgram, type Program } from '../host/own-program.ts';
 import { assertExecutable } from './member-process.ts';
 import { connectToCluster } from './running/target.ts';
@@ -18,10 +17,9 @@ import { spawnCluster, type StartOptions } from './spawned.ts';
 import type { StartedSpec, Target, TargetSpec } from './target.ts';
 import { configure, loadConfigFile } from './config-file.ts';
 import { readModel } from './read-model.ts';
-import { admit } from './admission.ts';
-import { assertDelayed, planFsyncDelay, whyNoFsyncDelay } from './fsync-delay.ts';
+import { assertDelayed, checkDiskModel, planFsyncDelay, tracerCommand } from './fsync-delay.ts';
 
-export { whyNoFsyncDelay };
+export { checkDiskModel, planFsyncDelay, whyNoFsyncDelay } from './fsync-delay.ts';
 export { walSizeBytes } from './wal-size.ts';
 export { DataDirectoryError, VolumeFaultError, removalError, volumeFault, parseMemberSettings } from './spawned.ts';
 export { TOKEN_KINDS, type TokenKind } from './auth.ts';
@@ -43,12 +41,12 @@ export async function startTarget(given: TargetSpec, options: StartOptions): Pro
   const { diskModel, flags = [] } = spec;
   if (diskModel === undefined) return spawnCluster(program, spec, options);
   await checkStartedSpec(spec);
-  const model = readModel(diskModel);
-  const { name, confidence, objection } = model;
+  const { name, confidence, objection } = readModel(diskModel);
+  const fsyncDelay = planFsyncDelay(spec, options.clock);
   const flag = `--experiment-disk-model=${isModelFile(diskModel) ? resolve(diskModel) : diskModel}`;
   return {
-    ...(spec.kind === 'etcd'
-      ? await spawnDelayed(program, spec, model, options)
+    ...(fsyncDelay
+      ? await spawnDelayed(program, spec, fsyncDelay, options)
       : await spawnCluster(program, { ...spec, flags: [...flags, flag] }, options)),
     diskModel: name,
     diskModelConfidence: confidence,
@@ -58,12 +56,17 @@ export async function startTarget(given: TargetSpec, options: StartOptions): Pro
   };
 }
 
-async function spawnDelayed(etcd: Program, spec: StartedSpec, model: DiskModel, options: StartOptions): Promise<Target> {
-  const { dataRoot, walRoot = dataRoot } = admit(spec);
-  const { fsyncDelay, tracer } = planFsyncDelay(model, walRoot, options.clock);
+async function spawnDelayed(
+  etcd: Program,
+  spec: StartedSpec,
+  fsyncDelay: FsyncDelay,
+  options: StartOptions,
+): Promise<Target> {
+  const delayMs = fsyncDelay.modelMs - fsyncDelay.diskMs;
+  const tracer = delayMs > 0 ? tracerCommand(delayMs) : [];
   await using onFailure = new AsyncDisposableStack();
   const target = onFailure.use(await spawnCluster({ ...etcd, tracer }, spec, options));
-  await assertDelayed(target, fsyncDelay);
+  await assertDelayed(target, delayMs);
   onFailure.move();
   return { ...target, fsyncDelay };
 }
@@ -72,11 +75,7 @@ async function spawnDelayed(etcd: Program, spec: StartedSpec, model: DiskModel, 
 export async function checkStartedSpec(spec: StartedSpec): Promise<void> {
   if (spec.kind === 'etcd') await assertExecutable(spec.binary);
   else bundledServer();
-  if (spec.diskModel === undefined) return;
-  const { name } = readModel(spec.diskModel);
-  const obstacle = spec.kind === 'etcd' ? await whyNoFsyncDelay() : undefined;
-  if (obstacle !== undefined)
-    throw new OperationError(`cannot simulate the disk ${name} for a real etcd, because ${obstacle}`);
+  await checkDiskModel(spec);
 }
 
 /** Throws OperationError if the standalone executable cannot run the server on this host. */

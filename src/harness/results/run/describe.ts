@@ -11,7 +11,7 @@ import {
 } from '../../base/format/figures.ts';
 import { isMeasured } from './latency-values.ts';
 import type { Probe } from './probe.ts';
-import type { Run, MeasuredRun } from './run.ts';
+import type { FsyncDelay, Run, MeasuredRun } from './run.ts';
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { Check } from './check.ts';
 import type { DiskSpeed } from './maintenance.ts';
@@ -30,6 +30,25 @@ export function targetText(run: Run): string {
     case 'endpoints':
       return `etcd ${version} at the given endpoints, ${count}${generatorsText(run.generator)}`;
   }
+}
+
+/** States what a real etcd got of each disk model. Empty if there are none. */
+export function fsyncDelayText(delays: readonly (FsyncDelay & { readonly name: string })[]): string {
+  const { delayed = [], slower = [] } = Object.groupBy(delays, ({ modelMs, diskMs }) =>
+    modelMs > diskMs ? 'delayed' : 'slower',
+  );
+  const typical = delayed.map(({ name, modelMs }) => `${name} (${formatMs(modelMs)})`).join(', ');
+  return [
+    ...(typical
+      ? [
+          `etcd got only the typical fsync latency of ${typical}; the latency tail and the IOPS limit were not simulated.`,
+        ]
+      : []),
+    ...slower.map(
+      ({ name, modelMs, diskMs }) =>
+        `This host’s disk is too slow to simulate ${name}, so etcd ran without a delay: an fsync takes ${formatMs(diskMs)}, against ${formatMs(modelMs)} in the model.`,
+    ),
+  ].join(' ');
 }
 
 function generatorsText({ each = [], startSkewMs = 0 }: Run['generator']): string {

@@ -89,6 +89,8 @@ const TargetSchema = storedObject({
     isDurabilityUnknown: z.boolean().optional(),
     /** The fault is not that of a probe: the profile uses up the volume's burst credits. */
     isBaselineShort: z.boolean().optional(),
+    /** The fault is the plan's estimate for the limits or the latency tail, which a real etcd does not get. */
+    isEstimated: z.boolean().optional(),
   }).optional(),
   /** Set for a real etcd on a disk model, whose latency tail and rate limits were not simulated. */
   fsyncDelay: FsyncDelaySchema.optional(),

@@ -30,7 +30,7 @@ export function hasObservedMembers({ total, partial, isInterrupted }: MeasuredRu
   return total.scheduled > 0 || (partial && !isInterrupted);
 }
 
-/** Commits are ignored with a disk model, which slows only the WAL: commits go to this host's real disk. */
+/** Commits are ignored with a disk model, because their writes go to this host's real disk at its own speed. */
 function storedDisks(run: MeasuredRun, countsCommits = run.target.diskModel === undefined): MemberDisk[] {
   const { server, target, events = [], durationS } = run;
   if (!hasObservedMembers(run) || !isMeasured(server.walFsyncMs)) return [];

@@ -22,7 +22,11 @@ export const STEPS = {
     text: 'Rerun with a longer duration',
     options: { '--duration': `${Math.max(STEADY_AFTER_S, 2 * Math.round(durationS))}s` },
   }),
-  realEtcd: () => ({ text: 'To measure etcd itself', options: { '--etcd': 'etcd', '--disk-model': false } }),
+  // A real etcd cannot share a disk model with a neighbor.
+  realEtcd: ({ target }) => ({
+    text: 'To measure etcd itself',
+    options: { '--etcd': 'etcd', ...(target.neighbour !== undefined && { '--disk-model': false }) },
+  }),
 } satisfies Record<string, (run: RerunInput) => Step>;
 
 export function nextStep(name: keyof typeof STEPS, run: RerunInput): string {

@@ -88,7 +88,9 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
     };
   },
   'modelled-fault': ({ verdict }, { target }) => {
-    const { text, isDurabilityUnknown, isBaselineShort } = target.diskModelFault!;
+    const { text, isDurabilityUnknown, isBaselineShort, isEstimated } = target.diskModelFault!;
+    if (isEstimated)
+      return { note: `By the plan’s estimate, a real ${target.diskModel} is too slow for this load: ${text}.` };
     if (isDurabilityUnknown) return { note: `The disk behind this model may not store data durably: ${text}.` };
     if (isBaselineShort)
       return { note: `Over time, this workload uses up the volume’s burst credits. Without them, ${text}.` };

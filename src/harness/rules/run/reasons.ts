@@ -109,7 +109,8 @@ function workloadAndDiskRulings(run: MeasuredRun): RunRuling[] {
     ...unseenMembers(run),
     ...thresholdRulings(run),
     ...leaseRulings(run),
-    ...disks.slice(faults.length),
+    // Without a model's latency tail, the members cannot show that it meets a limit.
+    ...disks.slice(faults.length).filter(({ verdict }) => verdict !== 'pass' || run.target.fsyncDelay === undefined),
   ];
 }
 

@@ -109,7 +109,7 @@ function etcdmarkThatExits(code: number): string {
 
 type Strings = Readonly<Record<string, string>>;
 
-/** Runs the steps after the build as GitHub does. `overrides` replaces values of expressions, and GITHUB_ and proxy variables. */
+/** Runs the steps after the installation as GitHub does. `overrides` replaces values of expressions, and GITHUB_ and proxy variables. */
 async function runAction(
   etcdmark: string,
   inputs: Strings,
@@ -156,7 +156,7 @@ async function runAction(
   // NODE_OPTIONS hides the etcds of other tests.
   const { PATH, NODE_OPTIONS } = process.env;
   const variables = Object.entries(context).filter(([name]) => /^GITHUB_|_proxy$/i.test(name));
-  for (const step of action.runs.steps.slice(2)) {
+  for (const step of action.runs.steps.slice(3)) {
     if (!('run' in step) || !shouldRun(step.if)) continue;
     const stepEnv = Object.entries(step.env).map(([name, text]) => [name, expand(text)] as const);
     const { exitCode = 1, all } = await execa('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', step.run], {
@@ -559,7 +559,7 @@ describe('the GitLab component', () => {
     git('branch', 'stable', branched!);
     const TMPDIR = mkdtempSync(join(folder, 'runner-'));
     const builtCommit = (ref: string): string => {
-      const script = ['npm() { git -C "$2" rev-parse HEAD; }', ...job.before_script].join('\n');
+      const script = ['npm() { git -C "$2" rev-parse HEAD; }', 'strace() { :; }', ...job.before_script].join('\n');
       const env = jobEnvironment({ etcdmark: `file://${origin}`, ref });
       const { status, stdout } = spawnSync('sh', ['-ec', script], {
         env: { ...env, TMPDIR },

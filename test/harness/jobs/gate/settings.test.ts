@@ -37,7 +37,8 @@ describe('a --baseline or --candidate value', () => {
     });
   });
 
-  it('parses the bundled server with a disk model', () => {
+  it('parses a disk model', () => {
+    expect(side('etcd disk-model=gp3')).toMatchObject({ kind: 'etcd', diskModel: 'gp3' });
     expect(side('bundled disk-model=gp3')).toEqual({ kind: 'bundled', members: 1, flags: [], diskModel: 'gp3' });
   });
 
@@ -55,7 +56,6 @@ describe('a --baseline or --candidate value', () => {
     ['etcd member=3', "unknown setting 'member=3'"],
     ['GOMAXPROCS=2 etcd', 'put environment variables after the program'],
     ['etcd members=0', 'not a whole number from 1 to 9'],
-    ['etcd disk-model=gp3', 'disk-model only works with the bundled server'],
     ['etcd data-root=/no/such/folder', 'is not an existing directory'],
     ['10.0.0.1:2379 --snapshot-count=100', 'is not supported for a running cluster'],
   ])('rejects the invalid value %j', (text, message) => {

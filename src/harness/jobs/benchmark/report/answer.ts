@@ -15,6 +15,7 @@ import {
   type RunCause,
   type Verdict,
 } from '../../../results/run/index.ts';
+import { fsyncDelayText } from '../../../results/run/describe.ts';
 import { joinSentences } from '../../../rules/sentences.messages.ts';
 import { type Cell, type Headline, MARKS } from '../../../report/blocks.ts';
 import { joined } from '../../../report/parts/phrases.ts';
@@ -35,11 +36,12 @@ export const OUTCOMES: Readonly<Record<Verdict, string>> = {
 
 /** States the test conditions that qualify the results, such as a simulated or shared disk. */
 export function conditionsText(run: Run, isClusterNamed = false): string {
-  const { diskModel, diskModelConfidence, neighbour, fill, snapshot, links } = run.target;
+  const { diskModel, diskModelConfidence, fsyncDelay, neighbour, fill, snapshot, links } = run.target;
   const trust = diskModelConfidence === undefined ? '' : ` (based on ${MODEL_BASIS[diskModelConfidence]})`;
   const { peerRttMs, leastWriteMs } = (!isClusterNamed && run.cluster) || {};
   const sentences = [
     diskModel && `Simulated disk: ${diskModel}${trust}.`,
+    fsyncDelay && fsyncDelayText([{ name: diskModel!, ...fsyncDelay }]),
     neighbour && `Competing disk I/O: ${neighbour}.`,
     fill && !isClusterNamed && `Database: prefilled to ${formatBytes(fill.sizeBytes)}, compacted during the run.`,
     snapshot && `Database: restored from a ${formatBytes(snapshot.sizeBytes)} backup, compacted during the run.`,

@@ -101,6 +101,8 @@ function workloadHeadline(verdict: Verdict, run: Run | undefined, probe: Probe |
   if (run === undefined)
     return probe ? 'Inconclusive: not all workloads were measured' : 'Inconclusive: the disk was not measured';
   const load = workloadName(run);
+  const { diskModel } = run.target;
+  if (diskModel !== undefined) return `Workload ${load} ${OUTCOMES[verdict]} on a simulated ${diskModel}`;
   if (probe?.verdict === 'pass' && verdict === 'fail' && run.cause?.cause === 'etcd')
     return `${probe.path} passed the disk probe, but workload ${load} failed on it`;
   if (probe?.verdict === 'pass' && HOST_DOUBTS.includes(doubt))

@@ -57,7 +57,7 @@ import { describeProbe } from './probe.ts';
 import { markCell, responseLimitMs, workloadMark, latencyCells, PERCENTILES } from '../../benchmark/index.ts';
 import { combineAdvice, settingsPanel, settingsSection } from '../../../report/settings/settings.ts';
 import { waiverNote } from './workload-rows.ts';
-import { roughTimeText } from '../../../results/run/describe.ts';
+import { fsyncDelayText, roughTimeText } from '../../../results/run/describe.ts';
 
 const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
@@ -253,7 +253,7 @@ function cellReason({ run, verdict, note }: DiskResult): string {
   if (reason === undefined || reason.metric === 'partial') return `${run.profile.name} stopped early`;
   const { diskModelFault: fault } = run.target;
   if (fault && reason.metric === 'target.diskModelFault')
-    return fault.isBaselineShort ? fault.text : 'the real disk did not pass its probe';
+    return (fault.isBaselineShort ?? fault.isEstimated) ? fault.text : 'the real disk did not pass its probe';
   const label =
     verdict === 'fail'
       ? reason.row && `${reason.name ?? reason.row.name} missed its limit`
@@ -262,9 +262,14 @@ function cellReason({ run, verdict, note }: DiskResult): string {
 }
 
 function conditionsText({ rows, isSimulated }: DiskGrid): string {
-  return isSimulated
-    ? 'This comparison measured no real disk. Before you install etcd, test the real volume: etcdmark assess DIRECTORY'
-    : `Server: ${targetText(rows[0]!.runs[0]!)}.`;
+  if (!isSimulated) return `Server: ${targetText(rows[0]!.runs[0]!)}.`;
+  const delays = rows.flatMap(({ name, runs }) => {
+    const { fsyncDelay } = runs[0]?.target ?? {};
+    return fsyncDelay ? [{ name, ...fsyncDelay }] : [];
+  });
+  const advice =
+    'This comparison measured no real disk. Before you install etcd, test the real volume: etcdmark assess DIRECTORY';
+  return joined([fsyncDelayText(delays), advice], ' ');
 }
 
 function costSection(rows: readonly DiskRow[], plan: StoredPlan): Blocks {

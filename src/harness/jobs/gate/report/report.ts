@@ -125,9 +125,10 @@ function metricsChart(gate: ResultOf<'gate'>, results: readonly MetricResult[]):
   return changesChart(changes.flat(), { columns: COLUMNS, rows });
 }
 
-export function sideText({ target, version, tls, linkRttMs }: GateDocument['baseline']): string {
+export function sideText({ target, version, tls, linkRttMs, diskModel }: GateDocument['baseline']): string {
   const links = ifKnown(linkRttMs, (ms) => `peer RTT ${formatMs(ms)}`);
-  const known = joined([version !== target && version, tls && 'TLS', links], ', ');
+  const disk = diskModel !== undefined && !target.includes('disk-model=') && `disk model ${diskModel}`;
+  const known = joined([version !== target && version, tls && 'TLS', links, disk], ', ');
   return joined([target, known && `(${known})`], ' ');
 }
 

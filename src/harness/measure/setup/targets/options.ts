@@ -118,12 +118,9 @@ export const TARGET_OPTIONS = grouped('Target (default: a temporary cluster of t
     option(
       '--disk-model',
       diskModelName,
-      'Simulate a disk for the bundled server: gp3, io2:5000iops (see etcdmark disks), or a file from probe --save-model',
+      'Simulate a disk: gp3, io2:5000iops (see etcdmark disks), or a file from probe --save-model',
     ),
-    {
-      excludes: ['--etcd', '--endpoints'],
-      error: () => '--disk-model needs the bundled cluster: remove --etcd and --endpoints',
-    },
+    { excludes: ['--endpoints'], error: () => startedOnlyText('--disk-model') },
   ),
   etcdFlag: listOption(
     '--etcd-flag',
