@@ -6,7 +6,7 @@ import { newCache } from '../../../common/base/cache.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import { errorCode, errorMessage, OperationError } from '../../../common/base/errors.ts';
 import { modelQuantileMs } from '../../../common/disk-models/index.ts';
-import { median } from '../../base/stats/index.ts';
+import { ascending, nearestRank } from '../../base/stats/index.ts';
 import type { FsyncDelay } from '../../results/run/index.ts';
 import { makeTempDirectory } from '../host/temp-directory.ts';
 import { admit } from './admission.ts';
@@ -17,8 +17,11 @@ import { readModel } from './read-model.ts';
 import { DataDirectoryError } from './spawned.ts';
 import type { Target, TargetSpec } from './target.ts';
 
-/** Assumed: enough appends for a median, of the size of a WAL write. A slow disk stops at the time limit. */
-const SAMPLE = { syncs: 101, bytes: 4096, limitMs: 500 };
+/**
+ * Assumed: enough appends of the size of a WAL write. A slow disk stops at the time limit. The quantile is low, because on a busy host the
+ * median is mostly the wait for a CPU.
+ */
+const SAMPLE = { syncs: 100, bytes: 4096, limitMs: 500, quantile: 0.1 };
 /** Assumed: strace starts a program within this time, even on a busy host. */
 const TRACE_TIMEOUT_MS = 30_000;
 
@@ -96,7 +99,7 @@ function measureFsyncMs(parent: string, clock: Clock): number {
     fdatasyncSync(file);
     timesMs.push(clock.nowMs() - startMs);
   } while (timesMs.length < SAMPLE.syncs && clock.nowMs() < untilMs);
-  return median(timesMs);
+  return nearestRank(ascending(timesMs), SAMPLE.quantile);
 }
 
 /** Throws OperationError if a member's fsyncs were faster than the delay alone. A wrapper can start etcd out of the tracer's reach. */

@@ -69,7 +69,7 @@ export const SnapshotSchema = storedObject({
 });
 export type Snapshot = z.infer<typeof SnapshotSchema>;
 
-/** The median fsync latencies of a disk model and of the real disk. Each fsync was delayed by the difference, if that is positive. */
+/** The typical fsync latencies of a disk model and of the real disk. Each fsync was delayed by the difference, if that is positive. */
 const FsyncDelaySchema = storedObject({ modelMs: duration, diskMs: duration });
 export type FsyncDelay = z.infer<typeof FsyncDelaySchema>;
 

@@ -129,7 +129,7 @@ describeWithPeers(['etcd', 'strace'], 'a real etcd on a disk model', () => {
 
   it('is refused where tracing is not permitted', async () => {
     // A process can have only one tracer.
-    const script = `console.log(await (await import('${SOURCE}/harness/measure/cluster/index.ts')).whyNoFsyncDelay())`;
+    const script = `console.log(await (await import('${SOURCE}/harness/measure/cluster/fsync-delay.ts')).whyNoFsyncDelay())`;
     const { stdout } = await execa`strace -f --seccomp-bpf -e trace=fsync -o /dev/null
       ${process.execPath} --input-type=module -e ${script}`;
     expect(stdout).toMatch(/^strace cannot trace processes here \(.+\): allow ptrace/);
@@ -137,8 +137,9 @@ describeWithPeers(['etcd', 'strace'], 'a real etcd on a disk model', () => {
 
   it('is refused without a recent strace, and the gate does not blame the candidate', async () => {
     const etcd = peerPath('etcd');
+    vi.stubEnv('ETCD', etcd);
     vi.stubEnv('PATH', root);
-    await expect(start({ binary: etcd })).rejects.toThrow(/gp3 for a real etcd, because strace is not installed/);
+    await expect(start()).rejects.toThrow(/gp3 for a real etcd, because strace is not installed/);
     const side = `${etcd} data-root=${root}`;
     const gate = await runCli(['gate', '--baseline', side, '--candidate', `${side} disk-model=gp3`]);
     expect(gate).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('strace is not installed') });

@@ -134,7 +134,8 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid, marksDisks:
   const hasProbes = rows.some(({ probe }) => probe !== undefined);
   const limits = rows.map(({ probe }) => probe?.knee && carriedText(probe.knee));
   const hasLimits = limits.some(Boolean);
-  const { neighbour } = rows[0]!.runs[0]!.target;
+  const { neighbour, fsyncDelay } = rows[0]!.runs[0]!.target;
+  const condition = neighbour ? `, shared with ${neighbour}` : fsyncDelay ? ', without the models’ latency tail' : '';
   const probeCell = (row: DiskRow): Cell =>
     row.probe ? { mark: row.probe.verdict, text: p99Text(fsyncLatency(row)) } : '–';
   const workloadCell = ({ cells }: DiskRow, workload: string): Cell => {
@@ -146,7 +147,7 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid, marksDisks:
     return marksDisks || mark !== 'pass' ? { mark, text } : text;
   };
   return {
-    title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
+    title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${condition} (limit ${formatMs(LIMIT_MS)})`,
     columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads, ...(hasLimits ? ['Capacity'] : [])],
     isGrid: true,
     highlighted: marksDisks ? best.map((row) => rows.indexOf(row)) : [],
