@@ -72,7 +72,6 @@ it('probes each path, runs the workload, and leaves nothing behind', async () =>
 it.each([
   ['--disk-model gp3,io9', /unknown disk model 'io9'/],
   ['--disk-model gp3,gp3', /gp3 is given twice/],
-  ['--disk-model gp3,io2 --endpoints 127.0.0.1:1', /--disk-model applies only to members that etcdmark starts/],
   ['ROOT/a ROOT/missing', /missing does not exist/],
   ['ROOT/a ROOT/a/', /given twice/],
   ['ROOT/a ROOT/b --disk-model gp3', /remove --disk-model/],

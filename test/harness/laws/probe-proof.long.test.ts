@@ -11,6 +11,7 @@ import { findNamedVolume } from '../../../src/harness/jobs/plan/rules/named-volu
 import { loadProfiles } from '../../../src/harness/workload/profiles/load.ts';
 import { runProbeWithKnee } from '../../../src/harness/jobs/disk/probe-knee.ts';
 import { describedLoad, workloadFromPlan } from '../../../src/harness/jobs/plan/probed-load.ts';
+import { workloadRow } from '../../../src/harness/jobs/disk/report/workload-rows.ts';
 import { withShortBaseline } from '../../../src/harness/jobs/benchmark/short-baseline.ts';
 import { HEALTHY_MEMBER, simulatedRun } from '../../support/simulated-run.ts';
 import { fileSaver, planned } from '../jobs/plan/planned.ts';
@@ -114,6 +115,7 @@ describe('a named volume with burst credits', () => {
       const run = withShortBaseline(runResult({ ...healthy, facts, target }), diskModel);
       expect(run.verdict).toBe(verdict);
       expect(run.reasons.map(({ metric }) => metric)).not.toContain('server.walFsyncMs.p99');
+      expect(workloadRow(run)).toMatchObject({ mark: verdict, limit: 'latency tail not simulated' });
     },
   );
 

@@ -17,6 +17,9 @@ const isWalFsync = ({ metric }: Reason): boolean => metric === DISK_METRICS['wal
 export function workloadRow(run: Run): CheckRow {
   const mark = workloadMark(run);
   const wal = workloadReasons(run).find(isWalFsync);
+  // A real etcd does not get a disk model's tail, so its p99 meets no limit.
+  if (wal === undefined && run.target.fsyncDelay !== undefined)
+    return { mark, name: run.profile.name, value: '', limit: 'latency tail not simulated' };
   const p99Ms = wal?.measured ?? run.server.walFsyncMs.p99;
   const limitMs = wal?.needed ?? DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
   const explainsMark = mark === 'pass' || (wal !== undefined && checkMark(wal) === mark);
