@@ -24,6 +24,13 @@ import type { Target, TargetSpec } from './target.ts';
 const SAMPLE = { syncs: 100, bytes: 4096, limitMs: 500, quantile: 0.1 };
 /** Assumed: strace starts a program within this time, even on a busy host. */
 const TRACE_TIMEOUT_MS = 30_000;
+/** What the tracer's stops and timer add to an fsync. Measured: 0.4 ms on a virtual machine; assumed to be less on faster hosts. */
+const TRACING_MS = 0.3;
+
+/** The part of a delay that the tracer sleeps. strace needs at least a microsecond. */
+function sleepUs(delayMs: number): number {
+  return Math.max(1, Math.round((delayMs - TRACING_MS) * 1000));
+}
 
 /**
  * The command that execs a member. With -D, the member keeps the process ID, and the tracer is its grandchild in the same process group.
@@ -35,7 +42,7 @@ export function tracerCommand(delayMs: number): string[] {
   return [
     ...['strace', '-D', '-f', '-qq', '--seccomp-bpf', '-o', '/dev/null', '-e', 'signal=none'],
     ...['-e', 'trace=fdatasync,fsync,sigaltstack,set_robust_list'],
-    ...['-e', `inject=fdatasync,fsync:delay_exit=${Math.ceil(delayMs * 1000)}`, '--'],
+    ...['-e', `inject=fdatasync,fsync:delay_exit=${sleepUs(delayMs)}`, '--'],
   ];
 }
 
@@ -107,7 +114,7 @@ export async function assertDelayed({ members, connection }: Target, delayMs: nu
   for (const { name, clientUrl } of members) {
     const metrics = parseMetrics(await fetchMetrics(clientUrl, METRICS_TIMEOUT_MS, connection));
     const [sumS = 0, count = 0] = ['sum', 'count'].map((part) => sumMetric(metrics, `${HISTOGRAMS.walFsync}_${part}`));
-    if (sumS * 1000 < count * delayMs)
+    if (delayMs > 0 && sumS * 1e6 < count * sleepUs(delayMs))
       throw new OperationError(
         `the disk model did not delay the fsyncs of ${name}: use the etcd binary itself, not a script that starts a container or a service`,
       );
