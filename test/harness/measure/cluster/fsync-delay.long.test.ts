@@ -153,10 +153,10 @@ describeWithPeers(['etcd', 'strace'], 'a real etcd on a disk model', () => {
     writeFileSync(model, serializeModel({ ...findDiskModel('gp3'), name: 'fast', latency }));
     const output = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
     onTestFinished(() => rmSync(output, { recursive: true }));
-    const options = ['--members=1', '--duration=1s', '--data-root', root, '--output', output];
+    const options = ['--members=1', '--duration=1s', '--generators=1', '--data-root', root, '--output', output];
     const { stdout } = await runCli([
       'run',
-      'event-flood',
+      'gate/one-writer',
       '--etcd',
       peerPath('etcd'),
       '--disk-model',
