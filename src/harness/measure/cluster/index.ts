@@ -9,6 +9,7 @@ import { resolve } from 'node:path';
 import { isSea } from 'node:sea';
 import { loadEmbeddedAddon } from '../../../common/platform/embedded-addon.ts';
 import { isModelFile } from '../../../common/disk-models/volume-names.ts';
+import type { FsyncDelay } from '../../results/run/index.ts';
 import { ownProgram, type Program } from '../host/own-program.ts';
 import { assertExecutable } from './member-process.ts';
 import { connectToCluster } from './running/target.ts';
@@ -16,7 +17,9 @@ import { spawnCluster, type StartOptions } from './spawned.ts';
 import type { StartedSpec, Target, TargetSpec } from './target.ts';
 import { configure, loadConfigFile } from './config-file.ts';
 import { readModel } from './read-model.ts';
+import { assertDelayed, checkDiskModel, planFsyncDelay, tracerCommand } from './fsync-delay.ts';
 
+export { checkDiskModel, planFsyncDelay, whyNoFsyncDelay } from './fsync-delay.ts';
 export { walSizeBytes } from './wal-size.ts';
 export { DataDirectoryError, VolumeFaultError, removalError, volumeFault, parseMemberSettings } from './spawned.ts';
 export { TOKEN_KINDS, type TokenKind } from './auth.ts';
@@ -34,15 +37,17 @@ const SEMI_SPACE_FLAG = '--max-semi-space-size=2';
 export async function startTarget(given: TargetSpec, options: StartOptions): Promise<Target> {
   if (given.kind === 'endpoints') return connectToCluster(given.connection, options.readyTimeoutMs);
   const { spec } = await configure(loadConfigFile(given));
-  if (spec.kind === 'etcd') return spawnCluster({ file: spec.binary, args: [] }, spec, options);
-  const program = bundledServer();
+  const program = spec.kind === 'etcd' ? { file: spec.binary, args: [] } : bundledServer();
   const { diskModel, flags = [] } = spec;
   if (diskModel === undefined) return spawnCluster(program, spec, options);
-  // Read the model here too, to reject an invalid one before anything starts and to record its name in the Run.
+  await checkStartedSpec(spec);
   const { name, confidence, objection } = readModel(diskModel);
+  const fsyncDelay = planFsyncDelay(spec, options.clock);
   const flag = `--experiment-disk-model=${isModelFile(diskModel) ? resolve(diskModel) : diskModel}`;
   return {
-    ...(await spawnCluster(program, { ...spec, flags: [...flags, flag] }, options)),
+    ...(fsyncDelay
+      ? await spawnDelayed(program, spec, fsyncDelay, options)
+      : await spawnCluster(program, { ...spec, flags: [...flags, flag] }, options)),
     diskModel: name,
     diskModelConfidence: confidence,
     ...(objection?.verdict === 'fail' && { diskModelFault: { text: objection.text, profile: objection.profile } }),
@@ -51,11 +56,26 @@ export async function startTarget(given: TargetSpec, options: StartOptions): Pro
   };
 }
 
-/** Throws the same errors as `startTarget` if the server cannot be executed, or the disk model does not exist. */
+async function spawnDelayed(
+  etcd: Program,
+  spec: StartedSpec,
+  fsyncDelay: FsyncDelay,
+  options: StartOptions,
+): Promise<Target> {
+  const delayMs = fsyncDelay.modelMs - fsyncDelay.diskMs;
+  const tracer = delayMs > 0 ? tracerCommand(delayMs) : [];
+  await using onFailure = new AsyncDisposableStack();
+  const target = onFailure.use(await spawnCluster({ ...etcd, tracer }, spec, options));
+  await assertDelayed(target, delayMs);
+  onFailure.move();
+  return { ...target, fsyncDelay };
+}
+
+/** Throws the same errors as `startTarget` if the server cannot be executed, or the disk model cannot be simulated. */
 export async function checkStartedSpec(spec: StartedSpec): Promise<void> {
-  if (spec.kind === 'etcd') return assertExecutable(spec.binary);
-  bundledServer();
-  if (spec.diskModel !== undefined) readModel(spec.diskModel);
+  if (spec.kind === 'etcd') await assertExecutable(spec.binary);
+  else bundledServer();
+  await checkDiskModel(spec);
 }
 
 /** Throws OperationError if the standalone executable cannot run the server on this host. */

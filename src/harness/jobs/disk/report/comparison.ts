@@ -57,7 +57,7 @@ import { describeProbe } from './probe.ts';
 import { markCell, responseLimitMs, workloadMark, latencyCells, PERCENTILES } from '../../benchmark/index.ts';
 import { combineAdvice, settingsPanel, settingsSection } from '../../../report/settings/settings.ts';
 import { waiverNote } from './workload-rows.ts';
-import { roughTimeText } from '../../../results/run/describe.ts';
+import { fsyncDelayText, roughTimeText } from '../../../results/run/describe.ts';
 
 const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
@@ -134,7 +134,8 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid, marksDisks:
   const hasProbes = rows.some(({ probe }) => probe !== undefined);
   const limits = rows.map(({ probe }) => probe?.knee && carriedText(probe.knee));
   const hasLimits = limits.some(Boolean);
-  const { neighbour } = rows[0]!.runs[0]!.target;
+  const { neighbour, fsyncDelay } = rows[0]!.runs[0]!.target;
+  const condition = neighbour ? `, shared with ${neighbour}` : fsyncDelay ? ', without the models’ latency tail' : '';
   const probeCell = (row: DiskRow): Cell =>
     row.probe ? { mark: row.probe.verdict, text: p99Text(fsyncLatency(row)) } : '–';
   const workloadCell = ({ cells }: DiskRow, workload: string): Cell => {
@@ -146,7 +147,7 @@ function gridTable({ workloads, rows, best, isSimulated }: DiskGrid, marksDisks:
     return marksDisks || mark !== 'pass' ? { mark, text } : text;
   };
   return {
-    title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${neighbour ? `, shared with ${neighbour}` : ''} (limit ${formatMs(LIMIT_MS)})`,
+    title: `${isSimulated ? 'Simulated' : 'Measured'} WAL fsync p99${condition} (limit ${formatMs(LIMIT_MS)})`,
     columns: ['Disk', ...(hasProbes ? ['Probe'] : []), ...workloads, ...(hasLimits ? ['Capacity'] : [])],
     isGrid: true,
     highlighted: marksDisks ? best.map((row) => rows.indexOf(row)) : [],
@@ -253,7 +254,7 @@ function cellReason({ run, verdict, note }: DiskResult): string {
   if (reason === undefined || reason.metric === 'partial') return `${run.profile.name} stopped early`;
   const { diskModelFault: fault } = run.target;
   if (fault && reason.metric === 'target.diskModelFault')
-    return fault.isBaselineShort ? fault.text : 'the real disk did not pass its probe';
+    return (fault.isBaselineShort ?? fault.isEstimated) ? fault.text : 'the real disk did not pass its probe';
   const label =
     verdict === 'fail'
       ? reason.row && `${reason.name ?? reason.row.name} missed its limit`
@@ -262,9 +263,14 @@ function cellReason({ run, verdict, note }: DiskResult): string {
 }
 
 function conditionsText({ rows, isSimulated }: DiskGrid): string {
-  return isSimulated
-    ? 'This comparison measured no real disk. Before you install etcd, test the real volume: etcdmark assess DIRECTORY'
-    : `Server: ${targetText(rows[0]!.runs[0]!)}.`;
+  if (!isSimulated) return `Server: ${targetText(rows[0]!.runs[0]!)}.`;
+  const delays = rows.flatMap(({ name, runs }) => {
+    const { fsyncDelay } = runs[0]?.target ?? {};
+    return fsyncDelay ? [{ name, ...fsyncDelay }] : [];
+  });
+  const advice =
+    'This comparison measured no real disk. Before you install etcd, test the real volume: etcdmark assess DIRECTORY';
+  return joined([fsyncDelayText(delays), advice], ' ');
 }
 
 function costSection(rows: readonly DiskRow[], plan: StoredPlan): Blocks {
