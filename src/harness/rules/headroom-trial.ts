@@ -1,18 +1,23 @@
-/** Decides whether a trial of the headroom search met the SLO. A trial is judged like any run, and only a pass counts. */
+/** Decides whether a trial of the headroom search met the SLO, and what limited it. Only a pass counts. */
 import { membersSharingDisk } from '../results/run/describe.ts';
-import type { Reason, Run, Verdict } from '../results/run/index.ts';
+import { type Latency, parsePercentile, type Reason, type Run, type Verdict } from '../results/run/index.ts';
 import { isClearFailure, type Miss as SearchMiss, type Outcome, searchResult } from './knee-search.ts';
 import { DISK_METRICS } from './run/disks.ts';
-import { DISK_MODEL_METRIC, isMiss } from './run/reasons.ts';
+import { DISK_MODEL_METRIC, isMiss, UNSEEN_METRIC } from './run/reasons.ts';
+import { busyClients } from './run/request-mix.ts';
 
 export interface Miss extends SearchMiss {
   readonly reason: Reason;
+  /** The code of the run's cause. */
+  readonly code?: string | undefined;
+  readonly busyClients?: number | undefined;
 }
 
-const UNMEASURED = ['total.scheduled', 'server.unseenMembers'];
+const UNMEASURED = ['total.scheduled', UNSEEN_METRIC];
+const DISK_CHECKS = [...Object.values(DISK_METRICS), UNSEEN_METRIC];
 
-/** Returns why the trial did not meet the SLO, or undefined if it passed. */
-export function whyMissed(run: Run): Miss | undefined {
+/** Returns why the trial did not meet the SLO, or undefined if it passed. Without `hasDiskChecks`, those only explain a miss. */
+export function whyMissed(run: Run, hasDiskChecks = true): Miss | undefined {
   const { reasons, cause, target } = run;
   const baseline = target.diskModelFault?.isBaselineShort && reasons.find(({ metric }) => metric === DISK_MODEL_METRIC);
   if (baseline) return { reason: baseline, limit: 'disk', isLowerBound: false };
@@ -21,18 +26,62 @@ export function whyMissed(run: Run): Miss | undefined {
     (reason) => reason.verdict !== 'pass' && !reason.isWarning && !reason.metric.startsWith('target.'),
   );
   const reason = unmet.find(isMiss) ?? unmet[0];
-  if (reason === undefined) return undefined;
+  if (reason === undefined || (!hasDiskChecks && unmet.every(({ metric }) => DISK_CHECKS.includes(metric))))
+    return undefined;
   if (!isMiss(reason)) {
     return { reason, limit: 'inconclusive', isLowerBound: true, isUnmeasured: UNMEASURED.includes(reason.metric) };
   }
   const limit = cause?.cause === 'disk-neighbour' ? 'disk' : (cause?.cause ?? 'unknown');
-  if (reason.doubt === 'generator' || limit === 'generator') return { reason, limit: 'generator', isLowerBound: true };
+  if (limit === 'generator' || (limit === 'unknown' && reason.doubt === 'generator'))
+    return { reason, limit: 'generator', isLowerBound: true };
   // In production, a member shares neither its CPUs with the load generator nor its disk with other members.
-  const isShortOfCpu = limit === 'cpu' && run.target.kind !== 'endpoints';
-  const isOnSharedDisk = limit === 'disk' && membersSharingDisk(run) !== undefined;
-  if (reason.doubt !== undefined || isShortOfCpu || isOnSharedDisk)
+  const isShortOfCpu = limit === 'cpu' && (run.target.kind !== 'endpoints' || reason.doubt !== undefined);
+  if (isShortOfCpu ? cause!.code !== 'cpu-limit' : limit === 'unknown' && reason.doubt !== undefined)
     return { reason, limit: 'machine', isLowerBound: true };
-  return { reason, limit, isLowerBound: false };
+  const isOnSharedDisk = limit === 'disk' && membersSharingDisk(run) !== undefined;
+  const isLowerBound = isShortOfCpu || isOnSharedDisk || reason.doubt !== undefined;
+  return { reason, limit, isLowerBound, code: cause?.code, busyClients: busyClients(run) };
+}
+
+/** Assumed: random arrivals exceed their expected number by less than this. */
+const MAX_REQUESTS_RATIO = 1.1;
+
+/**
+ * Returns a function that takes a trial's latencies as they arrive, in pairs of microseconds and a count. It returns true once more
+ * requests were slow than the SLO allows for the whole trial.
+ */
+export function certainMiss(
+  { quantile, limitMs }: { readonly quantile: string; readonly limitMs: number },
+  plannedRequests: number,
+): (counts: ArrayLike<number>) => boolean {
+  let allowed = MAX_REQUESTS_RATIO * plannedRequests * (1 - (parsePercentile(quantile) ?? 100) / 100) + 1;
+  return (counts) => {
+    for (let i = 0; i < counts.length; i += 2) if (counts[i]! > 1_000 * limitMs) allowed -= counts[i + 1]!;
+    return allowed < 0;
+  };
+}
+
+const BOTTLENECK_BY_CODE: Readonly<Partial<Record<string, string>>> = {
+  'cpu-limit': 'cpu-limit',
+  'added-links': 'peer-rtt',
+  'slow-network': 'peer-rtt',
+  'distant-generator': 'client-rtt',
+};
+/** Assumed: below a disk's IOPS and throughput limits, the load does not slow its fsyncs this much. */
+const MIN_THROTTLED_RATIO = 2;
+
+interface TimedDisk {
+  readonly miss: Miss | undefined;
+  readonly walFsyncMs?: Latency;
+}
+
+/** Refines the cause of a miss. A disk is short of throughput if its fsyncs are quick at a lower load, or between throttled periods. */
+export function findBottleneck({ miss, walFsyncMs }: TimedDisk, trials: readonly TimedDisk[]): string | undefined {
+  if (miss?.limit !== 'disk') return BOTTLENECK_BY_CODE[miss?.code ?? ''];
+  const isTimed = miss.code !== undefined && miss.reason.metric !== DISK_METRICS['stall'];
+  if (!isTimed || !walFsyncMs?.mean) return undefined;
+  const quickMs = Math.min(...trials.flatMap(({ walFsyncMs: one }) => [one?.mean || Infinity, one?.p50 || Infinity]));
+  return walFsyncMs.mean >= MIN_THROTTLED_RATIO * quickMs ? 'disk-throughput' : 'disk-latency';
 }
 
 /** Assumed: a queue does not grow from within all limits to a stall with this little more load. */

@@ -2,7 +2,8 @@
 import type { Saturation } from './saturation.ts';
 import type { Miss } from './headroom-trial.ts';
 import { formatNumber, formatSeconds, pluralize } from '../base/format/figures.ts';
-import type { Evidence, Headroom, JobLoad, Run } from '../results/run/index.ts';
+import type { Evidence, Headroom, JobLoad, Knee, Run } from '../results/run/index.ts';
+import { splitReadsAndWrites } from './run/request-mix.ts';
 import { rowText } from './disk/checks.messages.ts';
 
 /** Describes the checks that have no row. */
@@ -22,22 +23,32 @@ export function missText({ reason, limit }: Miss): string {
   return limit === 'inconclusive' ? `${rowText(reason.row)}, which is inconclusive` : rowText(reason.row);
 }
 
-const BOTTLENECK_SENTENCES: Readonly<Partial<Record<string, string>>> = {
+/** By `knee.bottleneck`, or else by `knee.headroom.limit`. */
+const BOTTLENECKS: Readonly<Partial<Record<string, string>>> = {
+  disk: 'the disk',
+  'disk-throughput': 'the disk’s throughput',
+  'disk-latency': 'the disk’s fsync latency',
+  cpu: 'CPU',
+  'cpu-limit': 'etcd’s CPU limit',
+  network: 'the network',
+  'peer-rtt': 'the peer RTT',
+  'client-rtt': 'the RTT between the clients and etcd',
+  clients: 'large or frequent reads',
+  etcd: 'etcd itself',
+  generator: 'the load generator',
+  machine: 'this host’s CPUs',
+};
+
+const OPEN_ENDS: Readonly<Partial<Record<string, string>>> = {
   none: 'No higher rate was tested.',
-  generator: 'The load generator could not send a higher rate.',
-  machine: 'This host could not test a higher rate.',
   inconclusive: 'The next higher rate was inconclusive.',
   unconfirmed: 'A higher rate missed the SLO in one trial, which no second trial confirmed. Repeat the search.',
-  disk: 'The bottleneck is the disk.',
-  cpu: 'The bottleneck is CPU.',
-  network: 'The bottleneck is the network.',
-  etcd: 'The bottleneck is etcd itself.',
 };
 
 const UNCONFIRMED = {
   duration: 'A full compaction can lower this a lot. To confirm the capacity with one, omit --duration.',
   'no-compaction': 'A full compaction can lower this a lot. To confirm the capacity with one, add --allow-compaction.',
-  unpaced: 'The capacity is not confirmed with a full compaction, because the workload has no fixed rate.',
+  unpaced: 'A compaction can lower this.',
   space:
     'The capacity is not confirmed with a full compaction, because five minutes of history may not fit the quota or the volume.',
   time: 'No trial with a full compaction confirmed this, so the capacity can be much lower.',
@@ -62,7 +73,8 @@ export function headroomText({ factor, isLowerBound }: Pick<Headroom, 'factor' |
 }
 
 /** Returns no sentence unless the run included a headroom search. */
-export function headroomSentences({ knee, target }: Run): string[] {
+export function headroomSentences(run: Run): string[] {
+  const { knee, target } = run;
   if (knee?.headroom === undefined) return [];
   const { factor, limit, isLowerBound } = knee.headroom;
   if (factor === 0) {
@@ -74,26 +86,41 @@ export function headroomSentences({ knee, target }: Run): string[] {
           : 'No tested rate passed.',
     ];
   }
-  if (knee.isUnfinished && knee.unconfirmed !== null)
+  const { unconfirmed, isUnfinished, miss, clients } = knee;
+  if (isUnfinished && unconfirmed !== null)
     return [
       'The search stopped early.',
-      `The highest passing trial had ${formatNumber(roundDown(factor))}× the request rate.`,
-      ...(knee.unconfirmed ? [UNCONFIRMED.time] : []),
+      `The highest passing trial had ${capacityText(run, knee)}.`,
+      ...(unconfirmed === 'time' ? [UNCONFIRMED.time] : []),
     ];
-  const { unconfirmed, jobLoad, miss } = knee;
-  const condition =
-    unconfirmed !== null && (unconfirmed ?? target.fill ?? target.snapshot) ? ' between compactions' : '';
-  const jobs = jobLoad ? `, or ${jobLoadText({ ...jobLoad, jobs: Math.floor(roundDown(factor * jobLoad.jobs)) })}` : '';
-  const missed = miss && !isLowerBound ? ` A higher rate did not pass: ${miss}.` : '';
+  const condition = unconfirmed !== null && (target.fill ?? target.snapshot) ? ' between compactions' : '';
+  const bottleneck = BOTTLENECKS[knee.bottleneck ?? limit];
+  const isAtLeast = isLowerBound && (bottleneck === undefined || limit === 'machine' || limit === 'generator');
+  const capacity = `${isAtLeast ? 'At least' : 'About'} ${capacityText(run, knee)} at ${sloText(knee.slo)}${condition}`;
+  const waiting = clients === undefined ? '' : ` with ${pluralize(clients, 'client')}`;
   return [
-    `The target sustains ${headroomText(knee.headroom)}${condition}${jobs}.${missed}`,
-    BOTTLENECK_SENTENCES[limit] ?? (missed ? [] : 'A higher rate did not meet the SLO.'),
+    bottleneck ? `${capacity}, limited by ${bottleneck}${waiting}.` : `${capacity}.`,
+    OPEN_ENDS[limit] ?? (miss && !isAtLeast ? `A higher rate did not pass: ${miss}.` : []),
+    isLowerBound && !isAtLeast ? 'Members on separate hosts may sustain more.' : [],
     unconfirmed === null
       ? 'A trial with a five-minute compaction confirmed this.'
       : unconfirmed
         ? UNCONFIRMED[unconfirmed]
         : [],
   ].flat();
+}
+
+function sloText(slo: string): string {
+  return slo.replace(/\s*<\s*([\d.]+)\s*/, ' < $1 ');
+}
+
+/** Formats `3,200 writes/s`, or the number of jobs for a workload of jobs. */
+function capacityText(run: Run, { jobLoad, headroom, maxRatePerS }: Knee): string {
+  if (jobLoad) return jobLoadText({ ...jobLoad, jobs: Math.floor(roundDown(headroom!.factor * jobLoad.jobs)) });
+  const classes = Object.values(run.operations).filter(({ scheduled }) => scheduled > 0).length;
+  const [unit = 'requests'] =
+    Object.entries(splitReadsAndWrites(run)).find(([, { length }]) => length > 0 && length === classes) ?? [];
+  return `${formatNumber(roundDown(maxRatePerS!))} ${unit}/s`;
 }
 
 const DELAYS = {

@@ -38,8 +38,8 @@ export interface Ledger {
   leaseOf(space: number, object: number): bigint;
   /** Records a write or deletion that succeeded at `revision`. */
   acknowledged(write: Write, revision: number): void;
-  /** Records a preload write that succeeded at `revision`. */
-  preloaded(write: Write, revision: number): void;
+  /** Records a preload write that succeeded at `revision`. A key from an earlier run can have a higher `version` than 1. */
+  preloaded(write: Write, revision: number, version?: number): void;
   /** Records a write or deletion that got no response. */
   unanswered(write: Write): void;
   /** Records that the server granted or renewed a lease until `endsMs`. */
@@ -66,7 +66,7 @@ export function newLedger(retained: readonly number[] = []): Ledger {
     writesOf: (space, object) => shelves[space]?.writesOf(object) ?? 0,
     leaseOf: (space, object) => shelves[space]?.leaseOf(object) ?? 0n,
     acknowledged: (write, revision) => getSpaceLedger(write.space).acknowledged(write, revision),
-    preloaded: (write, revision) => getSpaceLedger(write.space).preloaded(write, revision),
+    preloaded: (write, revision, version = 1) => getSpaceLedger(write.space).preloaded(write, revision, version),
     unanswered: (write) => getSpaceLedger(write.space).unanswered(write),
     leased: (id, endsMs) => void leases.set(id, endsMs),
     revoking: (id) => void leases.delete(id),
@@ -214,9 +214,10 @@ class SpaceLedger {
     else if (page.lease !== undefined) page.lease[at] = 0n;
   }
 
-  preloaded(write: Write, revision: number): void {
+  preloaded(write: Write, revision: number, version: number): void {
     this.acknowledged(write, revision);
     const page = this.pageFor(write.object, revision)!;
+    page.version[write.object % PAGE_OBJECTS] = version;
     (page.preloadedAt ??= new Float64Array(PAGE_OBJECTS))[write.object % PAGE_OBJECTS] = revision;
   }
 

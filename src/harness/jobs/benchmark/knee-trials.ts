@@ -4,17 +4,91 @@ import { BURST } from '../../rules/disk/writes.ts';
 import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
 import type { JobLoad, Knee, Run } from '../../results/run/index.ts';
 import { sum } from '../../base/stats/index.ts';
-import { dryRun, fitProfile, isCompactor, measuredMs, type Profile, writeChains } from '../../workload/index.ts';
+import type { LoadShare } from '../../rules/knee-search.ts';
+import { dryRun, fitProfile, isCompactor, measuredMs, type Profile, type Source, writeChains } from '../../workload/index.ts';
 import { ObjectSchema } from '../../workload/schema.ts';
 import type { MeasureRunOptions } from './measure-run.ts';
 
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
 /** Assumed: a target that is within its limits finishes the compaction in 30 s. */
-export const FULL_TRIAL_S = INTERVAL_S + 30;
+const FULL_TRIAL_S = INTERVAL_S + 30;
 /** The compaction leaves this much history. Assumed: enough for the watches and lists that are in progress. */
 const KEPT_HISTORY_S = 10;
 /** Assumed: covers keys, half-empty pages and the margin to the quota. */
 const STORED_BYTES_PER_BYTE = 2;
+
+/** The measured time of a short and of a full trial, and whether a full one has a compaction. */
+export interface TrialLengths {
+  readonly shortS: number;
+  readonly fullS: number;
+  readonly compacts: boolean;
+}
+
+/** Assumed: clients that send one kind of request reach their latency within a second, whereas other workloads have phases and rounds. */
+const [BURST_S, CLIENTS_SHORT_S, CLIENTS_FULL_S, SHORT_S] = [1.5, 2, 15, 10];
+
+export function trialLengths({ sources }: Profile, durationS: number | undefined): TrialLengths {
+  if (sources.some(isClosed)) {
+    const fullS = durationS ?? CLIENTS_FULL_S;
+    return { shortS: Math.min(CLIENTS_SHORT_S, fullS), fullS, compacts: false };
+  }
+  return { shortS: durationS ?? SHORT_S, fullS: durationS ?? FULL_TRIAL_S, compacts: durationS === undefined };
+}
+
+function isClosed({ arrivals }: Source): boolean {
+  return arrivals.kind === 'closed';
+}
+
+export function isUnpaced({ sources }: Profile): boolean {
+  return sources.some(({ arrivals }) => arrivals.kind === 'closed' && arrivals.rate === undefined);
+}
+
+type Clients = Extract<Source['arrivals'], { kind: 'closed' }>;
+
+function mapClients(profile: Profile, change: (arrivals: Clients, index: number) => Clients): Profile {
+  const sources = profile.sources.map((source, i) =>
+    source.arrivals.kind === 'closed' ? ({ ...source, arrivals: change(source.arrivals, i) } as Source) : source,
+  );
+  return { ...profile, sources };
+}
+
+/** The workload's clients without their rate limits. Undefined if it has no clients. */
+export function burstProfile(profile: Profile): Profile | undefined {
+  if (!profile.sources.some(isClosed)) return undefined;
+  const unlimited = mapClients(profile, ({ kind, clients }) => ({ kind, clients }));
+  return fitProfile({ ...unlimited, actions: [] }, { durationS: BURST_S });
+}
+
+/**
+ * Puts the clients that have no rate on a schedule, so that a request's latency includes its wait for a free client. They share what
+ * the other sources leave of `totalPerS`.
+ */
+export function withPace(profile: Profile, totalPerS: number | undefined, seed: number): Profile {
+  if (!isUnpaced(profile)) return profile;
+  const paced = (perClient: number): Profile =>
+    mapClients(profile, (arrivals) => ({ ...arrivals, rate: arrivals.rate ?? perClient * arrivals.clients }));
+  const [one, two] = [plannedPerS(paced(1), seed), plannedPerS(paced(2), seed)];
+  const perClient = 1 + ((totalPerS ?? 0) - one) / (two - one);
+  return paced(perClient > 0 && Number.isFinite(perClient) ? perClient : 1);
+}
+
+/** Multiplies the rates. The clients stay as they are, because their number is a part of the question. */
+export function atScale(profile: Profile, rateScale: number): Profile {
+  return mapClients(fitProfile(profile, { rateScale }), (arrivals, i) => ({
+    ...arrivals,
+    clients: (profile.sources[i]!.arrivals as Clients).clients,
+  }));
+}
+
+/** The scheduled request rate. Clients without a rate add nothing. */
+export function plannedPerS(profile: Profile, seed: number): number {
+  return sum(dryRun({ profile, seed }).sources, ({ requestsPerS = 0 }) => requestsPerS);
+}
+
+export function plannedLoadShare(profile: Profile, seed: number): LoadShare {
+  const perS = (scale: number): number => plannedPerS(atScale(profile, scale), seed);
+  return (lowerScale, higherScale) => (perS(higherScale) > 0 ? perS(lowerScale) / perS(higherScale) : 1);
+}
 
 export function shortTrialProfile(profile: Profile, durationS: number, jobs: JobLoad | undefined): Profile {
   const fitted = fitProfile(profile, { durationS });
@@ -91,8 +165,7 @@ export function findObstacle(
   { target, allowCompaction, seed }: Pick<MeasureRunOptions, 'target' | 'allowCompaction' | 'seed'>,
 ): Exclude<Knee['unconfirmed'], undefined> {
   if (!(allowCompaction ?? target.kind !== 'endpoints')) return 'no-compaction';
-  const writtenBytes = sum(dryRun({ profile: short, seed }).sources, ({ writtenBytes = NaN }) => writtenBytes);
-  if (Number.isNaN(writtenBytes)) return 'unpaced';
+  const writtenBytes = sum(dryRun({ profile: short, seed }).sources, ({ writtenBytes = 0 }) => writtenBytes);
   const historyBytes =
     (STORED_BYTES_PER_BYTE * writtenBytes * 1000 * FULL_TRIAL_S) / (short.warmup + measuredMs(short));
   const quotaBytes = first.target.settings?.quotaBackendBytes || DEFAULT_THRESHOLDS.quotaDefault.value;

@@ -4,8 +4,7 @@ import { estimateBackupPassS } from '../../measure/backup/time-estimate.ts';
 import type { TargetSpec } from '../../measure/cluster/index.ts';
 import type { Step } from '../../base/progress/progress.ts';
 import { sum } from '../../base/stats/index.ts';
-import type { Profile } from '../../workload/index.ts';
-import { runDurationS } from './knee.ts';
+import { fitProfile, measuredMs, type Profile } from '../../workload/index.ts';
 import type { WithBackup } from '../../measure/setup/targets/started-members.ts';
 
 /** Cluster startup. That of the bundled server includes its warm-up. */
@@ -49,6 +48,12 @@ export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size
       aboutS: preloadS + runDurationS(profile, durationS) + WORKLOAD_OVERHEAD_S,
     },
   };
+}
+
+/** The duration of a run, including the profile's warm-up. */
+export function runDurationS(profile: Profile, durationS: number | undefined): number {
+  const fitted = fitProfile(profile, { durationS });
+  return (fitted.warmup + measuredMs(fitted)) / 1_000;
 }
 
 /** The steps in execution order. `search` is the optional max throughput search. */

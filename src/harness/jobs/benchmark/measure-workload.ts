@@ -11,7 +11,6 @@ import {
   clusterField,
   volumeFaultText,
   type Facts,
-  type Knee,
   type Probe,
   type Run,
   type Sizing,
@@ -40,7 +39,7 @@ import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { statedCluster } from '../../measure/setup/options/your-cluster.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { CleanupError } from '../../../common/platform/interrupt.ts';
-import { LostGeneratorError, type SearchKneeOptions } from './knee.ts';
+import { LostGeneratorError, type Searched, type SearchKneeOptions } from './knee-run.ts';
 import { INTERRUPTED } from '../../results/run/faults.ts';
 import { type LoadArguments } from './load-setup.ts';
 import { withShortBaseline } from './short-baseline.ts';
@@ -56,7 +55,7 @@ export function publishRequests(
   return state;
 }
 
-export type FindKnee = (options: MeasureRunOptions & Pick<SearchKneeOptions, 'onSoFar' | 'rejudge'>) => Promise<Knee>;
+export type FindKnee = (options: MeasureRunOptions & Pick<SearchKneeOptions, 'onSoFar' | 'rejudge'>) => Promise<Searched>;
 
 interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote' | 'duringPreload'> {
   readonly spec: TargetSpec;
@@ -161,12 +160,15 @@ async function searchAndMeasure(
   const { signal, progress } = context;
   if (steps.fill) progress.begin(steps.fill);
   await fill(attempt.target, databaseBytes, context);
-  const knee = await findKnee?.({
+  const searched = await findKnee?.({
     ...options,
     target: attempt.target,
     onSoFar: (run) => (attempt.searched = run),
     rejudge: (run, rateScale) => withBurstCredits(withCapacity(run, load, { ...args, rateScale }), load),
   });
+  const { knee, atKnee } = searched ?? {};
+  // A filled or restored database is measured with a compaction, which the trials do not have.
+  if (atKnee?.run && databaseBytes === 0 && !attempt.restart) return { ...atKnee.run, knee };
   // The search compacted the history, so restore or refill the database.
   if (knee !== undefined && !signal.aborted) {
     if (attempt.restart) attempt.target = await attempt.target.stop().then(attempt.restart);
@@ -181,7 +183,8 @@ async function searchAndMeasure(
       progress.update({ ...state, phase: `${steps.name}: ${state.phase}`, leftS: state.totalS - state.elapsedS });
     },
     target: attempt.target,
-    profile: withCompaction(profile, databaseBytes),
+    profile: withCompaction(atKnee?.profile ?? profile, databaseBytes),
+    ...(atKnee && { rateScale: undefined }),
     disk,
     knee,
     leaveKeys: spec.kind !== 'endpoints',

@@ -11,21 +11,19 @@ import type { Facts, Run, Sizing } from '../../results/run/index.ts';
 import { assertActionsAllowed, findLatencySlo, type RunProfileOptions, withSlo } from '../../measure/runner/index.ts';
 import { fitProfile, type Profile } from '../../workload/index.ts';
 import type { TaskContext } from '../../measure/setup/context.ts';
-import { runDurationS, searchBudgetS, searchKnee } from './knee.ts';
-import { FULL_TRIAL_S } from './knee-trials.ts';
+import { searchBudgetS } from './knee.ts';
+import { searchKnee } from './knee-run.ts';
+import { trialLengths } from './knee-trials.ts';
 import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';
 import { runPreflightChecks } from './load-checks.ts';
 import { measureWorkload, publishRequests, type FindKnee } from './measure-workload.ts';
 import { withLoadSetup, type LoadArguments } from './load-setup.ts';
-import { WORKLOAD_OVERHEAD_S, orderSteps, loadSteps } from './load-steps.ts';
+import { WORKLOAD_OVERHEAD_S, orderSteps, loadSteps, runDurationS } from './load-steps.ts';
 import { kubernetesOptions, startOnHosts } from './remote-hosts.ts';
 import { withSnapshot, resolveMemberArguments } from '../../measure/setup/targets/started-members.ts';
 import { peerFacts, targetSpec } from '../../measure/setup/targets/target-options.ts';
 import { loadSelectedProfiles } from '../../measure/setup/options/selected-profiles.ts';
 import { RUN_OPTIONS } from './options.ts';
-
-/** The default measured time of a short --find-knee trial. */
-const KNEE_TRIAL_S = 10;
 
 export type RunArguments = LoadArguments<typeof RUN_OPTIONS>;
 
@@ -118,17 +116,15 @@ function kneeSearch(
   context: TaskContext,
 ): { step: Step; find: FindKnee } {
   const { progress } = context;
-  const [trialS, fullS] = durationS === undefined ? [KNEE_TRIAL_S, FULL_TRIAL_S] : [durationS];
+  const { shortS, fullS } = trialLengths(profile, durationS);
   const cluster = clusterWithJobs(fitProfile(profile, { rateScale }));
-  const aboutS = searchBudgetS(runDurationS(profile, trialS) + WORKLOAD_OVERHEAD_S, fullS);
+  const aboutS = searchBudgetS(runDurationS(profile, shortS) + WORKLOAD_OVERHEAD_S, fullS);
   const step = { phase: 'searching for the highest rate', aboutS, mayEndEarly: true, isOpenEnded: true };
   const find: FindKnee = (options) => {
     progress.begin(step);
     return searchKnee({
       ...options,
       slo: findLatencySlo(profile, slo),
-      trialS,
-      fullS,
       jobLoad: cluster && jobLoadOf(cluster),
       onProgress: (reported) =>
         progress.update({ ...publishRequests(`${profile.name} (trials)`, reported, context), phase: step.phase }),

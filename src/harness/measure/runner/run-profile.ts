@@ -41,6 +41,7 @@ import {
   type Reports,
   START_AFTER_MS,
 } from './generators.ts';
+import { canKeepKeys, type KeptKeys } from './kept-keys.ts';
 import { settleHistory } from './left-history.ts';
 import { LiveWindow, type Progress, recentWalFsync } from './live.ts';
 import { type Sampler, startSampler } from './metrics/sampler.ts';
@@ -100,6 +101,10 @@ export interface RunProfileOptions extends GeneratorPlacement {
   readonly allowCompaction?: boolean | undefined;
   /** Skips the cleanup, for a target that is stopped right after the run. */
   readonly leaveKeys?: boolean | undefined;
+  /** Reuses the keys of the previous run, and leaves its own to the next one if possible. */
+  readonly keys?: KeptKeys | undefined;
+  /** Sees each generator's seconds, and returns a reason to stop the workload. */
+  readonly stopAfter?: ((record: SecondRecord) => string | undefined) | undefined;
   /** Other work of this process, which is done while the generators preload. The workload starts after both. */
   readonly duringPreload?: (() => Promise<void>) | undefined;
   /** A counter of the time for which this host was paused. */
@@ -190,7 +195,7 @@ class ProfileRun {
     this.options = options;
     this.profile = profile;
     this.control = control;
-    this.prefix = chooseRunPrefix(options.prefix ?? DEFAULT_PREFIX, options.target);
+    this.prefix = options.keys?.left?.prefix ?? chooseRunPrefix(options.prefix ?? DEFAULT_PREFIX, options.target);
   }
 
   async measure(): Promise<RunParts> {
@@ -201,7 +206,7 @@ class ProfileRun {
     const generators = (this.generators = this.startGenerators());
     if (target.cluster) await assertSafe(this.control, target.cluster, this.options.allowKubernetes ?? false);
     const others =
-      target.kind === 'endpoints'
+      target.kind === 'endpoints' && !this.options.keys?.left
         ? await retryWhile(
             isTransient,
             () => findLeftoverKeys(this.control, this.options.prefix ?? DEFAULT_PREFIX, target.connection),
@@ -229,11 +234,14 @@ class ProfileRun {
 
   /** Skips the consistency check without all final reports, because it would mistake what is missing for violations. */
   private async collect(generators: Generators, isDrained: boolean): Promise<Reports & Pick<RunMeasurements, 'audit'>> {
-    const { afterGrace } = this.options;
+    const { afterGrace, keys } = this.options;
     try {
       if (isDrained && !this.hasLostGenerator) {
         const reports = await generators.finish(afterGrace);
-        return { ...reports, audit: await this.audit(reports) };
+        const audit = await this.audit(reports);
+        const ledgers = reports.loads.map(({ ledger }) => ledger);
+        if (keys && audit && canKeepKeys(this.profile, ledgers)) keys.left = { prefix: this.prefix, ledgers };
+        return { ...reports, audit };
       }
     } catch (error) {
       if (!this.isCutOff) throw error;
@@ -304,7 +312,7 @@ class ProfileRun {
     this.suspensions?.[Symbol.dispose]();
     await this.stopSampling();
     await this.generators?.quit();
-    if (!this.mayHaveWritten) return undefined;
+    if (!this.mayHaveWritten || this.options.keys?.left) return undefined;
     // If members that etcdmark started have failed, their data is deleted along with them.
     if (this.options.leaveKeys === true || this.options.target.failure() !== undefined) return undefined;
     if (hasStandingLeases(this.profile)) this.options.onRevoking?.();
@@ -361,16 +369,19 @@ class ProfileRun {
 
   private async prepare(generators: Generators): Promise<undefined> {
     const { options, control, profile, prefix } = this;
-    const { target, seed, clock, client, signal, preloadRetryMs, duringPreload } = options;
+    const { target, seed, clock, client, signal, preloadRetryMs, duringPreload, keys } = options;
     const connect = { ...(await buildConnectOptions(target, control, client)), streamsLists: true };
     const mayCompact = options.allowCompaction ?? target.kind !== 'endpoints';
     this.mayHaveWritten = true;
+    const kept = keys?.left;
+    if (keys) keys.left = undefined;
     const guard = guardQuota(target, control, prefix, { clock, mayCompact });
     // The preload is part of the warm-up of members that etcdmark started.
     const preload = { preloadRetryMs, duringPreload, batchesPreload: target.kind === 'endpoints' };
     await generators.prepareLoad(
       { connect, profile, seed, prefix, guard, mayCompact, ...preload, mostInFlight: MAX_IN_FLIGHT },
       signal,
+      kept?.ledgers,
     );
     await generators.openWatches(control, target.version, signal);
   }
@@ -488,6 +499,8 @@ class ProfileRun {
   private onSecond(record: SecondRecord): void {
     this.seconds.add(record);
     this.live.add(record);
+    const reason = this.options.stopAfter?.(record);
+    if (reason !== undefined) this.stopEarly(reason);
   }
 
   private reportProgress(elapsedS: number): void {

@@ -86,10 +86,14 @@ export type ProbeKnee = z.infer<typeof ProbeKneeSchema>;
 export const KneeSchema = storedObject({
   slo: z.string(),
   limitMs: quantity.optional(),
-  /** The headroom over the run's request rate. Absent if the run scheduled no requests. */
+  /** The headroom over the workload's request rate, or over the throughput of clients without a rate. Absent if the run scheduled no requests. */
   headroom: HeadroomSchema.optional(),
   /** Why no trial with a five-minute compaction confirmed the limit, or null if one did. Absent if that is unknown. */
   unconfirmed: z.enum(['duration', 'no-compaction', 'unpaced', 'space', 'time']).nullable().optional(),
+  /** Refines `headroom.limit`: `disk-throughput`, `disk-latency`, `cpu-limit`, `peer-rtt` or `client-rtt`. */
+  bottleneck: z.string().optional(),
+  /** The number of clients, if all of them were waiting for the bottleneck. */
+  clients: quantity.optional(),
   /** The check that a higher rate missed, with its value. */
   miss: z.string().optional(),
   /** A trial's miss that also applies to the normal rate, and so to the run's verdict. */

@@ -14,7 +14,7 @@ import { runSilences, type Silence } from '../silences.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { checksByMember } from './disks.ts';
 import { isMiss, type JudgedMetric } from './reasons.ts';
-import { rangesPerS, watchBytesPerS, writeShare } from './request-mix.ts';
+import { busyClients, rangesPerS, watchBytesPerS, writeShare } from './request-mix.ts';
 import { LATENCY_METRIC, estimateWaits } from './time-spent.ts';
 import { findInterventions } from './interventions.ts';
 import { memberAtQuota, memberWithoutSpace } from './members.ts';
@@ -47,7 +47,8 @@ export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]):
   if ((missed.length === 0 && !isStoppedAtQuota && !isStoppedBySilence) || volumeFaultText(run) !== undefined)
     return undefined;
   const metrics = missed.map(({ metric }) => metric);
-  const spent = estimateWaits(run, metrics);
+  // A queue for the clients grows without limit. Its cause is whatever keeps each client waiting.
+  const spent = estimateWaits(run, busyClients(run) ? ['total.serviceMs.p99'] : metrics);
   const { slowMs, isSlow, ms } = spent;
   const explains = (waitMs = 0): boolean => isSlow && waitMs >= slowMs * DEFAULT_THRESHOLDS.dominantShare.value;
   const slowSeconds = new Set(spent.samples.map(({ member, t }) => `${member} ${t}`));

@@ -1,6 +1,7 @@
 /** Derives a run's mix of reads, writes and watch traffic from its operations table. */
 import type { MeasuredRun, OperationStats, RunSample } from '../../results/run/index.ts';
 import { sum } from '../../base/stats/index.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
 /** The request classes that etcd answers with a Range or a RangeStream. Source: workload/keyspace.ts and mixed-model.ts. */
 const RANGES = /^(?:serializable )?(?:get|range|list(?:-\w+)?|count|revision|health)(?: |$)/;
@@ -26,6 +27,16 @@ export function splitReadsAndWrites({ operations }: MeasuredRun): Record<'reads'
 
 function writeCount({ operations }: MeasuredRun): number {
   return sum(Object.entries(operations), ([name, { completed }]) => (WRITES.test(name) ? completed : 0));
+}
+
+/** Assumed: clients on a schedule that are busy for this share of the time have a queue. */
+const MIN_BUSY_SHARE = 0.8;
+
+/** The number of clients, if they were so busy that requests queued for them. Source: Little's law. */
+export function busyClients({ profile: { clients }, total }: MeasuredRun): number | undefined {
+  const [responseMs, serviceMs] = [total.responseMs.mean ?? 0, total.serviceMs.mean ?? 0];
+  const isBusy = (total.ratePerS * serviceMs) / 1_000 >= MIN_BUSY_SHARE * (clients ?? Infinity);
+  return isBusy && serviceMs < DEFAULT_THRESHOLDS.dominantShare.value * responseMs ? clients : undefined;
 }
 
 /** The share of writes among the requests that a latency metric covers. */

@@ -253,7 +253,7 @@ class LoadTask {
 
 function adoptPreload(preloaded: LedgerReport, ledger: Ledger, isMine: (object: number) => boolean): void {
   for (const space of preloaded.shelves.keys()) {
-    for (const { object, revision } of iterateEntries(preloaded, space))
-      if (isMine(object)) ledger.preloaded({ kind: 'create', space, object }, revision);
+    for (const { object, revision, version } of iterateEntries(preloaded, space))
+      if (isMine(object)) ledger.preloaded({ kind: 'create', space, object }, revision, version);
   }
 }
