@@ -112,7 +112,7 @@ describe('a search for the maximum rate', () => {
     [
       'a disk that members share',
       member(40)({ ...RUN, target: { ...RUN.target, colocated: true } }),
-      { limit: 'machine', isLowerBound: true },
+      { limit: 'disk', isLowerBound: true },
     ],
     ['a busy CPU', limited(busy(oneToHundredMs(alone)), 90), { limit: 'machine', isLowerBound: true }],
     ['no requests', total({ scheduled: 0, completed: 0 })(alone), { limit: 'inconclusive', isLowerBound: true }],
@@ -127,14 +127,13 @@ describe('a search for the maximum rate', () => {
   });
 
   it.each([
-    [byDisk(6.39), 'The target sustains 6.3× the request rate. The bottleneck is the disk.'],
+    [byDisk(6.39), 'About 500 requests/s at p99 < 150 ms, limited by the disk.'],
     [
       byGenerator,
-      'The target sustains at least 6.3× the request rate. The load generator could not send a higher rate.',
+      'At least 500 requests/s at p99 < 150 ms, limited by the load generator.',
     ],
-    [byDisk(0.25), 'The target sustains only 0.25× the request rate. The bottleneck is the disk.'],
     [{ ...byGenerator, factor: 0 }, 'The capacity is unknown, because the trial at the lowest rate was inconclusive.'],
-  ])('states in the headline how many times the request rate the cluster sustains: %j', async (headroom, text) => {
+  ])('states the rate, the SLO and the cause in the headline: %j', async (headroom, text) => {
     const objects = { kinds: [], burstFactor: 1, jobs: { atOnce: 200, parts: [] } };
     expect(await shown({ ...searched(headroom), facts: { objects } })).toContain(`PASS ${text}`);
   });

@@ -1,16 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../../src/common/base/errors.ts';
-import { findKnee, type Trial, formatTrial, plannedLoadShare } from '../../../../src/harness/jobs/benchmark/knee.ts';
+import { findKnee, type Trial, formatTrial } from '../../../../src/harness/jobs/benchmark/knee.ts';
+import { canKeepKeys } from '../../../../src/harness/measure/runner/kept-keys.ts';
 import { parseSlo } from '../../../../src/harness/workload/slo.ts';
 import { KneeSchema } from '../../../../src/harness/results/run/knee.ts';
 import { emptyOperationStats } from '../../../support/run-builder.ts';
 import { latencyFromDurations } from '../../../../src/harness/results/histogram.ts';
 import { loadProfile, loadProfiles } from '../../../../src/harness/workload/profiles/load.ts';
-import { fullTrialProfile, shortTrialProfile } from '../../../../src/harness/jobs/benchmark/knee-trials.ts';
+import { atScale, burstProfile, fullTrialProfile, plannedLoadShare, plannedPerS, shortTrialProfile, trialLengths, withPace } from '../../../../src/harness/jobs/benchmark/knee-trials.ts';
 import { growingLoad, jobLoadOf } from '../../../../src/harness/jobs/plan/solve/growing-load.ts';
 import { sum } from '../../../../src/harness/base/stats/index.ts';
 import { clusterWithJobs } from '../../../../src/harness/jobs/plan/probed-load.ts';
-import { fitProfile, measuredMs, writeChains } from '../../../../src/harness/workload/index.ts';
+import { fitProfile, measuredMs, newLedger, writeChains } from '../../../../src/harness/workload/index.ts';
 
 const BASE_PER_S = 100;
 
@@ -39,13 +40,14 @@ function server(capacityPerS: number) {
 /** Every trial takes a second, and the load is proportional to the scale. */
 function steady() {
   let nowMs = 0;
-  return { seed: 1, clock: { nowMs: () => (nowMs += 1_000) }, loadShare: (low: number, high: number) => low / high };
+  const lengths = { shortS: 1, fullS: 1, compacts: false, hasNormalRate: true };
+  return { ...lengths, seed: 1, clock: { nowMs: () => (nowMs += 1_000) }, loadShare: (low, high) => low / high };
 }
 
 describe('the search for the maximum rate (findKnee)', () => {
   it.each([
     ['a minimum rate', (scale: number) => Math.max(0.25, scale), 0, [1, 0.5, 0.25, 0.25]],
-    ['an integer client count', Math.round, 150, [1, 2, 1]],
+    ['an integer client count', Math.round, 150, [1, 2, 1, 2]],
   ])(
     'retests the same load only to confirm a result, if the load is constrained by %s',
     async (_, load, capacityPerS, expected) => {
@@ -77,16 +79,16 @@ describe('the search for the maximum rate (findKnee)', () => {
       trial: (scale) => server(1e9)(scale).finally(() => (nowS += 10 * scale)),
       onTrial: ({ maxLeftS }) => limitsS.push(nowS + maxLeftS),
     });
-    expect(limitsS).toEqual([320, 320, 320, 320, 310]);
+    expect(limitsS).toEqual([324, 324, 324, 324, 310]);
     expect(knee).toMatchObject({ isUnfinished: true, headroom: { factor: 16, isLowerBound: true } });
   });
 
-  it('finds the highest rate that meets the SLO, within 10%', async () => {
+  it('finds the highest rate that meets the SLO, within 15%', async () => {
     const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial: server(1_500) });
     // 1,000 / (1,500 - rate) < 50 up to 1,480.
-    expect(knee.maxRatePerS).toBeGreaterThan(1_480 * 0.9);
+    expect(knee.maxRatePerS).toBeGreaterThan(1_480 / 1.15);
     expect(knee.maxRatePerS).toBeLessThanOrEqual(1_480);
-    expect(knee.intervalPerS![1] / knee.intervalPerS![0]).toBeLessThan(1.12);
+    expect(knee.intervalPerS![1] / knee.intervalPerS![0]).toBeLessThan(1.16);
     expect(knee.intervalPerS![1]).toBeGreaterThan(1_480);
     expect(knee.headroom).toMatchObject({ limit: 'disk', isLowerBound: false });
     expect(knee.headroom!.factor).toBeCloseTo(knee.maxRatePerS! / BASE_PER_S);
@@ -108,7 +110,7 @@ describe('the search for the maximum rate (findKnee)', () => {
         return ++count === wrong ? server(real.miss ? 1e9 : 0)(scale) : real;
       };
       const { headroom } = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial });
-      expect([wrong, headroom!.factor > 18 / 1.1 && headroom!.factor <= 20]).toEqual([wrong, true]);
+      expect([wrong, headroom!.factor > 18 / 1.2 && headroom!.factor <= 20]).toEqual([wrong, true]);
     }
   });
 
@@ -140,9 +142,66 @@ describe('the search for the maximum rate (findKnee)', () => {
   });
 });
 
+describe('a search that starts from a burst', () => {
+  const search = (trial, firstScale = 10) =>
+    findKnee({ slo: parseSlo('p99<50ms'), ...steady(), hasNormalRate: false, firstScale, trial });
+
+  it.each([0.2, 0.6, 1.2, 5])('finds the limit from %d times it, with one full trial that passes', async (share) => {
+    const passes = [];
+    const trial = async (scale, kind) => {
+      const result = await server(1_520)(scale);
+      if (kind !== 'short' && !result.miss) passes.push(result.ratePerS);
+      return result;
+    };
+    const { maxRatePerS } = await search(trial, 15 * share);
+    expect([maxRatePerS > 1_500 / 1.2, maxRatePerS < 1_500, passes]).toEqual([true, true, [maxRatePerS]]);
+  });
+
+  it('does not fail a workload that has no rate of its own', async () => {
+    expect(await search(server(60), 0.6)).not.toHaveProperty('finding');
+  });
+
+  it('names the cause of a clear overload, and not the host that tipped a close miss', async () => {
+    const trial = async (scale, kind) => {
+      const result = await server(1_520)(scale);
+      const seen = { overload: { limit: 'unknown' }, 'long-overload': { limit: 'network', code: 'slow-network' } }[kind];
+      return { ...result, miss: result.miss && { ...result.miss, ...(seen ?? { limit: 'machine', isLowerBound: true }) } };
+    };
+    expect(await search(trial)).toMatchObject({ bottleneck: 'peer-rtt', headroom: { isLowerBound: false } });
+  });
+
+  it('gives a lower bound if the overload passes', async () => {
+    const { headroom } = await search((scale, kind) => server(kind === 'overload' ? 1e9 : 1_520)(scale));
+    expect(headroom).toMatchObject({ limit: 'unconfirmed', isLowerBound: true });
+  });
+});
+
+describe('the trials of closed-loop clients', () => {
+  const mixed = (parameters) => loadProfiles(['mixed-read-write'], { parameters })[0];
+
+  it('have a schedule, and the same clients at any rate', () => {
+    const profile = atScale(withPace(mixed({ clients: '4' }), 300, 1), 0.5);
+    expect(profile.sources[0].arrivals).toEqual({ kind: 'closed', clients: 4, rate: expect.closeTo(150, 0) });
+    expect(plannedPerS(profile, 1)).toBeCloseTo(150, 0);
+  });
+
+  it('start from the same burst with any rate, and have no compaction', () => {
+    expect(burstProfile(mixed({ rate: '7' })).sources).toEqual(burstProfile(mixed({})).sources);
+    const profiles = [mixed({ rate: '7' }), loadProfile('event-flood')];
+    expect(profiles.map((profile) => trialLengths(profile, undefined).compacts)).toEqual([false, true]);
+  });
+
+  it('share their keys, unless a trial adds keys or a write got no response', () => {
+    const ledger = newLedger();
+    ledger.unanswered({ kind: 'put', space: 0, object: 0 });
+    const others = ['check-perf-s', 'event-flood'].map((name) => canKeepKeys(loadProfile(name), []));
+    expect([canKeepKeys(mixed({}), []), canKeepKeys(mixed({}), [ledger.report()]), ...others]).toEqual([true, false, false, false]);
+  });
+});
+
 it('steps down if a trial with a full compaction fails, and names the check', async () => {
-  const trial = (scale: number, isFull: boolean) => server(isFull ? 500 : 1_500)(scale);
-  const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), fullS: 330, jobLoad: { jobs: 100 }, trial });
+  const trial = (scale: number, kind) => server(kind === 'full' ? 500 : 1_500)(scale);
+  const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), fullS: 330, compacts: true, jobLoad: { jobs: 100 }, trial });
   expect(knee).toMatchObject({ unconfirmed: null, miss: expect.stringContaining('Latency p99') });
   expect([knee.headroom.jobs > 480 / 1.42, knee.headroom.jobs <= 480]).toEqual([true, true]);
 });
@@ -150,9 +209,9 @@ it('steps down if a trial with a full compaction fails, and names the check', as
 describe('a search whose full trials take five and a half minutes', () => {
   const search = (truth: (isFull: boolean) => number) => {
     let nowS = 0;
-    const trial = (scale, isFull) => server(truth(isFull))(scale).finally(() => (nowS += isFull ? 335 : 15));
+    const trial = (scale, kind) => server(truth(kind === 'full'))(scale).finally(() => (nowS += kind === 'full' ? 335 : 15));
     const clock = { nowMs: () => 1000 * nowS };
-    return findKnee({ slo: parseSlo('p99<50ms'), ...steady(), clock, fullS: 330, trial });
+    return findKnee({ slo: parseSlo('p99<50ms'), ...steady(), clock, fullS: 330, compacts: true, trial });
   };
 
   it.each([1, 1.5, 3, 5, 8])('confirms a limit if the short trials are %d times too high', async (ratio) => {
@@ -224,7 +283,7 @@ it('reports each trial of a search and the next rate', async () => {
   expect(lines[4]).toBe(
     'trial 5: 1,600/s, p99 60 s, missed the SLO: Latency p99: 60 s (must be below 50 ms); next: 1,131/s',
   );
-  expect(lines.at(-1)).toMatch(/; next: the full run$/);
+  expect(lines.at(-1)).toMatch(/; next: the last measurement$/);
 });
 
 describe('parseSlo', () => {

@@ -11,7 +11,10 @@ import {
 } from '../../../../../src/harness/measure/runner/index.ts';
 import { Generators } from '../../../../../src/harness/measure/runner/generators.ts';
 import { collectEnvironment } from '../../../../../src/harness/measure/host/environment.ts';
-import { runTrial } from '../../../../../src/harness/jobs/benchmark/knee.ts';
+import { withKeptKeys } from '../../../../../src/harness/measure/runner/kept-keys.ts';
+import { withSlo } from '../../../../../src/harness/measure/runner/objective.ts';
+import { parseSlo } from '../../../../../src/harness/workload/slo.ts';
+import { runTrial } from '../../../../../src/harness/jobs/benchmark/knee-run.ts';
 import { runProfile } from '../../../../../src/harness/measure/runner/run-profile.ts';
 import { compactHistory } from '../../../../../src/harness/measure/runner/compact-history.ts';
 import { connectControl, type ControlClient } from '../../../../../src/harness/measure/cluster/control/index.ts';
@@ -261,6 +264,23 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
       // A trial that writes nothing leaves nothing to compact.
       const revision = await compactHistory(control);
       expect(await compactHistory(control)).toBe(revision);
+    });
+
+    it('reuses the keys of the previous trial, ends at a certain miss, and leaves no key', async () => {
+      const parameters = { keys: '20', reads: '0', rate: '200', watchers: '1' };
+      const options = { ...trial, target, profile: loadProfiles(['mixed-read-write'], { parameters })[0], prefix: '/kept' };
+      const read = () => control.range({ key: '/kept/', rangeEnd: '/kept0' });
+      const created = async () => (await read()).kvs.map(({ createRevision }) => createRevision);
+      await withKeptKeys(target, true, async (keys) => {
+        await runTrial({ ...options, keys });
+        const before = await created();
+        const slo = parseSlo('p99<1us');
+        const profile = withSlo(options.profile, slo);
+        const { run, miss } = await runTrial({ ...options, keys, profile, durationS: 200, earlyEnd: { slo, minS: 0 } });
+        expect([run.partial, run.audit.violations, miss.reason.metric]).toEqual([true, [], expect.any(String)]);
+        expect([before.length, await created()]).toEqual([20, before]);
+      });
+      expect((await read()).count).toBe(0);
     });
 
     it('ends the search with an error if it fills the database', async () => {
