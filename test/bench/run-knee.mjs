@@ -14,6 +14,7 @@ import { startCluster, stopCluster } from './support/planted-cluster.mjs';
 const LIMITS = {
   disk: {
     bottleneck: 'disk-throughput',
+    hasDisk: true,
     sloMs: 250,
     set: ['reads=0', 'keys=200', 'value-size=8KiB'],
     plant: (cluster, { pid, device }) =>
@@ -21,9 +22,9 @@ const LIMITS = {
   },
   cpu: {
     bottleneck: 'cpu-limit',
-    sloMs: 150,
+    sloMs: 300,
     set: ['keys=500'],
-    plant: (cluster, { pid }) => writeFileSync(`${cluster.cgroup('cpu', pid)}/cpu.cfs_quota_us`, '8000'),
+    plant: (cluster, { pid }) => writeFileSync(`${cluster.cgroup('cpu', pid)}/cpu.cfs_quota_us`, '12000'),
   },
   rtt: {
     bottleneck: 'peer-rtt',
@@ -43,9 +44,9 @@ const { values: args } = parseArgs({
 });
 
 /** Every command gets a new cluster. */
-async function run({ sloMs, set, plant }, ...words) {
+async function run({ sloMs, set, hasDisk, plant }, ...words) {
   try {
-    const cluster = await startCluster({ hasDisk: true });
+    const cluster = await startCluster({ hasDisk });
     for (const member of cluster.members) plant(cluster, member);
     const load = ['mixed-read-write', ...set.map((one) => `--set=${one}`), `--slo=p99<${sloMs}ms`];
     return await etcdmark('run', ...load, `--endpoints=${cluster.endpoints}`, ...words);

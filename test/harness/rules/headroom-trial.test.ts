@@ -49,7 +49,11 @@ it('names a CPU limit, and not the host, for members on this host', () => {
 });
 
 it('counts a failed disk check as a miss only with disk checks', () => {
-  const run = loaded({ reasons: [{ metric: 'server.walFsyncMs.p99', verdict: 'fail' }], cause: { cause: 'disk' }, target: REMOTE });
+  const run = loaded({
+    reasons: [{ metric: 'server.walFsyncMs.p99', verdict: 'fail' }],
+    cause: { cause: 'disk' },
+    target: REMOTE,
+  });
   expect([whyMissed(run, true)?.limit, whyMissed(run, false)]).toEqual(['disk', undefined]);
 });
 
@@ -63,6 +67,10 @@ it.each([
 
 it('ends a trial only when more requests were slow than the whole trial may have', () => {
   const isCertain = certainMiss({ quantile: 'p99', limitMs: 20 }, 10_000);
-  const seconds = [[19_000, 900, 21_000, 100], [20_000, 1_000], [500_000, 20]];
+  const seconds = [
+    [19_000, 900, 21_000, 100],
+    [20_000, 1_000],
+    [500_000, 20],
+  ];
   expect(seconds.map(isCertain)).toEqual([false, false, true]);
 });

@@ -128,10 +128,7 @@ describe('a search for the maximum rate', () => {
 
   it.each([
     [byDisk(6.39), 'About 500 requests/s at p99 < 150 ms, limited by the disk.'],
-    [
-      byGenerator,
-      'At least 500 requests/s at p99 < 150 ms, limited by the load generator.',
-    ],
+    [byGenerator, 'At least 500 requests/s at p99 < 150 ms, limited by the load generator.'],
     [{ ...byGenerator, factor: 0 }, 'The capacity is unknown, because the trial at the lowest rate was inconclusive.'],
   ])('states the rate, the SLO and the cause in the headline: %j', async (headroom, text) => {
     const objects = { kinds: [], burstFactor: 1, jobs: { atOnce: 200, parts: [] } };

@@ -56,9 +56,7 @@ export async function searchKnee(options: SearchKneeOptions): Promise<Searched> 
   const { target, allowCompaction = target.kind !== 'endpoints' } = options;
   const { outcome, historyLeft } = await withKeptKeys(target, allowCompaction, (keys) => search(options, keys));
   const { knee, atKnee } = outcome;
-  return atKnee?.run
-    ? { knee, atKnee: { ...atKnee, run: { ...atKnee.run, ...definedOf({ historyLeft }) } } }
-    : outcome;
+  return atKnee?.run ? { knee, atKnee: { ...atKnee, run: { ...atKnee.run, ...definedOf({ historyLeft }) } } } : outcome;
 }
 
 async function search(

@@ -5,7 +5,15 @@ import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
 import type { JobLoad, Knee, Run } from '../../results/run/index.ts';
 import { sum } from '../../base/stats/index.ts';
 import type { LoadShare } from '../../rules/knee-search.ts';
-import { dryRun, fitProfile, isCompactor, measuredMs, type Profile, type Source, writeChains } from '../../workload/index.ts';
+import {
+  dryRun,
+  fitProfile,
+  isCompactor,
+  measuredMs,
+  type Profile,
+  type Source,
+  writeChains,
+} from '../../workload/index.ts';
 import { ObjectSchema } from '../../workload/schema.ts';
 import type { MeasureRunOptions } from './measure-run.ts';
 

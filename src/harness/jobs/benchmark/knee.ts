@@ -135,7 +135,12 @@ function toKnee(state: SearchState<TimedTrial>, options: KneeOptions, overload?:
     slo: slo.text,
     limitMs: slo.limitMs,
     headroom: { ...headroom, ...(jobLoad && { jobs: Math.round(headroom.factor * jobLoad.jobs) }) },
-    ...definedOf({ jobLoad, bottleneck, clients: bottleneck ? deciding!.miss!.busyClients : undefined, miss: deciding?.miss && missText(deciding.miss) }),
+    ...definedOf({
+      jobLoad,
+      bottleneck,
+      clients: bottleneck ? deciding!.miss!.busyClients : undefined,
+      miss: deciding?.miss && missText(deciding.miss),
+    }),
     ...(met && { unconfirmed: met.isFull ? (met.unconfirmed ?? null) : 'time' }),
     ...(finding && { finding: { ...finding, miss: missText(finding.miss) } }),
     ...(!isFinished && { isUnfinished: true }),

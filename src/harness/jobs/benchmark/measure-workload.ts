@@ -55,7 +55,9 @@ export function publishRequests(
   return state;
 }
 
-export type FindKnee = (options: MeasureRunOptions & Pick<SearchKneeOptions, 'onSoFar' | 'rejudge'>) => Promise<Searched>;
+export type FindKnee = (
+  options: MeasureRunOptions & Pick<SearchKneeOptions, 'onSoFar' | 'rejudge'>,
+) => Promise<Searched>;
 
 interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote' | 'duringPreload'> {
   readonly spec: TargetSpec;

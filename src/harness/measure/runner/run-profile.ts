@@ -204,9 +204,12 @@ class ProfileRun {
     assertActionsAllowed(this.profile, target.faults !== undefined);
     // The processes load their code during the checks, and connect only after them.
     const generators = (this.generators = this.startGenerators());
-    if (target.cluster) await assertSafe(this.control, target.cluster, this.options.allowKubernetes ?? false);
+    // The run that left its keys has made these checks.
+    const isChecked = this.options.keys?.left !== undefined;
+    if (target.cluster && !isChecked)
+      await assertSafe(this.control, target.cluster, this.options.allowKubernetes ?? false);
     const others =
-      target.kind === 'endpoints' && !this.options.keys?.left
+      target.kind === 'endpoints' && !isChecked
         ? await retryWhile(
             isTransient,
             () => findLeftoverKeys(this.control, this.options.prefix ?? DEFAULT_PREFIX, target.connection),

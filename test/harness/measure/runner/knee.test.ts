@@ -7,7 +7,16 @@ import { KneeSchema } from '../../../../src/harness/results/run/knee.ts';
 import { emptyOperationStats } from '../../../support/run-builder.ts';
 import { latencyFromDurations } from '../../../../src/harness/results/histogram.ts';
 import { loadProfile, loadProfiles } from '../../../../src/harness/workload/profiles/load.ts';
-import { atScale, burstProfile, fullTrialProfile, plannedLoadShare, plannedPerS, shortTrialProfile, trialLengths, withPace } from '../../../../src/harness/jobs/benchmark/knee-trials.ts';
+import {
+  atScale,
+  burstProfile,
+  fullTrialProfile,
+  plannedLoadShare,
+  plannedPerS,
+  shortTrialProfile,
+  trialLengths,
+  withPace,
+} from '../../../../src/harness/jobs/benchmark/knee-trials.ts';
 import { growingLoad, jobLoadOf } from '../../../../src/harness/jobs/plan/solve/growing-load.ts';
 import { sum } from '../../../../src/harness/base/stats/index.ts';
 import { clusterWithJobs } from '../../../../src/harness/jobs/plan/probed-load.ts';
@@ -132,7 +141,7 @@ describe('the search for the maximum rate (findKnee)', () => {
   it('terminates with a lower bound if every rate meets the SLO', async () => {
     const progress: (number | undefined)[] = [];
     const onTrial = ({ nextPerS }: { nextPerS: number | undefined }): void => void progress.push(nextPerS);
-    const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial: server(1e9), onTrial });
+    const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), trial: server(1e30), onTrial });
     expect(progress.indexOf(undefined)).toBe(progress.length - 1);
     expect(knee).toMatchObject({
       maxRatePerS: knee.points.at(-1)!.ratePerS,
@@ -164,8 +173,13 @@ describe('a search that starts from a burst', () => {
   it('names the cause of a clear overload, and not the host that tipped a close miss', async () => {
     const trial = async (scale, kind) => {
       const result = await server(1_520)(scale);
-      const seen = { overload: { limit: 'unknown' }, 'long-overload': { limit: 'network', code: 'slow-network' } }[kind];
-      return { ...result, miss: result.miss && { ...result.miss, ...(seen ?? { limit: 'machine', isLowerBound: true }) } };
+      const seen = { overload: { limit: 'unknown' }, 'long-overload': { limit: 'network', code: 'slow-network' } }[
+        kind
+      ];
+      return {
+        ...result,
+        miss: result.miss && { ...result.miss, ...(seen ?? { limit: 'machine', isLowerBound: true }) },
+      };
     };
     expect(await search(trial)).toMatchObject({ bottleneck: 'peer-rtt', headroom: { isLowerBound: false } });
   });
@@ -195,13 +209,25 @@ describe('the trials of closed-loop clients', () => {
     const ledger = newLedger();
     ledger.unanswered({ kind: 'put', space: 0, object: 0 });
     const others = ['check-perf-s', 'event-flood'].map((name) => canKeepKeys(loadProfile(name), []));
-    expect([canKeepKeys(mixed({}), []), canKeepKeys(mixed({}), [ledger.report()]), ...others]).toEqual([true, false, false, false]);
+    expect([canKeepKeys(mixed({}), []), canKeepKeys(mixed({}), [ledger.report()]), ...others]).toEqual([
+      true,
+      false,
+      false,
+      false,
+    ]);
   });
 });
 
 it('steps down if a trial with a full compaction fails, and names the check', async () => {
   const trial = (scale: number, kind) => server(kind === 'full' ? 500 : 1_500)(scale);
-  const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...steady(), fullS: 330, compacts: true, jobLoad: { jobs: 100 }, trial });
+  const knee = await findKnee({
+    slo: parseSlo('p99<50ms'),
+    ...steady(),
+    fullS: 330,
+    compacts: true,
+    jobLoad: { jobs: 100 },
+    trial,
+  });
   expect(knee).toMatchObject({ unconfirmed: null, miss: expect.stringContaining('Latency p99') });
   expect([knee.headroom.jobs > 480 / 1.42, knee.headroom.jobs <= 480]).toEqual([true, true]);
 });
@@ -209,7 +235,8 @@ it('steps down if a trial with a full compaction fails, and names the check', as
 describe('a search whose full trials take five and a half minutes', () => {
   const search = (truth: (isFull: boolean) => number) => {
     let nowS = 0;
-    const trial = (scale, kind) => server(truth(kind === 'full'))(scale).finally(() => (nowS += kind === 'full' ? 335 : 15));
+    const trial = (scale, kind) =>
+      server(truth(kind === 'full'))(scale).finally(() => (nowS += kind === 'full' ? 335 : 15));
     const clock = { nowMs: () => 1000 * nowS };
     return findKnee({ slo: parseSlo('p99<50ms'), ...steady(), clock, fullS: 330, compacts: true, trial });
   };

@@ -13,6 +13,7 @@ import { Generators } from '../../../../../src/harness/measure/runner/generators
 import { collectEnvironment } from '../../../../../src/harness/measure/host/environment.ts';
 import { withKeptKeys } from '../../../../../src/harness/measure/runner/kept-keys.ts';
 import { withSlo } from '../../../../../src/harness/measure/runner/objective.ts';
+import { loadProfiles } from '../../../../../src/harness/workload/profiles/load.ts';
 import { parseSlo } from '../../../../../src/harness/workload/slo.ts';
 import { runTrial } from '../../../../../src/harness/jobs/benchmark/knee-run.ts';
 import { runProfile } from '../../../../../src/harness/measure/runner/run-profile.ts';
@@ -268,7 +269,12 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
 
     it('reuses the keys of the previous trial, ends at a certain miss, and leaves no key', async () => {
       const parameters = { keys: '20', reads: '0', rate: '200', watchers: '1' };
-      const options = { ...trial, target, profile: loadProfiles(['mixed-read-write'], { parameters })[0], prefix: '/kept' };
+      const options = {
+        ...trial,
+        target,
+        profile: loadProfiles(['mixed-read-write'], { parameters })[0],
+        prefix: '/kept',
+      };
       const read = () => control.range({ key: '/kept/', rangeEnd: '/kept0' });
       const created = async () => (await read()).kvs.map(({ createRevision }) => createRevision);
       await withKeptKeys(target, true, async (keys) => {
