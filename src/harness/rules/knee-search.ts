@@ -42,6 +42,8 @@ export interface Outcome {
   readonly unclearStallMs?: number;
   /** The trial failed, and no measured limit explains that. */
   readonly isUnexplained?: boolean;
+  /** The search's result must not depend on the given load. */
+  readonly ignoresGivenLoad?: boolean;
 }
 
 /**
@@ -154,7 +156,7 @@ function listStanding<Trial extends Outcome>(history: readonly Trial[]): Trial[]
   const overruled = misses.filter(
     (trial) =>
       countLaterPasses(history, trial) >= MIN_AGREEING_TRIALS &&
-      !(isClearFailure(trial) && trial.scale <= 1) &&
+      !(isClearFailure(trial) && trial.scale <= 1 && !trial.ignoresGivenLoad) &&
       trial.unclearStallMs === undefined &&
       !misses.some((other) => other !== trial && other.scale === trial.scale),
   );

@@ -4,7 +4,7 @@
  */
 import { seededRandom } from '../../../common/base/random.ts';
 import type { Clock } from '../../../common/base/clock.ts';
-import { type LoadShare, MAX_TRIALS, type NextTrial, searchResult, UNCONFIRMED_MISS } from '../../rules/knee-search.ts';
+import { type LoadShare, MAX_TRIALS, type NextTrial, type Outcome, searchResult, UNCONFIRMED_MISS } from '../../rules/knee-search.ts';
 import { findBottleneck, findMissAtNormalRate, type Miss } from '../../rules/headroom-trial.ts';
 import { missText } from '../../rules/load.messages.ts';
 import { formatMs, formatRate } from '../../base/format/figures.ts';
@@ -28,7 +28,7 @@ export interface Trial {
   readonly unconfirmed?: Knee['unconfirmed'];
 }
 
-type TimedTrial = Trial & NextTrial & { readonly tookS: number };
+type TimedTrial = Trial & NextTrial & Pick<Outcome, 'ignoresGivenLoad'> & { readonly tookS: number };
 
 interface KneeProgress {
   /** The number of trials so far. */
@@ -84,7 +84,8 @@ export async function findKnee(options: KneeOptions): Promise<Knee> {
   };
   const run = async (next: NextTrial, kind: TrialKind = next.isFull ? 'full' : 'short'): Promise<TimedTrial> => {
     const startMs = clock.nowMs();
-    return { ...(await trial(next.scale, kind)), ...next, tookS: (clock.nowMs() - startMs) / 1_000 };
+    const result = await trial(next.scale, kind);
+    return { ...result, ...next, ignoresGivenLoad: firstScale !== undefined, tookS: (clock.nowMs() - startMs) / 1_000 };
   };
   const leftS = (history: readonly TimedTrial[]): number =>
     searchBudgetS(Math.max(shortS, history[0]!.tookS), fullS) - sum(history, ({ tookS }) => tookS);

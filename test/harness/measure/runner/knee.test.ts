@@ -166,6 +166,12 @@ describe('a search that starts from a burst', () => {
     expect([maxRatePerS > 1_500 / 1.2, maxRatePerS < 1_500, passes]).toEqual([true, true, [maxRatePerS]]);
   });
 
+  it('overrules a disturbed trial below the saturated throughput', async () => {
+    let fullTrials = 0;
+    const trial = (scale, kind) => server(kind === 'full' && ++fullTrials === 1 ? 0 : 90)(scale);
+    expect((await search(trial, 0.66)).maxRatePerS).toBeGreaterThan(65);
+  });
+
   it('does not fail a workload that has no rate of its own', async () => {
     expect(await search(server(60), 0.6)).not.toHaveProperty('finding');
   });
