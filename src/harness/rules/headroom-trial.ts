@@ -32,15 +32,18 @@ export function whyMissed(run: Run, hasDiskChecks = true): Miss | undefined {
     return { reason, limit: 'inconclusive', isLowerBound: true, isUnmeasured: UNMEASURED.includes(reason.metric) };
   }
   const limit = cause?.cause === 'disk-neighbour' ? 'disk' : (cause?.cause ?? 'unknown');
-  if (limit === 'generator' || (limit === 'unknown' && reason.doubt === 'generator'))
+  const clients = busyClients(run);
+  // Any small delay can excuse a miss that is mostly a queue for the clients, so only the cause counts then.
+  const doubt = clients === undefined || limit === 'cpu' ? reason.doubt : undefined;
+  if (limit === 'generator' || (limit === 'unknown' && doubt === 'generator'))
     return { reason, limit: 'generator', isLowerBound: true };
   // In production, a member shares neither its CPUs with the load generator nor its disk with other members.
-  const isShortOfCpu = limit === 'cpu' && (run.target.kind !== 'endpoints' || reason.doubt !== undefined);
-  if (isShortOfCpu ? cause!.code !== 'cpu-limit' : limit === 'unknown' && reason.doubt !== undefined)
+  const isShortOfCpu = limit === 'cpu' && (run.target.kind !== 'endpoints' || doubt !== undefined);
+  if (isShortOfCpu ? cause!.code !== 'cpu-limit' : limit === 'unknown' && doubt !== undefined)
     return { reason, limit: 'machine', isLowerBound: true };
   const isOnSharedDisk = limit === 'disk' && membersSharingDisk(run) !== undefined;
-  const isLowerBound = isShortOfCpu || isOnSharedDisk || reason.doubt !== undefined;
-  return { reason, limit, isLowerBound, code: cause?.code, busyClients: busyClients(run) };
+  const isLowerBound = isShortOfCpu || isOnSharedDisk || doubt !== undefined;
+  return { reason, limit, isLowerBound, code: cause?.code, busyClients: clients };
 }
 
 /** Assumed: random arrivals exceed their expected number by less than this. */

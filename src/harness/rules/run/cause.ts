@@ -48,7 +48,8 @@ export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]):
     return undefined;
   const metrics = missed.map(({ metric }) => metric);
   // A queue for the clients grows without limit. Its cause is whatever keeps each client waiting.
-  const spent = estimateWaits(run, busyClients(run) ? ['total.serviceMs.p99'] : metrics);
+  const isQueued = busyClients(run) !== undefined;
+  const spent = estimateWaits(run, isQueued ? ['total.serviceMs.p99'] : metrics);
   const { slowMs, isSlow, ms } = spent;
   const explains = (waitMs = 0): boolean => isSlow && waitMs >= slowMs * DEFAULT_THRESHOLDS.dominantShare.value;
   const slowSeconds = new Set(spent.samples.map(({ member, t }) => `${member} ${t}`));
@@ -67,7 +68,7 @@ export function explainMiss(run: MeasuredRun, reasons: readonly JudgedMetric[]):
     watchBytesPerS: eventBytesPerS,
     explains,
     isStoppedAtQuota,
-    doubted: COMPONENT_BY_DOUBT[missed[0]?.doubt ?? ''],
+    doubted: isQueued ? undefined : COMPONENT_BY_DOUBT[missed[0]?.doubt ?? ''],
     diskChecks: checksByMember(run),
     waits,
     whole: () => buildDiagnosisContext(runTimeline(run, run.samples ?? []), limits),
