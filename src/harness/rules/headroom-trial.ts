@@ -1,7 +1,8 @@
 /** Decides whether a trial of the headroom search met the SLO, and what limited it. Only a pass counts. */
 import { membersSharingDisk } from '../results/run/describe.ts';
-import { type Latency, parsePercentile, type Reason, type Run, type Verdict } from '../results/run/index.ts';
+import { type Latency, parsePercentile, type Reason, type Run, type RunCause, type Verdict } from '../results/run/index.ts';
 import { isClearFailure, type Miss as SearchMiss, type Outcome, searchResult } from './knee-search.ts';
+import { explainMiss } from './run/cause.ts';
 import { DISK_METRICS } from './run/disks.ts';
 import { DISK_MODEL_METRIC, isMiss, UNSEEN_METRIC } from './run/reasons.ts';
 import { busyClients } from './run/request-mix.ts';
@@ -18,7 +19,7 @@ const DISK_CHECKS = [...Object.values(DISK_METRICS), UNSEEN_METRIC];
 
 /** Returns why the trial did not meet the SLO, or undefined if it passed. Without `hasDiskChecks`, those only explain a miss. */
 export function whyMissed(run: Run, hasDiskChecks = true): Miss | undefined {
-  const { reasons, cause, target } = run;
+  const { reasons, target } = run;
   const baseline = target.diskModelFault?.isBaselineShort && reasons.find(({ metric }) => metric === DISK_MODEL_METRIC);
   if (baseline) return { reason: baseline, limit: 'disk', isLowerBound: false };
   // Any other fault of the volume itself does not depend on the rate, and the run after the search reports it.
@@ -31,19 +32,28 @@ export function whyMissed(run: Run, hasDiskChecks = true): Miss | undefined {
   if (!isMiss(reason)) {
     return { reason, limit: 'inconclusive', isLowerBound: true, isUnmeasured: UNMEASURED.includes(reason.metric) };
   }
+  const cause = reason.doubt === undefined ? run.cause : findMainCause(run);
+  const code = cause?.code;
   const limit = cause?.cause === 'disk-neighbour' ? 'disk' : (cause?.cause ?? 'unknown');
   const clients = busyClients(run);
   // Any small delay can excuse a miss that is mostly a queue for the clients, so only the cause counts then.
   const doubt = clients === undefined || limit === 'cpu' ? reason.doubt : undefined;
   if (limit === 'generator' || (limit === 'unknown' && doubt === 'generator'))
-    return { reason, limit: 'generator', isLowerBound: true };
+    return { reason, limit: 'generator', isLowerBound: true, code };
   // In production, a member shares neither its CPUs with the load generator nor its disk with other members.
   const isShortOfCpu = limit === 'cpu' && (run.target.kind !== 'endpoints' || doubt !== undefined);
-  if (isShortOfCpu ? cause!.code !== 'cpu-limit' : limit === 'unknown' && doubt !== undefined)
-    return { reason, limit: 'machine', isLowerBound: true };
+  if (isShortOfCpu ? code !== 'cpu-limit' : limit === 'unknown' && doubt !== undefined)
+    return { reason, limit: 'machine', isLowerBound: true, code };
   const isOnSharedDisk = limit === 'disk' && membersSharingDisk(run) !== undefined;
   const isLowerBound = isShortOfCpu || isOnSharedDisk || doubt !== undefined;
-  return { reason, limit, isLowerBound, code: cause?.code, busyClients: clients };
+  return { reason, limit, isLowerBound, code, busyClients: clients };
+}
+
+/** An inconclusive run names the delay that could have tipped its result, however small. A limit is what took most of the time. */
+function findMainCause(run: Run): Pick<RunCause, 'cause' | 'code'> | undefined {
+  const misses = run.reasons.filter(isMiss).map(({ metric }) => ({ metric, verdict: 'fail' }) as const);
+  const [main] = explainMiss(run, misses)?.causes ?? [];
+  return main && { cause: main.cause, code: main.id };
 }
 
 /** Assumed: random arrivals exceed their expected number by less than this. */

@@ -114,7 +114,7 @@ export async function findKnee(options: KneeOptions): Promise<Knee> {
   if (met && missed && end.isFinished && !compacts) {
     const next = { scale: Math.max(OVERLOAD * met.scale, missed.scale), isFull: true };
     overload = await run(next, 'overload');
-    if (overload.miss?.limit === 'unknown') overload = await run(next, 'long-overload');
+    if (overload.miss && (overload.miss.code === undefined || overload.miss.limit === 'unknown')) overload = await run(next, 'long-overload');
   }
   const knee = toKnee(end, options, overload);
   return { ...knee, ...fitUsl(knee.points, seed) };
