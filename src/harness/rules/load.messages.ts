@@ -3,7 +3,6 @@ import type { Saturation } from './saturation.ts';
 import type { Miss } from './headroom-trial.ts';
 import { formatNumber, formatSeconds, pluralize } from '../base/format/figures.ts';
 import type { Evidence, Headroom, JobLoad, Knee, Run } from '../results/run/index.ts';
-import { splitReadsAndWrites } from './run/request-mix.ts';
 import { rowText } from './disk/checks.messages.ts';
 
 /** Describes the checks that have no row. */
@@ -73,8 +72,7 @@ export function headroomText({ factor, isLowerBound }: Pick<Headroom, 'factor' |
 }
 
 /** Returns no sentence unless the run included a headroom search. */
-export function headroomSentences(run: Run): string[] {
-  const { knee, target } = run;
+export function headroomSentences({ knee, target }: Run): string[] {
   if (knee?.headroom === undefined) return [];
   const { factor, limit, isLowerBound } = knee.headroom;
   if (factor === 0) {
@@ -90,13 +88,13 @@ export function headroomSentences(run: Run): string[] {
   if (isUnfinished && unconfirmed !== null)
     return [
       'The search stopped early.',
-      `The highest passing trial had ${capacityText(run, knee)}.`,
+      `The highest passing trial had ${capacityText(knee)}.`,
       ...(unconfirmed === 'time' ? [UNCONFIRMED.time] : []),
     ];
   const condition = unconfirmed !== null && (target.fill ?? target.snapshot) ? ' between compactions' : '';
   const bottleneck = BOTTLENECKS[knee.bottleneck ?? limit];
   const isAtLeast = isLowerBound && (bottleneck === undefined || limit === 'machine' || limit === 'generator');
-  const capacity = `${isAtLeast ? 'At least' : 'About'} ${capacityText(run, knee)} at ${sloText(knee.slo)}${condition}`;
+  const capacity = `${isAtLeast ? 'At least' : 'About'} ${capacityText(knee)} at ${sloText(knee.slo)}${condition}`;
   const waiting = clients === undefined ? '' : ` with ${pluralize(clients, 'client')}`;
   return [
     bottleneck ? `${capacity}, limited by ${bottleneck}${waiting}.` : `${capacity}.`,
@@ -115,11 +113,8 @@ function sloText(slo: string): string {
 }
 
 /** Formats `3,200 writes/s`, or the number of jobs for a workload of jobs. */
-function capacityText(run: Run, { jobLoad, headroom, maxRatePerS }: Knee): string {
+function capacityText({ jobLoad, headroom, maxRatePerS, unit = 'requests' }: Knee): string {
   if (jobLoad) return jobLoadText({ ...jobLoad, jobs: Math.floor(roundDown(headroom!.factor * jobLoad.jobs)) });
-  const classes = Object.values(run.operations).filter(({ scheduled }) => scheduled > 0).length;
-  const [unit = 'requests'] =
-    Object.entries(splitReadsAndWrites(run)).find(([, { length }]) => length > 0 && length === classes) ?? [];
   return `${formatNumber(roundDown(maxRatePerS!))} ${unit}/s`;
 }
 

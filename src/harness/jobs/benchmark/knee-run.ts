@@ -7,6 +7,7 @@ import { compactHistory } from '../../measure/runner/compact-history.ts';
 import { type KeptKeys, withKeptKeys } from '../../measure/runner/kept-keys.ts';
 import { type Slo, withSlo } from '../../measure/runner/objective.ts';
 import { memberAtQuota } from '../../rules/run/members.ts';
+import { requestUnit } from '../../rules/run/request-mix.ts';
 import { certainMiss, whyMissed } from '../../rules/headroom-trial.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { formatRate } from '../../base/format/figures.ts';
@@ -107,6 +108,7 @@ async function search(
     hasPassed ||= result.miss === undefined;
     return { ...result, unconfirmed };
   };
+  const withUnit = (knee: Knee): Knee => ({ ...knee, unit: requestUnit(first!) });
   const knee = await findKnee({
     clock,
     slo,
@@ -119,11 +121,11 @@ async function search(
     firstScale: saturatedPerS ? (FIRST_SHARE * saturatedPerS) / plannedPerS(short, seed) : undefined,
     loadShare: plannedLoadShare(short, seed),
     onTrial: (progress) => {
-      onSoFar({ ...first!, knee: progress.soFar });
+      onSoFar({ ...first!, knee: withUnit(progress.soFar) });
       onTrial(formatTrial(progress), progress.maxLeftS);
     },
     trial,
-  });
+  }).then(withUnit);
   if (hasNormalRate || knee.maxRatePerS === null) return { knee };
   return { knee, atKnee: { profile: atScale(profile, knee.headroom!.factor), run: confirmed.get(knee.maxRatePerS) } };
 }

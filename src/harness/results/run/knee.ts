@@ -102,6 +102,8 @@ export const KneeSchema = storedObject({
   jobLoad: JobLoadSchema.optional(),
   /** The search stopped early, so its result is coarser than usual, and not confirmed by repeats. */
   isUnfinished: z.boolean().optional(),
+  /** What the rates count: `writes`, `reads` or `requests`. */
+  unit: z.string().optional(),
   maxRatePerS: z.number().nonnegative().nullable(),
   intervalPerS: z.tuple([z.number().nonnegative(), z.number().nonnegative()]).nullable(),
   points: z.array(

@@ -25,6 +25,13 @@ export function splitReadsAndWrites({ operations }: MeasuredRun): Record<'reads'
   return { reads: matching(RANGES), writes: matching(WRITES) };
 }
 
+/** What to call the requests of a run. */
+export function requestUnit(run: MeasuredRun): string {
+  const classes = Object.values(run.operations).filter(({ scheduled }) => scheduled > 0).length;
+  const only = Object.entries(splitReadsAndWrites(run)).find(([, { length }]) => length > 0 && length === classes);
+  return only?.[0] ?? 'requests';
+}
+
 function writeCount({ operations }: MeasuredRun): number {
   return sum(Object.entries(operations), ([name, { completed }]) => (WRITES.test(name) ? completed : 0));
 }

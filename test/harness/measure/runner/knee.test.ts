@@ -41,7 +41,7 @@ function server(capacityPerS: number) {
     return Promise.resolve({
       ratePerS,
       total,
-      miss: latencyMs < 50 ? undefined : { reason, limit: 'disk', isLowerBound: false },
+      miss: latencyMs < 50 ? undefined : { reason, limit: 'disk', code: 'slow-disk', isLowerBound: false },
     });
   };
 }
