@@ -1,6 +1,13 @@
 /** Decides whether a trial of the headroom search met the SLO, and what limited it. Only a pass counts. */
 import { membersSharingDisk } from '../results/run/describe.ts';
-import { type Latency, parsePercentile, type Reason, type Run, type RunCause, type Verdict } from '../results/run/index.ts';
+import {
+  type Latency,
+  parsePercentile,
+  type Reason,
+  type Run,
+  type RunCause,
+  type Verdict,
+} from '../results/run/index.ts';
 import { isClearFailure, type Miss as SearchMiss, type Outcome, searchResult } from './knee-search.ts';
 import { explainMiss } from './run/cause.ts';
 import { DISK_METRICS } from './run/disks.ts';

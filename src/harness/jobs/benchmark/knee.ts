@@ -4,7 +4,14 @@
  */
 import { seededRandom } from '../../../common/base/random.ts';
 import type { Clock } from '../../../common/base/clock.ts';
-import { type LoadShare, MAX_TRIALS, type NextTrial, type Outcome, searchResult, UNCONFIRMED_MISS } from '../../rules/knee-search.ts';
+import {
+  type LoadShare,
+  MAX_TRIALS,
+  type NextTrial,
+  type Outcome,
+  searchResult,
+  UNCONFIRMED_MISS,
+} from '../../rules/knee-search.ts';
 import { findBottleneck, findMissAtNormalRate, type Miss } from '../../rules/headroom-trial.ts';
 import { missText } from '../../rules/load.messages.ts';
 import { formatMs, formatRate } from '../../base/format/figures.ts';
@@ -114,7 +121,8 @@ export async function findKnee(options: KneeOptions): Promise<Knee> {
   if (met && missed && end.isFinished && !compacts) {
     const next = { scale: Math.max(OVERLOAD * met.scale, missed.scale), isFull: true };
     overload = await run(next, 'overload');
-    if (overload.miss && (overload.miss.code === undefined || overload.miss.limit === 'unknown')) overload = await run(next, 'long-overload');
+    if (overload.miss && (overload.miss.code === undefined || overload.miss.limit === 'unknown'))
+      overload = await run(next, 'long-overload');
   }
   const knee = toKnee(end, options, overload);
   return { ...knee, ...fitUsl(knee.points, seed) };
