@@ -105,6 +105,22 @@ export function findBottleneck({ miss, walFsyncMs }: TimedDisk, trials: readonly
   return walFsyncMs.mean >= MIN_THROTTLED_RATIO * quickMs ? 'disk-throughput' : 'disk-latency';
 }
 
+type Trials = readonly (Outcome & { readonly miss: Miss | undefined })[];
+
+interface Finding {
+  readonly verdict: Verdict;
+  readonly factor: number;
+  readonly miss: Miss;
+}
+
+/** Returns the lowest miss if no rate passed. The run after that search has waiting clients, which hide pauses, so it cannot overrule it. */
+export function findMissAtEveryRate(history: Trials, isFinished: boolean): Finding | undefined {
+  const { met, missed } = searchResult(history);
+  if (met || !missed) return undefined;
+  const verdict = isFinished && isClearFailure(missed) ? 'fail' : 'inconclusive';
+  return { verdict, factor: missed.scale, miss: missed.miss! };
+}
+
 /** Assumed: a queue does not grow from within all limits to a stall with this little more load. */
 const SIMILAR_LOAD_RATIO = 1.12;
 
@@ -112,9 +128,7 @@ const SIMILAR_LOAD_RATIO = 1.12;
  * Returns the miss that the run after the search cannot overrule: a limit below the normal rate, or a stall at a load that a comparable
  * trial sustained. etcd's histograms do not show what caused that stall, so it is inconclusive.
  */
-export function findMissAtNormalRate(
-  history: readonly (Outcome & { readonly miss: Miss | undefined })[],
-): { verdict: Verdict; factor: number; miss: Miss } | undefined {
+export function findMissAtNormalRate(history: Trials): Finding | undefined {
   const { factor } = searchResult(history).headroom;
   const failures = history.filter(isClearFailure).sort((a, b) => b.scale - a.scale);
   const overLimit = failures.find(({ scale }) => factor < scale && scale <= 1);

@@ -1,6 +1,7 @@
 /** What a trial of the headroom search says about the limit that it hit. */
 import { expect, it } from 'vitest';
 import { certainMiss, findBottleneck, whyMissed } from '../../../src/harness/rules/headroom-trial.ts';
+import { requestUnit } from '../../../src/harness/rules/run/request-mix.ts';
 import { type Changes, loaded } from './loaded.ts';
 
 const MISSED = { metric: 'total.responseMs.p99', verdict: 'fail' };
@@ -55,6 +56,20 @@ it('counts a failed disk check as a miss only with disk checks', () => {
     target: REMOTE,
   });
   expect([whyMissed(run, true)?.limit, whyMissed(run, false)]).toEqual(['disk', undefined]);
+});
+
+it('counts a missed SLO beside a failed disk check, also without disk checks', () => {
+  const reasons = [MISSED, { metric: 'server.walFsyncMs.p99', verdict: 'fail' }];
+  expect(whyMissed(loaded({ reasons, cause: { cause: 'disk' }, target: REMOTE }), false)?.reason).toEqual(MISSED);
+});
+
+it.each([
+  [{ 'put mixed': 5, 'get mixed': 0 }, 'writes'],
+  [{ 'get mixed': 5 }, 'reads'],
+  [{ 'put mixed': 5, 'get mixed': 5 }, 'requests'],
+])('calls a rate of %j %s', (counts, unit) => {
+  const operations = Object.fromEntries(Object.entries(counts).map(([name, scheduled]) => [name, { scheduled }]));
+  expect(requestUnit(loaded({ operations }))).toBe(unit);
 });
 
 it.each([

@@ -35,7 +35,7 @@ export interface SearchKneeOptions extends MeasureRunOptions {
   readonly jobLoad?: JobLoad | undefined;
   /** Called after each trial with a status line and the time until the search's limit. */
   readonly onTrial: (text: string, maxLeftS: number) => void;
-  /** Receives what to keep if the command stops early: the first measurement, with the knee so far. */
+  /** Receives what to keep if the command stops early: one measurement, with the knee so far. */
   readonly onSoFar: (run: Run) => void;
   /** Adds the checks that a full run gets after its measurement. */
   readonly rejudge?: ((run: Run, rateScale: number) => Run) | undefined;
@@ -78,6 +78,8 @@ async function search(
   const short = shortTrialProfile(profile, shortS, jobLoad);
   const confirmed = new Map<number, Run>();
   let hasPassed = false;
+  // A burst is not a load that anyone asked about, so the highest pass replaces it, or until then the latest trial.
+  let shown: { readonly run: Run; readonly passedScale: number } | undefined;
   const trial = async (scale: number, kind: TrialKind): Promise<Trial> => {
     // Without a pass, there is no limit to confirm.
     const isFull = kind !== 'short' && hasPassed;
@@ -105,6 +107,8 @@ async function search(
       onRun,
     );
     if (isFull && !result.miss) confirmed.set(result.ratePerS, run);
+    const passedScale = result.miss ? 0 : scale;
+    if (burst && passedScale >= (shown?.passedScale ?? 0)) shown = { run, passedScale };
     hasPassed ||= result.miss === undefined;
     return { ...result, unconfirmed };
   };
@@ -121,7 +125,7 @@ async function search(
     firstScale: saturatedPerS ? (FIRST_SHARE * saturatedPerS) / plannedPerS(short, seed) : undefined,
     loadShare: plannedLoadShare(short, seed),
     onTrial: (progress) => {
-      onSoFar({ ...first!, knee: withUnit(progress.soFar) });
+      onSoFar({ ...(shown?.run ?? first!), knee: withUnit(progress.soFar) });
       onTrial(formatTrial(progress), progress.maxLeftS);
     },
     trial,
@@ -141,6 +145,11 @@ interface TrialOptions extends MeasureRunOptions {
 }
 
 const SLO_MISSED = 'the trial could no longer meet the SLO';
+
+/** True if the search itself ended this trial early, and no fault or interrupt did. */
+export function endedAtMiss({ warnings = [] }: Run): boolean {
+  return warnings.some(({ code, text }) => code === 'cut-short' && text.includes(SLO_MISSED));
+}
 
 /** Runs one trial. If allowed, compacts afterward, so that the next trial has the same free space. */
 export async function runTrial(options: TrialOptions, onRun?: (run: Run) => void): Promise<Trial & { run: Run }> {
@@ -170,7 +179,7 @@ export async function runTrial(options: TrialOptions, onRun?: (run: Run) => void
     throw new LostGeneratorError('a load generator was lost during the capacity search');
   await withControl(target.connection, async (control) => {
     const cause = warnings.find(({ code }) => code === 'cut-short')?.text;
-    if (cause !== undefined && !cause.includes(SLO_MISSED)) {
+    if (cause !== undefined && !endedAtMiss(run)) {
       const isFull = warnings.some(({ code }) => code === NO_ROOM) || memberAtQuota(run) !== undefined;
       const why =
         !mayCompact && isFull

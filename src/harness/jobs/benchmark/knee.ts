@@ -12,7 +12,7 @@ import {
   searchResult,
   UNCONFIRMED_MISS,
 } from '../../rules/knee-search.ts';
-import { findBottleneck, findMissAtNormalRate, type Miss } from '../../rules/headroom-trial.ts';
+import { findBottleneck, findMissAtEveryRate, findMissAtNormalRate, type Miss } from '../../rules/headroom-trial.ts';
 import { missText } from '../../rules/load.messages.ts';
 import { formatMs, formatRate } from '../../base/format/figures.ts';
 import type { JobLoad, Knee, Latency, Run } from '../../results/run/index.ts';
@@ -138,7 +138,7 @@ function toKnee(state: SearchState<TimedTrial>, options: KneeOptions, overload?:
   const { limit, isLowerBound } = overload ? (overload.miss ?? UNCONFIRMED) : found.headroom;
   const headroom = { ...found.headroom, limit, isLowerBound };
   const bottleneck = deciding?.miss?.limit === limit ? findBottleneck(deciding, history) : undefined;
-  const finding = hasNormalRate && findMissAtNormalRate(history);
+  const finding = hasNormalRate ? findMissAtNormalRate(history) : findMissAtEveryRate(history, isFinished);
   const lastByRate = [...new Map(history.map((trial) => [trial.scale, trial])).values()];
   return {
     slo: slo.text,

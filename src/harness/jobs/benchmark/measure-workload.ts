@@ -39,7 +39,7 @@ import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { statedCluster } from '../../measure/setup/options/your-cluster.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { CleanupError } from '../../../common/platform/interrupt.ts';
-import { LostGeneratorError, type Searched, type SearchKneeOptions } from './knee-run.ts';
+import { endedAtMiss, LostGeneratorError, type Searched, type SearchKneeOptions } from './knee-run.ts';
 import { INTERRUPTED } from '../../results/run/faults.ts';
 import { type LoadArguments } from './load-setup.ts';
 import { withShortBaseline } from './short-baseline.ts';
@@ -217,17 +217,20 @@ function withBurstCredits(run: Run, { spec }: Load): Run {
 }
 
 /** Returns the trials so far as a partial run if an interrupt, a lost generator or a fault of the volume caused `error`, and otherwise throws it. */
-function keepSearch({ searched, target }: Attempt, error: unknown, signal: AbortSignal): Run {
+export function keepSearch({ searched, target }: Attempt, error: unknown, signal: AbortSignal): Run {
   const fault = searched && !signal.aborted && error instanceof OperationError ? volumeFault(target) : undefined;
   const stopReason = signal.aborted
     ? INTERRUPTED
     : (fault?.message ?? (error instanceof LostGeneratorError && error.message));
   if (searched === undefined || !stopReason) throw error;
-  if (searched.partial) return searched;
+  const own = searched.warnings ?? [];
+  const isLeftoverNew = error instanceof CleanupError && !own.some(({ text }) => text === error.message);
+  const leftover = isLeftoverNew ? [{ code: 'keys-left', text: error.message }] : [];
+  if (searched.partial && !endedAtMiss(searched)) return { ...searched, warnings: [...own, ...leftover] };
   const warnings = [
     ...(fault ? [{ code: fault.warningCode, text: fault.message }] : []),
-    ...(searched.warnings ?? []),
-    ...(error instanceof CleanupError ? [{ code: 'keys-left', text: error.message }] : []),
+    ...own.filter(({ code }) => code !== 'cut-short'),
+    ...leftover,
   ];
   return stoppedRun({ ...searched, warnings }, stopReason);
 }

@@ -98,8 +98,13 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
       note: `The disk behind this model failed its probe: ${text}.${verdict === 'fail' ? '' : ' To evaluate that disk for this workload, probe it with --profile.'}`,
     };
   },
-  'search-miss': ({ verdict }, { knee }) => {
+  'search-miss': ({ verdict }, { knee, profile }) => {
     const { factor, miss } = knee!.finding!;
+    if (knee!.maxRatePerS === null && (verdict !== 'fail' || !profile.ratePerS)) {
+      const row = { name: 'Capacity', value: 'not found', limit: 'a rate must meet the SLO' };
+      const note = `No tested rate passed: ${miss}.`;
+      return { row, note, text: note };
+    }
     if (verdict === 'fail') {
       const note = `The workload is over the measured capacity. A trial at ${formatNumber(factor)}× its request rate failed: ${miss}.`;
       const row = {

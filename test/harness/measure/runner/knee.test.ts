@@ -4,6 +4,8 @@ import { findKnee, type Trial, formatTrial } from '../../../../src/harness/jobs/
 import { canKeepKeys } from '../../../../src/harness/measure/runner/kept-keys.ts';
 import { parseSlo } from '../../../../src/harness/workload/slo.ts';
 import { KneeSchema } from '../../../../src/harness/results/run/knee.ts';
+import { runResult } from '../../../../src/harness/rules/run/run.result.ts';
+import { loaded } from '../../rules/loaded.ts';
 import { emptyOperationStats } from '../../../support/run-builder.ts';
 import { latencyFromDurations } from '../../../../src/harness/results/histogram.ts';
 import { loadProfile, loadProfiles } from '../../../../src/harness/workload/profiles/load.ts';
@@ -176,6 +178,21 @@ describe('a search that starts from a burst', () => {
     expect(await search(server(60), 0.6)).not.toHaveProperty('finding');
   });
 
+  it.each([
+    [false, 'fail'],
+    [true, 'inconclusive'],
+  ])('lets no waiting clients pass after every rate missed (lower bound: %s)', async (isLowerBound, verdict) => {
+    const trial = async (scale) => {
+      const result = await server(0)(scale);
+      return { ...result, miss: { ...result.miss, isLowerBound } };
+    };
+    const loadShare = (low, high) => Math.max(1, low) / Math.max(1, high);
+    const options = { ...steady(), hasNormalRate: false, firstScale: 4, loadShare, trial };
+    const knee = await findKnee({ slo: parseSlo('p99<50ms'), ...options });
+    const run = runResult(loaded({ knee, profile: { ratePerS: undefined } }));
+    expect([run.verdict, run.reasons[0].text]).toEqual([verdict, expect.stringContaining('No tested rate passed')]);
+  });
+
   it('names the cause of a clear overload, and not the host that tipped a close miss', async () => {
     const trial = async (scale, kind) => {
       const result = await server(1_520)(scale);
@@ -190,8 +207,19 @@ describe('a search that starts from a burst', () => {
     expect(await search(trial)).toMatchObject({ bottleneck: 'peer-rtt', headroom: { isLowerBound: false } });
   });
 
-  it('gives a lower bound if the overload passes', async () => {
-    const { headroom } = await search((scale, kind) => server(kind === 'overload' ? 1e9 : 1_520)(scale));
+  it('fails no workload for a first miss, because a lower rate may pass', async () => {
+    const verdicts = [];
+    const onTrial = ({ soFar }) => verdicts.push(soFar.finding?.verdict);
+    const options = { ...steady(), hasNormalRate: false, firstScale: 10, trial: server(800), onTrial };
+    await findKnee({ slo: parseSlo('p99<50ms'), ...options });
+    expect([verdicts[0], verdicts.at(-1)]).toEqual(['inconclusive', undefined]);
+  });
+
+  it.each([false, true])('gives a lower bound if the overload passes (close misses: %s)', async (isClose) => {
+    const { headroom } = await search(async (scale, kind) => {
+      const result = await server(kind === 'overload' ? 1e9 : 1_520)(scale);
+      return { ...result, miss: result.miss && { ...result.miss, isClose } };
+    });
     expect(headroom).toMatchObject({ limit: 'unconfirmed', isLowerBound: true });
   });
 });

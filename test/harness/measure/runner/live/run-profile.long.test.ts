@@ -15,7 +15,7 @@ import { withKeptKeys } from '../../../../../src/harness/measure/runner/kept-key
 import { withSlo } from '../../../../../src/harness/measure/runner/objective.ts';
 import { loadProfiles } from '../../../../../src/harness/workload/profiles/load.ts';
 import { parseSlo } from '../../../../../src/harness/workload/slo.ts';
-import { runTrial } from '../../../../../src/harness/jobs/benchmark/knee-run.ts';
+import { runTrial, searchKnee } from '../../../../../src/harness/jobs/benchmark/knee-run.ts';
 import { runProfile } from '../../../../../src/harness/measure/runner/run-profile.ts';
 import { compactHistory } from '../../../../../src/harness/measure/runner/compact-history.ts';
 import { connectControl, type ControlClient } from '../../../../../src/harness/measure/cluster/control/index.ts';
@@ -287,6 +287,24 @@ describeWithPeers(['etcd'], 'running a workload against a real etcd (runProfile)
         expect([before.length, await created()]).toEqual([20, before]);
       });
       expect((await read()).count).toBe(0);
+    });
+
+    it('keeps a scheduled trial instead of the burst after an interrupt, and leaves no key', async () => {
+      const interrupt = new AbortController();
+      let kept;
+      const search = searchKnee({
+        ...trial,
+        target,
+        profile: loadProfiles(['mixed-read-write'], { parameters: { keys: '20', clients: '1' } })[0],
+        prefix: '/stopped',
+        slo: parseSlo('p99<10s'),
+        signal: interrupt.signal,
+        onSoFar: (run) => (kept = run),
+        onTrial: () => interrupt.abort(),
+      });
+      await expect(search).rejects.toThrow(/abort|interrupt/i);
+      expect(kept.schedule?.plannedPerS).toBe(kept.knee.points[0].ratePerS);
+      expect((await control.range({ key: '/stopped/', rangeEnd: '/stopped0' })).count).toBe(0);
     });
 
     it('ends the search with an error if it fills the database', async () => {
