@@ -1,23 +1,26 @@
 /**
  * Builds real etcds, for tests that compare the bundled server with them, etcd's own load tool, and the HTTP/2 conformance suite:
  *
- *     npm run peers [-- VERSION|load-tool|h2spec...]
+ *     npm run peers [-- VERSION|load-tool|h2spec|REGRESSED...]
  *
+ * REGRESSED is a name in regressed.mjs.
  * The result is in dist/peers/. Needs Go and access to a Go module proxy. What exists already is skipped, and what was
  * built before is copied from etcdmark-peers/ in the user's cache directory.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash, randomUUID } from 'node:crypto';
-import { copyFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { copyFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, URL } from 'node:url';
 import { isVersion, PEERS_FOLDER, VERSIONS } from './peers.mjs';
+import { REGRESSED, REGRESSED_VERSION } from './regressed.mjs';
 
 const MAIN = fileURLToPath(new URL('main.go', import.meta.url));
 const CACHE = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'etcdmark-peers');
 /** The programs and the Go packages that they are built from. etcd itself is main.go. */
 const PROGRAMS = { etcd: '.', etcdctl: 'go.etcd.io/etcd/etcdctl/v3', etcdutl: 'go.etcd.io/etcd/etcdutl/v3' };
+const SERVER = 'go.etcd.io/etcd/server/v3';
 const MODULES = ['server', 'etcdctl', 'etcdutl'].map((name) => `go.etcd.io/etcd/${name}/v3`);
 
 /** The module and the programs of each tool. The load tool works with every version of the server. */
@@ -31,34 +34,42 @@ const TOOLS = new Map([
     ],
   ],
 ]);
+const NAMED = new Map([
+  ...TOOLS,
+  ...[...REGRESSED].map(([name, patch]) => [name, [modulesOf(REGRESSED_VERSION), { etcd: '.' }, patch]]),
+]);
 
 const asked = process.argv.slice(2);
 const wanted = asked.length > 0 ? asked : [...VERSIONS, ...TOOLS.keys()];
-const wrong = wanted.find((name) => !TOOLS.has(name) && !isVersion(name));
+const wrong = wanted.find((name) => !NAMED.has(name) && !isVersion(name));
 if (wrong !== undefined)
-  fail(`'${wrong}' is neither a version of etcd, such as ${VERSIONS[0]}, nor ${[...TOOLS.keys()].join(' or ')}`);
+  fail(`'${wrong}' is neither a version of etcd, such as ${VERSIONS[0]}, nor one of ${[...NAMED.keys()].join(', ')}`);
 for (const name of wanted) {
-  const [modules, programs] = TOOLS.get(name) ?? [MODULES.map((module) => `${module}@v${name}`), PROGRAMS];
+  const parts = NAMED.get(name) ?? [modulesOf(name), PROGRAMS];
   const folder = join(PEERS_FOLDER, name);
   const title = TOOLS.has(name) ? name : `etcd ${name}`;
   if (!existsSync(folder)) {
-    const recipe = JSON.stringify([modules, programs, readFileSync(MAIN, 'utf8'), process.platform, process.arch]);
+    const recipe = JSON.stringify([...parts, readFileSync(MAIN, 'utf8'), process.platform, process.arch]);
     const cached = join(CACHE, `${name}-${createHash('sha256').update(recipe).digest('hex').slice(0, 12)}`);
     if (existsSync(cached)) copyWhole(cached, folder);
     else {
-      build(title, modules, programs, folder);
+      build(title, parts, folder);
       keep(folder, cached);
     }
   }
   console.log(`${title}: ${folder}`);
 }
 
-function build(title, modules, programs, folder) {
+function modulesOf(version) {
+  return MODULES.map((module) => `${module}@v${version}`);
+}
+
+function build(title, [modules, programs, patch], folder) {
   const work = mkdtempSync(join(tmpdir(), 'etcdmark-peer-'));
   const go = (...args) =>
     execFileSync('go', args, {
       cwd: work,
-      stdio: ['ignore', 'ignore', 'pipe'],
+      stdio: ['ignore', 'pipe', 'pipe'],
       encoding: 'utf8',
       // The build is faster without debug information, and with less garbage collection in the compiler.
       env: { ...process.env, GOFLAGS: '-mod=mod -ldflags=-w', GOGC: '400' },
@@ -68,6 +79,10 @@ function build(title, modules, programs, folder) {
     copyFileSync(MAIN, join(work, 'main.go'));
     go('mod', 'init', 'peer');
     go('get', ...modules);
+    if (patch !== undefined) {
+      copyPatched(JSON.parse(go('mod', 'download', '-json', SERVER)).Dir, join(work, 'server'), patch);
+      go('mod', 'edit', `-replace=${SERVER}=./server`);
+    }
     for (const [program, from] of Object.entries(programs)) go('build', '-o', join('built', program), from);
     copyWhole(join(work, 'built'), folder);
   } catch (error) {
@@ -76,6 +91,17 @@ function build(title, modules, programs, folder) {
   }
   rmSync(work, { recursive: true, force: true });
   if (problem !== undefined) fail(`cannot build ${title}: ${problem}`);
+}
+
+function copyPatched(from, to, { file, edits }) {
+  // The module cache is read-only.
+  execFileSync('cp', ['-R', '--no-preserve=mode', from, to]);
+  let text = readFileSync(join(to, file), 'utf8');
+  for (const [before, after] of edits) {
+    if (text.split(before).length !== 2) throw new Error(`${file} does not contain "${before}" exactly once`);
+    text = text.replace(before, after);
+  }
+  writeFileSync(join(to, file), text);
 }
 
 /** The cache only saves time, so one that cannot be written is no error. */

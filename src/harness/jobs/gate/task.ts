@@ -179,7 +179,9 @@ async function prepareGate(
     return () => Promise.resolve(skipGate({ ...comparison, notes, smallQuota }, sides, args, context));
   for (const text of mismatches) context.progress.note(text);
   assertSpace(parsed, plan);
-  const generators = args.generators ?? chooseGeneratorCount(plan.scenarios.map(({ profile }) => profile));
+  // A built-in scenario gets the same generators with --profile as in the default gate.
+  const { scenarios } = args.profile.some(isBuiltInScenario) ? replan([]) : plan;
+  const generators = args.generators ?? chooseGeneratorCount(scenarios.map(({ profile }) => profile));
   assertOpenFileLimit(generators);
   const running: CheckedCluster[] = [];
   const ready = async (name: Side): Promise<TargetSpec> => {

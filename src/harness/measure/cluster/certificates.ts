@@ -6,6 +6,7 @@ import type { TlsOptions } from './control/index.ts';
 export interface MemberTls {
   readonly flags: readonly string[];
   readonly client: TlsOptions;
+  readonly peer: TlsOptions;
 }
 
 /** A restored backup may have authentication enabled, in which case etcd uses the common name as the user name. */
@@ -18,7 +19,7 @@ const VALID_DAYS = 365;
 export async function makeCertificates(dir: string, wallMs: number): Promise<MemberTls> {
   // Imported only if needed, because loading the library takes 80 ms.
   const { selfSignedCertificate } = await import('../../../common/wire/transport/self-signed.ts');
-  const make = (purpose: 'client' | 'peer'): MemberTls => {
+  const make = (purpose: 'client' | 'peer'): Omit<MemberTls, 'peer'> => {
     const { cert, key } = selfSignedCertificate({
       hosts: ['127.0.0.1'],
       clientName: purpose === 'client' ? USER : purpose,
@@ -41,5 +42,5 @@ export async function makeCertificates(dir: string, wallMs: number): Promise<Mem
     };
   };
   const [clientTls, peerTls] = [make('client'), make('peer')];
-  return { flags: [...clientTls.flags, ...peerTls.flags], client: clientTls.client };
+  return { flags: [...clientTls.flags, ...peerTls.flags], client: clientTls.client, peer: peerTls.client };
 }

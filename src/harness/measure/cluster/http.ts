@@ -1,5 +1,5 @@
 /** The plain HTTP endpoints on a member's client port: /health, /version and /metrics. */
-import { type Agent, type ClientRequest, request as httpRequest } from 'node:http';
+import { type Agent, type ClientRequest, type IncomingHttpHeaders, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { MIB } from '../../../common/base/byte-units.ts';
 import type { Clock } from '../../../common/base/clock.ts';
@@ -103,12 +103,19 @@ export function describeHttpError(error: unknown, url: string, timeoutMs: number
 /** Larger than any /metrics response of etcd. */
 const MAX_RESPONSE_BYTES = 16 * MIB;
 
-interface HttpResponse<Body = string> {
+interface HttpResponse {
   readonly status: number;
-  readonly body: Body;
+  readonly body: string;
+}
+
+interface RawResponse {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
 }
 
 interface GetOptions {
+  readonly method?: 'GET' | 'POST';
   readonly agent?: Agent | false;
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
@@ -120,18 +127,18 @@ export function usesTls(url: string): boolean {
   return /^(https|unixs):/.test(url);
 }
 
-/** Creates a GET request; call `end` to send it. Without an `agent`, the request uses a new connection. */
+/** Creates a request; call `end` to send it. Without an `agent`, the request uses a new connection. */
 export function getRequest(
   url: string,
   timeoutMs: number,
   { tls, signal }: HttpAccess,
-  { agent = false, headers = {} }: GetOptions = {},
+  { method = 'GET', agent = false, headers = {} }: GetOptions = {},
 ): ClientRequest {
   const timeout = AbortSignal.timeout(timeoutMs);
   const [, socketPath, path] = SOCKET_URL.exec(url) ?? [];
   const target = socketPath === undefined ? url : `${usesTls(url) ? 'https' : 'http'}://localhost${path}`;
   const abort = signal === undefined ? timeout : AbortSignal.any([timeout, signal]);
-  const options = { agent, headers, socketPath, signal: abort };
+  const options = { method, agent, headers, socketPath, signal: abort };
   if (!usesTls(url)) return httpRequest(target, options);
   const { ca, cert, key, insecureSkipVerify } = tls ?? {};
   return httpsRequest(target, { ...options, ca, cert, key, rejectUnauthorized: insecureSkipVerify !== true });
@@ -143,10 +150,22 @@ export async function httpGet(...args: Parameters<typeof getRequest>): Promise<H
   return { status, body: body.toString('utf8') };
 }
 
-export function httpGetBytes(...args: Parameters<typeof getRequest>): Promise<HttpResponse<Buffer>> {
-  const [url] = args;
+export function httpGetBytes(...args: Parameters<typeof getRequest>): Promise<RawResponse> {
+  return send(args[0], getRequest(...args));
+}
+
+export function httpPost(
+  url: string,
+  body: Buffer,
+  timeoutMs: number,
+  access: HttpAccess,
+  headers: GetOptions['headers'],
+): Promise<RawResponse> {
+  return send(url, getRequest(url, timeoutMs, access, { method: 'POST', headers }), body);
+}
+
+function send(url: string, request: ClientRequest, body?: Buffer): Promise<RawResponse> {
   return new Promise((resolve, reject) => {
-    const request = getRequest(...args);
     request.once('error', reject);
     request.once('response', (response) => {
       const parts: Buffer[] = [];
@@ -159,8 +178,8 @@ export function httpGetBytes(...args: Parameters<typeof getRequest>): Promise<Ht
         }
       });
       response.once('error', reject);
-      response.once('end', () => resolve({ status: response.statusCode ?? 0, body: Buffer.concat(parts) }));
+      response.once('end', () => resolve({ status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(parts) }));
     });
-    request.end();
+    request.end(body);
   });
 }

@@ -25,6 +25,7 @@ import { makeAuth } from './auth.ts';
 import { makeCertificates } from './certificates.ts';
 import { startLinks, type Links } from './links.ts';
 import { startWatchdog } from './watchdog.ts';
+import { electWhile, START_TERM } from './election.ts';
 import { admit } from './admission.ts';
 
 export type PrepareMember = (member: {
@@ -130,7 +131,12 @@ export async function spawnCluster(program: Server, spec: StartedSpec, options: 
       members.push(member);
       member.start();
     }
-    await Promise.all(members.map(awaitReady));
+    const awaitCluster = (term: bigint): Promise<unknown> => {
+      const ready = Promise.all(members.map(awaitReady));
+      if (spec.kind !== 'etcd' || !spec.electsAtOnce) return ready;
+      return electWhile(ready, { members: plans, term, peerTls: certificates?.peer, clock });
+    };
+    await awaitCluster(START_TERM.new);
     const version = await fetchVersion(members[0]!.clientUrl, readyTimeoutMs, { tls, signal });
     const endpoints = members.map((member) => new URL(member.clientUrl).host);
     const connection = { endpoints, signal, ...(tls && { tls }) };
@@ -146,7 +152,7 @@ export async function spawnCluster(program: Server, spec: StartedSpec, options: 
       members,
       settings: parseMemberSettings(flags, version),
       faults: createFaultInjector(members, awaitReady, () => stopped !== undefined),
-      data: createDataControl(directories, members, awaitReady, setUp, options),
+      data: createDataControl(directories, members, awaitCluster, setUp, options),
       failure: () => {
         const failed = members.find((member) => member.failure !== undefined)?.failure;
         return failed === undefined
@@ -279,7 +285,7 @@ function createFaultInjector(
 function createDataControl(
   directories: readonly TempDirectory[],
   members: readonly MemberProcess[],
-  awaitReady: (member: MemberProcess) => Promise<void>,
+  awaitCluster: (term: bigint) => Promise<unknown>,
   setUp: () => Promise<void>,
   { clock, signal }: ReadyOptions,
 ): MemberData {
@@ -288,10 +294,10 @@ function createDataControl(
     members.map(({ name }) => ({ parent, name, path: join(parent.directory, name) })),
   );
   const copyPath = (path: string): string => `${path}-copy`;
-  const start = async (launcher?: readonly string[]): Promise<number> => {
+  const start = async (term: bigint, launcher?: readonly string[]): Promise<number> => {
     const startMs = clock.nowMs();
     for (const member of members) member.start(launcher);
-    await Promise.all(members.map(awaitReady));
+    await awaitCluster(term);
     return startMs;
   };
   const restartWithData = async (fromCopy: boolean, launcher?: readonly string[]): Promise<number> => {
@@ -301,17 +307,19 @@ function createDataControl(
       mkdirSync(path, { mode: 0o700 });
       if (fromCopy) await copyData(copyPath(path), path, signal);
     }
-    const startMs = await start(launcher);
+    const startMs = await start(fromCopy ? START_TERM.saved : START_TERM.new, launcher);
     if (!fromCopy) await setUp();
     return startMs;
   };
   return {
     addFlags: (flags) => members.forEach((member) => member.moreArgs.push(...flags)),
     save: async () => {
-      await Promise.all(members.map((member) => member.terminate()));
+      // The first member stops last, so that its log is the longest and it can be elected again.
+      await Promise.all(members.slice(1).map((member) => member.terminate()));
+      await members[0]!.terminate();
       for (const { path } of entries) await copyData(path, copyPath(path), signal);
       isSaved = true;
-      return start();
+      return start(START_TERM.saved);
     },
     reset: () => restartWithData(isSaved),
     clear: (launcher) => restartWithData(false, launcher),

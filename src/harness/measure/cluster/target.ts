@@ -35,6 +35,8 @@ export type StartedSpec =
       readonly kind: 'etcd';
       /** The path of the etcd binary, or its name in PATH. */
       readonly binary: string;
+      /** Makes the first member the leader without waiting for an election timeout, whenever all members start. */
+      readonly electsAtOnce?: boolean;
     });
 
 /** Describes the target to start or to connect to. */

@@ -58,6 +58,13 @@ export interface Slice extends SliceRequests {
 /** Called when a slice's workload has ended. The watches stay open, and the audit waits, until this resolves. */
 export type Observer = () => Promise<void>;
 
+/** How a slice's requests are sent. */
+export interface Routing {
+  readonly streamsLists?: boolean;
+  /** The role of the one member that gets all requests. By default, they are spread over all members. */
+  readonly via?: 'leader' | 'follower' | undefined;
+}
+
 /** The target cannot serve the workload, because it has exited or rejects requests. */
 export class TargetFailure extends OperationError {}
 
@@ -226,14 +233,15 @@ export class SliceTarget {
     profile: Profile,
     seed: number,
     signal: AbortSignal,
-    streamsLists = false,
+    { streamsLists = false, via }: Routing = {},
   ): Promise<(startMs: number, observer?: Observer) => Promise<Slice>> {
     const { target, control } = this;
     const keys = this.stored.get(profile.objects) ?? this.newKeys();
     // Writes to an external cluster cannot be rolled back, so its preload cannot be reused.
     const isUsedUp = target.data === undefined && mayWrite(profile) && this.stored.delete(profile.objects);
     const before = await this.attempt(loads, async () => {
-      await loads.prepare(target, control, profile, seed, keys, streamsLists);
+      const endpoints = via === undefined ? target.endpoints : [await this.findEndpoint(via)];
+      await loads.prepare({ ...target, endpoints }, control, profile, seed, keys, streamsLists);
       return this.connection.readCounters('before the load');
     });
     return (startMs, observer) =>
@@ -261,6 +269,12 @@ export class SliceTarget {
           ...audit,
         };
       });
+  }
+
+  private async findEndpoint(role: NonNullable<Routing['via']>): Promise<string> {
+    const { members, endpoints } = this.target;
+    const leader = await findLeader(this.target, this.control);
+    return endpoints[members.findIndex((member) => (member === leader) === (role === 'leader'))]!;
   }
 
   /** Compacts at `atMs`, stops the workload when the compaction finishes, and resolves with the compaction's duration. */

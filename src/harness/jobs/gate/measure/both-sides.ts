@@ -26,6 +26,7 @@ import {
   TargetFailure,
   timeMaintenance,
   type Observer,
+  type Routing,
   type Slice,
   type SliceLoads,
   type MaintenanceTimes,
@@ -89,6 +90,8 @@ export class SideLog {
   readonly faults: SideFault[] = [];
   /** Members that expose no disk metrics. */
   readonly membersWithoutMetrics = new Set<string>();
+  /** Why gate/production runs without its fsync delay. */
+  whyUndelayed: string | undefined;
 }
 
 /** Called before a workload runs. Returns a function that starts observing the side at the workload's start time. */
@@ -152,10 +155,10 @@ export class BothSides {
     loads: SliceLoads,
     profile: Profile,
     seed: number,
-    streamsLists = false,
+    routing: Routing = {},
   ): Promise<(startMs: number, observer?: Observer) => Promise<Slice>> {
     const send = await this.attributeFailure(side, () =>
-      this.of(side).prepare(loads, profile, seed, this.options.signal, streamsLists),
+      this.of(side).prepare(loads, profile, seed, this.options.signal, routing),
     );
     return (startMs, observer) => this.attributeFailure(side, () => send(startMs, observer));
   }
@@ -232,7 +235,8 @@ export class BothSides {
   }
 
   private start(side: Side): Promise<Target> {
-    const { [side]: spec, plan, clock, signal } = this.options;
+    const { [side]: given, plan, clock, signal } = this.options;
+    const spec = given.kind === 'etcd' ? { ...given, electsAtOnce: true } : given;
     const maintenanceTimes = this.maintenanceTimes[side];
     if (!plan.backup || !maintenanceTimes || spec.kind === 'endpoints') return startTarget(spec, { clock, signal });
     const profiles = plan.scenarios.map(({ profile }) => profile);

@@ -29,9 +29,10 @@ export function coverageNotes(
     .filter(({ obstacle, action }) => obstacle === 'generator' && action === 'fail')
     .map(({ metric }) => scenarioOf.get(metric));
   const subjects: CoverageItem[] = [
-    ...plan.scenarios.map((each) => ({
-      text: each.subject,
-      includes: (key: MetricName) => !limited.includes(each) && key !== 'startMs' && scenarioOf.get(key) === each,
+    ...[...Map.groupBy(plan.scenarios, ({ subject }) => subject)].map(([text, parts]) => ({
+      text,
+      includes: (key: MetricName) =>
+        key !== 'startMs' && parts.some((part) => !limited.includes(part) && scenarioOf.get(key) === part),
     })),
     ...clusterCoverageItems(plan, measured),
     { text: 'CPU time', includes: isCpuTime },

@@ -94,6 +94,16 @@ export const DEFAULT_EXTRACTORS: ReadonlyMap<string, MetricExtractor> = new Map<
     }),
   ],
   [
+    'gate/production',
+    (slice) => ({
+      leaderWriteP50Ms: p50(slice, 'update pods'),
+      followerWriteP50Ms: p50(slice, 'update nodes'),
+      followerReadP50Ms: p50(slice, 'get pods'),
+      concurrentWriteP50Ms: p50(slice, 'put'),
+      concurrentReadP50Ms: p50(slice, 'range'),
+    }),
+  ],
+  [
     'gate/replication',
     (slice) => ({
       clusterPeerBytesPerWrite: per(slice.use.peerBytes, slice.total.completed),

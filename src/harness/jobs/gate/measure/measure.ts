@@ -134,6 +134,7 @@ class Gate {
     }));
     const leftOut = [
       ...plan.leftOut,
+      ...(log.whyUndelayed === undefined ? [] : [`the fsync latency of a production disk (${log.whyUndelayed})`]),
       ...[...log.membersWithoutMetrics].map((member) => `the disk of ${member} (no metrics)`),
     ];
     return {

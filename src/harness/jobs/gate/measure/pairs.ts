@@ -9,6 +9,7 @@ import { SLICE_START_AFTER_MS, SliceLoads, type Observer, type Slice } from '../
 import { asClusters, BothSides, type ObserverFactory, type SideLog, type SideOptions } from './both-sides.ts';
 import { dropIncomparable, DISK_HISTOGRAMS, slowestMember, type MetricValues } from './figures.ts';
 import type { PairTimes } from './narrower.ts';
+import { ProductionClusters } from './production.ts';
 import { PROFILER_FLAG } from './profiler.ts';
 import { measuresDisk, type Scenario } from './scenarios.ts';
 import { groupByProcess } from './schedule.ts';
@@ -34,14 +35,16 @@ export class PairRunner {
   private readonly sides: BothSides;
   /** Open only while they are measured, because the heartbeats of six members would disturb the other scenarios. */
   private readonly clusters: BothSides;
+  private readonly production: ProductionClusters | undefined;
   /** Whether both sides support RangeStream. Undefined until a scenario needs to know. */
   private canStream: boolean | undefined;
-  private readonly onAbort = (): void => [...this.loads, this.sides, this.clusters].forEach((part) => part.interrupt());
+  private readonly onAbort = (): void => [...this.loads, this.sides, this.clusters, this.production].forEach((part) => part?.interrupt());
 
   constructor(options: PairOptions, log: SideLog) {
     this.options = options;
     this.sides = new BothSides(options, log);
     this.clusters = new BothSides(asClusters(options), log);
+    if (options.plan.scenarios.some(({ isDelayed }) => isDelayed)) this.production = new ProductionClusters(options, log);
     const { clock, generators: workers } = options;
     this.loads = [new SliceLoads(clock, { workers }), new SliceLoads(clock, { workers })];
     options.signal.addEventListener('abort', this.onAbort);
@@ -52,7 +55,12 @@ export class PairRunner {
     this.options.signal.removeEventListener('abort', this.onAbort);
     await Promise.all(this.loads.map((loads) => loads.quit()));
     await this.sides.close();
+    await this.closeClusters();
+  }
+
+  private async closeClusters(): Promise<void> {
     await this.clusters.close();
+    await this.production?.close();
   }
 
   /**
@@ -60,14 +68,13 @@ export class PairRunner {
    * lifetime, for example because of memory layout. Reusing them would make that difference look like a regression.
    */
   measure(scenarios: readonly Scenario[], seed: number, withFailover: boolean): Promise<Pair> {
-    return this.measureGroups(scenarios, seed, withFailover).finally(() => this.clusters.close());
+    return this.measureGroups(scenarios, seed, withFailover).finally(() => this.closeClusters());
   }
 
   private async measureGroups(scenarios: readonly Scenario[], seed: number, withFailover: boolean): Promise<Pair> {
     const { times } = this;
     const { clock, random, plan } = this.options;
     const order = random.below(2) === 0 ? SIDES : SIDES.toReversed();
-    this.sides.order = this.clusters.order = order;
     const loads = random.below(2) === 0 ? this.loads : this.loads.toReversed();
     const figures: Record<Side, Record<MetricName, number>> = { baseline: {}, candidate: {} };
     const hasRunningSide = SIDES.some((side) => this.options[side].kind === 'endpoints');
@@ -86,8 +93,9 @@ export class PairRunner {
     let diskMs: number | undefined;
     for (const group of groupByProcess(scenarios)) {
       const first = group[0]!;
-      const sides = this.sidesFor(first);
+      this.sidesFor(first).order = order;
       const startMs = await this.start(first);
+      const sides = this.sidesFor(first);
       if (!hasRunningSide) for (const side of SIDES) keep(side, first, { startMs: startMs?.[side] });
       const dir = sides.sharedDirectory();
       if (dir !== undefined) diskMs ??= await measureFsyncMs(clock, dir);
@@ -140,15 +148,16 @@ export class PairRunner {
     );
   }
 
-  private sidesFor({ isOnClusters }: Scenario): BothSides {
+  private sidesFor({ isOnClusters, isDelayed }: Scenario): BothSides {
+    if (isDelayed) return this.production!.sides;
     return isOnClusters ? this.clusters : this.sides;
   }
 
   /** Brings both sides into the scenario's initial state. New clusters are in that state already. */
   private async start(scenario: Scenario): Promise<Record<Side, number | undefined> | undefined> {
     const sides = this.sidesFor(scenario);
-    await this.clusters.close();
-    await sides.open();
+    await this.closeClusters();
+    await (scenario.isDelayed ? this.production! : sides).open();
     return scenario.isOnClusters ? undefined : sides.each((side) => this.restart(sides, side, scenario));
   }
 
@@ -190,11 +199,11 @@ export class PairRunner {
   ): Promise<Record<Side, Slice>> {
     const sides = this.sidesFor(scenario);
     const { clock, signal } = this.options;
-    const { profile, launcher } = scenario;
+    const { profile, launcher, via } = scenario;
     const streamsLists = await this.streamsLists(scenario);
     const start = await sides.each((side) => {
       const own = takesTurns(profile) && launcher === undefined ? splitIntoTurns(profile, side === order[0]) : profile;
-      return sides.prepare(side, loads[SIDES.indexOf(side)]!, own, seed, streamsLists);
+      return sides.prepare(side, loads[SIDES.indexOf(side)]!, own, seed, { streamsLists, via });
     });
     const send = async (side: Side, nowMs: number): Promise<Slice> => {
       const startMs = nowMs + SLICE_START_AFTER_MS;

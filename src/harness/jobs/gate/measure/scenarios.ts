@@ -3,7 +3,7 @@ import { UsageError } from '../../../../common/base/errors.ts';
 import type { Backup } from '../../../measure/backup/for-workload.ts';
 import type { TargetSpec } from '../../../measure/cluster/index.ts';
 import { BUDGET_S, DEFAULT_BUDGET_S, planRounds } from '../rules/rounds.ts';
-import { hasCompaction, hasLargePreload, loadProfile, mayWrite } from '../../../measure/runner/index.ts';
+import { hasCompaction, hasLargePreload, loadProfile, mayWrite, type Routing } from '../../../measure/runner/index.ts';
 import { isCompactor, type Profile } from '../../../workload/index.ts';
 import {
   DEFAULT_EXTRACTORS,
@@ -35,6 +35,9 @@ export interface Scenario {
   readonly isOnFresh?: boolean;
   /** Whether the scenario runs on two new clusters of at least three members, instead of the sides as they were given. */
   readonly isOnClusters?: boolean;
+  /** Whether those clusters have the fsync latency and peer RTT of production. */
+  readonly isDelayed?: boolean;
+  readonly via?: Routing['via'];
   /** A command prefix that pins both sides to the same CPU. They are then loaded simultaneously instead of in turns. */
   readonly launcher?: readonly string[] | undefined;
   /**
@@ -87,7 +90,8 @@ const WRITERS = 'gate/many-writers';
 const READS = 'gate/reads';
 const WATCHES = 'gate/watches';
 const COMPACTION = 'gate/compaction';
-const REPLICATION = 'gate/replication';
+const PRODUCTION = 'gate/production';
+const CLUSTER_SCENARIOS = [PRODUCTION, 'gate/replication'];
 
 export const CLUSTER_PROFILE = 'gate/cluster';
 /** The smallest cluster that survives a member failure, and the usual size for a control plane. */
@@ -148,7 +152,7 @@ function planPairs(request: GateRequest, sides: readonly TargetSpec[]): Omit<Gat
   const mayFill = !hasRunningSide || request.allowFill;
   const { databaseBytes = mayFill ? DEFAULT_DATABASE_BYTES : 0 } = request;
   const findSkipReason = ({ name, profile }: Scenario): string | undefined => {
-    if (name === REPLICATION) return findClusterObstacle(sides);
+    if (CLUSTER_SCENARIOS.includes(name)) return findClusterObstacle(sides);
     if (name === LAGGING && hasRunningSide) return 'slow watchers would stall writes on a running cluster';
     if (hasLargePreload(profile) && !mayFill) return 'a running cluster needs --allow-fill';
     if (!hasCompaction(profile)) return undefined;
@@ -161,11 +165,12 @@ function planPairs(request: GateRequest, sides: readonly TargetSpec[]): Omit<Gat
   for (const [name, scenario] of collectScenarios(request)) {
     const obstacle = findSkipReason(scenario);
     const wantsData = request.backup ? request.profile.includes(name) : request.databaseBytes !== undefined;
-    const isOnClusters = name === REPLICATION && obstacle === undefined;
+    const isOnClusters = CLUSTER_SCENARIOS.includes(name) && obstacle === undefined;
     const isOnFresh = name === LAGGING || isOnClusters;
     if (!hasRunningSide && (isOnFresh || (EMPTY_DATABASE_SCENARIOS.includes(name) && !wantsData))) {
       const subject = `${scenario.subject} (empty database)`;
-      scenarios.push({ ...scenario, subject, isOnEmpty: true, isOnFresh, isOnClusters });
+      const onEmpty = { ...scenario, subject, isOnEmpty: true, isOnFresh, isOnClusters };
+      scenarios.push(...(name === PRODUCTION ? splitByRole(onEmpty) : [onEmpty]));
     } else if (obstacle === undefined) {
       // Begin a new group after the reads. Each extra pair of a scenario repeats the earlier ones in its group, and the reads would triple that time.
       const followsReads = !hasRunningSide && scenarios.at(-1)?.name === READS;
@@ -228,6 +233,22 @@ function splitBySource({ name, profile, figuresOf }: Scenario): Scenario[] {
     figuresOf,
     ...(source.name === STREAMED_SOURCE && STREAMED),
   }));
+}
+
+const LEADER_SOURCE = 'leader-writes';
+
+/** A request to a follower also passes through the leader, so it shows a regression in either. */
+function splitByRole({ profile, ...scenario }: Scenario): Scenario[] {
+  return profile.sources.map((source, i) => {
+    const objects = Object.entries(profile.objects).filter(([name]) => 'object' in source && name === source.object);
+    return {
+      ...scenario,
+      profile: { ...profile, objects: Object.fromEntries(objects), sources: [source] },
+      isOnFresh: i === 0,
+      isDelayed: true,
+      via: source.name === LEADER_SOURCE ? 'leader' : 'follower',
+    };
+  });
 }
 
 /** Assumed: enough for a few hundred writes. */

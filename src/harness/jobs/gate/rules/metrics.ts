@@ -55,8 +55,8 @@ export const METRICS = {
   slowWriteShare: tail('Slow writes', { dependsOnDisk: true }),
   maxRatePerS: cost('Max write throughput', 0.05, { margin: 0.2, better: 'higher', dependsOnDisk: true, unit: 'perS' }),
   failoverMs: cost('Failover time', 0.25, { dependsOnDisk: true, action: 'off' }),
-  // Even a single member waits for a random part of its election timeout of one second.
-  startMs: cost('Start time', 0.5, { dependsOnDisk: true, floor: 1_000 }),
+  // A starting member is polled every 50 ms.
+  startMs: cost('Start time', 0.5, { dependsOnDisk: true, floor: 250 }),
   readP50Ms: cost('Read latency p50', 0.25),
   slowReadShare: tail('Slow reads'),
   serializableReadP50Ms: cost('Serializable read p50', 0.25),
@@ -87,6 +87,12 @@ export const METRICS = {
   cpuMsPerRead: cost('CPU time per read', 0.25),
   peakMemoryBytes: cost('Peak memory', 0.2, { unit: 'bytes' }),
   laggingWriteMeanMs: cost('Write with slow watches', 1, { dependsOnDisk: true }),
+  // With the delays of gate/production, one more fsync or round trip adds at least 20% to a single client's request.
+  leaderWriteP50Ms: cost('Write via leader p50', 0.1, { dependsOnDisk: true }),
+  followerWriteP50Ms: cost('Write via follower p50', 0.1, { dependsOnDisk: true }),
+  followerReadP50Ms: cost('Read via follower p50', 0.1),
+  concurrentWriteP50Ms: cost('Write p50, 16 clients', 0.15, { dependsOnDisk: true }),
+  concurrentReadP50Ms: cost('Read p50, 16 clients', 0.25, { dependsOnDisk: true }),
   // Batching varies under saturation, and six members share the host, so these two are wider than those of one member.
   clusterPeerBytesPerWrite: cost('Peer bytes under load', 0.2, { unit: 'bytes' }),
   clusterRatePerS: cost('Cluster max throughput', 0.2, { better: 'higher', dependsOnDisk: true, unit: 'perS' }),
