@@ -1,4 +1,29 @@
 # A GitLab CI/CD component: fails if a candidate etcd regresses against a baseline. Both are benchmarked on the same runner.
+#
+# Three parallel jobs measure every default metric in less than half the time:
+#
+#   .gate: &gate
+#     etcdmark: https://gitlab.example.com/GROUP/etcdmark.git
+#     ref: FULL_COMMIT_SHA
+#     config: cluster/etcd.yaml
+#     rules: upgrade
+#     time-budget: 3m
+#   include:
+#     - component: $CI_SERVER_FQDN/GROUP/etcdmark/gate@FULL_COMMIT_SHA
+#       inputs:
+#         <<: *gate
+#         job-name: etcdmark-gate-1
+#         profiles: gate/reads, gate/watches, gate/compaction, gate/production
+#     - component: $CI_SERVER_FQDN/GROUP/etcdmark/gate@FULL_COMMIT_SHA
+#       inputs:
+#         <<: *gate
+#         job-name: etcdmark-gate-2
+#         profiles: gate/one-writer, gate/many-writers, gate/many-readers, gate/lagging-watches, gate/replication
+#     - component: $CI_SERVER_FQDN/GROUP/etcdmark/gate@FULL_COMMIT_SHA
+#       inputs:
+#         <<: *gate
+#         job-name: etcdmark-gate-3
+#         profiles: gate/cluster
 spec:
   inputs:
     etcdmark:

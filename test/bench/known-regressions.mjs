@@ -1,6 +1,7 @@
-// Runs gates between releases of etcd that are known to differ, and prints whether each difference was found.
+// Runs gates between builds of etcd that are known to differ, and prints whether each difference was found.
 //
 //   npm run peers -- 3.5.15 3.5.16 3.5.19 3.5.35 3.6.5 3.6.16 3.7.2 3.7.3
+//   npm run peers -- 3.6.18 late-send no-pipelining second-read-index
 //   npm run bench -- known-regressions [CASE...] [--gates N] [--keep FOLDER] [--narrow]
 //
 // A gate has no option but its sides, and takes up to eight minutes. With --narrow it runs only the profile of the difference.
@@ -12,9 +13,13 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { PEERS_FOLDER } from '../peers/peers.mjs';
+import { REGRESSED_VERSION } from '../peers/regressed.mjs';
 
 const COMPACTION = { metrics: ['compactionMeanMs', 'compactionP99Ms'], profile: 'gate/compaction', source: 19406 };
 const LAGGING = { metrics: ['peakMemoryBytes'], profile: 'gate/lagging-watches', source: 21355 };
+const regressed = (name, ...metrics) => ({
+  [name]: { sides: [REGRESSED_VERSION, name], metrics, profile: 'gate/production' },
+});
 /** `source`: an issue or pull request of etcd-io/etcd. */
 const CASES = {
   compaction: { sides: ['3.5.15', '3.5.16'], ...COMPACTION },
@@ -34,6 +39,9 @@ const CASES = {
   memory: { sides: ['3.6.16', '3.5.35'], metrics: ['memoryBytes'], profile: 'gate/reads', source: 15408 },
   lagging: { sides: ['3.5.35', '3.6.5'], ...LAGGING },
   'lagging-fixed': { sides: ['3.5.35', '3.6.16'], ...LAGGING, isFixed: true },
+  ...regressed('late-send', 'leaderWriteP50Ms', 'followerWriteP50Ms'),
+  ...regressed('no-pipelining', 'concurrentWriteP50Ms', 'followerWriteP50Ms', 'leaderWriteP50Ms'),
+  ...regressed('second-read-index', 'followerReadP50Ms', 'concurrentReadP50Ms'),
 };
 
 const { values, positionals } = parseArgs({
@@ -69,7 +77,7 @@ function gate({ sides, profile }) {
 }
 
 const row = (...cells) =>
-  console.log(`| ${cells.map((cell, i) => cell.padEnd([16, 16, 6, 24, 40, 11][i])).join(' | ')} |`);
+  console.log(`| ${cells.map((cell, i) => cell.padEnd([17, 27, 6, 24, 40, 11][i])).join(' | ')} |`);
 row('case', 'releases', 'etcd', 'gate', 'metric', 'as expected');
 for (const name of names) {
   const { sides, metrics, source, isFixed = false } = CASES[name];
@@ -85,7 +93,7 @@ for (const name of names) {
     row(
       name,
       sides.join(' to '),
-      `#${source}`,
+      source === undefined ? '' : `#${source}`,
       `${result.verdict} after ${Math.round(result.durationS)} s`,
       figure,
       isExpected ? 'yes' : 'NO',

@@ -1,6 +1,7 @@
 /**
  * Elects the first member of a starting etcd cluster without waiting for its election timer, and without changing its flags. The
- * member gets the Raft message with which a leader hands over its role. The bundled server needs none, because it campaigns at once.
+ * member gets the Raft message with which a leader hands over its role.
+ * The bundled server campaigns by itself if its cluster is new or has one member.
  *
  * Source: etcd's rafthttp/http.go, and MsgTimeoutNow in etcd-io/raft.
  */

@@ -35,6 +35,7 @@ describe('the benchmark scenarios that a regression gate selects', () => {
     [{ ...naming('gate/lagging-watches'), allowFill: true }, 'stall writes'],
     [naming('gate/cluster'), 'must start its own members'],
     [naming('gate/replication'), 'must start its own members'],
+    [naming('gate/production'), 'must start its own members'],
     [naming('leader-loss'), 'cannot run the action "kill-leader"'],
   ])('reject an unsafe or unsupported profile on a running cluster (%#)', (wishes, message) => {
     expect(() => planGate({ ...WISHES, ...wishes }, RUNNING)).toThrow(message);
@@ -45,7 +46,7 @@ describe('the benchmark scenarios that a regression gate selects', () => {
       groupByProcess(planGate({ ...WISHES, ...wishes }, STARTED).scenarios).map((group) => [
         ...new Set(group.map(({ profile }) => profile.name)),
       ]);
-    const onEmpty = [['one-writer', 'many-writers', 'many-readers'], ['lagging-watches'], ['replication']];
+    const onEmpty = [['one-writer', 'many-writers', 'many-readers'], ['lagging-watches'], ['production'], ['replication']];
     expect(groups({})).toEqual([['reads', 'watches', 'compaction'], ...onEmpty]);
     expect(groups({ loads: [loadProfile('event-flood')] })).toEqual([
       ['event-flood', 'reads'],
@@ -65,22 +66,22 @@ describe('the benchmark scenarios that a regression gate selects', () => {
     expect(covered).toContain('The database was not prefilled.');
   });
 
-  it('start clusters only for gate/replication, and skip it if members cannot share a flag', () => {
-    const onClusters = ({ scenarios }: GatePlan) => scenarios.filter((one) => one.isOnClusters).map(({ name }) => name);
-    expect(onClusters(planGate(WISHES, STARTED))).toEqual(['gate/replication']);
+  it('start clusters only for gate/production and gate/replication, and skip those if members cannot share a flag', () => {
+    const onClusters = ({ scenarios }: GatePlan) => new Set(scenarios.filter((one) => one.isOnClusters).map(({ name }) => name));
+    expect(onClusters(planGate(WISHES, STARTED))).toEqual(new Set(['gate/production', 'gate/replication']));
     const plan = planGate(WISHES, sidesOf('etcd', 'etcd --listen-metrics-urls=http://127.0.0.1:2381'));
-    expect(names(plan)).not.toContain('replication');
+    expect(onClusters(plan).size).toBe(0);
     expect(plan.leftOut[0]).toContain('three members cannot share');
   });
 
   it('run the write workloads on an empty database, unless a database size is given', () => {
-    const onEmpty = (databaseBytes?: number): string[] =>
+    const onEmpty = (databaseBytes?: number): string[] => [...new Set(
       planGate({ ...WISHES, databaseBytes }, STARTED)
         .scenarios.filter(({ isOnEmpty }) => isOnEmpty)
-        .map(({ profile }) => profile.name);
+        .map(({ profile }) => profile.name))];
     expect([onEmpty(), onEmpty(2 ** 30)]).toEqual([
-      ['one-writer', 'many-writers', 'many-readers', 'lagging-watches', 'replication'],
-      ['lagging-watches', 'replication'],
+      ['one-writer', 'many-writers', 'many-readers', 'lagging-watches', 'production', 'replication'],
+      ['lagging-watches', 'production', 'replication'],
     ]);
   });
 

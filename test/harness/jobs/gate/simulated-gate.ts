@@ -12,7 +12,7 @@ import type { Pair } from '../../../../src/harness/results/gate.ts';
 import { hasCompaction } from '../../../../src/harness/measure/runner/index.ts';
 import { measuredMs } from '../../../../src/harness/workload/index.ts';
 
-/** Gates of etcd 3.6 against itself on two CPUs. gate/replication was recorded in gates of its own. */
+/** Gates of etcd 3.6 against itself on two CPUs. gate/replication and gate/production were recorded in gates of their own. */
 const RECORDINGS = JSON.parse(
   readFileSync(new URL('../../../golden/gate/noise.json', import.meta.url), 'utf8'),
 ) as Record<string, { results: { metric: string; profile?: string }[]; pairs: Pair[]; rounds: Pair[] }[]>;
@@ -50,13 +50,17 @@ const STAGES = new Map([DEFAULT_BUDGET_S, 1_800, 7_200].map((budgetS) => [budget
 /** The recorded etcd has no RangeStream. */
 const SCENARIOS = planFor(DEFAULT_BUDGET_S).scenarios.filter(({ streaming }) => streaming !== 'required');
 
-/** A gate splits gate/reads by source. Its other metrics come from the paged lists. */
-const READ_SOURCES: Readonly<Record<string, string>> = {
+/** A gate splits gate/reads and gate/production by source. Their other metrics come from the first source. */
+const SOURCES: Readonly<Record<string, string>> = {
   keysOnlyP50Ms: 'keys-only-lists',
   countP50Ms: 'count-only-lists',
   readP50Ms: 'reads',
   slowReadShare: 'reads',
   serializableReadP50Ms: 'serializable-reads',
+  followerWriteP50Ms: 'follower-writes',
+  followerReadP50Ms: 'follower-reads',
+  concurrentWriteP50Ms: 'concurrent-clients',
+  concurrentReadP50Ms: 'concurrent-clients',
 };
 
 function findScenario(metric: string, profile: string | undefined): Scenario | undefined {
@@ -64,7 +68,7 @@ function findScenario(metric: string, profile: string | undefined): Scenario | u
   // The costs of a write come from the pinned run of gate/many-writers.
   if (profile === 'gate/many-writers') return named.at(metric === 'maxRatePerS' ? 0 : -1);
   if (metric === 'slowWatchShare') return named.at(-1);
-  return named.find((one) => one.profile.sources[0]!.name === READ_SOURCES[metric]) ?? named[0];
+  return named.find((one) => one.profile.sources[0]!.name === SOURCES[metric]) ?? named[0];
 }
 
 /** A recorded pair, with its sides swapped at random. */

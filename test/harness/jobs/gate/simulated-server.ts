@@ -21,7 +21,7 @@ const perRequest = (request: string): Causes => ({
   allocatedBytes: `allocatedBytesPer${request}`,
 });
 
-/** By profile name. The reads profile runs one source at a time, so it is listed by source name. */
+/** By profile name, or by source name for the profiles that run one source at a time. */
 const SCENARIOS: Readonly<Record<string, { classes: Causes; values?: Causes }>> = {
   'paged-lists': { classes: { 'list pods': 'listP50Ms' }, values: { ...perRequest('Page'), rss: 'memoryBytes' } },
   'keys-only-lists': { classes: { 'list-keys pods': 'keysOnlyP50Ms' } },
@@ -62,6 +62,10 @@ const SCENARIOS: Readonly<Record<string, { classes: Causes; values?: Causes }>> 
     classes: { 'update pods': '' },
     values: { peakRss: 'peakMemoryBytes', mean: 'laggingWriteMeanMs' },
   },
+  'leader-writes': { classes: { 'update pods': 'leaderWriteP50Ms' } },
+  'follower-writes': { classes: { 'update nodes': 'followerWriteP50Ms' } },
+  'follower-reads': { classes: { 'get pods': 'followerReadP50Ms' } },
+  'concurrent-clients': { classes: { put: 'concurrentWriteP50Ms', range: 'concurrentReadP50Ms' } },
   replication: {
     classes: { 'update pods': '' },
     values: { peerBytes: 'clusterPeerBytesPerWrite', rate: 'clusterRatePerS' },
@@ -160,7 +164,7 @@ export class SimulatedServer {
   }
 
   private sliceOf(profile: Profile): Slice {
-    const { classes, values = {} } = SCENARIOS[profile.name === 'reads' ? profile.sources[0]!.name : profile.name]!;
+    const { classes, values = {} } = SCENARIOS[['reads', 'production'].includes(profile.name) ? profile.sources[0]!.name : profile.name]!;
     const value = (name: string, healthy: number): number => this.cost(values[name], healthy);
     const durationMs = measuredMs(profile);
     const count = values['rate'] ? (DUTY_CYCLE * 10 * durationMs) / value('rate', 1) : REQUESTS;

@@ -1,0 +1,53 @@
+/** One pair of gate/production, with real members. A delay is a lower bound of a latency on any host. */
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import type { GateDocument } from '../../../../src/harness/results/gate.ts';
+import { runCli } from '../../../support/cli.ts';
+import { describeWithPeers, peerPath } from '../../../support/peers.ts';
+
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'etcdmark-production-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+async function gate(baseline: string, candidate: string, ...flags: string[]) {
+  const folder = newFolder();
+  const sides = [`--baseline=${baseline} data-root=${folder}`, `--candidate=${candidate} data-root=${folder}`];
+  const argv = ['gate', ...sides, '--profile=gate/production', '--time-budget=1s', '--json', ...flags];
+  const { stdout, stderr } = await runCli(argv);
+  expect(stdout, stderr).not.toBe('');
+  expect(readdirSync(folder)).toEqual([]);
+  const { pairs, notes } = JSON.parse(stdout) as GateDocument;
+  return { sides: [pairs[0]!.baseline, pairs[0]!.candidate], notes: notes.join(' ') };
+}
+
+const UNDELAYED = /Not covered: .*the fsync latency of a production disk \((.*?)\)/;
+
+describeWithPeers(['etcd', 'strace'], 'gate/production', () => {
+  it('waits for an fsync and a round trip through the leader, and for two round trips through a follower', async () => {
+    const { sides, notes } = await gate(peerPath('etcd'), peerPath('etcd'));
+    expect(notes).not.toMatch(UNDELAYED);
+    for (const side of sides) {
+      expect(side['leaderWriteP50Ms']).toBeGreaterThan(4);
+      for (const metric of ['followerWriteP50Ms', 'concurrentWriteP50Ms']) expect(side[metric]).toBeGreaterThan(6);
+      for (const metric of ['followerReadP50Ms', 'concurrentReadP50Ms']) expect(side[metric]).toBeGreaterThan(4);
+    }
+  });
+
+  it('keeps the user’s RTT, and says that fsyncs were not delayed if one side cannot be traced', async () => {
+    const script = join(newFolder(), 'untraceable');
+    const check = `grep -q '^TracerPid:.0$' /proc/self/status || exit 1`;
+    writeFileSync(script, `#!/bin/sh\n${check}\nexec "${peerPath('etcd')}" "$@"\n`, { mode: 0o755 });
+    const { sides, notes } = await gate(peerPath('etcd'), script, '--link-rtt-ms=10');
+    expect(notes).toMatch(UNDELAYED);
+    for (const side of sides) expect(side['followerReadP50Ms']).toBeGreaterThan(20);
+  });
+
+  it('delays no fsync if only one side is the bundled server', async () => {
+    const { notes } = await gate(peerPath('etcd'), 'bundled');
+    expect(UNDELAYED.exec(notes)?.[1]).toContain('different delays');
+  });
+});
