@@ -178,7 +178,9 @@ function send(url: string, request: ClientRequest, body?: Buffer): Promise<RawRe
         }
       });
       response.once('error', reject);
-      response.once('end', () => resolve({ status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(parts) }));
+      response.once('end', () =>
+        resolve({ status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(parts) }),
+      );
     });
     request.end(body);
   });

@@ -32,7 +32,8 @@ export {
   SliceTarget,
   TargetFailure,
   type Slice,
-  type Observer, type Routing,
+  type Observer,
+  type Routing,
 } from './slices.ts';
 export { type CheckedCluster, checkRunningCluster, chooseRunPrefix, detectKubernetesData } from './safety.ts';
 export {

@@ -10,7 +10,9 @@ const read = (file: string): string => readFileSync(new URL(`../../../../${file}
 type Inputs = Record<string, string>;
 
 function gitHubJobs(): Inputs[] {
-  const { strategy, steps } = parse(/### Three parallel jobs[^]*?```yaml\n([^]*?)```/.exec(read('docs/gate-in-ci.md'))![1]!).jobs.gate;
+  const { strategy, steps } = parse(
+    /### Three parallel jobs[^]*?```yaml\n([^]*?)```/.exec(read('docs/gate-in-ci.md'))![1]!,
+  ).jobs.gate;
   const inputs: Inputs = steps.at(-1).with;
   return strategy.matrix.profiles.map((entry: string) => ({
     ...inputs,
@@ -19,12 +21,20 @@ function gitHubJobs(): Inputs[] {
 }
 
 function gitLabJobs(): Inputs[] {
-  const recipe = read('templates/gate.yml').match(/(?<=^# {3}).*/gm)!.join('\n');
+  const recipe = read('templates/gate.yml')
+    .match(/(?<=^# {3}).*/gm)!
+    .join('\n');
   return parse(recipe, { merge: true }).include.map(({ inputs }: { inputs: Inputs }) => inputs);
 }
 
 const SIDE = parseSide('etcd', '--baseline', {});
-const REQUEST = { loads: [], databaseBytes: undefined, allowFill: false, allowCompaction: false, launcher: ['taskset'] };
+const REQUEST = {
+  loads: [],
+  databaseBytes: undefined,
+  allowFill: false,
+  allowCompaction: false,
+  launcher: ['taskset'],
+};
 
 /** Everything that decides what a plan measures: each group of scenarios with its data, and the rounds. */
 function workOf({ scenarios, databaseBytes, stage }: GatePlan): object[] {

@@ -46,7 +46,12 @@ describe('the benchmark scenarios that a regression gate selects', () => {
       groupByProcess(planGate({ ...WISHES, ...wishes }, STARTED).scenarios).map((group) => [
         ...new Set(group.map(({ profile }) => profile.name)),
       ]);
-    const onEmpty = [['one-writer', 'many-writers', 'many-readers'], ['lagging-watches'], ['production'], ['replication']];
+    const onEmpty = [
+      ['one-writer', 'many-writers', 'many-readers'],
+      ['lagging-watches'],
+      ['production'],
+      ['replication'],
+    ];
     expect(groups({})).toEqual([['reads', 'watches', 'compaction'], ...onEmpty]);
     expect(groups({ loads: [loadProfile('event-flood')] })).toEqual([
       ['event-flood', 'reads'],
@@ -67,7 +72,8 @@ describe('the benchmark scenarios that a regression gate selects', () => {
   });
 
   it('start clusters only for gate/production and gate/replication, and skip those if members cannot share a flag', () => {
-    const onClusters = ({ scenarios }: GatePlan) => new Set(scenarios.filter((one) => one.isOnClusters).map(({ name }) => name));
+    const onClusters = ({ scenarios }: GatePlan) =>
+      new Set(scenarios.filter((one) => one.isOnClusters).map(({ name }) => name));
     expect(onClusters(planGate(WISHES, STARTED))).toEqual(new Set(['gate/production', 'gate/replication']));
     const plan = planGate(WISHES, sidesOf('etcd', 'etcd --listen-metrics-urls=http://127.0.0.1:2381'));
     expect(onClusters(plan).size).toBe(0);
@@ -75,10 +81,13 @@ describe('the benchmark scenarios that a regression gate selects', () => {
   });
 
   it('run the write workloads on an empty database, unless a database size is given', () => {
-    const onEmpty = (databaseBytes?: number): string[] => [...new Set(
-      planGate({ ...WISHES, databaseBytes }, STARTED)
-        .scenarios.filter(({ isOnEmpty }) => isOnEmpty)
-        .map(({ profile }) => profile.name))];
+    const onEmpty = (databaseBytes?: number): string[] => [
+      ...new Set(
+        planGate({ ...WISHES, databaseBytes }, STARTED)
+          .scenarios.filter(({ isOnEmpty }) => isOnEmpty)
+          .map(({ profile }) => profile.name),
+      ),
+    ];
     expect([onEmpty(), onEmpty(2 ** 30)]).toEqual([
       ['one-writer', 'many-writers', 'many-readers', 'lagging-watches', 'production', 'replication'],
       ['lagging-watches', 'production', 'replication'],

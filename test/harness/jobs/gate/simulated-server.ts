@@ -164,7 +164,8 @@ export class SimulatedServer {
   }
 
   private sliceOf(profile: Profile): Slice {
-    const { classes, values = {} } = SCENARIOS[['reads', 'production'].includes(profile.name) ? profile.sources[0]!.name : profile.name]!;
+    const { classes, values = {} } =
+      SCENARIOS[['reads', 'production'].includes(profile.name) ? profile.sources[0]!.name : profile.name]!;
     const value = (name: string, healthy: number): number => this.cost(values[name], healthy);
     const durationMs = measuredMs(profile);
     const count = values['rate'] ? (DUTY_CYCLE * 10 * durationMs) / value('rate', 1) : REQUESTS;

@@ -38,13 +38,15 @@ export class PairRunner {
   private readonly production: ProductionClusters | undefined;
   /** Whether both sides support RangeStream. Undefined until a scenario needs to know. */
   private canStream: boolean | undefined;
-  private readonly onAbort = (): void => [...this.loads, this.sides, this.clusters, this.production].forEach((part) => part?.interrupt());
+  private readonly onAbort = (): void =>
+    [...this.loads, this.sides, this.clusters, this.production].forEach((part) => part?.interrupt());
 
   constructor(options: PairOptions, log: SideLog) {
     this.options = options;
     this.sides = new BothSides(options, log);
     this.clusters = new BothSides(asClusters(options), log);
-    if (options.plan.scenarios.some(({ isDelayed }) => isDelayed)) this.production = new ProductionClusters(options, log);
+    if (options.plan.scenarios.some(({ isDelayed }) => isDelayed))
+      this.production = new ProductionClusters(options, log);
     const { clock, generators: workers } = options;
     this.loads = [new SliceLoads(clock, { workers }), new SliceLoads(clock, { workers })];
     options.signal.addEventListener('abort', this.onAbort);
