@@ -41,7 +41,7 @@ describeWithPeers(['etcd', 'strace'], 'gate/production', () => {
     const script = join(newFolder(), 'untraceable');
     const check = `grep -q '^TracerPid:.0$' /proc/self/status || exit 1`;
     writeFileSync(script, `#!/bin/sh\n${check}\nexec "${peerPath('etcd')}" "$@"\n`, { mode: 0o755 });
-    const { sides, notes } = await gate(peerPath('etcd'), script, '--link-rtt-ms=10');
+    const { sides, notes } = await gate(`${peerPath('etcd')} members=3`, `${script} members=3`, '--link-rtt-ms=10');
     expect(notes).toMatch(UNDELAYED);
     for (const side of sides) expect(side['followerReadP50Ms']).toBeGreaterThan(20);
   });
