@@ -33,6 +33,7 @@ export {
   TargetFailure,
   type Slice,
   type Observer,
+  type Routing,
 } from './slices.ts';
 export { type CheckedCluster, checkRunningCluster, chooseRunPrefix, detectKubernetesData } from './safety.ts';
 export {
