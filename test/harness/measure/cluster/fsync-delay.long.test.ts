@@ -6,7 +6,8 @@ import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { findDiskModel, serializeModel } from '../../../../src/common/disk-models/index.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
-import { startTarget, whyNoFsyncDelay } from '../../../../src/harness/measure/cluster/index.ts';
+import { whyNoFsyncDelay } from '../../../../src/harness/measure/cluster/fsync-delay.ts';
+import { startTarget } from '../../../../src/harness/measure/cluster/index.ts';
 import { runCli } from '../../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 
