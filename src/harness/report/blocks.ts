@@ -64,8 +64,6 @@ export interface Figure {
   readonly note: string;
   /** Set only if the value was checked against a limit. */
   readonly verdict?: Verdict;
-  /** A setting that needs no change is not emphasized. */
-  readonly isUnchanged?: boolean;
 }
 
 /** The groups of checks, in the order in which they are shown. */
@@ -86,11 +84,31 @@ export function checkGroups(rows: RowsByGroup): CheckGroup[] {
   })).filter((group) => group.rows.length > 0);
 }
 
-/** Labeled values, with a note on what they assume. */
-export interface FigurePanel {
+export interface SettingRow {
+  readonly label: string;
+  readonly value: string;
+  /** How the value relates to the user's, such as `default` or `now 2 GiB`. May be empty. */
+  readonly state: string;
+  readonly evidence: string;
+}
+
+/** The recommended etcd settings. A terminal summary leaves out the flags and their note. */
+export interface SettingsTable {
+  readonly type: 'settings';
   readonly title: string;
-  readonly figures: readonly Figure[];
-  readonly note: string;
+  readonly rows: readonly SettingRow[];
+  readonly notes: readonly string[];
+  readonly flags: string;
+  readonly flagsNote: string;
+}
+
+export function settingValue({ value, state }: SettingRow): string {
+  return state ? `${value} (${state})` : value;
+}
+
+/** What follows the rows in every format. */
+export function belowSettings({ notes, flags, flagsNote }: SettingsTable): Block[] {
+  return flat([notes.map((text) => note(text)), paste(flags), note(flagsNote)]);
 }
 
 /** One row in the table of checks below the headline. */
@@ -169,14 +187,12 @@ export interface AnswerBlock {
   readonly checks?: readonly CheckRow[];
   /** Replaces `checks` when the rows have several subjects. */
   readonly groups?: readonly CheckGroup[];
-  /** The main settings. HTML shows them beside the checks, and an overlong summary in place of `settings`. */
-  readonly panel?: FigurePanel | undefined;
   /** Replaces `checks` in a plan. No summary shortens it. */
   readonly body?: readonly Block[];
   /** Replaces `checks` when rows have several values. */
   readonly comparison?: DataTable | undefined;
-  /** Recommended etcd settings. */
-  readonly settings?: readonly Block[];
+  /** HTML shows them beside the checks. */
+  readonly settings?: SettingsTable | undefined;
   /** Notes that do not fit a check row. */
   readonly notes?: readonly Item[];
   /** Next steps, a sentence or two each. */
@@ -192,7 +208,7 @@ export function headlineText({ text, detail }: Headline): string {
 
 /** An `AnswerBlock` as the renderers receive it, with omitted lists set to empty. */
 export type Answer = AnswerBlock & Required<Pick<AnswerBlock, keyof typeof EMPTY_LISTS>>;
-const EMPTY_LISTS = { body: [], figures: [], checks: [], groups: [], notes: [], next: [], settings: [] };
+const EMPTY_LISTS = { body: [], figures: [], checks: [], groups: [], notes: [], next: [] };
 
 export interface Section {
   readonly title: string;
@@ -205,6 +221,7 @@ export type Block = { readonly formats?: readonly Format[] } & (
   | ({ readonly type: 'answer' } & Answer)
   | ({ readonly type: 'section' } & Section)
   | ({ readonly type: 'table' } & DataTable)
+  | SettingsTable
   | ({ readonly type: 'needs' } & NeedsTable)
   | ({ readonly type: 'schedule' } & Schedule)
   | { readonly type: 'paragraph' | 'note' | 'line'; readonly text: string }
@@ -239,12 +256,6 @@ export const section = (title: string, ...blocks: Blocks[]): Blocks => ({
   title,
   blocks: flat(blocks),
 });
-
-/** A panel as one line of text, for a terminal. */
-export function panelSection({ title, figures, note }: FigurePanel): Blocks {
-  const values = figures.map(({ label, value }) => `${label} ${value}`).join(' · ');
-  return section(`${title} (more with --details)`, paragraph(values), paragraph(note));
-}
 
 /** A section that links and style rules can refer to. */
 export function sectionWithId(id: string, title: string, ...blocks: Blocks[]): Blocks {

@@ -39,7 +39,7 @@ export function adviseCapacity(context: AdviceInput): CapacityAdvice[] {
   return [adviseQuota(context, sizing), adviseRetention(sizing, context.run), snapshotCount(context, sizing)];
 }
 
-/** The quota that a probe checked the free space against, and the compaction that this quota assumes. */
+/** The quota that a probe checked the free space against, and the compaction and snapshot count that this space assumes. */
 export function adviseProbedCapacity(sizing: Sizing): CapacityAdvice[] {
   const quota: QuotaSetting = {
     id: 'quota-backend-bytes',
@@ -47,7 +47,13 @@ export function adviseProbedCapacity(sizing: Sizing): CapacityAdvice[] {
     because: [{ id: 'quota', sizing }],
     need: { id: 'quota', needed: sizing.quotaBytes, sizing },
   };
-  return sizing.autoCompaction ? [quota, adviseRetention(sizing)] : [quota];
+  const need = { id: 'wal', needed: sizing.snapshotCount, sizing } as const;
+  const count: CapacityAdvice = { id: 'snapshot-count', ...compareValues(null, need.needed), need, because: [need] };
+  return [
+    quota,
+    ...(sizing.autoCompaction ? [adviseRetention(sizing)] : []),
+    ...(sizing.replacedSnapshotCount ? [count] : []),
+  ];
 }
 
 /** Sizes a run whose objects are unknown, such as a partial run. Assumes Kubernetes. */

@@ -296,6 +296,12 @@ function minElectionTimeout(heartbeatMs: number, facts: TimeoutFacts, perStall: 
   return { ...need, needed: roundToHeartbeats(need.needed, heartbeatMs) };
 }
 
+/** The timeout that a stall needs, with the smaller margin if that is why `electionMs` was kept. */
+export function timeoutForStall(stallMs: number, { heartbeatMs, electionMs }: Timeouts): number {
+  const neededMs = electionPerStall.value * (heartbeatMs + stallMs);
+  return neededMs <= electionMs ? neededMs : keptElectionPerStall.value * (heartbeatMs + stallMs);
+}
+
 /** etcd rounds its election timeout down to whole heartbeats. Source: ElectionTicks in server/embed/config.go. */
 export function roundToHeartbeats(electionMs: number, heartbeatMs: number): number {
   return Math.min(roundUp(electionMs, heartbeatMs), heartbeatMs * Math.floor(electionMax.value / heartbeatMs));

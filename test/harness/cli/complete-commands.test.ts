@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { splitShellWords } from '../../../src/common/base/shell.ts';
 import { settingsFromEnvironment } from '../../../src/harness/measure/cluster/control/index.ts';
-import { verifyResultRow } from '../../../src/harness/report/settings/verify-row.ts';
+import { verifyText } from '../../../src/harness/report/settings/verify-text.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
 import { etcdctlCommand, etcdmarkCommand } from '../../../src/harness/results/commands.ts';
 import { commandTarget } from '../../../src/harness/measure/cluster/command-target.ts';
@@ -61,13 +61,13 @@ describe('a suggested command for a cluster', () => {
 
 describe('the suggested command for verifying recommended timeouts', () => {
   it('includes the result path, and --peer-rtt-ms if the result has no RTT', () => {
-    expect(verifyResultRow({ resultPath: 'my runs/1', peerRttMs: 250 })[1]).toMatch(
+    expect(verifyText({ resultPath: 'my runs/1', peerRttMs: 250 })[1]).toMatch(
       /: etcdmark advise 'my runs\/1' --verify --peer-rtt-ms 250$/,
     );
   });
 
   it('starts by saving the result as JSON if no result file exists yet', () => {
-    expect(verifyResultRow({}, 'etcdmark diagnose --log a.log --report a.html')[1]).toContain(
+    expect(verifyText({}, 'etcdmark diagnose --log a.log --report a.html')[1]).toContain(
       ': etcdmark diagnose --log a.log --json > etcdmark-diagnose.json; etcdmark advise etcdmark-diagnose.json --verify',
     );
   });

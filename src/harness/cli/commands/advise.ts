@@ -6,7 +6,7 @@ import { buildGrid, chooseAdvisedDisks } from '../../rules/disk-grid.ts';
 import { commonFindings } from '../../rules/findings.messages.ts';
 import { withAdvice } from '../../rules/run/run.result.ts';
 import { combineAdvice, buildSnippets, resolveRecommendations } from '../../report/settings/settings.ts';
-import { snippetText } from '../../report/settings/snippets.ts';
+import { flagsAndComments, snippetText } from '../../report/settings/snippets.ts';
 import { bundleAssessment, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';
 import { protectLiveEtcd } from '../../measure/setup/targets/live-etcd.ts';
@@ -84,10 +84,12 @@ export const adviseCommand = defineCommand({
     if (args.format !== undefined && !args.json) {
       const snippets = buildSnippets(combined);
       context.stdout.write(snippetText(snippets, args.format));
-      if (args.format === 'flags' && snippets.warning) context.stderr.write(`etcdmark: ${snippets.warning}\n`);
       // No setting can fix a failing disk, so append the finding as a comment.
       const fault = findings.find(({ code, severity }) => code.startsWith('disk-') && severity === 'critical');
-      if (fault !== undefined) context.stdout.write(`# ${`${fault.title}. ${fault.text}`.replace(/\s+/g, ' ')}\n`);
+      const faults = fault ? [`${fault.title}. ${fault.text}`.replace(/\s+/g, ' ')] : [];
+      if (args.format === 'flags')
+        for (const text of [...flagsAndComments(snippets).comments, ...faults]) context.stderr.write(`etcdmark: ${text}\n`);
+      else for (const text of faults) context.stdout.write(`# ${text}\n`);
     } else {
       await print(args.json ? advice : updated, args, context, source);
     }

@@ -1,6 +1,7 @@
 /** `etcdmark plan`: sizes etcd for a cluster and compares disks. */
 import { EXIT } from '../../../common/platform/process.ts';
-import { planSettingsText, settingsWarning } from '../../report/parts/plan-settings.ts';
+import { buildPlanSnippets, planSettingsText } from '../../report/parts/plan-settings.ts';
+import { flagsAndComments } from '../../report/settings/snippets.ts';
 import { renderPlanSummary } from '../../jobs/plan/report/plan-summary.ts';
 import { planTask } from '../../jobs/plan/task.ts';
 import { defineCommand, verdictExitCode } from '../command.ts';
@@ -26,8 +27,8 @@ export const planCommand = defineCommand({
     }
     if (args.format === undefined || args.json) await print(plan, args, context, detailOptions(args));
     else stdout.write(planSettingsText(plan, args.format));
-    const warning = args.format === 'flags' ? settingsWarning(plan) : undefined;
-    if (warning !== undefined) context.stderr.write(`etcdmark: ${warning}\n`);
+    const comments = args.format === 'flags' ? flagsAndComments(buildPlanSnippets(plan)).comments : [];
+    for (const comment of comments) context.stderr.write(`etcdmark: ${comment}\n`);
     if (output !== undefined) {
       await context.tryOutput(async () => {
         await saveReport(plan, { flag: '--output', path: output }, context);

@@ -34,6 +34,7 @@ import {
   profileWarnings,
 } from '../../workload/index.ts';
 import { commandLineFor, type TaskContext } from '../../measure/setup/context.ts';
+import { planDatabase } from '../plan/index.ts';
 import type { LoadSteps } from './load-steps.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { statedCluster } from '../../measure/setup/options/your-cluster.ts';
@@ -195,7 +196,7 @@ async function searchAndMeasure(
 }
 
 /** Adds the profile's warnings, and the sizing and advice for its cluster. */
-function withCapacity(run: Run, { spec, profile, described, planned, disk }: Load, args: LoadArguments): Run {
+export function withCapacity(run: Run, { spec, profile, described, planned, disk }: Load, args: LoadArguments): Run {
   // A shortened run represents the same workload, so apply only the rate scale.
   const scaled = fitProfile(profile, { rateScale: args.rateScale });
   const warnings = [
@@ -206,7 +207,7 @@ function withCapacity(run: Run, { spec, profile, described, planned, disk }: Loa
   ];
   const cluster = clusterField(statedCluster(args, [scaled]), run.server.walFsyncMs.p50);
   const objects = deriveObjects(scaled, { reachedPerS: run.total.ratePerS });
-  const capacity = capacityFacts({ ...run, ...cluster }, objects, planned ?? described);
+  const capacity = capacityFacts({ ...run, ...cluster }, objects, planned ?? described, planDatabase);
   const sizing = planned && spec.kind !== 'endpoints' ? planned : capacity.sizing;
   const probed = disk && { disk: withSizing(disk, sizing) };
   return withAdvice({ ...run, ...cluster, ...probed, warnings }, { ...capacity, sizing });

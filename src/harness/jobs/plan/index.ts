@@ -15,4 +15,4 @@ export { namedDisksChart, namedDisksTable } from './report/disks.ts';
 export { describePlan } from './report/report.ts';
 export { planForRuns } from './runs.ts';
 export type { Candidate } from './solve/disks/disks.ts';
-export { jobLoadOf } from './solve/growing-load.ts';
+export { jobLoadOf, planDatabase } from './solve/growing-load.ts';

@@ -2,10 +2,8 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { hasKnownRates, observeProfile } from '../../measure/capacity/sources/from-profile.ts';
-import { DEFAULT_HORIZON } from '../../rules/estimate/defaults.ts';
-import { withRetention } from '../../rules/estimate/sizing.ts';
 import type { Cluster } from '../../rules/estimate/cluster.ts';
-import { defaultSizing, growingLoad, type GrowingLoad, jobLoadOf } from './solve/growing-load.ts';
+import { sizeToday, growingLoad, type GrowingLoad, jobLoadOf } from './solve/growing-load.ts';
 import { plannedSize } from '../../rules/planning/chosen.ts';
 import { type DiskLoad, writeRatesWithBursts } from '../../rules/planning/load.ts';
 import { findNamedVolume } from './rules/named-volume.ts';
@@ -48,13 +46,14 @@ export function workloadFromPlan(plan: Plan): ProbedLoad {
   const needs = plannedNeeds(plan);
   const { order } = plannedSize(plan);
   const quotaBytes = minQuotaFor(order.sizing.peakBytes, { quotaBytes: equalizedQuota(order.sizing) ?? 0 });
+  const plannedDatabase = order.maintenance &&
+    plan.host && { ...order.maintenance.database, reserveBytes: plan.host.reserveBytes };
   return {
     plan: needs,
     namedVolume: findNamedVolume(plan),
     database: { sizeBytes: needs.databaseBytes, quotaBytes, isGiven: true },
-    ...(order.maintenance &&
-      plan.host && { plannedDatabase: { ...order.maintenance.database, reserveBytes: plan.host.reserveBytes } }),
-    sizing: order.sizing,
+    ...definedOf({ plannedDatabase }),
+    sizing: { ...order.sizing, ...definedOf({ plannedDatabase }) },
     cluster: plan.target
       ? { nodes: plan.target.nodes, pods: plan.target.pods, peerRttMs: plan.cluster?.peerRttMs }
       : (plan.cluster ?? {}),
@@ -62,7 +61,7 @@ export function workloadFromPlan(plan: Plan): ProbedLoad {
 }
 
 /**
- * Returns the sizing that `plan` gives for the same options, or undefined if they specify no size. A profile alone says nothing about the
+ * Returns the sizing that `plan` gives for the same options without growth, or undefined if they specify no size. A profile alone says nothing about the
  * size of the user's cluster.
  */
 export function describedSizing(args: ClusterArguments, profiles: readonly Profile[]): Sizing | undefined {
@@ -70,7 +69,7 @@ export function describedSizing(args: ClusterArguments, profiles: readonly Profi
   const hasSize = (args.nodes ?? args.pods) !== undefined;
   const lasting = set.length > 0 || (hasSize && profile.length > 0) ? sizeProfiles(profiles, databaseBytes) : undefined;
   if (lasting !== undefined) return lasting;
-  if (hasSize) return defaultSizing(clusterFromSize(args));
+  if (hasSize) return sizeToday(clusterFromSize(args));
   return databaseBytes ? sizeDatabase(databaseBytes, true) : undefined;
 }
 
@@ -79,7 +78,7 @@ function sizeProfiles(profiles: readonly Profile[], databaseBytes?: number): Siz
   const paced = profiles.filter(hasKnownRates);
   if (!paced.some(hasPacedWrites)) return undefined;
   return paced
-    .map((profile) => defaultSizing(clusterFromLoad(observeProfile(profile), databaseBytes)))
+    .map((profile) => sizeToday(clusterFromLoad(observeProfile(profile), databaseBytes)))
     .reduce((a, b) => combineSizings([a, b]));
 }
 
@@ -127,12 +126,8 @@ function selectWorkload(args: LoadDescription, profiles: readonly Profile[]): Pr
 
 /** The memory that a plan reserves for the most demanding profile. The probe's own database decides the maintenance times. */
 function plannedMemory(profiles: readonly Profile[], databaseBytes: number | undefined): ProbedLoad['plannedDatabase'] {
-  const [largest] = profiles
-    .filter((profile) => hasKnownRates(profile) && hasPacedWrites(profile))
-    .map((profile) => withRetention(clusterFromLoad(observeProfile(profile), databaseBytes), DEFAULT_HORIZON))
-    .map((cluster) => probedCluster(cluster).database())
-    .sort((a, b) => b.reserveBytes - a.reserveBytes);
-  return largest && { fileBytes: largest.fileBytes, reserveBytes: largest.reserveBytes };
+  const { fileBytes, reserveBytes = 0 } = sizeProfiles(profiles, databaseBytes)?.plannedDatabase ?? {};
+  return fileBytes === undefined ? undefined : { fileBytes, reserveBytes };
 }
 
 /** A probe does not know etcd's version, so its memory reservation assumes today's default snapshot count, and says so. */

@@ -11,6 +11,8 @@ import {
   MARKS,
   needsAsTable,
   type Schedule,
+  belowSettings,
+  settingValue,
 } from '../blocks.ts';
 import { escapeText } from '../html.ts';
 import { pasteable, printable, splitWords } from './characters.ts';
@@ -46,6 +48,11 @@ function blockText(block: Block, level: number): string {
     }
     case 'table':
       return tableText(block);
+    case 'settings': {
+      const rows = block.rows.map((row) => [row.label, settingValue(row), row.evidence]);
+      const table = tableText({ title: block.title, columns: ['Setting', 'Value', 'Evidence'], rows, words: true });
+      return paragraphs([table, blocksText(belowSettings(block), level)]);
+    }
     case 'needs':
       return tableText(needsAsTable(block));
     case 'schedule':
@@ -88,7 +95,7 @@ function answerText(block: Answer): string {
     blocksText(block.body, 0),
     blockText({ type: 'list', items: notes }, 0),
     ...next.map(escaped),
-    blocksText(block.settings, 0),
+    block.settings && blockText(block.settings, 0),
   ]);
 }
 

@@ -10,12 +10,13 @@ import {
   type CheckRow,
   type DataTable,
   type Figure,
-  type FigurePanel,
   type Item,
   type NeedRow,
   type NeedsTable,
   type Schedule,
   type Section,
+  type SettingsTable,
+  belowSettings,
   MARKS,
 } from '../blocks.ts';
 import { html, type Html, type HtmlValue, trusted } from '../html.ts';
@@ -122,6 +123,8 @@ async function blockHtml(block: Exclude<Block, { type: 'chart' }>, place: Render
       return sectionHtml(block, place);
     case 'table':
       return [block.title && html`<h4>${prose(block.title)}</h4>`, tableHtml(block, block.title ?? place.within)];
+    case 'settings':
+      return settingsHtml(block, place);
     case 'needs':
       return needsHtml(block);
     case 'schedule':
@@ -156,21 +159,19 @@ async function blockHtml(block: Exclude<Block, { type: 'chart' }>, place: Render
 
 async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const isFirst = unique('answer', place) === 'answer';
-  const { subject, verdict, text, detail, partial, second, startedAt, figures, panel, notes, next, settings } = block;
+  const { subject, verdict, text, detail, partial, second, startedAt, figures, notes, next, settings } = block;
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
   const headline = prose(text);
   const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
   const badge = block.badge ?? (verdict && { mark: verdict, word: MARKS[verdict].word });
   const chip = badge && html`<span aria-hidden="true">${MARKS[badge.mark].sign}</span> ${badge.word}`;
   const { comparison, body } = block;
-  const inner = { ...place, within: 'Settings' };
   const results = [
     checksHtml(block),
     body.length > 0 && html`<div class="plan">${await blocksHtml(body, { ...place, within: 'Summary' })}</div>`,
     comparison && (comparison.title ? titledTableHtml(comparison) : tableHtml(comparison)),
   ];
-  const settingsHtml = settings.length > 0 && html`<div class="settings">${await blocksHtml(settings, inner)}</div>`;
-  const overview = panel ? html`<div class="overview">${results}${figurePanelHtml(panel)}</div>` : results;
+  const overview = settings ? html`<div class="overview">${results}${await settingsHtml(settings, place)}</div>` : results;
   const figureTiles =
     figures.length > 0 &&
     html`<ul class="tiles">
@@ -183,7 +184,7 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     ${detail && html`<p class="second">${prose(detail)}</p>`}
     ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${figureTiles} ${overview}
     ${notes.length > 0 && listHtml(notes)} ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
-    ${settingsHtml} ${about && html`<p class="target">${prose(about)}</p>`}
+    ${about && html`<p class="target">${prose(about)}</p>`}
   </header>`;
 }
 
@@ -252,13 +253,28 @@ function scheduleHtml({ steps, total }: Schedule): Html {
   </ol>`;
 }
 
-function figurePanelHtml({ title, figures, note }: FigurePanel): Html {
-  return html`<div class="panel">
-    <p class="group">${prose(title)}</p>
-    <ul class="tiles">
-      ${figures.map(figureHtml)}
-    </ul>
-    ${note && html`<p class="note">${prose(note)}</p>`}
+async function settingsHtml(block: SettingsTable, place: RenderContext): Promise<Html> {
+  const rows = block.rows.map(
+    ({ label, value, state, evidence }) =>
+      html`<tr>
+        <th scope="row">${prose(label)}</th>
+        <td><b>${prose(value)}</b> ${state && html`<small>${prose(state)}</small>`}</td>
+        <td>${prose(evidence)}</td>
+      </tr>`,
+  );
+  return html`<div class="settings">
+    <p class="group">${prose(block.title)}</p>
+    <table>
+      <thead>
+        <tr>
+          ${['Setting', 'Value', 'Evidence'].map((column) => html`<th scope="col">${column}</th>`)}
+        </tr>
+      </thead>
+      <tbody>
+        ${rows}
+      </tbody>
+    </table>
+    ${await blocksHtml(belowSettings(block), place)}
   </div>`;
 }
 
@@ -292,10 +308,10 @@ function listHtml(items: readonly Item[]): Html {
   </ul>`;
 }
 
-function figureHtml({ label, value, note, verdict, isUnchanged }: Figure): Html {
+function figureHtml({ label, value, note, verdict }: Figure): Html {
   return html`<li>
     <span class="label">${prose(label)}</span>
-    <span class="${isUnchanged ? 'value unchanged' : 'value'}">${prose(value)} ${sign(verdict)}</span>
+    <span class="value">${prose(value)} ${sign(verdict)}</span>
     <span class="small">${prose(note)}</span>
   </li>`;
 }

@@ -12,10 +12,11 @@ import {
   toItem,
   type Mark,
   MARKS,
-  flat,
   needsAsTable,
   type Schedule,
-  panelSection,
+  type SettingsTable,
+  belowSettings,
+  settingValue,
 } from '../blocks.ts';
 import { displayWidth, pasteable, printable, splitWords, truncate } from './characters.ts';
 import { sum } from '../../base/stats/index.ts';
@@ -45,7 +46,7 @@ export function toText(
 ): string {
   const columns = Math.min(summary ? SUMMARY.width : WIDTHS.max, Math.max(WIDTHS.min, width));
   const options = { color, width: columns, isNarrow: width < PIPE_WIDTH };
-  const blocks = given.map((block) => withLongRowsAsNotes(block, options));
+  const blocks = given.map((block) => withLongRowsAsNotes(summary ? withoutFlags(block) : block, options));
   const maxItems = Math.max(0, ...blocks.map((block) => deferrableItems(block).length));
   // Sections, such as those of a failed gate, come after the summary and do not count toward its height.
   const lineCount = (all: readonly Block[]): number =>
@@ -61,10 +62,18 @@ export function toText(
   return `${blocksText(shown, options)}\n`;
 }
 
-/** An overlong summary gives up the reasons for its settings before it gives up any note. */
+function withoutFlags(block: Block): Block {
+  if (block.type !== 'answer' || block.settings === undefined) return block;
+  return { ...block, settings: { ...block.settings, flags: '', flagsNote: '' } };
+}
+
+/** An overlong summary gives up the evidence for its settings before it gives up any note. */
 function withBriefSettings(block: Block): Block {
-  if (block.type !== 'answer' || block.panel === undefined) return block;
-  return { ...block, settings: flat(panelSection(block.panel)) };
+  if (block.type !== 'answer' || block.settings === undefined) return block;
+  const { rows, notes } = block.settings;
+  const values = rows.map((row) => `${row.label} ${row.state === 'default' ? row.value : settingValue(row)}`);
+  const title = 'Recommended etcd settings (evidence with --details)';
+  return { ...block, settings: { ...block.settings, title, rows: [], notes: [values.join(' · '), ...notes] } };
 }
 
 /** Returns the items that an overlong summary may defer to --details. */
@@ -148,6 +157,8 @@ function renderLines(block: Block, options: Layout): string[] {
       return [paint('bold', printable(block.title), options), blocksText(block.blocks, options)];
     case 'table':
       return tableLines(block, options);
+    case 'settings':
+      return settingsLines(block, options);
     case 'needs':
       return tableLines(needsAsTable(block), options);
     case 'schedule':
@@ -178,6 +189,20 @@ function renderLines(block: Block, options: Layout): string[] {
     case 'chart':
       return [];
   }
+}
+
+/** A narrow terminal has the evidence below the value. */
+function settingsLines(block: SettingsTable, options: Layout): string[] {
+  const labelWidth = Math.max(0, ...block.rows.map(({ label }) => label.length));
+  const heads = block.rows.map((row) => `  ${padded(row.label, labelWidth)}${GAP}${settingValue(row)}`);
+  const column = Math.max(0, ...heads.map(displayWidth)) + GAP.length;
+  const rows = block.rows.map(({ evidence }, i) =>
+    options.width < SUMMARY.width
+      ? `${heads[i]}\n    ${hanging(evidence, 4, options)}`
+      : padded(heads[i]!, column) + hanging(evidence, column, options),
+  );
+  const below = belowSettings(block).flatMap((part) => renderLines(part, options));
+  return [paint('bold', wrap(block.title, options.width), options), ...rows, ...below];
 }
 
 /** A step's text wraps before the costs only if it has one. A command keeps its own line, so that it can be pasted. */
@@ -235,7 +260,7 @@ function answerLines(block: Answer, options: Layout): string[] {
     ...block.body.map((part) => renderLines(part, options)),
     renderLines({ type: 'list', items: notes }, options),
     next.map((step) => wrap(step, options.width)),
-    block.settings.flatMap((setting) => renderLines(setting, options)),
+    block.settings ? settingsLines(block.settings, options) : [],
   ];
   return [...lines, ...parts.flatMap((part) => (part.length === 0 ? [] : ['', ...part]))];
 }

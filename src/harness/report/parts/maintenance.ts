@@ -1,6 +1,8 @@
 /** Maintenance times, as probes, assessments and plans show them. */
 import { estimateMaintenance } from '../../rules/maintenance.result.ts';
 import {
+  ASSUMED_DISK,
+  evictedCompactionS,
   filledTo,
   findSlowRestart,
   MAINTENANCE_ERROR,
@@ -22,19 +24,27 @@ const OPERATIONS: readonly (readonly [Operation, string])[] = [
   ['restoreS', 'Restore from backup'],
 ];
 
+/** The times for the database that a page's settings are sized for, on the probed disk if there is one. */
+export function sizedMaintenance(sizing: Sizing | undefined, probe: Probe | undefined): Maintenance | undefined {
+  const probed = probe?.maintenance;
+  if (sizing === undefined || (probe && !probed)) return probed;
+  if (probed && formatBytes(probed.database.fileBytes) === formatBytes(sizing.databaseBytes)) return probed;
+  const database = { ...sizing.plannedDatabase, fileBytes: sizing.databaseBytes };
+  return estimateMaintenance({ database, disk: probed?.disk ?? ASSUMED_DISK });
+}
+
 /** `later` is a column for a plan's horizon. */
 export function maintenanceSection(
   maintenance: Maintenance | undefined,
   sizing: Sizing | undefined,
   later?: { readonly label: string; readonly times: Maintenance },
-  label = 'This database',
 ): Blocks {
   if (maintenance === undefined || sizing === undefined) return undefined;
   const { database, disk } = maintenance;
   const { fileBytes, inUseBytes = fileBytes } = database;
   const full = filledTo(database, sizing.quotaBytes);
   const columns = [
-    { label, times: maintenance },
+    { label: 'This database', times: maintenance },
     ...(later ? [later] : []),
     {
       label: 'Full quota',
@@ -43,11 +53,13 @@ export function maintenanceSection(
   ];
   // The summary has the warning if an earlier column misses the deadline.
   const [slow, ...earlier] = columns.map(({ times }) => findSlowRestart(times, sizing.isKubernetes)).reverse();
+  const evictedS = evictedCompactionS(maintenance);
   const basis = [
     diskSpeedText(disk),
     inUseBytes < fileBytes && `A defragmentation copies only the ${formatBytes(inUseBytes)} in use.`,
     `The catch-up assumes ${formatNumber((8 * TRANSFER_BYTES_PER_S) / 1e9)} Gbit/s between members.`,
     `For a maintenance window, allow at least ${MAINTENANCE_ERROR} times as long.`,
+    evictedS !== undefined && `If the whole database is evicted from memory, the next compaction on this disk takes ${roughTimeText(evictedS)} or more, and writes can time out.`,
   ];
   return section(
     'Maintenance times',
@@ -64,7 +76,9 @@ export function maintenanceSection(
 }
 
 /** The line for a summary. It needs a measured disk, and gives way to the warning about a slow restart. */
-export function maintenanceNote({ maintenance, database, warnings }: Probe): Item[] {
+export function maintenanceNote(probe: Probe, sizing = probe.sizing): Item[] {
+  const { database, warnings } = probe;
+  const maintenance = sizedMaintenance(sizing, probe);
   if (!maintenance || maintenance.disk.isAssumed || !database?.isGiven) return [];
   if (warnings.some(({ code }) => code === 'slow-restart')) return [];
   const [restart, pause] = [maintenance.restartS, maintenance.defragmentS].map(({ value }) => roughTimeText(value));

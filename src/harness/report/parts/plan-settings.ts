@@ -1,67 +1,55 @@
-/** A plan's `settings` as a line, a card and snippets. */
+/** A plan's `settings` as a table and snippets. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { formatBytes, formatMonth, formatCount, formatMs } from '../../base/format/figures.ts';
+import { formatBytes, formatMonth, formatMs } from '../../base/format/figures.ts';
+import { longestPlannedSyncMs } from '../../rules/planning/chosen.ts';
+import { needText } from '../../rules/settings.messages.ts';
+import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
+import { electionNeed } from '../../rules/timeouts.ts';
 import { NEVER_LOWERED_DEFAULTS } from '../../rules/settings.ts';
 import { neededVolumeBytes } from '../../rules/sizing.ts';
 import type { Plan } from '../../results/plan.ts';
 import { resizeFirstText } from '../../rules/sizing.messages.ts';
-import type { Blocks, Figure, FigurePanel } from '../blocks.ts';
+import type { Blocks, SettingsTable } from '../blocks.ts';
 import type { SettingFormat } from '../setting-formats.ts';
-import { isTimeout } from '../settings-text.ts';
 import { joined } from './phrases.ts';
-import { SETTINGS_TITLE } from '../settings/setting-rows.ts';
+import { rttText, settingsTable } from '../settings/setting-rows.ts';
 import { type Snippets, snippetsSection, snippetText } from '../settings/snippets.ts';
-import { findAction, findRow, grows, isNewCluster, plannedSize, shownDisk } from './stored-plan.ts';
+import { findAction, findRow, grows, plannedSize, shownDisk } from './stored-plan.ts';
 
 type Setting = Plan['settings'][number];
-
-const SETTING_WORDS: Readonly<
-  Record<string, readonly [label: string, noun: string, format?: (value: number) => string]>
-> = {
-  'heartbeat-interval': ['Heartbeat interval', 'heartbeat', formatMs],
-  'election-timeout': ['Election timeout', 'election timeout', formatMs],
-  'quota-backend-bytes': ['Quota', 'quota', formatBytes],
-  'auto-compaction-retention': ['Retention', 'retention'],
-  'snapshot-count': ['Snapshot count', 'snapshot count', formatCount],
-};
-
-function wordsOf({ setting, recommended }: Setting): Record<'label' | 'noun' | 'value', string> {
-  const [label, noun, format] = SETTING_WORDS[setting] ?? [setting, setting];
-  return { label, noun, value: format ? format(Number(recommended)) : String(recommended) };
-}
-
-/** An unknown value is kept if etcd's default is enough. */
-function isKept({ setting, answer, recommended }: Setting): boolean {
-  return answer === 'keep' || (answer === 'set' && recommended === NEVER_LOWERED_DEFAULTS[setting]);
-}
 
 function isStep({ answer }: Plan, { setting, recommended }: Setting): boolean {
   return answer?.actions.some(({ command }) => command?.split(' ').includes(`--${setting}=${recommended}`)) ?? false;
 }
 
-/** `Set 8 GiB quota. Keep 100 ms heartbeat, 1 s election timeout.` A setting that is a step is left to that step. */
-export function settingsText(plan: Plan): string {
-  const verbs: Partial<Record<Setting['answer'], string>> = { change: 'Set ', set: 'At least ' };
-  // Beside steps, timeouts that stay need no figures.
-  const hasSteps = !isNewCluster(plan) && Boolean(plan.answer?.actions.length);
-  const keepsTimeouts = hasSteps && plan.settings.filter(isTimeout).every(isKept);
-  const groups = Map.groupBy(
-    plan.settings.filter((setting) => !isStep(plan, setting) && !(keepsTimeouts && isTimeout(setting))),
-    ({ answer }) => (isNewCluster(plan) ? '' : (verbs[answer] ?? 'Keep ')),
-  );
-  const sentences = [...groups].map(([verb, settings]) => {
-    const values = settings.map(wordsOf).map(({ value, noun }) => `${value} ${noun}`);
-    return `${verb}${values.join(', ')}.`;
+/** Undefined for a managed etcd. */
+export function planTable(plan: Plan, notes: readonly (string | false | undefined)[] = []): SettingsTable | undefined {
+  if (plan.managed) return undefined;
+  const { order } = plannedSize(plan);
+  const givenRttMs = plan.network?.peerRttMs ?? plan.cluster?.peerRttMs;
+  const rttMs = givenRttMs ?? DEFAULT_THRESHOLDS.rttAcrossZones.value;
+  const syncMs = longestPlannedSyncMs(plan);
+  const valueOf = (name: string): number => Number(plan.settings.find(({ setting }) => setting === name)?.recommended);
+  const need = electionNeed(valueOf('heartbeat-interval'), { settings: {}, rttMs, syncMs, silences: [] });
+  const isRaised = need.needed === valueOf('election-timeout') && need.needed > DEFAULT_THRESHOLDS.electionDefault.value;
+  return settingsTable({
+    settings: plan.settings.map((advised) => ({ ...advised, current: currentValue(plan, advised) })),
+    rtt: rttText(rttMs, givenRttMs === undefined ? 'assumed' : 'given'),
+    stall: { ms: syncMs, kind: shownDisk(plan)?.confidence === 'measured' ? 'measured' : 'modeled' },
+    raisedBecause: isRaised ? needText(need) : undefined,
+    sizing: order.sizing,
+    databaseName: grows(plan) ? `by ${formatMonth(plan.horizon.until)}` : undefined,
+    // The reservation covers today's file, which a host that needs a defragmentation cannot hold.
+    reserveBytes: findAction(plan, 'shrink-file') ? undefined : (plan.host?.reserveBytes ?? order.memoryLimitBytes),
+    notes: [quotaVolumeText(plan), ...notes],
+    snippets: buildPlanSnippets(plan),
   });
-  return joined([keepsTimeouts && 'Keep the timeouts.', ...sentences, settingsNote(plan)], ' ');
 }
 
-/** What the settings need of the volume and the host. */
-function settingsNote(plan: Plan, until = ''): string {
-  // The reservation covers today's file, which a host that needs a defragmentation cannot hold.
-  const bytes = findAction(plan, 'shrink-file') ? undefined : plan.host?.reserveBytes;
-  const reserve = bytes !== undefined && `Reserve ${formatBytes(bytes)} for etcd${until}, with no memory limit.`;
-  return joined([quotaVolumeText(plan), reserve], ' ');
+/** Null if the value is unknown, or is etcd's default by assumption. */
+function currentValue(plan: Plan, { setting, answer, recommended }: Setting): Setting['recommended'] {
+  if (setting === 'quota-backend-bytes') return plannedSize(plan).order.sizing.currentQuotaBytes ?? null;
+  return answer === 'keep' && recommended !== NEVER_LOWERED_DEFAULTS[setting] ? recommended : null;
 }
 
 /** A quota above that of the plan's row is not among the needs of the volume's row. */
@@ -74,23 +62,6 @@ function quotaVolumeText(plan: Plan): string | undefined {
   return isHeld ? undefined : `That quota needs a ${formatBytes(sizing.volumeBytes)} volume.`;
 }
 
-/** A card stands apart from the rows, so it names the date that its reservation is for. */
-function cardNote(plan: Plan): string {
-  return settingsNote(plan, grows(plan) ? ` through ${formatMonth(plan.horizon.until)}` : '');
-}
-
-export function settingsCard(plan: Plan, note = cardNote(plan)): FigurePanel {
-  const notes: Partial<Record<Setting['answer'], string>> = { change: 'change', set: 'or yours, if higher' };
-  const figures = plan.settings.map((setting): Figure => {
-    const { label, value } = wordsOf(setting);
-    const isUnchanged =
-      setting.answer === 'keep' ||
-      (isNewCluster(plan) && setting.recommended === NEVER_LOWERED_DEFAULTS[setting.setting]);
-    return { label, value, note: isNewCluster(plan) ? '' : (notes[setting.answer] ?? 'keep'), isUnchanged };
-  });
-  return { title: SETTINGS_TITLE, figures, note };
-}
-
 export function slowNetworkText({ network }: Plan): string | undefined {
   if (network === undefined || network.verdict === 'pass') return undefined;
   const { peerRttMs, followerWriteMs, slowestReadMs, limitMs } = network;
@@ -100,7 +71,7 @@ export function slowNetworkText({ network }: Plan): string | undefined {
 }
 
 /** A warning for the snippets about a problem that no setting fixes. Undefined if there is none. */
-export function settingsWarning(plan: Plan): string | undefined {
+function settingsWarning(plan: Plan): string | undefined {
   const { disks, order } = plannedSize(plan);
   const { sizing, present } = order;
   if (present?.lacks.some(({ resource, has }) => resource === 'sizeBytes' && has < sizing.minVolumeBytes))
@@ -121,7 +92,7 @@ export function settingsWarning(plan: Plan): string | undefined {
   return joined(sentences, ' ') || undefined;
 }
 
-function buildSnippets(plan: Plan): Snippets {
+export function buildPlanSnippets(plan: Plan): Snippets {
   const { currentQuotaBytes, isKubernetes, snapshotCount } = plannedSize(plan).order.sizing;
   return {
     // A snippet repeats the values that stay, so that it is complete.
@@ -136,9 +107,9 @@ function buildSnippets(plan: Plan): Snippets {
 export function planSettingsText(plan: Plan, format: SettingFormat): string {
   if (plan.managed !== undefined)
     throw new UsageError(`etcd settings on ${plan.managed.toUpperCase()} cannot be changed: remove --format ${format}`);
-  return snippetText(buildSnippets(plan), format);
+  return snippetText(buildPlanSnippets(plan), format);
 }
 
 export function planSnippets(plan: Plan): Blocks {
-  return snippetsSection(buildSnippets(plan), undefined, '');
+  return snippetsSection(buildPlanSnippets(plan));
 }

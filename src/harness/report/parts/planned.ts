@@ -2,14 +2,11 @@
 import { formatBytes, formatCount, formatMs } from '../../base/format/figures.ts';
 import { plannedSize } from '../../rules/planning/chosen.ts';
 import { configuredQuota, highestTestedQuota, keepTestedQuota, runSizing } from '../../rules/sizing.ts';
-import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
 import type { DiskOption, Plan } from '../../results/plan.ts';
 import type { Run } from '../../results/run/index.ts';
-import { type Blocks, type DataTable, type FigurePanel, type Item, list, paragraph, section } from '../blocks.ts';
-import { joined } from './phrases.ts';
-import { planSnippets, settingsCard, settingsText, slowNetworkText } from './plan-settings.ts';
+import { type Blocks, type DataTable, type Item, list, section, type SettingsTable } from '../blocks.ts';
+import { planSnippets, planTable, slowNetworkText } from './plan-settings.ts';
 import { moneyText } from './plan-words.ts';
-import { roundTripText, SETTINGS_TITLE } from '../settings/setting-rows.ts';
 
 /** Keeps a quota that the runs tested or need if it exceeds the planned one, so that a report recommends only one. */
 export function withTestedQuota<Of extends Plan>(plan: Of, runs: readonly Run[]): Of {
@@ -30,21 +27,18 @@ export function withTestedQuota<Of extends Plan>(plan: Of, runs: readonly Run[])
   };
 }
 
-export function plannedSettingsPanel(plan: Plan): FigurePanel {
+export function plannedSettings(plan: Plan): SettingsTable | undefined {
   const { autoCompaction } = plannedSize(plan).order.sizing;
-  const isRttAssumed = plan.inputs.some(({ id, origin }) => id === 'round-trip' && origin === 'assumed');
-  const notes = [
-    isRttAssumed && roundTripText(DEFAULT_THRESHOLDS.rttAcrossZones.value, true),
+  return planTable(plan, [
     plan.outlook.verdict !== 'pass' && 'If this load never pauses, the database may outgrow the quota.',
     autoCompaction?.isByApiserver && 'These settings assume that you first turn on compaction in kube-apiserver.',
     slowNetworkText(plan),
-  ];
-  return settingsCard(plan, joined(notes, ' '));
+  ]);
 }
 
-export function plannedSettingsSection(plan: Plan): Blocks {
+export function plannedAppendix(plan: Plan): Blocks {
   const warnings = plan.warnings.map((text): Item => ({ mark: 'warning', text }));
-  return section(SETTINGS_TITLE, paragraph(settingsText(plan)), list(warnings), planSnippets(plan));
+  return [section('Warnings', list(warnings)), planSnippets(plan)];
 }
 
 /** For a plan that does not compare the disks itself. */

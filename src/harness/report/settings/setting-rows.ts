@@ -1,114 +1,147 @@
-/** The rows of "Recommended etcd settings". Plans, runs and probes word each setting in the same way. */
+/** The table of recommended etcd settings. Every report words each setting and its evidence in the same way. */
 import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
-import { formatBytes, formatMs } from '../../base/format/figures.ts';
-import type { Probe, Sizing, Recommendation } from '../../results/run/index.ts';
-import { uncompactedText } from '../../rules/sizing.messages.ts';
-import type { Fact, Figure } from '../blocks.ts';
+import { capitalize, formatBytes, formatCount, formatMs, formatPercent } from '../../base/format/figures.ts';
+import type { Recommendation, Sizing } from '../../results/run/index.ts';
+import { QUOTA_REASONS, walText } from '../../rules/sizing.messages.ts';
+import type { SettingRow, SettingsTable } from '../blocks.ts';
 import { joined } from '../parts/phrases.ts';
-import { type Timeouts, NEVER_LOWERED_DEFAULTS } from '../../rules/settings.ts';
+import { NEVER_LOWERED_DEFAULTS } from '../../rules/settings.ts';
 import { failoverCostText } from '../../rules/settings.messages.ts';
-import { evictedCompactionS } from '../../rules/maintenance.ts';
-import type { MaintenanceBasis } from '../../results/run/maintenance.ts';
-import { roughTimeText } from '../../results/run/describe.ts';
-import { reserveFor } from '../../rules/memory.ts';
+import { isNearQuota, MAX_DATABASE_BYTES, minQuotaFor, STANDARD_QUOTAS_BYTES } from '../../rules/sizing.ts';
+import { roundToHeartbeats, timeoutForStall } from '../../rules/timeouts.ts';
+import { MAX_SILENCE_MS } from '../../results/diagnosis/timeline.ts';
+import { flagsAndComments, type Snippets } from './snippets.ts';
 
-export const SETTINGS_TITLE = 'Recommended etcd settings';
-
-const { heartbeatDefault, electionDefault, quotaMax } = DEFAULT_THRESHOLDS;
+const { electionDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 
 type Sentence = string | false | undefined;
 
-/** `current` is undefined if the user's timeouts are unknown. They may already be longer, as on k3s. */
-export function timeoutsRow(
-  advised: Timeouts,
-  current: (Timeouts & { readonly isAssumed?: boolean }) | undefined,
-  ...basis: Sentence[]
-): Fact {
-  const values = `${formatMs(advised.heartbeatMs)} heartbeat, ${formatMs(advised.electionMs)} election timeout`;
-  const { heartbeatMs = heartbeatDefault.value, electionMs = electionDefault.value } = current ?? {};
-  const action =
-    advised.heartbeatMs === heartbeatMs && advised.electionMs === electionMs
-      ? `Keep the ${current ? 'current values' : 'defaults'} (${values}).`
-      : current && !current.isAssumed
-        ? `Set ${values} (now ${formatMs(heartbeatMs)} and ${formatMs(electionMs)}).`
-        : `Set at least ${values}.`;
-  const cost = advised.electionMs > electionMs && failoverCostText(advised.electionMs, electionMs);
-  return ['Timeouts', joined([action, ...basis, cost], ' ')];
+/** `current` is absent if the user's value is unknown. */
+export type Setting = Pick<Recommendation, 'setting' | 'answer' | 'recommended'> &
+  Partial<Pick<Recommendation, 'current'>>;
+
+/** The settings of one report, and what was measured or assumed for them. */
+export interface SettingsBasis {
+  readonly settings: readonly Setting[];
+  /** The evidence for the heartbeat interval. */
+  readonly rtt: string;
+  /** The longest time for which the leader would have sent no heartbeat. */
+  readonly stall?: { readonly ms: number; readonly kind: keyof typeof STALLS } | undefined;
+  /** Why the election timeout must be above etcd's default, as a clause. */
+  readonly raisedBecause?: string | undefined;
+  /** The default of the user's distribution. */
+  readonly assumedElectionMs?: number | undefined;
+  readonly sizing?: Sizing | undefined;
+  /** Where the database size comes from, such as a workload or a date. */
+  readonly databaseName?: string | undefined;
+  readonly reserveBytes?: number | undefined;
+  readonly moreRows?: readonly SettingRow[];
+  readonly notes?: readonly Sentence[];
+  readonly snippets?: Snippets;
 }
 
-export function roundTripText(rttMs: number, isAssumed: boolean): string {
-  return isAssumed ? `Assumes a peer RTT of up to ${formatMs(rttMs)}.` : `Based on a peer RTT of ${formatMs(rttMs)}.`;
-}
+const STALLS = {
+  measured: ['Longest stall', 'disk'],
+  bounded: ['Longest stall up to', 'disk'],
+  modeled: ['Longest modeled stall', 'disk'],
+  pause: ['Longest host pause', 'host'],
+} as const;
 
-export function quotaRow(quotaBytes: number, currentBytes: number | null | undefined, ...reasons: Sentence[]): Fact {
-  const quota = formatBytes(quotaBytes);
-  const action = !currentBytes
-    ? `${quota}.`
-    : currentBytes < quotaBytes
-      ? `Raise from ${formatBytes(currentBytes)} to ${quota}.`
-      : `Keep ${quota}.`;
-  const excess =
-    quotaBytes > quotaMax.value &&
-    `etcd recommends at most ${formatBytes(quotaMax.value)}, which needs a smaller volume.`;
-  return ['Quota', joined([action, excess, ...reasons], ' ')];
-}
+/** The label of each setting, the format of its value, and its evidence. */
+const SETTINGS: Readonly<
+  Record<string, [label: string, (value: never) => string, (advised: Setting, basis: SettingsBasis) => string]>
+> = {
+  'heartbeat-interval': ['Heartbeat', formatMs, (_, { rtt }) => rtt],
+  'election-timeout': ['Election timeout', formatMs, electionEvidence],
+  'quota-backend-bytes': ['Quota', formatBytes, quotaEvidence],
+  'auto-compaction-retention': ['Retention', String, retentionEvidence],
+  'snapshot-count': ['Snapshot count', formatCount, snapshotEvidence],
+};
 
-export function compactionRow(retention: string, sizing: Sizing | undefined, hasReason = false): Fact {
-  const condition = sizing?.autoCompaction?.replacedBytes
-    ? ', in periodic mode'
-    : sizing?.autoCompaction?.isOff
-      ? ''
-      : ', unless a client already compacts this cluster';
-  const action = `Set --auto-compaction-retention=${retention}${condition}. Older revisions can then no longer be read.`;
-  return ['Compaction', joined([hasReason && sizing && `${uncompactedText(sizing)}.`, action], ' ')];
-}
-
-/** The reservation depends on the database's contents, so it cannot be scaled to the size of another workload. */
-export function memoryRow({ database, maintenance }: Partial<Probe> = {}, sizing?: Sizing, workload?: string): Fact {
-  if (!database || !maintenance) return ['Memory', undefined];
-  const probed = formatBytes(database.sizeBytes);
-  const largest = formatBytes(Math.max(database.sizeBytes, sizing?.databaseBytes ?? 0));
-  const reserved = formatBytes(reserveFor(database));
-  const step =
-    workload === undefined
-      ? 'run etcdmark plan with the same cluster options'
-      : `pass the result of ${workload} to etcdmark plan --run`;
-  const sentences = [
-    largest === probed
-      ? `Reserve ${reserved} for etcd with the probe’s database of ${probed}, and set no container limit.`
-      : `Reserve at least ${reserved} for etcd, and set no container limit. For the exact amount at ${largest}, ${step}.`,
-    'The reservation includes room for lists and a defragmentation, and assumes a snapshot count of 10,000 or less.',
-    evictionText(maintenance),
-  ];
-  return ['Memory', joined(sentences, ' ')];
-}
-
-export function evictionText(basis: MaintenanceBasis | undefined): string | undefined {
-  const seconds = basis && evictedCompactionS(basis);
-  return seconds
-    ? `If the whole database is evicted from memory, the next compaction on this disk takes ${roughTimeText(seconds)} or more, and writes can time out.`
-    : undefined;
-}
-
-export function snapshotRow(count: number, reason: string | undefined, savesMemory = false): Fact {
-  const purpose = savesMemory ? 'save memory and limit the WAL' : 'limit the WAL';
-  return ['Snapshots', joined([`Set --snapshot-count=${count} to ${purpose}.`, reason && `${reason}.`], ' ')];
-}
-
-export function settingFigure(
-  label: string,
-  advised: Pick<Recommendation, 'setting' | 'recommended' | 'current'> | undefined,
-  format: (value: number) => string,
-): Figure | undefined {
-  if (!advised?.recommended) return undefined;
-  const value = Number(advised.recommended);
-  const before = Number(advised.current) || NEVER_LOWERED_DEFAULTS[advised.setting]!;
-  const origin = advised.current ? 'current' : 'default';
-  const isUnchanged = value === before;
+/** Undefined if there is nothing to recommend. */
+export function settingsTable(basis: SettingsBasis): SettingsTable | undefined {
+  const { settings, sizing, databaseName, reserveBytes, moreRows = [], snippets } = basis;
+  const rows = settings.map((advised): SettingRow => {
+    const [label, format, evidence] = SETTINGS[advised.setting]!;
+    const value = format(advised.recommended as never);
+    return { label, value, state: stateText(advised, format), evidence: evidence(advised, basis) };
+  });
+  if (reserveBytes !== undefined)
+    rows.push({ label: 'Memory', value: formatBytes(reserveBytes), state: '', evidence: MEMORY_EVIDENCE });
+  if (rows.length === 0) return undefined;
+  const database = sizing && ` for a ${formatBytes(sizing.databaseBytes)} database`;
+  const notes = [failoverCost(basis), ...(basis.notes ?? [])].filter((text) => typeof text === 'string');
+  const { flags = '', comments = [] } = snippets ? flagsAndComments(snippets) : {};
   return {
-    label,
-    value: format(value),
-    note: isUnchanged ? `${origin} value` : `${origin}: ${format(before)}`,
-    isUnchanged,
+    type: 'settings',
+    title: joined(['Recommended etcd settings', database, database && databaseName && ` (${databaseName})`], ''),
+    rows: [...rows, ...moreRows],
+    notes,
+    flags: flags.trimEnd(),
+    flagsNote: joined([flags && KEEP_HIGHER, ...comments.filter((text) => !notes.includes(text))], ' '),
   };
+}
+
+const MEMORY_EVIDENCE = 'Peak use. Reserve it, and set no limit';
+const KEEP_HIGHER = 'Keep a higher quota, and keep both timeouts if they are longer.';
+
+function stateText({ setting, answer, recommended, current }: Setting, format: (value: never) => string): string {
+  if (current && current !== recommended) return `now ${format(current as never)}`;
+  if (current) return 'current';
+  if (recommended === NEVER_LOWERED_DEFAULTS[setting]) return 'default';
+  return answer === 'set' && setting in NEVER_LOWERED_DEFAULTS ? 'or more' : '';
+}
+
+export function rttText(rttMs: number, origin: 'assumed' | 'given' | 'measured'): string {
+  return `Peer RTT ${origin === 'assumed' ? 'up to ' : ''}${formatMs(rttMs)} (${origin})`;
+}
+
+function electionEvidence({ recommended }: Setting, { settings, stall, raisedBecause }: SettingsBasis): string {
+  const reason = raisedBecause && capitalize(raisedBecause);
+  if (!stall?.ms) return reason ?? 'No stall was attributed to the disk';
+  const [name, culprit] = STALLS[stall.kind];
+  const longest = `${name} ${formatMs(stall.ms)}`;
+  if (stall.ms > MAX_SILENCE_MS) return joined([`${longest}: no timeout should cover such an outage`, reason], '. ');
+  const heartbeatMs = Number(settings.find(({ setting }) => setting === 'heartbeat-interval')!.recommended);
+  const neededMs = timeoutForStall(stall.ms, { heartbeatMs, electionMs: Number(recommended) });
+  const isDeciding = reason && roundToHeartbeats(neededMs, heartbeatMs) === recommended;
+  return joined([`${longest}, which needs ${formatMs(neededMs)}`, isDeciding ? `Fix the ${culprit} first` : reason], '. ');
+}
+
+function failoverCost({ settings, assumedElectionMs = electionDefault.value }: SettingsBasis): Sentence {
+  const election = settings.find(({ setting }) => setting === 'election-timeout');
+  const [advisedMs, currentMs] = [Number(election?.recommended), Number(election?.current ?? assumedElectionMs)];
+  return advisedMs > currentMs && failoverCostText(advisedMs, currentMs);
+}
+
+/** Compares the high estimate with the alert threshold of the largest quota that it rules out, or else of this one. */
+function quotaEvidence({ recommended, current }: Setting, { sizing }: SettingsBasis): string {
+  if (sizing === undefined) return 'Room for the estimated database';
+  const { peakBytes, quotaReason } = sizing;
+  const quotaBytes = Number(recommended);
+  const isCapped = peakBytes === MAX_DATABASE_BYTES - 1;
+  const estimate = `High estimate ${formatBytes(peakBytes)}${isCapped ? ' or more' : ''}`;
+  if (quotaReason !== 'database') return `${estimate}. ${QUOTA_REASONS[quotaReason]}`;
+  const share = formatPercent(quotaFullShare.value);
+  const smaller = STANDARD_QUOTAS_BYTES.findLast((bytes) => bytes < quotaBytes) ?? 0;
+  const isKept = quotaBytes === current;
+  const side = isNearQuota(peakBytes, quotaBytes) ? 'over' : 'under';
+  const sentences = [
+    (!isKept || isCapped) && side === 'under' && isNearQuota(peakBytes, smaller)
+      ? `${estimate}, over ${share} of ${formatBytes(smaller)}`
+      : `${estimate}, ${side} ${share} of the quota`,
+    !isKept && quotaBytes > minQuotaFor(peakBytes) && 'The current file or a quota in use needs more',
+    quotaBytes > quotaMax.value && `etcd recommends at most ${formatBytes(quotaMax.value)}`,
+  ];
+  return joined(sentences, '. ');
+}
+
+function retentionEvidence({ recommended }: Setting, { sizing }: SettingsBasis): string {
+  const { replacedBytes, isOff } = sizing?.autoCompaction ?? {};
+  const condition = replacedBytes ? ', in periodic mode' : isOff ? '' : ', unless a client already compacts this cluster';
+  return `The quota assumes it. Set --auto-compaction-retention=${recommended}${condition}. Older revisions can then no longer be read`;
+}
+
+function snapshotEvidence({ recommended }: Setting, { sizing }: SettingsBasis): string {
+  return joined([sizing && walText(sizing), `Set --snapshot-count=${recommended}`], '. ');
 }

@@ -4,36 +4,32 @@ import { strictestRecommendations, combineRunSizings } from '../../rules/assessm
 import { isGenericBenchmark } from '../../rules/run/benchmark.ts';
 import { mustBeRaised, NEVER_LOWERED_DEFAULTS } from '../../rules/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../../rules/thresholds.ts';
-import { capitalize, formatBytes, formatMs } from '../../base/format/figures.ts';
+import { formatBytes } from '../../base/format/figures.ts';
 import { type Probe, type Recommendation, type Run, type Sizing, volumeFaultCode } from '../../results/run/index.ts';
-import { failoverText } from '../../rules/settings.messages.ts';
+import { decidingStall, longestFsync, longestProbedFsync } from '../../rules/evidence.ts';
+import { reserveFor } from '../../rules/memory.ts';
+import { describeEvidence } from '../../rules/settings.messages.ts';
 import { quotaCostText, resizeFirstText, uncompactedText } from '../../rules/sizing.messages.ts';
-import { type Blocks, type Fact, facts, type FigurePanel, htmlOnly, type Item, section, table } from '../blocks.ts';
+import { type Blocks, htmlOnly, type Item, type SettingsTable } from '../blocks.ts';
 import { isTimeout } from '../settings-text.ts';
 import { joined } from '../parts/phrases.ts';
-import {
-  compactionRow,
-  memoryRow,
-  quotaRow,
-  roundTripText,
-  SETTINGS_TITLE,
-  snapshotRow,
-  timeoutsRow,
-  settingFigure,
-} from './setting-rows.ts';
+import { rttText, type SettingsBasis, settingsTable } from './setting-rows.ts';
 import { type Snippets, snippetsSection } from './snippets.ts';
 
-/** The input for the settings section. A probe has no `runs`. */
+const { electionDefault, rttAcrossZones } = DEFAULT_THRESHOLDS;
+
+/** The input for the table of settings. A probe has no `runs`. */
 export interface Advice {
   readonly recommendations: readonly Recommendation[];
   readonly sizing?: Sizing | undefined;
   readonly runs?: readonly Run[];
-  /** The row that follows raised timeouts. */
-  readonly verify?: Fact;
+  /** The note that follows raised timeouts. */
+  readonly verify?: string | undefined;
   /** The space available to etcd on the probed volume. */
   readonly roomBytes?: number | undefined;
-  /** The source of the memory advice. */
   readonly probe?: Probe | undefined;
+  /** The probes of several disks that share these timeouts. */
+  readonly probes?: readonly Probe[];
   /** The sizing of a generic benchmark, which applies only to an application with the same write rate. */
   readonly conditional?: Advice;
 }
@@ -81,9 +77,20 @@ function isProbeOnly({ probe, runs }: Advice): boolean {
   return probe !== undefined && runs === undefined;
 }
 
+/** A stored election timeout names the longest stall only if that raised it, and only for its own workload. */
+function withLongestStall({ recommendations, runs, probe, probes = probe ? [probe] : [] }: Advice): Recommendation[] {
+  const stalls = runs?.map(longestFsync) ?? probes.map(longestProbedFsync);
+  return recommendations.map((advised) => {
+    if (advised.setting !== 'election-timeout' || stalls.length === 0) return advised;
+    const others = advised.because.filter(({ metric = '' }) => !(metric in STALL_KINDS));
+    const longest = decidingStall(stalls);
+    return longest.measured > 0 ? { ...advised, because: [describeEvidence(longest), ...others] } : advised;
+  });
+}
+
 /** Resolves each recommendation to a single value, and drops current values that are not the user's. */
 export function resolveRecommendations(advice: Advice): Recommendation[] {
-  return advice.recommendations.map((recommendation) => {
+  return withLongestStall(advice).map((recommendation) => {
     const isLowered = !(recommendation.setting in NEVER_LOWERED_DEFAULTS);
     if (isLowered)
       return recommendation.need && hasStartedMembers(advice) ? { ...recommendation, answer: 'set' } : recommendation;
@@ -111,31 +118,15 @@ export function buildSnippets(advice: Advice): Snippets {
   };
 }
 
-/** The settings section of a full report. */
-export function settingsSection(advice: Advice): Blocks {
+/** What a full report has below its table of settings. */
+export function settingsAppendix(advice: Advice): Blocks {
   const { recommendations, conditional } = advice;
   const sources = [...new Set(recommendations.map(({ source }) => source))];
-  return (
-    (recommendations.length > 0 || advice.probe?.maintenance !== undefined) &&
-    section(
-      SETTINGS_TITLE,
-      facts([
-        // A probe shows its database among its own results.
-        ...(isProbeOnly(advice) ? [] : sizeRows(advice)),
-        ...settingRows(advice),
-        memoryRow(advice.probe, advice.sizing, largestWorkload(advice)),
-      ]),
-      recommendations.length > 0 &&
-        snippetsSection(buildSnippets(advice), topologyTable(advice), `Sources: ${sources.join('; ')}.`),
-      conditional &&
-        htmlOnly(
-          section(
-            'If your application writes at this rate',
-            facts([...sizeRows(conditional), ...settingRows(conditional)]),
-          ),
-        ),
-    )
-  );
+  const ifSustained = conditional && adviceTable(conditional);
+  return [
+    recommendations.length > 0 && snippetsSection(buildSnippets(advice), `Sources: ${sources.join('; ')}.`),
+    ifSustained && htmlOnly({ ...ifSustained, title: `${ifSustained.title}, if your application writes at this rate` }),
+  ];
 }
 
 /** Undefined if the user described a cluster, whose plan then gives the size. */
@@ -145,36 +136,8 @@ function largestWorkload({ sizing, runs = [] }: Advice): string | undefined {
   )?.profile.name;
 }
 
-/** The main settings, for a report's first screen. Those without a recommended value are omitted. */
-export function settingsPanel(advice: Advice): FigurePanel | undefined {
-  const { sizing } = advice;
-  const settings = resolveRecommendations(advice);
-  const [heartbeat, election] = settings.filter(isTimeout);
-  const quota = settings.find(({ setting }) => setting === 'quota-backend-bytes');
-  const figures = [
-    settingFigure('Heartbeat interval', heartbeat, formatMs),
-    settingFigure('Election timeout', election, formatMs),
-    settingFigure('Quota', quota, formatBytes),
-  ].filter((figure) => figure !== undefined);
-  const notes = [
-    heartbeat && rttBasisText(heartbeat),
-    [heartbeat, election].some((timeout) => timeout?.answer === 'set' && mustBeRaised(timeout)) &&
-      'Keep both timeouts if they are longer.',
-    sizing?.quotaReason === 'maximum' && 'The database may outgrow this quota.',
-    sizing?.autoCompaction && 'The quota assumes automatic compaction.',
-    buildSnippets(advice).warning,
-  ];
-  return figures.length > 0 ? { title: SETTINGS_TITLE, figures, note: joined(notes, ' ') } : undefined;
-}
-
-/** The settings in the summary of a probe or an assessment. */
-export function settingsSummary(advice: Advice): Blocks {
-  const rows = facts(settingRows(advice));
-  return rows && section(SETTINGS_TITLE, rows);
-}
-
 /** The settings of a run's summary: only those that the run gives a reason to change. */
-export function settingChanges(advice: Advice): Blocks {
+export function settingChanges(advice: Advice): SettingsTable | undefined {
   const isDue = (recommendation: Recommendation): boolean => {
     if (!(recommendation.setting in NEVER_LOWERED_DEFAULTS))
       return recommendation.answer === 'change' || recommendation.answer === 'set';
@@ -186,7 +149,8 @@ export function settingChanges(advice: Advice): Blocks {
   const due = advice.recommendations.filter(isDue);
   const isShown = (recommendation: Recommendation): boolean =>
     due.includes(recommendation) || (isTimeout(recommendation) && due.some(isTimeout));
-  return settingsSummary({ ...advice, recommendations: advice.recommendations.filter(isShown) });
+  const basis = describeBasis({ ...advice, recommendations: advice.recommendations.filter(isShown) });
+  return settingsTable({ ...basis, sizing: due.every(isTimeout) ? undefined : basis.sizing, reserveBytes: undefined, moreRows: [] });
 }
 
 /** Warns about growth that leads to an outage unless the user acts. */
@@ -198,86 +162,67 @@ export function sizingWarnings({ sizing, runs = [] }: Advice): Item[] {
   return uncompacted ? [{ mark: 'warning', text: joined([`${uncompacted}.`, kept], ' ') }] : [];
 }
 
-/** The volume row is omitted after a probe, whose checks already include the free space. */
-function sizeRows(advice: Advice): Fact[] {
-  const { sizing, roomBytes, runs = [] } = advice;
-  if (sizing === undefined) return [];
-  const condition = sizing.autoCompaction ? 'with the compaction below' : 'under sustained load';
-  const basis = runs.length > 1 ? `estimated for ${largestWorkload(advice) ?? 'the largest workload'}` : 'estimated';
-  return [
-    ['Database size', `About ${formatBytes(sizing.databaseBytes)} ${condition} (${basis}).`],
-    ['Volume', roomBytes === undefined ? `${formatBytes(sizing.volumeBytes)}. ${quotaCostText(sizing)}.` : undefined],
-  ];
+export function adviceTable(advice: Advice): SettingsTable | undefined {
+  return settingsTable(describeBasis(advice));
 }
 
-function settingRows(advice: Advice): Fact[] {
+const STALL_KINDS: Readonly<Record<string, NonNullable<SettingsBasis['stall']>['kind']>> = {
+  'disk.walFsyncMs.max': 'measured',
+  'server.walFsyncMs.max': 'bounded',
+  'disk.hostDelays.longestPauseMs': 'pause',
+};
+
+function describeBasis(advice: Advice): SettingsBasis {
+  const { runs, probe, roomBytes } = advice;
   const all = resolveRecommendations(advice);
-  const find = (name: string): Recommendation | undefined => all.find(({ setting }) => setting === name);
-  const due = (name: string): Recommendation | undefined =>
-    ['change', 'set'].includes(find(name)?.answer ?? '') ? find(name) : undefined;
-  const [heartbeat, election] = all.filter(isTimeout);
-  const quota = find('quota-backend-bytes');
-  const retention = due('auto-compaction-retention');
-  const snapshots = due('snapshot-count');
-  const rows = [
-    heartbeat && election && timeouts(heartbeat, election, advice),
-    election && mustBeRaised(election) ? advice.verify : undefined,
-    quota && quotaFact(quota, advice),
-    retention && compactionRow(String(retention.recommended), advice.sizing),
-    snapshots && !isDefaultCount(snapshots)
-      ? snapshotRow(Number(snapshots.recommended), snapshots.because[0]?.text)
-      : undefined,
-  ];
-  return rows.filter((row) => row !== undefined);
-}
-
-/** The tested members already had this count by default. The snippets still set it, for older versions of etcd. */
-function isDefaultCount({ current, recommended }: Recommendation): boolean {
-  return current === recommended && recommended === DEFAULT_THRESHOLDS.snapshotCount.value;
-}
-
-function timeouts(heartbeat: Recommendation, election: Recommendation, { runs, probe }: Advice): Fact {
-  if (heartbeat.recommended === null || election.recommended === null) return ['Timeouts', heartbeat.settle];
-  const { need, recommended, answer, setting } = election;
-  const isRaised = answer !== 'keep' && need?.value === recommended && need.value > NEVER_LOWERED_DEFAULTS[setting]!;
-  const isKnown = heartbeat.current !== null && election.current !== null;
-  return timeoutsRow(
-    { heartbeatMs: Number(heartbeat.recommended), electionMs: Number(recommended) },
-    isKnown ? { heartbeatMs: Number(heartbeat.current), electionMs: Number(election.current) } : undefined,
-    isRaised && `${capitalize(need.because)}.`,
-    rttBasisText(heartbeat),
-    heartbeat.cases &&
-      (runs || (probe && !probe.peers)
-        ? 'To measure it, add --peer HOST:2380.'
-        : heartbeat.settle && `${heartbeat.settle}.`),
-  );
-}
-
-function rttBasisText({ cases, because }: Recommendation): string | undefined {
-  if (cases) return roundTripText(DEFAULT_THRESHOLDS.rttAcrossZones.value, true);
-  const rttMs = because.find(({ metric = '' }) => /^(facts\.peerRtt|peers)\./.test(metric))?.value;
-  return rttMs === undefined ? undefined : roundTripText(rttMs, false);
-}
-
-function quotaFact({ current, recommended, because }: Recommendation, advice: Advice): Fact {
-  if (recommended === null) return ['Quota', 'To get a recommendation, run etcdmark advise on this result.'];
+  const settings = all.filter(hasRow);
+  const [heartbeat, election] = settings.filter(isTimeout);
+  const sizing = settings.every(isTimeout) ? undefined : advice.sizing;
+  const stall = election?.because.find(({ metric = '' }) => metric in STALL_KINDS);
+  const { need, answer, recommended } = election ?? {};
+  const isRaised = answer !== 'keep' && need?.value === recommended && Number(recommended) > electionDefault.value;
+  const snippets = buildSnippets(advice);
   // After a pass, the next step of the probe already says that the volume is too small.
-  const results = advice.runs ?? (advice.probe ? [advice.probe] : []);
-  const resize = results.some(({ verdict }) => verdict !== 'pass') && buildSnippets(advice).warning;
-  return quotaRow(Number(recommended), Number(current), because[0] && `${because[0].text}.`, resize);
+  const resize = (runs ?? (probe ? [probe] : [])).some(({ verdict }) => verdict !== 'pass') && snippets.warning;
+  const isUnsized = all.some(({ unit, recommended }) => unit === 'bytes' && recommended === null);
+  return {
+    settings,
+    rtt: heartbeat ? rttEvidence(heartbeat, advice) : '',
+    stall: stall && { ms: stall.value!, kind: STALL_KINDS[stall.metric!]! },
+    raisedBecause: isRaised ? need?.because : undefined,
+    sizing,
+    databaseName: largestWorkload(advice),
+    reserveBytes: sizing && reservedBytes(sizing, probe),
+    // The checks of a probe already include the free space.
+    moreRows:
+      sizing && roomBytes === undefined
+        ? [{ label: 'Volume', value: formatBytes(sizing.volumeBytes), state: '', evidence: quotaCostText(sizing) }]
+        : [],
+    notes: [
+      resize,
+      isUnsized && 'For a quota, run etcdmark advise on this result.',
+      election && mustBeRaised(election) && advice.verify,
+    ],
+    snippets,
+  };
 }
 
-/** A table of timeouts by topology. Empty if the peer RTT is known. */
-function topologyTable({ recommendations }: Advice): Blocks {
-  const [heartbeat, election] = recommendations.filter(isTimeout);
-  const rows = (heartbeat?.cases ?? []).map(({ when, recommended }, i) => {
-    const electionMs = Number(election?.cases?.[i]?.recommended);
-    return [when, formatMs(Number(recommended)), formatMs(electionMs), failoverText(electionMs)];
-  });
-  return table({
-    columns: ['Topology (assumed peer RTT)', 'Heartbeat interval', 'Election timeout', 'Failover time'],
-    rows,
-    words: true,
-    note: 'The snippets below assume a multi-zone cluster. For another topology, pass your peer RTT with --peer-rtt-ms.',
-  });
+/** The tested members may have had the default snapshot count already. The flags still set it, for older versions of etcd. */
+function hasRow({ setting, answer, current, recommended }: Recommendation): boolean {
+  if (setting in NEVER_LOWERED_DEFAULTS) return recommended !== null;
+  const isDefaultCount = current === recommended && recommended === DEFAULT_THRESHOLDS.snapshotCount.value;
+  return (answer === 'change' || answer === 'set') && !isDefaultCount;
+}
+
+/** A reservation cannot be scaled, so that of a probe counts only if its database is the sized one. */
+function reservedBytes({ plannedDatabase, databaseBytes }: Sizing, { database }: Partial<Probe> = {}): number | undefined {
+  const isProbed = database && formatBytes(database.sizeBytes) === formatBytes(databaseBytes);
+  return plannedDatabase?.reserveBytes ?? (isProbed ? reserveFor(database) : undefined);
+}
+
+function rttEvidence({ cases, because, settle }: Recommendation, { runs, probe }: Advice): string {
+  const rtt = because.find(({ metric = '' }) => /^(facts\.peerRtt|peers)\./.test(metric));
+  if (rtt && !cases) return rttText(rtt.value!, rtt.text.includes('from --') ? 'given' : 'measured');
+  const hint = runs || (probe && !probe.peers) ? 'To measure it, add --peer HOST:2380' : settle;
+  return joined([rttText(rttAcrossZones.value, 'assumed'), hint], '. ');
 }

@@ -1,5 +1,5 @@
 /** The recommended settings as configuration snippets, for each way to install etcd. */
-import { type Blocks, collapsed, note, htmlOnly, paragraph, paste } from '../blocks.ts';
+import { type Blocks, collapsed, note, htmlOnly, paste } from '../blocks.ts';
 import { failoverImpactText } from '../../rules/settings.messages.ts';
 import { aboveDefaults, type AdvisedSetting, pastedElectionMs, pasteText } from '../settings-text.ts';
 import { KUBERNETES_FORMATS, type SettingFormat } from '../setting-formats.ts';
@@ -50,16 +50,25 @@ function withSnapshotDefault(
   return isNew ? others : settings;
 }
 
-/** A list of flags may go straight into a command line, so it gets no warning. */
-export function snippetText(snippets: Snippets, format: SettingFormat): string {
+function commentedText(snippets: Snippets, format: SettingFormat): string {
   const { isNew, warning } = snippets;
   const settings = withSnapshotDefault(snippets, format);
   const lines = pasteText(isNew ? aboveDefaults(settings, format) : settings, format);
-  return warning === undefined || format === 'flags' ? lines : `# ${warning}\n${lines}`;
+  return warning === undefined ? lines : `# ${warning}\n${lines}`;
 }
 
-/** The collapsed "Configuration snippets" section. */
-export function snippetsSection(snippets: Snippets, topologies: Blocks, sources: string): Blocks {
+/** A list of flags may go straight into a command line, where etcd would reject a comment. */
+export function flagsAndComments(snippets: Snippets): { flags: string; comments: string[] } {
+  const text = commentedText(snippets, 'flags');
+  return { flags: text.replaceAll(/^#.*\n/gm, ''), comments: text.match(/(?<=^# ).*/gm) ?? [] };
+}
+
+export function snippetText(snippets: Snippets, format: SettingFormat): string {
+  return format === 'flags' ? flagsAndComments(snippets).flags : commentedText(snippets, format);
+}
+
+/** The collapsed snippets for each distribution. The flags are below the table of settings. */
+export function snippetsSection(snippets: Snippets, sources = ''): Blocks {
   const linesIn = (format: SettingFormat): Blocks => {
     const electionMs = pastedElectionMs(snippets.settings, format);
     return [
@@ -70,12 +79,6 @@ export function snippetsSection(snippets: Snippets, topologies: Blocks, sources:
   const formats = (Object.entries(DISTRIBUTIONS) as [SettingFormat, string][]).filter(
     ([format]) => snippets.isKubernetes || !KUBERNETES_FORMATS.includes(format),
   );
-  return collapsed('Configuration snippets', [
-    topologies,
-    paragraph('Check your current settings first. Keep a higher quota, and keep both timeouts if they are longer.'),
-    paragraph(snippets.warning),
-    linesIn('flags'),
-    htmlOnly(formats.map(([format, name]) => collapsed(name, linesIn(format)))),
-    note(sources),
-  ]);
+  const parts = formats.map(([format, name]) => collapsed(name, linesIn(format)));
+  return htmlOnly(collapsed('Configuration snippets', [parts, note(sources)]));
 }

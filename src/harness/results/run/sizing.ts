@@ -1,5 +1,6 @@
 /** The sizing of one etcd member, as results store it. */
 import * as z from 'zod';
+import { PlannedDatabaseSchema } from './maintenance.ts';
 import { storedObject } from './stored-object.ts';
 
 const bytes = z.number().nonnegative();
@@ -11,8 +12,11 @@ const QUOTA_REASONS = ['database', 'custom-resources', 'maximum', 'fixed'] as co
 export const SizingSchema = storedObject({
   /** The estimated size of the database file. In a plan, at its horizon. */
   databaseBytes: bytes,
-  /** The size that the quota must fit: the upper estimate, after growth. */
+  /** The size that the quota must fit: the upper estimate, in a plan after growth. */
   peakBytes: bytes,
+  plannedDatabase: PlannedDatabaseSchema.optional().describe(
+    'The contents of that database, and the memory to reserve for etcd. Absent in a plan, and up to release 2.0.0.',
+  ),
   isKubernetes: z.boolean(),
   /** The estimate starts from a real database, so it includes custom resources. */
   isMeasured: z.boolean(),

@@ -20,21 +20,23 @@ import {
 import type { ResultOf } from '../../../results/result.ts';
 import { listText } from '../../../rules/look-up.messages.ts';
 import { probeRemarks } from '../../../report/parts/probe-answer.ts';
-import { settingsSection } from '../../../report/settings/settings.ts';
+import { adviceTable, settingsAppendix } from '../../../report/settings/settings.ts';
 import { describeTrials } from './timeout-trials.ts';
 
 export function describeAdvice(advice: ResultOf<'advice'>): Blocks {
   const { findings = [], recommendations, sizing, tried, disks } = advice;
-  const settings = settingsSection({ recommendations, sizing });
-  if (tried !== undefined) return [describeTrials(tried, advice), reportOnly(settings)];
+  const settings = adviceTable({ recommendations, sizing });
+  const appendix = settingsAppendix({ recommendations, sizing });
+  if (tried !== undefined) return [describeTrials(tried, advice), reportOnly(settings, appendix)];
   return [
     answer({
       subject: 'Advice',
       text: `Recommendations for ${pluralize(recommendations.length, 'etcd setting')}`,
       about: disks && `Based on the runs on ${listText(disks)}.`,
+      settings,
     }),
+    appendix,
     section('Findings', cards(findings.map(findingCard))),
-    settings,
   ];
 }
 

@@ -34,16 +34,16 @@ import { mainCharts, runEvidence } from './evidence.ts';
 import {
   combineAdvice,
   settingChanges,
-  settingsPanel,
-  settingsSection,
+  adviceTable,
+  settingsAppendix,
   sizingWarnings,
   withoutTrialSizing,
 } from '../../../report/settings/settings.ts';
-import { verifyResultRow } from '../../../report/settings/verify-row.ts';
+import { verifyText } from '../../../report/settings/verify-text.ts';
 
 export function describeRun(run: Run, options: ReportOptions = {}, subject = run.profile.name): Blocks {
   const { verdict, reasons, cause, findings } = run;
-  const fullAdvice = { ...combineAdvice([run]), verify: verifyResultRow(options) };
+  const fullAdvice = { ...combineAdvice([run]), verify: verifyText(options) };
   const advice = options.summary ? withoutTrialSizing(fullAdvice) : fullAdvice;
   // These warnings already appear as reasons.
   const warnings = (run.warnings ?? []).filter(
@@ -81,13 +81,14 @@ export function describeRun(run: Run, options: ReportOptions = {}, subject = run
     const titles = secondaryCards.map(({ mark, title }): Item => ({ mark, text: `${title}.` }));
     return answer({
       ...head,
-      settings: flat(settingChanges(advice)),
+      settings: settingChanges(advice),
       notes: [...head.notes, ...[paceSummary(run)].flatMap((text) => (text ? { text } : [])), ...titles],
       next: verdict === 'pass' ? latencyHint(run) : ['Add --details for the full analysis.'],
     });
   }
   return [
-    answer({ ...head, panel: settingsPanel(advice) }),
+    answer({ ...head, settings: adviceTable(advice) }),
+    settingsAppendix(advice),
     mainCharts(run),
     paragraph(joined([paceText(run), coverageText(run)], ' ')),
     cause &&
@@ -99,7 +100,6 @@ export function describeRun(run: Run, options: ReportOptions = {}, subject = run
       ),
     section(verdict === 'pass' ? 'Findings' : 'Other findings', cards(secondaryCards)),
     section('Passed checks', list(passed)),
-    settingsSection(advice),
     runEvidence(run, [infoNote(findings, run.disk), note(notIncludedText(run.profile.leavesOut))]),
     reproduceSection(run.command, run.environment, runFacts(run)),
     htmlOnly(

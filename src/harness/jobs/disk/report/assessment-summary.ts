@@ -43,7 +43,7 @@ export function assessmentSummary(
     ...undersizedWorkloads(runs),
     ...historyNotes(runs),
     ...sizingWarnings(advice),
-    ...(probe ? [...probeNotes(probe), ...rowNotes(probe), ...maintenanceNote(probe)] : []),
+    ...(probe ? [...probeNotes(probe), ...rowNotes(probe), ...maintenanceNote(probe, advice.sizing)] : []),
     ...settled.flatMap((text) => (text ? { text } : [])),
   ];
   const tested = joined(

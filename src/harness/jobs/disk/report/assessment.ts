@@ -19,7 +19,6 @@ import {
   type Blocks,
   chart,
   type DataTable,
-  flat,
   collapsed,
   collapsedInReport,
   type Item,
@@ -49,12 +48,10 @@ import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from '../../../report/parts/probe-evidence.ts';
 import { kneeSection } from './probe-knee.ts';
 import { failureChart } from './probe-failure.ts';
-import { combineAdvice, settingsPanel, settingsSummary, settingsSection } from '../../../report/settings/settings.ts';
+import { adviceTable, combineAdvice, settingsAppendix } from '../../../report/settings/settings.ts';
 import { snapshotTable } from '../../../report/parts/snapshot.ts';
-import { verifyResultRow } from '../../../report/settings/verify-row.ts';
-import { maintenanceSection } from '../../../report/parts/maintenance.ts';
-import { estimateMaintenance } from '../../../rules/maintenance.result.ts';
-import { ASSUMED_DISK } from '../../../rules/maintenance.ts';
+import { verifyText } from '../../../report/settings/verify-text.ts';
+import { maintenanceSection, sizedMaintenance } from '../../../report/parts/maintenance.ts';
 
 const LATENCY_COLUMNS = ['p50', 'p95', 'p99', 'Max'];
 
@@ -65,13 +62,13 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
   if (first === undefined) throw new UsageError('a report needs at least one run');
   const probe = result.disk ?? runs.find((run) => run.disk !== undefined)?.disk;
   const findings = commonFindings(runs);
-  const advice = { ...combineAdvice(runs), verify: verifyResultRow(options) };
+  const advice = { ...combineAdvice(runs), verify: verifyText(options) };
   const machine = hostLabel(first.environment);
   const isBundled = runs.every(({ target }) => target.kind === 'bundled');
   const head = {
     subject: joined([machine, probe ? 'Disk assessment' : 'Cluster assessment']),
     ...assessmentSummary(result, advice),
-    panel: settingsPanel(advice),
+    settings: adviceTable(advice),
     partial: runs.some((run) => run.partial),
   };
   const actions = actionsFor(findingsNotInSummary(findings, result.verdict, probe));
@@ -79,7 +76,6 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
     const titles = actions.map(({ title = '' }): Item => ({ mark: 'warning', text: title }));
     const summaryBlock = answer({
       ...head,
-      settings: flat(settingsSummary(advice)),
       notes: [
         ...head.notes,
         ...(head.verdict === 'pass' ? titles : []),
@@ -94,8 +90,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
     });
     return [summaryBlock, !isBundled && section('Request latency', table(latencyTable(runs)))];
   }
-  const { sizing } = advice;
-  const unprobed = sizing && estimateMaintenance({ database: { fileBytes: sizing.databaseBytes }, disk: ASSUMED_DISK });
+  const sizing = advice.sizing ?? probe?.sizing;
   const place = joined([machine, probe?.path, probe?.volume.device, probe?.volume.filesystem]);
   const rows = runs.map((run, i) => [
     { text: run.profile.name, href: plan ? `#${runAnchor(i)}` : links[i] },
@@ -118,15 +113,12 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
       about: joined([place, targetText(first)]),
       startedAt: first.startedAt,
     }),
+    settingsAppendix(advice),
     probe && kneeSection([{ name: probe.path, probe }]),
     plan && probe && orderSection(plan, probe, first.environment),
     nextStepsSection(actions),
-    probe?.verdict === 'fail' && diskSection(probe),
-    settingsSection(advice),
-    probe && probe.verdict !== 'fail' && diskSection(probe),
-    probe
-      ? maintenanceSection(probe.maintenance, sizing ?? probe.sizing, undefined, 'Simulated database')
-      : maintenanceSection(unprobed, sizing),
+    probe && diskSection(probe),
+    maintenanceSection(sizedMaintenance(sizing, probe), sizing),
     sectionWithId(
       'workloads',
       'Workloads',

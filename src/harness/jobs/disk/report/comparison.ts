@@ -32,7 +32,6 @@ import {
   paragraph,
   section,
   table,
-  panelSection,
   worstMarksFirst,
 } from '../../../report/blocks.ts';
 import { carriedText } from '../../../rules/disk/probe-knee.messages.ts';
@@ -47,15 +46,15 @@ import { asksWhichDisk, type ComparingPlan } from '../../../report/parts/stored-
 import { pricesText } from '../../../report/parts/plan-words.ts';
 import {
   offersTable,
-  plannedSettingsPanel,
-  plannedSettingsSection,
+  plannedSettings,
+  plannedAppendix,
   withTestedQuota,
 } from '../../../report/parts/planned.ts';
 import { kneeSection } from './probe-knee.ts';
 import { probeOutcome } from './probe-summary.ts';
 import { describeProbe } from './probe.ts';
 import { markCell, responseLimitMs, workloadMark, latencyCells, PERCENTILES } from '../../benchmark/index.ts';
-import { combineAdvice, settingsPanel, settingsSection } from '../../../report/settings/settings.ts';
+import { adviceTable, combineAdvice, settingsAppendix } from '../../../report/settings/settings.ts';
 import { waiverNote } from './workload-rows.ts';
 import { fsyncDelayText, roughTimeText } from '../../../results/run/describe.ts';
 
@@ -69,7 +68,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
   const { run: first } = result.disks[0]!;
   const hasSettings = best.length > 0 && !result.disks.every(({ run }) => isGenericBenchmark(run));
   const advice = hasSettings && !plan ? combineAdvice(best.flatMap(({ runs }) => runs)) : undefined;
-  const panel = hasSettings && plan ? plannedSettingsPanel(plan) : advice && settingsPanel(advice);
+  const settings = hasSettings && plan ? plannedSettings(plan) : advice && adviceTable(advice);
   const compared = plan && asksWhichDisk(plan) ? plan : undefined;
   const head = answer({
     subject: isSimulated ? 'Simulated disks' : joined([hostLabel(first.environment), 'Measured disks']),
@@ -78,7 +77,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
     isEstimate: isSimulated,
     partial: grid.isInterrupted,
     comparison: compared ? modeledTable(compared, rows) : gridTable(grid, true),
-    panel,
+    settings,
     notes: [
       ...rowNotes(compared ? rows.filter((row) => !isPassedDriveClass(row)) : rows),
       ...pauseNote(rows, plan),
@@ -89,7 +88,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
     startedAt: first.startedAt,
   });
   const simulation = compared && table(gridTable(grid, false));
-  if (summary) return [head, section('Simulation', simulation), panel && panelSection(panel)];
+  if (summary) return [head, section('Simulation', simulation)];
   const isBundled = first.target.kind === 'bundled';
   const requestTables = [
     grid.workloads.map((name) => requestTable(name, result.disks)),
@@ -108,7 +107,7 @@ export function describeDiskComparison(result: ResultOf<'disk-comparison'>, { su
       list(runReasons(result.disks)),
     ),
     plan && costSection(rows, plan),
-    hasSettings && plan ? plannedSettingsSection(plan) : advice && settingsSection(advice),
+    hasSettings && plan ? plannedAppendix(plan) : advice && settingsAppendix(advice),
     section(
       'Disk probes',
       rows.map(({ name, probe }) => probe && collapsed(name, describeProbe(probe))),

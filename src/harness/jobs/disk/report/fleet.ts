@@ -29,8 +29,8 @@ import { describeProbe } from './probe.ts';
 import { probeReasons, saturationText } from '../../../report/parts/probe-answer.ts';
 import { decidingText, probeSentence, testedText } from './probe-summary.ts';
 import { commonBudgetMs, probeEvidence } from '../../../report/parts/probe-evidence.ts';
-import { settingsSection } from '../../../report/settings/settings.ts';
-import { verifyResultRow } from '../../../report/settings/verify-row.ts';
+import { adviceTable, settingsAppendix } from '../../../report/settings/settings.ts';
+import { verifyText } from '../../../report/settings/verify-text.ts';
 
 export function describeFleet(fleet: Fleet, options: ReportOptions = {}): Blocks {
   const { details } = options;
@@ -45,6 +45,8 @@ export function describeFleet(fleet: Fleet, options: ReportOptions = {}): Blocks
     ]),
   );
   const roundTrips = section('Mean peer RTT', table(roundTripTable(fleet)));
+  const probes = measured.map(({ probe }) => probe);
+  const advice = { recommendations: fleet.timeouts, probes, verify: verifyText(options, fleet.command) };
   const classCount = hosts.length === 1 ? '1 StorageClass' : `${hosts.length} StorageClasses`;
   return [
     answer({
@@ -61,6 +63,7 @@ export function describeFleet(fleet: Fleet, options: ReportOptions = {}): Blocks
         : 'The workload differed between hosts (see below)',
       partial: measured.some(({ probe }) => probe.partial),
       startedAt: fleet.startedAt,
+      settings: adviceTable(advice),
     }),
     section('Disk ranking', table(fleetTable(fleet)), list(fleetReasons(fleet)), conditions(hosts)),
     section(
@@ -79,7 +82,7 @@ export function describeFleet(fleet: Fleet, options: ReportOptions = {}): Blocks
         ),
       ),
     ),
-    settingsSection({ recommendations: fleet.timeouts, verify: verifyResultRow(options, fleet.command) }),
+    settingsAppendix(advice),
     details ? roundTrips : reportOnly(roundTrips),
     details === true &&
       terminalOnly(measured.map(({ host, probe }) => section(host, describeProbe(probe, { details })))),

@@ -7,7 +7,6 @@ import {
   type Blocks,
   chart,
   collapsed,
-  flat,
   reportOnly,
   terminalOnly,
   line,
@@ -34,13 +33,13 @@ import { failureChart } from './probe-failure.ts';
 import { kneeSection, kneeTexts } from './probe-knee.ts';
 import { recipeView, fioText, recipeText } from '../../../report/parts/probe-recipes.ts';
 import { probeSummary } from './probe-summary.ts';
-import { settingsPanel, settingsSection, settingsSummary } from '../../../report/settings/settings.ts';
-import { verifyResultRow } from '../../../report/settings/verify-row.ts';
-import { maintenanceSection } from '../../../report/parts/maintenance.ts';
+import { adviceTable, settingsAppendix } from '../../../report/settings/settings.ts';
+import { verifyText } from '../../../report/settings/verify-text.ts';
+import { maintenanceSection, sizedMaintenance } from '../../../report/parts/maintenance.ts';
 
 export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions = {}): Blocks {
   const { brief, summary, details } = options;
-  const { path, volume, partial, startedAt, environment, maintenance, history = [] } = probe;
+  const { path, volume, partial, startedAt, environment, history = [] } = probe;
   const { table: recipeTable, reasons = [] } = recipeView(probe);
   const about = joined([hostLabel(environment), path, volume.device, volume.filesystem, volume.class]);
   const head = { subject: 'Disk probe', ...probeSummary(probe), partial };
@@ -50,11 +49,9 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
     sizing: probe.sizing,
     roomBytes: probe.database?.roomBytes,
     probe,
-    ...(hasPeers && { verify: verifyResultRow(options, probe.command) }),
+    ...(hasPeers && { verify: verifyText(options, probe.command) }),
   };
-  const panel = settingsPanel(advice);
-  const settings = settingsSection(advice);
-  const terminalHead = summary ? { ...head, panel, settings: flat(settingsSummary(advice)) } : head;
+  const settings = adviceTable(advice);
   const isShort = brief === true || summary === true;
   const inFull = (blocks: Blocks): Blocks => (isShort ? reportOnly(blocks) : blocks);
   const checks = probeReasons(probe);
@@ -71,9 +68,10 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
     note(probeRemarks(probe)),
   );
   return [
-    reportOnly(answer({ ...head, about, startedAt, panel })),
+    reportOnly(answer({ ...head, about, startedAt, settings })),
+    settingsAppendix(advice),
     // Scripts read this line.
-    terminalOnly(summary || details ? answer(terminalHead) : line(probeVerdictLine(probe))),
+    terminalOnly(summary || details ? answer({ ...head, settings }) : line(probeVerdictLine(probe))),
     !summary && !details && terminalOnly(kneeTexts(probe, path).map((text) => line(text))),
     kneeSection([{ name: path, probe }]),
     section('Failed check', failureChart(probe)),
@@ -84,7 +82,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
       chart('rate', () => probeRateChart(probe)),
     ),
     inFull(section('Disk performance', capacityFacts(probe))),
-    inFull(maintenanceSection(maintenance, probe.sizing)),
+    inFull(maintenanceSection(sizedMaintenance(probe.sizing, probe), probe.sizing)),
     isShort &&
       terminalOnly([
         reasons.map(({ text }) => (brief ? line(text) : paragraph(text))),
@@ -92,7 +90,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
         table(recipeTable),
       ]),
     inFull(why),
-    hasPeers && !summary ? settings : inFull(settings),
+    !summary && !details && (hasPeers || !brief) && terminalOnly(settings),
     historySection(probe, history),
     inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'host', 'rate']))),
     reproduceSection(probe.command, environment, [

@@ -28,8 +28,8 @@ import { hostProblem } from '../../../report/parts/probe-host.ts';
 import { creditsNote, kneeSection, kneeTable } from './probe-knee.ts';
 import { decidingText, testedText } from './probe-summary.ts';
 import { describeProbe, historySection } from './probe.ts';
-import { settingsSection } from '../../../report/settings/settings.ts';
-import { verifyResultRow } from '../../../report/settings/verify-row.ts';
+import { adviceTable } from '../../../report/settings/settings.ts';
+import { verifyText } from '../../../report/settings/verify-text.ts';
 
 export function describeProbes({ probes, history }: ResultOf<'probes'>, options: ReportOptions): Blocks {
   const byTime = probes.toSorted((a, b) => (a.startedAt ?? '').localeCompare(b.startedAt ?? ''));
@@ -49,12 +49,12 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
     ...recommendDisk(disks),
     partial: disks.some(({ partial }) => partial),
   });
-  const settings = settingsSection({
+  const settings = adviceTable({
     recommendations: probeTimeouts(probes[0]!),
-    verify: verifyResultRow(options, probes[0]!.command),
+    verify: verifyText(options, probes[0]!.command),
   });
   const histories = disks.map((probe) => historySection(probe, findHistory(probe)));
-  if (options.summary) return [head, settings, histories];
+  if (options.summary) return [head, settings && { ...settings, flags: '', flagsNote: '' }, histories];
   // Scripts read these sentences.
   const answers = disks.map((probe) => ({
     mark: probe.verdict,

@@ -15,6 +15,7 @@ import { VERDICTS } from '../../../results/run/index.ts';
 import {
   answer,
   type Blocks,
+  type SettingsTable,
   chart,
   type CheckRow,
   type DataTable,
@@ -36,8 +37,8 @@ import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { checkLabel } from '../rules/checks.messages.ts';
 import { reproduceSection, nextStepsSection } from '../../../report/parts/common.ts';
-import { timeoutsRow, SETTINGS_TITLE } from '../../../report/settings/setting-rows.ts';
-import { verifyResultRow } from '../../../report/settings/verify-row.ts';
+import { rttText, type Setting, settingsTable } from '../../../report/settings/setting-rows.ts';
+import { verifyText } from '../../../report/settings/verify-text.ts';
 import { timeoutValues } from '../../../rules/settings.ts';
 
 export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: ReportOptions): Blocks {
@@ -65,7 +66,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: Rep
       partial,
       about,
       checks: checkRows(checks),
-      settings: flat(timeoutsSection(diagnosis, options)),
+      settings: timeoutsTable(diagnosis, options),
       notes,
       next,
     });
@@ -77,7 +78,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: Rep
   return [
     answer({ ...head, partial, about, checks: checkRows(checks, 0), startedAt }),
     toDo,
-    timeoutsSection(diagnosis, options),
+    timeoutsTable(diagnosis, options),
     section(
       'Evidence',
       chart('incident', () => incidentChart(diagnosis)),
@@ -99,12 +100,22 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: Rep
   ];
 }
 
-function timeoutsSection({ timeouts, command }: Diagnosis, options: ReportOptions): Blocks {
+function timeoutsTable({ timeouts, command }: Diagnosis, options: ReportOptions): SettingsTable | undefined {
   if (timeouts?.because === undefined) return undefined;
-  const { recommended, because, state } = timeouts;
-  const current = timeouts.current ?? (state && { ...timeoutValues(state), isAssumed: true });
-  const rows = [timeoutsRow(recommended, current, `${capitalize(because)}.`), verifyResultRow(options, command)];
-  return section(SETTINGS_TITLE, facts(rows));
+  const { recommended, current, because, peerRttMs } = timeouts;
+  const advise = (setting: string, key: keyof typeof recommended): Setting => ({
+    setting,
+    answer: current ? 'change' : 'set',
+    recommended: recommended[key],
+    current: current?.[key] ?? null,
+  });
+  return settingsTable({
+    settings: [advise('heartbeat-interval', 'heartbeatMs'), advise('election-timeout', 'electionMs')],
+    rtt: peerRttMs === undefined ? 'No slow network was found' : rttText(peerRttMs, 'measured'),
+    raisedBecause: because,
+    assumedElectionMs: timeouts.state?.electionMs.value,
+    notes: [verifyText(options, command)],
+  });
 }
 
 /** Returns a row for each of the first failed checks, and one summary row per verdict for the rest. */

@@ -8,7 +8,6 @@ import { databaseText } from './basis.ts';
 import { resourceTypeTable, usageTable } from './estimates.ts';
 import { listWarnings } from './lines.ts';
 import { RESOURCE_WORDS } from './rows.ts';
-import { settingsText } from '../../../report/parts/plan-settings.ts';
 import { plannedSize, shownDisk } from '../../../report/parts/stored-plan.ts';
 import { layOut } from './summary.ts';
 import { speedText, throughputOf } from '../../../report/parts/plan-words.ts';
@@ -41,13 +40,6 @@ export function earlierSummary(plan: Version1Plan): Blocks {
     [requirementsTable(plan), list(steps, 'steps')],
     [
       ['Needs', plan.managed || plan.requirements ? undefined : needs],
-      ['Settings', plan.managed ? undefined : settingsText(plan)],
-      [
-        'Memory',
-        plan.managed || plan.host
-          ? undefined
-          : ifKnown(order.memoryLimitBytes, (bytes) => `Reserve ${formatBytes(bytes)} for etcd.`),
-      ],
       ...listWarnings(plan, hasHints),
       ['Next', `An earlier release made this plan on ${plan.horizon.from}. Plan again before you buy.`],
     ],

@@ -12,7 +12,6 @@ import { largestFact } from './contents.ts';
 import { listDoubts } from './disks.ts';
 import { orderedText, type PlanHeadline } from './headline.ts';
 import { partOf, RESOURCE_WORDS } from './rows.ts';
-import { settingsText } from '../../../report/parts/plan-settings.ts';
 import {
   asksWhichDisk,
   findAction,
@@ -39,7 +38,6 @@ export function listLines(plan: AnsweredPlan, { template }: PlanHeadline, hasHin
     ['Covers', workloads && `${listText(workloads)}, one at a time.`],
     ['Jobs', jobLimitText(plan)],
     largestFact(plan),
-    ['Settings', plan.managed ? undefined : settingsText(plan)],
     ['Assumes', assumesText(plan, hasHints)],
     ...(asksWhichDisk(plan) ? listDoubts(plan) : []).map((text): Fact => ['Doubt', text]),
     ...listWarnings(plan, hasHints),

@@ -18,7 +18,7 @@ import { namedDisksTable } from './disks.ts';
 import { planHeadline } from './headline.ts';
 import { listLines } from './lines.ts';
 import { BADGES, partOf, rowsTable } from './rows.ts';
-import { settingsCard } from '../../../report/parts/plan-settings.ts';
+import { planTable } from '../../../report/parts/plan-settings.ts';
 import { stepsTable } from './steps.ts';
 import { asksWhichDisk } from '../../../report/parts/stored-plan.ts';
 import { nameText } from '../../../report/parts/plan-words.ts';
@@ -41,7 +41,7 @@ export function describePlanSummary(plan: AnsweredPlan): Blocks {
   return layOut(plan, head, (hasHints) => [[tables, stepsTable(plan, hasHints)], listLines(plan, headline, hasHints)]);
 }
 
-/** A page has the settings on a card beside the tables, and not among the lines. Its hints follow further down. */
+/** A page has its hints further down. */
 export function layOut(
   plan: Plan,
   head: Omit<AnswerBlock, 'subject'>,
@@ -53,11 +53,11 @@ export function layOut(
     subject: joined(['Capacity plan', nameText(plan)]),
     verdict: plan.verdict,
     isEstimate: true,
+    settings: planTable(plan),
     ...head,
   };
   const page = {
-    body: flat([pageTables, facts(pageLines.filter(([label]) => label !== 'Settings'))]),
-    panel: plan.managed ? undefined : settingsCard(plan),
+    body: flat([pageTables, facts(pageLines)]),
     about: joined([plan.source, `planned on ${plan.horizon.from}`]),
   };
   return [

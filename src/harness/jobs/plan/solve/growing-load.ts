@@ -5,7 +5,6 @@ import type { DiskLoad, WriteLoad } from '../../../rules/planning/load.ts';
 import { MAX_DATABASE_BYTES } from '../../../rules/sizing.ts';
 import type { JobLoad, ProbeKnee, Sizing } from '../../../results/run/index.ts';
 import type { PlannedDatabase } from '../../../results/run/maintenance.ts';
-import { DEFAULT_HORIZON } from '../../../rules/estimate/defaults.ts';
 import { assertPlannable } from './estimate/bounds.ts';
 import { type Cluster, scaleJobs, scaleNodes } from '../../../rules/estimate/cluster.ts';
 import { readValue } from '../../../rules/estimate/estimate.ts';
@@ -35,15 +34,7 @@ export function growingLoad(given: Cluster): GrowingLoad {
   const resize = jobs ? scaleJobs : scaleNodes;
   return {
     size: jobs ? { unit: 'jobs', count: jobs.atOnce, jobDurationS: jobs.durationS } : { unit: 'nodes', count: nodes },
-    database: () => ({
-      ...modelDatabase(cluster, overhead)(readValue),
-      reserveBytes: memoryToReserve(
-        memoryUsage(
-          { ...cluster, settings: { snapshotCount: computeDiskLoad(cluster, overhead).sizing.snapshotCount } },
-          overhead,
-        ),
-      ),
-    }),
+    database: () => planDatabase(cluster, overhead, computeDiskLoad(cluster, overhead).sizing),
     loadAt: (factor) => computeDiskLoad(resize(cluster, factor), overhead),
     writesAt: (factor) => computeWriteLoad(resize(cluster, factor)),
     largest() {
@@ -63,11 +54,19 @@ function computeDiskLoad(cluster: Cluster, overhead: Overhead): DiskLoad {
   return { sizing, databaseBytes: expectedDatabaseBytes(cluster, overhead), ...computeWriteLoad(cluster) };
 }
 
-/** Sizes the cluster for the default horizon and growth rate. */
-export function defaultSizing(given: Cluster): Sizing {
-  const cluster = withRetention(given, DEFAULT_HORIZON);
-  const overhead = computeOverhead(cluster);
-  return sizeCluster(withMeasuredFile(cluster, overhead), overhead, DEFAULT_HORIZON);
+/** The memory is for the snapshot count of `sizing`. */
+export function planDatabase(cluster: Cluster, overhead: Overhead, { snapshotCount }: Sizing): PlannedDatabase {
+  const reserveBytes = memoryToReserve(memoryUsage({ ...cluster, settings: { snapshotCount } }, overhead));
+  return { ...modelDatabase(cluster, overhead)(readValue), reserveBytes };
+}
+
+/** Sizes the cluster as a plan without growth does. */
+export function sizeToday(given: Cluster): Sizing {
+  const compacted = withRetention(given, TODAY);
+  const overhead = computeOverhead(compacted);
+  const cluster = withMeasuredFile(compacted, overhead);
+  const sizing = sizeCluster(cluster, overhead, TODAY);
+  return { ...sizing, plannedDatabase: planDatabase(cluster, overhead, sizing) };
 }
 
 /** Returns undefined for a cluster without jobs. */

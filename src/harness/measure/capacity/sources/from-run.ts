@@ -4,15 +4,15 @@ import { runMembers } from '../../../rules/run/members.ts';
 import { isWorthwhile } from '../../../rules/planning/compaction.ts';
 import { combineSizings, isNearQuota, maxQuotaOf, testedQuota } from '../../../rules/sizing.ts';
 import { isMeasured, type Facts, type LoadObjects, type Run, type Sizing } from '../../../results/run/index.ts';
+import type { PlannedDatabase } from '../../../results/run/maintenance.ts';
 import type { Cluster, UnexplainedSpace } from '../../../rules/estimate/cluster.ts';
 import { measured } from '../../../rules/estimate/estimate.ts';
 import { observedLoad } from './from-profile.ts';
 import { withoutSlack } from '../../../rules/estimate/file-parts.ts';
-import { grow } from '../../../rules/estimate/growth.ts';
+import { TODAY } from '../../../rules/estimate/growth.ts';
 import { databaseSize, computeOverhead, expectedDatabaseBytes, type Overhead } from '../../../rules/estimate/needs.ts';
 import { observedCluster, resolveCompaction, type Observed, type StatedCompaction } from './observed.ts';
 import { sizeCluster, withRetention, withShorterRetention } from '../../../rules/estimate/sizing.ts';
-import { DEFAULT_HORIZON } from '../../../rules/estimate/defaults.ts';
 import { UNSEEN_RETENTION } from './store.ts';
 
 export function clusterFromRun(run: Run, objects: LoadObjects, stated?: StatedCompaction): Cluster {
@@ -79,23 +79,24 @@ function measuredGrowth({ samples = [], events = [] }: Run): Cluster['measuredGr
 /** Shortens etcd's own retention if the database would reach the quota's alert, and the history is a worthwhile part of it. */
 function withFittingRetention(cluster: Cluster, overhead: Overhead): Cluster {
   if (cluster.hasKubernetes !== false || cluster.replacedCompaction) return cluster;
-  const bytesOf = (each: Cluster): number => expectedDatabaseBytes(grow(withoutSlack(each), DEFAULT_HORIZON), overhead);
+  const bytesOf = (each: Cluster): number => expectedDatabaseBytes(withoutSlack(each), overhead);
   const bytes = bytesOf(cluster);
   if (!isNearQuota(bytes, cluster.present?.quotaBytes ?? maxQuotaOf(cluster))) return cluster;
-  const shorter = withShorterRetention(cluster, overhead, DEFAULT_HORIZON);
+  const shorter = withShorterRetention(cluster, overhead, TODAY);
   return isWorthwhile(bytes - bytesOf(shorter), bytes) ? shorter : cluster;
 }
 
-/** The sizing for this workload if it ran continuously, merged with that of the `described` cluster. */
-export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing): Facts {
-  const current = withRetention(clusterFromRun(run, objects), DEFAULT_HORIZON);
+/** The sizing for this workload if it ran continuously, merged with that of the `described` cluster. Only a plan assumes growth. */
+export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing, planDatabase?: (cluster: Cluster, overhead: Overhead, sizing: Sizing) => PlannedDatabase): Facts {
+  const current = withRetention(clusterFromRun(run, objects), TODAY);
   const overhead = computeOverhead(current);
   const cluster = withFittingRetention(current, overhead);
-  const sizing = sizeCluster(cluster, overhead, DEFAULT_HORIZON);
+  const sized = sizeCluster(cluster, overhead, TODAY);
+  const sizing = planDatabase ? { ...sized, plannedDatabase: planDatabase(cluster, overhead, sized) } : sized;
   return {
     objects,
     expectedDbBytes: databaseSize(cluster, overhead).value,
-    horizon: { ...DEFAULT_HORIZON, dbBytes: sizing.peakBytes },
+    horizon: { ...TODAY, dbBytes: sizing.peakBytes },
     sizing: described ? { ...combineSizings([sizing, described]), isKubernetes: sizing.isKubernetes } : sizing,
   };
 }
