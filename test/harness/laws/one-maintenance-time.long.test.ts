@@ -47,8 +47,7 @@ it('gives one set of times and one memory reserve in probe, assess and plan', as
     expect(timesOf(times)).toEqual(timesOf(probe.maintenance));
   const shown = await Promise.all(
     [probe, assessment, plan].map(async (result) => {
-      const figures = (await render(result, 'markdown')).match(/^\| Restart after a reboot.*|\S+\sGiB(?= for etcd)/gm);
-      // A plan has its reservation in the headline too.
+      const figures = (await render(result, 'markdown')).match(/^\| Restart after a reboot.*|^\| Memory \|.*Peak use/gm);
       return [...new Set(figures)].sort();
     }),
   );

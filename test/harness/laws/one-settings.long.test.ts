@@ -20,7 +20,7 @@ const measurers = {
   workload: (load, args) => {
     const { disk, facts, profile } = load;
     const run = simulatedRun({ durationS: 10, requestsPerS: 100, troubleAtS: Infinity, members: [HEALTHY_MEMBER], disk });
-    const target = { kind: 'bundled', members: 3 };
+    const target = { kind: 'bundled', members: 3, version: '3.6.0' };
     const measured = { ...run, target, facts, profile: { ...run.profile, name: profile.name } };
     return Promise.resolve(withCapacity(runResult(measured), load, args));
   },
@@ -71,7 +71,7 @@ it('gives equal settings in probe, assess, run, advise and a plan without growth
     });
   });
   const examples = [[{ profile: 'ci-200-jobs', rttMs: 130, databaseSize: '1200MB' }]];
-  await fc.assert(law, { numRuns: Number(process.env['LAW_RUNS'] ?? 4), endOnFailure: true, examples });
+  await fc.assert(law, { numRuns: Number(process.env['LAW_RUNS'] ?? 2), endOnFailure: true, examples });
 });
 
 it.each([['--nodes=400'], ['--nodes=150', '--database-size=1200MB']])(

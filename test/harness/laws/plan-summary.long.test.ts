@@ -1,7 +1,8 @@
 /** A plan's headline and summary are short, and every format has the same settings. */
 import { expect, it } from 'vitest';
 import { formatBytes, formatCount, formatMs } from '../../../src/harness/base/format/figures.ts';
-import { planSettingsText } from '../../../src/harness/report/parts/plan-settings.ts';
+import { flagsAndComments } from '../../../src/harness/report/settings/snippets.ts';
+import { buildPlanSnippets } from '../../../src/harness/report/parts/plan-settings.ts';
 import { render } from '../../../src/harness/jobs/reports.ts';
 import type { Version2Plan } from '../../../src/harness/results/plan.ts';
 import { planned } from '../jobs/plan/planned.ts';
@@ -12,7 +13,7 @@ const MAX_SUMMARY_LINES = 30;
 const MIN_SHORT_SHARE = 0.95;
 
 const SETTINGS: Record<string, [label: string, format: (value: never) => string]> = {
-  'heartbeat-interval': ['Heartbeat interval', formatMs],
+  'heartbeat-interval': ['Heartbeat', formatMs],
   'election-timeout': ['Election timeout', formatMs],
   'quota-backend-bytes': ['Quota', formatBytes],
   'snapshot-count': ['Snapshot count', formatCount],
@@ -24,15 +25,15 @@ const words = (text: string): string => text.replaceAll(/<[^>]*>/g, '').replaceA
 async function expectSameSettings(plan: Version2Plan, summary: string): Promise<void> {
   // Without months, the page has no chart to draw.
   const page = await render({ ...plan, horizon: { ...plan.horizon, months: 0 }, diskComparison: undefined }, 'html');
-  const card = words(/<div class="panel">[^]*?<\/ul>/.exec(page)![0]);
-  const snippet = planSettingsText(plan, 'flags');
+  const table = words(/<div class="settings">[^]*?<\/table>/.exec(page)![0]);
+  const { flags, comments } = flagsAndComments(buildPlanSnippets(plan));
+  expect(flags).toMatch(/^(--\S+\n)*$/);
+  const snippet = flags + comments.join('\n');
   for (const { setting, recommended, answer } of plan.settings) {
     const [label, format] = SETTINGS[setting]!;
     const value = format(recommended as never);
-    const inLine = `${value} ${label.toLowerCase().replace(' interval', '')}`;
-    expect(card).toContain(`${label} ${value}`);
-    const isKept = /heartbeat|election/.test(setting) && answer !== 'change' && summary.includes('Keep the timeouts.');
-    expect(isKept || summary.includes(inLine) || summary.includes(`--${setting}=${recommended} `), summary).toBe(true);
+    expect(table).toContain(`${label} ${value}`);
+    expect(summary).toContain(`${label} ${value}`);
     const pasted = new RegExp(`${setting}(?:=|: at least )(\\w+)`, 'g');
     for (const [, other] of `${snippet} ${summary}`.matchAll(pasted)) expect(other, summary).toBe(String(recommended));
     if (answer === 'change') expect(snippet, summary).toContain(setting);

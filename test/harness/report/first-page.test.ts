@@ -126,31 +126,31 @@ describe('terminal output at 80 columns', () => {
     const warnings = [1, 2, 3, 4].map((i) => ({ code: 'cgroup-limit', text: `Warning ${i}.` }));
     const text = await summaryOf(assessmentOf({ ...probeOf(stall(321)), warnings }));
     expect(text).toMatch(
-      /Warning 4[^]*Heartbeat interval 100 ms · Election timeout .* · Quota 8 GiB\n +Assumes a peer RTT/,
+      /Warning 4[^]*Heartbeat 100 ms · Election timeout .* · Quota 8 GiB/,
     );
   });
 });
 
 describe('the recommended settings in the HTML header', () => {
-  const panelOf = async (result: Result): Promise<string | undefined> =>
-    /class="panel">([^]*?)<\/div>/.exec(await pageOf(result))?.[1]!.replaceAll(/(<[^>]*>|\s)+/g, ' ');
+  const tableOf = async (result: Result): Promise<string | undefined> =>
+    /class="settings">([^]*?)<\/div>/.exec(await pageOf(result))?.[1]!.replaceAll(/(<[^>]*>|\s)+/g, ' ');
 
   it('state the assumed peer RTT in the assess and run reports', async () => {
     for (const result of [assessmentOf(probeOf()), runResult(HEALTHY[0]!)])
-      expect(await panelOf(result)).toMatch(
-        /Heartbeat interval 100 ms .*Election timeout 1 s .*Quota 8 GiB .*Assumes a peer RTT of up to 15 ms/,
+      expect(await tableOf(result)).toMatch(
+        /Heartbeat 100 ms default Peer RTT up to 15 ms \(assumed\).*Election timeout 1 s default Longest stall .*, which needs .*Quota 8 GiB .*High estimate .*--quota-backend-bytes=8589934592/,
       );
   });
 
   it('appear for a probe only if it has a peer RTT or sizing data', async () => {
     const { sizing } = JSON.parse(gunzipSync(readFileSync(MEASURED_PROBE)).toString()) as Probe;
     const peer = { address: 'peer:2380', connectMs: exactly(200), requestMs: exactly(200) };
-    expect(await panelOf(probeOf())).toBeUndefined();
-    expect(await panelOf(withPeers(probeOf(), [peer]))).toMatch(
-      /default: 100 ms .*default: 1 s Based on a peer RTT of 200 ms/,
+    expect(await tableOf(probeOf())).toBeUndefined();
+    expect(await tableOf(withPeers(probeOf(), [peer]))).toMatch(
+      /Heartbeat 200 ms or more Peer RTT 200 ms \(measured\) Election timeout 2 s .*10× the peer RTT/,
     );
-    expect(await panelOf(probeOf({ sizing }))).toMatch(
-      /Heartbeat interval 100 ms .*Election timeout 1 s .*Quota 8 GiB .*Assumes/,
+    expect(await tableOf(probeOf({ sizing }))).toMatch(
+      /Heartbeat 100 ms .*assumed.*Election timeout 1 s .*Quota 8 GiB/,
     );
   });
 });

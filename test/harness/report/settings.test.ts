@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
-import { combineAdvice, settingsSummary } from '../../../src/harness/report/settings/settings.ts';
+import { adviceTable, combineAdvice } from '../../../src/harness/report/settings/settings.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';
 import { render } from '../../../src/harness/jobs/reports.ts';
 import type { Facts, Run, Settings } from '../../../src/harness/results/run/index.ts';
@@ -23,7 +23,7 @@ function runWith(settings: Settings, facts: Facts = {}, changes: Partial<Run> = 
 }
 
 const words = (text: string): string => text.replaceAll(/\s+/g, ' ');
-const inShort = (run: Run): string => words(toText(flat(settingsSummary(combineAdvice([run])))));
+const inShort = (run: Run): string => words(toText(flat(adviceTable(combineAdvice([run])))));
 const started = (facts: Facts = {}, changes: Partial<Run> = {}): Run => runResult({ ...bundled, facts, ...changes });
 const timeouts = (heartbeatIntervalMs: number, electionTimeoutMs: number): Settings => ({
   heartbeatIntervalMs,
@@ -36,30 +36,30 @@ it.each<[Settings, Facts, RegExp]>([
   [
     OWN,
     {},
-    /Keep the current values \(250 ms heartbeat, 2.5 s election timeout\). Assumes .* 15 ms\. .* Quota Keep 4 GiB/,
+    /Heartbeat 250 ms \(current\) Peer RTT up to 15 ms \(assumed\).* 2.5 s \(current\) .* Quota 4 GiB \(current\)/,
   ],
   [
     timeouts(100, 1000),
     apart(300),
-    /Set 300 ms heartbeat, 3 s election timeout \(now 100 ms and 1 s\).*10× the peer RTT/,
+    /Heartbeat 300 ms \(now 100 ms\) .* Election timeout 3 s \(now 1 s\).*10× the peer RTT/,
   ],
-  [timeouts(100, 2000), apart(150), /Keep the current values .* Based on a peer RTT of 150 ms/],
+  [timeouts(100, 2000), apart(150), /100 ms \(current\) Peer RTT 150 ms \(given\)/],
   [
     timeouts(500, 1500),
     apart(1),
-    /500 ms heartbeat, 2.5 s election timeout .* at least 5× the heartbeat interval of 500 ms/,
+    /Heartbeat 500 ms .* Election timeout 2.5 s .* at least 5× the heartbeat interval of 500 ms/,
   ],
-  [{}, apart(1), /Keep the defaults .* peer RTT of 1 ms\. Quota 2 GiB/],
+  [{}, apart(1), /Peer RTT 1 ms .* 1 s \(default\) .* Quota 2 GiB .* under 80% of the quota/],
   [
     { quotaBackendBytes: 2 * GIB },
-    { plannedQuotaBytes: 4 * GIB },
-    /Raise from 2 GiB to 4 GiB. The estimated database fits/,
+    { sizing: { ...sizingOf({}), peakBytes: 3.2 * GIB - 1, quotaBytes: 4 * GIB, quotaReason: 'database' } },
+    /Quota 4 GiB \(now 2 GiB\) High estimate 3.2 GiB, over 80% of 2 GiB/,
   ],
-  [{ quotaBackendBytes: 2 * GIB }, { expectedDbBytes: 5 * GIB }, /Raise from 2 GiB to 8 GiB/],
+  [{ quotaBackendBytes: 2 * GIB }, { expectedDbBytes: 5 * GIB }, /Quota 8 GiB \(now 2 GiB\)/],
   [
     { quotaBackendBytes: 8 * GIB },
     { expectedDbBytes: 20 * GIB },
-    /Keep 8 GiB. The database is likely to outgrow this quota/,
+    /8 GiB \(current\) .* The database is likely to outgrow this quota/,
   ],
 ])('summarizes the recommended settings for a running cluster with %j, given %j', (settings, facts, text) => {
   expect(inShort(runWith(settings, facts))).toMatch(text);
@@ -67,36 +67,46 @@ it.each<[Settings, Facts, RegExp]>([
 
 it('recommends default timeouts if the peer RTT is unknown, and an 8 GiB quota to fit unmeasured custom resources', () => {
   expect(inShort(started({ expectedDbBytes: GIB }))).toMatch(
-    /Keep the defaults .* up to 15 ms\. .* add --peer .* Quota 8 GiB. This leaves room for custom resources/,
+    /100 ms \(default\) .* up to 15 ms .* add --peer .* Quota 8 GiB .* This leaves room for custom resources/,
   );
 });
 
-it('recommends the same timeouts for a given 130 ms peer RTT as in the table of typical RTTs', async () => {
-  expect(inShort(started(apart(130)))).toContain('130 ms heartbeat, 1.3 s election timeout');
-  expect(words(await render(started(), 'markdown'))).toContain('multi-region (130 ms) | 130 ms | 1.3 s |');
+it('offers timeouts across regions only for a peer RTT that is given', async () => {
+  expect(inShort(started(apart(130)))).toMatch(/Heartbeat 130 ms .* Election timeout 1.3 s/);
+  expect(await render(started(), 'markdown')).not.toContain('multi-region');
+});
+
+it.each([
+  [124, '1 s (default) Longest stall 124 ms, which needs 336 ms'],
+  [620, '1 s (default) Longest stall 620 ms, which needs 900 ms'],
+  [900, '1.5 s (or more) Longest stall 900 ms, which needs 1.5 s. Fix the disk first'],
+  [12_000, '1 s (default) Longest stall 12 s: no timeout should cover such an outage'],
+])('names a stall of %i ms as the evidence for the election timeout', (durationMs, text) => {
+  const disk = buildProbe({ changes: { longestSync: { durationMs, step: 'member' } } });
+  expect(inShort(started({}, { disk }))).toContain(`Election timeout ${text}`);
 });
 
 it.each([{}, { ...apart(300), plannedQuotaBytes: 4 * GIB }])(
   'does not present the settings of members that etcdmark started as the user’s current ones, given %j',
   async (facts) => {
     const text = await render(started(facts), 'text');
-    expect(text).not.toMatch(/\(now|Keep (the current|\d)|Raise from/);
+    expect(text).not.toMatch(/\(now|\(current/);
   },
 );
 
 it('advises fixing the disk first if the election timeout must cover an fsync stall', () => {
   const disk = buildProbe({ medianMs: 900, samples: 50, changes: { verdict: 'fail' } });
   for (const run of [runWith(timeouts(100, 1000), apart(1), { disk }), started({}, { disk })])
-    expect(inShort(run)).toMatch(/must cover an fsync stall of .*fix the disk first/);
+    expect(inShort(run)).toMatch(/Longest stall .*, which needs .*Fix the disk first/);
 });
 
-it('prints "Keep the current values" if and only if both timeouts should be kept', () => {
+it('shows both timeouts as current if and only if they should be kept', () => {
   for (const heartbeatMs of [50, 100, 250, 500])
     for (const electionMs of [500, 1000, 2500, 5000])
       for (const rttMs of [0.3, 15, 130, 400]) {
         const run = runWith(timeouts(heartbeatMs, electionMs), apart(rttMs));
         const isKept = run.recommendations.slice(0, 2).every(({ answer }) => answer === 'keep');
-        expect(inShort(run).includes('Keep the current values')).toBe(isKept);
+        expect(/Heartbeat \S+ \S+ \(current\).*Election timeout \S+ \S+ \(current\)/.test(inShort(run))).toBe(isKept);
       }
 });
 
@@ -104,18 +114,18 @@ it.each(['text', 'markdown', 'html'] as const)('shows the recommended settings e
   const run = runWith(OWN);
   for (const result of [run, bundleAssessment([run])]) {
     const text = words(
-      (await render(result, format)).replaceAll(/<div class="panel">[^]*?<\/div>|<nav[^]*<\/nav>|<[^>]*>/g, ''),
+      (await render(result, format)).replaceAll(/<nav[^]*<\/nav>|<[^>]*>/g, ''),
     );
-    for (const once of ['Recommended etcd settings', 'Keep the current values', 'Keep 4'])
+    for (const once of ['Recommended etcd settings', 'Peer RTT up to', 'Heartbeat'])
       expect(text.split(once), once).toHaveLength(2);
   }
 });
 
 it('shows only the settings that need to change in the summary of a run', async () => {
   const summaryOf = async (run: Run) => words(await render(run, 'text', { summary: true }));
-  for (const run of [runWith(OWN), started()]) expect(await summaryOf(run)).not.toMatch(/Timeouts|Quota|Compaction/);
+  for (const run of [runWith(OWN), started()]) expect(await summaryOf(run)).not.toMatch(/Heartbeat|Quota|Retention/);
   const far = await summaryOf(runWith({ ...OWN, ...timeouts(100, 1000) }, apart(300)));
-  expect([far.includes('Timeouts Set 300 ms'), far.includes('Quota')]).toEqual([true, false]);
+  expect([far.includes('Heartbeat 300 ms'), far.includes('Quota')]).toEqual([true, false]);
   expect(await summaryOf(started({ expectedDbBytes: 3 * GIB }, { durationS: 30 }))).toContain('Quota 8 GiB');
 });
 

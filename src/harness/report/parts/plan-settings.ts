@@ -40,7 +40,7 @@ export function planTable(plan: Plan, notes: readonly (string | false | undefine
     sizing: order.sizing,
     databaseName: grows(plan) ? `by ${formatMonth(plan.horizon.until)}` : undefined,
     // The reservation covers today's file, which a host that needs a defragmentation cannot hold.
-    reserveBytes: findAction(plan, 'shrink-file') ? undefined : (plan.host?.reserveBytes ?? order.memoryLimitBytes),
+    reserveBytes: findAction(plan, 'shrink-file') ? undefined : plan.host?.reserveBytes,
     notes: [quotaVolumeText(plan), ...notes],
     snippets: buildPlanSnippets(plan),
   });

@@ -81,7 +81,7 @@ it.each([
 
 it('keeps the timeouts of k3s', async () => {
   const result = await plan('--nodes 20 --distribution k3s --instance m5.large --peer-rtt-ms 30');
-  expect(await summary(result)).toContain('Keep 500 ms heartbeat, 5 s election timeout');
+  expect(await summary(result)).toMatch(/Heartbeat +500 ms \(current\)[^]*Election timeout +5 s \(current\)/);
 });
 
 it.each([

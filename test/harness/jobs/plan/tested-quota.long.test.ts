@@ -73,8 +73,8 @@ describe.each([
 
 it.each([
   [2, /Quota +8 GiB\./],
-  [4, /Quota +Raise from 4 GiB to 8 GiB\./],
-  [12, /Quota +Keep 12 GiB\./],
+  [4, /Quota +8 GiB \(now 4 GiB\)/],
+  [12, /Quota +12 GiB \(current\)/],
 ])('compares the recommendation with a tested quota of %i GiB', async (quotaGiB, row) => {
   const run = runWith(quotaGiB);
   expect(await render(run, 'text')).toMatch(row);

@@ -70,8 +70,8 @@ describeWithPeers(['chromium'], 'the report of a plan in a browser', () => {
       await page.setContent(report);
       const { y, height } = (await page.locator('.plan').boundingBox())!;
       expect(y + height).toBeLessThan(LAPTOP.height);
-      const settings = flags.includes('eks') ? [] : ['Heartbeat interval', 'Election timeout', 'Quota'];
-      expect((await page.locator('header .panel .label').allTextContents()).slice(0, 3)).toEqual(settings);
+      const settings = flags.includes('eks') ? [] : ['Heartbeat', 'Election timeout', 'Quota'];
+      expect((await page.locator('header .settings tbody th').allTextContents()).slice(0, 3)).toEqual(settings);
       expect(await page.locator('header + .charts h4').allTextContents()).toEqual(['Database size by month']);
     });
   });

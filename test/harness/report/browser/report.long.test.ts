@@ -202,7 +202,6 @@ describeWithPeers(['chromium'], 'the HTML report in a browser', () => {
         expect.stringMatching(/^kubectl-apply-storm passed\b/),
         'Throughput and latency',
         'Passed checks',
-        'Recommended etcd settings',
         'Requests',
         'Latency distribution',
         'Details',
@@ -244,12 +243,12 @@ describeWithPeers(['chromium'], 'the HTML report in a browser', () => {
     'the assess report shows its checks and three etcd settings without scrolling at %d px',
     async (width) => {
       await withPage('assessment', { width, folded: true }, async (page) => {
-        expect(await page.locator('.panel .label').allTextContents()).toEqual([
-          'Heartbeat interval',
+        expect((await page.locator('.settings tbody th').allTextContents()).slice(0, 3)).toEqual([
+          'Heartbeat',
           'Election timeout',
           'Quota',
         ]);
-        for (const selector of ['header .checks', 'header .panel']) {
+        for (const selector of ['header .checks', 'header .settings table']) {
           const { y, height } = (await page.locator(selector).boundingBox())!;
           expect(y + height, selector).toBeLessThan(HEIGHT);
         }

@@ -12,7 +12,6 @@ import {
   type Blocks,
   cards,
   type Fact,
-  flat,
   type Item,
   list,
   note,

@@ -9,7 +9,6 @@ import {
   formatMs,
   formatSeconds,
   formatPercent,
-  capitalize,
 } from '../../../base/format/figures.ts';
 import { VERDICTS } from '../../../results/run/index.ts';
 import {
@@ -28,8 +27,6 @@ import {
   MARKS,
   section,
   table,
-  facts,
-  flat,
 } from '../../../report/blocks.ts';
 import { incidentChart } from './charts/incident.ts';
 import { syncChart } from './charts/member-syncs.ts';
@@ -39,7 +36,6 @@ import { checkLabel } from '../rules/checks.messages.ts';
 import { reproduceSection, nextStepsSection } from '../../../report/parts/common.ts';
 import { rttText, type Setting, settingsTable } from '../../../report/settings/setting-rows.ts';
 import { verifyText } from '../../../report/settings/verify-text.ts';
-import { timeoutValues } from '../../../rules/settings.ts';
 
 export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, options: ReportOptions): Blocks {
   const { verdict, text, headline, detail, steps, evidence } = diagnosis;

@@ -40,6 +40,12 @@ export function earlierSummary(plan: Version1Plan): Blocks {
     [requirementsTable(plan), list(steps, 'steps')],
     [
       ['Needs', plan.managed || plan.requirements ? undefined : needs],
+      [
+        'Memory',
+        plan.managed || plan.host
+          ? undefined
+          : ifKnown(order.memoryLimitBytes, (bytes) => `Reserve ${formatBytes(bytes)} for etcd.`),
+      ],
       ...listWarnings(plan, hasHints),
       ['Next', `An earlier release made this plan on ${plan.horizon.from}. Plan again before you buy.`],
     ],

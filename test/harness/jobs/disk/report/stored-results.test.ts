@@ -4,7 +4,6 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { render } from '../../../../../src/harness/jobs/reports.ts';
 import { longestFsyncNote } from '../../../../../src/harness/report/parts/probe-host.ts';
-import { memoryRow, settingFigure } from '../../../../../src/harness/report/settings/setting-rows.ts';
 import type { Result, ResultOf } from '../../../../../src/harness/results/result.ts';
 import { upgradeResult } from '../../../../../src/harness/store/upgrade.ts';
 import { markdownOf, pageOf } from '../../../../support/reports.ts';
@@ -24,12 +23,12 @@ describe('a probe', () => {
   it.each(['pass', 'fail', 'inconclusive'] as const)('prints the settings once in a %s summary', async (verdict) => {
     const text = await textOf({ ...probe, verdict }, { summary: true });
     expect(text.match(/Recommended etcd settings/g)).toHaveLength(1);
-    expect(text).toMatch(/100 ms heartbeat, 1 s election timeout|Heartbeat interval 100 ms · Election timeout 1 s/);
+    expect(text).toMatch(/Heartbeat 100 ms .*Election timeout 1 s/);
     expect(text).toContain('Quota 8 GiB');
   });
 
   it('explains the settings with --details, and has them in its snippets', async () => {
-    expect(await textOf(probe, { details: true })).toMatch(/Timeouts Keep the defaults.* add --peer .* Quota 8 GiB\./);
+    expect(await textOf(probe, { details: true })).toMatch(/Heartbeat 100 ms \(default\).* add --peer .* Quota 8 GiB/);
     expect(await markdownOf(probe)).toContain('--quota-backend-bytes=8589934592');
   });
 
@@ -39,14 +38,14 @@ describe('a probe', () => {
     requestMs: { ...probe.walFsyncMs, mean: 200 },
   };
   it.each([
-    [{ cluster: { peerRttMs: 150 } }, 'Set at least 150 ms heartbeat, 1.5 s election timeout'],
-    [{ peers: [peer] }, 'Set at least 200 ms heartbeat, 2 s election timeout'],
-    [{ peers: [peer], cluster: { peerRttMs: 150 } }, 'Set at least 200 ms heartbeat, 2 s election timeout'],
+    [{ cluster: { peerRttMs: 150 } }, 'Peer RTT 150 ms (given) Election timeout 1.5 s (or more)'],
+    [{ peers: [peer] }, 'Peer RTT 200 ms (measured) Election timeout 2 s (or more)'],
+    [{ peers: [peer], cluster: { peerRttMs: 150 } }, 'Peer RTT 200 ms (measured) Election timeout 2 s (or more)'],
   ])('recommends timeouts for a given or measured peer RTT (case %#)', async (changes, advice) => {
     const text = await textOf({ ...probe, ...changes }, { details: true });
     expect(text).toContain(advice);
-    expect(text).not.toContain('Assumes a peer RTT');
-    expect(await pageOf({ ...probe, ...changes })).toMatch(/Keep both timeouts if they are longer[^]*<\/header>/);
+    expect(text).not.toContain('(assumed)');
+    expect(await pageOf({ ...probe, ...changes })).toMatch(/keep both timeouts if they are longer[^]*<\/header>/);
   });
 
   it.each([
@@ -67,7 +66,7 @@ describe('a probe', () => {
   it('asks for a larger volume before the quota, also if it failed', async () => {
     const database = { ...probe.database!, roomBytes: probe.sizing!.minVolumeBytes - 1 };
     expect(await textOf({ ...probe, verdict: 'fail', database }, { details: true })).toMatch(
-      /Quota 8 GiB\.[^.]*\. Resize the volume to/,
+      /Quota 8 GiB .* Resize the volume to/,
     );
   });
 
@@ -94,16 +93,10 @@ describe('an assessment', () => {
     expect(collapsed).toContain('id="workload-latency"');
   });
 
-  it('gives only a minimum of memory for a database larger than that of the probe', () => {
-    const sizing = { ...probe.sizing!, databaseBytes: 2 * probe.database!.sizeBytes };
-    expect(memoryRow(probe, sizing, 'event-flood')[1]).toMatch(/^Reserve at least .* the result of event-flood /);
+  it('sizes the page for the database of its largest workload, without the memory of the probe’s', async () => {
+    const text = await textOf(assessment, { details: true });
+    expect(text).toMatch(/settings for a 2.23 GiB database \(event-flood\).* Database size 2.23 GiB/);
+    expect(text).toContain('High estimate 4.09 GiB, over 80% of 4 GiB');
+    expect(text).not.toMatch(/Reserve|3.5 GiB/);
   });
-});
-
-it.each([
-  [100, true],
-  [200, false],
-])('marks a heartbeat interval of %i ms as unchanged: %s', (recommended, isUnchanged) => {
-  const advised = { setting: 'heartbeat-interval', recommended, current: null };
-  expect(settingFigure('Heartbeat interval', advised, String)).toMatchObject({ isUnchanged });
 });
