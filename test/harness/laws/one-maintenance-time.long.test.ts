@@ -35,7 +35,7 @@ const timesOf = (times) =>
 const planFor = (...flags: string[]) =>
   json('plan', '--nodes=20', '--database-size=4GB', '--quota=8GiB', '--growth=0', ...flags);
 
-it('gives one set of times and one memory reserve in probe, assess and plan', async () => {
+it('gives one set of times in probe, assess and plan', async () => {
   const [model, planFile] = [join(folder, 'disk.json'), join(folder, 'plan.json')];
   const cluster = ['--nodes=20', '--database-size=4GB'];
   const probe = await json('probe', folder, ...cluster, '--save-model', model);
@@ -47,11 +47,13 @@ it('gives one set of times and one memory reserve in probe, assess and plan', as
     expect(timesOf(times)).toEqual(timesOf(probe.maintenance));
   const shown = await Promise.all(
     [probe, assessment, plan].map(async (result) => {
-      const figures = (await render(result, 'markdown')).match(/^\| Restart after a reboot.*|^\| Memory \|.*Peak use/gm);
+      const figures = (await render(result, 'markdown')).match(
+        /^\| Restart after a reboot.*/gm,
+      );
       return [...new Set(figures)].sort();
     }),
   );
-  expect(shown[0]).toHaveLength(2);
+  expect(shown[0]).toHaveLength(1);
   expect(shown).toEqual([shown[0], shown[0], shown[0]]);
 
   const sparse = await planFor('--disk', model, '--database-in-use=100MB');

@@ -19,7 +19,13 @@ const measurers = {
   probe: () => ({ tree: recordedTree({ files: {}, links: {} }), runner: formulaRunner({}), watchBeforeMs: 0 }),
   workload: (load, args) => {
     const { disk, facts, profile } = load;
-    const run = simulatedRun({ durationS: 10, requestsPerS: 100, troubleAtS: Infinity, members: [HEALTHY_MEMBER], disk });
+    const run = simulatedRun({
+      durationS: 10,
+      requestsPerS: 100,
+      troubleAtS: Infinity,
+      members: [HEALTHY_MEMBER],
+      disk,
+    });
     const target = { kind: 'bundled', members: 3, version: '3.6.0' };
     const measured = { ...run, target, facts, profile: { ...run.profile, name: profile.name } };
     return Promise.resolve(withCapacity(runResult(measured), load, args));
@@ -34,7 +40,9 @@ async function json(...argv: string[]) {
 
 async function shown(result) {
   const text = (await render(result, 'markdown')).replaceAll('\u00a0', ' ');
-  const rows = text.matchAll(/^\| (Heartbeat|Election timeout|Quota|Retention|Snapshot count|Memory) \| ([^(|]+?)(?: \([^|]*)? \| [^|]+ \|$/gm);
+  const rows = text.matchAll(
+    /^\| (Heartbeat|Election timeout|Quota|Retention|Snapshot count|Memory) \| ([^(|]+?)(?: \([^|]*)? \| [^|]+ \|$/gm,
+  );
   return {
     database: /settings for a (.*?) database/.exec(text)![1],
     maintained: /^\| Database size \| (.*?) \|/m.exec(text)?.[1],
@@ -45,12 +53,15 @@ async function shown(result) {
 const inputs = fc.record({
   profile: fc.constantFrom('event-flood', 'ci-200-jobs', 'kubectl-apply-storm'),
   rttMs: fc.constantFrom(undefined, 2, 40, 130),
-  databaseSize: fc.constantFrom(undefined, '300MB', '1200MB', '2500MB'),
+  // A run adds its workload to the given database, so a size below the workload's own is not the same input.
+  databaseSize: fc.constantFrom(undefined, '2500MB', '4GB'),
 });
 
 it('gives equal settings in probe, assess, run, advise and a plan without growth', async () => {
   const law = fc.property(inputs, async ({ profile, rttMs, databaseSize }) => {
-    const given = [rttMs && `--peer-rtt-ms=${rttMs}`, databaseSize && `--database-size=${databaseSize}`].filter(Boolean);
+    const given = [rttMs && `--peer-rtt-ms=${rttMs}`, databaseSize && `--database-size=${databaseSize}`].filter(
+      Boolean,
+    );
     const output = ['--output', mkdtempSync(join(folder, 'results-'))];
     const planned = await shown(await json('plan', '--profile', profile, ...given, '--growth=0'));
     expect(Object.keys(planned)).toEqual(expect.arrayContaining(['Heartbeat', 'Election timeout', 'Quota', 'Memory']));

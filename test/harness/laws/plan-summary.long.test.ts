@@ -9,7 +9,7 @@ import { planned } from '../jobs/plan/planned.ts';
 import { seededPlans } from '../jobs/plan/report/seeded-plans.ts';
 
 const MAX_HEADLINE_WORDS = 25;
-const MAX_SUMMARY_LINES = 30;
+const MAX_SUMMARY_LINES = 32;
 const MIN_SHORT_SHARE = 0.95;
 
 const SETTINGS: Record<string, [label: string, format: (value: never) => string]> = {

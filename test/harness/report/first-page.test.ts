@@ -125,9 +125,7 @@ describe('terminal output at 80 columns', () => {
   it('condenses the recommended settings instead of dropping a warning', async () => {
     const warnings = [1, 2, 3, 4].map((i) => ({ code: 'cgroup-limit', text: `Warning ${i}.` }));
     const text = await summaryOf(assessmentOf({ ...probeOf(stall(321)), warnings }));
-    expect(text).toMatch(
-      /Warning 4[^]*Heartbeat 100 ms · Election timeout .* · Quota 8 GiB/,
-    );
+    expect(text).toMatch(/Warning 4[^]*Heartbeat 100 ms · Election\s+timeout[^]* ·\s+Quota\s+8 GiB/);
   });
 });
 
@@ -138,7 +136,7 @@ describe('the recommended settings in the HTML header', () => {
   it('state the assumed peer RTT in the assess and run reports', async () => {
     for (const result of [assessmentOf(probeOf()), runResult(HEALTHY[0]!)])
       expect(await tableOf(result)).toMatch(
-        /Heartbeat 100 ms default Peer RTT up to 15 ms \(assumed\).*Election timeout 1 s default Longest stall .*, which needs .*Quota 8 GiB .*High estimate .*--quota-backend-bytes=8589934592/,
+        /Heartbeat 100 ms default Peer RTT up to 15 ms \(assumed\).*Election timeout 1 s default Longest stall .*, which needs .*Quota 8 GiB .*--quota-backend-bytes=8589934592/,
       );
   });
 

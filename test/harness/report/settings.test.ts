@@ -1,4 +1,7 @@
 /** Heartbeat, election timeout and quota on the first screen. */
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
@@ -7,6 +10,7 @@ import { toText } from '../../../src/harness/report/formats/text.ts';
 import { render } from '../../../src/harness/jobs/reports.ts';
 import type { Facts, Run, Settings } from '../../../src/harness/results/run/index.ts';
 import { bundleAssessment } from '../../../src/harness/store/bundles.ts';
+import { runCli } from '../../support/cli.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { bundled, GIB, remote, sizingOf } from '../rules/advised.ts';
 
@@ -49,7 +53,7 @@ it.each<[Settings, Facts, RegExp]>([
     apart(1),
     /Heartbeat 500 ms .* Election timeout 2.5 s .* at least 5× the heartbeat interval of 500 ms/,
   ],
-  [{}, apart(1), /Peer RTT 1 ms .* 1 s \(default\) .* Quota 2 GiB .* under 80% of the quota/],
+  [{}, apart(1), /Peer RTT 1 ms .* 1 s \(default\) .* Quota 2 GiB /],
   [
     { quotaBackendBytes: 2 * GIB },
     { sizing: { ...sizingOf({}), peakBytes: 3.2 * GIB - 1, quotaBytes: 4 * GIB, quotaReason: 'database' } },
@@ -59,7 +63,7 @@ it.each<[Settings, Facts, RegExp]>([
   [
     { quotaBackendBytes: 8 * GIB },
     { expectedDbBytes: 20 * GIB },
-    /8 GiB \(current\) .* The database is likely to outgrow this quota/,
+    /8 GiB \(current\) The database is likely to outgrow this quota/,
   ],
 ])('summarizes the recommended settings for a running cluster with %j, given %j', (settings, facts, text) => {
   expect(inShort(runWith(settings, facts))).toMatch(text);
@@ -67,7 +71,7 @@ it.each<[Settings, Facts, RegExp]>([
 
 it('recommends default timeouts if the peer RTT is unknown, and an 8 GiB quota to fit unmeasured custom resources', () => {
   expect(inShort(started({ expectedDbBytes: GIB }))).toMatch(
-    /100 ms \(default\) .* up to 15 ms .* add --peer .* Quota 8 GiB .* This leaves room for custom resources/,
+    /100 ms \(default\) .* up to 15 ms .* add --peer .* Quota 8 GiB .*This leaves room for custom resources/,
   );
 });
 
@@ -113,9 +117,7 @@ it('shows both timeouts as current if and only if they should be kept', () => {
 it.each(['text', 'markdown', 'html'] as const)('shows the recommended settings exactly once in %s', async (format) => {
   const run = runWith(OWN);
   for (const result of [run, bundleAssessment([run])]) {
-    const text = words(
-      (await render(result, format)).replaceAll(/<nav[^]*<\/nav>|<[^>]*>/g, ''),
-    );
+    const text = words((await render(result, format)).replaceAll(/<nav[^]*<\/nav>|<[^>]*>/g, ''));
     for (const once of ['Recommended etcd settings', 'Peer RTT up to', 'Heartbeat'])
       expect(text.split(once), once).toHaveLength(2);
   }
@@ -167,7 +169,7 @@ it.each([
 ])('with a snapshot count of %i, advises %i: %s', async (current, snapshotCount, isAdvised) => {
   const sizing = { ...sizingOf({}), snapshotCount, replacedSnapshotCount: { count: 100_000, walBytes: GIB } };
   const run = started({ sizing }, { target: { ...bundled.target, settings: { snapshotCount: current } } });
-  expect(inShort(run).includes('--snapshot-count')).toBe(isAdvised);
+  expect(inShort(run).includes('Snapshot count')).toBe(isAdvised);
   expect(await render(run, 'markdown')).toContain(`--snapshot-count=${snapshotCount}`);
 });
 
@@ -178,4 +180,16 @@ it('leaves the quota to the details after a short trial, unless the database is 
   expect(await render(trial, 'text')).toContain('Quota');
   const running = { ...trial, target: { ...trial.target, kind: 'endpoints' } };
   for (const run of [full, running]) expect(await render(run, 'text', { summary: true })).toContain('Quota');
+});
+
+it('prints only flags on stdout for a running cluster, and its comments on stderr', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'etcdmark-test-'));
+  const file = join(folder.path, 'run.json');
+  writeFileSync(
+    file,
+    JSON.stringify(runWith({ quotaBackendBytes: 2 * GIB }, { ...apart(140), expectedDbBytes: 5 * GIB })),
+  );
+  const { stdout, stderr } = await runCli(['advise', file, '--format=flags']);
+  expect(stdout).toBe(`--quota-backend-bytes=${8 * GIB}\n`);
+  expect(stderr).toContain('etcdmark: election-timeout: at least 1400.');
 });

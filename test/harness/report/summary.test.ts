@@ -65,7 +65,9 @@ it.each([
 it('shows a short stall once, as a warning without a next step', async () => {
   const disk = judged({ longestSync: { durationMs: 321, step: 'a' } });
   const text = await summaryOf(bundleAssessment([upgradeResult(buildRun({ durationS: 2, changes: { disk } }))]));
-  expect(text.split('Recommended')[0]!.match(/^.*321 ms.*$/gm)).toEqual([expect.stringMatching(/! Longest stall .* limit 900 ms$/)]);
+  expect(text.split('Recommended')[0]!.match(/^.*321 ms.*$/gm)).toEqual([
+    expect.stringMatching(/! Longest stall .* limit 900 ms$/),
+  ]);
   expect(text).toContain('! A stall this long can delay a heartbeat.');
   expect(text).not.toContain('Look for other');
 });
@@ -123,7 +125,7 @@ it('splits the table of a capacity plan on a narrow terminal, and loses no colum
   const text = await render(await planned('--nodes=400', '--disk=gp3'), 'text', { summary: true, width: 46 });
   expect(text.split('\n').filter((line) => line.length > 46 && !line.includes('etcdmark '))).toEqual([]);
   expect(text).toMatch(/You have[^]*Needed now[^]*By \w+ \d+\n +✓ Quota /);
-  expect(text.replaceAll(/\s+/g, ' ')).toContain('Heartbeat 100 ms (default) Peer RTT up to 15 ms (assumed)');
+  expect(text.replaceAll(/\s+/g, ' ')).toContain('Heartbeat 100 ms · Election timeout 1 s');
 });
 
 it('lists the failed metric of a regression gate first, with its measured values', async () => {

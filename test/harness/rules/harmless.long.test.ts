@@ -109,7 +109,7 @@ describe('advice never lowers a timeout or sets too small a quota', () => {
     const run = withSettings(remote, { quotaBackendBytes: 16 * GIB });
     const harmful = { ...advise(run).recommendations[2]!, answer: 'change', recommended: 2 * GIB } as const;
     const { stdout } = await runCli(['report', stored({ ...run, recommendations: [harmful] }), '--format', 'text']);
-    expect(stdout).toMatch(/Quota +Keep 16\sGiB/);
+    expect(stdout).toMatch(/Quota +16\sGiB \(current\)/);
     expect(stdout).not.toMatch(/\s2\sGiB/);
   });
 

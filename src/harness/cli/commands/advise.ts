@@ -88,7 +88,8 @@ export const adviseCommand = defineCommand({
       const fault = findings.find(({ code, severity }) => code.startsWith('disk-') && severity === 'critical');
       const faults = fault ? [`${fault.title}. ${fault.text}`.replace(/\s+/g, ' ')] : [];
       if (args.format === 'flags')
-        for (const text of [...flagsAndComments(snippets).comments, ...faults]) context.stderr.write(`etcdmark: ${text}\n`);
+        for (const text of [...flagsAndComments(snippets).comments, ...faults])
+          context.stderr.write(`etcdmark: ${text}\n`);
       else for (const text of faults) context.stdout.write(`# ${text}\n`);
     } else {
       await print(args.json ? advice : updated, args, context, source);

@@ -150,7 +150,9 @@ async function prepare(
   const selected = args.profile.length === 0 && args.set.length > 0 ? selectProfileNames(args, context) : undefined;
   const probed = isCustomWorkload ? scaled.filter(({ name }) => selected?.includes(name) ?? true) : [];
   const load = plan ? workloadFromPlan(plan) : probedLoad(described, probed);
-  const sizes = plan ? { planned: load.sizing } : { described: describedSizing(described, probed) };
+  const sizes = plan
+    ? { planned: load.sizing }
+    : { described: describedSizing(described, isCustomWorkload ? probed : scaled) };
   const options = {
     mustExist: true,
     durationFlag: ASSESS_OPTIONS.probeDurationS.flag,

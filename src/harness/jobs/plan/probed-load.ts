@@ -67,7 +67,8 @@ export function workloadFromPlan(plan: Plan): ProbedLoad {
 export function describedSizing(args: ClusterArguments, profiles: readonly Profile[]): Sizing | undefined {
   const { profile, set, databaseBytes } = args;
   const hasSize = (args.nodes ?? args.pods) !== undefined;
-  const lasting = set.length > 0 || (hasSize && profile.length > 0) ? sizeProfiles(profiles, databaseBytes) : undefined;
+  const hasLoad = set.length > 0 || (hasSize ? profile.length > 0 : Boolean(databaseBytes));
+  const lasting = hasLoad ? sizeProfiles(profiles, databaseBytes) : undefined;
   if (lasting !== undefined) return lasting;
   if (hasSize) return sizeToday(clusterFromSize(args));
   return databaseBytes ? sizeDatabase(databaseBytes, true) : undefined;

@@ -171,7 +171,9 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     body.length > 0 && html`<div class="plan">${await blocksHtml(body, { ...place, within: 'Summary' })}</div>`,
     comparison && (comparison.title ? titledTableHtml(comparison) : tableHtml(comparison)),
   ];
-  const overview = settings ? html`<div class="overview">${results}${await settingsHtml(settings, place)}</div>` : results;
+  const overview = settings
+    ? html`<div class="overview">${results}${await settingsHtml(settings, place)}</div>`
+    : results;
   const figureTiles =
     figures.length > 0 &&
     html`<ul class="tiles">

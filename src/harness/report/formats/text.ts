@@ -70,10 +70,11 @@ function withoutFlags(block: Block): Block {
 /** An overlong summary gives up the evidence for its settings before it gives up any note. */
 function withBriefSettings(block: Block): Block {
   if (block.type !== 'answer' || block.settings === undefined) return block;
-  const { rows, notes } = block.settings;
-  const values = rows.map((row) => `${row.label} ${row.state === 'default' ? row.value : settingValue(row)}`);
-  const title = 'Recommended etcd settings (evidence with --details)';
-  return { ...block, settings: { ...block.settings, title, rows: [], notes: [values.join(' · '), ...notes] } };
+  const values = block.settings.rows.map(
+    (row) => `${row.label} ${row.state === 'or more' ? settingValue(row) : row.value}`,
+  );
+  const title = `Recommended etcd settings (see --details): ${values.join(' · ')}`;
+  return { ...block, settings: { ...block.settings, title, rows: [] } };
 }
 
 /** Returns the items that an overlong summary may defer to --details. */

@@ -59,7 +59,8 @@ export function maintenanceSection(
     inUseBytes < fileBytes && `A defragmentation copies only the ${formatBytes(inUseBytes)} in use.`,
     `The catch-up assumes ${formatNumber((8 * TRANSFER_BYTES_PER_S) / 1e9)} Gbit/s between members.`,
     `For a maintenance window, allow at least ${MAINTENANCE_ERROR} times as long.`,
-    evictedS !== undefined && `If the whole database is evicted from memory, the next compaction on this disk takes ${roughTimeText(evictedS)} or more, and writes can time out.`,
+    evictedS !== undefined &&
+      `If the whole database is evicted from memory, the next compaction on this disk takes ${roughTimeText(evictedS)} or more, and writes can time out.`,
   ];
   return section(
     'Maintenance times',

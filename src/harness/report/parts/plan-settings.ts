@@ -31,7 +31,8 @@ export function planTable(plan: Plan, notes: readonly (string | false | undefine
   const syncMs = longestPlannedSyncMs(plan);
   const valueOf = (name: string): number => Number(plan.settings.find(({ setting }) => setting === name)?.recommended);
   const need = electionNeed(valueOf('heartbeat-interval'), { settings: {}, rttMs, syncMs, silences: [] });
-  const isRaised = need.needed === valueOf('election-timeout') && need.needed > DEFAULT_THRESHOLDS.electionDefault.value;
+  const isRaised =
+    need.needed === valueOf('election-timeout') && need.needed > DEFAULT_THRESHOLDS.electionDefault.value;
   return settingsTable({
     settings: plan.settings.map((advised) => ({ ...advised, current: currentValue(plan, advised) })),
     rtt: rttText(rttMs, givenRttMs === undefined ? 'assumed' : 'given'),

@@ -10,7 +10,7 @@ import { failoverCostText } from '../../rules/settings.messages.ts';
 import { isNearQuota, MAX_DATABASE_BYTES, minQuotaFor, STANDARD_QUOTAS_BYTES } from '../../rules/sizing.ts';
 import { roundToHeartbeats, timeoutForStall } from '../../rules/timeouts.ts';
 import { MAX_SILENCE_MS } from '../../results/diagnosis/timeline.ts';
-import { flagsAndComments, type Snippets } from './snippets.ts';
+import { type Snippets, snippetText } from './snippets.ts';
 
 const { electionDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 
@@ -18,7 +18,7 @@ type Sentence = string | false | undefined;
 
 /** `current` is absent if the user's value is unknown. */
 export type Setting = Pick<Recommendation, 'setting' | 'answer' | 'recommended'> &
-  Partial<Pick<Recommendation, 'current'>>;
+  Partial<Pick<Recommendation, 'current' | 'because'>>;
 
 /** The settings of one report, and what was measured or assumed for them. */
 export interface SettingsBasis {
@@ -71,14 +71,15 @@ export function settingsTable(basis: SettingsBasis): SettingsTable | undefined {
   if (rows.length === 0) return undefined;
   const database = sizing && ` for a ${formatBytes(sizing.databaseBytes)} database`;
   const notes = [failoverCost(basis), ...(basis.notes ?? [])].filter((text) => typeof text === 'string');
-  const { flags = '', comments = [] } = snippets ? flagsAndComments(snippets) : {};
+  const flags = snippets ? snippetText(snippets, 'flags').trimEnd() : '';
+  const warning = snippets?.warning !== undefined && !notes.includes(snippets.warning) && snippets.warning;
   return {
     type: 'settings',
     title: joined(['Recommended etcd settings', database, database && databaseName && ` (${databaseName})`], ''),
     rows: [...rows, ...moreRows],
     notes,
-    flags: flags.trimEnd(),
-    flagsNote: joined([flags && KEEP_HIGHER, ...comments.filter((text) => !notes.includes(text))], ' '),
+    flags,
+    flagsNote: joined([warning, flags && KEEP_HIGHER], ' '),
   };
 }
 
@@ -105,7 +106,10 @@ function electionEvidence({ recommended }: Setting, { settings, stall, raisedBec
   const heartbeatMs = Number(settings.find(({ setting }) => setting === 'heartbeat-interval')!.recommended);
   const neededMs = timeoutForStall(stall.ms, { heartbeatMs, electionMs: Number(recommended) });
   const isDeciding = reason && roundToHeartbeats(neededMs, heartbeatMs) === recommended;
-  return joined([`${longest}, which needs ${formatMs(neededMs)}`, isDeciding ? `Fix the ${culprit} first` : reason], '. ');
+  return joined(
+    [`${longest}, which needs ${formatMs(neededMs)}`, isDeciding ? `Fix the ${culprit} first` : reason],
+    '. ',
+  );
 }
 
 function failoverCost({ settings, assumedElectionMs = electionDefault.value }: SettingsBasis): Sentence {
@@ -115,8 +119,8 @@ function failoverCost({ settings, assumedElectionMs = electionDefault.value }: S
 }
 
 /** Compares the high estimate with the alert threshold of the largest quota that it rules out, or else of this one. */
-function quotaEvidence({ recommended, current }: Setting, { sizing }: SettingsBasis): string {
-  if (sizing === undefined) return 'Room for the estimated database';
+function quotaEvidence({ recommended, current, because }: Setting, { sizing }: SettingsBasis): string {
+  if (sizing === undefined) return because?.[0]?.text ?? '';
   const { peakBytes, quotaReason } = sizing;
   const quotaBytes = Number(recommended);
   const isCapped = peakBytes === MAX_DATABASE_BYTES - 1;
@@ -138,7 +142,11 @@ function quotaEvidence({ recommended, current }: Setting, { sizing }: SettingsBa
 
 function retentionEvidence({ recommended }: Setting, { sizing }: SettingsBasis): string {
   const { replacedBytes, isOff } = sizing?.autoCompaction ?? {};
-  const condition = replacedBytes ? ', in periodic mode' : isOff ? '' : ', unless a client already compacts this cluster';
+  const condition = replacedBytes
+    ? ', in periodic mode'
+    : isOff
+      ? ''
+      : ', unless a client already compacts this cluster';
   return `The quota assumes it. Set --auto-compaction-retention=${recommended}${condition}. Older revisions can then no longer be read`;
 }
 

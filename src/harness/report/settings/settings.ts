@@ -150,7 +150,12 @@ export function settingChanges(advice: Advice): SettingsTable | undefined {
   const isShown = (recommendation: Recommendation): boolean =>
     due.includes(recommendation) || (isTimeout(recommendation) && due.some(isTimeout));
   const basis = describeBasis({ ...advice, recommendations: advice.recommendations.filter(isShown) });
-  return settingsTable({ ...basis, sizing: due.every(isTimeout) ? undefined : basis.sizing, reserveBytes: undefined, moreRows: [] });
+  return settingsTable({
+    ...basis,
+    sizing: due.every(isTimeout) ? undefined : basis.sizing,
+    reserveBytes: undefined,
+    moreRows: [],
+  });
 }
 
 /** Warns about growth that leads to an outage unless the user acts. */
@@ -215,7 +220,10 @@ function hasRow({ setting, answer, current, recommended }: Recommendation): bool
 }
 
 /** A reservation cannot be scaled, so that of a probe counts only if its database is the sized one. */
-function reservedBytes({ plannedDatabase, databaseBytes }: Sizing, { database }: Partial<Probe> = {}): number | undefined {
+function reservedBytes(
+  { plannedDatabase, databaseBytes }: Sizing,
+  { database }: Partial<Probe> = {},
+): number | undefined {
   const isProbed = database && formatBytes(database.sizeBytes) === formatBytes(databaseBytes);
   return plannedDatabase?.reserveBytes ?? (isProbed ? reserveFor(database) : undefined);
 }

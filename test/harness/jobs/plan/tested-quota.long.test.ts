@@ -72,7 +72,7 @@ describe.each([
 });
 
 it.each([
-  [2, /Quota +8 GiB\./],
+  [2, /Quota +8 GiB \(or more\)/],
   [4, /Quota +8 GiB \(now 4 GiB\)/],
   [12, /Quota +12 GiB \(current\)/],
 ])('compares the recommendation with a tested quota of %i GiB', async (quotaGiB, row) => {

@@ -44,12 +44,7 @@ import { joined, midSentence, roughly } from '../../../report/parts/phrases.ts';
 import { namedDisksChart, namedDisksTable } from '../../plan/index.ts';
 import { asksWhichDisk, type ComparingPlan } from '../../../report/parts/stored-plan.ts';
 import { pricesText } from '../../../report/parts/plan-words.ts';
-import {
-  offersTable,
-  plannedSettings,
-  plannedAppendix,
-  withTestedQuota,
-} from '../../../report/parts/planned.ts';
+import { offersTable, plannedSettings, plannedAppendix, withTestedQuota } from '../../../report/parts/planned.ts';
 import { kneeSection } from './probe-knee.ts';
 import { probeOutcome } from './probe-summary.ts';
 import { describeProbe } from './probe.ts';

@@ -87,7 +87,12 @@ function withFittingRetention(cluster: Cluster, overhead: Overhead): Cluster {
 }
 
 /** The sizing for this workload if it ran continuously, merged with that of the `described` cluster. Only a plan assumes growth. */
-export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing, planDatabase?: (cluster: Cluster, overhead: Overhead, sizing: Sizing) => PlannedDatabase): Facts {
+export function capacityFacts(
+  run: Run,
+  objects: LoadObjects,
+  described?: Sizing,
+  planDatabase?: (cluster: Cluster, overhead: Overhead, sizing: Sizing) => PlannedDatabase,
+): Facts {
   const current = withRetention(clusterFromRun(run, objects), TODAY);
   const overhead = computeOverhead(current);
   const cluster = withFittingRetention(current, overhead);

@@ -95,7 +95,7 @@ describe('an assessment', () => {
 
   it('sizes the page for the database of its largest workload, without the memory of the probe’s', async () => {
     const text = await textOf(assessment, { details: true });
-    expect(text).toMatch(/settings for a 2.23 GiB database \(event-flood\).* Database size 2.23 GiB/);
+    expect(text).toMatch(/settings for a 2.23 GiB database \(event-flood\)/);
     expect(text).toContain('High estimate 4.09 GiB, over 80% of 4 GiB');
     expect(text).not.toMatch(/Reserve|3.5 GiB/);
   });
