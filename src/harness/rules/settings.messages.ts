@@ -90,7 +90,7 @@ const TOPOLOGY_LABELS: Readonly<Record<Topology, (rtt: string) => string>> = {
 };
 
 /** Followers wait for a random time between one and two election timeouts before they elect a new leader. */
-export function failoverText(electionMs: number): string {
+function failoverText(electionMs: number): string {
   return `${formatMs(electionMs)} to ${formatMs(2 * electionMs)}`;
 }
 

@@ -47,9 +47,7 @@ it('gives one set of times in probe, assess and plan', async () => {
     expect(timesOf(times)).toEqual(timesOf(probe.maintenance));
   const shown = await Promise.all(
     [probe, assessment, plan].map(async (result) => {
-      const figures = (await render(result, 'markdown')).match(
-        /^\| Restart after a reboot.*/gm,
-      );
+      const figures = (await render(result, 'markdown')).match(/^\| Restart after a reboot.*/gm);
       return [...new Set(figures)].sort();
     }),
   );

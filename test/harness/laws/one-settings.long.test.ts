@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { render } from '../../../src/harness/index.ts';
-import { withCapacity } from '../../../src/harness/jobs/benchmark/measure-workload.ts';
+import { withCapacity } from '../../../src/harness/jobs/benchmark/run-capacity.ts';
 import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';

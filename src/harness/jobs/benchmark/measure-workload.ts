@@ -1,24 +1,12 @@
 /** Measures one workload, with its search and its advice. */
 import { OperationError } from '../../../common/base/errors.ts';
-import { capacityFacts } from '../../measure/capacity/sources/from-run.ts';
-import { deriveObjects } from '../../measure/capacity/sources/from-profile.ts';
 
 import { removalError, volumeFault, type Target, type TargetSpec } from '../../measure/cluster/index.ts';
 import { collectEnvironment } from '../../measure/host/environment.ts';
-import { withSizing } from '../../rules/disk/probe.result.ts';
-import { withAdvice, stoppedRun } from '../../rules/run/run.result.ts';
-import {
-  clusterField,
-  volumeFaultText,
-  type Facts,
-  type Probe,
-  type Run,
-  type Sizing,
-  type Warning,
-} from '../../results/run/index.ts';
+import { stoppedRun } from '../../rules/run/run.result.ts';
+import { volumeFaultText, type Facts, type Run } from '../../results/run/index.ts';
 import {
   detectKubernetesData,
-  profileNames,
   withCompaction,
   type Progress,
   type RunProfileOptions,
@@ -26,18 +14,11 @@ import {
 } from '../../measure/runner/index.ts';
 import { timeCpuSuite } from '../../measure/runner/cpu-suite.ts';
 import { partialRunWriter } from '../../store/run-root.ts';
-import {
-  fitProfile,
-  minJobsDurationS,
-  type Profile,
-  idleSourcesWarning,
-  profileWarnings,
-} from '../../workload/index.ts';
+import { profileWarnings } from '../../workload/index.ts';
 import { commandLineFor, type TaskContext } from '../../measure/setup/context.ts';
-import { planDatabase } from '../plan/index.ts';
+import { type SizedLoad, withCapacity } from './run-capacity.ts';
 import type { LoadSteps } from './load-steps.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
-import { statedCluster } from '../../measure/setup/options/your-cluster.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { CleanupError } from '../../../common/platform/interrupt.ts';
 import { endedAtMiss, LostGeneratorError, type Searched, type SearchKneeOptions } from './knee-run.ts';
@@ -60,16 +41,10 @@ export type FindKnee = (
   options: MeasureRunOptions & Pick<SearchKneeOptions, 'onSoFar' | 'rejudge'>,
 ) => Promise<Searched>;
 
-interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote' | 'duringPreload'> {
-  readonly spec: TargetSpec;
+interface Load extends SizedLoad, Pick<RunProfileOptions, 'prefix' | 'remote' | 'duringPreload'> {
   /** This workload's steps, which must already be in the progress plan. */
   readonly steps: LoadSteps;
   readonly facts: Facts;
-  /** The sizing of the cluster described by the options. The run's own sizing is at least as large. */
-  readonly described?: Sizing | undefined;
-  /** The sizing from --plan. It replaces the run's own sizing if etcdmark started the members. */
-  readonly planned?: Sizing | undefined;
-  readonly disk?: Probe | undefined;
   /** Maintenance timings from an earlier workload on the same backup and disk. */
   readonly maintenanceTimes?: MaintenanceTimes | undefined;
   readonly findKnee?: FindKnee | undefined;
@@ -195,24 +170,6 @@ async function searchAndMeasure(
   });
 }
 
-/** Adds the profile's warnings, and the sizing and advice for its cluster. */
-export function withCapacity(run: Run, { spec, profile, described, planned, disk }: Load, args: LoadArguments): Run {
-  // A shortened run represents the same workload, so apply only the rate scale.
-  const scaled = fitProfile(profile, { rateScale: args.rateScale });
-  const warnings = [
-    ...(run.warnings ?? []),
-    ...shortRunWarnings(profile, args.durationS),
-    ...silentSourceWarnings(profile, args),
-    ...profileWarnings({ ...args, profile }),
-  ];
-  const cluster = clusterField(statedCluster(args, [scaled]), run.server.walFsyncMs.p50);
-  const objects = deriveObjects(scaled, { reachedPerS: run.total.ratePerS });
-  const capacity = capacityFacts({ ...run, ...cluster }, objects, planned ?? described, planDatabase);
-  const sizing = planned && spec.kind !== 'endpoints' ? planned : capacity.sizing;
-  const probed = disk && { disk: withSizing(disk, sizing) };
-  return withAdvice({ ...run, ...cluster, ...probed, warnings }, { ...capacity, sizing });
-}
-
 function withBurstCredits(run: Run, { spec }: Load): Run {
   return spec.kind !== 'endpoints' && spec.diskModel !== undefined ? withShortBaseline(run, spec.diskModel) : run;
 }
@@ -234,21 +191,6 @@ export function keepSearch({ searched, target }: Attempt, error: unknown, signal
     ...leftover,
   ];
   return stoppedRun({ ...searched, warnings }, stopReason);
-}
-
-function shortRunWarnings(profile: Profile, durationS = Infinity): Warning[] {
-  const minDurationS = Math.ceil(minJobsDurationS(profile));
-  const text = `The run was too short for ${profile.name} to reach its full number of concurrent jobs: use --duration ${minDurationS}s or more.`;
-  return durationS < minDurationS ? [{ code: 'fewer-jobs', text }] : [];
-}
-
-/**
- * Warns about sources that sent no requests. Built-in profiles are exempt, because their housekeeping is deliberately
- * rarer than a short run.
- */
-function silentSourceWarnings(profile: Profile, args: LoadArguments): Warning[] {
-  const text = profileNames().includes(profile.name) ? undefined : idleSourcesWarning({ ...args, profile });
-  return text === undefined ? [] : [{ code: 'silent-source', text }];
 }
 
 /** Throws if a volume filled up or failed, because errors and latencies after that say nothing about the target. */
