@@ -1,7 +1,7 @@
 /** Measures one workload, with its search and its advice. */
 import { OperationError } from '../../../common/base/errors.ts';
 
-import { removalError, volumeFault, type Target, type TargetSpec } from '../../measure/cluster/index.ts';
+import { removalError, volumeFault, type Target } from '../../measure/cluster/index.ts';
 import { collectEnvironment } from '../../measure/host/environment.ts';
 import { stoppedRun } from '../../rules/run/run.result.ts';
 import { volumeFaultText, type Facts, type Run } from '../../results/run/index.ts';

@@ -103,7 +103,7 @@ describe('a plan for several workloads', () => {
   it('sizes the database and volume as a probe of the same workloads does', async () => {
     const profiles = THREE.map((name) => loadProfile(name, { nodes: 150 }));
     const load = probedLoad({ nodes: 150, profile: THREE, set: [] }, profiles);
-    const { sizing } = (await planned('--nodes=150', '--disk=gp3', '--growth=0', ...flagsFor(THREE))).order;
+    const { sizing } = (await planned('--nodes=150', '--growth=0', ...flagsFor(THREE))).order;
     expect(load.sizing).toMatchObject({ peakBytes: sizing.peakBytes, minVolumeBytes: sizing.minVolumeBytes });
     expect([load.profile, ...load.otherProfiles!]).toEqual(profiles);
   });
