@@ -4,7 +4,7 @@ name: production
 description: latency of a 3-member cluster with simulated delays
 
 phases:
-  - { name: load, kind: hold, duration: 200ms } # assumed: enough samples for a median, because the delays are constant
+  - { name: load, kind: hold, duration: 400ms } # assumed: dozens of requests, which is enough for a median
 
 # The resources differ only so that each source has its own request type.
 objects:

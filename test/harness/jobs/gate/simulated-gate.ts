@@ -25,11 +25,12 @@ export interface Machine {
 }
 
 /** The times add up to those of a real pair of all scenarios: about 25 s when idle, and 30 s beside a busy loop. */
-export const IDLE: Machine = { recording: 'idle', restartS: 1.3, overheadS: 0.3 };
-export const BUSY: Machine = { recording: 'beside a busy CPU', restartS: 1.8, overheadS: 0.45 };
-/** From the recordings: compacting and defragmenting the default database, prefilling it, and starting and checking a round. */
+export const IDLE: Machine = { recording: 'idle', restartS: 0.55, overheadS: 0.3 };
+export const BUSY: Machine = { recording: 'beside a busy CPU', restartS: 1.05, overheadS: 0.45 };
+/** From the recordings: compacting and defragmenting the default database, prefilling it, starting with delays, and starting and checking a round. */
 const COMPACTION_S = 1.1;
 const PREFILL_S = 10;
+const DELAYED_START_S = 1.5;
 const ROUND_OVERHEAD_S = 6;
 
 /** One start of the candidate. `luck` is drawn for each start, from 0 to 1. `ran` names the scenarios that it has served. */
@@ -118,12 +119,12 @@ export async function simulateGate(
   const measurePair = async (scenarios: readonly Scenario[]) => {
     const pair: Pair = { baseline: {}, candidate: {} };
     for (const group of groupByProcess(scenarios)) {
-      elapsedS += restartS;
+      elapsedS += restartS + (group[0]!.isDelayed ? DELAYED_START_S : 0);
       const luck = random.float();
       for (const [i, scenario] of group.entries()) {
-        const { profile, launcher } = scenario;
+        const { profile, isSimultaneous } = scenario;
         const loadS = hasCompaction(profile) ? COMPACTION_S : measuredMs(profile) / 1_000;
-        elapsedS += overheadS + (launcher === undefined ? 2 : 1) * loadS;
+        elapsedS += overheadS + (isSimultaneous ? 1 : 2) * loadS;
         const metrics = metricsWhere((metric) => scenarioOf.get(metric) === scenario);
         add(pair, metrics, factor({ luck, ran: group.slice(0, i).map(({ name }) => name) }));
       }

@@ -145,7 +145,7 @@ export class PairRunner {
     for (const side of SIDES) sides.of(side).target.data?.addFlags([PROFILER_FLAG]);
     await sides.each((side) => this.restart(sides, side, { isOnEmpty: scenario.isOnEmpty ?? false }));
     const observe = await sides.each((side) => createObserver(sides.of(side), side));
-    return this.measureSlices({ ...scenario, launcher: undefined }, SIDES, this.loads, 0, (side, startMs) =>
+    return this.measureSlices({ ...scenario, isSimultaneous: false }, SIDES, this.loads, 0, (side, startMs) =>
       observe[side](startMs),
     );
   }
@@ -201,10 +201,10 @@ export class PairRunner {
   ): Promise<Record<Side, Slice>> {
     const sides = this.sidesFor(scenario);
     const { clock, signal } = this.options;
-    const { profile, launcher, via } = scenario;
+    const { profile, isSimultaneous, via } = scenario;
     const streamsLists = await this.streamsLists(scenario);
     const start = await sides.each((side) => {
-      const own = takesTurns(profile) && launcher === undefined ? splitIntoTurns(profile, side === order[0]) : profile;
+      const own = takesTurns(profile) && !isSimultaneous ? splitIntoTurns(profile, side === order[0]) : profile;
       return sides.prepare(side, loads[SIDES.indexOf(side)]!, own, seed, { streamsLists, via });
     });
     const send = async (side: Side, nowMs: number): Promise<Slice> => {

@@ -38,7 +38,9 @@ export interface Scenario {
   /** Whether those clusters have the fsync latency and peer RTT of production. */
   readonly isDelayed?: boolean;
   readonly via?: Routing['via'];
-  /** A command prefix that pins both sides to the same CPU. They are then loaded simultaneously instead of in turns. */
+  /** Whether both sides are loaded simultaneously instead of in turns. */
+  readonly isSimultaneous?: boolean;
+  /** A command prefix that pins both sides to the same CPU. */
   readonly launcher?: readonly string[] | undefined;
   /**
    * Lists use RangeStream if both sides support it. Otherwise they use Range (`preferred`), or the scenario is skipped (`required`).
@@ -207,7 +209,7 @@ function addPinnedWriters(scenarios: readonly Scenario[], launcher: Scenario['la
   // Run for as long as both sides' turns combined.
   const phases = writers.profile.phases.map((phase) => ({ ...phase, duration: phase.duration / DUTY_CYCLE }));
   const profile = { ...writers.profile, phases };
-  return [...inTurns, { ...writers, subject, profile, figuresOf: writeCosts, isOnFresh: true, launcher }];
+  return [...inTurns, { ...writers, subject, profile, figuresOf: writeCosts, isOnFresh: true, isSimultaneous: true, launcher }];
 }
 
 /** Whether a scenario's disk latency is meaningful. With pinning or saturated clusters, fsync time includes waiting for the CPU. */
@@ -246,6 +248,8 @@ function splitByRole({ profile, ...scenario }: Scenario): Scenario[] {
       profile: { ...profile, objects: Object.fromEntries(objects), sources: [source] },
       isOnFresh: i === 0,
       isDelayed: true,
+      // A single client mostly waits, so the sides can share the host and see the same noise.
+      isSimultaneous: source.arrivals.kind === 'closed' && source.arrivals.clients === 1,
       via: source.name === LEADER_SOURCE ? 'leader' : 'follower',
     };
   });
