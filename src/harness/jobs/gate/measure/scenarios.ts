@@ -209,7 +209,10 @@ function addPinnedWriters(scenarios: readonly Scenario[], launcher: Scenario['la
   // Run for as long as both sides' turns combined.
   const phases = writers.profile.phases.map((phase) => ({ ...phase, duration: phase.duration / DUTY_CYCLE }));
   const profile = { ...writers.profile, phases };
-  return [...inTurns, { ...writers, subject, profile, figuresOf: writeCosts, isOnFresh: true, isSimultaneous: true, launcher }];
+  return [
+    ...inTurns,
+    { ...writers, subject, profile, figuresOf: writeCosts, isOnFresh: true, isSimultaneous: true, launcher },
+  ];
 }
 
 /** Whether a scenario's disk latency is meaningful. With pinning or saturated clusters, fsync time includes waiting for the CPU. */

@@ -89,10 +89,10 @@ export const METRICS = {
   laggingWriteMeanMs: cost('Write with slow watches', 1, { dependsOnDisk: true }),
   // With the delays of gate/production, one more fsync or round trip adds about 20% or more to a single client's request.
   // The margins are wide, because each hop between members also waits for a CPU on a busy host.
-  leaderWriteP50Ms: cost('Write via leader p50', 0.1, { margin: 0.4, dependsOnDisk: true }),
-  followerWriteP50Ms: cost('Write via follower p50', 0.1, { margin: 0.4, dependsOnDisk: true }),
-  followerReadP50Ms: cost('Read via follower p50', 0.1, { margin: 0.4 }),
-  concurrentWriteP50Ms: cost('Write p50, 16 clients', 0.15, { margin: 0.4, dependsOnDisk: true }),
+  leaderWriteP50Ms: cost('Write via leader p50', 0.1, { margin: 0.3, dependsOnDisk: true }),
+  followerWriteP50Ms: cost('Write via follower p50', 0.1, { margin: 0.3, dependsOnDisk: true }),
+  followerReadP50Ms: cost('Read via follower p50', 0.1, { margin: 0.3 }),
+  concurrentWriteP50Ms: cost('Write p50, 16 clients', 0.15, { dependsOnDisk: true }),
   concurrentReadP50Ms: cost('Read p50, 16 clients', 0.25, { dependsOnDisk: true }),
   // Batching varies under saturation, and six members share the host, so these two are wider than those of one member.
   clusterPeerBytesPerWrite: cost('Peer bytes under load', 0.2, { unit: 'bytes' }),
