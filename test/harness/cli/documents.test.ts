@@ -1,8 +1,11 @@
 /** The manual: every command line in it parses, and every link resolves. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { expect, it } from 'vitest';
+import { gunzipSync } from 'node:zlib';
+import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { render } from '../../../src/harness/index.ts';
+import type { Result } from '../../../src/harness/results/result.ts';
 import { composeProfile, dryRun, parseProfile, idleSourcesWarning } from '../../../src/harness/workload/index.ts';
 import { MODELS } from '../../../src/harness/workload/models.ts';
 import { optionsOf, parseOptions, wordsOf } from '../../support/command-lines.ts';
@@ -127,17 +130,50 @@ it('ships every page, and every file that a page links to', () => {
   expect(needed.map((file) => relative(ROOT, file)).filter((path) => !isShipped(path))).toEqual([]);
 });
 
-it('has valid example profiles in docs/reference/profiles.md, which generate requests with every source model', () => {
-  const [app, mine, more] = [...textOf(join(ROOT, 'docs/reference/profiles.md')).matchAll(/```yaml\n([^]*?)```/g)].map(
-    ([, yaml]) => parse(yaml!) as { objects: object; sources: { model: string }[] },
-  );
-  expect(composeProfile(parseProfile(app, 'app.yaml'), () => undefined).sources).toHaveLength(1);
-  const models = [...mine!.sources, ...more!.sources].map(({ model }) => model);
-  expect(models.toSorted()).toEqual(MODELS.map(({ name }) => name).toSorted());
-  for (const source of more!.sources) {
-    const written = { ...mine, objects: { ...mine!.objects, ...more!.objects }, sources: [...mine!.sources, source] };
-    const profile = composeProfile(parseProfile(written, 'mine.yaml'), () => undefined);
-    expect(dryRun({ profile, seed: 1, rateScale: 1 }).sources[1]!.requests, source.model).toBeGreaterThan(0);
-    expect(idleSourcesWarning({ profile, seed: 1 })).toBeUndefined();
-  }
+it('has a valid example profile in docs/reference/profiles.md', () => {
+  const [, yaml] = /```yaml\n([^]*?)```/.exec(textOf(join(ROOT, 'docs/reference/profiles.md')))!;
+  const profile = composeProfile(parseProfile(parse(yaml!), 'mine.yaml'), () => undefined);
+  expect(profile.sources).toHaveLength(2);
+  expect(idleSourcesWarning({ profile, seed: 1 })).toBeUndefined();
+});
+
+it('generates requests with every source model from docs/examples/models.yaml', () => {
+  const example = parse(textOf(join(ROOT, 'docs/examples/models.yaml'))) as { sources: { model: string }[] };
+  expect(example.sources.map(({ model }) => model).toSorted()).toEqual(MODELS.map(({ name }) => name).toSorted());
+  const profile = composeProfile(parseProfile(example, 'models.yaml'), () => undefined);
+  expect(dryRun({ profile, seed: 1, rateScale: 1 }).sources.filter(({ requests }) => requests === 0)).toEqual([]);
+  expect(idleSourcesWarning({ profile, seed: 1 })).toBeUndefined();
+});
+
+it('has under 30,000 words in the README and the manual', () => {
+  const words = [join(ROOT, 'README.md'), ...manual].flatMap((page) => textOf(page).match(/\S+/g)!);
+  expect(words.length).toBeLessThan(30_000);
+});
+
+describe('sample outputs', async () => {
+  const { fillSamples } = (await import(join(ROOT, 'deploy/build/samples.mjs'))) as {
+    fillSamples: (page: string, summaries: ReadonlyMap<string, string>) => string;
+  };
+
+  it('fills each marked block with its example’s summary, and changes nothing else', async () => {
+    const stored = gunzipSync(readFileSync(join(ROOT, 'test/golden/report/measured/probe.json.gz')));
+    const probe = await render(JSON.parse(stored.toString()) as Result, 'text', { summary: true, width: 80 });
+    const summaries = new Map(Object.entries({ probe, plan: 'Costs $1.\n\nTable\n\nNotes\n' }));
+    const page = (first: string, second: string): string =>
+      `\`\`\`text example=probe\n${first}\`\`\`\n\n\`\`\`text\nKept\n\`\`\`\n\n\`\`\`text example=plan,paragraphs=2\n${second}\`\`\`\n`;
+    expect(fillSamples(page('', 'Old\n'), summaries)).toBe(page(`${probe.trimEnd()}\n`, 'Costs $1.\n\nTable\n'));
+  });
+
+  it('rejects a block that names no example', () => {
+    expect(() => fillSamples('```text example=porbe\n```\n', new Map())).toThrow('unknown example porbe');
+  });
+
+  it.each(['qualify-a-disk', 'gate-in-ci', 'plan-capacity', 'benchmark-a-cluster'])('opens the result of %s', (guide) => {
+    expect(textOf(join(ROOT, `docs/${guide}.md`))).toMatch(/Read the result\n\n(.*\n\n)?```text example=/);
+  });
+
+  it('has no sample that `npm run examples` does not regenerate', () => {
+    const typed = [join(ROOT, 'README.md'), ...manual].filter((page) => /^```text$/m.test(textOf(page)));
+    expect(typed).toEqual([]);
+  });
 });
