@@ -168,9 +168,12 @@ describe('sample outputs', async () => {
     expect(() => fillSamples('```text example=porbe\n```\n', new Map())).toThrow('unknown example porbe');
   });
 
-  it.each(['qualify-a-disk', 'gate-in-ci', 'plan-capacity', 'benchmark-a-cluster'])('opens the result of %s', (guide) => {
-    expect(textOf(join(ROOT, `docs/${guide}.md`))).toMatch(/Read the result\n\n(.*\n\n)?```text example=/);
-  });
+  it.each(['qualify-a-disk', 'gate-in-ci', 'plan-capacity', 'benchmark-a-cluster'])(
+    'opens the result of %s',
+    (guide) => {
+      expect(textOf(join(ROOT, `docs/${guide}.md`))).toMatch(/Read the result\n\n(.*\n\n)?```text example=/);
+    },
+  );
 
   it('has no sample that `npm run examples` does not regenerate', () => {
     const typed = [join(ROOT, 'README.md'), ...manual].filter((page) => /^```text$/m.test(textOf(page)));

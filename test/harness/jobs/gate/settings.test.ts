@@ -111,7 +111,9 @@ describe('the regression threshold rules of a gate', () => {
 describe('docs/reference/gate-metrics.md', () => {
   it('lists every metric with its limits and action', () => {
     const text = readFileSync(new URL('../../../../docs/reference/gate-metrics.md', import.meta.url), 'utf8');
-    const rows = [...text.matchAll(/^\| `(\w+)` .*\| (\d+)%(?:, margin (\d+)%)?(?:, (warn)-only|, (off) by default)? +\|$/gm)];
+    const rows = [
+      ...text.matchAll(/^\| `(\w+)` .*\| (\d+)%(?:, margin (\d+)%)?(?:, (warn)-only|, (off) by default)? +\|$/gm),
+    ];
     const listed = rows.map(([, metric, percent, margin, warn, off]) => ({
       metric,
       smallestEffect: Number(percent) / 100,

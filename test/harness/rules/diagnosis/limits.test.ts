@@ -76,12 +76,9 @@ it('applies --limit to the alert rules', async () => {
 });
 
 it('documents the default and unit of every --limit threshold in docs/reference/diagnose.md', () => {
-  const page = readFileSync(join(import.meta.dirname, '../../../../docs/reference/diagnose.md'), 'utf8').replaceAll(
-    / +/g,
-    ' ',
-  );
+  const page = readFileSync(join(import.meta.dirname, '../../../../docs/reference/diagnose.md'), 'utf8');
   for (const name of LIMIT_NAMES) {
     const { value, unit } = DEFAULT_THRESHOLDS[name];
-    expect(page).toContain(`| \`${name}\` | ${value.toLocaleString('en')} ${unit} |`);
+    expect(page).toContain(`- \`${name}\` (${value.toLocaleString('en')} ${unit}):`);
   }
 });
