@@ -10,6 +10,8 @@ objects:
   event: { resource: events, size: 1KiB }
   job: { resource: jobs, size: 3KiB }
   worker: { resource: workers, size: 10KiB }
+  runner: { resource: runners, size: 10KiB }
+  replica: { resource: replicas, size: 10KiB }
   deploy: { resource: deployments, size: 5KiB }
   set: { resource: replicasets, size: 5KiB }
   instance: { resource: instances, size: 128B }
@@ -35,5 +37,5 @@ sources:
   - { name: size, model: status, arrivals: *rare }
   - { name: checks, model: health, arrivals: *rare }
   - { name: pods, model: pod, object: worker, statusWrites: 4, events: 0, bindAfter: 100ms, statusEvery: 1s, runFor: 5s, arrivals: *usual }
-  - { name: ci, model: jobs, object: worker, ownerObject: job, eventObject: event, eventLease: *hour, jobs: 20, jobDuration: 20s, bindAfter: 100ms, statusEvery: 1s }
-  - { name: release, model: rollout, object: deploy, replicaSetObject: set, podObject: worker, eventObject: event, eventLease: *hour, deployments: 20, replicas: 3, change: new, podStart: 2s }
+  - { name: ci, model: jobs, object: runner, ownerObject: job, eventObject: event, eventLease: *hour, jobs: 20, jobDuration: 20s, bindAfter: 100ms, statusEvery: 1s }
+  - { name: release, model: rollout, object: deploy, replicaSetObject: set, podObject: replica, eventObject: event, eventLease: *hour, deployments: 20, replicas: 3, change: new, podStart: 2s }

@@ -156,7 +156,7 @@ describe('sample outputs', async () => {
   };
 
   it('fills each marked block with its example’s summary, and changes nothing else', async () => {
-    const stored = gunzipSync(readFileSync(join(ROOT, 'test/golden/report/measured/probe.json.gz')));
+    const stored = gunzipSync(readFileSync(join(ROOT, 'test/golden/report/measured', 'probe.json.gz')));
     const probe = await render(JSON.parse(stored.toString()) as Result, 'text', { summary: true, width: 80 });
     const summaries = new Map(Object.entries({ probe, plan: 'Costs $1.\n\nTable\n\nNotes\n' }));
     const page = (first: string, second: string): string =>
