@@ -100,7 +100,7 @@ export interface CheckRow {
   readonly value: string;
   /** The criterion, such as `limit 10 ms`. */
   readonly limit: string;
-  /** The share of its room that the check uses (1 is at the limit). HTML draws it as a bar, so a longer one is always worse. */
+  /** The value as a multiple of the limit or minimum. HTML draws it as a bar, with a tick at 1. */
   readonly share?: number | undefined;
 }
 
@@ -212,11 +212,16 @@ export type Block = { readonly formats?: readonly Format[] } & (
   | { readonly type: 'list' | 'steps'; readonly items: readonly Item[] }
   | { readonly type: 'cards'; readonly items: readonly Card[] }
   | { readonly type: 'facts'; readonly rows: readonly (readonly [name: string, value: string])[] }
-  | { readonly type: 'chart'; readonly name: string; readonly make: MakeChart; readonly instead: readonly Block[] }
+  | {
+      readonly type: 'chart';
+      readonly name: string;
+      readonly make: MakeChart;
+      readonly instead: readonly Block[] | undefined;
+    }
 );
 
-/** Returns undefined if there is too little data to draw. A promise allows the chart's module to load on first use. */
-type MakeChart = () => Chart | undefined | Promise<Chart>;
+/** Returns undefined if there is no data. */
+type MakeChart = () => Chart | undefined;
 
 /** Blocks that may be nested or absent. The constructors below return no block for empty content. */
 export type Blocks = Block | false | undefined | readonly Blocks[];
@@ -274,9 +279,9 @@ export function facts(all: readonly Fact[]): Blocks {
   return rows.length > 0 && { type: 'facts', rows };
 }
 
-/** A chart for HTML. Other formats show `instead`, as does HTML if there is nothing to draw. */
+/** A chart for HTML. Other formats show `instead`, as does HTML if there is too little to draw. Without `instead`, HTML then shows the chart's table. */
 export function chart(name: string, make: MakeChart, instead?: Blocks): Blocks {
-  return { type: 'chart', name, make, instead: flat(instead) };
+  return { type: 'chart', name, make, instead: instead === undefined ? undefined : flat(instead) };
 }
 
 /** Removes the named charts at any depth, for a page that already shows them elsewhere. */

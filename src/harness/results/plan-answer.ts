@@ -27,6 +27,11 @@ const RowSchema = object({
     ),
   today: number.nullable().describe('The need with its margin, after --what-if. Null if no amount describes it.'),
   atHorizon: number.nullable().describe('The same at the horizon.'),
+  byMonth: listOf(number.nullable())
+    .optional()
+    .describe(
+      'The need in each month of the plan’s `byMonth`. Set on the tightest row whose need changes, unless the quota is tighter.',
+    ),
   todayAfterSteps: number
     .optional()
     .describe('Only in version 1: today’s need for memory once the actions have made the database smaller.'),

@@ -1,7 +1,7 @@
 /** Axes, encodings and layers that several charts use. Domains and ticks are set here, so that both widths of a chart agree. */
 import { formatMs } from '../../base/format/figures.ts';
 import { largest, smallest } from '../../base/stats/index.ts';
-import { COLOR, type LegendEntry, SERIES, type WidthName } from './draw.ts';
+import { COLOR, type LegendEntry, type LineStyle, SERIES, type WidthName } from './draw.ts';
 
 /** The smallest duration on a logarithmic axis. Histograms count whole microseconds. */
 export const MIN_AXIS_MS = 0.001;
@@ -58,12 +58,13 @@ function rounded(value: number): number {
 
 interface Lines {
   readonly labels: readonly string[];
+  readonly styles?: readonly LineStyle[];
   /** Data points. Each must also have the field that `x` refers to. */
   readonly values: readonly { readonly series: string; readonly ms: number }[];
   readonly x: object;
   readonly budgetMs?: number | undefined;
-  /** A value that the y axis must include. */
-  readonly reachesMs?: number;
+  /** Further values that the y axis must include. */
+  readonly reachesMs?: readonly number[];
   /** If set, draws a point at each value with this additional encoding. */
   readonly points?: object;
   /** Selects the values that the lines join, by index. */
@@ -73,28 +74,29 @@ interface Lines {
 /** One line for each label, on a logarithmic axis of milliseconds. */
 export function latencyLines({
   labels,
+  styles = SERIES.slice(0, labels.length),
   values,
   x,
   budgetMs,
-  reachesMs = 0,
+  reachesMs = [],
   points,
   isOnLine = () => true,
 }: Lines): object[] {
   const data = values.map((value) => ({ ...value, ms: Math.max(MIN_AXIS_MS, value.ms) }));
   // The limit would be hard to see on the x axis.
-  const domain = logDomain([...data.map(({ ms }) => ms), budgetMs ?? 0, 0.9 * (budgetMs ?? 0), reachesMs]);
+  const domain = logDomain([...data.map(({ ms }) => ms), budgetMs ?? 0, 0.9 * (budgetMs ?? 0), ...reachesMs]);
   const y = logY('ms', domain);
   const bySeries = (range: readonly unknown[]): object => byValue('series', labels, range);
-  const styles = SERIES.slice(0, labels.length);
   const color = bySeries(styles.map(({ colorName }) => COLOR[colorName]));
   const strokeDash = bySeries(styles.map(({ dash }) => (dash.length === 0 ? [1, 0] : dash)));
+  const strokeWidth = { ...bySeries(styles.map(({ widthPx = 2 }) => widthPx)), type: 'ordinal' };
   const point = { type: 'point', filled: true, size: 50, opacity: 1 };
   return [
     ...horizontalLine(budgetMs, { color: COLOR.fail }),
     layer(
       data.filter((_, i) => isOnLine(i)),
       { type: 'line' },
-      { x, y, color, strokeDash },
+      { x, y, color, strokeDash, strokeWidth },
     ),
     ...(points === undefined ? [] : [layer(data, point, { x, y, color: { ...color, condition: MISSED }, ...points })]),
   ];
@@ -104,8 +106,8 @@ export function latencyLines({
 const MISSED = { test: 'datum.held === false', value: COLOR.fail };
 
 /** The legend of `latencyLines`. */
-export function linesLegend(labels: readonly string[], budgetMs?: number): LegendEntry[] {
-  const lines = labels.map((label, i): LegendEntry => ({ label, mark: 'line', ...SERIES[i]! }));
+export function linesLegend(labels: readonly string[], budgetMs?: number, styles = SERIES): LegendEntry[] {
+  const lines = labels.map((label, i): LegendEntry => ({ label, mark: 'line', ...styles[i]! }));
   return budgetMs === undefined ? lines : [...lines, limitEntry(`${formatMs(budgetMs)} limit`)];
 }
 
@@ -129,6 +131,17 @@ export function logY(field: string, domain: readonly [number, number], axis: obj
   );
 }
 
+/** A y axis from 0 to above `maxValue`, with round ticks. From 1 KiB up, byte values use powers of two. */
+export function linearY(field: string, maxValue: number, format: (value: number) => string, isBytes = false): object {
+  const rough = (maxValue > 0 ? maxValue : 1) / 4;
+  const base = isBytes && maxValue >= 1023.5 ? 2 : 10;
+  const magnitude = base ** Math.floor(Math.log(rough) / Math.log(base));
+  const step = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= rough) ?? 10);
+  const values = Array.from({ length: Math.floor((4 * rough) / step) + 2 }, (_, i) => i * step);
+  const labelExpr = `${JSON.stringify(values.map((value) => format(value)))}[round(datum.value / ${step})]`;
+  return scaled(field, [0, values.at(-1)!], { values, labelFontSize: 11, labelPadding: 4, labelExpr }, { nice: false });
+}
+
 /** An x axis of seconds. */
 export function timeX(spanS: number, width: WidthName, field = 't'): object {
   const [unitS, unit] = spanS > 3 * 3_600 ? [3_600, 'h'] : spanS > 180 ? [60, 'min'] : [1, 's'];
@@ -146,6 +159,18 @@ export function byValue(field: string, domain: readonly unknown[], range: readon
 
 /** One color for values within the limit, another for values over it. */
 export const OVER_LIMIT_COLOR = byValue('late', [false, true], [COLOR.accent, COLOR.fail]);
+
+/** The legend of `OVER_LIMIT_COLOR`, with only the colors that `values` have. */
+export function overLimitLegend(
+  values: readonly { readonly late: boolean }[],
+  mark: LegendEntry['mark'],
+  [within, over]: readonly [string, string],
+): LegendEntry[] {
+  return [false, true]
+    .filter((late) => values.some((value) => value.late === late))
+    .map((late) => ({ label: late ? over : within, mark, colorName: late ? 'fail' : 'accent' }));
+}
+
 export const COLOR_FROM_DATA = { field: 'colorName', type: 'nominal', scale: null };
 
 export const DOTTED = { type: 'rule', color: COLOR.text, strokeDash: [2, 3] };

@@ -3,7 +3,18 @@ import { formatCount, formatMs, formatPercent } from '../../base/format/figures.
 import { isMeasured, type Latency } from '../../results/run/index.ts';
 import { TIMING_NAMES } from '../../rules/disk/checks.messages.ts';
 import { sum } from '../../base/stats/index.ts';
-import { LABEL, OVER_LIMIT_COLOR, latencyLines, layer, linesLegend, logDomain, logX, numeric, scaled } from './axes.ts';
+import {
+  LABEL,
+  OVER_LIMIT_COLOR,
+  overLimitLegend,
+  latencyLines,
+  layer,
+  linesLegend,
+  logDomain,
+  logX,
+  numeric,
+  scaled,
+} from './axes.ts';
 import { type Chart, COLOR, SERIES, type WidthName } from './draw.ts';
 
 const RANGES_PER_DECADE = 10;
@@ -61,8 +72,7 @@ export function fsyncChart(
     title,
     caption: `Number of ${calls} by latency. Up to 1% may exceed the ${formatMs(budgetMs)} limit.${weighting} Both axes are logarithmic.`,
     legend: [
-      { label: 'within the limit', mark: 'area', colorName: 'accent' },
-      { label: 'over the limit', mark: 'area', colorName: 'fail' },
+      ...overLimitLegend(bars, 'area', ['within the limit', 'over the limit']),
       { label: 'p99', mark: 'line', colorName: 'text', dash: [5, 4] },
     ],
     description: `${formatCount(latency.count)} ${calls}: median ${formatMs(latency.p50)}, p99 ${formatMs(latency.p99)}, max ${formatMs(maxMs)}. ${formatPercent(late / latency.count)} took ${formatMs(budgetMs)} or longer.`,

@@ -29,7 +29,7 @@ export interface Chart {
 
 export interface LegendEntry {
   readonly label: string;
-  readonly mark: 'line' | 'area' | 'dot' | 'letter';
+  readonly mark: 'line' | 'area' | 'circle' | 'dot' | 'letter';
   readonly colorName: ColorName;
   readonly dash?: readonly number[];
   readonly letter?: string;
@@ -54,8 +54,14 @@ export const COLOR = {
 
 export type ColorName = keyof typeof COLOR;
 
-/** Line styles. Dash patterns distinguish the lines without color. */
-export const SERIES: readonly { readonly colorName: ColorName; readonly dash: readonly number[] }[] = [
+export interface LineStyle {
+  readonly colorName: ColorName;
+  readonly dash: readonly number[];
+  readonly widthPx?: number;
+}
+
+/** Dash patterns distinguish the lines without color. */
+export const SERIES: readonly LineStyle[] = [
   { colorName: 'accent', dash: [] },
   { colorName: 'second', dash: [7, 4] },
   { colorName: 'third', dash: [2, 3] },

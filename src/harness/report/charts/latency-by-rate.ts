@@ -2,6 +2,7 @@ import { formatMs, formatNumber, formatRate } from '../../base/format/figures.ts
 import { isMeasured, type Knee, type Probe } from '../../results/run/index.ts';
 import { byValue, latencyLines, linearTop, linesLegend, logDomain, logX, scaled } from './axes.ts';
 import { LABEL, layer, limitEntry, numeric, verticalLines } from './axes.ts';
+import { joined } from '../parts/phrases.ts';
 import type { Chart, WidthName } from './draw.ts';
 
 /** A circle marks a rate that met the SLO, and a cross one that did not. */
@@ -16,8 +17,15 @@ export function kneeChart({ knee }: { readonly knee?: Knee | undefined }): Chart
       : `The SLO (${knee.slo}) is met up to ${formatRate(knee.maxRatePerS)}.`;
   return {
     title: 'Latency by request rate',
-    caption:
-      'Each point is one tested rate. A cross marks a rate that did not pass; the data table gives the reason. The dotted line marks the highest rate that met the SLO.',
+    caption: joined(
+      [
+        'Each point is one tested rate.',
+        knee.points.some(({ held, achievedPerS }) => !held && achievedPerS > 0) &&
+          'A cross marks a rate that did not pass; the data table gives the reason.',
+        knee.maxRatePerS !== null && 'The dotted line marks the highest rate that met the SLO.',
+      ],
+      ' ',
+    ),
     legend: [...linesLegend(kneeLabels(knee)), ...(knee.limitMs === undefined ? [] : [limitEntry(knee.slo)])],
     description,
     height: 220,
@@ -78,17 +86,19 @@ const RESPONSE = 'write latency p99 (with queueing)';
 const SERVICE = 'fsync p99';
 
 /** Plots the p99 at each rate of a ladder probe, with the limit and the highest rate within it. */
-export function ladderChart(probe: Probe, table: Chart['table'], budgetMs: number): Chart | undefined {
+export function ladderChart(probe: Probe, table: Chart['table'], budgetMs: number): Chart {
   const rungs = (probe.ladder ?? []).filter(({ responseMs }) => isMeasured(responseMs));
-  if (rungs.length < 2) return undefined;
   const held = probe.maxRateWithinBudgetPerS ?? 0;
   const found =
     held === 0
       ? 'No rate was conclusively within the limit.'
       : `${formatRate(held)} is the highest rate within the limit.`;
+  const missed = rungs.every(({ withinBudget }) => withinBudget)
+    ? ''
+    : ' A cross marks a rate that was not reached or whose p99 exceeded the limit.';
   return {
     title: 'Write latency p99 by write rate',
-    caption: `${found} Write latency is measured from the scheduled time, so it includes queueing. A cross marks a rate that was not reached or whose p99 exceeded the limit. Both axes use a log scale.`,
+    caption: `${found} Write latency is measured from the scheduled time, so it includes queueing.${missed} Both axes use a log scale.`,
     legend: linesLegend([RESPONSE, SERVICE], budgetMs),
     description: found,
     height: 230,

@@ -1,6 +1,6 @@
 import { formatMs, formatPercent } from '../../base/format/figures.ts';
 import { isMeasured, type Probe } from '../../results/run/index.ts';
-import { LABEL, OVER_LIMIT_COLOR, layer, MIN_AXIS_MS, logDomain, logX } from './axes.ts';
+import { LABEL, OVER_LIMIT_COLOR, overLimitLegend, layer, MIN_AXIS_MS, logDomain, logX } from './axes.ts';
 import { type Chart, COLOR, type WidthName } from './draw.ts';
 
 type Phase = NonNullable<Probe['phases']>[number];
@@ -8,19 +8,19 @@ type Phase = NonNullable<Probe['phases']>[number];
 const ROW_HEIGHT = 40;
 
 /** Draws WAL fsync p99 for each type of competing I/O, with its confidence interval and the limit. */
-export function neighbourChart(probe: Probe, table: Chart['table'], budgetMs: number): Chart | undefined {
+export function neighbourChart(probe: Probe, table: Chart['table'], budgetMs: number): Chart {
   const phases = (probe.phases ?? []).filter(({ walFsyncMs }) => isMeasured(walFsyncMs));
-  if (phases.length < 2) return undefined;
   const description = phases
     .map(({ name, walFsyncMs, verdict }) => `${name}: p99 ${formatMs(walFsyncMs.p99 ?? 0)}, ${verdict}.`)
     .join(' ');
   return {
     title: 'WAL fsync p99 with competing I/O',
     caption: `Bars show the ${formatPercent(probe.confidence)} confidence interval. A phase fails if its whole interval is above the ${formatMs(budgetMs)} limit (red line). The axis is logarithmic.`,
-    legend: [
-      { label: 'within the limit or inconclusive', mark: 'area', colorName: 'accent' },
-      { label: 'over the limit', mark: 'area', colorName: 'fail' },
-    ],
+    legend: overLimitLegend(
+      phases.map(({ verdict }) => ({ late: verdict === 'fail' })),
+      'area',
+      ['within the limit or inconclusive', 'over the limit'],
+    ),
     description,
     height: phases.length * ROW_HEIGHT,
     top: 8,

@@ -4,13 +4,15 @@ import { mergeFsyncStats } from '../../results/merged-series.ts';
 import { formatCount, formatMs, formatRate, formatSeconds } from '../../base/format/figures.ts';
 import { type Probe } from '../../results/run/index.ts';
 import { largest } from '../../base/stats/index.ts';
-import { horizontalLine, latencyLines, linesLegend, rateArea, timeX } from './axes.ts';
+import { horizontalLine, latencyLines, layer, linesLegend, MIN_AXIS_MS, numeric, rateArea, timeX } from './axes.ts';
 import { type Chart, COLOR } from './draw.ts';
+import { longestDelays } from './host-delays.ts';
 import {
   EVENT_MARKS,
   groupSeconds,
   intervalValues,
   LATENCY_LINES,
+  LATENCY_STYLES,
   MAX_POINTS,
   midpointS,
   partialMarks,
@@ -33,7 +35,9 @@ export function downsampleSeconds(seconds: readonly Second[], maxPoints: number)
   });
 }
 
-/** Draws per-second latency with the limit, bursts, compactions, WAL segment switches and sustained changes. */
+const HOST_DELAY = { label: 'longest host delay', mark: 'area', colorName: 'axis' } as const;
+
+/** Draws per-second latency with the limit, the host's delay, bursts, compactions, WAL segment switches and sustained changes. */
 export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undefined {
   const seconds = probe.series ?? [];
   if (seconds.length < 2) return undefined;
@@ -46,25 +50,44 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
     isCrossed && isPassed
       ? ` Individual seconds may exceed it, because it applies to the overall p99 (${formatMs(judgedLatency(probe).p99!)}).`
       : '';
+  const { labels, styles } = LATENCY_STYLES;
+  const hasDelays = longestDelays(probe, MAX_POINTS.wide).length > 1;
+  const host = hasDelays
+    ? ' The host delay is how late a thread without I/O woke up. A peak in both comes from the host, unless the disk’s flushes stop the host.'
+    : '';
+  const delayText = ({ t, spanS }: TimeBucket): string => {
+    const within = probe.hostDelays!.series.filter((second) => second.t >= t && second.t < t + spanS);
+    return within.length === 0 ? '–' : formatMs(largest(within.map(({ maxMs }) => maxMs)));
+  };
   return withMarks(listTimeMarks(probe), spanS, {
     timeline: probe,
     title: `${probe.recipe === 'backend' ? 'Backend commit' : probe.ladder ? 'Write' : 'WAL fsync'} latency over time`,
-    caption: `The red line is the ${formatMs(budgetMs)} limit.${allowed} The latency axis is logarithmic.`,
-    legend: linesLegend(LATENCY_LINES, budgetMs),
-    height: 180,
+    caption: `The red line is the ${formatMs(budgetMs)} limit for the p99.${allowed}${host} The latency axis is logarithmic.`,
+    legend: [...linesLegend(labels, budgetMs, styles), ...(hasDelays ? [HOST_DELAY] : [])],
+    height: 200,
+    isFullWidth: true,
     layers: (width) => {
       const stretches = downsampleSeconds(seconds, MAX_POINTS[width]);
       const values = stretches.flatMap((bucket) =>
-        LATENCY_LINES.map((series) => ({ t: midpointS(bucket), series, ms: bucket[series] })),
+        labels.map((series) => ({ t: midpointS(bucket), series, ms: bucket[series] })),
       );
-      return latencyLines({ labels: LATENCY_LINES, values, x: timeX(spanS, width), budgetMs });
+      const delays = (hasDelays ? longestDelays(probe, MAX_POINTS[width]) : [])
+        .map((delay) => ({ t: midpointS(delay), ms: Math.max(MIN_AXIS_MS, delay.ms) }))
+        .filter(({ t }) => t <= spanS);
+      const area = { type: 'area', color: COLOR[HOST_DELAY.colorName], fillOpacity: 0.45 };
+      const reachesMs = delays.map(({ ms }) => ms);
+      return [
+        layer(delays, area, { x: numeric('t'), y: { ...numeric('ms'), stack: null }, y2: { value: 'height' } }),
+        ...latencyLines({ labels, styles, values, x: timeX(spanS, width), budgetMs, reachesMs }),
+      ];
     },
     ...intervalValues(
       (count) => downsampleSeconds(seconds, count),
-      ['Samples', 'p50', 'p99', 'Max', 'Segment switches'],
+      ['Samples', 'p50', 'p99', 'Max', ...(hasDelays ? ['Host delay'] : []), 'Segment switches'],
       (bucket) => [
         formatCount(bucket.count),
         ...LATENCY_LINES.map((line) => formatMs(bucket[line])),
+        ...(hasDelays ? [delayText(bucket)] : []),
         bucket.switches === undefined ? '–' : formatCount(bucket.switches),
       ],
       'Each row shows the p99 of its worst second. The JSON result has a higher resolution.',
@@ -106,7 +129,7 @@ export function stallChart(probe: Probe, longestMs: number, limitMs: number): Ch
         ms: bucket.max,
       }));
       return [
-        ...latencyLines({ labels, values, x: timeX(spanS, width), budgetMs: limitMs, reachesMs: longestMs }),
+        ...latencyLines({ labels, values, x: timeX(spanS, width), budgetMs: limitMs, reachesMs: [longestMs] }),
         ...horizontalLine(longestMs, { color: COLOR.text, strokeDash: dash }),
       ];
     },

@@ -28,6 +28,7 @@ import {
   intervalText,
   intervalValues,
   LATENCY_LINES,
+  LATENCY_STYLES,
   MAX_POINTS,
   midpointS,
   partialMarks,
@@ -134,23 +135,22 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
 export function latencyChart(run: Run, slices: Slices, title = 'Request latency over time'): Chart | undefined {
   if (!run.series.some((point) => isMeasured(point.responseMs))) return undefined;
   const limit = firstResponseLimit(run.profile.thresholds);
+  const { labels, styles } = LATENCY_STYLES;
   const limitLabel = limit && `${formatMs(limit.limitMs)} limit (p${parsePercentile(limit.quantile)})`;
   return withMarks(runMarks(run), spanOf(run.series), {
     timeline: run,
     title,
     caption: 'Latency is measured from the scheduled send time. Log scale.',
     description: `${run.profile.name}: p99 ${formatMs(run.total.responseMs.p99 ?? 0)} over the whole run, max ${formatMs(run.total.responseMs.max ?? 0)}.`,
-    legend: [...linesLegend(LATENCY_LINES), ...(limitLabel ? [limitEntry(limitLabel)] : [])],
+    legend: [...linesLegend(labels, undefined, styles), ...(limitLabel ? [limitEntry(limitLabel)] : [])],
     height: 180,
     layers: (width) => {
       const all = slices(MAX_POINTS[width]);
       const values = all.flatMap(({ responseMs, ...span }) =>
-        isMeasured(responseMs)
-          ? LATENCY_LINES.map((series) => ({ t: midpointS(span), series, ms: responseMs[series] }))
-          : [],
+        isMeasured(responseMs) ? labels.map((series) => ({ t: midpointS(span), series, ms: responseMs[series] })) : [],
       );
       const x = timeX(spanOf(run.series), width);
-      return latencyLines({ labels: LATENCY_LINES, values, x, budgetMs: limit?.limitMs });
+      return latencyLines({ labels, styles, values, x, budgetMs: limit?.limitMs });
     },
     ...intervalValues(
       slices,

@@ -42,7 +42,7 @@ export function walFsyncChart(run: Run): Chart | undefined {
       const values = worstIn(MAX_POINTS[width]).flatMap(({ byMember, ...span }) =>
         byMember.flatMap((ms, i) => (ms === undefined ? [] : { t: midpointS(span), series: members[i]!, ms })),
       );
-      return latencyLines({ labels: members, values, x: timeX(spanS, width), budgetMs, reachesMs: 2 * budgetMs });
+      return latencyLines({ labels: members, values, x: timeX(spanS, width), budgetMs, reachesMs: [2 * budgetMs] });
     },
     ...intervalValues(
       worstIn,

@@ -3,15 +3,25 @@ import { spanEndS, type Span } from '../../results/merged-series.ts';
 import { formatMs, formatNumber } from '../../base/format/figures.ts';
 import type { Run, RunEvent } from '../../results/run/index.ts';
 import { layer, numeric, verticalLines } from './axes.ts';
-import { type Chart, COLOR, type ColorName, type LegendEntry, type WidthName } from './draw.ts';
+import { type Chart, COLOR, type ColorName, type LegendEntry, type LineStyle, type WidthName } from './draw.ts';
 import type { Point } from './points.ts';
 
 /** The maximum number of points per line at each width. */
 export const MAX_POINTS: Readonly<Record<WidthName, number>> = { wide: 240, half: 240, narrow: 120 };
 export const TABLE_ROWS = 30;
 
-/** The lines of a latency chart over time. */
+/** The columns of a latency chart's table. */
 export const LATENCY_LINES = ['p50', 'p99', 'max'] as const;
+
+/** Limits apply to the p99, so it stands out. The lines are drawn in this order. */
+export const LATENCY_STYLES = {
+  labels: ['max', 'p50', 'p99'] as const,
+  styles: [
+    { colorName: 'axis', dash: [], widthPx: 1 },
+    { colorName: 'third', dash: [5, 4], widthPx: 1.5 },
+    { colorName: 'accent', dash: [], widthPx: 2.5 },
+  ] satisfies LineStyle[],
+};
 
 export function spanOf(seconds: readonly Span[]): number {
   return spanEndS(seconds.at(-1) ?? { t: 0 });

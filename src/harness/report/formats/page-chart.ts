@@ -11,6 +11,13 @@ export interface Panel {
   readonly timelineId: string | undefined;
 }
 
+/** Two points show no shape, so a table says as much in less room. */
+const MIN_POINTS = 3;
+
+export function isWorthDrawing({ points }: Chart): boolean {
+  return points('wide').length >= MIN_POINTS;
+}
+
 /** Places consecutive charts in pairs. Of an odd number, the first gets a whole row. */
 export async function chartsHtml(panels: readonly Panel[]): Promise<Html> {
   const canPair = !panels.some(({ chart }) => chart.isFullWidth);
@@ -50,6 +57,8 @@ function swatch({ mark, colorName, dash = [], letter }: LegendEntry): string {
       return `${open}<path d="M1,6H27" fill="none" stroke="${fill}" stroke-width="2.5" stroke-dasharray="${dash.join(',')}"/></svg>`;
     case 'area':
       return `${open}<rect x="6" y="1" width="16" height="10" rx="2" fill="${fill}"/></svg>`;
+    case 'circle':
+      return `${open}<circle cx="14" cy="6" r="5" fill="${fill}"/></svg>`;
     case 'dot':
       return `${open}<path d="M14,1L20,11H8Z" fill="${fill}"/></svg>`;
     case 'letter':

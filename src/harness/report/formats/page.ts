@@ -16,11 +16,13 @@ import {
   type NeedsTable,
   type Schedule,
   type Section,
+  flat,
   MARKS,
+  table,
 } from '../blocks.ts';
 import { html, type Html, type HtmlValue, trusted } from '../html.ts';
 import { pasteable, printable } from './characters.ts';
-import { chartsHtml, type Panel } from './page-chart.ts';
+import { chartsHtml, isWorthDrawing, type Panel } from './page-chart.ts';
 import { tableHtml } from './page-table.ts';
 import { commandHtml, itemHtml, prose, sign } from './page-text.ts';
 
@@ -82,11 +84,11 @@ function navigationHtml(answer: Answer | undefined, { contents }: RenderContext)
 
 async function blocksHtml(blocks: readonly Block[], place: RenderContext): Promise<HtmlValue> {
   const groups: (Exclude<Block, { type: 'chart' }> | Panel[])[] = [];
-  const add = async (block: Block): Promise<void> => {
+  const add = (block: Block): void => {
     if (block.type !== 'chart') return void groups.push(block);
-    const chart = await block.make();
-    if (chart === undefined) {
-      for (const other of block.instead) await add(other);
+    const chart = block.make();
+    if (chart === undefined || !isWorthDrawing(chart)) {
+      flat(block.instead ?? (chart && table({ title: chart.title, ...chart.table }))).forEach(add);
       return;
     }
     const panel = createPanel(chart, block.name, place);
@@ -94,7 +96,7 @@ async function blocksHtml(blocks: readonly Block[], place: RenderContext): Promi
     if (Array.isArray(last)) last.push(panel);
     else groups.push([panel]);
   };
-  for (const block of blocks) await add(block);
+  blocks.forEach(add);
   const parts: HtmlValue[] = [];
   for (const group of groups)
     parts.push(await (Array.isArray(group) ? chartsHtml(group) : blockHtml(group, place)), '\n');

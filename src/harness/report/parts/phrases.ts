@@ -15,12 +15,6 @@ export function fractionOf(part: number | null | undefined, whole: number | unde
   return typeof part === 'number' && whole ? part / whole : undefined;
 }
 
-/** How much of its room a check uses. Above 1 is a miss, also for a minimum such as free space. */
-export function usedShare(measured: number | undefined, limit: number, isMinimum: boolean): number | undefined {
-  if (measured === undefined || limit === 0) return undefined;
-  return isMinimum ? limit / measured : measured / limit;
-}
-
 /** Rounds an estimate to two significant digits. */
 export function roughly(value: number): number {
   return Number(value.toPrecision(2));

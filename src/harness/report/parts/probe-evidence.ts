@@ -14,7 +14,6 @@ import { isMeasured, type Latency, type Probe } from '../../results/run/index.ts
 import { TIMINGS, type Timings } from '../../results/run/timings.ts';
 import { type Blocks, chart, collapsed, facts, paragraph, section, table, terminalOnly } from '../blocks.ts';
 import { fsyncChart } from '../charts/distribution.ts';
-import { hostDelayChart } from '../charts/host-delays.ts';
 import { ladderChart } from '../charts/latency-by-rate.ts';
 import { neighbourChart } from '../charts/neighbours.ts';
 import { probeLatencyChart, probeRateChart } from '../charts/probe-over-time.ts';
@@ -36,7 +35,6 @@ export function probeEvidence(probe: Probe): Blocks {
   return [
     recipeTable && chart(name, () => draw(probe, recipeTable, budgetMs), table(recipeTable)),
     chart('series', () => probeLatencyChart(probe, budgetMs)),
-    chart('host', () => hostDelayChart(probe)),
     chart('rate', () => probeRateChart(probe)),
     chart('fsync', () =>
       fsyncChart(judgedLatency(probe), budgetMs, naming ?? { whileCompacting: probe.compaction?.walFsyncMs }),

@@ -4,7 +4,7 @@ import { isMetSoFar, isMiss } from '../../../rules/run/reasons.ts';
 import { pluralize } from '../../../base/format/figures.ts';
 import { metricAt, type Reason, type Run } from '../../../results/run/index.ts';
 import { type CheckRow, type Item, type Mark, worstMarksFirst } from '../../../report/blocks.ts';
-import { usedShare } from '../../../report/parts/phrases.ts';
+import { fractionOf } from '../../../report/parts/phrases.ts';
 import { checkMark } from '../../../report/parts/probe-answer.ts';
 import { isExplained } from './answer.ts';
 import { FIGURE_METRICS } from './figures.ts';
@@ -106,11 +106,11 @@ function isRedundant({ metric, verdict }: Reason, { reasons, total }: Run): bool
   return metric === 'total.completedShare' && isOnlyErrors;
 }
 
-function limitUtilization({ metric, measured, needed, unit = 'ms' }: Reason, run: Run): number | undefined {
-  if (needed !== undefined) return usedShare(measured, needed, unit !== 'ms');
+function limitUtilization({ metric, measured, needed }: Reason, run: Run): number | undefined {
+  if (needed !== undefined) return fractionOf(measured, needed);
   const [threshold, other] = run.profile.thresholds?.filter((each) => each.metric === metric) ?? [];
   if (threshold === undefined || other !== undefined || threshold.comparison === '=') return undefined;
-  return usedShare(metricAt(run, metric), threshold.value, threshold.comparison.startsWith('>'));
+  return fractionOf(metricAt(run, metric), threshold.value);
 }
 
 /** The maximum number of check rows that lets a summary fit on one screen. */

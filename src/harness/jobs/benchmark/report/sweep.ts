@@ -77,7 +77,7 @@ export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'
     htmlOnly(
       section(
         'Latency and throughput',
-        chart('sweep', () => sweepChart(sweeps)),
+        chart('sweep', () => sweepChart(sweeps), []),
       ),
     ),
     sweeps.length === 1

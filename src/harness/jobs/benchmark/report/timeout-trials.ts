@@ -33,7 +33,7 @@ export function describeTrials(tried: readonly TriedTimeouts[], { alternatives =
     }),
     table(trialTable(all, tried, replay)),
     replay && [
-      chart('timeouts-chart', () => timeoutsChart(all, replay.shortestHeldMs)),
+      chart('timeouts-chart', () => timeoutsChart(all, replay.shortestHeldMs), []),
       paragraph(marginText(tried, replay)),
       section('Method', paragraph(methodText(replay))),
       section('Limitations', list(limitTexts(replay))),

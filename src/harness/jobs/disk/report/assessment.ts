@@ -32,7 +32,6 @@ import {
   withoutCharts,
 } from '../../../report/blocks.ts';
 import { fsyncChart } from '../../../report/charts/distribution.ts';
-import { hostDelayChart } from '../../../report/charts/host-delays.ts';
 import { probeLatencyChart } from '../../../report/charts/probe-over-time.ts';
 import { createSlicer, latencyChart } from '../../../report/charts/run-over-time.ts';
 import { walFsyncChart } from '../../../report/charts/run-syncs.ts';
@@ -121,9 +120,8 @@ export function describeAssessment(result: ResultOf<'assessment'>, options: Repo
     probe && kneeSection([{ name: probe.path, probe }]),
     plan && probe && orderSection(plan, probe, first.environment),
     nextStepsSection(actions),
-    probe?.verdict === 'fail' && diskSection(probe),
+    probe && diskSection(probe),
     settingsSection(advice),
-    probe && probe.verdict !== 'fail' && diskSection(probe),
     probe
       ? maintenanceSection(probe.maintenance, sizing ?? probe.sizing, undefined, 'Simulated database')
       : maintenanceSection(unprobed, sizing),
@@ -190,14 +188,13 @@ function workloadCharts(runs: readonly Run[]): Blocks {
 function diskSection(probe: Probe): Blocks {
   return section(
     'Disk probe',
-    capacityFacts(probe),
     failureChart(probe),
     chart('disk-series', () => probeLatencyChart(probe, probe.budgetMs)),
-    chart('disk-host', () => hostDelayChart(probe)),
     chart('disk-fsync', () =>
       fsyncChart(probe.walFsyncMs, probe.budgetMs, { whileCompacting: probe.compaction?.walFsyncMs }),
     ),
-    collapsed('Disk details', withoutCharts(probeEvidence(probe), ['series', 'host', 'fsync'])),
+    capacityFacts(probe),
+    collapsed('Disk details', withoutCharts(probeEvidence(probe), ['series', 'fsync'])),
   );
 }
 

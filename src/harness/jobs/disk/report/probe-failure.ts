@@ -5,7 +5,7 @@ import { TIMING_NAMES } from '../../../rules/disk/checks.messages.ts';
 import { type Blocks, chart } from '../../../report/blocks.ts';
 import { fsyncChart } from '../../../report/charts/distribution.ts';
 import type { Chart } from '../../../report/charts/draw.ts';
-import { hostDelayChart } from '../../../report/charts/host-delays.ts';
+import { hostPauseChart } from '../../../report/charts/host-delays.ts';
 import { stallChart } from '../../../report/charts/probe-over-time.ts';
 import { periodText } from '../../../report/parts/probe-answer.ts';
 
@@ -44,7 +44,7 @@ function checkChart(probe: Probe, check: Check): Chart | undefined {
     case 'stall':
       return stallChart(probe, measured, needed);
     case 'host-pause':
-      return hostDelayChart(probe, needed);
+      return hostPauseChart(probe, needed);
     case 'host-delay':
       return distribution(probe.hostDelays?.wakeUpMs, 'Scheduling delay distribution', 'samples');
     default:

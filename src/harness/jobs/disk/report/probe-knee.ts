@@ -8,7 +8,7 @@ import { formatSeconds } from '../../../base/format/figures.ts';
 import { type Probe } from '../../../results/run/index.ts';
 import { checkNames } from '../../../rules/disk/checks.messages.ts';
 import { carriedText, jobDurationSuffix, kneeSentences, loadText } from '../../../rules/disk/probe-knee.messages.ts';
-import { type Blocks, chart, type DataTable, type Item, section } from '../../../report/blocks.ts';
+import { type Blocks, chart, type CheckGroup, type DataTable, type Item, section } from '../../../report/blocks.ts';
 import { latencyBySizeChart } from './charts/latency-by-size.ts';
 import { SERIES } from '../../../report/charts/draw.ts';
 
@@ -29,6 +29,13 @@ export function isExplainedByLimit(probe: Probe): boolean {
   const { factor = 0, limit } = probe.knee?.headroom ?? {};
   if (probe.verdict === 'pass') return factor >= 1;
   return factor > 0 && factor < 1 && limit !== UNCONFIRMED_MISS && timingChecks(probe).includes(probe.checks[0]!);
+}
+
+/** Under a headline about the capacity, the checks are still those of the given load. */
+export function withTestedLoad(groups: readonly CheckGroup[], { knee }: Probe): readonly CheckGroup[] {
+  if (knee === undefined) return groups;
+  const load = knee.size ? loadText(1, knee.size) : 'the given load';
+  return groups.map((group) => ({ ...group, label: `${group.label} with ${load}` }));
 }
 
 /** Names the rows that are not from the first probe. */

@@ -25,7 +25,7 @@ import {
   MARKS,
   type RowsByGroup,
 } from '../../../report/blocks.ts';
-import { joined, usedShare } from '../../../report/parts/phrases.ts';
+import { fractionOf, joined } from '../../../report/parts/phrases.ts';
 import {
   checkMark,
   isFioTest,
@@ -222,7 +222,7 @@ function buildCheckRow(probe: Probe, check: Check, limitSuffix = ''): CheckRow {
     name,
     value: measured === undefined ? 'not measured' : formatNearLimit(measured, needed, format),
     limit: `${word} ${format(needed)}${caveat ? `; ${caveat}` : ''}${limitSuffix}`,
-    share: usedShare(measured, needed, unit !== 'ms'),
+    share: fractionOf(measured, needed),
   };
 }
 

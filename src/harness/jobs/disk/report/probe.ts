@@ -19,7 +19,6 @@ import {
   withoutCharts,
 } from '../../../report/blocks.ts';
 import { historyChart } from './charts/history.ts';
-import { hostDelayChart } from '../../../report/charts/host-delays.ts';
 import { probeLatencyChart, probeRateChart } from '../../../report/charts/probe-over-time.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
@@ -31,7 +30,7 @@ import { probeVerdictLine } from './probe-line.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from '../../../report/parts/probe-evidence.ts';
 import { failureChart } from './probe-failure.ts';
-import { kneeSection, kneeTexts } from './probe-knee.ts';
+import { kneeSection, kneeTexts, withTestedLoad } from './probe-knee.ts';
 import { recipeView, fioText, recipeText } from '../../../report/parts/probe-recipes.ts';
 import { probeSummary } from './probe-summary.ts';
 import { settingsPanel, settingsSection, settingsSummary } from '../../../report/settings/settings.ts';
@@ -71,7 +70,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
     note(probeRemarks(probe)),
   );
   return [
-    reportOnly(answer({ ...head, about, startedAt, panel })),
+    reportOnly(answer({ ...head, groups: withTestedLoad(head.groups, probe), about, startedAt, panel })),
     // Scripts read this line.
     terminalOnly(summary || details ? answer(terminalHead) : line(probeVerdictLine(probe))),
     !summary && !details && terminalOnly(kneeTexts(probe, path).map((text) => line(text))),
@@ -80,7 +79,6 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
     section(
       'Timeline',
       chart('series', () => probeLatencyChart(probe, probe.budgetMs)),
-      chart('host', () => hostDelayChart(probe)),
       chart('rate', () => probeRateChart(probe)),
     ),
     inFull(section('Disk performance', capacityFacts(probe))),
@@ -94,7 +92,7 @@ export function describeProbe(probe: ResultOf<'probe'>, options: ReportOptions =
     inFull(why),
     hasPeers && !summary ? settings : inFull(settings),
     historySection(probe, history),
-    inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'host', 'rate']))),
+    inFull(section('Latency', withoutCharts(probeEvidence(probe), ['series', 'rate']))),
     reproduceSection(probe.command, environment, [
       ['Duration', ifKnown(probe.durationS, formatSeconds)],
       ['p99 limit', joined([probe.budget?.name, formatMs(probe.budgetMs)], ', ')],

@@ -11,6 +11,7 @@ import {
   chart,
   reportOnly,
   collapsed,
+  htmlOnly,
   terminalOnly,
   line,
   toItem,
@@ -23,6 +24,7 @@ import {
   type Mark,
 } from '../../../report/blocks.ts';
 import { type Change, changesChart } from './charts/changes.ts';
+import { pairsChart } from './charts/pairs.ts';
 import { memoryChart, maxLatencyChart } from './charts/rounds.ts';
 import type { ResultOf } from '../../../results/result.ts';
 import type { ReportOptions } from '../../../report/options.ts';
@@ -67,9 +69,9 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
     about,
     startedAt,
   });
-  const head = [summaryBlock, profileDiffSection(gate), acceptSection(gate)];
-  if (summary) return head;
-  if (gate.isSkipped) return [head, reproduceSection(gate.command, environment)];
+  const followUp = [profileDiffSection(gate), acceptSection(gate)];
+  if (summary) return [summaryBlock, followUp];
+  if (gate.isSkipped) return [summaryBlock, followUp, reproduceSection(gate.command, environment)];
   const results = worstMetricsFirst(gate.results).filter(hasValues);
   const rows = results.map(tableRow);
   const note =
@@ -78,24 +80,32 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   const coverage = gate.notes.filter((_, i) => i === gate.coverageNoteIndex);
   const labels = formatLabels(environment).join(', ');
   const disk = pairs > 0 && gate.disk.verdict === 'pass' ? gate.disk.text : '';
+  const notable = notableResults(gate, results);
+  const charted = decidingResult(gate) ?? notable[0] ?? results[0];
   return [
-    head,
-    section(
-      'Cluster latency and memory',
-      rounds.length > 0 && [chart('waits', () => maxLatencyChart(rounds)), chart('memory', () => memoryChart(rounds))],
-    ),
+    summaryBlock,
     section(
       'Metrics',
       terminalOnly(all),
-      chart('changes', () => metricsChart(gate, notableResults(gate, results))),
+      charted && 'pairs' in gate && chart('pairs', () => pairsChart(gate, charted.metric)),
+      chart(
+        'changes',
+        () => metricsChart(gate, notable),
+        htmlOnly(table({ columns: COLUMNS, rows: notable.map(tableRow) })),
+      ),
       collapsed(`All ${pluralize(rows.length, 'metric')}`, [
         all,
-        chart('all-changes', () => metricsChart(gate, results)),
+        chart('all-changes', () => metricsChart(gate, results), []),
       ]),
       snapshotTable({ Baseline: gate.baseline.snapshot, Candidate: gate.candidate.snapshot }),
       list([disk, labels && `Labels: ${labels}`].filter(Boolean)),
       coverage.length > 0 && [terminalOnly(list(coverage)), collapsed('Coverage', list(coverage))],
     ),
+    section(
+      'Cluster latency and memory',
+      rounds.length > 0 && [chart('waits', () => maxLatencyChart(rounds)), chart('memory', () => memoryChart(rounds))],
+    ),
+    followUp,
     reproduceSection(gate.command, environment),
   ];
 }

@@ -94,7 +94,7 @@ export const METRICS = {
   concurrentWriteP50Ms: cost('Write p50, 16 clients', 0.15, { dependsOnDisk: true }),
   concurrentReadP50Ms: cost('Read p50, 16 clients', 0.25, { dependsOnDisk: true }),
   // Batching varies under saturation, and six members share the host, so these two are wider than those of one member.
-  clusterPeerBytesPerWrite: cost('Peer bytes under load', 0.2, { unit: 'bytes' }),
+  clusterPeerBytesPerWrite: cost('Peer bytes per write under load', 0.2, { unit: 'bytes' }),
   clusterRatePerS: cost('Cluster max throughput', 0.2, { better: 'higher', dependsOnDisk: true, unit: 'perS' }),
   // A slow follower does not delay responses and performs fewer fsyncs, so only these metrics reveal it.
   walFsyncP99Ms: diskCost('WAL fsync p99', DEFAULT_THRESHOLDS.walFsyncHealthyP99),

@@ -8,6 +8,7 @@ import { comparedRangeText } from '../rules/limits.messages.ts';
 import { type Blocks, chart, type DataTable } from '../../../report/blocks.ts';
 import { type ComparingPlan, ownVerdict, plannedSize, recommendedDisk } from '../../../report/parts/stored-plan.ts';
 import { moneyText } from '../../../report/parts/plan-words.ts';
+import { diskBarsChart } from './charts/disk-bars.ts';
 
 /** A disk's offer, and its entry in the comparison, which has the typed name and the price of the compared IOPS. */
 type Named = DiskOption & ComparedDisk & { readonly index: number };
@@ -40,9 +41,11 @@ export function diskChoiceText(plan: ComparingPlan<AnsweredPlan>): string {
   return hasPrices ? `${best.label} is the cheapest disk that is sufficient` : `${best.label} is sufficient`;
 }
 
+const TOO_SMALL = 'too small';
+
 function sustainsText(plan: ComparingPlan, disk: Named): string {
   const { verdict, sizeGiB, sustains, iops } = disk;
-  if (verdict === 'fail' && sizeGiB * GIB < plannedSize(plan).order.sizing.minVolumeBytes) return 'too small';
+  if (verdict === 'fail' && sizeGiB * GIB < plannedSize(plan).order.sizing.minVolumeBytes) return TOO_SMALL;
   if (verdict === 'fail' && !sustains?.high && sustains?.high !== null) return 'too slow';
   if (sustains === undefined) return isDriveClass(disk) ? 'depends on the drive' : 'unknown';
   if (sustains.high === 0) return 'too little margin';
@@ -89,10 +92,9 @@ export function listDoubts(plan: ComparingPlan): string[] {
 }
 
 export function namedDisksChart(plan: ComparingPlan): Blocks {
-  const { diskComparison } = plan;
-  const offers = plannedSize(plan).disks;
-  const disks = diskComparison.disks.map((disk, i) => ({ ...disk, isDriveClass: isDriveClass(offers[i]!) }));
-  return chart('disks-by-load', async () =>
-    (await import('./charts/disk-curves.ts')).diskCurvesChart(diskComparison, disks),
-  );
+  const disks = listNamedDisks(plan).map((disk) => {
+    const text = sustainsText(plan, disk);
+    return { label: disk.label, text, sustains: text === TOO_SMALL ? undefined : disk.sustains };
+  });
+  return chart('disks-by-load', () => diskBarsChart(plan.diskComparison, disks), []);
 }

@@ -2,6 +2,7 @@
 import type { StoredPlan } from '../../../results/plan.ts';
 import { type Blocks, chart } from '../../../report/blocks.ts';
 import { monthsChart } from './charts/growth.ts';
+import { needChart } from './charts/need.ts';
 import type { ReportOptions } from '../../../report/options.ts';
 import { withTestedQuota } from '../../../report/parts/planned.ts';
 import { planDetails } from './details.ts';
@@ -19,6 +20,15 @@ export function describePlan(plan: StoredPlan, { summary = false }: ReportOption
 }
 
 function belowSummary(plan: StoredPlan): Blocks {
-  const growth = plan.horizon.months > 0 && chart('months-chart', () => monthsChart(plan));
-  return [asksWhichDisk(plan) ? namedDisksChart(plan) : growth, planDetails(plan)];
+  return [asksWhichDisk(plan) ? namedDisksChart(plan) : tightestRowChart(plan), planDetails(plan)];
+}
+
+/** The quota's row has the chart of the database, which is also the only one of a measured history or an earlier plan. */
+function tightestRowChart(plan: StoredPlan): Blocks {
+  const row = plan.answer?.rows.find(({ byMonth }) => byMonth !== undefined);
+  const hasDatabase = plan.horizon.months > 0 && (!row || plan.history !== undefined || plan.previous !== undefined);
+  return [
+    row && hasAnswer(plan) && chart('need-chart', () => needChart(plan, row, row.byMonth!)),
+    hasDatabase && chart('months-chart', () => monthsChart(plan)),
+  ];
 }

@@ -15,6 +15,7 @@ import type { Blocks, Mark, NeedRow } from '../../../report/blocks.ts';
 import { fractionOf, joined, rangeText } from '../../../report/parts/phrases.ts';
 import { grows, isLacking, isNewCluster } from '../../../report/parts/stored-plan.ts';
 import { isFirstMonth, throughputOf } from '../../../report/parts/plan-words.ts';
+import { neededShare } from '../rules/answer.ts';
 
 export const BADGES: Readonly<Record<State, { readonly mark: Mark; readonly word: string }>> = {
   fits: { mark: 'pass', word: 'Fits' },
@@ -56,7 +57,7 @@ export function partOf({ resource, basis }: AnswerRow): ResourceWords['part'] {
   return basis === 'instance' ? 'hosts' : RESOURCE_WORDS[resource].part;
 }
 
-function amountText(plan: AnsweredPlan, resource: AnswerResource, value: number, isAvailable = false): string {
+export function amountText(plan: AnsweredPlan, resource: AnswerResource, value: number, isAvailable = false): string {
   const { jobs, nodes } = plan.answer.question;
   if (resource === 'mibPerS') return throughputOf(plan, value, isAvailable);
   if (resource === 'diskLoad' && (jobs ?? nodes) !== undefined) return pluralize(value, jobs ? 'job' : 'node');
@@ -66,7 +67,7 @@ function amountText(plan: AnsweredPlan, resource: AnswerResource, value: number,
   return resource.endsWith('Ms') ? formatMs(value) : formatCount(value);
 }
 
-function hasText(plan: AnsweredPlan, { resource, state, has, basis }: AnswerRow): string {
+export function hasText(plan: AnsweredPlan, { resource, state, has, basis }: AnswerRow): string {
   if (has === null) return resource === 'disk' && state === 'short' ? 'failed' : 'unknown';
   const labels = { current: '', recommended: isNewCluster(plan) ? '' : 'new', limit: 'maximum' };
   const label = basis in labels ? labels[basis as keyof typeof labels] : basis;
@@ -92,7 +93,7 @@ export function fromText(plan: AnsweredPlan, row: AnswerRow, day = row.day): str
 }
 
 function needRow(plan: AnsweredPlan, row: AnswerRow): NeedRow {
-  const { resource, has, today, atHorizon } = row;
+  const { resource, has, today } = row;
   const { mark, word } = BADGES[row.state];
   const from = fromText(plan, row);
   return {
@@ -104,9 +105,7 @@ function needRow(plan: AnsweredPlan, row: AnswerRow): NeedRow {
       needText(plan, row, 'atHorizon'),
     ],
     // A latency must stay below its need.
-    share: resource.endsWith('Ms')
-      ? fractionOf(has, today ?? undefined)
-      : fractionOf(atHorizon && Math.max(today ?? 0, atHorizon), has ?? undefined),
+    share: resource.endsWith('Ms') ? fractionOf(has, today ?? undefined) : neededShare(row),
     from: fromText(plan, row, row.dueDay),
     status: joined([word, from !== '' && from !== 'now' && 'from', from], ' '),
   };

@@ -27,6 +27,11 @@ export function isLacking({ state, needsOnlySetting }: Pick<AnswerRow, 'state' |
   return isAtLeast(state, 'tight') && !needsOnlySetting;
 }
 
+/** A row's largest need as a share of what a member has. Undefined if either is unknown. */
+export function neededShare({ has, today, atHorizon }: AnswerRow): number | undefined {
+  return has && atHorizon !== null ? Math.max(today ?? 0, atHorizon) / has : undefined;
+}
+
 /** The worst state of the rows. A row that only needs a setting does not keep a plan from passing. */
 export function answerState(rows: readonly AnswerRow[]): State {
   return worstState(rows.map(({ state, needsOnlySetting }) => (needsOnlySetting ? 'fits' : state)));

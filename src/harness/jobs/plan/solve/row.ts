@@ -20,13 +20,13 @@ import { MONTH_S } from '../../../rules/estimate/growth.ts';
 /** Assumed: the time that a team needs to notice a plan and roll out a setting. */
 const NOTICE_MONTHS = (30 * 86_400) / MONTH_S;
 
+/** A row that can give its need in any month. */
+export interface ReadRow extends AnswerRow {
+  readonly needAt: (month: number) => number | null;
+}
+
 /** Returns undefined if the rule does not check this setup. */
-export function readRow(
-  timeline: Timeline,
-  rules: readonly Rule[],
-  setup: Setup,
-  target: Setup,
-): AnswerRow | undefined {
+export function readRow(timeline: Timeline, rules: readonly Rule[], setup: Setup, target: Setup): ReadRow | undefined {
   const { horizon } = timeline.subject;
   const checks = timeline.checks(rules, setup);
   const last = checks.at(-1);
@@ -60,6 +60,7 @@ export function readRow(
     basis: last.basis,
     today: highestNeed(now),
     atHorizon: highestNeed(later),
+    needAt: (month) => highestNeed(timeline.checks(rules, setup, month)),
     day,
     ...definedOf({
       worstCase: isOpen ? { today: worstNeed(now), atHorizon: worstNeed(later) } : undefined,

@@ -1,6 +1,6 @@
 import type { TriedTimeouts } from '../../../../results/documents.ts';
 import { formatMs, pluralize } from '../../../../base/format/figures.ts';
-import { LABEL, layer, linearTop, OVER_LIMIT_COLOR, scaled } from '../../../../report/charts/axes.ts';
+import { LABEL, layer, linearTop, OVER_LIMIT_COLOR, overLimitLegend, scaled } from '../../../../report/charts/axes.ts';
 import { type Chart, COLOR } from '../../../../report/charts/draw.ts';
 
 /** The failover time of each election timeout, and whether it prevented the elections. `trials` are in order of their timeout. */
@@ -21,10 +21,7 @@ export function timeoutsChart(trials: readonly TriedTimeouts[], shortestHeldMs: 
     title: 'Failover time by election timeout',
     caption:
       'A longer election timeout (horizontal) prevents unnecessary elections, but raises the median failover time (vertical).',
-    legend: [
-      { label: 'no unnecessary elections', mark: 'dot', colorName: 'accent' },
-      { label: 'unnecessary elections', mark: 'dot', colorName: 'fail' },
-    ],
+    legend: overLimitLegend(values, 'dot', ['no unnecessary elections', 'unnecessary elections']),
     description: values.map(({ timeoutS, label }) => `${timeoutS} s: ${label}.`).join(' '),
     height: 220,
     spec: () => ({

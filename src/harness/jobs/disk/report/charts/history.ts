@@ -9,8 +9,7 @@ export function historyChart(
   budgetMs: number,
   name: string,
   table: Chart['table'],
-): Chart | undefined {
-  if (rows.length < 2) return undefined;
+): Chart {
   const newest = rows.at(-1)!;
   const values = rows.flatMap(({ p50Ms, p99Ms }, index) => [
     { index: index + 1, series: 'p50', ms: p50Ms },
@@ -19,7 +18,7 @@ export function historyChart(
   const moves = rows.flatMap(({ moved }, index) => (moved === undefined ? [] : [index + 0.5]));
   return {
     title: `WAL fsync latency over time: ${name}`,
-    caption: 'One point per probe, oldest first. A dotted line marks a sustained change in p99. Log scale.',
+    caption: `One point per probe, oldest first.${moves.length > 0 ? ' A dotted line marks a sustained change in p99.' : ''} Log scale.`,
     legend: linesLegend(['p50', 'p99'], budgetMs),
     description: `${rows.length} probes. The latest p99 is ${formatMs(newest.p99Ms)}.`,
     height: 180,

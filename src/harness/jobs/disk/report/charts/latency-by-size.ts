@@ -15,6 +15,7 @@ import {
   verticalLines,
 } from '../../../../report/charts/axes.ts';
 import type { Chart, WidthName } from '../../../../report/charts/draw.ts';
+import { joined } from '../../../../report/parts/phrases.ts';
 
 export interface KneeLine {
   readonly label: string;
@@ -39,7 +40,7 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
       }),
     )
     .sort((a, b) => a.x - b.x);
-  if (trials.length < 2) return undefined;
+  if (trials.length === 0) return undefined;
   const labels = lines.map(({ label }) => label);
   const marks = [
     { x: lines[0]!.knee.size?.count ?? 1, label: 'given load' },
@@ -81,9 +82,21 @@ export function latencyBySizeChart(lines: readonly KneeLine[], check: string, li
   };
   return {
     title: `${name} by ${AXES[unit]}`,
-    caption:
-      'Each mark is one trial: a circle passed all checks, and a red cross missed one, which the data table names. Large marks are the full trials that decide the capacity, and small ones only find the range.',
-    legend: linesLegend(labels, limitMs),
+    caption: joined(
+      [
+        'Each mark is one trial.',
+        trials.some(({ held }) => held) && 'A circle passed all checks.',
+        trials.some(({ held }) => !held) && 'A red cross missed a check, which the data table names.',
+        new Set(trials.map(({ isFull }) => isFull)).size > 1 &&
+          'Large marks are the full trials that decide the capacity, and small ones only find the range.',
+      ],
+      ' ',
+    ),
+    // A line joins a disk's full trials.
+    legend: linesLegend(labels, limitMs).map((entry) => {
+      const own = trials.filter(({ series }) => series === entry.label);
+      return own.length > 0 && own.filter(({ isFull }) => isFull).length < 2 ? { ...entry, mark: 'circle' } : entry;
+    }),
     description: lines.map(({ label, knee }) => `${label}: ${carriedText(knee)}.`).join(' '),
     height: 240,
     top: 6 + marks.length * LABEL_HEIGHT_PX,

@@ -6,6 +6,7 @@ import {
   horizontalLine,
   layer,
   limitEntry,
+  linearY,
   linesLegend,
   verticalLines,
   scaled,
@@ -69,10 +70,7 @@ function spec(entries: readonly HistoryEntry[], trend: Trend, width: WidthName):
   const labelExpr = `utcFormat(datum.value, '${spanMs < 6 * DAY_MS ? '%-d %b %H:%M' : '%-d %b %Y'}')`;
   const timeAxis = { values: dropOverlapping(times, gapMs), labelExpr, labelFlush: true };
   const x = scaled('t', domain, timeAxis, { nice: false, zero: false });
-  const ticks = roundTicks(largest([...lines.flat(), limit].map((value) => value ?? 0)), unit === 'bytes');
-  const tickLabels = `${JSON.stringify(ticks.map(format))}[round(datum.value / ${ticks[1]})]`;
-  const axis = { values: ticks, labelFontSize: 11, labelPadding: 4, labelExpr: tickLabels };
-  const y = scaled('value', [0, ticks.at(-1)!], axis, { nice: false });
+  const y = linearY('value', largest([...lines.flat(), limit].map((value) => value ?? 0)), format, unit === 'bytes');
   const drawn = lines.map((line, i) => {
     const color = COLOR[SERIES[i]!.colorName];
     const points = times.map((t, at) => ({ t, value: line[at] }));
@@ -98,13 +96,4 @@ function dropOverlapping(times: readonly number[], gapMs: number): number[] {
   const kept: number[] = [];
   for (const t of times) if (t - (kept.at(-1) ?? -Infinity) >= gapMs) kept.push(t);
   return kept;
-}
-
-/** Returns round axis ticks from 0 to above `maxValue`. From 1 KiB up, byte values use powers of two. */
-function roundTicks(maxValue: number, isBytes: boolean): number[] {
-  const rough = (maxValue > 0 ? maxValue : 1) / 4;
-  const base = isBytes && maxValue >= 1023.5 ? 2 : 10;
-  const magnitude = base ** Math.floor(Math.log(rough) / Math.log(base));
-  const step = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= rough) ?? 10);
-  return Array.from({ length: Math.floor((4 * rough) / step) + 2 }, (_, i) => i * step);
 }

@@ -3,7 +3,7 @@ import { DEFAULT_THRESHOLDS } from '../../../../rules/thresholds.ts';
 import type { Plan } from '../../../../results/plan.ts';
 import { pluralize, formatBytes, formatMonth, formatPercent } from '../../../../base/format/figures.ts';
 import { layer, limitEntry, linearTop, scaled } from '../../../../report/charts/axes.ts';
-import { type Chart, COLOR } from '../../../../report/charts/draw.ts';
+import { type Chart, COLOR, type WidthName } from '../../../../report/charts/draw.ts';
 import { type TimeMark, withMarks } from '../../../../report/charts/time.ts';
 
 /** Below this share of the quota, a linear axis would flatten the curve against zero. */
@@ -44,6 +44,14 @@ function dateMark({ horizon, answer, byMonth }: Plan): TimeMark {
   };
 }
 
+/** The labels of an axis whose values are months from the plan's date. */
+export function monthAxis({ byMonth, horizon }: Plan, width: WidthName): object {
+  return {
+    values: [...byMonth.keys()].filter((at) => at % Math.ceil(horizon.months / (width === 'wide' ? 8 : 2)) === 0),
+    labelExpr: `${JSON.stringify(byMonth.map(({ month }) => formatMonth(month)))}[datum.value]`,
+  };
+}
+
 /** Database size through the horizon, with the alert threshold and the quota. */
 export function monthsChart(plan: Plan): Chart {
   const { byMonth, horizon, outlook } = plan;
@@ -66,10 +74,6 @@ export function monthsChart(plan: Plan): Chart {
     colorName: 'fail',
     dash: RECOMMENDED_DASH,
   } as const;
-  const axisWith = (ticks: number): object => ({
-    values: [...byMonth.keys()].filter((at) => at % Math.ceil(horizon.months / ticks) === 0),
-    labelExpr: `${JSON.stringify(byMonth.map(({ month }) => formatMonth(month)))}[datum.value]`,
-  });
   return withMarks([dateMark(plan)], horizon.months, {
     title: 'Database size by month',
     caption: `The shaded area is the range of the estimate. etcd rejects writes once the quota is full.${isLogScale ? ' Log scale.' : ''}`,
@@ -107,7 +111,7 @@ export function monthsChart(plan: Plan): Chart {
         ...earlier,
         isLogScale,
         alerts: [alertShare * quotaBytes],
-        axis: axisWith(width === 'wide' ? 8 : 2),
+        axis: monthAxis(plan, width),
       }),
     table: {
       columns: [

@@ -6,11 +6,10 @@ import { type FitRuling, isCoveredByProbe, isDriveClass } from '../../../../rule
 import { wholeCount } from '../../../../rules/planning/limits.ts';
 import { speedNeed } from '../../../../rules/planning/need.ts';
 import { findFault, healthRule, sizeRule, SPEED_RULES } from '../../rules/volume.ts';
-import type { AnswerRow } from '../../../../results/plan-answer.ts';
 import { worstFirst } from '../../../../results/run/index.ts';
 import type { Timeline } from '../demand.ts';
 import { scaleAt } from '../../../../rules/estimate/growth.ts';
-import { readRow } from '../row.ts';
+import { readRow, type ReadRow } from '../row.ts';
 import { findScale } from '../search.ts';
 import type { PlannedDisk } from './choose-volume.ts';
 
@@ -24,11 +23,11 @@ export function findVolumeFault(timeline: Timeline, setup: Setup): FitRuling | u
   return worstFirst(faults.reverse()).find(({ id }) => !UNTESTED_LOADS.includes(id));
 }
 
-export function readVolumeRows(timeline: Timeline, setup: Setup, target: Setup, disk: PlannedDisk): AnswerRow[] {
-  const read = (...rules: Rule[]): AnswerRow => readRow(timeline, rules, setup, target)!;
+export function readVolumeRows(timeline: Timeline, setup: Setup, target: Setup, disk: PlannedDisk): ReadRow[] {
+  const read = (...rules: Rule[]): ReadRow => readRow(timeline, rules, setup, target)!;
   const sizes = setup.volume!.sizeBytes === Infinity ? [] : [read(sizeRule)];
   const fault = findVolumeFault(timeline, setup);
-  const speeds = (): AnswerRow[] => SPEED_RULES.map((rule) => withCredits(read(rule), rule, timeline, setup, disk));
+  const speeds = (): ReadRow[] => SPEED_RULES.map((rule) => withCredits(read(rule), rule, timeline, setup, disk));
   const isClass = fault?.verdict === 'inconclusive' && isDriveClass({ ...disk.offer, reason: fault.id });
   // A drive class stands for many products, so its speed is what a probe must show.
   if (isClass && timeline.state(SPEED_RULES, setup) === 'fits') {
@@ -45,12 +44,12 @@ export function readVolumeRows(timeline: Timeline, setup: Setup, target: Setup, 
 
 /** Shows the speed with burst credits if they last, and the need without a burst allowance if that is unknown. */
 function withCredits(
-  row: AnswerRow,
+  row: ReadRow,
   rule: Rule,
   timeline: Timeline,
   setup: Setup,
   { offer, model }: PlannedDisk,
-): AnswerRow {
+): ReadRow {
   const { months } = timeline.subject.horizon;
   const key = row.resource as keyof Speed;
   const has = offer.withCredits?.[key] ?? row.has;
@@ -66,6 +65,7 @@ function withCredits(
     ...(has !== row.has && { has, basis: 'burst' }),
     today: unlessOnCredits(row.today, 0),
     atHorizon: unlessOnCredits(row.atHorizon, months),
+    needAt: (month) => unlessOnCredits(row.needAt(month), month),
     ...(model.savedS === undefined && {
       worstCase: { today: withoutAllowance(0), atHorizon: withoutAllowance(months) },
     }),
@@ -73,16 +73,16 @@ function withCredits(
 }
 
 /** A measurement replaces the estimates of the volume's speed. Undefined if none decides at today's or the horizon's load. */
-function readProbedRow(timeline: Timeline, setup: Setup, readLoadRow: () => AnswerRow): AnswerRow | undefined {
+function readProbedRow(timeline: Timeline, setup: Setup, readLoadRow: () => ReadRow): ReadRow | undefined {
   const { subject } = timeline;
   const { model } = setup.volume!;
   const [today, atHorizon] = [timeline.demands(setup, 0), timeline.demands(setup)];
   const rulings = atHorizon.map((demand) => diskState(model, demand.disk()).ruling);
   const testedBytes = rulings.find(({ id }) => id === 'larger-database')?.measured;
   if (testedBytes !== undefined) {
-    const bytesOf = (demands: readonly Demand[]): number =>
-      Math.max(...demands.map((each) => each.disk().databaseBytes));
-    const amounts = { has: testedBytes, today: bytesOf(today), atHorizon: bytesOf(atHorizon) };
+    const needAt = (month: number): number =>
+      Math.max(...timeline.demands(setup, month).map((each) => each.disk().databaseBytes));
+    const amounts = { has: testedBytes, today: needAt(0), atHorizon: needAt(subject.horizon.months), needAt };
     return { ...readLoadRow(), resource: 'diskDatabaseBytes', basis: 'probed', ...amounts };
   }
 
@@ -94,7 +94,8 @@ function readProbedRow(timeline: Timeline, setup: Setup, readLoadRow: () => Answ
   if (!isSearched && !(fits ? atHorizon : today).every(isCovered)) return undefined;
   const count = subject.question.jobs ?? subject.question.nodes;
   const loadAt = (factor: number): number => (count === undefined ? factor : wholeCount(factor * count));
-  const amounts = { today: loadAt(1), atHorizon: loadAt(scaleAt(subject.horizon)) };
+  const needAt = (month: number): number => loadAt(scaleAt(subject.horizon, month));
+  const amounts = { today: needAt(0), atHorizon: needAt(subject.horizon.months), needAt };
   const row = { ...readLoadRow(), resource: 'diskLoad', basis: 'probed', ...amounts } as const;
   // With only `probedFor`, a model says that it covers this load, but not which load its probe ran.
   if (fits && !isSearched && model.volume?.passedLoad === undefined) return { ...row, has: amounts.atHorizon };
@@ -104,7 +105,7 @@ function readProbedRow(timeline: Timeline, setup: Setup, readLoadRow: () => Answ
   return { ...row, has: factor ? Math.min(loadAt(factor), maxLoad) : null };
 }
 
-function withLatency(row: AnswerRow, { id, needed = 0 }: FitRuling, { offer }: PlannedDisk): AnswerRow {
+function withLatency(row: ReadRow, { id, needed = 0 }: FitRuling, { offer }: PlannedDisk): ReadRow {
   if (id !== 'assumed' && id !== 'p99') return row;
   const basis = id === 'assumed' ? id : 'current';
   return { ...row, resource: 'fsyncMs', basis, has: offer.syncP99Ms, today: needed, atHorizon: needed };
