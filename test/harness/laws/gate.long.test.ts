@@ -140,7 +140,12 @@ it('names the same metric in its headline, reason and chart, and exits with the 
       const hasFailed = gate.results.find(({ metric }) => metric === gate.reason)!.verdict === 'fail';
       const isShort = !hasFailed && measured.length < { pairs: 10, rounds: 3 }[stage];
       expect(gate.text).toContain(isShort && likelyRegressions(gate.results).length === 0 ? `Too few ${stage}` : name);
-      expect(/Change vs\. baseline[^]*?[✗?✓] ([^:<]+):/.exec(await render(gate, 'html'))?.[1]).toBe(name);
+      // Fewer than three metrics are a table.
+      expect(
+        /<h2>Metrics[^]*?[✗?✓](?:<\/span>)? ([^:<]+)(?::|<\/th>)/.exec(
+          (await render(gate, 'html')).replaceAll(/<ul class="legend">.*?<\/ul>/gs, ''),
+        )?.[1],
+      ).toBe(name);
       expect([verdictExitCode(gate.verdict), bisectExitCode(gate)]).toEqual(hasFailed ? [99, 1] : [3, 125]);
     }),
     { numRuns: 12, examples: [[{ stage: 'rounds', measured: [stall, stall, stall], metric: '' }]] },

@@ -87,8 +87,9 @@ it('recommends the same quota and volume size throughout a plan report', async (
     // The chart leaves out a recommended quota that is far above the database.
     const isCharted = (chart) =>
       known.slice(0, 3).some((bytes) => [GIB, GIB / 1024].some((unit) => linesOf(chart).includes(bytes / unit)));
-    // A comparison of disks has their chart instead.
-    expect(charts.map(isCharted)).toEqual(result.diskComparison ? [] : [true]);
+    // A comparison of disks has their chart instead, and so has a row that is tighter than the quota.
+    const hasOther = result.diskComparison || result.answer.rows.some(({ byMonth }) => byMonth);
+    expect(charts.map(isCharted)).toEqual(hasOther ? [] : [true]);
 
     const { volumeBytes, minVolumeBytes } = result.order.sizing;
     const [recommendedGiB, minimumGiB] = [volumeBytes / GIB, minVolumeBytes / GIB];

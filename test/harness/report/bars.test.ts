@@ -1,4 +1,4 @@
-/** The bars beside a report's checks: one that passes its tick is always a miss. */
+/** The bars beside a report's checks: a bar shows the value, and its tick the limit or minimum. */
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/rules/run/run.result.ts';
 import { runChecks } from '../../../src/harness/jobs/benchmark/report/checks.ts';
@@ -8,9 +8,9 @@ import { buildProbe, buildRun } from '../../support/run-builder.ts';
 const GIB = 2 ** 30;
 
 it.each([
-  ['pass', 80, 14],
-  ['fail', 8, 100],
-  ['fail', 0, 100],
+  ['pass', 80, 100],
+  ['fail', 8, 35],
+  ['fail', 0, 2],
 ])('draws the %s of %d GiB of free space, of which 16 are needed, %d%% long', async (verdict, freeGiB, width) => {
   const size = { id: 'size', verdict, text: 'Free space', measured: freeGiB * GIB, needed: 16 * GIB, unit: 'bytes' };
   const page = await render(buildProbe({ changes: { verdict, checks: [size] } }), 'html');
@@ -18,8 +18,8 @@ it.each([
 });
 
 it.each([
-  ['>', 0.5, 0.5],
-  ['>=', 2, 2],
+  ['>', 0.5, 2],
+  ['>=', 2, 0.5],
   ['<', 2, 0.5],
   ['<', 0.5, 2],
 ])('gives a threshold of %s %d times the throughput a share of %d', (comparison, factor, share) => {

@@ -158,12 +158,13 @@ describe('the recommended settings in the HTML header', () => {
 it.each([
   ['slow fsyncs', /WAL fsync latency over time[^]*10 ms limit/],
   ['a long stall', /Stalls over time[^]*900 ms limit[^]*<td[^>]*>1.5 s/],
-  ['slow commits', /Backend commit latency distribution[^]*20% took 100 ms or longer/],
-  ['slow writes', /Write latency distribution[^]*20% took 150 ms or longer/],
+  // These samples have only two values, so their histogram is a table.
+  ['slow commits', /Backend commit latency distribution[^]*>120<[^]*>20%</],
+  ['slow writes', /Write latency distribution[^]*>1,200<[^]*>20%</],
 ] as const)('the first chart of a disk with %s shows that failure', async (name, pattern) => {
   const probe = probeOf(DISKS[name]);
   for (const result of [probe, assessmentOf(probe)])
-    expect(/<figure[^]*?<\/figure>/.exec(await pageOf(result))![0]).toMatch(pattern);
+    expect(/<h4>[^]*?<\/table>/.exec(await pageOf(result))![0]).toMatch(pattern);
 });
 
 it('names the limit that a workload came close to when announcing its rerun', () => {

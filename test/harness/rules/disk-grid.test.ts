@@ -52,7 +52,7 @@ describe('a comparison table of simulated disks and workloads', () => {
     expect(titles).toEqual(expect.arrayContaining(['Simulation', 'Assumptions']));
     expect(titles).not.toContain('Latency');
     expect(titles).not.toContain('Storage cost');
-    expect(await render(result, 'html')).toMatch(/class="highlighted">\s*<th.*gp3[^]*Modeled WAL fsync p99/);
+    expect(await render(result, 'html')).toMatch(/class="highlighted">\s*<th.*gp3[^]*jobs that each disk sustains/);
   });
 
   it('sustains as many jobs with one workload as with several', () => {

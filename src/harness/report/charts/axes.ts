@@ -82,21 +82,24 @@ export function latencyLines({
   points,
   isOnLine = () => true,
 }: Lines): object[] {
-  const data = values.map((value) => ({ ...value, ms: Math.max(MIN_AXIS_MS, value.ms) }));
+  const data = values.map((value) => ({
+    ...value,
+    ms: Math.max(MIN_AXIS_MS, value.ms),
+    widthPx: styles[labels.indexOf(value.series)]?.widthPx ?? 2,
+  }));
   // The limit would be hard to see on the x axis.
   const domain = logDomain([...data.map(({ ms }) => ms), budgetMs ?? 0, 0.9 * (budgetMs ?? 0), ...reachesMs]);
   const y = logY('ms', domain);
   const bySeries = (range: readonly unknown[]): object => byValue('series', labels, range);
   const color = bySeries(styles.map(({ colorName }) => COLOR[colorName]));
   const strokeDash = bySeries(styles.map(({ dash }) => (dash.length === 0 ? [1, 0] : dash)));
-  const strokeWidth = { ...bySeries(styles.map(({ widthPx = 2 }) => widthPx)), type: 'ordinal' };
   const point = { type: 'point', filled: true, size: 50, opacity: 1 };
   return [
     ...horizontalLine(budgetMs, { color: COLOR.fail }),
     layer(
       data.filter((_, i) => isOnLine(i)),
-      { type: 'line' },
-      { x, y, color, strokeDash, strokeWidth },
+      { type: 'line', strokeWidth: { expr: 'datum.widthPx' } },
+      { x, y, color, strokeDash },
     ),
     ...(points === undefined ? [] : [layer(data, point, { x, y, color: { ...color, condition: MISSED }, ...points })]),
   ];

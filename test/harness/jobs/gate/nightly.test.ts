@@ -100,7 +100,8 @@ describe('saved regression gate results', () => {
       pairs: 20,
       ...figures,
     } as const;
-    expect(await render({ ...gate, verdict: 'fail', results: [result] }, 'html')).toMatch(/✗ CPU[^<]*\+30%<\/text>/);
+    const results = ['cpuMsPerWrite', 'writeP50Ms', 'readP50Ms'].map((metric) => ({ ...result, metric }));
+    expect(await render({ ...gate, verdict: 'fail', results }, 'html')).toMatch(/✗ CPU[^<]*\+30%<\/text>/);
   });
 });
 

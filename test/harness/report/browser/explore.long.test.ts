@@ -41,6 +41,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     for (const name of RELEASED) results[name] = await readResult(join(GOLDEN, `released/25d3ced/${name}.json`));
     results['failed-gate'] = await readResult(join(GOLDEN, 'released/c5cdba9/gate.json'));
     results.plan = await plan({ nodes: 300, provider: 'aws' });
+    results['earlier-plan'] = await readResult(join(GOLDEN, 'released/f239a75/plan.json'));
     results.hostile = {
       ...results.run,
       samples: [{ t: 4, member: HOSTILE, metrics: { walFsyncP99Ms: 7 } }],
@@ -153,15 +154,15 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect((await valuesIn(plot(id)))[0]).toContain(pattern.exec((await label.textContent())!)![1]);
   });
 
-  it('ends the free space bar before its tick if there is ample space, like that of any check that passes', async () => {
+  it('ends the free space bar beyond the tick of its minimum if there is ample space', async () => {
     await open('probe');
     const row = page.locator('.checks tr', { hasText: 'Free space' });
     const [bar, mark] = [await row.locator('rect').last().boundingBox(), await row.locator('path').boundingBox()];
-    expect(bar!.x + bar!.width).toBeLessThan(mark!.x);
+    expect(bar!.x + bar!.width).toBeGreaterThan(mark!.x);
   });
 
   it('scales a plan’s growth chart so that the curve of a small database stays above the axis', async () => {
-    await open('plan');
+    await open('earlier-plan');
     const curve = await plot('months-chart').locator('path[stroke="var(--series-1)"]').boundingBox();
     const label = await plot('months-chart').locator('text').first().boundingBox();
     expect(label!.y - curve!.y).toBeGreaterThan(45);

@@ -72,7 +72,9 @@ describeWithPeers(['chromium'], 'the report of a plan in a browser', () => {
       expect(y + height).toBeLessThan(LAPTOP.height);
       const settings = flags.includes('eks') ? [] : ['Heartbeat interval', 'Election timeout', 'Quota'];
       expect((await page.locator('header .panel .label').allTextContents()).slice(0, 3)).toEqual(settings);
-      expect(await page.locator('header + .charts h4').allTextContents()).toEqual(['Database size by month']);
+      expect(await page.locator('header + .charts h4').allTextContents()).toEqual([
+        expect.stringMatching(/ by month$/),
+      ]);
     });
   });
 });

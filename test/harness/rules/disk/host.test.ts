@@ -7,7 +7,7 @@ import { runResult } from '../../../../src/harness/rules/run/run.result.ts';
 import { hostCause, worstStealShare } from '../../../../src/harness/rules/disk/host.ts';
 import { watchCpuUse } from '../../../../src/harness/measure/probe/cpu-use.ts';
 import { withHeadline } from '../../../../src/harness/jobs/headline.ts';
-import { hostDelayChart } from '../../../../src/harness/report/charts/host-delays.ts';
+import { formatMs } from '../../../../src/harness/base/format/figures.ts';
 import { probeLatencyChart } from '../../../../src/harness/report/charts/probe-over-time.ts';
 import { schemaWarning } from '../../../../src/harness/results/run/index.ts';
 import { bundleAssessment } from '../../../../src/harness/store/bundles.ts';
@@ -70,7 +70,11 @@ describe('a host pause that would trigger an election', async () => {
       probe.series.find(({ max }) => max > 900),
     ];
     expect(paused.t).toBe(slow.t);
-    expect(hostDelayChart(probe).timeline).toBe(probeLatencyChart(probe, 10).timeline);
+    const { table, points } = probeLatencyChart(probe, 10);
+    const { cells } = points('wide').find(({ x }) => x[0] === slow.t);
+    expect(['Max', 'Host delay'].map((column) => cells[table.columns.indexOf(column)])).toEqual(
+      [slow.max, paused.maxMs].map(formatMs),
+    );
   });
 
   it('fails its host in a fleet, but not its StorageClass', () => {

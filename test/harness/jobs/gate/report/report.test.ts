@@ -85,7 +85,13 @@ describe('the output of a performance regression gate', () => {
       metric: 'cpuMsPerWrite',
       cost: 'cpu',
       functions: [{ name, baseline: 0.01, candidate: 0.03, callers: ['mvcc.Put', 'txn.put'] }],
-      frames: [{ name, depth: 0, start: 0, share: 0.5, change: 2 / 3 }],
+      frames: ['txn.put', 'mvcc.Put', name].map((name, depth) => ({
+        name,
+        depth,
+        start: 0,
+        share: 0.5,
+        change: 2 / 3,
+      })),
       files: { baseline: 'my runs/a.pprof', candidate: 'b.pprof' },
     } as const;
     const gate = documentOf(pairsOf(40, 1.2), { explanation });
@@ -95,6 +101,7 @@ describe('the output of a performance regression gate', () => {
     expect(await markdownOf(gate)).toContain('called by mvcc.Put');
     const page = await render(gate, 'html');
     expect(page).toMatch(/<svg[^]*▲ mvcc\.\(\*store\)\.&lt;b&gt;[^]*\+200%/);
+    expect(page).toMatch(/CPU time per write, by pair[^]*<h2>Profile diff[^]*<h2>To accept/);
     expect(historyLine(gate)).not.toContain('frames');
   });
 
@@ -292,13 +299,13 @@ describe('the summary of a performance regression gate', () => {
     [0.01, 0.03, 1],
   ])('charts a share that went from %d to %d with %i dots', async (before, after, dots) => {
     const pairs = Array.from({ length: 8 }, () => ({
-      baseline: { syncsPerWrite: 1, slowReadShare: before },
-      candidate: { syncsPerWrite: 1, slowReadShare: after },
+      baseline: { syncsPerWrite: 1, writeP50Ms: 1, slowReadShare: before },
+      candidate: { syncsPerWrite: 1, writeP50Ms: 1, slowReadShare: after },
     }));
     const page = await render(documentOf(pairs), 'html');
     const chart = page.match(/<svg[^]*?<\/svg>/g)!.findLast((svg) => svg.includes('Slow reads (tail)'))!;
-    // The other metric always has a dot.
-    expect(chart.match(/d="M[\d.]+,0A/g)).toHaveLength(1 + dots);
+    // The other metrics always have a dot.
+    expect(chart.match(/d="M[\d.]+,0A/g)).toHaveLength(2 + dots);
   });
 
   it('gives a metric one mark in the tables, the notes, the chart and the pull request comment', async () => {
@@ -342,19 +349,19 @@ describe('the summary of a performance regression gate', () => {
     expect(/<main>[^]*<\/main>/.exec(await render(gate, 'html'))![0]).not.toMatch(/\blimits?\b/i);
   });
 
-  it('charts the passing metrics of a failed gate only in the collapsed section', async () => {
+  it('shows the passing metrics of a failed gate only in the collapsed section', async () => {
     const page = await render(documentOf(pairsWith(10, () => ({ cpuMsPerWrite: 1.3 }))), 'html');
-    const [open, folded] = page.split('All 6 metrics</summary>').map((part) => /<svg[^]*?<\/svg>/.exec(part)![0]);
-    expect(open).toContain('✗ CPU time per write');
+    const [open, folded] = page.split('<h2>Metrics')[1].split('All 6 metrics</summary>');
+    expect(open).toMatch(/✗<\/span> CPU time per write/);
     expect(open).not.toContain('✓');
     expect(folded).toContain('✓ Write latency p50');
   });
 
-  it('charts the undecided metrics of an inconclusive gate outside the collapsed section', async () => {
+  it('shows the undecided metrics of an inconclusive gate outside the collapsed section', async () => {
     const gate = documentOf(pairsWith(10, (i) => ({ writeP50Ms: i % 2 === 0 ? 0.6 : 1.8 })));
     expect(gate.verdict).toBe('inconclusive');
     const [open] = (await render(gate, 'html')).split('All 6 metrics</summary>');
-    expect(/<svg[^]*?<\/svg>/.exec(open!)?.[0]).toContain('? Write latency p50');
+    expect(open.split('<h2>Metrics')[1]).toMatch(/\?<\/span> Write latency p50/);
   });
 
   it.each([
