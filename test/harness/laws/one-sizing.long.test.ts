@@ -41,11 +41,10 @@ function quotasIn(text: string): string[] {
   return [...new Set([...patterns.flatMap((one) => all(advice, one)), ...pasted.map((n) => formatBytes(Number(n)))])];
 }
 
-async function chartsIn(blocks: readonly Block[]): Promise<Chart[]> {
-  const charts = blocks.map(async (block) =>
-    block.type === 'section' ? chartsIn(block.blocks) : block.type === 'chart' ? ((await block.make()) ?? []) : [],
+function chartsIn(blocks: readonly Block[]): Chart[] {
+  return blocks.flatMap((block) =>
+    block.type === 'section' ? chartsIn(block.blocks) : block.type === 'chart' ? (block.make() ?? []) : [],
   );
-  return (await Promise.all(charts)).flat();
 }
 
 /** The heights of a chart's horizontal lines in GiB, the highest first. */
@@ -83,7 +82,7 @@ it('recommends the same quota and volume size throughout a plan report', async (
     expect(known.map(formatBytes)).toEqual(expect.arrayContaining(quotasIn(text)));
     expect(quotasIn(text)).toContain(formatBytes(quotaBytes));
 
-    const charts = (await chartsIn(flat(describe(result, {})))).filter(({ title }) => title.startsWith('Database'));
+    const charts = chartsIn(flat(describe(result, {}))).filter(({ title }) => title.startsWith('Database'));
     // The chart leaves out a recommended quota that is far above the database.
     const isCharted = (chart) =>
       known.slice(0, 3).some((bytes) => [GIB, GIB / 1024].some((unit) => linesOf(chart).includes(bytes / unit)));

@@ -44,7 +44,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     results['earlier-plan'] = await readResult(join(GOLDEN, 'released/f239a75/plan.json'));
     results.hostile = {
       ...results.run,
-      samples: [{ t: 4, member: HOSTILE, metrics: { walFsyncP99Ms: 7 } }],
+      samples: [2, 3, 4].map((t) => ({ t, member: HOSTILE, metrics: { walFsyncP99Ms: 7 } })),
       events: [{ t: 3.5, kind: 'compaction', member: `a\tb\n${HOSTILE}`, text: HOSTILE }],
     };
     browser = await chromium.launch({ executablePath: peerPath('chromium'), args: ['--no-sandbox', '--disable-gpu'] });

@@ -27,10 +27,11 @@ export function diskBarsChart(comparison: DiskComparison, disks: readonly DiskBa
   const maxLoad = unit === 'nodes' ? KUBERNETES_LIMITS.nodes : Infinity;
   const limits = [
     { name: 'Your load', at: load, colorName: 'ink' as const },
-    ...(maxDatabaseLoad !== undefined && maxDatabaseLoad < maxLoad
+    // At 0, the database is too large whatever the load.
+    ...(maxDatabaseLoad && maxDatabaseLoad < maxLoad
       ? [{ name: 'Largest quota', at: maxDatabaseLoad, colorName: 'fail' as const }]
       : []),
-  ].map((limit) => ({ ...limit, text: comparedLoadText(comparison, limit.at) }));
+  ].map((limit) => ({ ...limit, text: comparedLoadText(comparison, limit.at).replace(' the load', '') }));
   const loads = disks.flatMap(({ sustains }) => [sustains?.low ?? 0, sustains?.high ?? 0]);
   const top = linearTop([...loads.map((each) => Math.min(each, maxLoad)), ...limits.map(({ at }) => at)]);
   const rows = disks.map(({ label, text }, row) => ({ row, label, text }));

@@ -27,7 +27,7 @@ import type { Setups } from '../solve.ts';
 import { type PlannedDisk, toVolume } from './choose-volume.ts';
 import { hasProvisionedIops, monthlyPrice, type SizedDisk, withMinIops } from './disks.ts';
 
-/** Assumed: enough for a smooth line on a page. */
+/** Assumed: enough for a smooth line through the stored values. */
 const CURVE_POINTS = 48;
 /**
  * The ends of the curves, as multiples of the planned load. The curves go on to `pastFailure` times the load at which the last disk
