@@ -1,6 +1,8 @@
-// Adds tooltips and a shared cursor to the charts, and highlights the current section. The report is complete without this script.
+// Adds tooltips and a shared cursor to the charts and copy buttons to code, and highlights the current section.
+// The report is complete without this script.
 
 const TOOLTIP_GAP_PX = 12;
+const COPIED_MS = 2000;
 
 const charts = [...document.querySelectorAll('svg[data-points]')].map(createChart);
 
@@ -135,6 +137,23 @@ function swatch(figure, column) {
   return entry?.querySelector('svg')?.cloneNode(true) ?? '';
 }
 
+/** Browsers offer the clipboard only to files and HTTPS. Elsewhere, the button selects the code. */
+function addCopyButton(code) {
+  const button = element('button', 'copy', 'Copy');
+  button.setAttribute('aria-live', 'polite');
+  button.addEventListener('click', async () => {
+    try {
+      await navigator.clipboard.writeText(code.textContent);
+      button.textContent = 'Copied';
+    } catch {
+      window.getSelection().selectAllChildren(code);
+      button.textContent = 'Selected';
+    }
+    window.setTimeout(() => (button.textContent = 'Copy'), COPIED_MS);
+  });
+  code.before(button);
+}
+
 function highlightSection() {
   const links = [...document.querySelectorAll('nav li a')];
   const isAtEnd = window.scrollY > 0 && window.scrollY + window.innerHeight >= document.body.scrollHeight - 1;
@@ -148,6 +167,7 @@ function highlightSection() {
   list?.scrollTo(current.offsetLeft - (list.clientWidth - current.offsetWidth) / 2, 0);
 }
 
+document.querySelectorAll('pre > code').forEach(addCopyButton);
 document.addEventListener('keydown', ({ key }) => key === 'Escape' && clear());
 document.addEventListener('pointerdown', ({ target }) => target.closest('.active') || clear());
 window.addEventListener('resize', clear);

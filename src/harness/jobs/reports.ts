@@ -22,6 +22,7 @@ import { describeProfile, describeProfileCheck, describeProfiles } from './bench
 import { describeRun } from './benchmark/report/report.ts';
 import { describeRunbook, describeRunbooks } from './operations/report/runbook.ts';
 import { describeRuns } from './benchmark/report/runs.ts';
+import { withOrigin } from './origin.ts';
 import { toMarkdown } from '../report/formats/markdown.ts';
 import { toPage } from '../report/formats/page.ts';
 import { type TextOptions, toText } from '../report/formats/text.ts';
@@ -65,7 +66,8 @@ export type RenderOptions = ReportOptions & Partial<TextOptions>;
 /** Renders a result. The output is deterministic. */
 export async function render(result: Result, format: Format, options: RenderOptions = {}): Promise<string> {
   if (!Object.hasOwn(RENDERERS, format)) throw new UsageError(`unknown format '${format}': use text, markdown or html`);
-  return RENDERERS[format](blocksForFormat(format, describe(result, options)), options);
+  const blocks = blocksForFormat(format, describe(result, options));
+  return RENDERERS[format](format === 'html' ? withOrigin(blocks, result) : blocks, options);
 }
 
 /** Renders text synchronously. Only HTML charts need to be asynchronous. */

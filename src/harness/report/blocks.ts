@@ -145,6 +145,13 @@ export function worstMarksFirst<Marked extends { readonly mark: Mark }>(all: rea
   return all.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
+/** What was tested, where, when and how. */
+export interface Origin {
+  readonly rows: readonly KnownFact[];
+  /** One line per command. Empty if the result has none. */
+  readonly command: string;
+}
+
 export interface AnswerBlock {
   /** The subject of the report, also used as the HTML title. */
   readonly subject: string;
@@ -165,6 +172,8 @@ export interface AnswerBlock {
   readonly about?: string | undefined;
   /** Not shown on a terminal. */
   readonly startedAt?: string | undefined;
+  /** Replaces `about` and `startedAt` in HTML. */
+  readonly origin?: Origin | undefined;
   readonly figures?: readonly Figure[];
   readonly checks?: readonly CheckRow[];
   /** Replaces `checks` when the rows have several subjects. */
@@ -211,7 +220,7 @@ export type Block = { readonly formats?: readonly Format[] } & (
   | { readonly type: 'paste'; readonly text: string; readonly language: string }
   | { readonly type: 'list' | 'steps'; readonly items: readonly Item[] }
   | { readonly type: 'cards'; readonly items: readonly Card[] }
-  | { readonly type: 'facts'; readonly rows: readonly (readonly [name: string, value: string])[] }
+  | { readonly type: 'facts'; readonly rows: readonly KnownFact[] }
   | { readonly type: 'chart'; readonly name: string; readonly make: MakeChart; readonly instead: readonly Block[] }
 );
 
@@ -268,9 +277,15 @@ export function cardItem(card: Card): Item {
 
 export type Fact = readonly [name: string, value: string | null | undefined];
 
+type KnownFact = readonly [name: string, value: string];
+
+export function knownFacts(all: readonly Fact[]): KnownFact[] {
+  return all.flatMap(([name, value]) => (value ? [[name, value] as const] : []));
+}
+
 /** A list of labeled values. Unknown values are omitted. */
 export function facts(all: readonly Fact[]): Blocks {
-  const rows = all.flatMap(([name, value]) => (value ? [[name, value] as const] : []));
+  const rows = knownFacts(all);
   return rows.length > 0 && { type: 'facts', rows };
 }
 

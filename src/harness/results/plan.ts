@@ -302,7 +302,12 @@ const CurrentStateSchema = object({
   }),
 });
 
-const IN_EVERY_PLAN = { source: text, ...fields(number, 'members', 'growthPerMonth'), command: text.optional() };
+const IN_EVERY_PLAN = {
+  source: text,
+  ...fields(number, 'members', 'growthPerMonth'),
+  command: text.optional(),
+  etcdmark: text.optional().describe('The version that made the plan. Absent up to release 2.0.0.'),
+};
 
 /** The plan schema of early releases. */
 export const PlanWithoutOrderSchema = documentSchema('plan', {

@@ -1,4 +1,5 @@
 /** Options and agent startup for the commands that run on remote hosts, over ssh or in Kubernetes. */
+import { isIP } from 'node:net';
 import { GIB } from '../../../common/base/byte-units.ts';
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { startOverSsh } from '../../measure/remote/ssh.ts';
@@ -63,6 +64,13 @@ export async function startOnHosts(
 
 function parseHosts(list: string | undefined): string[] {
   if (list === undefined) throw new UsageError('no hosts given: add --hosts node-1,node-2,node-3 or --kubernetes');
+  // In a line of /etc/hosts or of an inventory, an address and a name are one host.
+  const entries = list.replaceAll(/#.*/g, '').split(/[,\r\n]/);
+  const mixed = entries.find((entry) => new Set(splitNames(entry).map((word) => isIP(word) > 0)).size > 1);
+  if (mixed !== undefined)
+    throw new UsageError(
+      `--hosts: '${splitNames(mixed).join(' ')}' has an address and a name, which may be the same host: keep one of them, or separate hosts with commas`,
+    );
   const hosts = splitNames(list);
   if (hosts.includes(''))
     throw new UsageError('--hosts contains an empty name: use a list such as node-1,node-2,node-3');

@@ -1,5 +1,6 @@
 /** Builds a plan's cluster model from its size, its objects or its workload. */
 import type { DiskModel } from '../../../common/disk-models/index.ts';
+import { formatCount, formatRate } from '../../base/format/figures.ts';
 import {
   resolveCompaction,
   observedCluster,
@@ -57,17 +58,18 @@ export function assumedCluster(
   nodes: number,
   stated?: StatedCompaction,
 ): ClusterDescription {
+  const podCount = pods ?? PODS_PER_NODE * nodes;
   return {
     source: 'Assumes typical object sizes and write rates',
     cluster: {
-      ...typicalCluster({ nodes, pods: pods ?? PODS_PER_NODE * nodes, podsPerS: churn, eventTtlS: eventTtl }),
+      ...typicalCluster({ nodes, pods: podCount, podsPerS: churn, eventTtlS: eventTtl }),
       members: DEFAULT_MEMBERS,
       ...resolveCompaction({}, stated),
       leftOut: 'operators',
       inputs: [
-        { name: 'number of nodes', origin: 'given' },
-        { name: 'number of pods', origin: pods === undefined ? 'assumed' : 'given' },
-        { name: 'rate of new pods', origin: churn === undefined ? 'assumed' : 'given' },
+        { name: `number of nodes (${formatCount(nodes)})`, origin: 'given' },
+        { name: `number of pods (${formatCount(podCount)})`, origin: pods === undefined ? 'assumed' : 'given' },
+        { name: `rate of new pods${churn === undefined ? '' : ` (${formatRate(churn)})`}`, origin: churn === undefined ? 'assumed' : 'given' },
         { name: 'other objects, their sizes and writes', origin: 'assumed' },
       ],
     },

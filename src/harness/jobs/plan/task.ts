@@ -149,6 +149,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...(load && args.whatIf === undefined && { profile: load.name, profiles: loads.map(({ name }) => name) }),
     ...loads.reduce<Pace>((all, { pace }) => ({ ...pace, ...all }), {}),
     command: commandLineFor(context.argv, known.commandTarget),
+    etcdmark: context.version,
   };
 }
 

@@ -1,6 +1,6 @@
 /** The tables of probes: one row per disk. */
 import { MIB } from '../../../common/base/byte-units.ts';
-import { diskFsyncMs } from '../../rules/disk/stored.ts';
+import { diskFsyncMs, longestFsyncMs } from '../../rules/disk/stored.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { type Probe } from '../../results/run/index.ts';
 import type { Headroom } from '../../results/run/knee.ts';
@@ -34,7 +34,7 @@ const PROBE_COLUMNS: Columns<Probe> = {
   'fsync p50 (ms)': (probe) => diskFsyncMs(probe).p50,
   'fsync p99 (ms)': probedFsyncP99Ms,
   'fsync p99 limit (ms)': ({ budgetMs }) => budgetMs,
-  'fsync max (ms)': ({ walFsyncMs }) => walFsyncMs.max,
+  'fsync max (ms)': longestFsyncMs,
   'Backend commit p99 (ms)': (probe) => checkedValue(probe, 'backend-commit') ?? probe.backendCommitMs?.p99,
   'Write latency p99 (ms)': (probe) => checkedValue(probe, 'write-wait') ?? probe.writeWaitMs?.p99,
   IOPS: ({ traits }) => traits?.iops,

@@ -14,6 +14,7 @@ import {
   type Item,
   type NeedRow,
   type NeedsTable,
+  type Origin,
   type Schedule,
   type Section,
   MARKS,
@@ -131,7 +132,7 @@ async function blockHtml(block: Exclude<Block, { type: 'chart' }>, place: Render
     case 'note':
       return html`<p class="${block.type === 'note' ? 'note' : 'lead'}">${prose(block.text)}</p>`;
     case 'paste':
-      return html`<pre class="command" tabindex="0"><code>${commandHtml(pasteable(block.text))}</code></pre>`;
+      return pasteHtml(block.text);
     case 'list':
       return listHtml(block.items);
     case 'steps':
@@ -141,23 +142,37 @@ async function blockHtml(block: Exclude<Block, { type: 'chart' }>, place: Render
     case 'cards':
       return html`<div class="findings">${await Promise.all(block.items.map((card) => cardHtml(card, place)))}</div>`;
     case 'facts': {
-      const rows = block.rows.map(
-        ([name, value]) =>
-          html`<div>
-            <dt>${prose(name)}</dt>
-            <dd>${prose(value)}</dd>
-          </div>`,
-      );
-      const isProse = sum(block.rows, ([, value]) => value.length) > MAX_COLUMN_CHARS * rows.length;
-      return html`<dl class="facts${isProse ? ' prose' : ''}">${rows}</dl>`;
+      const isProse = sum(block.rows, ([, value]) => value.length) > MAX_COLUMN_CHARS * block.rows.length;
+      return html`<dl class="facts${isProse ? ' prose' : ''}">${block.rows.map(factHtml)}</dl>`;
     }
   }
 }
 
+function pasteHtml(text: string): Html {
+  return html`<pre class="command" tabindex="0"><code>${commandHtml(pasteable(text))}</code></pre>`;
+}
+
+function factHtml([name, value]: Origin['rows'][number]): Html {
+  return html`<div>
+    <dt>${prose(name)}</dt>
+    <dd>${prose(value)}</dd>
+  </div>`;
+}
+
+function originHtml({ origin, about, startedAt }: Answer): HtmlValue {
+  if (origin === undefined) {
+    const text = [about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
+    return text && html`<p class="target">${prose(text)}</p>`;
+  }
+  return html`<div class="origin">
+    <dl>${origin.rows.map(factHtml)}</dl>
+    ${origin.command && pasteHtml(origin.command)}
+  </div>`;
+}
+
 async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
   const isFirst = unique('answer', place) === 'answer';
-  const { subject, verdict, text, detail, partial, second, startedAt, figures, panel, notes, next, settings } = block;
-  const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
+  const { subject, verdict, text, detail, partial, second, figures, panel, notes, next, settings } = block;
   const headline = prose(text);
   const qualifier = partial ? 'stopped early' : block.isEstimate && 'estimated';
   const badge = block.badge ?? (verdict && { mark: verdict, word: MARKS[verdict].word });
@@ -183,7 +198,7 @@ async function answerHtml(block: Answer, place: RenderContext): Promise<Html> {
     ${detail && html`<p class="second">${prose(detail)}</p>`}
     ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`} ${figureTiles} ${overview}
     ${notes.length > 0 && listHtml(notes)} ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
-    ${settingsHtml} ${about && html`<p class="target">${prose(about)}</p>`}
+    ${settingsHtml} ${originHtml(block)}
   </header>`;
 }
 

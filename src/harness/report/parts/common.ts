@@ -5,7 +5,8 @@ import type { Environment, Latency, Probe, Run } from '../../results/run/index.t
 import {
   type Blocks,
   chart,
-  reportOnly,
+  htmlOnly,
+  only,
   type Fact,
   facts,
   collapsed,
@@ -50,8 +51,12 @@ export function byPercentile(
 
 /** The command, host and settings needed to reproduce a measurement. */
 export function reproduceSection(command?: string, machine?: Environment, more: readonly Fact[] = []): Blocks {
-  const hostDetails = collapsed('Host and settings', facts([...more, ...hostFactRows(machine)]));
-  return reportOnly(section('Reproduce this result', paste(command), hostDetails));
+  const details = facts([...more, ...hostFactRows(machine)]);
+  return [
+    only(['markdown'], section('Reproduce this result', paste(command), collapsed('Host and settings', details))),
+    // The summary of a page has the command and the host.
+    htmlOnly(collapsed('Reproduce this result', [paste(command), details])),
+  ];
 }
 
 export function formatLabels(machine: Environment | undefined): string[] {
@@ -63,16 +68,20 @@ export function hostLabel(machine: Environment | undefined): string {
   return joined([machine?.hostName, machine?.instanceType, ...formatLabels(machine)]);
 }
 
+export function cpuText({ cpu, cpuCount }: Environment): string {
+  return cpuCount === undefined ? cpu : `${cpu}, ${cpuCount} CPUs`;
+}
+
 export function hostFactRows(machine: Environment | undefined): Fact[] {
   if (machine === undefined) return [];
-  const { hostName, instanceType, kernel, os, cpu, cpuCount, memoryBytes, etcdmark, node } = machine;
+  const { hostName, instanceType, kernel, os, memoryBytes, etcdmark, node } = machine;
   return [
     ['Host', hostName],
     ['Instance type', instanceType],
     ['Labels', formatLabels(machine).join(', ')],
     ['Kernel', kernel],
     ['OS', os],
-    ['CPU', cpuCount === undefined ? cpu : `${cpu}, ${cpuCount} CPUs`],
+    ['CPU', cpuText(machine)],
     ['Memory', formatBytes(memoryBytes)],
     ['etcdmark', etcdmark],
     ['Node.js', node],

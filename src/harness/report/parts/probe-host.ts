@@ -2,7 +2,7 @@
 import { CHECKS } from '../../rules/disk/checks.ts';
 import { isHostCheck } from '../../rules/disk/host.ts';
 import { isStall } from '../../rules/disk/stalls.ts';
-import { judgedLatency } from '../../rules/disk/stored.ts';
+import { judgedLatency, longestFsyncMs } from '../../rules/disk/stored.ts';
 import { formatMs, formatPercent } from '../../base/format/figures.ts';
 import { type Probe, type Verdict } from '../../results/run/index.ts';
 import { checkNames } from '../../rules/disk/checks.messages.ts';
@@ -45,9 +45,7 @@ const DIFFERENT_FACTOR = 1.05;
 /** Explains a longest stall that differs from the longest fsync, which the progress line shows, if either can delay a heartbeat. */
 export function longestFsyncNote(probe: Probe): Item[] {
   const stallMs = probe.checks.find(({ id }) => id === 'stall')?.measured;
-  const latencies = [judgedLatency(probe), ...(probe.phases ?? []).map(({ walFsyncMs }) => walFsyncMs)];
-  // The judged latency has only a weighted share of the compaction's samples.
-  const maxMs = Math.max(...latencies.map(({ max }) => max ?? 0), probe.compaction?.walFsyncMs.max ?? 0);
+  const maxMs = longestFsyncMs(probe) ?? judgedLatency(probe).max ?? 0;
   // The latencies of a ladder include queueing.
   if (stallMs === undefined || probe.hostDelays === undefined || probe.ladder || !isStall(Math.max(stallMs, maxMs)))
     return [];

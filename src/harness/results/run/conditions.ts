@@ -1,5 +1,6 @@
 /** The conditions that tell runs apart. Reports name runs by those that differ. */
 import { formatBytes, formatMs, pluralize } from '../../base/format/figures.ts';
+import type { Probe } from './probe.ts';
 import type { Run } from './run.ts';
 
 /** Maps each condition that is set to its text, such as `etcd 3.6.16` or `clients=100`. */
@@ -39,8 +40,8 @@ export function runConditions(run: Run): Conditions {
   };
 }
 
-export function labelConditions({ environment }: Run): Conditions {
-  return asPairs(environment.labels, (name) => `label ${name}`);
+export function labelConditions({ environment }: Pick<Probe, 'environment'>): Conditions {
+  return asPairs(environment?.labels, (name) => `label ${name}`);
 }
 
 function asPairs(values: Readonly<Record<string, string>> = {}, keyOf: (name: string) => string): Conditions {

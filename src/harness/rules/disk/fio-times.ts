@@ -20,9 +20,35 @@ export function percentileMs({ percentiles }: FioTimes, wanted: number): number 
   return percentiles.find(({ level }) => level === wanted)?.ms;
 }
 
-/** Returns the median, or the closest reported value below it. */
-export function medianLowerBoundMs({ percentiles, minMs }: FioTimes): number | undefined {
-  return percentiles.findLast(({ level }) => level <= 50)?.ms ?? minMs;
+/** Returns a percentile, or the closest reported value below it. */
+export function lowerBoundMs({ percentiles, minMs }: FioTimes, wanted: number): number | undefined {
+  return percentiles.findLast(({ level }) => level <= wanted)?.ms ?? minMs;
+}
+
+/**
+ * The latency of a write and the fsync after it. fio times the two calls separately (fio(1), "Interpreting the output"), so it is unknown
+ * whether their slow samples coincide. `added` assumes that they do. `atLeast` holds in any case: it adds only the other call's minimum.
+ */
+export function addTimes(a: FioTimes, b: FioTimes): Readonly<Record<'added' | 'atLeast', FioTimes>> {
+  const { minMs: minA = 0, maxMs: maxA } = a;
+  const { minMs: minB = 0, maxMs: maxB } = b;
+  const levels = [...new Set([a, b].flatMap(({ percentiles }) => percentiles.map(({ level }) => level)))];
+  const combine = (add: (aMs: number, bMs: number) => number): Percentile[] =>
+    levels
+      .toSorted((x, y) => x - y)
+      .map((level) => ({ level, ms: add(lowerBoundMs(a, level) ?? 0, lowerBoundMs(b, level) ?? 0) }));
+  const withMinimum = (aMs: number, bMs: number): number => Math.max(aMs + minB, bMs + minA);
+  const sumOf = (figure: 'meanMs' | 'stdDevMs'): number | undefined =>
+    a[figure] === undefined || b[figure] === undefined ? undefined : a[figure] + b[figure];
+  const longestMs = (maxA ?? maxB) === undefined ? undefined : withMinimum(maxA ?? 0, maxB ?? 0);
+  const shared = { minMs: minA + minB, meanMs: sumOf('meanMs'), stdDevMs: sumOf('stdDevMs') };
+  // Adding the two maxima would invent a stall.
+  const p99Ms = (lowerBoundMs(a, 99) ?? 0) + (lowerBoundMs(b, 99) ?? 0);
+  const maxMs = longestMs && Math.max(longestMs, p99Ms);
+  return {
+    added: { ...shared, maxMs, percentiles: combine((aMs, bMs) => Math.min(aMs + bMs, maxMs ?? Infinity)) },
+    atLeast: { ...shared, maxMs: longestMs, percentiles: combine(withMinimum) },
+  };
 }
 
 /** Infers the minimum sample count. For example, a call slower than the p99.5 implies at least 200 samples. */

@@ -7,7 +7,8 @@ import { judgeDisk, type Limits, thresholdsFor } from './checks.ts';
 import {
   p99UpperBoundMs,
   fioTimesToLatency,
-  medianLowerBoundMs,
+  addTimes,
+  lowerBoundMs,
   inferMinSamples,
   p99Bounds,
   percentileMs,
@@ -52,7 +53,7 @@ export interface JudgedFio {
   /** The checks, with the deciding one first. */
   readonly checks: readonly DiskCheck[];
   readonly obstacle: FioObstacle | undefined;
-  /** The slower of the write and fsync latencies. With O_DIRECT or O_SYNC, the write does much of the work that fsync does for etcd. */
+  /** The fsync latency, plus that of writes that block. With O_DIRECT or O_SYNC, the write does much of the work of etcd's fsync. */
   readonly shown: FioTimes;
   readonly writesWaited: boolean;
   readonly samples: number;
@@ -81,10 +82,9 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   const writes = overwritesData(job) && partialPageShare(job) > 0 ? undefined : job.writes;
   const samples = job.samples ?? inferMinSamples(syncs);
   const longestMs = Math.max(syncs.maxMs ?? 0, writes?.maxMs ?? 0);
-  const showsWrites = writes !== undefined && p99Of(writes) > Math.max(p99Of(syncs), CACHED_WRITE.maxMs);
-  const writesWaited = writes !== undefined && (showsWrites || (writes.minMs ?? 0) >= budget.p99Ms);
-  const shown = showsWrites ? writes : syncs;
-  const judged = writesWaited ? writes : syncs;
+  const writesWaited = writes !== undefined && waitedForDisk(writes, syncs, job);
+  // A failure must hold for the lower bound. The obstacles prevent a pass unless the sum is within the limit.
+  const { added: shown, atLeast: judged } = writesWaited ? addTimes(writes, syncs) : { added: syncs, atLeast: syncs };
 
   const obstacle = findJobObstacle(job, all) ?? findTimingObstacle(job, syncs, budget, confidence);
   const resemblesWal = obstacle?.id !== 'fio-unlike-wal';
@@ -94,7 +94,9 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   const limits = { thresholds, confidence: isExcerpt ? 0 : confidence, isForecast: true };
   const walFsyncMs = toCountableLatency(judged, isExcerpt ? MAX_RESOLVED_SAMPLES : samples, budget.p99Ms);
 
-  const found = judgeDisk([{ walFsyncMs, doubts: toDoubts(obstacle) }], limits);
+  const found = judgeDisk([{ walFsyncMs, doubts: toDoubts(obstacle) }], limits).map((check) =>
+    writesWaited && check.id === 'wal-fsync' ? { ...check, measured: p99Of(shown) } : check,
+  );
   if (resemblesWal && longestMs > 0) found.push(...judgeDisk([{ longestMs: [longestMs, longestMs] }], limits));
   if (resemblesWal && !isExcerpt) found.push(...judgeWriteWait(judged, samples, job, limits));
   const checks = worstFirst(found.map(withProbeRemedy));
@@ -102,6 +104,12 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   const [low, high] = p99Bounds(shown, samples, confidence);
   const p99IntervalMs: JudgedFio['p99IntervalMs'] = high === Infinity ? null : [low, high];
   return { checks, obstacle, shown, writesWaited, samples, longestMs, p99IntervalMs };
+}
+
+/** fio's text does not show --direct or --sync, but writes that usually miss the page cache, or that outlast the fsyncs, do. */
+function waitedForDisk(writes: FioTimes, syncs: FioTimes, { isUnbuffered = false }: FioJob): boolean {
+  const medianMs = lowerBoundMs(writes, 50) ?? 0;
+  return isUnbuffered || medianMs > CACHED_WRITE.maxMs || p99Of(writes) > Math.max(p99Of(syncs), CACHED_WRITE.maxMs);
 }
 
 /** Jobs that do not resemble the WAL are background load, so an error in one of them affects every job. */
@@ -167,7 +175,7 @@ function findTimingObstacle(job: FioJob, syncs: FioTimes, budget: Budget, confid
 
 /** Detects fsyncs that are too fast for a disk. After an O_SYNC write, fsync is nearly free even on a real disk. */
 function isInMemory({ writes, bytesPerWrite = Infinity }: FioJob, syncs: FioTimes): boolean {
-  const writeMs = (writes && medianLowerBoundMs(writes)) ?? 0;
+  const writeMs = (writes && lowerBoundMs(writes, 50)) ?? 0;
   if (bytesPerWrite <= CACHED_WRITE.maxBytes && writeMs > CACHED_WRITE.maxMs) return false;
-  return (medianLowerBoundMs(syncs) ?? p99Of(syncs)) * 1000 < DEFAULT_THRESHOLDS.implausibleSync.value;
+  return (lowerBoundMs(syncs, 50) ?? p99Of(syncs)) * 1000 < DEFAULT_THRESHOLDS.implausibleSync.value;
 }

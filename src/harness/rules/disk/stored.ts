@@ -22,6 +22,12 @@ export function longestProbedMs(probe: Pick<Probe, 'walFsyncMs'> & Partial<Probe
   return Math.max(...longest, ...timed);
 }
 
+/** Returns the longest fsync in any step. `walFsyncMs` has only a weighted share of the compaction's samples, so it can lack that one. */
+export function longestFsyncMs({ walFsyncMs, compaction, phases = [] }: Probe): number | undefined {
+  const maxima = [{ walFsyncMs }, compaction, ...phases].flatMap((step) => step?.walFsyncMs.max ?? []);
+  return maxima.length > 0 ? Math.max(...maxima) : undefined;
+}
+
 /**
  * Returns the check that a saved model must carry, so that other commands cannot pass a disk that did not pass its probe, or fail one that
  * was inconclusive. etcd's limit applies regardless of --budget. Size, IOPS and throughput are stored as values instead, because another

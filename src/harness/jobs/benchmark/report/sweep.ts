@@ -20,8 +20,6 @@ import {
   htmlOnly,
   type Item,
   MARKS,
-  paste,
-  reportOnly,
   section,
 } from '../../../report/blocks.ts';
 import { sweepChart } from './charts/sweep.ts';
@@ -80,9 +78,7 @@ export function describeSweeps(sweeps: readonly NamedSweep[], result: ResultOf<'
         chart('sweep', () => sweepChart(sweeps)),
       ),
     ),
-    sweeps.length === 1
-      ? reproduceSection(commands, run.environment)
-      : reportOnly(section('Reproduce this result', paste(commands))),
+    reproduceSection(commands, sweeps.length === 1 ? run.environment : undefined),
   ];
 }
 

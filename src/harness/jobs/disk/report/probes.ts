@@ -3,6 +3,7 @@ import { UsageError } from '../../../../common/base/errors.ts';
 import { probeTimeouts } from '../../../rules/advice.result.ts';
 import { judgedLatency, longestProbedMs } from '../../../rules/disk/stored.ts';
 import { formatBytes, formatCount, capitalize, formatMs } from '../../../base/format/figures.ts';
+import { labelConditions, nameByDifferences } from '../../../results/run/conditions.ts';
 import { type Probe, worstVerdict } from '../../../results/run/index.ts';
 import {
   answer,
@@ -112,11 +113,11 @@ function recommendDisk(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | '
 /** Returns caveats that affect the comparison but do not appear in the disk's row. */
 function listCaveats(probe: Probe): string[] {
   const jitter = probe.verdict === 'pass' && hostProblem(probe, probe.verdict);
-  const skipped = probe.warnings.filter(({ code }) => code === 'not-measured' || code === 'fio-not-judged');
+  const noted = probe.warnings.filter(({ code }) => ['not-measured', 'fio-not-judged', 'fio-stall'].includes(code));
   return [
     jitter ? `${capitalize(jitter)}.` : [],
     saturationText(probe) ?? [],
-    [...skipped, ...creditsNote(probe)].map(({ text }) => text),
+    [...noted, ...creditsNote(probe)].map(({ text }) => text),
   ].flat();
 }
 
@@ -134,9 +135,13 @@ function diskKey(probe: Probe): string {
   return joined([probe.environment?.hostName, historyKey(probe)]);
 }
 
-/** Returns the path, plus the host, device and recipe if another probe has the same path. */
-function diskLabel({ path, environment, volume, recipe }: Probe, all: readonly Probe[]): string {
-  const isShared = all.filter((other) => other.path === path).length > 1;
+/** Returns the labels that tell a disk apart, and its path. Without such labels, the host, device and recipe tell equal paths apart. */
+function diskLabel(probe: Probe, all: readonly Probe[]): string {
+  const { path, environment, volume, recipe } = probe;
+  const labels = nameByDifferences(all.map(labelConditions));
+  const label = labels[all.indexOf(probe)];
+  const isShared = all.filter((other, i) => other.path === path && labels[i] === label).length > 1;
+  if (label) return `${label} (${joined([path, ...(isShared ? [environment?.hostName, volume.device, recipe] : [])], ', ')})`;
   return isShared ? `${path} (${joined([environment?.hostName, volume.device, recipe], ', ')})` : path;
 }
 

@@ -74,7 +74,7 @@ function warnings(
   if (obstacle?.id === 'fio-unlike-wal') return found;
   if (writesWaited) {
     const figure = p99Of(writes!) > 0 ? `p99 ${formatMs(p99Of(writes!))}` : `minimum ${formatMs(writes!.minMs ?? 0)}`;
-    const text = `The writes blocked on the disk (${figure}), as they do with --direct or --sync. The fsync p99 alone was ${formatMs(p99Of(syncs!))}.`;
+    const text = `The writes blocked on the disk (${figure}), as they do with --direct or --sync, so their latency is added. The fsync p99 alone was ${formatMs(p99Of(syncs!))}.`;
     found.push({ code: 'fio-writes-wait', text });
   }
   if (isStall(longestMs)) {

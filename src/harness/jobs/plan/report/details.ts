@@ -80,7 +80,7 @@ function diskItem(disk: DiskOption & { readonly label?: string }): Item {
 }
 
 function hardwareSection(plan: Plan): Blocks {
-  const { order, writesPerS } = plannedSize(plan);
+  const { order, writesPerS, diskSizeBytes } = plannedSize(plan);
   const { minimum, sustained, headroom, burstWritesPerS, sizing } = order;
   const { measuredLimit, cluster } = plan;
   const disks = listDisks(plan);
@@ -95,7 +95,7 @@ function hardwareSection(plan: Plan): Blocks {
       ],
       [
         'Disk space',
-        `A full quota, a second copy during defragmentation, ${formatBytes(sizing.walBytes)} of WAL, and room for a backup.`,
+        `${formatBytes(diskSizeBytes)}, for a full quota, a second copy during defragmentation, ${formatBytes(sizing.walBytes)} of WAL, and room for a backup.`,
       ],
       [
         'Minimum speed',

@@ -58,7 +58,6 @@ export function layOut(
   const page = {
     body: flat([pageTables, facts(pageLines.filter(([label]) => label !== 'Settings'))]),
     panel: plan.managed ? undefined : settingsCard(plan),
-    about: joined([plan.source, `planned on ${plan.horizon.from}`]),
   };
   return [
     only(['text', 'markdown'], answer({ ...shared, body: flat([tables, facts(lines)]) })),

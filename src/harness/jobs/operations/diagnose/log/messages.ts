@@ -41,14 +41,14 @@ const GO_CRASH = /^(?:panic: |fatal error: |SIG(?:SEGV|BUS|ILL|ABRT): |unexpecte
 
 /** The first match wins. Most patterns have the zap wording, followed by the capnslog wording. */
 const MESSAGES: readonly (readonly [RegExp, Classifier])[] = [
-  [/apply request took too long|took too long \((\S+)\) to execute|apply entries took too long \[(\S+)/, slowRequest],
+  [/apply request took too long|took too long \((\S+)\) to execute|apply entries took too long \[(?:(\S+) )?/, slowRequest],
   [/^request stats/, requestStats],
   [
-    /slow fdatasync|sync duration of ([^\s,]+)/,
+    /slow fdatasync|sync duration of (?:([^\s,]+)[\s,])?/,
     ({ fields }, [, took]) => ({ kind: 'slow-sync', ms: parseDurationMs(fields['took'] ?? took) }),
   ],
   [
-    /failed to send out heartbeat on time(?: \(.{0,40} for ([^\s,)]+))?/,
+    /failed to send out heartbeat on time(?: \(.{0,40} for ([^\s,)]+)[\s,)])?/,
     ({ fields }, [, late]) => ({ kind: 'late-heartbeat', ms: parseDurationMs(fields['exceeded-duration'] ?? late) }),
   ],
   [
@@ -89,7 +89,7 @@ const MESSAGES: readonly (readonly [RegExp, Classifier])[] = [
   [/^receiving database snapshot/, 'snapshot-receiving'],
   [/^(?:successfully )?received and saved database snapshot(?:.{0,200} took: ([^\s\]]+)\])?/, receivedSnapshot],
   [
-    /prober found high clock drift|clock difference against peer \w+ is too high \[(\S+)/,
+    /prober found high clock drift|clock difference against peer \w+ is too high \[(?:(\S+) )?/,
     (entry, [, drift]) => ({
       kind: 'clock-drift',
       peer: extractPeerId(entry),

@@ -1,0 +1,168 @@
+/** What was tested, where, when and how, so that a forwarded or printed report stands alone. All of it comes from the result. */
+import { formatBytes, pluralize } from '../base/format/figures.ts';
+import { type Block, type Fact, knownFacts, type Origin } from '../report/blocks.ts';
+import { cpuText, formatLabels } from '../report/parts/common.ts';
+import { ifKnown, joined } from '../report/parts/phrases.ts';
+import { loadText } from '../report/parts/plan-words.ts';
+import { hasAnswer } from '../report/parts/stored-plan.ts';
+import type { Plan } from '../results/plan.ts';
+import type { Result } from '../results/result.ts';
+import {
+  type Environment,
+  formatCluster,
+  formatInstant,
+  type Probe,
+  type Run,
+  targetText,
+} from '../results/run/index.ts';
+import { growthText } from '../rules/sizing.messages.ts';
+import { instantMs } from '../../common/base/instant.ts';
+
+type Measurement = Pick<Probe, 'startedAt' | 'command' | 'environment'>;
+
+/** Gives the first summary the origin of the whole result. A result that stores none keeps the summary's own `about`. */
+export function withOrigin(blocks: readonly Block[], result: Result): Block[] {
+  const first = blocks.find((block) => block.type === 'answer');
+  return blocks.map((block) => (block === first ? { ...first, origin: findOrigin(result, first.about) } : block));
+}
+
+function findOrigin(result: Result, about: string | undefined): Origin | undefined {
+  switch (result.kind) {
+    case 'probe':
+      return measuredOrigin(probeFacts([result]), [result]);
+    case 'probes':
+      return measuredOrigin(probeFacts(result.probes), result.probes);
+    case 'fleet': {
+      const probes = result.hosts.flatMap(({ probe }) => probe ?? []);
+      // The fleet's command started those of the hosts.
+      const onHosts = probes.map(({ environment }) => ({ environment }));
+      return measuredOrigin([['Workload', about], diskFact(probes)], [result, ...onHosts]);
+    }
+    case 'run':
+      return runsOrigin([result]);
+    case 'runs':
+    case 'assessment':
+      return runsOrigin(result.runs);
+    case 'disk-comparison':
+      return runsOrigin(result.disks.map(({ run }) => run));
+    case 'gate':
+      return measuredOrigin([['Tested', about]], [result]);
+    case 'gates':
+    case 'gate-self-test':
+      return measuredOrigin([['Tested', about]], result.documents);
+    case 'history':
+      return measuredOrigin(
+        [['Results', about]],
+        result.series.flatMap(({ entries }) => entries),
+      );
+    case 'diagnosis':
+      return 'at' in result ? undefined : measuredOrigin([['Examined', about]], [result]);
+    case 'plan':
+      return planOrigin(result);
+    default:
+      return undefined;
+  }
+}
+
+/** More would push the rest off the first page. The sections below the summary have each result. */
+const MAX_LISTED = 6;
+
+function distinct(texts: readonly (string | false | undefined)[], separator = '; '): string {
+  const all = [...new Set(texts.filter(Boolean))];
+  return joined([...all.slice(0, MAX_LISTED), all.length > MAX_LISTED && `${all.length - MAX_LISTED} more`], separator);
+}
+
+function measuredOrigin(subject: readonly Fact[], measurements: readonly Measurement[]): Origin {
+  const hosts = measurements.flatMap(({ environment }) => environment ?? []);
+  const times = measurements.flatMap(({ startedAt }) => startedAt ?? []).sort((a, b) => instantMs(a) - instantMs(b));
+  return {
+    rows: knownFacts([
+      ...subject,
+      ['Ran on', hostsText(hosts)],
+      ['Labels', distinct(hosts.map((host) => formatLabels(host).join(', ')))],
+      ['Date', distinct([ifKnown(times[0], formatInstant), ifKnown(times.at(-1), formatInstant)], ' to ')],
+      ['Version', distinct(hosts.map(({ etcdmark }) => `etcdmark ${etcdmark}`))],
+    ]),
+    command: [...new Set(measurements.flatMap(({ command }) => command || []))].join('\n'),
+  };
+}
+
+/** Hosts with the same hardware share its description. */
+function hostsText(hosts: readonly Environment[]): string {
+  const byHardware = Map.groupBy(hosts, (host) =>
+    joined([host.instanceType, cpuText(host), `${formatBytes(host.memoryBytes)} of memory`, host.kernel]),
+  );
+  const namesOf = (same: readonly Environment[]): string =>
+    distinct(
+      same.map(({ hostName }) => hostName),
+      ', ',
+    );
+  return distinct([...byHardware].map(([hardware, same]) => joined([namesOf(same), hardware])));
+}
+
+function diskText(path: string | undefined, volume: Partial<Probe['volume']> = {}): string {
+  const known = joined([volume.device, volume.model, volume.filesystem, volume.class], ', ');
+  return joined([path, known && `(${known})`], ' ');
+}
+
+function diskFact(probes: readonly Probe[]): Fact {
+  return ['Disk', distinct(probes.map(({ path, volume }) => diskText(path, volume)))];
+}
+
+function probeFacts(probes: readonly Probe[]): Fact[] {
+  const workloads = probes.map(({ load, recipe, cluster }) =>
+    joined([load?.name ?? (recipe && `${recipe} recipe`), formatCluster(cluster)]),
+  );
+  return [diskFact(probes), ['Workload', distinct(workloads)]];
+}
+
+function runsOrigin(runs: readonly Run[]): Origin {
+  const disks = runs.map(({ disk, target: { dataDirectory, volume } }) =>
+    disk ? diskText(disk.path, disk.volume) : diskText(volume?.mountPoint ?? dataDirectory, volume),
+  );
+  const names = runs.map(({ profile }) => profile.name);
+  // A disk model is a disk, so that runs on several models name their server once.
+  const servers = runs.map((run) => targetText({ ...run, target: { ...run.target, diskModel: undefined } }));
+  const models = runs.map(({ target }) => target.diskModel);
+  return measuredOrigin(
+    [
+      ['Server', distinct(servers)],
+      ['Workload', joined([distinct(names, ', '), distinct(runs.map(sharedSizeText(runs)))])],
+      ['Disk', distinct(disks)],
+      ['Disk model', distinct(models)],
+    ],
+    runs,
+  );
+}
+
+/** Leaves out the parameters that differ between runs, which the summary's table names. */
+function sharedSizeText(runs: readonly Run[]): (run: Run) => string | undefined {
+  const isShared = ([name, value]: [string, string]): boolean =>
+    runs.every(({ cluster }) => (cluster?.parameters?.[name] ?? value) === value);
+  return ({ cluster }) =>
+    formatCluster({
+      ...cluster,
+      parameters: Object.fromEntries(Object.entries(cluster?.parameters ?? {}).filter(isShared)),
+    });
+}
+
+/** The earliest plans have no horizon and no order. */
+function planOrigin(plan: Plan): Origin {
+  const { host, managed, members, source, etcdmark, command = '' } = plan;
+  const isDated = Object.hasOwn(plan, 'horizon');
+  const size = joined([hasAnswer(plan) ? loadText(plan) : undefined, managed ?? pluralize(members, 'member')], ', ');
+  const growth =
+    isDated && plan.horizon.months > 0 && `growth of ${growthText(plan)} for ${pluralize(plan.horizon.months, 'month')}`;
+  const given = host?.isGiven ? host : undefined;
+  return {
+    rows: knownFacts([
+      ['Cluster', joined([size, growth])],
+      ['Host', given && joined([given.type, pluralize(given.cpus, 'vCPU'), `${formatBytes(given.memoryBytes)} of memory`])],
+      ['Disk', plan.options?.disk],
+      ['Basis', source],
+      ['Date', isDated ? plan.horizon.from : undefined],
+      ['Version', etcdmark && `etcdmark ${etcdmark}`],
+    ]),
+    command,
+  };
+}
