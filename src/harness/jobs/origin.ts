@@ -1,5 +1,6 @@
 /** What was tested, where, when and how, so that a forwarded or printed report stands alone. All of it comes from the result. */
-import { formatBytes, pluralize } from '../base/format/figures.ts';
+import { instantMs } from '../../common/base/instant.ts';
+import { formatBytes, formatMs, pluralize } from '../base/format/figures.ts';
 import { type Block, type Fact, knownFacts, type Origin } from '../report/blocks.ts';
 import { cpuText, formatLabels } from '../report/parts/common.ts';
 import { ifKnown, joined } from '../report/parts/phrases.ts';
@@ -16,7 +17,6 @@ import {
   targetText,
 } from '../results/run/index.ts';
 import { growthText } from '../rules/sizing.messages.ts';
-import { instantMs } from '../../common/base/instant.ts';
 
 type Measurement = Pick<Probe, 'startedAt' | 'command' | 'environment'>;
 
@@ -29,14 +29,14 @@ export function withOrigin(blocks: readonly Block[], result: Result): Block[] {
 function findOrigin(result: Result, about: string | undefined): Origin | undefined {
   switch (result.kind) {
     case 'probe':
-      return measuredOrigin(probeFacts([result]), [result]);
+      return probesOrigin([result]);
     case 'probes':
-      return measuredOrigin(probeFacts(result.probes), result.probes);
+      return probesOrigin(result.probes);
     case 'fleet': {
       const probes = result.hosts.flatMap(({ probe }) => probe ?? []);
       // The fleet's command started those of the hosts.
       const onHosts = probes.map(({ environment }) => ({ environment }));
-      return measuredOrigin([['Workload', about], diskFact(probes)], [result, ...onHosts]);
+      return measuredOrigin([['Probe', about], diskFact(probes)], [result, ...onHosts]);
     }
     case 'run':
       return runsOrigin([result]);
@@ -55,8 +55,21 @@ function findOrigin(result: Result, about: string | undefined): Origin | undefin
         [['Results', about]],
         result.series.flatMap(({ entries }) => entries),
       );
-    case 'diagnosis':
-      return 'at' in result ? undefined : measuredOrigin([['Examined', about]], [result]);
+    case 'diagnosis': {
+      if ('at' in result) return undefined;
+      const members = distinct(
+        result.members.map(({ name }) => name),
+        ', ',
+      );
+      return measuredOrigin(
+        [
+          ['Examined', about],
+          ['Members', members],
+        ],
+        [result],
+        'Diagnosed from',
+      );
+    }
     case 'plan':
       return planOrigin(result);
     default:
@@ -67,20 +80,23 @@ function findOrigin(result: Result, about: string | undefined): Origin | undefin
 /** More would push the rest off the first page. The sections below the summary have each result. */
 const MAX_LISTED = 6;
 
-function distinct(texts: readonly (string | false | undefined)[], separator = '; '): string {
+function distinct(texts: readonly (string | false | null | undefined)[], separator = '; '): string {
   const all = [...new Set(texts.filter(Boolean))];
   return joined([...all.slice(0, MAX_LISTED), all.length > MAX_LISTED && `${all.length - MAX_LISTED} more`], separator);
 }
 
-function measuredOrigin(subject: readonly Fact[], measurements: readonly Measurement[]): Origin {
+/** `hostRole` says what etcdmark's host did, because it is not always the host under test. */
+function measuredOrigin(subject: readonly Fact[], measurements: readonly Measurement[], hostRole = 'Host'): Origin {
   const hosts = measurements.flatMap(({ environment }) => environment ?? []);
   const times = measurements.flatMap(({ startedAt }) => startedAt ?? []).sort((a, b) => instantMs(a) - instantMs(b));
+  const [first, last] = [times[0], times.at(-1)];
+  const laterDay = last?.slice(0, 10) === first?.slice(0, 10) ? undefined : last;
   return {
     rows: knownFacts([
       ...subject,
-      ['Ran on', hostsText(hosts)],
+      [hostRole, hostsText(hosts)],
       ['Labels', distinct(hosts.map((host) => formatLabels(host).join(', ')))],
-      ['Date', distinct([ifKnown(times[0], formatInstant), ifKnown(times.at(-1), formatInstant)], ' to ')],
+      ['Date', joined([ifKnown(first, formatInstant), ifKnown(laterDay, formatInstant)], ' to ')],
       ['Version', distinct(hosts.map(({ etcdmark }) => `etcdmark ${etcdmark}`))],
     ]),
     command: [...new Set(measurements.flatMap(({ command }) => command || []))].join('\n'),
@@ -101,7 +117,7 @@ function hostsText(hosts: readonly Environment[]): string {
 }
 
 function diskText(path: string | undefined, volume: Partial<Probe['volume']> = {}): string {
-  const known = joined([volume.device, volume.model, volume.filesystem, volume.class], ', ');
+  const known = distinct([volume.device, volume.model, volume.filesystem, volume.class], ', ');
   return joined([path, known && `(${known})`], ' ');
 }
 
@@ -109,11 +125,13 @@ function diskFact(probes: readonly Probe[]): Fact {
   return ['Disk', distinct(probes.map(({ path, volume }) => diskText(path, volume)))];
 }
 
-function probeFacts(probes: readonly Probe[]): Fact[] {
+function probesOrigin(probes: readonly Probe[]): Origin {
+  if (probes.every(({ warnings }) => warnings.some(({ code }) => code === 'from-fio')))
+    return measuredOrigin([['fio output', distinct(probes.map(({ path }) => path))]], probes, 'Imported on');
   const workloads = probes.map(({ load, recipe, cluster }) =>
     joined([load?.name ?? (recipe && `${recipe} recipe`), formatCluster(cluster)]),
   );
-  return [diskFact(probes), ['Workload', distinct(workloads)]];
+  return measuredOrigin([diskFact(probes), ['Workload', distinct(workloads)]], probes);
 }
 
 function runsOrigin(runs: readonly Run[]): Origin {
@@ -130,9 +148,15 @@ function runsOrigin(runs: readonly Run[]): Origin {
       ['Workload', joined([distinct(names, ', '), distinct(runs.map(sharedSizeText(runs)))])],
       ['Disk', distinct(disks)],
       ['Disk model', distinct(models)],
+      ['Peer RTT', distinct(runs.map(peerRttText))],
     ],
     runs,
+    runs.some(({ target }) => target.kind === 'endpoints') ? 'Run from' : 'Host',
   );
+}
+
+function peerRttText({ cluster: { peerRttMs = 0, leastWriteMs } = {} }: Run): string | undefined {
+  return ifKnown(leastWriteMs, (ms) => `${formatMs(peerRttMs)}, so a write takes at least ${formatMs(ms)}`);
 }
 
 /** Leaves out the parameters that differ between runs, which the summary's table names. */
@@ -146,18 +170,23 @@ function sharedSizeText(runs: readonly Run[]): (run: Run) => string | undefined 
     });
 }
 
-/** The earliest plans have no horizon and no order. */
+/** The earliest plans have no horizon. */
 function planOrigin(plan: Plan): Origin {
   const { host, managed, members, source, etcdmark, command = '' } = plan;
   const isDated = Object.hasOwn(plan, 'horizon');
   const size = joined([hasAnswer(plan) ? loadText(plan) : undefined, managed ?? pluralize(members, 'member')], ', ');
   const growth =
-    isDated && plan.horizon.months > 0 && `growth of ${growthText(plan)} for ${pluralize(plan.horizon.months, 'month')}`;
+    isDated &&
+    plan.horizon.months > 0 &&
+    `growth of ${growthText(plan)} for ${pluralize(plan.horizon.months, 'month')}`;
   const given = host?.isGiven ? host : undefined;
   return {
     rows: knownFacts([
       ['Cluster', joined([size, growth])],
-      ['Host', given && joined([given.type, pluralize(given.cpus, 'vCPU'), `${formatBytes(given.memoryBytes)} of memory`])],
+      [
+        'Host',
+        given && joined([given.type, pluralize(given.cpus, 'vCPU'), `${formatBytes(given.memoryBytes)} of memory`]),
+      ],
       ['Disk', plan.options?.disk],
       ['Basis', source],
       ['Date', isDated ? plan.horizon.from : undefined],

@@ -69,7 +69,10 @@ export function assumedCluster(
       inputs: [
         { name: `number of nodes (${formatCount(nodes)})`, origin: 'given' },
         { name: `number of pods (${formatCount(podCount)})`, origin: pods === undefined ? 'assumed' : 'given' },
-        { name: `rate of new pods${churn === undefined ? '' : ` (${formatRate(churn)})`}`, origin: churn === undefined ? 'assumed' : 'given' },
+        {
+          name: `rate of new pods${churn === undefined ? '' : ` (${formatRate(churn)})`}`,
+          origin: churn === undefined ? 'assumed' : 'given',
+        },
         { name: 'other objects, their sizes and writes', origin: 'assumed' },
       ],
     },

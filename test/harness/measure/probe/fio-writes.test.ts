@@ -75,7 +75,7 @@ describe('blocking writes in fio output', () => {
     [
       'but have no percentiles in the output',
       writes.replace(/ +clat perc[^]*/, '') + syncs,
-      ['inconclusive', 'fio-slow-writes'],
+      ['inconclusive', 'fio-slow-writes', 'fio-writes-wait'],
     ],
     [
       'because of --sync=dsync, but are missing from the excerpt',

@@ -18,6 +18,8 @@ const MEASURED = ['assessment', 'run', 'failed-run', 'probe', 'gate'];
 const RELEASED = ['plan-contents', 'plan-tekton', 'plan-managed', 'diagnosis', 'fleet'];
 const GOLDEN = join(import.meta.dirname, '../../../golden');
 const [DESKTOP, PHONE] = [1440, 390];
+/** The width of A4 and the height of Letter, without the margins. */
+const PRINTABLE = { width: 703, height: 965 };
 /** A line of small text, with its share of a row's padding. */
 const LINE_PX = 22;
 const HOSTILE = `"'></script><img src=x onerror=alert(1)>&amp;`;
@@ -82,6 +84,21 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     );
     return [at10.x + at10.width / 2 + ((t + 0.5 - 10) / 10) * (at20.x - at10.x), at10.y - 60];
   }
+
+  it('copies a command from a report that is opened as a file, and prints no button', async () => {
+    const path = join(directory, 'probe.html');
+    writeFileSync(path, await render(results.probe, 'html'));
+    await page.emulateMedia({ media: null });
+    await page.goto(`file://${path}`);
+    await page.locator('.origin .copy').click();
+    await page.locator('.origin .copy:text-is("Copied")').waitFor();
+    await page.evaluate('document.body.append(document.createElement("textarea"))');
+    await page.locator('textarea').press('ControlOrMeta+v');
+    expect(await page.locator('textarea').inputValue()).toBe(results.probe.command);
+    expect(await page.locator('.copy').count()).toBe(await page.locator('pre').count());
+    await page.emulateMedia({ media: 'print' });
+    expect(await page.locator('.copy:visible').count()).toBe(0);
+  });
 
   it.each([0, 7, 25])('shows the stored values of second %d in all time charts on hover', async (t) => {
     await open('run');
@@ -235,6 +252,9 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
       await page.emulateMedia({ media: 'print' });
       expect(await page.locator('.plot:visible').count()).toBe(charts);
       expect(await page.locator('nav:visible, details:visible').count()).toBe(0);
+      await page.setViewportSize(PRINTABLE);
+      const origin = (await page.locator('.origin').boundingBox())!;
+      expect(origin.y + origin.height, 'the end of the origin').toBeLessThan(PRINTABLE.height);
       for (const format of ['A4', 'Letter']) {
         const pdf = (await page.pdf({ format })).toString('latin1');
         expect(pdf.match(/\/Type \/Page\b/g)!.length, format).toBeLessThanOrEqual(4);

@@ -206,7 +206,6 @@ describeWithPeers(['chromium'], 'the HTML report in a browser', () => {
         'Requests',
         'Latency distribution',
         'Details',
-        'Reproduce this result',
       ]);
     });
   });

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { fioResults } from '../../../../src/harness/jobs/disk/rules/fio.result.ts';
 import type { FioJob } from '../../../../src/harness/rules/disk/fio.ts';
+import { render } from '../../../../src/harness/jobs/reports.ts';
+import { probesOf } from '../../../support/reports.ts';
 
 interface Changes {
   readonly samples?: number | undefined;
@@ -109,4 +111,33 @@ it.each([
 ])('neither passes nor fails a %s job that does not resemble the WAL', (_, figures) => {
   const [probe] = judged({ ...figures, workload: { writers: 8 } });
   expect(probe!.checks).toMatchObject([{ verdict: 'inconclusive', doubt: 'fio-unlike-wal' }]);
+});
+
+describe('a job whose writes wait for the disk', () => {
+  const times = (minMs, p50Ms, p99Ms, maxMs = 1.1 * p99Ms) => ({
+    minMs,
+    meanMs: p50Ms,
+    maxMs,
+    percentiles: [50, 99, 99.9].map((level, i) => ({ level, ms: [p50Ms, p99Ms, p99Ms][i] })),
+  });
+
+  it.each([
+    ['slower writes', times(0.5, 0.6, 0.98), times(0.2, 0.3, 0.4), 1.38, 'pass'],
+    ['slower fsyncs', times(0.25, 0.3, 0.4), times(0.5, 0.6, 0.98), 1.38, 'pass'],
+    ['minimums that add up to more than the limit', times(6.2, 6.6, 7.1), times(4.1, 4.3, 4.6), 11.7, 'fail'],
+    ['tails that may not coincide', times(1, 2, 7), times(1, 2, 6), 13, 'inconclusive'],
+    ['cached writes', times(0.002, 0.01, 0.05), times(0.5, 0.6, 0.98), 0.98, 'pass'],
+  ])('with %s has the sum as its p99', (_, writes, syncs, p99Ms, verdict) => {
+    const [probe] = judged({ samples: 10_000, writes, syncs });
+    expect(probe.verdict).toBe(verdict);
+    expect(probe.walFsyncMs.p99).toBeCloseTo(p99Ms);
+    expect(probe.checks.find(({ id }) => id === 'wal-fsync').measured).toBeCloseTo(p99Ms);
+  });
+});
+
+it('names the stall of one of several jobs in the summary, also if another check decides', async () => {
+  const probes = judged(good(), { ...syncs(10, 20, 30, { maxMs: 2400 }), name: 'b' });
+  expect(await render(probesOf(probes), 'text', { summary: true, width: 200 })).toContain(
+    'f, job 2 (b): The longest fsync took 2.4 s',
+  );
 });

@@ -141,7 +141,8 @@ function diskLabel(probe: Probe, all: readonly Probe[]): string {
   const labels = nameByDifferences(all.map(labelConditions));
   const label = labels[all.indexOf(probe)];
   const isShared = all.filter((other, i) => other.path === path && labels[i] === label).length > 1;
-  if (label) return `${label} (${joined([path, ...(isShared ? [environment?.hostName, volume.device, recipe] : [])], ', ')})`;
+  if (label)
+    return `${label} (${joined([path, ...(isShared ? [environment?.hostName, volume.device, recipe] : [])], ', ')})`;
   return isShared ? `${path} (${joined([environment?.hostName, volume.device, recipe], ', ')})` : path;
 }
 

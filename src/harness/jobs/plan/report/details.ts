@@ -38,7 +38,14 @@ import { nextText } from './lines.ts';
 import { partOf } from './rows.ts';
 import { isHint } from './steps.ts';
 import { planSnippets } from '../../../report/parts/plan-settings.ts';
-import { asksWhichDisk, hasAnswer, ownVerdict, plannedSize, shownDisk } from '../../../report/parts/stored-plan.ts';
+import {
+  asksWhichDisk,
+  findRow,
+  hasAnswer,
+  ownVerdict,
+  plannedSize,
+  shownDisk,
+} from '../../../report/parts/stored-plan.ts';
 import { pricesText, speedText } from '../../../report/parts/plan-words.ts';
 
 export function planDetails(plan: Plan): Blocks {
@@ -95,7 +102,7 @@ function hardwareSection(plan: Plan): Blocks {
       ],
       [
         'Disk space',
-        `${formatBytes(diskSizeBytes)}, for a full quota, a second copy during defragmentation, ${formatBytes(sizing.walBytes)} of WAL, and room for a backup.`,
+        `${formatBytes(findRow(plan, 'sizeBytes')?.atHorizon ?? diskSizeBytes)}, for a full quota, a second copy during defragmentation, ${formatBytes(sizing.walBytes)} of WAL, and room for a backup.`,
       ],
       [
         'Minimum speed',

@@ -191,6 +191,35 @@ it.each([LINE.slice(0, -4), LINE.replace('2.5s"}', '120m')])(
   },
 );
 
+const JOURNAL = [
+  'etcdserver: published {Name:m1 ClientURLs:[http://10.0.0.1:2379]} to cluster cdf818194e3a8c32',
+  'ready to serve client requests',
+  'store.index: compact 100',
+  'finished scheduled compaction at 100 (took 1.2ms)',
+]
+  .map((text, i) => `2026-03-04T10:0${i}:00+0000 node-1 etcd[7]: ${text}`)
+  .join('\n');
+
+it('reads a journal without a final newline like one with it', async () => {
+  const [unended, ended] = [await fromFiles('log', JOURNAL), await fromFiles('log', `${JOURNAL}\n`)];
+  expect([unended.log.lines, ended.log.lines]).toEqual([4, 4]);
+  expect([unended.cause, ended.cause]).toEqual(['none', 'none']);
+  expect(JSON.stringify(unended)).not.toContain('truncated');
+});
+
+it.each([
+  ['1m30s, expected less than 1s', 90_000],
+  ['1m', undefined],
+])('takes the duration of a journal’s last line only if it is whole: %s', async (end, ms) => {
+  const { log } = await fromFiles(
+    'log',
+    `${JOURNAL}\n2026-03-04T10:05:00+0000 node-1 etcd[7]: sync duration of ${end}`,
+  );
+  expect(log.slowSyncs.count).toBe(1);
+  if (ms === undefined) expect(log.slowSyncs.longestMs ?? 0).toBeLessThan(60_000);
+  else expect(log.slowSyncs.longestMs).toBe(ms);
+});
+
 it('accepts a log that starts in the middle of a line', async () => {
   expect((await fromFiles('log', caseText('log-tail-of-start.log').slice(30))).cause).toBe('none');
 });

@@ -41,7 +41,10 @@ const GO_CRASH = /^(?:panic: |fatal error: |SIG(?:SEGV|BUS|ILL|ABRT): |unexpecte
 
 /** The first match wins. Most patterns have the zap wording, followed by the capnslog wording. */
 const MESSAGES: readonly (readonly [RegExp, Classifier])[] = [
-  [/apply request took too long|took too long \((\S+)\) to execute|apply entries took too long \[(?:(\S+) )?/, slowRequest],
+  [
+    /apply request took too long|took too long \((\S+)\) to execute|apply entries took too long \[(?:(\S+) )?/,
+    slowRequest,
+  ],
   [/^request stats/, requestStats],
   [
     /slow fdatasync|sync duration of (?:([^\s,]+)[\s,])?/,
