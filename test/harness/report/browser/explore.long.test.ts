@@ -218,7 +218,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect(await page.evaluate(cutOffElements)).toEqual([]);
     const [first, second] = [await plot('latency').boundingBox(), await plot('wal-fsync').boundingBox()];
     expect(first!.y).toBeLessThan(second!.y);
-    const command = page.locator('#section-reproduce-this-result code').first();
+    const command = page.locator('.origin code').first();
     expect(await command.innerText()).toBe(await command.textContent());
     expect((await command.getByText(/^--/).first().boundingBox())!.height).toBeLessThan(LINE_PX);
   });
