@@ -143,7 +143,7 @@ function addCopyButton(code) {
   button.setAttribute('aria-live', 'polite');
   button.addEventListener('click', async () => {
     try {
-      await navigator.clipboard.writeText(code.textContent);
+      await window.navigator.clipboard.writeText(code.textContent);
       button.textContent = 'Copied';
     } catch {
       window.getSelection().selectAllChildren(code);

@@ -69,6 +69,7 @@ export class LogSection {
   /** The offset of timestamps without year and zone, learned from an etcd line that has both. */
   #shiftMs: number | undefined;
   #lastOfJournal: Unwrapped | undefined;
+  #unended: string | undefined;
   #hasEtcdCaller = false;
 
   /** `isNamed` means that the user passed this file as an etcd log, so etcd's messages count even without a known author. */
@@ -80,6 +81,7 @@ export class LogSection {
   }
 
   read(raw: string): void {
+    this.#unended = undefined;
     this.#hasEtcdCaller ||= containsEtcdLine(raw);
     const found = this.#unwrapper.read(raw);
     if (found === undefined) return;
@@ -109,6 +111,7 @@ export class LogSection {
 
   /** Call after the last line. */
   end(): void {
+    this.damaged ??= this.#unended;
     for (const { found, entry } of this.#lastOfTalos.values()) {
       this.#report(found, entry, { kind: 'state-end', wait: { awaited: 'etcd', ...this.#placeOfWait(found) } }, true);
     }
@@ -160,6 +163,8 @@ export class LogSection {
     if (stream === undefined) this.#passWaiting(key, own, atMs);
     const isStamped = entry.atMs !== undefined || found.partialTimestamp !== undefined;
     this.#pass(own, { entry, happening, location: this.#whenceOf(found), atMs, isStamped }, raw);
+    // Editors drop the final newline, so its absence suggests truncation only if that plain line is all that the log has.
+    if (entry.format === 'capnslog' && entry.level === undefined && this.lines === 1) this.#unended = raw;
   }
 
   /** Whether the message alone proves that etcd wrote the line. containerd and Docker also store their data in bbolt. */
