@@ -163,8 +163,8 @@ export class LogSection {
     if (stream === undefined) this.#passWaiting(key, own, atMs);
     const isStamped = entry.atMs !== undefined || found.partialTimestamp !== undefined;
     this.#pass(own, { entry, happening, location: this.#whenceOf(found), atMs, isStamped }, raw);
-    // Plain text is known to be truncated only if the final newline is missing. A truncated line with a level is still classified.
-    if (entry.format === 'capnslog' && entry.level === undefined) this.#unended = raw;
+    // Editors drop the final newline, so its absence suggests truncation only if that plain line is all that the log has.
+    if (entry.format === 'capnslog' && entry.level === undefined && this.lines === 1) this.#unended = raw;
   }
 
   /** Whether the message alone proves that etcd wrote the line. containerd and Docker also store their data in bbolt. */
