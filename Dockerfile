@@ -3,15 +3,16 @@
 #   docker run --rm --pid host -v /var/lib/etcd:/var/lib/etcd etcdmark
 # With --pid host, etcdmark detects an etcd that is running on this host, and throttles the probe to protect it.
 
-ARG NODE=node:26-trixie-slim
+ARG NODE=docker.io/library/node:26-trixie-slim
 # Any image with glibc and libstdc++. Started members need sh, and the probe needs fallocate to prepare files as etcd does.
-ARG BASE=debian:trixie-slim
+ARG BASE=docker.io/library/debian:trixie-slim
 
 FROM ${NODE} AS build
 # strace delays the fsyncs of a real etcd. It is copied with its libraries, so that the base image needs no package manager.
-RUN (command -v strace || (apt-get -qq update && apt-get -qq install -y --no-install-recommends strace)) \
+RUN (command -v strace && command -v tini-static \
+    || (apt-get -qq update && apt-get -qq install -y --no-install-recommends strace tini)) \
   && mkdir -p /image/usr/local/bin /image/usr/lib \
-  && cp "$(command -v strace)" /image/usr/local/bin/ \
+  && cp "$(command -v strace)" "$(command -v tini-static)" /image/usr/local/bin/ \
   && ldd "$(command -v strace)" | grep -oP '=> \K/\S+' | grep -vE '/lib(c|m)\.so' | xargs -r cp -t /image/usr/lib
 WORKDIR /source
 COPY . .
@@ -29,5 +30,6 @@ RUN npm pack --silent --pack-destination /tmp \
 
 FROM ${BASE}
 COPY --from=build /image/ /
-ENTRYPOINT ["/usr/local/bin/node", "/etcdmark"]
+# Each strace ends as an orphan, which Node.js would not reap as PID 1. With -s, tini also accepts --pid host.
+ENTRYPOINT ["/usr/local/bin/tini-static", "-s", "--", "/usr/local/bin/node", "/etcdmark"]
 CMD ["probe", "--quiet", "/var/lib/etcd"]

@@ -81,7 +81,7 @@ export const PASSES = {
   image: {
     stage: 'release',
     files: /\/image\.install\.test\.ts$/,
-    packages: ['podman', 'runc', 'strace'],
+    packages: ['podman', 'runc', 'strace', 'tini'],
     peers: [ETCD],
   },
   executable: { stage: 'release' },

@@ -2,7 +2,7 @@
 # Usage: base-image.sh NODE.tar SLIM.tar
 #
 # Writes stand-ins for the base images of the Dockerfiles, so that they can be built without a container registry. The first has
-# this machine's Node.js, npm and shell tools. The second lacks Node.js, libatomic and strace, like Debian's slim images.
+# this machine's Node.js, npm and shell tools. The second lacks Node.js, libatomic, strace and tini, like Debian's slim images.
 set -euo pipefail
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
@@ -10,7 +10,7 @@ chmod 755 "$root"
 mkdir -p "$root"/{usr/bin,usr/lib,etc,root}
 mkdir -m 1777 "$root/tmp"
 ln -s usr/bin "$root/bin"
-for name in node bash sh env cat chmod cp date grep gzip head ldd ln ls mkdir mv rm sleep tail tar xargs fallocate flock strace; do
+for name in node bash sh env cat chmod cp date grep gzip head ldd ln ls mkdir mv rm sleep tail tar xargs fallocate flock strace tini-static; do
   cp "$(type -P "$name")" "$root/usr/bin/"
 done
 # The native packages, and an etcd that was built here, link to these parts of glibc.
@@ -26,4 +26,4 @@ echo 'root:x:0:0::/root:/bin/sh' >"$root/etc/passwd"
 printf 'offline=true\ncache=/npm-cache\nregistry=%s\n' "$(npm config get registry)" >"$root/root/.npmrc"
 tar --create --file "$1" -C "$root" .
 tar --create --file "$2" -C "$root" --exclude=./usr/bin/node --exclude=npm --exclude='libatomic*' \
-  --exclude=strace --exclude='libunwind*' .
+  --exclude=strace --exclude=tini-static --exclude='libunwind*' .

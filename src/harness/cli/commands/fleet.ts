@@ -35,8 +35,8 @@ const agentCommand = defineCommand({
     // Remove executables left behind by killed agents.
     removeStaleDirectories(tmpdir());
     const environment = collectEnvironment(version);
-    // PID 1 in a container cannot see the host's processes.
-    const isContainer = process.pid === 1;
+    // In a container, the agent is PID 1 or the child of the image's init, and cannot see the host's processes.
+    const isContainer = process.pid === 1 || process.ppid === 1;
     await serveAgent({
       input: process.stdin,
       output: process.stdout,
