@@ -81,7 +81,7 @@ export const PASSES = {
   image: {
     stage: 'release',
     files: /\/image\.install\.test\.ts$/,
-    packages: ['podman', 'runc', 'strace', 'tini'],
+    packages: ['podman', 'runc', 'strace', 'tini', 'docker-registry'],
     peers: [ETCD],
   },
   executable: { stage: 'release' },

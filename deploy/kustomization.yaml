@@ -12,7 +12,7 @@ resources:
   # - prometheus.yaml
 # The manifests target kubeadm. For another distribution, add its component: k3s, rke2, openshift or talos.
 components: []
-# Images are not pulled by default. To use your registry, set newName and add the pull component.
+# A release's manifests pull its image. These pull none: to use your registry, set newName and add the pull component.
 images:
   - name: etcdmark
     newName: etcdmark

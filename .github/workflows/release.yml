@@ -6,12 +6,14 @@ on:
 
 permissions:
   contents: write
+  packages: write
 
 env:
   GH_REPO: ${{ github.repository }}
+  REGISTRY: ghcr.io
   TAG: ${{ github.ref_name }}
 
-# The release stays a draft until the files of both architectures are attached.
+# The release stays a draft until the files and the images of both architectures are uploaded.
 jobs:
   draft:
     runs-on: ubuntu-24.04
@@ -43,6 +45,7 @@ jobs:
         with:
           node-version: ^26.10
           package-manager-cache: false
+      - run: .ci/image name
       - run: npm run build:release
       - name: Check that the executable has the tag's version, and runs the bundled server
         run: |
@@ -50,6 +53,17 @@ jobs:
           tar -xzf "$GITHUB_WORKSPACE"/dist/release/etcdmark-*-linux-*.tar.gz
           test "v$(./etcdmark --version)" = "$TAG"
           ./etcdmark run mixed-read-write --duration 3s --only-thresholds
+      - name: Build the image, and check that it runs the bundled server and strace
+        run: |
+          podman build --tag etcdmark .
+          podman run --rm localhost/etcdmark run mixed-read-write --duration 3s --only-thresholds
+          podman run --rm --entrypoint strace localhost/etcdmark --version
+      - name: Push the image
+        run: |
+          podman login --username "$GITHUB_ACTOR" --password-stdin "$REGISTRY" <<<"$GH_TOKEN"
+          .ci/image push localhost/etcdmark
+        env:
+          GH_TOKEN: ${{ github.token }}
       - name: Attach the files
         run: find dist/release -name "$FILES" -exec gh release upload "$TAG" --clobber {} +
         env:
@@ -59,8 +73,16 @@ jobs:
   publish:
     needs: build
     runs-on: ubuntu-24.04
-    timeout-minutes: 5
+    timeout-minutes: 10
     steps:
-      - run: gh release edit "$TAG" --draft=false
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Publish the image under one tag, attach its manifests, and publish the release
+        run: |
+          podman login --username "$GITHUB_ACTOR" --password-stdin "$REGISTRY" <<<"$GH_TOKEN"
+          .ci/image publish dist/manifests
+          gh release upload "$TAG" --clobber dist/manifests/*
+          gh release edit "$TAG" --draft=false
         env:
           GH_TOKEN: ${{ github.token }}

@@ -96,7 +96,7 @@ it.each([
   ['ci', 'test/harness/laws/', ['plan', 'storage']],
   ['release', 'nothing', []],
   ['release', '.ci/gate', ['server-gate']],
-  ['release', 'micromamba', ['kubernetes', 'oldest-node']],
+  ['release', 'micromamba', ['kubernetes', 'oldest-node', 'image']],
   ['release', 'follow-advice', ['etcd-versions']],
 ])('runs and reports every pass of %s if %s fails', async (stage, failing, failed) => {
   expect(await runWithStubs(failing, ...(stage === 'ci' ? [] : ['--release']))).toEqual({

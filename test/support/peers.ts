@@ -22,6 +22,7 @@ export type Peer =
   | 'victoria-metrics'
   | 'podman'
   | 'runc'
+  | 'docker-registry'
   | 'h2spec'
   | 'bash'
   | 'zsh'

@@ -42,7 +42,7 @@ export const KUBERNETES_OPTIONS = {
     ...option(
       '--image',
       text('IMAGE'),
-      'etcdmark image in your registry (default: an image named etcdmark already on the nodes)',
+      'Image for the pods (default: the published one, or in a clone, etcdmark on the nodes)',
     ),
     rules: [{ usedWith: ['--kubernetes'] }],
   },

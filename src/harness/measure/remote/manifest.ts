@@ -1,4 +1,5 @@
 /** Builds the Kubernetes Jobs that run etcdmark on several nodes. */
+import { projectText } from '../../../common/platform/process.ts';
 import { DISTRIBUTIONS, type DistributionId } from '../host/distributions.ts';
 import { LIVE_RATE_PER_S } from '../probe/index.ts';
 import { SERVER_TAINTS, roleLabel, type NodeRequirement } from './nodes.ts';
@@ -28,11 +29,13 @@ export const MOUNT = '/disk';
 const PARENT = '/parent';
 export const HOST_NAME = 'kubernetes.io/hostname';
 
-/**
- * The default image is never pulled. A bare name would resolve to Docker Hub, where anyone could publish an image with
- * that name.
- */
-export function imageFields(image: string | undefined): object {
+/** The image that was published with this release, as `.ci/image` recorded it. Undefined in a clone. */
+function publishedImage(): string | undefined {
+  return (JSON.parse(projectText('package.json')) as { image?: string }).image;
+}
+
+/** A clone's default image is never pulled. Its bare name would resolve to Docker Hub, where anyone could publish it. */
+export function imageFields(image: string | undefined = publishedImage()): object {
   return { image: image ?? 'etcdmark', imagePullPolicy: image === undefined ? 'Never' : 'IfNotPresent' };
 }
 
@@ -247,7 +250,7 @@ export type PodState =
   { readonly kind: 'running' } | { readonly kind: 'waiting' } | { readonly kind: 'failed'; readonly why: string };
 
 /** A pod counts as failed only if waiting cannot help. */
-export function podState({ metadata, status }: KubernetesPod, image: string | undefined): PodState {
+export function podState({ metadata, status }: KubernetesPod, image: string | undefined = publishedImage()): PodState {
   const statuses = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   for (const { state } of statuses) {
     const { reason = '', message = '' } = state.waiting ?? {};
