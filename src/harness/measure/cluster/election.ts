@@ -9,7 +9,6 @@ import type { Clock } from '../../../common/base/clock.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { writeBigVarintField } from '../../../common/wire/messages/fields.ts';
 import { type HttpAccess, httpGetBytes, httpPost, READY_TIMEOUT_MS } from './http.ts';
-import type { MemberPlan } from './spawned.ts';
 
 /** Assumed: short compared with a start, but not so short that the requests slow it down. */
 const RETRY_MS = 20;
@@ -23,8 +22,13 @@ const PEER_VERSION = '3.0.0';
  */
 export const START_TERM = { new: 1n, saved: 100n };
 
+interface Peer {
+  readonly name: string;
+  readonly listenPeerUrl: string;
+}
+
 export interface Election {
-  readonly members: readonly MemberPlan[];
+  readonly members: readonly Peer[];
   readonly term: bigint;
   readonly peerTls: HttpAccess['tls'];
   readonly clock: Clock;
@@ -56,7 +60,7 @@ interface Identity {
   readonly memberId: bigint;
 }
 
-async function identify({ name, listenPeerUrl }: MemberPlan, access: HttpAccess): Promise<Identity> {
+async function identify({ name, listenPeerUrl }: Peer, access: HttpAccess): Promise<Identity> {
   const { headers, body } = await httpGetBytes(`${listenPeerUrl}/members`, READY_TIMEOUT_MS, access);
   // An ID has 64 bits, which is too many for a number.
   const listed = JSON.parse(body.toString().replace(/"id":(\d+)/g, '"id":"$1"')) as Record<string, string>[];
@@ -67,7 +71,7 @@ async function identify({ name, listenPeerUrl }: MemberPlan, access: HttpAccess)
 }
 
 async function sendTimeoutNow(
-  { listenPeerUrl }: MemberPlan,
+  { listenPeerUrl }: Peer,
   { clusterId, memberId }: Identity,
   term: bigint,
   access: HttpAccess,
