@@ -118,7 +118,7 @@ export interface CheckRow {
   readonly value: string;
   /** The criterion, such as `limit 10 ms`. */
   readonly limit: string;
-  /** The share of its room that the check uses (1 is at the limit). HTML draws it as a bar, so a longer one is always worse. */
+  /** The value as a multiple of the limit or minimum. HTML draws it as a bar, with a tick at 1. */
   readonly share?: number | undefined;
 }
 
@@ -163,6 +163,13 @@ export function worstMarksFirst<Marked extends { readonly mark: Mark }>(all: rea
   return all.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
+/** What was tested, where, when and how. */
+export interface Origin {
+  readonly rows: readonly KnownFact[];
+  /** One line per command. Empty if the result has none. */
+  readonly command: string;
+}
+
 export interface AnswerBlock {
   /** The subject of the report, also used as the HTML title. */
   readonly subject: string;
@@ -183,6 +190,8 @@ export interface AnswerBlock {
   readonly about?: string | undefined;
   /** Not shown on a terminal. */
   readonly startedAt?: string | undefined;
+  /** Replaces `about` and `startedAt` in HTML. */
+  readonly origin?: Origin | undefined;
   readonly figures?: readonly Figure[];
   readonly checks?: readonly CheckRow[];
   /** Replaces `checks` when the rows have several subjects. */
@@ -228,12 +237,17 @@ export type Block = { readonly formats?: readonly Format[] } & (
   | { readonly type: 'paste'; readonly text: string; readonly language: string }
   | { readonly type: 'list' | 'steps'; readonly items: readonly Item[] }
   | { readonly type: 'cards'; readonly items: readonly Card[] }
-  | { readonly type: 'facts'; readonly rows: readonly (readonly [name: string, value: string])[] }
-  | { readonly type: 'chart'; readonly name: string; readonly make: MakeChart; readonly instead: readonly Block[] }
+  | { readonly type: 'facts'; readonly rows: readonly KnownFact[] }
+  | {
+      readonly type: 'chart';
+      readonly name: string;
+      readonly make: MakeChart;
+      readonly instead: readonly Block[] | undefined;
+    }
 );
 
-/** Returns undefined if there is too little data to draw. A promise allows the chart's module to load on first use. */
-type MakeChart = () => Chart | undefined | Promise<Chart>;
+/** Returns undefined if there is no data. */
+type MakeChart = () => Chart | undefined;
 
 /** Blocks that may be nested or absent. The constructors below return no block for empty content. */
 export type Blocks = Block | false | undefined | readonly Blocks[];
@@ -279,15 +293,21 @@ export function cardItem(card: Card): Item {
 
 export type Fact = readonly [name: string, value: string | null | undefined];
 
+type KnownFact = readonly [name: string, value: string];
+
+export function knownFacts(all: readonly Fact[]): KnownFact[] {
+  return all.flatMap(([name, value]) => (value ? [[name, value] as const] : []));
+}
+
 /** A list of labeled values. Unknown values are omitted. */
 export function facts(all: readonly Fact[]): Blocks {
-  const rows = all.flatMap(([name, value]) => (value ? [[name, value] as const] : []));
+  const rows = knownFacts(all);
   return rows.length > 0 && { type: 'facts', rows };
 }
 
-/** A chart for HTML. Other formats show `instead`, as does HTML if there is nothing to draw. */
+/** A chart for HTML. Other formats show `instead`, as does HTML if there is too little to draw. Without `instead`, HTML then shows the chart's table. */
 export function chart(name: string, make: MakeChart, instead?: Blocks): Blocks {
-  return { type: 'chart', name, make, instead: flat(instead) };
+  return { type: 'chart', name, make, instead: instead === undefined ? undefined : flat(instead) };
 }
 
 /** Removes the named charts at any depth, for a page that already shows them elsewhere. */

@@ -18,6 +18,8 @@ const MEASURED = ['assessment', 'run', 'failed-run', 'probe', 'gate'];
 const RELEASED = ['plan-contents', 'plan-tekton', 'plan-managed', 'diagnosis', 'fleet'];
 const GOLDEN = join(import.meta.dirname, '../../../golden');
 const [DESKTOP, PHONE] = [1440, 390];
+/** The width of A4 and the height of Letter, without the margins. */
+const PRINTABLE = { width: 703, height: 965 };
 /** A line of small text, with its share of a row's padding. */
 const LINE_PX = 22;
 const HOSTILE = `"'></script><img src=x onerror=alert(1)>&amp;`;
@@ -41,9 +43,10 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     for (const name of RELEASED) results[name] = await readResult(join(GOLDEN, `released/25d3ced/${name}.json`));
     results['failed-gate'] = await readResult(join(GOLDEN, 'released/c5cdba9/gate.json'));
     results.plan = await plan({ nodes: 300, provider: 'aws' });
+    results['earlier-plan'] = await readResult(join(GOLDEN, 'released/f239a75/plan.json'));
     results.hostile = {
       ...results.run,
-      samples: [{ t: 4, member: HOSTILE, metrics: { walFsyncP99Ms: 7 } }],
+      samples: [2, 3, 4].map((t) => ({ t, member: HOSTILE, metrics: { walFsyncP99Ms: 7 } })),
       events: [{ t: 3.5, kind: 'compaction', member: `a\tb\n${HOSTILE}`, text: HOSTILE }],
     };
     browser = await chromium.launch({ executablePath: peerPath('chromium'), args: ['--no-sandbox', '--disable-gpu'] });
@@ -82,6 +85,21 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     );
     return [at10.x + at10.width / 2 + ((t + 0.5 - 10) / 10) * (at20.x - at10.x), at10.y - 60];
   }
+
+  it('copies a command from a report that is opened as a file, and prints no button', async () => {
+    const path = join(directory, 'probe.html');
+    writeFileSync(path, await render(results.probe, 'html'));
+    await page.emulateMedia({ media: null });
+    await page.goto(`file://${path}`);
+    await page.locator('.origin .copy').click();
+    await page.locator('.origin .copy:text-is("Copied")').waitFor();
+    await page.evaluate('document.body.append(document.createElement("textarea"))');
+    await page.locator('textarea').press('ControlOrMeta+v');
+    expect(await page.locator('textarea').inputValue()).toBe(results.probe.command);
+    expect(await page.locator('.copy').count()).toBe(await page.locator('pre').count());
+    await page.emulateMedia({ media: 'print' });
+    expect(await page.locator('.copy:visible').count()).toBe(0);
+  });
 
   it.each([0, 7, 25])('shows the stored values of second %d in all time charts on hover', async (t) => {
     await open('run');
@@ -153,15 +171,15 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect((await valuesIn(plot(id)))[0]).toContain(pattern.exec((await label.textContent())!)![1]);
   });
 
-  it('ends the free space bar before its tick if there is ample space, like that of any check that passes', async () => {
+  it('ends the free space bar beyond the tick of its minimum if there is ample space', async () => {
     await open('probe');
     const row = page.locator('.checks tr', { hasText: 'Free space' });
     const [bar, mark] = [await row.locator('rect').last().boundingBox(), await row.locator('path').boundingBox()];
-    expect(bar!.x + bar!.width).toBeLessThan(mark!.x);
+    expect(bar!.x + bar!.width).toBeGreaterThan(mark!.x);
   });
 
   it('scales a plan’s growth chart so that the curve of a small database stays above the axis', async () => {
-    await open('plan');
+    await open('earlier-plan');
     const curve = await plot('months-chart').locator('path[stroke="var(--series-1)"]').boundingBox();
     const label = await plot('months-chart').locator('text').first().boundingBox();
     expect(label!.y - curve!.y).toBeGreaterThan(45);
@@ -201,7 +219,7 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
     expect(await page.evaluate(cutOffElements)).toEqual([]);
     const [first, second] = [await plot('latency').boundingBox(), await plot('wal-fsync').boundingBox()];
     expect(first!.y).toBeLessThan(second!.y);
-    const command = page.locator('#section-reproduce-this-result code').first();
+    const command = page.locator('.origin code').first();
     expect(await command.innerText()).toBe(await command.textContent());
     expect((await command.getByText(/^--/).first().boundingBox())!.height).toBeLessThan(LINE_PX);
   });
@@ -235,6 +253,9 @@ describeWithPeers(['chromium'], 'a report in a browser', () => {
       await page.emulateMedia({ media: 'print' });
       expect(await page.locator('.plot:visible').count()).toBe(charts);
       expect(await page.locator('nav:visible, details:visible').count()).toBe(0);
+      await page.setViewportSize(PRINTABLE);
+      const origin = (await page.locator('.origin').boundingBox())!;
+      expect(origin.y + origin.height, 'the end of the origin').toBeLessThan(PRINTABLE.height);
       for (const format of ['A4', 'Letter']) {
         const pdf = (await page.pdf({ format })).toString('latin1');
         expect(pdf.match(/\/Type \/Page\b/g)!.length, format).toBeLessThanOrEqual(4);

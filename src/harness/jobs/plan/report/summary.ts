@@ -58,7 +58,6 @@ export function layOut(
   };
   const page = {
     body: flat([pageTables, facts(pageLines)]),
-    about: joined([plan.source, `planned on ${plan.horizon.from}`]),
   };
   return [
     only(['text', 'markdown'], answer({ ...shared, body: flat([tables, facts(lines)]) })),
