@@ -82,7 +82,7 @@ describeWithPeers(['chromium'], 'the assess report', () => {
         for (const selector of [
           'h1',
           '.checks',
-          'dt:text-is("Timeouts")',
+          'header .settings table',
           '#workloads table',
           '#disk-series .plot:visible',
           '#disk-fsync .plot:visible',
