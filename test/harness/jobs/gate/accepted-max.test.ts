@@ -11,7 +11,7 @@ const accept = (data: unknown) => acceptRegressions(defaultRules(), data, 'a.yam
 
 it.each([
   ['slowWriteShare', 0.001, 0.03, { max: '4.5%' }],
-  ['startMs', 400, 3_000, { max: '4.5s' }],
+  ['startMs', 100, 3_000, { max: '4.5s' }],
   ['walFsyncP99Ms', 2, 30, { max: '45ms' }],
   ['keptBytesPerWrite', 10, 2_048, { max: '3KiB' }],
   ['readP50Ms', 1, 2, { upTo: '200%' }],

@@ -191,8 +191,8 @@ describe('the regression gate at its decision boundaries', () => {
     ['slowWriteShare', 0, 0, 'pass'],
     ['slowWriteShare', 0, 0.009, 'pass'],
     ['slowWriteShare', 0, 0.011, 'fail'],
-    ['startMs', 200, 1_400, 'pass'],
-    ['startMs', 200, 1_600, 'fail'],
+    ['startMs', 50, 350, 'pass'],
+    ['startMs', 50, 400, 'fail'],
   ])('applies the noise floor when %s goes from %d to %d: %s', (metric, before, after, verdict) => {
     expect(steady({ [metric]: before }, { [metric]: after }).verdict).toBe(verdict);
   });
