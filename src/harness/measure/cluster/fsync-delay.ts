@@ -15,7 +15,7 @@ import { fetchMetrics, METRICS_TIMEOUT_MS } from './metrics/source.ts';
 import { parseMetrics, sumMetric } from './metrics/text.ts';
 import { readModel } from './read-model.ts';
 import { DataDirectoryError } from './spawned.ts';
-import type { Target, TargetSpec } from './target.ts';
+import type { StartedSpec, Target, TargetSpec } from './target.ts';
 
 /**
  * Assumed: enough appends of the size of a WAL write. A slow disk stops at the time limit. The quantile is low, because on a busy host the
@@ -46,17 +46,30 @@ export function tracerCommand(delayMs: number): string[] {
   ];
 }
 
-/** Returns why this host cannot delay fsyncs, as a clause with the remedy, or undefined if it can. */
-export async function whyNoFsyncDelay(): Promise<string | undefined> {
-  if (process.platform !== 'linux') return 'delaying fsyncs needs Linux';
+function runTraced(...command: string[]) {
   const [file, ...args] = tracerCommand(1);
-  const result = await execa(file!, [...args, 'cat', '/proc/self/status'], {
+  return execa(file!, [...args, ...command], {
     reject: false,
     stdin: 'ignore',
     env: { LC_ALL: 'C' },
     timeout: TRACE_TIMEOUT_MS,
     cleanup: false,
   });
+}
+
+/** The members started, but out of the tracer's reach. */
+class NotDelayedError extends OperationError {}
+
+/** Whether `error`, with which a start failed, means that this etcd cannot be traced. For example, sudo does not work under a tracer. */
+export async function isUntraceable(spec: StartedSpec, error: unknown): Promise<boolean> {
+  if (spec.kind !== 'etcd') return false;
+  return error instanceof NotDelayedError || (await runTraced(spec.binary, '--version')).failed;
+}
+
+/** Returns why this host cannot delay fsyncs, as a clause with the remedy, or undefined if it can. */
+export async function whyNoFsyncDelay(): Promise<string | undefined> {
+  if (process.platform !== 'linux') return 'delaying fsyncs needs Linux';
+  const result = await runTraced('cat', '/proc/self/status');
   if (errorCode(result) === 'ENOENT') return 'strace is not installed: install strace 5.3 or later';
   // If strace -D cannot attach or filter, it only prints that, and the program still runs.
   const complaint = result.stderr.split('\n')[0]!.replace(/^\S*strace: /, '');
@@ -115,7 +128,7 @@ export async function assertDelayed({ members, connection }: Target, delayMs: nu
     const metrics = parseMetrics(await fetchMetrics(clientUrl, METRICS_TIMEOUT_MS, connection));
     const [sumS = 0, count = 0] = ['sum', 'count'].map((part) => sumMetric(metrics, `${HISTOGRAMS.walFsync}_${part}`));
     if (delayMs > 0 && sumS * 1e6 < count * sleepUs(delayMs))
-      throw new OperationError(
+      throw new NotDelayedError(
         `the disk model did not delay the fsyncs of ${name}: use the etcd binary itself, not a script that starts a container or a service`,
       );
   }

@@ -13,15 +13,27 @@ function newFolder(): string {
   return folder;
 }
 
-async function gate(baseline: string, candidate: string, ...flags: string[]) {
+async function runGate(baseline: string, candidate: string, ...flags: string[]) {
   const folder = newFolder();
   const sides = [`--baseline=${baseline} data-root=${folder}`, `--candidate=${candidate} data-root=${folder}`];
   const argv = ['gate', ...sides, '--profile=gate/production', '--time-budget=1s', '--json', ...flags];
   const { stdout, stderr } = await runCli(argv);
   expect(stdout, stderr).not.toBe('');
   expect(readdirSync(folder)).toEqual([]);
-  const { pairs, notes } = JSON.parse(stdout) as GateDocument;
+  return JSON.parse(stdout) as GateDocument;
+}
+
+async function gate(...args: Parameters<typeof runGate>) {
+  const { pairs, notes } = await runGate(...args);
   return { sides: [pairs[0]!.baseline, pairs[0]!.candidate], notes: notes.join(' ') };
+}
+
+/** An etcd that exits if it is traced, unless `exception` succeeds. */
+function failingIfTraced(exception = 'false'): string {
+  const script = join(newFolder(), 'etcd');
+  const check = `${exception} || grep -q '^TracerPid:.0$' /proc/self/status || exit 1`;
+  writeFileSync(script, `#!/bin/sh\n${check}\nexec "${peerPath('etcd')}" "$@"\n`, { mode: 0o755 });
+  return script;
 }
 
 const UNDELAYED = /Not covered: .*the fsync latency of a production disk \((.*?)\)/;
@@ -38,12 +50,16 @@ describeWithPeers(['etcd', 'strace'], 'gate/production', () => {
   });
 
   it('keeps the user’s RTT, and says that fsyncs were not delayed if one side cannot be traced', async () => {
-    const script = join(newFolder(), 'untraceable');
-    const check = `grep -q '^TracerPid:.0$' /proc/self/status || exit 1`;
-    writeFileSync(script, `#!/bin/sh\n${check}\nexec "${peerPath('etcd')}" "$@"\n`, { mode: 0o755 });
+    const script = failingIfTraced();
     const { sides, notes } = await gate(`${peerPath('etcd')} members=3`, `${script} members=3`, '--link-rtt-ms=10');
     expect(notes).toMatch(UNDELAYED);
     for (const side of sides) expect(side['followerReadP50Ms']).toBeGreaterThan(20);
+  });
+
+  it('fails a candidate that can be traced, but does not start with slow fsyncs', async () => {
+    const { verdict, notes } = await runGate(peerPath('etcd'), failingIfTraced('[ "$1" = --version ]'));
+    expect(verdict).toBe('fail');
+    expect(notes.join(' ')).not.toMatch(UNDELAYED);
   });
 
   it('delays no fsync if only one side is the bundled server', async () => {

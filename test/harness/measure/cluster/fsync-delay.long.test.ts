@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { findDiskModel, serializeModel } from '../../../../src/common/disk-models/index.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
-import { whyNoFsyncDelay } from '../../../../src/harness/measure/cluster/fsync-delay.ts';
+import { isUntraceable, whyNoFsyncDelay } from '../../../../src/harness/measure/cluster/fsync-delay.ts';
 import { startTarget } from '../../../../src/harness/measure/cluster/index.ts';
 import { runCli } from '../../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
@@ -125,7 +125,9 @@ describeWithPeers(['etcd', 'strace'], 'a real etcd on a disk model', () => {
     const latency = { kind: 'lognormal', medianUs: 500_000, sigma: 0, outliers: { share: 0, fromMs: 1, toMs: 2 } };
     const diskModel = join(root, 'slow.json');
     writeFileSync(diskModel, serializeModel({ ...findDiskModel('gp3'), latency }));
-    await expect(start({ binary, diskModel })).rejects.toThrow('did not delay the fsyncs of member-1');
+    const error = await start({ binary, diskModel }).catch((thrown) => thrown);
+    expect(error.message).toContain('did not delay the fsyncs of member-1');
+    expect(await isUntraceable({ kind: 'etcd', binary, members: 1 }, error)).toBe(true);
   });
 
   it('is refused where tracing is not permitted', async () => {

@@ -68,8 +68,8 @@ export function asClusters(options: SideOptions, moreFlags: readonly string[] = 
 export class SideFailure extends Error {
   readonly fault: SideFault;
 
-  constructor(side: Side, fault: Fault) {
-    super(`the ${side} failed: ${'message' in fault ? fault.message : fault.id}`);
+  constructor(side: Side, fault: Fault, options?: ErrorOptions) {
+    super(`the ${side} failed: ${'message' in fault ? fault.message : fault.id}`, options);
     this.fault = { ...fault, side };
   }
 }
@@ -267,7 +267,7 @@ export class BothSides {
     } catch (error) {
       await target?.stop();
       if (error instanceof DataDirectoryError) throw error;
-      throw new SideFailure(side, { id: 'no-start', kind: 'unserved', message: errorMessage(error) });
+      throw new SideFailure(side, { id: 'no-start', kind: 'unserved', message: errorMessage(error) }, { cause: error });
     }
   }
 }

@@ -4,7 +4,7 @@
  */
 import { statSync } from 'node:fs';
 import { admit } from '../../../measure/cluster/admission.ts';
-import type { StartedSpec } from '../../../measure/cluster/index.ts';
+import { isUntraceable, type StartedSpec } from '../../../measure/cluster/index.ts';
 import { SIDES, type Side } from '../../../results/gate.ts';
 import { asClusters, BothSides, extractSideFailures, type SideLog, type SideOptions } from './both-sides.ts';
 
@@ -15,6 +15,7 @@ export class ProductionClusters {
   sides: BothSides;
   private readonly undelayed: BothSides;
   private readonly log: SideLog;
+  private readonly candidate: StartedSpec;
   /** Whether the clusters have started before. All pairs must have the same delays. */
   private isSettled = false;
 
@@ -33,17 +34,23 @@ export class ProductionClusters {
     const hasOwnModel = specs.some(({ diskModel }) => diskModel !== undefined);
     if (!hasOwnModel) log.whyUndelayed ??= whyDelaysDiffer(specs);
     this.log = log;
+    this.candidate = clusters.candidate as StartedSpec;
     this.undelayed = create({});
     this.sides = hasOwnModel || log.whyUndelayed ? this.undelayed : create({ diskModel: PRODUCTION.diskModel });
   }
 
-  /** If the clusters start only without the fsync delay, for example because tracing is forbidden, both do without it from then on. */
+  /**
+   * If the clusters start only without the fsync delay, for example because tracing is forbidden, both do without it from then on.
+   * A candidate that can be traced must start with the delay if the baseline does.
+   */
   async open(): Promise<void> {
     try {
       await this.sides.open();
     } catch (error) {
       if (this.isSettled || this.sides === this.undelayed) throw error;
-      const { fault } = extractSideFailures(error)[0]!;
+      const failures = extractSideFailures(error);
+      const { fault, cause } = failures.find(({ fault }) => fault.side === 'baseline') ?? failures[0]!;
+      if (fault.side === 'candidate' && !(await isUntraceable(this.candidate, cause))) throw error;
       await this.sides.close();
       await this.undelayed.open();
       this.sides = this.undelayed;
