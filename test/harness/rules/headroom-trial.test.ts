@@ -28,10 +28,11 @@ it.each([
 );
 
 it.each([
-  [true, 'disk'],
-  [undefined, undefined],
-])('counts a fault of a disk model only if the load uses up its burst credits (%s)', (isBaselineShort, limit) => {
-  const target = { ...SHARING, diskModelFault: { text: 'too slow', isBaselineShort } };
+  [{ isBaselineShort: true }, 'disk'],
+  [{ isEstimated: true }, 'disk'],
+  [{}, undefined],
+])('counts a fault of a disk model only if it depends on the load (%j)', (fault, limit) => {
+  const target = { ...SHARING, diskModelFault: { text: 'too slow', ...fault } };
   expect(trial(undefined, target, { metric: 'target.diskModelFault', verdict: 'fail' })?.limit).toBe(limit);
 });
 
