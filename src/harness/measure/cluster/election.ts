@@ -55,6 +55,22 @@ export async function electWhile(ready: Promise<unknown>, { members, term, peerT
   });
 }
 
+/** Source: etcd's BootstrapTimeoutEffective. Waiting longer for a member would cost more than it saves. */
+const BOOTSTRAP_TIMEOUT_MS = 1_000;
+
+/**
+ * Waits until a new member answers its peers. The next member asks it whether the cluster exists, and would wait for a timeout if
+ * both were still starting.
+ */
+export async function awaitPeerPort(
+  member: Peer,
+  { peerTls, clock }: Omit<Election, 'members' | 'term'>,
+): Promise<void> {
+  const signal = AbortSignal.timeout(BOOTSTRAP_TIMEOUT_MS);
+  while (!signal.aborted && !(await identify(member, { tls: peerTls, signal }).catch(() => undefined)))
+    await pause(clock, RETRY_MS, signal);
+}
+
 interface Identity {
   readonly clusterId: string;
   readonly memberId: bigint;

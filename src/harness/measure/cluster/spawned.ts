@@ -25,7 +25,7 @@ import { makeAuth } from './auth.ts';
 import { makeCertificates } from './certificates.ts';
 import { startLinks, type Links } from './links.ts';
 import { startWatchdog } from './watchdog.ts';
-import { electWhile, START_TERM } from './election.ts';
+import { awaitPeerPort, electWhile, START_TERM } from './election.ts';
 import { admit } from './admission.ts';
 
 export type PrepareMember = (member: {
@@ -127,16 +127,20 @@ export async function spawnCluster(program: Server, spec: StartedSpec, options: 
         holdsSecrets,
         onProcess: watch,
       });
-      // Register the member before starting it, so that a failure stops every running member.
       members.push(member);
-      member.start();
     }
-    const awaitCluster = (term: bigint): Promise<unknown> => {
+    const electsAtOnce = spec.kind === 'etcd' && spec.electsAtOnce;
+    const startCluster: StartCluster = async (term, launcher) => {
+      const election = { members: plans, term, peerTls: certificates?.peer, clock };
+      for (const [i, member] of members.entries()) {
+        if (electsAtOnce && term === START_TERM.new && i > 0) await awaitPeerPort(plans[i - 1]!, election);
+        signal?.throwIfAborted();
+        member.start(launcher);
+      }
       const ready = Promise.all(members.map(awaitReady));
-      if (spec.kind !== 'etcd' || !spec.electsAtOnce) return ready;
-      return electWhile(ready, { members: plans, term, peerTls: certificates?.peer, clock });
+      await (electsAtOnce ? electWhile(ready, election) : ready);
     };
-    await awaitCluster(START_TERM.new);
+    await startCluster(START_TERM.new);
     const version = await fetchVersion(members[0]!.clientUrl, readyTimeoutMs, { tls, signal });
     const endpoints = members.map((member) => new URL(member.clientUrl).host);
     const connection = { endpoints, signal, ...(tls && { tls }) };
@@ -152,7 +156,7 @@ export async function spawnCluster(program: Server, spec: StartedSpec, options: 
       members,
       settings: parseMemberSettings(flags, version),
       faults: createFaultInjector(members, awaitReady, () => stopped !== undefined),
-      data: createDataControl(directories, members, awaitCluster, setUp, options),
+      data: createDataControl(directories, members, startCluster, setUp, options),
       failure: () => {
         const failed = members.find((member) => member.failure !== undefined)?.failure;
         return failed === undefined
@@ -282,10 +286,13 @@ function createFaultInjector(
 }
 
 /** `setUp` runs after members start with empty data directories. */
+/** Starts all members, and resolves once they are healthy. */
+type StartCluster = (term: bigint, launcher?: readonly string[]) => Promise<void>;
+
 function createDataControl(
   directories: readonly TempDirectory[],
   members: readonly MemberProcess[],
-  awaitCluster: (term: bigint) => Promise<unknown>,
+  startCluster: StartCluster,
   setUp: () => Promise<void>,
   { clock, signal }: ReadyOptions,
 ): MemberData {
@@ -296,8 +303,7 @@ function createDataControl(
   const copyPath = (path: string): string => `${path}-copy`;
   const start = async (term: bigint, launcher?: readonly string[]): Promise<number> => {
     const startMs = clock.nowMs();
-    for (const member of members) member.start(launcher);
-    await awaitCluster(term);
+    await startCluster(term, launcher);
     return startMs;
   };
   const restartWithData = async (fromCopy: boolean, launcher?: readonly string[]): Promise<number> => {
