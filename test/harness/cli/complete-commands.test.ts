@@ -61,13 +61,13 @@ describe('a suggested command for a cluster', () => {
 
 describe('the suggested command for verifying recommended timeouts', () => {
   it('includes the result path, and --peer-rtt-ms if the result has no RTT', () => {
-    expect(verifyText({ resultPath: 'my runs/1', peerRttMs: 250 })[1]).toMatch(
+    expect(verifyText({ resultPath: 'my runs/1', peerRttMs: 250 })).toMatch(
       /: etcdmark advise 'my runs\/1' --verify --peer-rtt-ms 250$/,
     );
   });
 
   it('starts by saving the result as JSON if no result file exists yet', () => {
-    expect(verifyText({}, 'etcdmark diagnose --log a.log --report a.html')[1]).toContain(
+    expect(verifyText({}, 'etcdmark diagnose --log a.log --report a.html')).toContain(
       ': etcdmark diagnose --log a.log --json > etcdmark-diagnose.json; etcdmark advise etcdmark-diagnose.json --verify',
     );
   });

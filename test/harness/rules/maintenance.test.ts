@@ -7,7 +7,7 @@ import {
   maintenanceSeconds,
 } from '../../../src/harness/rules/maintenance.ts';
 import { reserveFor } from '../../../src/harness/rules/memory.ts';
-import { settingsSection } from '../../../src/harness/report/settings/settings.ts';
+import { adviceTable } from '../../../src/harness/report/settings/settings.ts';
 import { sizeDatabase } from '../../../src/harness/rules/sizing.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 import { withMemoryWarning } from '../../../src/harness/rules/disk/probe.result.ts';
@@ -58,20 +58,35 @@ describe('maintenance times', () => {
   });
 });
 
-it('says that the memory advice does not cover an estimate above the probed database', () => {
-  const probe = withMaintenance(probeOf(1));
-  const adviceFor = (gib) =>
-    JSON.stringify(settingsSection({ recommendations: [], probe, sizing: sizeDatabase(gib * GIB, false) }));
-  expect([0.5, 1, 2].map((gib) => adviceFor(gib).includes('etcdmark plan'))).toEqual([false, false, true]);
+const tableFor = (advice) =>
+  JSON.stringify(
+    adviceTable({
+      recommendations: [
+        {
+          setting: 'quota-backend-bytes',
+          unit: 'bytes',
+          answer: 'set',
+          current: null,
+          recommended: 8 * GIB,
+          because: [],
+        },
+      ],
+      probe: withMaintenance(probeOf(1)),
+      ...advice,
+    }),
+  );
+
+it('reserves the memory of a probe only for a database of the probed size', () => {
+  const hasMemory = (gib) => tableFor({ sizing: sizeDatabase(gib * GIB, false) }).includes('Memory');
+  expect([0.5, 1, 2].map(hasMemory)).toEqual([false, true, false]);
 });
 
-it('names the workload whose database exceeds the probed one', () => {
+it('names the workload with the largest database', () => {
   const runs = [1, 2].map((gib) => ({
     ...buildRun({ durationS: 1, name: `size-${gib}` }),
     facts: { sizing: sizeDatabase(gib * GIB, false) },
   }));
-  const advice = { recommendations: [], probe: withMaintenance(probeOf(1)), runs, sizing: runs[1].facts.sizing };
-  expect(JSON.stringify(settingsSection(advice))).toContain('size-2 to etcdmark plan --run');
+  expect(tableFor({ runs, sizing: runs[1].facts.sizing })).toMatch(/^(?!.*size-1).*size-2/);
 });
 
 describe('the memory warning', () => {

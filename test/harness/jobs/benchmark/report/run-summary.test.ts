@@ -166,7 +166,7 @@ describe('generic benchmark workloads, which model no real application', () => {
     expect(hasQuota(run.recommendations)).toBe(true);
     expect(hasQuota(buildSnippets(combineAdvice([run])).settings)).toBe(!isGeneric);
     expect((await render(run, 'text')).includes('Quota')).toBe(!isGeneric);
-    expect(/If your application writes at this rate.*Quota/s.test(await render(run, 'html'))).toBe(isGeneric);
+    expect(/if your application writes at this rate.*Quota/s.test(await render(run, 'html'))).toBe(isGeneric);
   });
 });
 
